@@ -94,12 +94,13 @@ const writeErrors = async () => {
 }
 
 /** For editors. `families init` copies it next to lockstep.yaml. */
-const writeSchema = async () => {
-  const { jsonSchema } = await importSource('cli/families/family-schema')
-  write('docs/lockstep.schema.json', `${JSON.stringify(jsonSchema(), null, 2)}\n`)
+const writeSchema = async ({ commands }) => {
+  const { formatJsonSchema } = await importSource('cli/families/json-schema')
+  write('docs/lockstep.schema.json', formatJsonSchema(commands['rotate:start'].flags))
 }
 
 // Otherwise a command or test whose source was deleted would still run.
 rmSync(join(root, 'dist'), { recursive: true, force: true })
-await Promise.all([bundlePrograms(), writeSchema(), writeErrors()])
-await writeReference(await writeManifest())
+await Promise.all([bundlePrograms(), writeErrors()])
+const manifest = await writeManifest()
+await Promise.all([writeReference(manifest), writeSchema(manifest)])

@@ -15,6 +15,12 @@ import {
   type SigningRequest,
 } from './signing-request.js'
 
+/** Who signs: a person through a folder, or a program. `value` is the folder or the command. */
+export interface SignerForm {
+  readonly kind: 'dir' | 'command'
+  readonly value: string
+}
+
 /** `command:CMD`. */
 export interface ProgramSigner {
   /**

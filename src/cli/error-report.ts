@@ -1,11 +1,5 @@
-import {
-  type Advice,
-  EXIT,
-  type ExitCode,
-  type FlagChanges,
-  OperatorError,
-} from '../common/errors.js'
-import { paint } from '../host/terminal/style.js'
+import type { Advice, FlagChanges } from './advice/advice.js'
+import { paint } from './terminal/style.js'
 
 /** One thing that the operator can do. `command` is ready to paste. */
 export interface NextStep {
@@ -18,26 +12,6 @@ export interface ErrorReport {
   readonly code: string
   readonly message: string
   readonly next: readonly NextStep[]
-}
-
-/** An error's own exit code. Otherwise it's 2 for an error of oclif's parser, and 1 for a bug. */
-export const exitCodeOfError = (error: Error): ExitCode => {
-  if (error instanceof OperatorError) return error.exitCode
-  return (error as { oclif?: { exit?: unknown } }).oclif?.exit === EXIT.usage
-    ? EXIT.usage
-    : EXIT.unexpected
-}
-
-export const reportOf = (error: Error, retyped?: (flags: FlagChanges) => string): ErrorReport => {
-  if (!(error instanceof OperatorError)) {
-    return {
-      code: exitCodeOfError(error) === EXIT.usage ? 'USAGE' : 'UNEXPECTED',
-      message: error.message,
-      next: [],
-    }
-  }
-  const { code, message, next } = error
-  return { code, message, next: nextSteps(next, retyped) }
 }
 
 /** @param retyped returns the typed command with other flags */

@@ -9,6 +9,7 @@ import { nearest } from '../common/text.js'
 interface Flag {
   readonly required?: boolean
   readonly exclusive?: readonly string[]
+  readonly dependsOn?: readonly string[]
   readonly options?: readonly string[]
   readonly helpValue?: string | string[]
   readonly min?: number
@@ -66,11 +67,12 @@ const unknownFlag = (error: ParseError, command: string, flags: Flags): Mistake 
 const wrongCombination = ({ parse }: ParseError, command: string, flags: Flags): Mistake => {
   const { flags: values = {}, metadata } = parse?.output ?? {}
   const isGiven = (flag: string) => flag in values && !metadata?.flags[flag]?.setFromDefault
-  for (const [flag, { required, exclusive = [] }] of Object.entries(flags)) {
+  for (const [flag, { required, exclusive = [], dependsOn = [] }] of Object.entries(flags)) {
     if (required && !(flag in values)) return { reason: 'missing-flag', command, flag }
-    const other = exclusive.find(isGiven)
-    if (isGiven(flag) && other !== undefined)
-      return { reason: 'exclusive-flags', command, flag, other }
+    if (!isGiven(flag)) continue
+    const [other, needed] = [exclusive.find(isGiven), dependsOn.find((name) => !isGiven(name))]
+    if (other !== undefined) return { reason: 'exclusive-flags', command, flag, other }
+    if (needed !== undefined) return { reason: 'dependent-flag', command, flag, other: needed }
   }
   return { reason: 'unparsable', command }
 }

@@ -1,15 +1,12 @@
-import { Args } from '@oclif/core'
+import { Args, Flags } from '@oclif/core'
 import { readRequest, signRequest } from '../approvals/approve.js'
 import { codeOf, describeEffect, formatFacts } from '../approvals/signing-request.js'
-import { BaseCommand } from '../cli/base-command.js'
-import { currentAws } from '../cli/inputs/aws.js'
-import { flagsOf, requireFlags } from '../cli/options/flags.js'
-import { confirm } from '../host/terminal/question.js'
-import { marks, paint } from '../host/terminal/style.js'
-import { parseSecretForm } from '../secrets/secret-form.js'
-import { secretSource } from '../secrets/secret-source.js'
+import { FamilyCommand } from '../cli/family-command.js'
+import { yesFlag } from '../cli/flags.js'
+import { confirm } from '../cli/terminal/question.js'
+import { marks, paint } from '../cli/terminal/style.js'
 
-export default class Approve extends BaseCommand {
+export default class Approve extends FamilyCommand {
   static override summary = 'Sign a request for a quorum or MFA.'
   static override description =
     'Shows the signing request and asks before it signs. It needs no network.'
@@ -22,16 +19,28 @@ export default class Approve extends BaseCommand {
       ignoreStdin: true,
     }),
   }
-  static override flags = flagsOf('approve')
+  static override flags = {
+    ...yesFlag,
+    as: Flags.string({ summary: 'Your name, as the operator knows it', helpValue: 'NAME' }),
+    key: Flags.string({
+      summary: 'Your private key in PEM, or a command that signs a 32-byte digest',
+      helpValue: 'FILE|command:CMD',
+    }),
+    'key-passphrase': Flags.string({
+      summary: 'Passphrase of the key file',
+      helpValue: 'SECRET',
+      default: 'prompt',
+    }),
+  }
 
   async run(): Promise<{ path: string; name: string; signature: string }> {
     const { args, flags } = await this.parse(Approve)
     // Printed commands repeat the argument.
     this.line = { ...this.line, family: args.dir }
-    requireFlags(flags, 'as', 'key')
+    this.requireFlags(flags, 'as', 'key')
     const { as: name, key } = flags
-    const passphrase = parseSecretForm(flags['key-passphrase'], '--key-passphrase')
-    const use = { flag: '--key-passphrase', what: `passphrase of the key of ${name}` }
+    const passphrase = this.readSecretFlag('key-passphrase', flags['key-passphrase'])
+    const family = await this.open()
     const request = await readRequest(args.dir, new Date())
     const code = paint('heading', codeOf(request))
     this.note(
@@ -40,7 +49,7 @@ export default class Approve extends BaseCommand {
     const signed = await signRequest(args.dir, request, {
       name,
       key,
-      askPassphrase: () => secretSource(currentAws()).resolve(passphrase, use),
+      askPassphrase: () => family.readSecret(passphrase, { kind: 'key-passphrase', signer: name }),
       confirm: async (signer) => flags.yes || confirm(`Sign it as ${signer}?`),
     })
     this.log(

@@ -1,15 +1,12 @@
-import { type Advice, EXIT, type ExitCode } from './advice.js'
 import { codeOf, type Problem } from './problems/problem.js'
 import { hideCommand } from './text.js'
-
-export { type Advice, EXIT, type ExitCode, type FlagChanges } from './advice.js'
 
 /**
  * Every error that isn't a bug. It has a code with facts, and never a secret. Its `message` only
  * lists them: the sentences and next commands are in `cli/catalog`.
  */
 export class LockstepError extends Error {
-  override readonly name: string = 'LockstepError'
+  override readonly name = 'LockstepError'
   /** Further problems that were found at the same time. */
   readonly others: readonly Problem[]
 
@@ -46,43 +43,6 @@ export const stopAt = (problems: readonly Problem[]): void => {
   ).values()
   if (first !== undefined) throw new LockstepError(first, { others })
 }
-
-/** An error that has its own sentences, and no row in the catalog yet. Add no more of them. */
-export class OperatorError extends LockstepError {
-  override readonly name = 'OperatorError'
-  readonly next: readonly Advice[]
-  readonly exitCode: ExitCode
-
-  constructor(
-    code: string,
-    message: string,
-    options: { next?: readonly Advice[]; exitCode?: ExitCode; cause?: unknown } = {},
-  ) {
-    const { next = [], exitCode = EXIT.refused, cause } = options
-    super({ code: 'PROSE', cause: { code, message, next, exitCode } }, { cause })
-    this.message = message
-    this.next = next
-    this.exitCode = exitCode
-  }
-}
-
-/** A wrong flag, argument or setting: exit 2. */
-export const usageError = (
-  code: string,
-  message: string,
-  next: readonly Advice[] = [],
-): OperatorError => new OperatorError(code, message, { next, exitCode: EXIT.usage })
-
-/** A check failed before anything changed: exit 3. */
-export const refusal = (
-  code: string,
-  message: string,
-  next: readonly Advice[] = [],
-  cause?: unknown,
-): OperatorError => new OperatorError(code, message, { next, exitCode: EXIT.refused, cause })
-
-/** The message for an interrupt that came before any change. */
-export const NOTHING_CHANGED = 'interrupted; this command changed nothing'
 
 /** For a call whose error doesn't matter, or must not be shown. */
 export const tryOrNull = <T>(call: () => T): T | null => {

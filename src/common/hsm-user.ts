@@ -1,4 +1,3 @@
-import { tryOrNull, usageError } from './errors.js'
 import { groupBy } from './group-by.js'
 import type { Branded } from './ids.js'
 import { counted } from './text.js'
@@ -62,50 +61,34 @@ export const adminType = (type: HsmUserType): HsmUserType => (type === 'PCO' ? '
 export const formatUsers = (users: readonly string[]): string =>
   users.length > 2 ? counted(users.length, 'user') : users.join(' and ')
 
-/** CMU's types and CloudHSM CLI's roles. */
+/**
+ * CMU's types, and CloudHSM CLI's role of a crypto user. Its role `admin` isn't among them, because
+ * `admin:PASSWORD` would pass for a user.
+ */
 const TYPES: Readonly<Record<string, HsmUserType>> = {
   CO: 'CO',
   CU: 'CU',
   AU: 'AU',
   PCO: 'PCO',
   PRECO: 'PRECO',
-  admin: 'CO',
   'crypto-user': 'CU',
 }
 
 /**
- * At most 31 characters, `_` the only special one. Source: AWS CloudHSM User Guide, `createUser`.
+ * Whether a text can name a user: at most 31 characters, `_` the only special one.
+ * Source: AWS CloudHSM User Guide, `createUser`.
  */
-const NAME = /^\w{1,31}$/
+export const isUserName = (text: string): boolean => /^\w{1,31}$/.test(text)
 
-export const isUserText = (text: string): boolean => tryOrNull(() => parseUserRef(text)) !== null
-
-/**
- * Reads `CU:name`; `crypto-user:name` and `admin:name` are accepted as well.
- * @throws {OperatorError} `USER_MALFORMED` (exit 2)
- */
-export const parseUserRef = (text: string): HsmUserRef => {
-  const at = text.indexOf(':')
-  const prefix = text.slice(0, Math.max(at, 0))
+/** Reads `CU:name` or `crypto-user:name`. It returns null for any other text. */
+export const readUserRef = (text: string): HsmUserRef | null => {
+  const [, prefix = '', name = ''] = /^([^:]*):(.*)$/s.exec(text) ?? []
   const type = Object.hasOwn(TYPES, prefix) ? TYPES[prefix] : undefined
-  const name = text.slice(at + 1)
-  if (type !== undefined && NAME.test(name)) return { type, name }
-  const reason =
-    at < 0 ? 'has no type' : type === undefined ? 'has an unknown type' : 'has an invalid name'
-  throw usageError('USER_MALFORMED', `user "${text}" ${reason}`, [
-    'Write CU:NAME for a crypto user or CO:NAME for an admin.',
-    'A name has 1 to 31 letters, digits or underscores.',
-  ])
+  return type !== undefined && isUserName(name) ? { type, name } : null
 }
 
-/**
- * Reads the name of the admin: `admin`, or with its type as `CO:admin`.
- * @throws {OperatorError} `ADMIN_MALFORMED` (exit 2)
- */
-export const parseAdmin = (text: string): HsmUserRef => {
-  const user = text.includes(':') ? parseUserRef(text) : { type: 'CO' as const, name: text }
-  if (NAME.test(user.name) && (user.type === 'CO' || user.type === 'PCO')) return user
-  throw usageError('ADMIN_MALFORMED', `"${text}" isn't the name of an admin`, [
-    'Write NAME or CO:NAME, for example: admin',
-  ])
-}
+/** The inverse of `userKey`. */
+export const userOfKey = (key: UserKey): HsmUserRef => ({
+  type: key.slice(0, key.indexOf(':')) as HsmUserType,
+  name: userName(key),
+})

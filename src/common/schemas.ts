@@ -1,5 +1,5 @@
 import * as z from 'zod'
-import { isUserText, type UserKey } from './hsm-user.js'
+import { readUserRef, type UserKey } from './hsm-user.js'
 import {
   type ClusterId,
   type HsmId,
@@ -28,7 +28,9 @@ export const regionSchema = word<RegionName>((text) => text.length <= 64 && isRe
 export const rotationIdSchema = word<RotationId>(isRotationId)
 
 /** Only as `userKey` writes it, so `admin:NAME` doesn't pass. */
-export const userKeySchema = word<UserKey>((text) => /^[A-Z]+:/.test(text) && isUserText(text))
+export const userKeySchema = word<UserKey>(
+  (text) => /^[A-Z]+:/.test(text) && readUserRef(text) !== null,
+)
 
 /** The ID of a run, or of a version that lockstep wrote. A leading `-` would make it a flag. */
 export const opaqueIdSchema = z.string().regex(/^[0-9a-z][\w-]{0,63}$/)

@@ -68,3 +68,6 @@ export const plainName = (name: string): string =>
  * token.
  */
 export const hideRest = (text: string): string => text.replace(/([:\s]).+/s, '$1...')
+
+/** An ISO 8601 time without its milliseconds. */
+export const formatTime = (at: string): string => at.replace(/\.\d+/, '')

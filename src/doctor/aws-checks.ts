@@ -92,10 +92,10 @@ export const checkLock: Check = async ({ aws, lock, clusters }) => {
 }
 
 /** Sends no notification. A rotation doesn't depend on them, so a problem is only a warning. */
-export const checkNotify: Check = async ({ aws, notifying }) => {
+export const checkNotify: Check = async ({ sources, notifying }) => {
   if (notifying.forms.length === 0) return []
   const { checkReceivers } = await import('../notifications/open-receivers.js')
-  const results = await checkReceivers(aws, notifying)
+  const results = await checkReceivers(sources, notifying)
   const findings = results.map(({ name: receiver, problem }) =>
     problem === null
       ? ok({ code: 'RECEIVER_REACHED', receiver })

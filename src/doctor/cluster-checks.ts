@@ -3,7 +3,6 @@ import { CMU_PORT } from '../client-config/cmu.js'
 import { activeHsms, type Cluster } from '../clusters/cluster.js'
 import { unansweredIn } from '../clusters/discovery/region-problems.js'
 import { whyNoConnection } from '../hsm/reachability.js'
-import { summarize } from '../rotation/history/summary.js'
 import {
   caught,
   type Finding,
@@ -38,8 +37,7 @@ export const checkClusters: Check = async (job, shared) => {
 }
 
 const checkPlan = async (job: Job): Promise<Finding[]> => {
-  const { state, warnings } = await job.plan()
-  const summary = summarize(state)
+  const { summary, preview } = await job.plan()
   if (summary.problems.length > 0) return [failure({ code: 'PLAN_STOPPED', summary })]
   // A start logs in with the old password, unless it sets the store's current one.
   const locked = summary.hsmUsers.find(
@@ -53,11 +51,11 @@ const checkPlan = async (job: Job): Promise<Finding[]> => {
     ]
   }
 
-  const needed = Math.max(0, ...(state.plan?.quorums.map((quorum) => quorum.needed) ?? []))
+  const needed = Math.max(0, ...(preview?.plan.quorums.map((quorum) => quorum.needed) ?? []))
   return [
     ok({ code: 'PLAN_PASSED' }),
     ...(needed > 0 ? [notChecked({ code: 'KEYS_NOT_TRIED', needed })] : []),
-    ...warnings.map((notice) => warning({ code: 'NOTICE', notice })),
+    ...(preview?.warnings ?? []).map((notice) => warning({ code: 'NOTICE', notice })),
   ]
 }
 

@@ -7,6 +7,7 @@ import type { AwsFailure } from '../common/problems/aws.js'
 import type { DiscoveryProblem } from '../common/problems/clusters.js'
 import type { FileFault } from '../common/problems/host.js'
 import type { Notice, Problem } from '../common/problems/problem.js'
+import type { SecretPurpose } from '../common/problems/secrets.js'
 import type { Summary } from '../rotation/history/summary.js'
 
 /** What any check may come across. */
@@ -14,7 +15,7 @@ export type Caught =
   /** A rotation would stop with this problem. */
   | { code: 'PROBLEM'; problem: Problem }
   /** A rotation would show this warning. */
-  | { code: 'NOTICE'; notice: Notice | string }
+  | { code: 'NOTICE'; notice: Notice }
   | { code: 'AWS_FAILED'; failure: AwsFailure; identity?: Identity }
   | { code: 'TIMED_OUT'; limitMs: number }
   | { code: 'BUG'; error: string }
@@ -27,9 +28,12 @@ export type HostFact =
   | { code: 'STATE_PREPARED' | 'STATE_SHARED' | 'STATE_RELATIVE'; folder: string }
   | { code: 'TEMP_WRITABLE' | 'TEMP_SHARED' | 'STORE_FOLDER_SHARED'; folder: string }
 
-/** What the checks of secrets and of the store find. `what` is the secret's purpose. */
+/** What the checks of secrets and of the store find. */
 export type SecretFact =
-  | { code: 'SECRET_FOUND' | 'SECRET_STORED' | 'SECRET_PROMPTED' | 'SECRET_NOT_RUN'; what: string }
+  | {
+      code: 'SECRET_FOUND' | 'SECRET_STORED' | 'SECRET_PROMPTED' | 'SECRET_NOT_RUN'
+      purpose: SecretPurpose
+    }
   /** Its variable or file is missing, but there is a person to ask. */
   | { code: 'SECRET_PROMPTED_INSTEAD'; problem: Problem }
   | { code: 'STORE_READABLE' | 'STORE_CREATABLE'; store: string }

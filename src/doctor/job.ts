@@ -2,20 +2,22 @@ import type { AwsAccess } from '../aws/access.js'
 import type { AwsContext } from '../aws/context.js'
 import { chooseUtility, type UtilityChoice, type UtilityName } from '../clusters/choose-utility.js'
 import type { Cluster, ClusterRef } from '../clusters/cluster.js'
-import { clusterSource } from '../clusters/cluster-source.js'
 import { type Discovery, lookForCluster } from '../clusters/discovery/discovery.js'
 import type { DiscoveryScope } from '../clusters/discovery/ports.js'
 import { identitiesIn, scopeForClusters } from '../clusters/discovery/scope.js'
 import { tryOrNull } from '../common/errors.js'
 import type { UserKey } from '../common/hsm-user.js'
 import type { Notice } from '../common/problems/problem.js'
+import type { SecretPurpose } from '../common/problems/secrets.js'
 import type { Secret } from '../common/secret.js'
 import { openClient } from '../hsm/open-client.js'
 import type { LockForm } from '../locks/lock-form.js'
 import type { Notifying } from '../notifications/notify-form.js'
-import type { RotationState } from '../rotation/history/state.js'
+import type { Summary } from '../rotation/history/summary.js'
 import type { NewPassword } from '../rotation/passwords/passwords.js'
-import type { SecretForm, SecretUse } from '../secrets/secret-form.js'
+import type { Plan } from '../rotation/record/plan.js'
+import type { SecretForm } from '../secrets/secret-form.js'
+import type { SecretSources } from '../secrets/secret-source.js'
 import type { Store } from '../store/store.js'
 import type { StoreForm } from '../store/store-form.js'
 import type { Finding } from './finding.js'
@@ -23,6 +25,8 @@ import type { Finding } from './finding.js'
 /** What this host has to do, as far as the settings say. */
 export interface Job {
   readonly aws: AwsContext
+  readonly sources: SecretSources
+  readonly discover: (scope: DiscoveryScope) => Promise<Discovery>
   /** The source first. */
   readonly clusters: readonly ClusterRef[]
   readonly scope: DiscoveryScope
@@ -38,16 +42,16 @@ export interface Job {
   readonly notifying: Notifying
   /** Whether a rotation would have a person to ask. */
   readonly canAsk: boolean
-  /** Runs the checks of a plan. What would stop a start is in the state, or is thrown. */
+  /** Runs the checks of a plan. What would stop a start is in the summary, or is thrown. */
   readonly plan: () => Promise<{
-    readonly state: RotationState
-    readonly warnings: readonly (Notice | string)[]
+    readonly summary: Summary
+    readonly preview: { readonly plan: Plan; readonly warnings: readonly Notice[] } | null
   }>
 }
 
 export interface JobSecret {
   readonly form: SecretForm
-  readonly use: SecretUse
+  readonly purpose: SecretPurpose
   /** Throws if a rotation would refuse the value. */
   readonly validate?: (secret: Secret) => void
   /** The users whose current password in the store makes this secret unnecessary. */
@@ -104,10 +108,11 @@ export const startShared = (job: Job): Shared => {
 }
 
 /** Searches only the clusters' Regions, if they are all known. */
-const discover = async ({ aws, clusters, scope }: Job): Promise<Discovery | null> => {
+const discover = async (job: Job): Promise<Discovery | null> => {
+  const { clusters, scope } = job
   if (clusters.length === 0 && scope.regions.length === 0) return null
   const own = clusters.flatMap(({ region }) => region ?? [])
   const regions =
     scope.regions.length === 0 && own.length === clusters.length ? [...new Set(own)] : scope.regions
-  return clusterSource.discover(scopeForClusters({ ...scope, regions }, clusters), aws.signIn)
+  return job.discover(scopeForClusters({ ...scope, regions }, clusters))
 }

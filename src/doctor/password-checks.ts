@@ -1,6 +1,7 @@
 import { existsSync } from 'node:fs'
 import { LockstepError } from '../common/errors.js'
 import type { UserKey } from '../common/hsm-user.js'
+import type { Notify } from '../common/problems/problem.js'
 import { absolutePath } from '../host/folders.js'
 import { matchesFilter, readRotations } from '../rotation/history/history.js'
 import { summarize } from '../rotation/history/summary.js'
@@ -19,7 +20,7 @@ export const checkSecrets: Check = (job, shared) =>
       if (secret.unlessStored === undefined) return checkSecret(job, secret)
       const store = await orNull(shared.store)
       if (await hasPasswords(store, secret.unlessStored))
-        return ok({ code: 'SECRET_STORED', what: secret.use.what })
+        return ok({ code: 'SECRET_STORED', purpose: secret.purpose })
       const finding = await checkSecret(job, secret)
       // The store may have the password.
       return store === null && finding.status === 'failure'
@@ -37,18 +38,17 @@ const hasPasswords = async (
 }
 
 const checkSecret = async (
-  { aws, canAsk }: Job,
-  { form, use, validate }: JobSecret,
+  { sources, canAsk }: Job,
+  { form, purpose, validate }: JobSecret,
 ): Promise<Finding> => {
-  const { what } = use
-  if (form.kind === 'command') return notChecked({ code: 'SECRET_NOT_RUN', what })
-  if (form.kind === 'prompt' && canAsk) return ok({ code: 'SECRET_PROMPTED', what })
-  let finding = ok({ code: 'SECRET_FOUND', what })
-  const warn = (notice: string) => {
+  if (form.kind === 'command') return notChecked({ code: 'SECRET_NOT_RUN', purpose })
+  if (form.kind === 'prompt' && canAsk) return ok({ code: 'SECRET_PROMPTED', purpose })
+  let finding = ok({ code: 'SECRET_FOUND', purpose })
+  const notify: Notify = (notice) => {
     finding = warning({ code: 'NOTICE', notice })
   }
   try {
-    const secret = await secretSource(aws, { warn, mayAsk: () => false }).resolve(form, use)
+    const secret = await secretSource({ ...sources, ask: undefined, notify }).resolve(form, purpose)
     validate?.(secret)
     return finding
   } catch (error) {
@@ -88,7 +88,7 @@ export const checkStore: Check = async (job, shared) => {
 
 /** @param user one whose old password isn't in the store */
 const checkRollback = (job: Job, user: UserKey | undefined): readonly Finding[] => {
-  if (user === undefined || job.secrets.some(({ use }) => use.flag === '--current-password'))
+  if (user === undefined || job.secrets.some(({ purpose }) => purpose.kind === 'current-password'))
     return []
   // On a terminal, a start asks whether to continue.
   const finding = job.canAsk ? warning : failure

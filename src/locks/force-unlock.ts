@@ -2,6 +2,12 @@ import { LockstepError } from '../common/errors.js'
 import type { ClusterId, RotationId } from '../common/ids.js'
 import type { LockFinder } from './cluster-lock.js'
 
+/** A lock whose process may still run. `holder` is null if the item is damaged. */
+export interface UnlockQuestion {
+  readonly clusterId: ClusterId
+  readonly holder: { readonly pid: number; readonly host: string } | null
+}
+
 /** Whose locks to remove. */
 interface Unlock {
   /** Null for any rotation. */
@@ -9,7 +15,7 @@ interface Unlock {
   /** Empty for all that this host has locked. */
   readonly clusterIds: readonly ClusterId[]
   /** Is asked unless every holder is known to have ended. */
-  readonly confirm: (question: string) => Promise<boolean>
+  readonly confirm: (question: UnlockQuestion) => Promise<boolean>
 }
 
 /**
@@ -38,13 +44,7 @@ export const forceUnlock = async (
   const doubtful = leases.find(({ process }) => process !== 'gone')
   if (doubtful !== undefined) {
     const { holder, clusterId } = doubtful
-    const who =
-      holder === null ? `every rotation of ${clusterId}` : `process ${holder.pid} on ${holder.host}`
-    if (
-      !(await confirm(
-        `Has ${who} stopped? If it still runs, two rotations could change the same HSMs.`,
-      ))
-    ) {
+    if (!(await confirm({ clusterId, holder }))) {
       throw new LockstepError({ code: 'DECLINED', reason: 'unlock', clusterId, holder })
     }
   }

@@ -1,10 +1,11 @@
-import type { AwsContext } from '../aws/context.js'
-import type { Notify, Problem } from '../common/problems/problem.js'
+import type { Problem } from '../common/problems/problem.js'
 import { runShell } from '../host/shell/run-shell.js'
 import type { SecretForm } from '../secrets/secret-form.js'
-import { optionalSecrets } from '../secrets/secret-source.js'
+import { optionalSecrets, type SecretSources } from '../secrets/secret-source.js'
 import { type NotifyForm, type Notifying, parseWebhookUrl } from './notify-form.js'
 import { deliveryProblemOf, type Receiver, Undelivered } from './receiver.js'
+import { snsTopic } from './sns.js'
+import { webhook } from './webhook.js'
 
 const COMMAND_TIMEOUT_MS = 30_000
 
@@ -13,13 +14,12 @@ const COMMAND_TIMEOUT_MS = 30_000
  * unsigned messages.
  */
 export const openReceivers = async (
-  aws: AwsContext,
+  sources: SecretSources,
   { forms, key }: Notifying,
-  notify: Notify,
 ): Promise<readonly Receiver[]> => {
   const opened = forms.map((form) =>
-    openReceiver(aws, form, key).catch((error: unknown) =>
-      notify({
+    openReceiver(sources, form, key).catch((error: unknown) =>
+      sources.notify({
         code: 'RECEIVER_SKIPPED',
         receiver: nameOf(form),
         problem: deliveryProblemOf(error),
@@ -31,11 +31,11 @@ export const openReceivers = async (
 
 /** Checks receivers without sending a message. Skips those that need a command or a prompt. */
 export const checkReceivers = (
-  aws: AwsContext,
+  sources: SecretSources,
   { forms }: Notifying,
 ): Promise<{ name: string; problem: Problem | null }[]> => {
   const check = async (form: NotifyForm) => {
-    const receiver = await openReceiver(aws, form, null)
+    const receiver = await openReceiver(sources, form, null)
     return receiver.check(new AbortController().signal).finally(() => receiver.close())
   }
   const results = forms.filter(isCheckable).map(async (form) => ({
@@ -56,24 +56,18 @@ const nameOf = (form: NotifyForm): string => {
 }
 
 const openReceiver = async (
-  aws: AwsContext,
+  sources: SecretSources,
   form: NotifyForm,
   keyForm: Notifying['key'],
 ): Promise<Receiver> => {
   if (form.kind === 'command') return commandReceiver(form.command)
-  if (form.kind === 'sns') {
-    const { snsTopic } = await import('./sns.js')
-    return snsTopic(aws, form.arn, process.env)
-  }
+  if (form.kind === 'sns') return snsTopic(sources.aws, form.arn, process.env)
   // An operator who resumes a colleague's rotation may not have these secrets.
-  const fetch = async (source: SecretForm, flag: string, what: string) =>
-    (await optionalSecrets(aws).resolve(source, { flag, what })).reveal()
+  const fetch = async (source: SecretForm, kind: 'notify' | 'notify-secret') =>
+    (await optionalSecrets(sources).resolve(source, { kind })).reveal()
   const url =
-    form.url instanceof URL
-      ? form.url
-      : parseWebhookUrl((await fetch(form.url, '--notify', 'URL of a webhook')).trim())
-  const key = keyForm && (await fetch(keyForm, '--notify-secret', 'key that signs notifications'))
-  const { webhook } = await import('./webhook.js')
+    form.url instanceof URL ? form.url : parseWebhookUrl((await fetch(form.url, 'notify')).trim())
+  const key = keyForm && (await fetch(keyForm, 'notify-secret'))
   return webhook({ name: form.name, url, key }, process.env)
 }
 

@@ -38,7 +38,6 @@ export interface Receiver {
 
 /** A message didn't arrive. */
 export class Undelivered extends LockstepError {
-  override readonly name = 'Undelivered'
   /** The receiver answered, so a quick retry may succeed. */
   readonly isAnswered: boolean
   /** The same message would be refused again. */

@@ -32,7 +32,7 @@ export const formatOf = (
   if (out === undefined) return 'markdown'
   const implied = EXTENSIONS[extname(out).toLowerCase()]
   if (implied !== undefined) return implied
-  throw new LockstepError({ code: 'FORMAT_MISSING', path: out })
+  throw new LockstepError({ code: 'FORMAT_MISSING', reason: 'report', path: out })
 }
 
 /**

@@ -1,7 +1,7 @@
 import { randomInt as cryptoRandomInt } from 'node:crypto'
-import { type Advice, usageError } from '../common/errors.js'
+import { LockstepError } from '../common/errors.js'
+import type { PasswordFault } from '../common/problems/secrets.js'
 import { Secret } from '../common/secret.js'
-import { invisibleIn, mistakeIn } from './mistaken-password.js'
 
 /**
  * CMU accepts 7 to 32 characters, and CloudHSM CLI 8 to 32. Source: AWS CloudHSM User Guide,
@@ -15,70 +15,72 @@ const MAX_LENGTH = 32
 const GENERATED_LENGTH = 28
 const CLASSES = ['ABCDEFGHIJKLMNOPQRSTUVWXYZ', 'abcdefghijklmnopqrstuvwxyz', '0123456789'] as const
 
-/** The rule that a new password breaks, without showing the password. Null if it breaks none. */
-export const brokenPasswordRule = (password: Secret): string | null => {
-  const text = password.reveal()
+/** Characters that are invisible or look like a space, except the space itself. */
+const INVISIBLE =
+  /[\p{Cc}\p{Cf}\p{Cs}\p{Zl}\p{Zp}\p{Default_Ignorable_Code_Point}\u2800\ufffd]|(?! )\p{Zs}/u
+
+/** A space is invisible too at either end. */
+const OUTER_SPACE = /^ | $/
+
+const findIn = (text: string, pattern: RegExp): PasswordFault | null => {
+  const found = pattern.exec(text)
+  if (found === null) return null
+  const position = [...text.slice(0, found.index)].length + 1
+  return { rule: 'invisible', codePoint: found[0].codePointAt(0) ?? 0, position }
+}
+
+/** Finds the first character that a person who has pasted the text can't see. */
+export const findInvisible = (text: string): PasswordFault | null =>
+  findIn(text, INVISIBLE) ?? findIn(text, OUTER_SPACE)
+
+/** Finds a length, in characters, outside the limits. */
+export const findWrongLength = (text: string, min: number, max: number): PasswordFault | null => {
+  const { length } = [...text]
+  if (length < min) return { rule: 'too-short', length, limit: min }
+  return length > max ? { rule: 'too-long', length, limit: max } : null
+}
+
+const findMisreadable = (text: string): PasswordFault | null => {
   // CMU takes such a word for an option, and documents no quoting.
-  if (text.startsWith('-')) return 'begins with "-"'
-  if (text.includes(' ')) return 'contains a space'
+  if (text.startsWith('-')) return { rule: 'leading-hyphen' }
+  if (text.includes(' ')) return { rule: 'space' }
   // PKCS #11 splits `user:password` at the colon.
-  if (text.includes(':')) return 'contains ":"'
+  if (text.includes(':')) return { rule: 'colon' }
   // AWS doesn't document an encoding, so two clients may send different bytes for one letter.
-  if (invisibleIn(text) === null && /[^\x21-\x7e]/.test(text))
-    return "contains a character that isn't ASCII"
-  return impossible(text, MIN_NEW_LENGTH)
+  return /[^\x21-\x7e]/.test(text) ? { rule: 'not-ascii' } : null
 }
 
 /**
- * Refuses a new password that an HSM or its clients could misread, and text that isn't meant as a
- * password.
- * @param user for example `CU:app_crypto`
- * @throws {OperatorError} `PASSWORD_RULES`
+ * Refuses a new password that an HSM or its clients could misread.
+ * @param owner for example `CU:app_crypto`
+ * @throws {LockstepError} `PASSWORD_RULES`
  */
-export const requireNewPassword = (password: Secret, user: string): void => {
-  const subject = `the new password of ${user}`
-  refuseMistake(password, user, subject)
-  const isKeyword = ['generate', 'undefined'].includes(password.reveal())
-  const reason = isKeyword ? 'is a keyword, not a password' : brokenPasswordRule(password)
-  if (reason === null) return
-  throw rulesError(`${subject} ${reason}`, [
-    `Use ${MIN_NEW_LENGTH} to ${MAX_LENGTH} ASCII characters, without spaces, ":" or a leading "-".`,
-    { text: 'Or have one generated', flags: { 'new-password': 'generate' } },
-  ])
+export const requireNewPassword = (password: Secret, owner: string): void => {
+  const text = password.reveal()
+  const fault =
+    findInvisible(text) ??
+    findMisreadable(text) ??
+    findWrongLength(text, MIN_NEW_LENGTH, MAX_LENGTH)
+  if (fault !== null) throw new LockstepError({ code: 'PASSWORD_RULES', owner, isNew: true, fault })
 }
 
 /**
  * Refuses what no HSM can have as a password, so that it costs no failed login. It may break the
  * rules for new ones.
- * @throws {OperatorError} `PASSWORD_RULES`
+ * @throws {LockstepError} `PASSWORD_RULES`
  */
-export const requireTypable = (password: Secret, user: string): void => {
-  const subject = `the password of ${user}`
-  refuseMistake(password, user, subject)
-  const reason = impossible(password.reveal(), MIN_EXISTING_LENGTH)
-  if (reason !== null)
-    throw rulesError(`${subject} ${reason}`, ['Compare it with the one in your vault.'])
+export const requireTypable = (password: Secret, owner: string): void => {
+  const text = password.reveal()
+  const fault = findInvisible(text) ?? findWrongLength(text, MIN_EXISTING_LENGTH, MAX_LENGTH)
+  if (fault !== null)
+    throw new LockstepError({ code: 'PASSWORD_RULES', owner, isNew: false, fault })
 }
 
 /** Whether an HSM can have this password. Only such a password is ever typed into a utility. */
-export const isPossiblePassword = (password: Secret): boolean =>
-  impossible(password.reveal(), MIN_EXISTING_LENGTH) === null
-
-const refuseMistake = (password: Secret, user: string, subject: string): void => {
-  const mistake = mistakeIn(password.reveal(), user.slice(user.indexOf(':') + 1))
-  if (mistake !== null) throw rulesError(`${subject} ${mistake.reason}`, [mistake.advice])
+export const isPossiblePassword = (password: Secret): boolean => {
+  const text = password.reveal()
+  return !INVISIBLE.test(text) && findWrongLength(text, MIN_EXISTING_LENGTH, MAX_LENGTH) === null
 }
-
-const impossible = (text: string, minLength: number): string | null => {
-  const invisible = invisibleIn(text)
-  if (invisible !== null) return `has ${invisible}`
-  const { length } = [...text]
-  if (length < minLength) return `has ${length} characters, fewer than ${minLength}`
-  return length > MAX_LENGTH ? `has ${length} characters, more than ${MAX_LENGTH}` : null
-}
-
-const rulesError = (message: string, next: readonly Advice[]) =>
-  usageError('PASSWORD_RULES', message, next)
 
 /** A new password with at least one uppercase letter, one lowercase letter and one digit. */
 export const generatePassword = (

@@ -1,95 +1,76 @@
-import { statSync } from 'node:fs'
 import type { AwsContext } from '../aws/context.js'
-import { LockstepError, refusal, tryOrNull, usageError } from '../common/errors.js'
-import { printableLines } from '../common/printable.js'
-import type { Secret } from '../common/secret.js'
-import { absolutePath } from '../host/folders.js'
-import { type Ask, askOnTerminal, canAsk, fromPrompt } from '../host/terminal/prompt.js'
-import { mistakeIn } from './mistaken-password.js'
+import { TimedOut, within } from '../aws/timeout.js'
+import { LockstepError } from '../common/errors.js'
+import type { Notify } from '../common/problems/problem.js'
+import type { SecretPurpose } from '../common/problems/secrets.js'
+import { Secret } from '../common/secret.js'
 import { fromCommand, fromEnvironment, fromFile } from './read-secret.js'
-import type { SecretForm, SecretUse } from './secret-form.js'
+import type { SecretForm } from './secret-form.js'
+import { fromSecretsManager } from './secrets-manager.js'
 
+/** Fetches secrets. No error contains one. */
 export interface SecretSource {
   /**
-   * Each call prompts again, or runs the command again. No error contains the secret.
-   * @throws {OperatorError} `NO_TERMINAL`, `PASSWORDS_DIFFER`, `PASSWORD_RULES`, `SECRET_VARIABLE`,
-   *   `SECRET_FILE`, `SECRET_COMMAND`, `SECRETS_MANAGER`, `INTERRUPTED`
+   * Each call asks again, or runs the command again. If a variable or a file is missing, it asks
+   * for the secret instead, if it can.
+   * @throws {LockstepError} `NO_TERMINAL`, `SECRET_VARIABLE`, `SECRET_FILE`, `SECRET_COMMAND`,
+   *   `SECRETS_MANAGER`, and what `ask` throws
    */
-  resolve(form: SecretForm, use: SecretUse): Promise<Secret>
+  resolve(form: SecretForm, purpose: SecretPurpose): Promise<Secret>
 }
 
-interface SecretSourceOptions {
-  readonly ask?: Ask
-  /** Whether a prompt may replace a missing variable or file. */
-  readonly mayAsk?: () => boolean
-  readonly warn?: (text: string) => void
-  readonly commandTimeoutMs?: number
+/** What a `SecretSource` reads from. */
+export interface SecretSources {
+  readonly aws: AwsContext
+  readonly env: NodeJS.ProcessEnv
+  /** Asks a person. It's absent if there is none. */
+  readonly ask?: ((purpose: SecretPurpose) => Promise<string>) | undefined
+  readonly notify: Notify
 }
 
-/** Fetches secrets from the terminal, the environment, files, commands and AWS Secrets Manager. */
-export const secretSource = (
-  aws: AwsContext,
-  {
-    ask = askOnTerminal,
-    mayAsk = canAsk,
-    warn = (text) => void process.stderr.write(`${printableLines(text)}\n`),
-    commandTimeoutMs = 30_000,
-  }: SecretSourceOptions = {},
-): SecretSource => {
-  const fetch = async (form: SecretForm, use: SecretUse): Promise<Secret> => {
-    if (form.kind === 'prompt') return fromPrompt(use, ask)
-    if (form.kind === 'env') return fromEnvironment(form.name, use)
-    if (form.kind === 'file') return fromFile(form.path, use, warn)
-    if (form.kind === 'command') return fromCommand(form.command, use, commandTimeoutMs)
-    // The AWS SDK is slow to load.
-    const { fromSecretsManager } = await import('./secrets-manager.js')
-    return fromSecretsManager(aws, form.id, form.key, use)
-  }
-  return {
-    async resolve(form, use) {
-      const secret = await fetch(form, use).catch((error: Error) => {
-        if (!['env', 'file'].includes(form.kind) || !mayAsk()) throw error
-        warn(`Warning: ${error.message}`)
-        return fromPrompt(use, ask)
-      })
-      if (use.ofUser) checkPassword(secret.reveal(), use, warn)
-      return secret
-    },
+const COMMAND_TIMEOUT_MS = 30_000
+
+const fetchSecret = async (
+  { aws, env, ask, notify }: SecretSources,
+  form: SecretForm,
+  purpose: SecretPurpose,
+  commandTimeoutMs = COMMAND_TIMEOUT_MS,
+): Promise<Secret> => {
+  switch (form.kind) {
+    case 'prompt':
+      if (ask === undefined) throw new LockstepError({ code: 'NO_TERMINAL', purpose })
+      return new Secret(await ask(purpose))
+    case 'env':
+      return fromEnvironment(form.name, purpose, env)
+    case 'file':
+      return fromFile(form.path, purpose, notify)
+    case 'command':
+      return fromCommand(form.command, purpose, commandTimeoutMs)
+    case 'secretsmanager':
+      return fromSecretsManager(aws, form, purpose)
   }
 }
 
-/**
- * Variables whose name ends in `_FILE` have the path of a password, and some env files keep their
- * quotes.
- */
-const checkPassword = (text: string, use: SecretUse, warn: (text: string) => void): void => {
-  if (isPathOfFile(text)) {
-    throw usageError('PASSWORD_RULES', `the ${use.what} is the path of a file`, [
-      `To read the password from a file, give ${use.flag} the form file:PATH.`,
-    ])
-  }
-  if (/^(["'`]).+\1$/.test(text) && mistakeIn(text, '') === null) {
-    warn(`Warning: the ${use.what} is in quotes, which count as part of it`)
-  }
-}
-
-/** A plain word may be a password, and by chance the name of a file. */
-const isPathOfFile = (text: string): boolean =>
-  /[/.]/.test(text) && tryOrNull(() => statSync(absolutePath(text)).isFile()) === true
+/** Fetches secrets from a person, the environment, files, commands and AWS Secrets Manager. */
+export const secretSource = (sources: SecretSources): SecretSource => ({
+  resolve: (form, purpose) =>
+    fetchSecret(sources, form, purpose).catch((error: unknown) => {
+      if (sources.ask === undefined || !(error instanceof LockstepError)) throw error
+      const { problem } = error
+      if (problem.code !== 'SECRET_VARIABLE' && problem.code !== 'SECRET_FILE') throw error
+      sources.notify({ code: 'ASKING_INSTEAD', problem })
+      return fetchSecret(sources, { kind: 'prompt' }, purpose)
+    }),
+})
 
 /**
- * For secrets that a run can do without: it never prompts for a missing one, and doesn't wait long
- * for a lost Region. Also throws `SECRET_LATE`.
+ * Fetches secrets that a run can do without. It never asks for a missing one, and doesn't wait long
+ * for a lost Region: then it throws `SECRET_LATE`.
  */
-export const optionalSecrets = (aws: AwsContext, timeoutMs = 5_000): SecretSource => {
-  const secrets = secretSource(aws, { mayAsk: () => false, commandTimeoutMs: timeoutMs })
-  return {
-    resolve: async (form, use) => {
-      const { within } = await import('../aws/timeout.js')
-      return within(timeoutMs, () => secrets.resolve(form, use)).catch((error: Error) => {
-        if (error instanceof LockstepError) throw error
-        throw refusal('SECRET_LATE', `can't read ${use.flag}: ${error.message}`)
-      })
-    },
-  }
-}
+export const optionalSecrets = (sources: SecretSources, timeoutMs = 5_000): SecretSource => ({
+  resolve: (form, purpose) =>
+    within(timeoutMs, () => fetchSecret(sources, form, purpose, timeoutMs)).catch((error) => {
+      if (!(error instanceof TimedOut)) throw error
+      throw new LockstepError({ code: 'SECRET_LATE', purpose, timeoutMs })
+    }),
+})

@@ -1,10 +1,10 @@
 import { stat } from 'node:fs/promises'
-import { LockstepError, usageError } from '../common/errors.js'
+import { LockstepError } from '../common/errors.js'
 import { sameName, type UserKey, userName } from '../common/hsm-user.js'
 import type { ClusterId } from '../common/ids.js'
 import type { Notice } from '../common/problems/problem.js'
 import type { Secret } from '../common/secret.js'
-import { cutShort, hideRest } from '../common/text.js'
+import { hideRest } from '../common/text.js'
 import { faultOf } from '../host/files/file-error.js'
 import { requireReplaceable, writeAtomically } from '../host/files/write-atomically.js'
 import { absolutePath } from '../host/folders.js'
@@ -27,21 +27,6 @@ export const parseDestination = (text: string): Destination => {
   const [, kind, value = ''] = /^(\w+):(.*\S.*)$/s.exec(text) ?? []
   if (kind === 'command' || (kind === 'file' && value !== '-')) return { kind, value }
   throw new LockstepError({ code: 'TO_MALFORMED', shown: hideRest(text) })
-}
-
-/** @throws {LockstepError} `FLAG_MISSING` unless there is exactly one */
-export const onlyUser = (users: readonly UserKey[]): UserKey => {
-  const [user] = users
-  if (user !== undefined && users.length === 1) return user
-  throw usageError(
-    'FLAG_MISSING',
-    user === undefined ? '--user is missing' : '--user must name one user',
-    [
-      user === undefined
-        ? 'Name the user, for example with --user CU:app_crypto.'
-        : { text: `Choose one of ${cutShort(users)}`, flags: { user } },
-    ],
-  )
 }
 
 interface PasswordRequest {

@@ -1,24 +1,29 @@
-import { usageError } from '../common/errors.js'
-import { hideRest } from '../common/text.js'
+import { LockstepError } from '../common/errors.js'
 
-/** The value of `--store`. An `id` is a name or an ARN, and may contain `{user}` and `{family}`. */
+/**
+ * Where passwords are kept. An `id` is a name or an ARN, and may contain `{user}` and `{family}`.
+ */
 export type StoreForm =
   | { readonly kind: 'file'; readonly path: string }
   | { readonly kind: 'secretsmanager'; readonly id: string }
   | { readonly kind: 'command'; readonly command: string }
 
-/** @throws {OperatorError} `STORE_MALFORMED_NAME` */
+/**
+ * Reads `file:PATH`, `secretsmanager:ID` or `command:CMD`.
+ * @throws {LockstepError} `STORE_MALFORMED_NAME`
+ */
 export const parseStoreForm = (text: string): StoreForm => {
   const [, kind, rest = ''] = /^(\w+):(.*\S.*)$/s.exec(text) ?? []
   if (kind === 'file') return { kind, path: rest }
   if (kind === 'command') return { kind, command: rest }
-  if (kind !== 'secretsmanager') {
-    throw usageError('STORE_MALFORMED_NAME', `--store "${hideRest(text)}" isn't a store`, [
-      'Use secretsmanager:ID, file:PATH or command:CMD.',
-    ])
-  }
+  const code = 'STORE_MALFORMED_NAME'
+  if (kind !== 'secretsmanager') throw new LockstepError({ code, reason: 'form' })
   if (!rest.includes('#')) return { kind, id: rest }
-  throw usageError('STORE_MALFORMED_NAME', `--store "${text}" names a key of a secret`, [
-    { text: 'Use the whole secret', flags: { store: text.replace(/#.*/s, '') } },
-  ])
+  throw new LockstepError({ code, reason: 'key', id: rest.replace(/#.*/s, '') })
+}
+
+/** The inverse of `parseStoreForm`. */
+export const formatStoreForm = (form: StoreForm): string => {
+  if (form.kind === 'file') return `file:${form.path}`
+  return form.kind === 'command' ? `command:${form.command}` : `secretsmanager:${form.id}`
 }

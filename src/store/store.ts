@@ -102,7 +102,7 @@ interface SecretsManagerOnly {
  * the first. Every change is a compare-and-set: it names the version that has the label now, and
  * returns false if another version has it. It returns true only after reading the change back.
  * Repeating the last change, or discarding when nothing is pending, returns true. Every method
- * throws `OperatorError` if the store can't be read or written. Calls may overlap.
+ * throws `LockstepError` if the store can't be read or written. Calls may overlap.
  */
 export interface Store extends Partial<SecretsManagerOnly> {
   /** Where it is, for messages. */

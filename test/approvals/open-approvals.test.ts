@@ -4,7 +4,7 @@ import { openApprovals } from '../../src/approvals/open-approvals.js'
 import type { DirectorySigner, ProgramSigner, Signer } from '../../src/approvals/signers.js'
 import type { SigningRequest } from '../../src/approvals/signing-request.js'
 import { messageOf } from '../../src/cli/catalog/catalog.js'
-import { refusal } from '../../src/common/errors.js'
+import { LockstepError } from '../../src/common/errors.js'
 import { sha256 } from '../../src/common/sha256.js'
 import type { Answer, ApprovalToken, HsmSession, RefusalReason } from '../../src/hsm/hsm-client.js'
 import { isSignedBy, keysOf } from '../helpers/rsa-keys.js'
@@ -31,15 +31,28 @@ const SUBJECT = {
 } as unknown as Subject
 
 const program: ProgramSigner = { sign: async (request, name) => signedBy(name, request) }
-const failing: ProgramSigner = { sign: () => Promise.reject(refusal('SIGNER_FAILED', 'exit 3')) }
+const failing: ProgramSigner = {
+  sign: () =>
+    Promise.reject(new LockstepError({ code: 'SIGNER_FAILED', reason: 'ended', ending: 'exit 3' })),
+}
 const hanging: ProgramSigner = {
   sign: (_request, _name, signal) =>
     new Promise((_, reject) =>
-      signal.addEventListener('abort', () => reject(refusal('SIGNER_FAILED', 'killed'))),
+      signal.addEventListener('abort', () =>
+        reject(new LockstepError({ code: 'SIGNER_FAILED', reason: 'ended', ending: 'killed' })),
+      ),
     ),
 }
 const unwritable: DirectorySigner = {
-  post: () => Promise.reject(refusal('REQUEST_UNWRITABLE', 'no folder')),
+  post: () =>
+    Promise.reject(
+      new LockstepError({
+        code: 'REQUEST_UNWRITABLE',
+        reason: 'requests',
+        path: 'no folder',
+        fault: { errno: 'ENOENT', syscall: 'mkdir' },
+      }),
+    ),
 }
 
 /** A directory in which `files` says what there is at each poll, counted from 1. */

@@ -1,16 +1,18 @@
 import { expect, test } from '@jest/globals'
-import { exitCodeOfError, renderError, reportOf } from '../../src/cli/error-report.js'
-import { refusal } from '../../src/common/errors.js'
-import { wrap } from '../../src/host/terminal/wrap.js'
+import { explainError } from '../../src/cli/advice/advise.js'
+import { NO_LINE } from '../../src/cli/advice/command-line.js'
+import { nextSteps, renderError } from '../../src/cli/error-report.js'
+import { wrap } from '../../src/cli/terminal/wrap.js'
 
 test('an error wraps its sentences, shows each command whole on its own line, and ends with its code', () => {
-  const error = refusal('SOME_CODE', 'the session of profile "prod" has expired', [
+  const advice = [
     'Check the name.',
     { text: 'Sign in again', command: 'aws sso login --profile prod --no-browser' },
     { text: 'Or use another profile', flags: { profile: 'a' } },
     { text: 'Or use another profile', flags: { profile: 'b' } },
-  ])
-  const report = reportOf(error, ({ profile }) => `lockstep doctor --profile ${profile}`)
+  ]
+  const next = nextSteps(advice, ({ profile }) => `lockstep doctor --profile ${profile}`)
+  const report = { code: 'SOME_CODE', message: 'the session of profile "prod" has expired', next }
   expect(wrap(renderError(report), 30).split('\n')).toEqual([
     'Error: the session of profile',
     '"prod" has expired',
@@ -24,10 +26,7 @@ test('an error wraps its sentences, shows each command whole on its own line, an
   ])
 })
 
-test('an error that is no OperatorError is reported as a bug, with exit code 1', () => {
-  const error = new TypeError('x is undefined')
-  expect([exitCodeOfError(error), renderError(reportOf(error))]).toEqual([
-    1,
-    expect.stringMatching(/bug.*UNEXPECTED$/s),
-  ])
+test('an error that is no LockstepError is reported as a bug, with exit code 1', () => {
+  const { exitCode, report } = explainError(new TypeError('x is undefined'), NO_LINE)
+  expect([exitCode, renderError(report)]).toEqual([1, expect.stringMatching(/bug.*UNEXPECTED$/s)])
 })

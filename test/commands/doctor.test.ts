@@ -157,7 +157,9 @@ test('on a terminal, SSH without tmux and a missing password are warnings', asyn
       env: { ...place.env, SSH_CONNECTION: '192.0.2.1 1 192.0.2.2 22', NO_COLOR: '1' },
     },
   )
-  expect(screen).toMatch(/! a rotation pauses .*\s+Work in tmux:\s+tmux new.*\s+! .*NOT_THERE/)
+  expect(screen).toMatch(
+    /! a rotation pauses .*\s+Work in tmux:\s+tmux new.*\s+! .*variable .* isn't set/,
+  )
   expect(screen).toContain('No problems found.')
   expect(exitCode).toBe(0)
 })

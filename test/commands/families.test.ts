@@ -1,10 +1,10 @@
 import { readdir, readFile, writeFile } from 'node:fs/promises'
 import { dirname, join, resolve } from 'node:path'
 import { beforeEach, expect, test } from '@jest/globals'
-import { readFamilies } from '../../src/cli/families/families.js'
 import type { Cluster } from '../../src/clusters/cluster.js'
 import type { Sha256 } from '../../src/common/ids.js'
 import type { DiscoveryProblem } from '../../src/common/problems/clusters.js'
+import { parseFamiliesFile } from '../../src/family/file/parse-file.js'
 import { awsFailure } from '../helpers/aws-failure.js'
 import { clusterOf, hsmOf, MemoryClusterSource, twoClones } from '../helpers/clusters.js'
 import { run } from '../helpers/run-command.js'
@@ -29,6 +29,12 @@ const init = (
   problems: DiscoveryProblem[] = [],
 ) =>
   run(['families', 'init', ...words, `--file=${path}`], new MemoryClusterSource(clusters, problems))
+/** The families that were written, with their text. */
+const readFamilies = async (file: string) =>
+  parseFamiliesFile(file, await readFile(file, 'utf8')).map(({ name, text }) => ({
+    name,
+    settings: text,
+  }))
 const commandsIn = (text: string) => text.match(/(?<=^#? +lockstep ).*(?= --file)/gm)
 
 test('families init with a name and a user writes a complete family, and prints the next commands', async () => {
@@ -42,7 +48,8 @@ test('families init with a name and a user writes a complete family, and prints 
       admin: 'admin',
       'admin-password': 'prompt',
       'new-password': 'generate',
-      store: `file:${dirname(path)}/payments.age`,
+      store: 'file:payments.age',
+      every: '90d',
     },
   ])
   expect(commandsIn(stdout)).toEqual(['doctor payments'])

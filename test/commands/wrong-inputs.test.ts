@@ -41,7 +41,6 @@ const WRONG: Readonly<Record<string, readonly string[]>> = {
     `${ALL} --bake-time 5min`,
     `${ALL} --response-timeout 2h`,
   ],
-  'PLACEHOLDER 2': [`${ALL} --reason TEXT`, 'rotate rollback --ticket <ticket>'],
   'LOCK_MALFORMED 2': [`${ALL} --lock redis:x`],
   'LITERAL_SECRET 2': [
     `${NEW} ${LITERAL}`,
@@ -56,7 +55,8 @@ const WRONG: Readonly<Record<string, readonly string[]>> = {
   'NO_TERMINAL 2': [`${NEW} prompt`],
   'PLAN_MALFORMED 2': ['rotate start --plan HERE/notes.txt'],
   'PLAN_UNREADABLE 2': ['rotate start --plan HERE/none.json'],
-  'OUT_UNWRITABLE 2': [`rotate plan ${WHAT} --out HERE/notes.txt`],
+  'OUT_UNWRITABLE 2': [`rotate plan ${WHAT} --out HERE/notes.txt --format json`],
+  'FORMAT_MISSING 2': [`rotate plan ${WHAT} --out HERE/plan.html`],
   'ROTATION_MALFORMED 2': ['rotate rollback --rotation last'],
   'NO_ROTATION 3': ['rotate status', 'rotate status --rotation r-20260301-031500-none'],
   'STORE_MISSING 3': [`rotate resume ${STORE}`],

@@ -1,7 +1,7 @@
 import { readFile } from 'node:fs/promises'
 import { expect, test } from '@jest/globals'
-import { rotationState } from '../../src/cli/inputs/locks.js'
-import { parseAdmin } from '../../src/common/hsm-user.js'
+import { SignIn } from '../../src/aws/sign-in/credentials.js'
+import { openContext } from '../../src/family/services/open-services.js'
 import { US } from '../helpers/events.js'
 import { openSecretSite, SecretId } from '../helpers/secret-site.js'
 import { BATCH_USER, endOf, openSite, type Site } from '../helpers/site.js'
@@ -73,12 +73,15 @@ test.each([
 
 test("a rehearsal's failed logins are counted apart from those of a real cluster with the same ID", async () => {
   await using site = await openSite({})
-  const flags = { 'endpoint-url': site.fleet.ready.endpoint }
   process.env['LOCKSTEP_STATE_DIR'] = `${site.storePath}.state`
-  const practice = (await rotationState(flags, 'cmu', () => {})).failedLogins
-  const real = (await rotationState({ 'endpoint-url': 'https://aws.example' }, 'cmu', () => {}))
-    .failedLogins
-  const [admin, target] = [parseAdmin('admin'), { id: US.clusterId, clusterId: US.clusterId }]
+  const countsAt = (endpointUrl: string) =>
+    openContext({ endpointUrl }, {}, new SignIn()).services.openFailedLogins()
+  const practice = await countsAt(site.fleet.ready.endpoint)
+  const real = await countsAt('https://aws.example')
+  const [admin, target] = [
+    { type: 'CO', name: 'admin' } as const,
+    { id: US.clusterId, clusterId: US.clusterId },
+  ]
   await practice.update(admin, target, (failures) => ({ ...failures, refused: 1 }))
   expect([await practice.read(admin, target), await real.read(admin, target)]).toMatchObject([
     { refused: 1 },

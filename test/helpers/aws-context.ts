@@ -1,5 +1,6 @@
 import { AwsContext, type Source } from '../../src/aws/context.js'
 import { SignIn } from '../../src/aws/sign-in/credentials.js'
+import type { SecretSources } from '../../src/secrets/secret-source.js'
 
 /**
  * AWS with the credentials of the environment. Resources need an ARN, unless `source` has a Region.
@@ -10,3 +11,11 @@ export const awsContext = (source: Partial<Source> = {}): AwsContext =>
     region: async () => null,
     ...source,
   })
+
+/** The sources of secrets of a run without a person. */
+export const secretSources = (changes: Partial<SecretSources> = {}): SecretSources => ({
+  aws: awsContext(),
+  env: process.env,
+  notify: () => undefined,
+  ...changes,
+})

@@ -1,6 +1,5 @@
 import { ApiFailure } from '../../src/aws/failure.js'
 import type { Cluster, Hsm } from '../../src/clusters/cluster.js'
-import type { clusterSource } from '../../src/clusters/cluster-source.js'
 import type { Discovery } from '../../src/clusters/discovery/discovery.js'
 import { groupDiscovery } from '../../src/clusters/discovery/discovery.js'
 import type { CloudHsmApi, DiscoveryScope } from '../../src/clusters/discovery/ports.js'
@@ -121,4 +120,7 @@ export class MemoryAws implements Aws {
   }
 }
 
-export type ClusterSource = typeof clusterSource
+/** What a command's search of AWS finds. */
+export interface ClusterSource {
+  discover(scope: DiscoveryScope): Promise<Discovery>
+}

@@ -1,5 +1,6 @@
+import type { Advice } from '../../src/cli/advice/advice.js'
 import { exitCodeOf, formatNotice, wordsFor } from '../../src/cli/catalog/catalog.js'
-import { type Advice, LockstepError } from '../../src/common/errors.js'
+import { LockstepError } from '../../src/common/errors.js'
 import type { Notify } from '../../src/common/problems/problem.js'
 
 /** An error as the catalog words it. */

@@ -1,5 +1,4 @@
 import { NO_LOCATIONS } from '../../src/aws/location.js'
-import type { CommandLine } from '../../src/cli/advice/command-line.js'
 import type { KnownCluster } from '../../src/clusters/cluster.js'
 import type { UserKey } from '../../src/common/hsm-user.js'
 import type { RotationId } from '../../src/common/ids.js'
@@ -38,16 +37,6 @@ export const OWNER: Owner = {
 export const hsmOf = (where: Where, index: number): Where => ({
   ...where,
   hsmIds: where.hsmIds.slice(index, index + 1),
-})
-
-export const lineOf = (
-  command: string,
-  flags = '',
-  family: string | null = 'payments',
-): CommandLine => ({
-  command,
-  family,
-  flags: flags.split(' ').filter(Boolean),
 })
 
 const RECORD: PendingRecord = {

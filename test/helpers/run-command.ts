@@ -3,7 +3,7 @@ import { fileURLToPath } from 'node:url'
 import { jest } from '@jest/globals'
 import { Config } from '@oclif/core'
 import { runCommand } from '@oclif/test'
-import { clusterSource } from '../../src/clusters/cluster-source.js'
+import { OpenServices } from '../../src/family/services/open-services.js'
 import type { ClusterSource } from './clusters.js'
 
 const root = join(dirname(fileURLToPath(import.meta.url)), '../../..')
@@ -36,7 +36,11 @@ const compiledCommands = async (): Promise<Config> => {
 export const run = async (argv: readonly string[], source?: ClusterSource): Promise<Ended> => {
   const replaced =
     source &&
-    jest.spyOn(clusterSource, 'discover').mockImplementation((...args) => source.discover(...args))
+    jest
+      .spyOn(OpenServices.prototype, 'discoverIn')
+      .mockImplementation((scope) => source.discover(scope))
+  // A command removes the variables that secrets come from.
+  const env = { ...process.env }
   try {
     process.exitCode = undefined
     // In test mode, oclif warns about a parse error some ticks later, which would end up in the
@@ -52,6 +56,7 @@ export const run = async (argv: readonly string[], source?: ClusterSource): Prom
     }
   } finally {
     replaced?.mockRestore()
+    Object.assign(process.env, env)
     process.exitCode = undefined
   }
 }

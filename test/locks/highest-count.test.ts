@@ -1,13 +1,13 @@
 import { expect, test } from '@jest/globals'
-import { optionNamed } from '../../src/cli/options/table.js'
 import type { LockstepError } from '../../src/common/errors.js'
 import type { HsmUser } from '../../src/common/hsm-user.js'
+import { LOCKOUT_LIMITS } from '../../src/family/settings.js'
 import type { Target } from '../../src/hsm/target.js'
 import { failuresSchema } from '../../src/locks/failed-logins/failures.js'
 import { LoginGate } from '../../src/locks/failed-logins/login-gate.js'
 import { US } from '../helpers/events.js'
 
-const [, HIGHEST_LIMIT = 0] = optionNamed('lockout-limit')?.range ?? []
+const HIGHEST_LIMIT = LOCKOUT_LIMITS.max
 const forged = failuresSchema.parse({ refused: 1000, unanswered: 1000, refusedAt: null })
 const target: Target = { ...US, id: US.clusterId, hsms: [], ignored: [] }
 

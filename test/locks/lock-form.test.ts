@@ -19,9 +19,7 @@ test.each([
 })
 
 test("a --lock without Region is refused with the flag for the source's Region", async () => {
-  const { code, next } = await operatorErrorOf(() =>
-    parseLockForm('dynamodb:locks', '--lock', 'eu-west-1'),
-  )
+  const { code, next } = await operatorErrorOf(() => parseLockForm('dynamodb:locks', 'eu-west-1'))
   expect([code, next]).toMatchObject([
     'LOCK_MALFORMED',
     [{ flags: { lock: 'dynamodb:eu-west-1/locks' } }],
@@ -36,6 +34,6 @@ test.each([
 ])('--lock %s is refused', async (text) => {
   expect(await operatorErrorOf(() => parseLockForm(text))).toMatchObject({
     code: 'LOCK_MALFORMED',
-    message: expect.stringContaining('invalid --lock'),
+    message: expect.stringContaining("--lock doesn't name a table"),
   })
 })

@@ -2,7 +2,9 @@ import { advise, errorOf } from '../../src/cli/advice/advise.js'
 import { adviseApplications } from '../../src/cli/advice/applications.js'
 import type { ErrorReport } from '../../src/cli/error-report.js'
 import { LockstepError } from '../../src/common/errors.js'
+import { parseSettings } from '../../src/family/settings.js'
 import type { Summary } from '../../src/rotation/history/summary.js'
+import { lineOf } from '../helpers/command-line.js'
 import { FOREIGN } from '../helpers/mutations.js'
 import { FAMILY } from '../world/command.js'
 import type { Machine } from '../world/machine.js'
@@ -69,10 +71,10 @@ export class Limits implements Observer {
     command: string,
     flags: readonly string[],
   ): ErrorReport | null {
-    const line = { command: `rotate ${command}`, family: FAMILY, flags }
+    const line = lineOf(`rotate ${command}`, flags, FAMILY)
     const isRefusal = result instanceof LockstepError
     const advice = isRefusal ? errorOf(result.problem, line) : advise(result, line)
-    const settings = { user: this.world.userKeys }
+    const settings = parseSettings({ user: this.world.userKeys })
     const steps = [
       ...(advice?.next ?? []),
       ...(isRefusal ? [] : adviseApplications(result, line, settings)),

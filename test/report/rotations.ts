@@ -17,6 +17,7 @@ import type {
 } from '../../src/rotation/journal/events.js'
 import { NO_PROGRESS, type PendingRecord } from '../../src/rotation/record/pending-record.js'
 import { twoClones } from '../helpers/clusters.js'
+import { lineOf } from '../helpers/command-line.js'
 
 // Hand-made journals of CU:app on two clones: A has three HSMs, B has two.
 
@@ -141,7 +142,7 @@ export const reportAfter = (events: readonly RotationEvent[], finding: Finding =
     sha256: 'c'.repeat(64),
     lines: events.length,
   }
-  const { error } = documentOf(summary, { command: 'report', family: 'payments', flags: [] })
+  const { error } = documentOf(summary, lineOf('report', [], 'payments'))
   return reportOf(
     { state, summary, evidence },
     {

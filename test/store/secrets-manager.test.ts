@@ -12,14 +12,14 @@ import { connectToSecret } from '../../src/aws/secrets-manager.js'
 import { onSecret } from '../../src/cli/catalog/secret-advice.js'
 import type { UserKey } from '../../src/common/hsm-user.js'
 import type { ClusterId } from '../../src/common/ids.js'
-import { parseSecretForm } from '../../src/secrets/secret-form.js'
+import * as parse from '../../src/family/values.js'
 import { secretSource } from '../../src/secrets/secret-source.js'
 import { AwsSecret } from '../../src/store/secrets-manager/aws-secret.js'
 import {
   type SecretsOptions,
   secretsManagerStore,
 } from '../../src/store/secrets-manager/secrets-manager-store.js'
-import { awsContext } from '../helpers/aws-context.js'
+import { awsContext, secretSources } from '../helpers/aws-context.js'
 import { messageFrom, operatorErrorOf, shownParts } from '../helpers/errors.js'
 import { type Answer, startSecretsServer } from '../helpers/secrets-server.js'
 import { APP, idOf, passwordsOf, stateOf, versionOf } from '../helpers/stores.js'
@@ -89,12 +89,12 @@ test('after a rotation, applications and secretsmanager:ID#password read the new
     lockstep: expect.not.stringContaining('TEST-SECRET'),
   })
   expect(await stages()).toEqual(['AWSCURRENT', 'AWSPREVIOUS'])
-  const form = parseSecretForm(
+  const form = parse.secret(
     `secretsmanager:${(await aws.send(new GetSecretValueCommand({ SecretId }))).ARN}#password`,
-    '--password',
+    { setting: 'password' },
   )
   expect(
-    (await secretSource(awsContext()).resolve(form, { flag: '--password', what: '' })).reveal(),
+    (await secretSource(secretSources()).resolve(form, { kind: 'password', users: [] })).reveal(),
   ).toBe('TEST-SECRET-new')
 })
 

@@ -1,11 +1,12 @@
 import { expect, test } from '@jest/globals'
 import { explainDifference } from '../../src/cli/advice/users-commands.js'
-import type { Settings } from '../../src/cli/options/settings.js'
 import { renderUsers } from '../../src/cli/views/users.js'
 import type { HsmUser } from '../../src/common/hsm-user.js'
 import type { ClusterId } from '../../src/common/ids.js'
+import { parseSettings, type SettingsText } from '../../src/family/settings.js'
 import { findDrift } from '../../src/users/drift.js'
 import { userList } from '../../src/users/list.js'
+import { lineOf } from '../helpers/command-line.js'
 import { ADMIN, app, listsOf } from './lists.js'
 
 const driftOf = (...lists: HsmUser[][]) =>
@@ -37,7 +38,7 @@ test('users can be missing on the first HSM too, and admins come first', () => {
   ])
 })
 
-test.each<[string, Settings, HsmUser[], string | null]>([
+test.each<[string, SettingsText, HsmUser[], string | null]>([
   [
     'the store has it',
     { store: 'file:a', user: ['CU:App'] },
@@ -60,8 +61,8 @@ test.each<[string, Settings, HsmUser[], string | null]>([
 ])('a missing user gets a command that works if %s', (_, family, others, command) => {
   const lists = listsOf([ADMIN, app()], [ADMIN, ...others])
   const context = {
-    line: { command: 'users drift', family: 'payments', flags: [] },
-    family,
+    line: lineOf('users drift'),
+    settings: parseSettings(family, { name: 'payments' }),
     utility: 'cmu',
   } as const
   const [advice] = findDrift(lists, 5).map((difference) =>

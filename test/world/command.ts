@@ -1,10 +1,10 @@
 import { NO_LOCATIONS } from '../../src/aws/location.js'
-import { optionNamed } from '../../src/cli/options/table.js'
 import type { UserKey } from '../../src/common/hsm-user.js'
 import type { RotationId } from '../../src/common/ids.js'
 import { HOOKS } from '../../src/common/problems/rotation.js'
 import type { Secret } from '../../src/common/secret.js'
 import type { Stage } from '../../src/common/stages.js'
+import { DEFAULTS } from '../../src/family/settings.js'
 import { concludeRotation } from '../../src/rotation/conclude.js'
 import { readDue } from '../../src/rotation/due.js'
 import type { RunOptions } from '../../src/rotation/engine/ports.js'
@@ -166,7 +166,7 @@ const runOptions = (world: World, line: CommandLine): RunOptions => ({
   pauseBefore: (line.last('pause-before') ?? null) as Stage | null,
   bakeMs: line.milliseconds('bake-time'),
   drainMs: line.milliseconds('wait-for-drain'),
-  lockoutLimit: Number(line.last('lockout-limit') ?? optionNamed('lockout-limit')?.default),
+  lockoutLimit: Number(line.last('lockout-limit') ?? DEFAULTS.lockoutLimit),
   retry: line.has('retry'),
   dryRun: line.has('dry-run'),
 })

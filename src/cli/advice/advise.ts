@@ -1,4 +1,3 @@
-import type { ExitCode } from '../../common/errors.js'
 import { LockstepError } from '../../common/errors.js'
 import { groupBy } from '../../common/group-by.js'
 import { isClusterId, isHsmId, isRegionName } from '../../common/ids.js'
@@ -11,8 +10,8 @@ import { TARGET_ROWS } from '../catalog/rotation/target-rows.js'
 import { step } from '../catalog/row.js'
 import { Situation } from '../catalog/situation.js'
 import type { ErrorReport, NextStep } from '../error-report.js'
-import { exitCodeOfError, reportOf } from '../error-report.js'
-import type { CommandLine } from './command-line.js'
+import { EXIT, type ExitCode } from './advice.js'
+import { type CommandLine, NO_LINE } from './command-line.js'
 import { exitCodeOfRotation } from './exit-code.js'
 
 /** The first line of `message` is a fragment; sentences may follow. */
@@ -48,13 +47,24 @@ export const errorOf = (
   exitCode: exitCodeOf(problem),
 })
 
+/** The report of a problem, without its exit code. */
+export const reportOfProblem = (
+  problem: Problem,
+  line: CommandLine,
+  others: readonly Problem[] = [],
+): ErrorReport => explain(problem, new Situation(null, line, [problem, ...others]))
+
 /** The report and the exit code for anything that a command has thrown. */
 export const explainError = (
   error: Error,
   line: CommandLine,
 ): { readonly report: ErrorReport; readonly exitCode: ExitCode } => {
-  if (!(error instanceof LockstepError))
-    return { report: reportOf(error), exitCode: exitCodeOfError(error) }
+  if (!(error instanceof LockstepError)) {
+    return {
+      report: { code: 'UNEXPECTED', message: error.message, next: [] },
+      exitCode: EXIT.unexpected,
+    }
+  }
   const { exitCode, ...report } = errorOf(error.problem, line, error.others)
   return { report, exitCode }
 }
@@ -69,7 +79,7 @@ export const documentOf = (summary: Summary, line: CommandLine): RotationDocumen
 
 /** The first line of a problem's message. */
 export const headlineOf = (problem: Problem): string =>
-  rowOf(problem).message(problem, new Situation(null, { command: '', family: null, flags: [] }))[0]
+  rowOf(problem).message(problem, new Situation(null, NO_LINE))[0]
 
 const explain = (problem: Problem, situation: Situation, verbose = true): ErrorReport => {
   const { summary } = situation

@@ -1,21 +1,17 @@
 import { existsSync } from 'node:fs'
-import type { FlagChanges } from '../../common/errors.js'
 import { groupBy } from '../../common/group-by.js'
 import { cutShort } from '../../common/text.js'
+import { userKeysIn } from '../../family/members.js'
+import type { Settings } from '../../family/settings.js'
 import type { PasswordState } from '../../rotation/history/state.js'
 import type { Summary } from '../../rotation/history/summary.js'
 import { isClusterSkipped } from '../../rotation/record/skips.js'
+import { formatStoreForm } from '../../store/store-form.js'
 import { step } from '../catalog/row.js'
 import { Situation } from '../catalog/situation.js'
 import type { NextStep } from '../error-report.js'
+import type { FlagChanges } from './advice.js'
 import { type CommandLine, formatCommand, typedValues } from './command-line.js'
-
-/** The flags after the family's settings were applied. */
-export interface StoreSettings {
-  readonly store?: string | undefined
-  readonly user?: readonly string[] | undefined
-  readonly 'before-change'?: string | undefined
-}
 
 type Cluster = Summary['clusters'][number]
 
@@ -29,7 +25,7 @@ const STORE_HAS_MOVED_ON = ['TAKEN_OVER', 'RECORD_MISSING', 'JOURNAL_MODIFIED']
 interface Context {
   readonly summary: Summary
   readonly line: CommandLine
-  readonly settings: StoreSettings
+  readonly settings: Settings
   /** The clusters, by the password that their applications need. */
   readonly byNeed: ReadonlyMap<Need, readonly Cluster[]>
 }
@@ -40,7 +36,7 @@ type Alternate = NonNullable<Summary['alternate']>
 export const adviseApplications = (
   summary: Summary,
   line: CommandLine,
-  settings: StoreSettings,
+  settings: Settings,
 ): NextStep[] => {
   const { outcome, repeat, problems, alternate } = summary
   if (problems[0]?.code === 'OWNER_MAY_BE_RUNNING' && alternate === null) {
@@ -200,7 +196,7 @@ const placesThatNeed = ({ summary, byNeed }: Context, need: Need): string =>
   formatPlaces(summary, byNeed.get(need) ?? [])
 
 const usesSecretsManager = ({ settings }: Context): boolean =>
-  settings.store?.startsWith('secretsmanager:') ?? false
+  settings.store?.kind === 'secretsmanager'
 
 /** A step whose command copies a password out of the store. */
 const copy = ({ summary, line, settings }: Context, text: string, flags: FlagChanges): NextStep =>
@@ -240,18 +236,21 @@ const formatPlaces = ({ clusters: all }: Summary, clusters: readonly Cluster[]):
 export const storeGet = (
   summary: Summary,
   line: CommandLine,
-  settings: StoreSettings,
+  settings: Settings,
   flags: FlagChanges,
 ): string => {
   const { subjects, firstUser } = new Situation(summary, line)
   const { clusters = [], alternate = null } = subjects ?? {}
   const isFamilys = line.family !== null && typedValues(line, 'user').length === 0
-  const isFamilysUser = isFamilys && (alternate !== null || settings.user?.join() === firstUser[0])
+  const isFamilysUser =
+    isFamilys && (alternate !== null || userKeysIn(settings).join() === firstUser[0])
   // `store get` has no `--source`, so without a family it needs the Region of a secret that has no
   // ARN.
   const needsRegion =
     line.family === null &&
-    /^secretsmanager:(?!arn:)/.test(settings.store ?? typedValues(line, 'store').join())
+    /^secretsmanager:(?!arn:)/.test(
+      settings.store ? formatStoreForm(settings.store) : typedValues(line, 'store').join(),
+    )
   return formatCommand(line, 'store get', {
     ...(needsRegion &&
       clusters.length > 0 && { region: clusters.slice(0, 1).map(({ region }) => region) }),

@@ -1,16 +1,27 @@
-import type { FlagChanges } from '../../common/errors.js'
+import type { Command } from '@oclif/core'
 import { shellWord } from '../../common/text.js'
-import { optionsOf } from '../options/table.js'
-import { flagsIn, type TypedFlag, wordsOf } from '../options/typed-flags.js'
+import { FAMILIES_FILE } from '../../family/file/read-families.js'
+import type { FlagChanges } from './advice.js'
 
-/** How lockstep was called. */
+/** A flag as it was typed, by its long name. A switch has no value. */
+export interface TypedFlag {
+  readonly name: string
+  readonly value?: string
+}
+
+/** How lockstep was called, for the commands that it prints. */
 export interface CommandLine {
   /** For example `rotate start`. */
   readonly command: string
   readonly family: string | null
-  /** The flags that were typed, as `wordsOf` writes them. */
-  readonly flags: readonly string[]
+  /** The typed flags that are safe to repeat. */
+  readonly flags: readonly TypedFlag[]
+  /** The flags that a command declares. */
+  flagsOf(command: string): Command.Cached['flags']
 }
+
+/** For words outside any command. */
+export const NO_LINE: CommandLine = { command: '', family: null, flags: [], flagsOf: () => ({}) }
 
 /** It isn't known whether a person or a script runs the next command. */
 const NEVER_REPEATED = ['json', 'events', 'verbose']
@@ -23,13 +34,14 @@ const BY_HAND = ['retry', 'discard-pending', 'new-password', 'current-password',
 
 /** The values that were typed for a flag. */
 export const typedValues = (line: CommandLine, flag: string): readonly string[] =>
-  flagsIn(line.flags).flatMap(({ name, value }) =>
-    name === flag && value !== undefined ? [value] : [],
-  )
+  line.flags.flatMap(({ name, value }) => (name === flag && value !== undefined ? [value] : []))
 
-/** Whether a command has a flag. */
-export const takesFlag = (command: string, flag: string): boolean =>
-  optionsOf(command).some(({ name }) => name === flag)
+/** Whether a flag was typed. */
+export const hasFlag = (line: CommandLine, flag: string): boolean =>
+  line.flags.some(({ name }) => name === flag)
+
+const isList = (flag: Command.Flag.Cached | undefined): boolean =>
+  flag?.type === 'option' && flag.multiple === true
 
 /** A command that can be pasted, with the family and those typed flags that it accepts. */
 export const formatCommand = (
@@ -37,21 +49,27 @@ export const formatCommand = (
   command: string,
   changes: FlagChanges = {},
 ): string => {
+  const [own, accepted] = [line.flagsOf(line.command), line.flagsOf(command)]
   const carriesOver = ({ name }: TypedFlag): boolean => {
-    const option = optionsOf(command).find((option) => option.name === name)
-    if (option === undefined || name in changes || NEVER_REPEATED.includes(name)) return false
+    if (!(name in accepted) || name in changes || NEVER_REPEATED.includes(name)) return false
     if (name === 'due' && BY_HAND.some((flag) => changes[flag])) return false
-    // Another command that takes only one user or admin gets it from `changes`.
-    return command === line.command || (option.multiple !== false && !ONE_COMMAND.includes(name))
+    if (command === line.command) return true
+    // A command that takes only one user or admin gets it from `changes`.
+    return !ONE_COMMAND.includes(name) && (isList(accepted[name]) || !isList(own[name]))
   }
-  const repeated = flagsIn(line.flags).filter(carriesOver)
   const changed = Object.entries(changes).flatMap(([name, change]): TypedFlag[] => {
     if (typeof change === 'boolean') return change ? [{ name }] : []
     return [change].flat().map((value) => ({ name, value }))
   })
-  const words = [
-    ...(line.family === null ? [] : [line.family]),
-    ...wordsOf([...repeated, ...changed]),
-  ]
+  const flags = [...line.flags.filter(carriesOver), ...changed].flatMap(({ name, value }) =>
+    value === undefined ? [`--${name}`] : [`--${name}`, value],
+  )
+  const words = line.family === null ? flags : [line.family, ...flags]
   return ['lockstep', command, ...words.map(shellWord)].join(' ')
+}
+
+/** A command to paste that reads this file of families. */
+export const commandWithFile = (command: string, path: string): string => {
+  const isDefault = path === (process.env['LOCKSTEP_FILE'] || FAMILIES_FILE)
+  return isDefault ? `lockstep ${command}` : `lockstep ${command} --file ${shellWord(path)}`
 }

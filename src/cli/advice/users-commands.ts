@@ -1,16 +1,12 @@
 import type { UtilityName } from '../../clusters/choose-utility.js'
 import { showCluster } from '../../clusters/cluster.js'
 import { groupBy } from '../../common/group-by.js'
-import {
-  adminType,
-  findUser,
-  type HsmUserRef,
-  parseUserRef,
-  sameUser,
-  userKey,
-} from '../../common/hsm-user.js'
+import { adminType, findUser, type HsmUserRef, sameUser, userKey } from '../../common/hsm-user.js'
+import type { TargetProblem } from '../../common/problems/rotation.js'
 import { isRotationError } from '../../common/recorded-problems.js'
 import { cutShort } from '../../common/text.js'
+import { declaredIn } from '../../family/members.js'
+import type { Settings } from '../../family/settings.js'
 import type { Target } from '../../hsm/target.js'
 import { type Difference, type DriftField, distinctUsers } from '../../users/drift.js'
 import type { UserList } from '../../users/list.js'
@@ -18,14 +14,15 @@ import { planSync, type SyncChoice, type SyncPlan } from '../../users/sync-plan.
 import type { Verdict } from '../../users/verify.js'
 import { step } from '../catalog/row.js'
 import type { ErrorReport, NextStep } from '../error-report.js'
-import type { Settings } from '../options/settings.js'
-import { type CommandLine, formatCommand } from './command-line.js'
+import type { Output } from '../output.js'
+import { EXIT } from './advice.js'
+import { reportOfProblem } from './advise.js'
+import { type CommandLine, formatCommand, hasFlag } from './command-line.js'
 
 /** How a `users` command was called. */
 interface UsersContext {
   readonly line: CommandLine
-  /** The family's settings in `lockstep.yaml`. */
-  readonly family: Settings | null
+  readonly settings: Settings
   readonly utility: UtilityName
 }
 
@@ -41,8 +38,24 @@ const formatTargets = (targets: readonly Target[]): string =>
 
 const keyOf = (user: HsmUserRef) => userKey({ ...user, type: adminType(user.type) })
 
-export const familyUsers = (family: Settings | null): readonly HsmUserRef[] =>
-  [family?.['user'] ?? []].flat().map((text) => parseUserRef(`${text}`))
+/** The users that `lockstep.yaml` names. */
+const familyUsers = ({ settings }: UsersContext): readonly HsmUserRef[] =>
+  declaredIn(settings).users ?? []
+
+/**
+ * Prints the error for the HSMs that couldn't be read, and sets the exit code. With `--json` it's
+ * only returned.
+ */
+export const reportProblems = (
+  [first, ...others]: readonly TargetProblem[],
+  output: Output,
+): ErrorReport | null => {
+  if (first === undefined) return null
+  const error = reportOfProblem(first, output.line, others)
+  process.exitCode = EXIT.refused
+  if (!output.json) output.logError(error)
+  return error
+}
 
 export const verifyStep = (text: string, user: HsmUserRef, { line }: UsersContext): NextStep =>
   step(text, formatCommand(line, 'users verify', { user: keyOf(user), password: 'prompt' }))
@@ -55,7 +68,7 @@ export const passwordStep = (
 ): NextStep => {
   const users = [
     ...differences.map(({ user }) => user),
-    ...familyUsers(context.family),
+    ...familyUsers(context),
     ...distinctUsers(lists),
   ]
   const user = users.find(({ type }) => type === 'CU')
@@ -66,8 +79,9 @@ export const passwordStep = (
 }
 
 /** Whether `lockstep.yaml` names a store for the user's password. */
-const isStored = ({ family }: UsersContext, user: HsmUserRef): boolean =>
-  family?.['store'] !== undefined && familyUsers(family).some((known) => sameUser(known, user))
+const isStored = (context: UsersContext, user: HsmUserRef): boolean =>
+  declaredIn(context.settings).store !== undefined &&
+  familyUsers(context).some((known) => sameUser(known, user))
 
 const setCurrent = (
   text: string,
@@ -75,7 +89,7 @@ const setCurrent = (
   user: HsmUserRef,
   createMissing: boolean,
 ): NextStep => {
-  if (isStored(context, user) && context.family?.['alternate']) {
+  if (isStored(context, user) && declaredIn(context.settings).alternate) {
     const command = formatCommand(context.line, 'rotate start', {
       user: false,
       'new-password': 'current',
@@ -85,7 +99,7 @@ const setCurrent = (
       command,
     )
   }
-  const isOnlyUser = isStored(context, user) && familyUsers(context.family).length === 1
+  const isOnlyUser = isStored(context, user) && familyUsers(context).length === 1
   const flags = {
     user: !isOnlyUser && keyOf(user),
     'new-password': 'current',
@@ -100,7 +114,7 @@ const setPasswordStep = (
   user: HsmUserRef,
   createMissing: boolean,
 ): NextStep =>
-  isStored(context, user) || context.line.flags.includes('--store')
+  isStored(context, user) || hasFlag(context.line, 'store')
     ? setCurrent("Set the store's current password on every HSM", context, user, createMissing)
     : step(`To set one password on every HSM, rotate ${userKey(user)}.`)
 
@@ -213,7 +227,7 @@ const createSteps = (
     user: keyOf(user),
     from: origin.target.id,
     to: targets.map(({ id }) => id),
-    admin: context.family?.['admin'] === undefined && admin.name,
+    admin: declaredIn(context.settings).admins === undefined && admin.name,
   })
   return [
     ...fromStore,

@@ -1,7 +1,7 @@
 import { showCluster } from '../../clusters/cluster.js'
-import { EXIT } from '../../common/errors.js'
 import type { ApprovalsNotice, ApprovalsProblem } from '../../common/problems/approvals.js'
 import { shellWord } from '../../common/text.js'
+import { EXIT } from '../advice/advice.js'
 import { formatCommand } from '../advice/command-line.js'
 import { formatFault } from './file-faults.js'
 import { type Notices, type Rows, refused, usage } from './row.js'

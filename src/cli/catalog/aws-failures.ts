@@ -1,5 +1,4 @@
 import { REGIONS } from '../../aws/regions.js'
-import type { Advice } from '../../common/errors.js'
 import type {
   AwsError,
   AwsFailure,
@@ -13,6 +12,7 @@ import type {
   SignInCause,
 } from '../../common/problems/aws-failure.js'
 import { nearest, shellWord } from '../../common/text.js'
+import type { Advice } from '../advice/advice.js'
 import { formatFault } from './file-faults.js'
 
 type FailureWords = readonly [message: string, ...next: Advice[]]

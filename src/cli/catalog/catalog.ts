@@ -1,8 +1,9 @@
-import { type Advice, EXIT, type ExitCode } from '../../common/errors.js'
 import type { GeneralProblem, Notice, Problem } from '../../common/problems/problem.js'
 import { codeOf, type Notify } from '../../common/problems/problem.js'
 import type { RotationProblem } from '../../common/problems/rotation.js'
+import { type Advice, EXIT, type ExitCode } from '../advice/advice.js'
 import type { CommandLine } from '../advice/command-line.js'
+import { NO_LINE } from '../advice/command-line.js'
 import { nextSteps } from '../error-report.js'
 import { APPROVALS_NOTICES, APPROVALS_ROWS } from './approvals.js'
 import { AWS_NOTICES, AWS_ROWS } from './aws.js'
@@ -29,7 +30,6 @@ import {
   type RotationRows,
   type Row,
   type Rows,
-  refused,
   type Say,
   step,
 } from './row.js'
@@ -58,7 +58,6 @@ export const GENERAL_ROWS: Rows<GeneralProblem> = {
   ...SETTINGS_ROWS,
   ...STORE_ROWS,
   ...USERS_ROWS,
-  PROSE: refused('', ({ cause }) => [cause.message, ...cause.next]),
 }
 
 /** The rows of a rotation's own problems. */
@@ -109,7 +108,7 @@ const sayOf = (problem: Problem): Say<Problem> | undefined => {
   return typeof say === 'function' ? say : say?.[reasonOf(problem)]
 }
 
-const OUTSIDE = new Situation(null, { command: '', family: null, flags: [] })
+const OUTSIDE = new Situation(null, NO_LINE)
 
 /** The message of a problem and its advice, without what a rotation would add. */
 export const wordsFor = (problem: Problem, situation = OUTSIDE): ReturnType<Nested> => {
@@ -160,7 +159,6 @@ export const exitCodeOf = (problem: Problem, isOpen = false): ExitCode => {
 }
 
 const generalExitCodeOf = (problem: Problem): ExitCode | undefined => {
-  if (problem.code === 'PROSE') return problem.cause.exitCode
   if (problem.code === 'EXTERNAL') return generalRowOf(problem.cause.code)?.exitCode
   const row = sayOf(problem) && generalRowOf(problem.code)
   return row?.exitCodes?.[reasonOf(problem)] ?? row?.exitCode

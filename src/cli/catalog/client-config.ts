@@ -1,11 +1,11 @@
 import { showCluster } from '../../clusters/cluster.js'
-import { EXIT } from '../../common/errors.js'
 import type {
   ClientConfigNotice,
   ClientConfigProblem,
   InactiveHsm,
 } from '../../common/problems/client-config.js'
 import { counted } from '../../common/text.js'
+import { EXIT } from '../advice/advice.js'
 import { formatFault } from './file-faults.js'
 import { type Notices, type Rows, refused, usage } from './row.js'
 

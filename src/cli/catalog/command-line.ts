@@ -1,9 +1,12 @@
+import { dirname } from 'node:path'
 import type {
   CommandLineNotice,
   CommandLineProblem,
   FlagValue,
 } from '../../common/problems/command-line.js'
+import type { FileFault } from '../../common/problems/host.js'
 import { formatList } from '../../common/text.js'
+import { formatFault, isErrno } from './file-faults.js'
 import { type Notices, type Rows, usage } from './row.js'
 
 /** The advice that fits every mistake in the flags of a command. */
@@ -21,6 +24,11 @@ const formatTakes = (takes: FlagValue): string =>
   'oneOf' in takes
     ? `It takes ${formatList(takes.oneOf, 'or')}.`
     : `It takes a whole number from ${takes.min} to ${takes.max}.`
+
+const whyNoEvents = (path: string, fault: FileFault): string => {
+  if (isErrno(fault, 'ENXIO')) return 'it has no reader'
+  return `${isErrno(fault, 'ENOENT') ? `the folder ${dirname(path)}` : 'it'} ${formatFault(fault)}`
+}
 
 export const COMMAND_LINE_ROWS: Rows<CommandLineProblem> = {
   USAGE: usage('A command, a flag or an argument is wrong', {
@@ -83,11 +91,36 @@ export const COMMAND_LINE_ROWS: Rows<CommandLineProblem> = {
       `--${other} can't be used with --${flag}`,
       seeHelp(command),
     ],
+    'dependent-flag': ({ command, flag, other }) => [
+      `--${flag} needs --${other}`,
+      seeHelp(command),
+    ],
+    'not-a-family': (_, situation) => [
+      "an argument is neither a flag's value nor a family",
+      'Give each value its own flag, and put quotes around one with spaces.',
+      { text: 'See your families', command: situation.command('families list') },
+    ],
+    'due-needs-new-password': () => [
+      '--due needs a new password, not one that the store has',
+      { text: 'To set that password once', flags: { due: false } },
+    ],
+    'check-needs-file': () => [
+      '--check needs a file',
+      { text: 'Name the file', flags: { out: 'merged.cfg' } },
+    ],
     unparsable: ({ command }) => [
       `${command} can't use these flags and arguments`,
       seeHelp(command),
     ],
   }),
+  EVENTS_AND_JSON: usage('`--events -` and `--json` would both write to stdout', () => [
+    '--events - and --json both write to stdout',
+    { text: 'The last event contains the JSON document, so run', flags: { events: '-' } },
+  ]),
+  EVENTS_UNWRITABLE: usage("The file of `--events` can't be written", ({ path, fault }) => [
+    `can't write --events ${path}: ${whyNoEvents(path, fault)}`,
+    'Name a file that you can write, or - for stdout.',
+  ]),
   DIAGNOSTICS_SHOW_SECRETS: usage('A debugging option of Node could reveal passwords', {
     'node-debug': ({ value }) => [
       `NODE_DEBUG="${value}" could make Node print passwords`,

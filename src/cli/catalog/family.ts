@@ -1,6 +1,233 @@
-import type { FamilyNotice, FamilyProblem } from '../../common/problems/family.js'
-import type { Notices, Rows } from './row.js'
+import { basename } from 'node:path'
+import { showCluster } from '../../clusters/cluster.js'
+import type { FamilyNotice, FamilyProblem, FileMistake } from '../../common/problems/family.js'
+import type { Problem } from '../../common/problems/problem.js'
+import { cutShort, formatDuration, formatTime, nearest } from '../../common/text.js'
+import { FAMILIES_FILE } from '../../family/file/read-families.js'
+import type { Advice } from '../advice/advice.js'
+import { commandWithFile, formatCommand } from '../advice/command-line.js'
+import { formatFault } from './file-faults.js'
+import { type Nested, type Notices, type Rows, refused, usage, warning } from './row.js'
+import type { Situation } from './situation.js'
 
-export const FAMILY_ROWS: Rows<FamilyProblem> = {}
+type Mistake = FileMistake<{ problem: Problem }>
 
-export const FAMILY_NOTICES: Notices<FamilyNotice> = {}
+const MAX_MISTAKES = 10
+const OTHER_FILE = 'To use another file, add --file FILE or set LOCKSTEP_FILE.'
+const NAME_RULE = 'Use letters, digits, - and _.'
+
+const EXPECTED = {
+  text: 'must be text',
+  number: 'must be a whole number',
+  boolean: 'must be true or false',
+  keys: 'must have indented keys below it',
+}
+
+const wordsOfMistake = (
+  mistake: Mistake,
+  situation: Situation,
+  nested: Nested,
+): readonly [string, ...Advice[]] => {
+  switch (mistake.kind) {
+    case 'syntax':
+      return ['invalid YAML', `${mistake.detail ?? 'A value that starts with * needs quotes'}.`]
+    case 'unknown-key':
+      return unknownKey(mistake, situation)
+    case 'misplaced':
+      return [`${mistake.key} must be indented below a family or "defaults"`]
+    case 'bad-name':
+      return [`"${mistake.key}" can't name a family`, NAME_RULE]
+    case 'missing':
+      return [`${mistake.key} is missing`]
+    case 'empty':
+      return [`${mistake.key} is empty`]
+    case 'list':
+      return [`${mistake.key} takes one value, not a list`]
+    case 'wrong-type':
+      if (mistake.key === 'every') return ['every must be a time with a unit, such as 90d']
+      return [`${mistake.key || 'the file'} ${EXPECTED[mistake.expected]}`]
+    case 'wrong-choice':
+      return [`${mistake.key} doesn't accept that value`, `Use ${mistake.choices.join(' or ')}.`]
+    case 'too-small':
+      return [`${mistake.key} must be at least ${mistake.limit}`]
+    case 'too-big':
+      return [`${mistake.key} must be at most ${mistake.limit}`]
+    case 'overlap':
+      return [
+        `${mistake.family} shares ${mistake.clusterId} with ${mistake.other}`,
+        'Families that share a cluster must both list all of its clones.',
+      ]
+    case 'wrong-value': {
+      const [message, ...next] = nested(mistake.problem, situation.inFile())
+      return [message, ...next.map(asKeys)]
+    }
+  }
+}
+
+const unknownKey = (
+  { key, similar }: Mistake & { kind: 'unknown-key' },
+  { line }: Situation,
+): readonly [string, ...Advice[]] => {
+  if (key === 'json' || key in line.flagsOf('rotate start')) {
+    return [`${key} can't be set in this file`, `Add --${key} to the command instead.`]
+  }
+  return [`unknown key "${key}"`, ...(similar === null ? [] : [`Did you mean "${similar}"?`])]
+}
+
+/** In the file, advice to change a flag is advice to change its key. */
+const asKeys = (advice: Advice): Advice => {
+  if (typeof advice === 'string' || !('flags' in advice)) return advice
+  const keys = Object.entries(advice.flags).map(([key, value]) => `"${key}: ${value}"`)
+  return `${advice.text} with ${keys.join(' and ')}.`
+}
+
+const writePlan = (situation: Situation, flags = {}): Advice => ({
+  text: 'Write a new plan',
+  command: situation.command('rotate plan', { ...flags, out: situation.typed('plan') }),
+})
+
+export const FAMILY_ROWS: Rows<FamilyProblem<{ problem: Problem }>> = {
+  FAMILIES_MISSING: usage("`lockstep.yaml` doesn't exist", ({ path, fault }) => [
+    `${path} ${formatFault(fault)}${path === FAMILIES_FILE ? ' in this folder' : ''}`,
+    OTHER_FILE,
+    {
+      text: 'Or write it from the clusters that AWS lists',
+      command: commandWithFile('families init', path),
+    },
+  ]),
+  FAMILIES_UNREADABLE: usage("`lockstep.yaml` can't be read", ({ path, fault }) => [
+    `${path} ${formatFault(fault)}`,
+    OTHER_FILE,
+  ]),
+  BAD_FAMILIES: usage('`lockstep.yaml` has a mistake', ({ path, mistakes }, situation, nested) => {
+    // The first mistake is the message. The others follow its advice.
+    const [message, ...next] = mistakes.slice(0, MAX_MISTAKES).flatMap((mistake) => {
+      const [headline, ...advice] = wordsOfMistake(mistake, situation, nested)
+      return [`${path}:${mistake.line}: ${headline}`, ...advice]
+    })
+    const command = commandWithFile('families list', path)
+    return [String(message), ...next, { text: 'Edit the file, then check it', command }]
+  }),
+  UNKNOWN_FAMILY: usage('`lockstep.yaml` has no such family', ({ path, name, known }, { line }) => {
+    // The name isn't repeated, since it may be a misplaced password.
+    const message = `${path} has no such family`
+    if (known.length === 0) return [message]
+    const [family] = nearest(name, known, 1)
+    return [
+      message,
+      `It has ${known.join(', ')}.`,
+      family === undefined
+        ? { text: 'See their clusters', command: commandWithFile('families list', path) }
+        : {
+            text: `If you meant ${family}`,
+            command: formatCommand({ ...line, family }, line.command),
+          },
+    ]
+  }),
+  BAD_FAMILY_NAME: usage("A text can't name a family", () => [
+    "that can't name a family",
+    NAME_RULE,
+  ]),
+  FAMILIES_EXIST: usage('`families init` would replace a file', ({ path }) => [
+    `${path} already exists`,
+    { text: 'See its families', command: commandWithFile('families list', path) },
+    {
+      text: 'Or write a second file to compare',
+      flags: { file: path.replace(/(\.ya?ml)?$/, '.new.yaml') },
+    },
+  ]),
+  NO_CLUSTERS: refused(
+    '`families init` found no cluster with an HSM',
+    ({ searched }, situation) => [
+      'found no cluster that has an HSM',
+      searched,
+      { text: 'See what AWS lists', command: situation.command('clusters list') },
+    ],
+  ),
+  TOO_FEW_CLUSTERS: usage('`clusters verify` has only one cluster', ({ clusterId }, { line }) => [
+    `no cluster to compare ${clusterId} with`,
+    {
+      text: 'Name a second cluster. To find its clones',
+      command: formatCommand({ ...line, family: null }, 'clusters list'),
+    },
+  ]),
+  NO_COMPLETED_ROTATION: refused(
+    'No such rotation has completed on this host',
+    ({ rotationId }) => [
+      `this host has no completed rotation ${rotationId ?? 'to a new password'}`,
+      { text: 'See its rotations', command: 'lockstep rotate list' },
+    ],
+  ),
+  SEVERAL_ROTATIONS: usage('Several rotations are open, and none is named', ({ rotations }) => [
+    `${rotations.length} rotations are open`,
+    ...rotations.map(({ rotationId, family, users }) => ({
+      text: `For ${family ?? users.join(', ')}`,
+      flags: { rotation: rotationId },
+    })),
+  ]),
+  IDENTITY_UNKNOWN: usage(
+    "lockstep can't tell which profile or role reaches a secret, a table or a topic",
+    {
+      'no-source': ({ resource }) => [
+        "can't tell which profile or role to use",
+        chooseOne(resource),
+      ],
+      'not-found': ({ resource, problem }, _, nested) => [...nested(problem), chooseOne(resource)],
+    },
+    { 'not-found': 3 },
+  ),
+  PLAN_UNREADABLE: usage("The file of `--plan` can't be read", ({ path, fault }, situation) => [
+    `the plan "${path}" ${formatFault(fault)}`,
+    writePlan(situation),
+  ]),
+  PLAN_MALFORMED: usage("The file of `--plan` isn't a plan", ({ path, fault }, situation) => [
+    `the plan "${path}" ${fault}`,
+    writePlan(situation),
+  ]),
+  PLAN_OUTDATED: refused('HSMs were added or removed since the plan', (problem, situation) => {
+    const { added, removed, clusters, users: user, alternate, skip } = problem
+    const changes = [
+      ...added.map((id) => `${id} was added`),
+      ...removed.map((id) => `${id} was removed`),
+    ]
+    const [source = [], ...destination] = clusters
+    return [
+      `the plan is out of date: ${cutShort(changes, ', ', 1)}`,
+      writePlan(situation, { source, destination, user, alternate, skip }),
+    ]
+  }),
+}
+
+const chooseOne = (resource: string): string =>
+  `The source's identity is needed for ${resource}. To choose one, add ?profile=NAME to it.`
+
+export const FAMILY_NOTICES: Notices<FamilyNotice<Problem>> = {
+  NEW_STORE: ({ path, key }) =>
+    `${basename(path)} will be a new store. Without its ${key}, its passwords are lost.`,
+  WRONG_STORE_KEY: ({ problem }, _, nested) => nested(problem)[0],
+  STORE_NOT_READ: ({ problem }, _, nested) => warning(nested(problem)[0]),
+  JOURNAL_NOT_USED: ({ problem }, _, nested) => warning(...nested(problem)),
+  ONLY_IN_JOURNAL: () =>
+    warning("the store doesn't have this rotation. Only this host's journal says this."),
+  NO_CHECKPOINT: () =>
+    warning(
+      "the last run left no checkpoint in the store. Only this host's journal says what it did.",
+    ),
+  REGION_SLOW: ({ region, giveUpAt }) =>
+    `No answer yet from AWS in ${region}. Giving up at ${formatTime(giveUpAt)}`,
+  CLONE_NOT_INCLUDED: (clone) => `${showCluster(clone)} is also a clone, and isn't included.`,
+  LEAVES_BEHIND: ({ clusterId }) => warning(`this rotation leaves ${clusterId} behind.`),
+  PLAN_ONLY: () => "Logins and the store weren't checked. To check them, add --admin and --store.",
+  DISCARDS_PENDING: () => 'The pending rotation in the store is discarded first, if there is one.',
+  AWAITING_START: () => 'Waiting for a rotation that is about to start.',
+  MORE_STORE_WARNINGS: ({ count }) => warning(`${count} more warnings about secrets aren't shown`),
+  TAKING_OVER: ({ owner: { pid, user, host, since }, waitMs }) =>
+    `Process ${pid} of ${user}@${host} has had this rotation since ${formatTime(since)}, and may still be running. A takeover first waits ${formatDuration(waitMs)} for its last command.`,
+  LEFT_PAUSED: ({ until }) =>
+    until === null
+      ? '--due leaves this rotation as it is until an operator continues it.'
+      : `--due leaves this rotation as it is until ${formatTime(until)}, because it has tried so often.`,
+  HOOK_DROPPED: ({ hook }) => warning(`an earlier run had --${hook}, and this one doesn't.`),
+  WOULD_SWITCH_BACK: ({ user }) => `Dry run: rollback would switch back to ${user}.`,
+  WATCHING: ({ rotationId }) => `Watching ${rotationId}. Ctrl-C doesn't stop the rotation.`,
+}

@@ -1,5 +1,4 @@
 import { showCluster } from '../../clusters/cluster.js'
-import type { Advice } from '../../common/errors.js'
 import type { AwsFailure } from '../../common/problems/aws.js'
 import { counted, shellWord } from '../../common/text.js'
 import type {
@@ -14,11 +13,13 @@ import type {
   UtilityFact,
 } from '../../doctor/finding.js'
 import type { Checked } from '../../doctor/run-checks.js'
+import type { Advice } from '../advice/advice.js'
 import type { CommandLine } from '../advice/command-line.js'
 import { wordsOfFailure } from './aws.js'
 import { formatWarning, wordsFor } from './catalog.js'
 import { formatFault } from './file-faults.js'
 import { formatProblems, problemAdvice } from './regions.js'
+import { formatPurpose } from './secrets.js'
 import { Situation } from './situation.js'
 
 /** The first line of the message names what was checked. It may continue "not checked: ". */
@@ -40,9 +41,7 @@ const SUBJECTS: Readonly<Record<string, string>> = { clock: 'AWS', clusters: 'th
 
 const CAUGHT: Table<Caught> = {
   PROBLEM: ({ problem }, { start }) => wordsFor(problem, new Situation(null, start, [problem])),
-  NOTICE: ({ notice }, { start }) => [
-    typeof notice === 'string' ? notice.replace(/^Warning: /, '') : formatWarning(notice, start),
-  ],
+  NOTICE: ({ notice }, { start }) => [formatWarning(notice, start)],
   AWS_FAILED: ({ failure, identity }, { id }) => {
     const [message, ...next] = wordsOfFailure(failure)
     const subject = identity === undefined ? (SUBJECTS[id] ?? id) : nameOf(identity)
@@ -89,12 +88,14 @@ const HOST: Table<HostFact> = {
 }
 
 const SECRETS: Table<SecretFact> = {
-  SECRET_FOUND: ({ what }) => [`found the ${what}`],
-  SECRET_STORED: ({ what }) => [`the store has the ${what}`],
-  SECRET_PROMPTED: ({ what }) => [`a rotation will prompt for the ${what}`],
-  SECRET_NOT_RUN: ({ what }) => [`the ${what}, because doctor doesn't run its command`],
-  SECRET_PROMPTED_INSTEAD: ({ problem }) => [
-    wordsFor(problem)[0],
+  SECRET_FOUND: ({ purpose }) => [`found the ${formatPurpose(purpose)}`],
+  SECRET_STORED: ({ purpose }) => [`the store has the ${formatPurpose(purpose)}`],
+  SECRET_PROMPTED: ({ purpose }) => [`a rotation will prompt for the ${formatPurpose(purpose)}`],
+  SECRET_NOT_RUN: ({ purpose }) => [
+    `the ${formatPurpose(purpose)}, because doctor doesn't run its command`,
+  ],
+  SECRET_PROMPTED_INSTEAD: ({ problem }, { start }) => [
+    wordsFor(problem, new Situation(null, start))[0],
     'A rotation will prompt for it instead.',
   ],
   STORE_READABLE: ({ store }) => [`can read the store ${store}`],

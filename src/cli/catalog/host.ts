@@ -1,6 +1,7 @@
-import type { Advice } from '../../common/errors.js'
+import { dirname, resolve } from 'node:path'
 import type { HostNotice, HostProblem } from '../../common/problems/host.js'
 import { shellWord } from '../../common/text.js'
+import type { Advice } from '../advice/advice.js'
 import { formatFault, formatWriteFault } from './file-faults.js'
 import type { Notices, Rows } from './row.js'
 import { refused, usage } from './row.js'
@@ -49,6 +50,11 @@ export const HOST_ROWS: Rows<HostProblem> = {
     'Set TMPDIR to a writable folder.',
   ]),
   OUT_UNWRITABLE: usage("The file that the command makes can't be written", {
+    families: ({ path, fault }) => [
+      `can't write ${path}`,
+      `The folder ${resolve(dirname(path))} ${formatFault(fault)}.`,
+      'To use another folder, add --file FILE.',
+    ],
     file: ({ path, fault }) => [
       formatWriteFault(path, fault),
       'Choose another file for --out.',

@@ -1,4 +1,3 @@
-import type { Advice } from '../../common/errors.js'
 import type { ClusterId, RotationId } from '../../common/ids.js'
 import type { AwsCaller } from '../../common/problems/aws.js'
 import type {
@@ -8,6 +7,7 @@ import type {
   TableItems,
 } from '../../common/problems/locks.js'
 import { formatList, shellWord } from '../../common/text.js'
+import type { Advice } from '../advice/advice.js'
 import { wordsOfFailure } from './aws.js'
 import { awsCliAdvice, formatFlags } from './command-words.js'
 import { formatFault } from './file-faults.js'

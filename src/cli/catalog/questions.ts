@@ -1,4 +1,3 @@
-import { NOTHING_CHANGED } from '../../common/errors.js'
 import type { QuestionsNotice, QuestionsProblem } from '../../common/problems/questions.js'
 import type { Notices, Rows } from './row.js'
 import { interrupted, refused } from './row.js'
@@ -6,7 +5,12 @@ import { interrupted, refused } from './row.js'
 export const QUESTIONS_ROWS: Rows<QuestionsProblem> = {
   INTERRUPTED: interrupted('Ctrl-C or a signal stopped the command', {
     'at-prompt': () => ['interrupted at a prompt'],
-    'before-changes': () => [NOTHING_CHANGED],
+    'before-changes': () => ['interrupted; this command changed nothing'],
+    watching: () => ['stopped watching; the rotation continues'],
+    replicating: () => [
+      'interrupted\nThe user may have been replicated to some HSMs.',
+      { text: 'To finish, run', flags: {} },
+    ],
   }),
   DECLINED: refused('You answered no', {
     sign: () => [

@@ -1,4 +1,4 @@
-import { EXIT, type ExitCode } from '../../common/errors.js'
+import { EXIT, type ExitCode } from '../advice/advice.js'
 import { GENERAL_ROWS, ROTATION_ROWS } from './catalog.js'
 
 interface Entry {
@@ -7,8 +7,8 @@ interface Entry {
   readonly exitCodes?: Readonly<Record<string, ExitCode>>
 }
 
-/** These only carry another code, which is the one that scripts see. */
-const CARRIERS = ['EXTERNAL', 'PROSE']
+/** It only carries another code, which is the one that scripts see. */
+const CARRIER = 'EXTERNAL'
 
 /** The text of `docs/errors.md`, which the build writes. */
 export const errorReference = (): string => `# Error codes
@@ -33,7 +33,7 @@ ${tableOf(GENERAL_ROWS)}
 
 const tableOf = (rows: Readonly<Record<string, Entry>>): string => {
   const lines = Object.entries(rows)
-    .filter(([code]) => !CARRIERS.includes(code))
+    .filter(([code]) => code !== CARRIER)
     .map(
       ([code, entry]) => `| \`${code}\` | ${exitCodesOf(entry).join(' or ')} | ${entry.meaning} |`,
     )

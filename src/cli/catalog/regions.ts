@@ -1,10 +1,10 @@
 import { isAlwaysEnabled } from '../../aws/regions.js'
 import { groupByCause } from '../../clusters/discovery/region-problems.js'
-import type { Advice } from '../../common/errors.js'
 import { groupBy } from '../../common/group-by.js'
 import type { AwsFailure } from '../../common/problems/aws-failure.js'
 import type { DiscoveryProblem } from '../../common/problems/clusters.js'
 import { cutShort } from '../../common/text.js'
+import type { Advice } from '../advice/advice.js'
 import { wordsOfFailure } from './aws-failures.js'
 import { awsCliAdvice } from './command-words.js'
 

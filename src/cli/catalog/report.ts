@@ -3,15 +3,25 @@ import type { ReportNotice, ReportProblem } from '../../common/problems/report.j
 import type { Notices, Rows } from './row.js'
 import { refused, usage } from './row.js'
 
+const withExtension = (path: string, extension: string): string =>
+  `${path.slice(0, path.length - extname(path).length)}${extension}`
+
 export const REPORT_ROWS: Rows<ReportProblem> = {
-  FORMAT_MISSING: usage("The name of a report's file doesn't tell its format", ({ path }) => [
-    `can't tell the format from the name "${path}"`,
-    'Use the extension .html, .md, .json or .tar.',
-    {
-      text: 'For a PDF, write the HTML report and print it from a browser',
-      flags: { out: `${path.slice(0, path.length - extname(path).length)}.html` },
-    },
-  ]),
+  FORMAT_MISSING: usage("The name of the file of `--out` doesn't tell its format", {
+    report: ({ path }) => [
+      `can't tell the format from the name "${path}"`,
+      'Use the extension .html, .md, .json or .tar.',
+      {
+        text: 'For a PDF, write the HTML report and print it from a browser',
+        flags: { out: withExtension(path, '.html') },
+      },
+    ],
+    plan: ({ path }) => [
+      `a plan is JSON or Markdown, and "${path}" names neither`,
+      { text: 'For people to read', flags: { out: withExtension(path, '.md') } },
+      { text: 'For rotate start --plan', flags: { out: withExtension(path, '.json') } },
+    ],
+  }),
   NO_JOURNAL: refused(
     "A bundle needs the rotation's journal, and this host has none",
     ({ rotationId }) => [

@@ -1,5 +1,5 @@
-import { type Advice, EXIT, type ExitCode } from '../../common/errors.js'
 import type { Notice, Problem } from '../../common/problems/problem.js'
+import { type Advice, EXIT, type ExitCode } from '../advice/advice.js'
 import type { NextStep } from '../error-report.js'
 import { nextSteps, renderWarning } from '../error-report.js'
 import type { Situation } from './situation.js'
@@ -25,7 +25,9 @@ type ByReason<P> = [P] extends [{ readonly reason: infer Reason extends string }
 
 /** The catalog's entry for the code of a general problem. */
 export interface Row<P> {
-  /** A sentence without its period, for `docs/errors.md` and for a record that has only the code. */
+  /**
+   * A sentence without its period, for `docs/errors.md` and for a record that has only the code.
+   */
   readonly meaning: string
   /** A rotation that has begun exits with 4 instead, unless this is 5. */
   readonly exitCode: ExitCode

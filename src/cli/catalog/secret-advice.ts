@@ -1,5 +1,4 @@
 import { arnIn } from '../../aws/access.js'
-import type { Advice } from '../../common/errors.js'
 import type { AwsFailure } from '../../common/problems/aws.js'
 import type {
   SecretError,
@@ -8,6 +7,7 @@ import type {
   VersionLabel,
 } from '../../common/problems/store.js'
 import { isPlainId } from '../../common/schemas.js'
+import type { Advice } from '../advice/advice.js'
 import { wordsOfFailure } from './aws.js'
 import { awsCliAdvice } from './command-words.js'
 import type { Words } from './row.js'

@@ -1,9 +1,9 @@
 import { showCluster } from '../../clusters/cluster.js'
-import type { FlagChanges } from '../../common/errors.js'
 import type { UserKey } from '../../common/hsm-user.js'
 import type { Problem } from '../../common/problems/problem.js'
 import type { Summary } from '../../rotation/history/summary.js'
-import { type CommandLine, formatCommand, takesFlag, typedValues } from '../advice/command-line.js'
+import type { FlagChanges } from '../advice/advice.js'
+import { type CommandLine, formatCommand, hasFlag, typedValues } from '../advice/command-line.js'
 import type { NextStep } from '../error-report.js'
 
 const ONE_RUN = { 'new-password': false, 'dry-run': false, retry: false }
@@ -26,7 +26,7 @@ export class Situation {
     readonly summary: Summary | null,
     readonly line: CommandLine,
     readonly problems: readonly Problem[] = summary?.problems ?? [],
-    private readonly isInFile = false,
+    readonly isInFile = false,
   ) {}
 
   /** The same situation, for a mistake that is in lockstep.yaml instead of the command line. */
@@ -104,6 +104,11 @@ export class Situation {
     return (this.subjects?.users ?? this.typed('user')).slice(0, 1)
   }
 
+  /** Whether a flag was typed. */
+  has(flag: string): boolean {
+    return hasFlag(this.line, flag)
+  }
+
   typed(flag: string): readonly string[] {
     return typedValues(this.line, flag)
   }
@@ -116,7 +121,7 @@ export class Situation {
     const { retryCommand } = this
     if (this.hasBegun) return this.onRotation(retryCommand, changes)
     const needed = [...toAdd, ...Object.keys(changes).filter((flag) => changes[flag] !== false)]
-    const fits = needed.every((flag) => takesFlag(retryCommand, flag))
+    const fits = needed.every((flag) => flag in this.line.flagsOf(retryCommand))
     return this.command(
       fits ? retryCommand : (DOES_THE_WORK[retryCommand] ?? retryCommand),
       changes,

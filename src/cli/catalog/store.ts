@@ -1,14 +1,16 @@
 import { dirname } from 'node:path'
-import type { Advice } from '../../common/errors.js'
 import { type UserKey, userName } from '../../common/hsm-user.js'
 import type { StoreNotice, StoreProblem } from '../../common/problems/store.js'
 import { isPlainId } from '../../common/schemas.js'
 import { counted, cutShort, shellWord } from '../../common/text.js'
+import type { Advice } from '../advice/advice.js'
 import { formatIdentity } from './command-words.js'
 import { formatFault, formatWriteFault, isErrno } from './file-faults.js'
 import { locked, type Notices, type Rows, refused, usage, type Words, warning } from './row.js'
 import { callFailed, formatSecret, noAccess, onSecret, storeIn, unlabel } from './secret-advice.js'
+import { formatPasswordFault } from './secrets.js'
 
+const USE_ONE_KEY = 'Use --store-passphrase (or LOCKSTEP_STORE_PASSPHRASE), or --store-identity.'
 const USE_RECIPIENT = 'Use the recipient that age-keygen -y prints for your identity file.'
 const USE_AGE_KEY = 'Create a key with age-keygen, or use a passphrase.'
 const CHECK_ENDPOINTS =
@@ -82,6 +84,10 @@ export const STORE_ROWS: Rows<StoreProblem> = {
     ],
   }),
   STORE_MISSING: refused("The store's file or secret doesn't exist", {
+    file: ({ path }) => [
+      `the store ${path} doesn't exist`,
+      'Check --store. The first rotation creates this file, on the host where it runs.',
+    ],
     'no-secret': ({ secret }) => {
       if (secret.id.startsWith('arn:'))
         return [`${formatSecret(secret)} doesn't exist`, 'Check the ARN.']
@@ -97,6 +103,23 @@ export const STORE_ROWS: Rows<StoreProblem> = {
     ],
   }),
   STORE_KEYS: usage("The passphrase or the keys of a file store are missing, or can't be used", {
+    'not-a-file': ({ kind }) => [
+      `a ${kind} store doesn't take a passphrase or keys`,
+      'Remove --store-passphrase, --store-recipient and --store-identity.',
+    ],
+    'no-identity': () => ['--store-recipient needs --store-identity', USE_ONE_KEY],
+    'both-keys': () => ['a store has a passphrase or an identity, not both', USE_ONE_KEY],
+    'no-key': () => ['the store needs a passphrase or a key', USE_ONE_KEY],
+    'unstable-passphrase': () => [
+      'the command of --store-passphrase prints another passphrase each time',
+      'Use a command that reads a saved passphrase.',
+    ],
+    'weak-passphrase': ({ fault }) => [
+      `the passphrase of the new store ${formatPasswordFault(fault)}`,
+      fault.rule === 'invisible'
+        ? 'Type it instead of pasting it.'
+        : { text: 'To generate one', command: 'openssl rand -base64 24' },
+    ],
     'not-a-recipient': () => [
       "--store-identity doesn't belong to any --store-recipient",
       USE_RECIPIENT,
@@ -158,6 +181,14 @@ export const STORE_ROWS: Rows<StoreProblem> = {
     ],
   }),
   STORE_MALFORMED_NAME: usage("`--store` doesn't name a store for these users", {
+    form: (_, situation) => [
+      `${situation.setting('store')} isn't a store`,
+      'Use secretsmanager:ID, file:PATH or command:CMD.',
+    ],
+    key: ({ id }, situation) => [
+      `${situation.setting('store')} names a key of a secret`,
+      { text: 'Use the whole secret', flags: { store: `secretsmanager:${id}` } },
+    ],
     'no-family': () => ['--store contains {family}, but no family is named'],
     'no-user': ({ id, userCount }) => [
       'each user needs its own secret, so --store needs {user}',

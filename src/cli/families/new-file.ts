@@ -10,14 +10,14 @@ import {
   showClusterRef,
 } from '../../clusters/cluster.js'
 import type { Discovery } from '../../clusters/discovery/discovery.js'
-import { type Advice, type OperatorError, usageError } from '../../common/errors.js'
-import { formatFileError } from '../../host/files/file-error.js'
+import { LockstepError } from '../../common/errors.js'
+import { FAMILY_NAME } from '../../family/file/schema.js'
+import { parseSettings, type SettingsText } from '../../family/settings.js'
+import { faultOf } from '../../host/files/file-error.js'
 import { probeFolderOf, writeAtomically } from '../../host/files/write-atomically.js'
-import type { Settings } from '../options/settings.js'
-import { optionNamed } from '../options/table.js'
-import { withAbsolutePaths } from '../options/typed-flags.js'
-import { commandWithFile, FAMILY_NAME } from './family-arg.js'
-import { jsonSchema } from './family-schema.js'
+import { formatStoreForm } from '../../store/store-form.js'
+import type { Advice } from '../advice/advice.js'
+import { commandWithFile } from '../advice/command-line.js'
 
 export interface NewFamily {
   readonly name: string
@@ -31,32 +31,15 @@ const SCHEMA_FILE = 'lockstep.schema.json'
  * Later commands need them to find the clusters. `--region` isn't kept, since it would hide clones
  * from a rotation.
  */
-const AWS_KEYS = ['profile', 'role-arn', 'accounts', 'endpoint-url']
+const AWS_KEYS = ['profile', 'role-arn', 'accounts', 'endpoint-url'] as const
 
 /**
  * Checks what `families init` can check before it asks AWS.
- * @throws {OperatorError} exit 2: `BAD_FAMILY_NAME`, `FAMILIES_EXIST`, `OUT_UNWRITABLE`, and those
- *   of wrong values
+ * @throws {LockstepError} `BAD_FAMILY_NAME`, `FAMILIES_EXIST`, `OUT_UNWRITABLE`
  */
-export const checkNewFile = async (path: string, name: string, flags: Settings): Promise<void> => {
-  if (!FAMILY_NAME.test(name)) {
-    throw usageError('BAD_FAMILY_NAME', `"${name}" can't name a family`, [
-      'Use letters, digits, - and _.',
-    ])
-  }
-  for (const [flag, values] of Object.entries(flags)) {
-    const parse = await optionNamed(flag)?.parser?.()
-    for (const value of [values].flat()) parse?.(String(value), `--${flag}`)
-  }
-  if (await lstat(path).catch(() => null)) {
-    throw usageError('FAMILIES_EXIST', `${path} already exists`, [
-      { text: 'See its families', command: commandWithFile('families list', path) },
-      {
-        text: 'Or write a second file to compare',
-        flags: { file: path.replace(/(\.ya?ml)?$/, '.new.yaml') },
-      },
-    ])
-  }
+export const checkNewFile = async (path: string, name: string): Promise<void> => {
+  if (!FAMILY_NAME.test(name)) throw new LockstepError({ code: 'BAD_FAMILY_NAME' })
+  if (await lstat(path).catch(() => null)) throw new LockstepError({ code: 'FAMILIES_EXIST', path })
   await probeFolderOf(path).catch((error) => {
     throw unwritable(path, error)
   })
@@ -95,19 +78,22 @@ export const firstSteps = (path: string, family: string, hasUser: boolean) => {
 /**
  * Writes the file, and its schema beside it.
  * @returns the path of the schema
- * @throws {OperatorError} `OUT_UNWRITABLE` (exit 2)
+ * @throws {LockstepError} `OUT_UNWRITABLE`
  */
 export const writeNewFile = async (
   path: string,
-  families: readonly NewFamily[],
-  flags: Settings,
+  content: {
+    readonly families: readonly NewFamily[]
+    readonly given: SettingsText
+    readonly schema: string
+  },
 ): Promise<string> => {
+  const { families, given, schema } = content
   const schemaPath = join(dirname(path), SCHEMA_FILE)
   // Typed paths are relative to the current folder, but those in the file are relative to the file.
-  const settings =
-    resolve(dirname(path)) === resolve() ? flags : withAbsolutePaths(flags, resolve())
+  const settings = resolve(dirname(path)) === resolve() ? given : withAbsolutePaths(given)
   try {
-    await writeAtomically(schemaPath, `${JSON.stringify(jsonSchema(), null, 2)}\n`, { mode: 0o644 })
+    await writeAtomically(schemaPath, schema, { mode: 0o644 })
     await writeAtomically(path, formatFile(path, families, settings), {
       mode: 0o644,
       exclusive: true,
@@ -118,13 +104,19 @@ export const writeNewFile = async (
   return schemaPath
 }
 
-const unwritable = (path: string, error: unknown): OperatorError =>
-  usageError('OUT_UNWRITABLE', `can't write ${path}`, [
-    `The folder ${resolve(dirname(path))} ${formatFileError(error)}.`,
-    'To use another folder, add --file FILE.',
-  ])
+const withAbsolutePaths = (text: SettingsText): SettingsText => {
+  const { store, accountsFile } = parseSettings(text, { folder: resolve() })
+  return { ...text, store: store && formatStoreForm(store), accounts: accountsFile }
+}
 
-const formatFile = (path: string, families: readonly NewFamily[], settings: Settings): string => {
+const unwritable = (path: string, error: unknown) =>
+  new LockstepError({ code: 'OUT_UNWRITABLE', reason: 'families', path, fault: faultOf(error) })
+
+const formatFile = (
+  path: string,
+  families: readonly NewFamily[],
+  settings: SettingsText,
+): string => {
   const { user, admin = 'admin', alternate, store, profile = [], accounts } = settings
   const hasOneProfile = [profile].flat().length === 1 && accounts === undefined
   const familyLines = ({ name, clusters }: NewFamily) => {

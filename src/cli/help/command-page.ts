@@ -1,8 +1,8 @@
 import type { Command } from '@oclif/core'
 import { LockstepError } from '../../common/errors.js'
 import { groupBy } from '../../common/group-by.js'
-import { USUAL_WIDTH } from '../../host/terminal/style.js'
-import { wrap } from '../../host/terminal/wrap.js'
+import { USUAL_WIDTH } from '../terminal/style.js'
+import { wrap } from '../terminal/wrap.js'
 import { rows } from './rows.js'
 
 type Flag = Command.Flag.Cached

@@ -1,6 +1,6 @@
 import type { Command } from '@oclif/core'
-import { USUAL_WIDTH } from '../../host/terminal/style.js'
-import { wrap } from '../../host/terminal/wrap.js'
+import { USUAL_WIDTH } from '../terminal/style.js'
+import { wrap } from '../terminal/wrap.js'
 import { commandPage } from './command-page.js'
 
 /** Returns `docs/commands.md`, which the build writes. */

@@ -1,4 +1,4 @@
-import { READABLE } from '../../host/terminal/wrap.js'
+import { READABLE } from '../terminal/wrap.js'
 
 /** A longer term gets a line of its own. */
 const LONGEST_TERM = 28

@@ -1,9 +1,9 @@
 import { closeSync, fstatSync, writeFileSync } from 'node:fs'
 import { Socket } from 'node:net'
-import { dirname } from 'node:path'
-import { usageError } from '../../common/errors.js'
-import { formatFileError } from '../../host/files/file-error.js'
+import { LockstepError } from '../../common/errors.js'
+import { faultOf } from '../../host/files/file-error.js'
 import { openStream } from '../../host/files/open-file.js'
+import { formatFault } from '../catalog/file-faults.js'
 
 /** How long the reader of a pipe has for the last lines. */
 const LAST_LINES_MS = 2_000
@@ -17,7 +17,7 @@ export interface EventLog {
 /**
  * @param path a file to append to, a named pipe that has a reader, or `-` for stdout
  * @param onLost called once if lines can't be written any more
- * @throws {OperatorError} `EVENTS_UNWRITABLE` (exit 2)
+ * @throws {LockstepError} `EVENTS_UNWRITABLE`
  */
 export const openEventLog = (path: string, onLost: (reason: string) => void): EventLog => {
   const lineOf = (value: object) => `${JSON.stringify(value)}\n`
@@ -35,7 +35,7 @@ export const openEventLog = (path: string, onLost: (reason: string) => void): Ev
       try {
         if (!isLost) writeFileSync(fd, lineOf(value))
       } catch (error) {
-        giveUp(`it ${formatFileError(error)}`)
+        giveUp(`it ${formatFault(faultOf(error))}`)
       }
     }
     return { write, close: async () => closeSync(fd) }
@@ -63,11 +63,6 @@ const open = (path: string): number => {
   try {
     return openStream(path)
   } catch (error) {
-    const { code } = error as NodeJS.ErrnoException
-    const subject = code === 'ENOENT' ? `the folder ${dirname(path)}` : 'it'
-    const reason = code === 'ENXIO' ? 'it has no reader' : `${subject} ${formatFileError(error)}`
-    throw usageError('EVENTS_UNWRITABLE', `can't write --events ${path}: ${reason}`, [
-      'Name a file that you can write, or - for stdout.',
-    ])
+    throw new LockstepError({ code: 'EVENTS_UNWRITABLE', path, fault: faultOf(error) })
   }
 }

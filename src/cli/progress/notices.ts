@@ -1,4 +1,4 @@
-import { formatDuration } from '../../common/text.js'
+import { formatDuration, formatTime } from '../../common/text.js'
 import { formatWhere, type Where } from '../../hsm/target.js'
 import type { RotationEvent } from '../../rotation/journal/events.js'
 
@@ -8,9 +8,6 @@ export const WAITS = {
   'bake-time': 'bake time',
   drain: 'an application is still logged in',
 }
-
-/** Without milliseconds. */
-export const formatTime = (at: string): string => at.replace(/\.\d+/, '')
 
 export const waitingFor = (where: Where, giveUpAt: Date): string =>
   `No answer yet from ${formatWhere(where)}. Giving up at ${formatTime(giveUpAt.toISOString())}`

@@ -8,7 +8,7 @@ import {
   ProcessOutput,
   Spinner,
 } from 'listr2'
-import { hasColor, isUtf8 } from '../../host/terminal/style.js'
+import { hasColor, isUtf8 } from '../terminal/style.js'
 
 /** A display and the renderer of its present list share this. */
 export interface Screen {

@@ -129,7 +129,9 @@ export class Step {
     return [...this.targets.values()].filter(({ isVerified }) => !isVerified)
   }
 
-  /** For example "3 of 11 HSMs have the new password". It's kept, because it looks at every user. */
+  /**
+   * For example "3 of 11 HSMs have the new password". It's kept, because it looks at every user.
+   */
   get count(): string {
     if (this.name === 'preflight') return `${this.#reachable()} so far`
     this.#count ??= countPasswords(this.state)

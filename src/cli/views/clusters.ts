@@ -13,11 +13,11 @@ import type { CloneEvidence } from '../../clusters/lineage/group.js'
 import type { ListedBackup } from '../../clusters/old-backups.js'
 import { groupBy } from '../../common/group-by.js'
 import { counted, cutShort } from '../../common/text.js'
-import { columns, marks, paint } from '../../host/terminal/style.js'
-import { renderTable } from '../../host/terminal/table.js'
 import { formatCloneFact, formatDoubt } from '../catalog/lineage.js'
 import { formatProblems, problemAdvice } from '../catalog/regions.js'
 import { nextSteps, renderNext } from '../error-report.js'
+import { columns, marks, paint } from '../terminal/style.js'
+import { renderTable } from '../terminal/table.js'
 import { formatDeleteCommand } from './clusters-json.js'
 
 /** `clusters list`: each group of clones, then the clusters without clones. */

@@ -1,8 +1,8 @@
 import type { GeneratedConfig } from '../../client-config/merged-config.js'
 import { groupBy } from '../../common/group-by.js'
 import { counted, shellWord } from '../../common/text.js'
-import { columns, marks } from '../../host/terminal/style.js'
 import { programPath } from '../../hsm/installed-config.js'
+import { columns, marks } from '../terminal/style.js'
 
 interface ConfigResult extends Pick<GeneratedConfig, 'servers'> {
   readonly path: string

@@ -1,16 +1,17 @@
 import stringWidth from 'fast-string-width'
-import type { FlagChanges } from '../../common/errors.js'
 import { groupBy } from '../../common/group-by.js'
 import { codeOf } from '../../common/problems/problem.js'
 import { isRotationProblem } from '../../common/recorded-problems.js'
 import { counted, formatList } from '../../common/text.js'
 import type { Checked, CheckGroup, Diagnosis } from '../../doctor/run-checks.js'
-import { marks, paint, widthOf } from '../../host/terminal/style.js'
+import { SETTINGS, type Settings } from '../../family/settings.js'
+import { formatStoreForm } from '../../store/store-form.js'
+import type { FlagChanges } from '../advice/advice.js'
 import { type Advice, advise, errorOf } from '../advice/advise.js'
 import { type CommandLine, formatCommand } from '../advice/command-line.js'
 import { formatUtility, wordsOfCheck } from '../catalog/findings.js'
 import { type NextStep, nextSteps, renderNext } from '../error-report.js'
-import { optionsOf } from '../options/table.js'
+import { marks, paint, widthOf } from '../terminal/style.js'
 import { renderLocations } from './plan.js'
 
 /** A check in words, as the screen and the JSON have it. */
@@ -52,18 +53,13 @@ const withoutExitCode = ({ message, next, code }: Advice) => ({ message, next, c
 
 /** Advice to change a flag repeats doctor if doctor has that flag. */
 const commandWith = (flags: FlagChanges, line: CommandLine): string => {
-  const isOwn = Object.keys(flags).every((flag) =>
-    optionsOf('doctor').some(({ name }) => name === flag),
-  )
+  const isOwn = Object.keys(flags).every((flag) => flag in line.flagsOf('doctor'))
   return formatCommand(line, isOwn ? 'doctor' : 'rotate start', flags)
 }
 
 interface DoctorContext {
   readonly line: CommandLine
-  /** `--store`, or empty. */
-  readonly store: string
-  /** The flags that a start needs, and that doctor didn't get. */
-  readonly missing: readonly string[]
+  readonly settings: Settings
   readonly verbose: boolean
 }
 
@@ -81,12 +77,13 @@ const markOf = (status: Checked['status']): string =>
 /** One mark for each group, the AWS accounts, what needs attention, and the next command. */
 export const renderDoctor = (diagnosis: WordedDiagnosis, context: DoctorContext): string => {
   const { checks, locations } = diagnosis
+  const { store } = context.settings
   const shown = context.verbose
     ? checks
     : STATUSES.slice(0, -1).flatMap((status) => checks.filter((check) => check.status === status))
   return [
     ...groupLines(diagnosis),
-    ...renderLocations({ locations, store: context.store }),
+    ...renderLocations({ locations, store: store === undefined ? '' : formatStoreForm(store) }),
     '',
     ...shown.flatMap(checkLines),
     ...verdictOf(checks, context),
@@ -119,10 +116,15 @@ const checkLines = (check: WordedCheck): readonly string[] => {
   ]
 }
 
+const NEEDED_TO_START = ['source', 'users', 'admins', 'newPasswords', 'store'] as const
+
 const verdictOf = (
   checks: readonly WordedCheck[],
-  { line, missing, verbose }: DoctorContext,
+  { line, settings, verbose }: DoctorContext,
 ): readonly string[] => {
+  const missing = NEEDED_TO_START.filter((field) => settings[field] === undefined).map(
+    (field) => SETTINGS[field].key,
+  )
   const problems = checks.filter(({ status }) => status === 'failure').length
   if (problems > 0) {
     const all = ` All ${checks.length} checks: ${formatCommand(line, 'doctor', { verbose: true })}`

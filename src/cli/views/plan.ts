@@ -2,11 +2,15 @@ import { type AwsLocations, formatAccount } from '../../aws/location.js'
 import { groupBy } from '../../common/group-by.js'
 import { formatUsers } from '../../common/hsm-user.js'
 import { counted, cutShort, formatDuration, formatList } from '../../common/text.js'
-import { columns, paint } from '../../host/terminal/style.js'
+import type { Preview } from '../../family/host.js'
+import type { Settings } from '../../family/settings.js'
 import { formatWhere, type Where } from '../../hsm/target.js'
 import type { Plan } from '../../rotation/record/plan.js'
 import type { RollbackVerdict } from '../../rotation/record/rollback-verdict.js'
 import type { PlannedTarget } from '../../rotation/record/targets.js'
+import { formatNotice } from '../catalog/catalog.js'
+import type { Output } from '../output.js'
+import { columns, paint } from '../terminal/style.js'
 
 interface PlanContext {
   readonly locations: AwsLocations
@@ -27,6 +31,17 @@ const ROLLBACK: Readonly<Record<RollbackVerdict['reason'], string>> = {
   ended: 'NOT POSSIBLE',
   'not-checked': 'not checked: that takes a login with the old password',
 }
+
+/** The plan with its warnings. */
+export const renderPreview = (
+  { plan, invocation, warnings }: Preview,
+  { bakeMs }: Settings,
+  { line, verbose }: Pick<Output, 'line' | 'verbose'>,
+): string =>
+  [
+    renderPlan(plan, { ...invocation, bakeMs, verbose }),
+    ...warnings.map((warning) => formatNotice(warning, line)),
+  ].join('\n')
 
 /** What a rotation will do, to read before you confirm it. */
 export const renderPlan = (plan: Plan, context: PlanContext): string => {

@@ -2,20 +2,21 @@ import stringWidth from 'fast-string-width'
 import { groupBy } from '../../common/group-by.js'
 import { formatUsers } from '../../common/hsm-user.js'
 import type { HsmId } from '../../common/ids.js'
-import { counted, cutShort, formatDuration } from '../../common/text.js'
-import { columns, marks, paint, widthOf } from '../../host/terminal/style.js'
+import { counted, cutShort, formatDuration, formatTime } from '../../common/text.js'
+import type { Settings } from '../../family/settings.js'
 import { formatPasswordState } from '../../report/user-groups.js'
 import type { HsmUserRow, Summary } from '../../rotation/history/summary.js'
 import { changingUsers, formatRotation } from '../../rotation/record/alternate.js'
 import { advise, type RotationDocument } from '../advice/advise.js'
-import { adviseApplications, type StoreSettings } from '../advice/applications.js'
+import { adviseApplications } from '../advice/applications.js'
 import type { CommandLine } from '../advice/command-line.js'
 import { step } from '../catalog/row.js'
 import { Situation } from '../catalog/situation.js'
 import { type ErrorReport, type NextStep, renderError, renderNext } from '../error-report.js'
-import { formatTime } from '../progress/notices.js'
+import { columns, marks, paint, widthOf } from '../terminal/style.js'
 
-interface RotationContext extends StoreSettings {
+interface RotationContext {
+  readonly settings: Settings
   readonly line: CommandLine
   readonly verbose?: boolean
   /** The path of this host's journal, if it has one. */
@@ -31,12 +32,12 @@ export const renderRotation = (summary: Summary, context: RotationContext): stri
   const next = renderNext(advice?.next ?? nextWithoutProblem(summary, line))
   // If you want the old password back, advice to copy the new one would mislead.
   const wantsOld = advice?.code === 'ROLLBACK_TOO_LATE' && summary.outcome === 'completed'
-  const needs = wantsOld ? [] : adviseApplications(summary, line, context)
+  const needs = wantsOld ? [] : adviseApplications(summary, line, context.settings)
   const applications = renderNext(
     next.length === 0 ? new Situation(summary, line).complete(needs) : needs,
   )
   const mayBeStopped =
-    summary.outcome === 'paused' && applications.length > 0 && context['before-change']
+    summary.outcome === 'paused' && applications.length > 0 && context.settings.beforeChange
   return [
     ...headingOf(summary, advice),
     ...clusterPasswords(summary, verbose, widthOf(process.stdout)),

@@ -1,7 +1,8 @@
 import { type AwsLocations, formatAccount } from '../../aws/location.js'
-import { parseUserRef, type UserKey } from '../../common/hsm-user.js'
+import { type UserKey, userOfKey } from '../../common/hsm-user.js'
 import type { ClusterId } from '../../common/ids.js'
 import { counted, shellWord } from '../../common/text.js'
+import type { Settings } from '../../family/settings.js'
 import { approvalFile } from '../../hsm/cmu/tokens.js'
 import type { Target } from '../../hsm/target.js'
 import { code, codeBlock, table, text } from '../../report/markdown-text.js'
@@ -21,8 +22,10 @@ const STANDBY = 'STANDBY'
 /** The plan as Markdown, with every command that you need to carry it out by hand. */
 export const renderRunbook = (
   planned: Plan,
-  { admins, locations }: { admins: Admins; locations: AwsLocations },
+  locations: AwsLocations,
+  settings: Settings,
 ): string => {
+  const admins = adminsOf(settings, planned)
   const plan = planned.alternate ? ofStandby(planned) : planned
   const isCmu = plan.utility === 'cmu'
   const hsms = targetsIn(plan).flatMap((target) => target.hsms)
@@ -136,7 +139,7 @@ const approvalsNote = (needed: number): string =>
 const cliSteps = (plan: Plan, target: Target, admins: Admins): readonly string[] => {
   const needed = quorumOf(plan, target)
   const flagsOf = ({ user }: PlannedUser) => {
-    const { type, name } = parseUserRef(user)
+    const { type, name } = userOfKey(user)
     return `--username ${name} --role ${type === 'CU' ? 'crypto-user' : 'admin'}`
   }
   const change = (user: PlannedUser): readonly string[] => {
@@ -244,4 +247,14 @@ const cmuSteps = (
     codeBlock(checks, 'text'),
     ...(changes.some((command) => command.startsWith('syncUser')) ? [fallback] : []),
   ]
+}
+
+const adminsOf = ({ admins = [] }: Settings, { clusters }: Plan): Admins => {
+  const forAll = admins.find(({ cluster }) => cluster === null)
+  return new Map(
+    clusters.flatMap(({ clusterId }) => {
+      const admin = admins.find(({ cluster }) => cluster?.clusterId === clusterId) ?? forAll
+      return admin === undefined ? [] : [[clusterId, admin.value.name] as const]
+    }),
+  )
 }

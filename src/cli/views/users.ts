@@ -3,14 +3,14 @@ import { groupBy } from '../../common/group-by.js'
 import { adminType, type HsmUser, type HsmUserRef, userKey } from '../../common/hsm-user.js'
 import type { TargetProblem } from '../../common/problems/rotation.js'
 import { counted, cutShort } from '../../common/text.js'
-import { columns, marks, paint, widthOf } from '../../host/terminal/style.js'
-import { renderTable } from '../../host/terminal/table.js'
 import { formatWhere, type Target, type TargetId, whereOf } from '../../hsm/target.js'
 import { distinctUsers, isPartial } from '../../users/drift.js'
 import type { UserList, Visited } from '../../users/list.js'
 import type { SyncOutcome } from '../../users/sync.js'
 import type { SyncPlan } from '../../users/sync-plan.js'
 import type { Verdict } from '../../users/verify.js'
+import { columns, marks, paint, widthOf } from '../terminal/style.js'
+import { renderTable } from '../terminal/table.js'
 
 /** A target, and the last column of its line. */
 interface TargetLine {

@@ -1,16 +1,15 @@
 import { existsSync } from 'node:fs'
+import { EXIT } from '../../cli/advice/advice.js'
 import { formatCommand } from '../../cli/advice/command-line.js'
-import { BaseCommand } from '../../cli/base-command.js'
-import { FAMILIES_FILE } from '../../cli/families/family-arg.js'
-import { discover } from '../../cli/inputs/clusters.js'
-import { flagsOf } from '../../cli/options/flags.js'
+import { FamilyCommand } from '../../cli/family-command.js'
+import { awsFlags, verboseFlag } from '../../cli/flags.js'
 import { renderClusters, renderProblems, renderSearched } from '../../cli/views/clusters.js'
 import { groupsJson, problemsJson } from '../../cli/views/clusters-json.js'
 import { isGap } from '../../clusters/discovery/region-problems.js'
 import { familyOf } from '../../clusters/lineage/group.js'
-import { EXIT } from '../../common/errors.js'
+import { FAMILIES_FILE } from '../../family/file/read-families.js'
 
-export default class ClustersList extends BaseCommand {
+export default class ClustersList extends FamilyCommand {
   static override summary = 'Find your clusters and their clones.'
   static override description = "Searches all Regions, and names those that don't answer."
   static exitCodes = { 0: 'complete', 3: 'no Region answered', 6: 'incomplete or conflicting' }
@@ -18,15 +17,13 @@ export default class ClustersList extends BaseCommand {
     'lockstep clusters list',
     'lockstep clusters list --profile prod --profile standby',
   ]
-  static override flags = flagsOf('clusters list')
+  static override flags = { ...awsFlags, ...verboseFlag }
 
   async run() {
     const { flags } = await this.parse(ClustersList)
-    const discovery = await discover(flags)
+    const discovery = await (await this.open()).discover()
     const { clusters, backups, problems, conflicts, asked } = discovery
-    this.log(
-      [...renderClusters(discovery, this.output.verbose), renderSearched(discovery)].join('\n'),
-    )
+    this.log([...renderClusters(discovery, flags.verbose), renderSearched(discovery)].join('\n'))
     for (const text of renderProblems(discovery)) this.note(text)
     this.log(this.#nextStep(clusters.length))
     if (problems.some(isGap) || conflicts.length > 0) process.exitCode = EXIT.issues

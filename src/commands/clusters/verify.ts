@@ -1,16 +1,17 @@
 import { Args } from '@oclif/core'
+import { EXIT } from '../../cli/advice/advice.js'
 import { formatCommand } from '../../cli/advice/command-line.js'
-import { BaseCommand, type Given } from '../../cli/base-command.js'
-import { discover, parseClusterRefs } from '../../cli/inputs/clusters.js'
-import { clusterTextsOf } from '../../cli/inputs/rotation-filter.js'
-import { flagsOf } from '../../cli/options/flags.js'
-import type { Settings } from '../../cli/options/settings.js'
+import { FamilyCommand } from '../../cli/family-command.js'
+import { awsFlags, fileFlag } from '../../cli/flags.js'
+import { terminalHost } from '../../cli/terminal-host.js'
 import { renderProblems, renderVerdict } from '../../cli/views/clusters.js'
 import { problemsJson, verdictJson } from '../../cli/views/clusters-json.js'
-import { judgeClones, otherClones } from '../../clusters/clone-verdict.js'
-import { findCluster } from '../../clusters/discovery/discovery.js'
-import { EXIT, usageError } from '../../common/errors.js'
-import { isClusterId } from '../../common/ids.js'
+import { readClusterRef } from '../../clusters/cluster.js'
+import { hasCode } from '../../common/errors.js'
+import { openFamily } from '../../family/family.js'
+import { FAMILY_NAME } from '../../family/file/schema.js'
+import { clustersOf } from '../../family/members.js'
+import * as parse from '../../family/values.js'
 
 const EXIT_CODES = {
   clone: EXIT.done,
@@ -19,7 +20,7 @@ const EXIT_CODES = {
   'not-a-clone': EXIT.issues,
 }
 
-export default class ClustersVerify extends BaseCommand {
+export default class ClustersVerify extends FamilyCommand {
   static override summary = 'Check that clusters are clones, and show why.'
   static override description =
     'Compares their cluster certificates and the backups they were created from.'
@@ -28,49 +29,48 @@ export default class ClustersVerify extends BaseCommand {
     'lockstep clusters verify payments',
     'lockstep clusters verify cluster-aaaaaaaaaaa cluster-bbbbbbbbbbb',
   ]
-  // oclif has no repeatable argument, so further clusters arrive in `argv`.
-  static override strict = false
   static override args = {
     cluster: Args.string({
       description: 'Two or more clusters, or a family',
       required: true,
+      multiple: true,
       ignoreStdin: true,
     }),
   }
-  static override flags = flagsOf('clusters verify')
-
-  protected override familyFor({ args: { cluster }, flags }: Given): Promise<Settings | null> {
-    const isFamily = !isClusterId(String(cluster)) && !String(cluster).includes('/')
-    return super.familyFor({ args: isFamily ? { family: cluster } : {}, flags })
-  }
+  static override flags = { ...awsFlags, ...fileFlag }
 
   async run() {
-    const { argv, flags } = await this.parse(ClustersVerify)
-    const words = argv.map(String)
-    const refs = parseClusterRefs(
-      this.family === null ? words : [...clusterTextsOf(this.family), ...words.slice(1)],
-    )
+    const { args } = await this.parse(ClustersVerify)
+    const settings = await this.#settingsFor(args.cluster)
+    const found = await openFamily(settings, terminalHost(this.output)).verifyClones()
+    const { discovery, clusters, verdict: answer, otherClones } = found
     const list = formatCommand({ ...this.line, family: null }, 'clusters list')
-    if (refs.length < 2) {
-      const next = [{ text: 'Name a second cluster. To find its clones', command: list }]
-      throw usageError('TOO_FEW_CLUSTERS', `no cluster to compare ${refs[0]?.clusterId} with`, next)
-    }
-    const discovery = await discover(flags, refs)
-    const clusters = refs.map((ref) => findCluster(discovery, ref))
-    const answer = judgeClones(discovery, clusters)
     process.exitCode = EXIT_CODES[answer.verdict]
     const areClones = process.exitCode === EXIT.done
-    this.log(
-      renderVerdict(clusters, answer, areClones ? otherClones(discovery, clusters) : []).join('\n'),
-    )
+    this.log(renderVerdict(clusters, answer, areClones ? otherClones : []).join('\n'))
     for (const text of renderProblems(discovery)) this.note(text)
     if (!areClones) this.log(`See which clusters are clones:\n  ${list}`)
-    else if (this.family !== null)
+    else if (settings.name !== undefined)
       this.log(`Check this host and every HSM:\n  ${formatCommand(this.line, 'doctor')}`)
     return {
       ...verdictJson(answer),
       clusterIds: clusters.map(({ clusterId }) => clusterId),
       problems: problemsJson(discovery.problems),
     }
+  }
+
+  /** The first word is a family unless it's a cluster. Further clusters are added to it. */
+  async #settingsFor([first = '', ...others]: readonly string[]) {
+    const isName = FAMILY_NAME.test(first) && readClusterRef(first) === null
+    const parseCluster = (text: string) => parse.cluster(text, { setting: '' })
+    const settings = await this.readSettings(isName ? first : undefined).catch((error: unknown) => {
+      // Without a family of that name, it's a mistyped ID.
+      const isUnknown = hasCode(error, 'UNKNOWN_FAMILY', 'FAMILIES_MISSING')
+      if (isUnknown && first.startsWith('cluster-')) parseCluster(first)
+      throw error
+    })
+    const typed = (isName ? others : [first, ...others]).map(parseCluster)
+    const [source, ...destinations] = [...clustersOf(settings), ...typed]
+    return { ...settings, ...(source && { source }), destinations }
   }
 }

@@ -1,17 +1,16 @@
+import { Flags } from '@oclif/core'
+import { EXIT } from '../../cli/advice/advice.js'
 import { formatCommand } from '../../cli/advice/command-line.js'
-import { BaseCommand } from '../../cli/base-command.js'
 import { formatWarning } from '../../cli/catalog/catalog.js'
-import { familyArg } from '../../cli/families/family-arg.js'
-import { discover, namedClusters } from '../../cli/inputs/clusters.js'
-import { flagsOf, requireFlags } from '../../cli/options/flags.js'
+import { FamilyCommand } from '../../cli/family-command.js'
+import * as shared from '../../cli/flags.js'
+import { noteWorkDone } from '../../cli/terminal/output.js'
 import { renderSearched } from '../../cli/views/clusters.js'
 import { renderConfigResult } from '../../cli/views/config.js'
 import { openConfigFile } from '../../client-config/config-file.js'
-import { generateConfig } from '../../client-config/merged-config.js'
-import { EXIT, usageError } from '../../common/errors.js'
-import { noteWorkDone } from '../../host/terminal/output.js'
+import { LockstepError } from '../../common/errors.js'
 
-export default class ConfigGenerate extends BaseCommand {
+export default class ConfigGenerate extends FamilyCommand {
   static override summary = 'Write the merged client config of cloned clusters.'
   static override description = 'An existing file keeps its settings; its HSMs are updated.'
   static exitCodes = {
@@ -23,25 +22,28 @@ export default class ConfigGenerate extends BaseCommand {
     'lockstep config generate payments --out merged.cfg',
     'lockstep config generate payments --out /opt/cloudhsm/etc/cloudhsm-cli.cfg --check',
   ]
-  static override args = familyArg
-  static override flags = flagsOf('config generate')
+  static override args = shared.familyArg
+  static override flags = {
+    ...shared.clusterFlags,
+    ...shared.utilityFlag,
+    ...shared.outFlag,
+    check: Flags.boolean({ summary: 'Only compare the file with what AWS reports' }),
+    'skip-inactive': Flags.boolean({ summary: "Skip HSMs that aren't ACTIVE" }),
+    ...shared.awsFlags,
+    ...shared.fileFlag,
+  }
 
   async run() {
-    const { flags } = await this.parse(ConfigGenerate)
-    requireFlags(flags, 'source', 'out')
-    const named = namedClusters(flags)
-    const { out: path, check, utility } = flags
-    const toFile = [{ text: 'Name the file', flags: { out: 'merged.cfg' } }]
-    if (path === '-' && check) throw usageError('USAGE', '--check needs a file', toFile)
+    const { args, flags } = await this.parse(ConfigGenerate)
+    const family = await this.open(args.family)
+    const needed = { source: family.settings.source, out: flags.out }
+    this.requireFlags(needed, 'source', 'out')
+    const [path, check] = [needed.out, flags.check]
+    if (path === '-' && check)
+      throw new LockstepError({ code: 'USAGE', reason: 'check-needs-file' })
     const file = path === '-' ? null : await openConfigFile(path)
-    const request = {
-      named,
-      existing: file?.config ?? null,
-      utility,
-      skipInactive: flags['skip-inactive'],
-    }
-    const discovery = await discover(flags, named)
-    const { config, ...found } = generateConfig(discovery, request)
+    const options = { existing: file?.config, skipInactive: flags['skip-inactive'] }
+    const { config, discovery, ...found } = await family.generateConfig(options)
     const warnings = found.warnings.map((notice) => formatWarning(notice, this.line))
     for (const warning of warnings) this.note(`Warning: ${warning}`)
 

@@ -1,18 +1,23 @@
-import { Args } from '@oclif/core'
-import { formatCommand } from '../../cli/advice/command-line.js'
-import { BaseCommand } from '../../cli/base-command.js'
-import { FAMILIES_FILE } from '../../cli/families/family-arg.js'
-import { discover } from '../../cli/inputs/clusters.js'
-import { flagsOf } from '../../cli/options/flags.js'
-import type { Settings } from '../../cli/options/settings.js'
+import { Args, Flags } from '@oclif/core'
+import { formatJsonSchema } from '../../cli/families/json-schema.js'
+import {
+  checkNewFile,
+  familiesIn,
+  firstSteps,
+  hasHsms,
+  writeNewFile,
+} from '../../cli/families/new-file.js'
+import { FamilyCommand } from '../../cli/family-command.js'
+import * as shared from '../../cli/flags.js'
+import { noteWorkDone } from '../../cli/terminal/output.js'
 import { renderProblems, renderSearched } from '../../cli/views/clusters.js'
 import { problemsJson } from '../../cli/views/clusters-json.js'
 import { renderNewFile } from '../../cli/views/families.js'
 import { isDeleted, showCluster } from '../../clusters/cluster.js'
-import { refusal } from '../../common/errors.js'
-import { noteWorkDone } from '../../host/terminal/output.js'
+import { LockstepError } from '../../common/errors.js'
+import { FAMILIES_FILE } from '../../family/file/read-families.js'
 
-export default class FamiliesInit extends BaseCommand {
+export default class FamiliesInit extends FamilyCommand {
   static override summary = 'Write lockstep.yaml from the clusters that AWS lists.'
   static override description =
     'Each group of clones becomes a family. An existing file is never replaced.'
@@ -24,32 +29,31 @@ export default class FamiliesInit extends BaseCommand {
   static override args = {
     name: Args.string({ description: 'Name for the family, instead of main', ignoreStdin: true }),
   }
-  static override flags = flagsOf('families init')
+  static override flags = {
+    ...shared.userFlag,
+    ...shared.alternateFlag,
+    admin: Flags.string({ summary: 'HSM admin who makes the change', helpValue: 'NAME' }),
+    store: shared.storeFlags.store,
+    ...shared.awsFlags,
+    ...shared.fileFlag,
+  }
 
   async run() {
     const { args, flags } = await this.parse(FamiliesInit)
-    const [path, name, settings] = [
-      flags.file ?? FAMILIES_FILE,
-      args.name ?? 'main',
-      this.typed as Settings,
-    ]
-    const { checkNewFile, familiesIn, firstSteps, hasHsms, writeNewFile } = await import(
-      '../../cli/families/new-file.js'
-    )
-    await checkNewFile(path, name, settings)
-    const discovery = await discover(flags)
+    const [path, name] = [flags.file ?? FAMILIES_FILE, args.name ?? 'main']
+    const everything = await this.open()
+    await checkNewFile(path, name)
+    const discovery = await everything.discover()
     const families = familiesIn(discovery, name)
     const [first] = families
     const searched = renderSearched(discovery)
     for (const text of renderProblems(discovery)) this.note(text)
-    if (first === undefined) {
-      const list = {
-        text: 'See what AWS lists',
-        command: formatCommand(this.line, 'clusters list'),
-      }
-      throw refusal('NO_CLUSTERS', 'found no cluster that has an HSM', [searched, list])
-    }
-    const schema = await writeNewFile(path, families, settings)
+    if (first === undefined) throw new LockstepError({ code: 'NO_CLUSTERS', searched })
+    const schema = await writeNewFile(path, {
+      families,
+      given: this.givenText,
+      schema: formatJsonSchema(this.config.findCommand('rotate:start')?.flags),
+    })
     noteWorkDone()
     const empty = discovery.clusters.filter((cluster) => !hasHsms(cluster) && !isDeleted(cluster))
     const notes = [

@@ -1,16 +1,20 @@
-import { BaseCommand } from '../../cli/base-command.js'
-import { familyArg } from '../../cli/families/family-arg.js'
-import { flagsOf } from '../../cli/options/flags.js'
-import { parseClusterAdmin } from '../../cli/options/values.js'
-import { withProgress } from '../../cli/progress/with-progress.js'
-import { planOnly } from '../../cli/rotate/plan-rotation.js'
-import { renderPlan } from '../../cli/views/plan.js'
+import { extname } from 'node:path'
+import { Flags } from '@oclif/core'
+import { formatNotice } from '../../cli/catalog/catalog.js'
+import { FamilyCommand } from '../../cli/family-command.js'
+import * as shared from '../../cli/flags.js'
+import { RunFollower } from '../../cli/progress/follow-run.js'
+import { renderPreview } from '../../cli/views/plan.js'
 import { renderRunbook } from '../../cli/views/runbook.js'
+import { LockstepError } from '../../common/errors.js'
 import { requireOut, writeOut } from '../../host/files/out-file.js'
-import { summarize } from '../../rotation/history/summary.js'
-import type { Plan } from '../../rotation/record/plan.js'
 
-export default class RotatePlan extends BaseCommand {
+const FORMATS: Readonly<Record<string, 'json' | 'markdown'>> = {
+  '.json': 'json',
+  '.md': 'markdown',
+}
+
+export default class RotatePlan extends FamilyCommand {
   static override summary = 'Show what a rotation would do, or save it for review.'
   static override description =
     'Needs no password. rotate start --plan FILE carries out a saved plan.'
@@ -19,48 +23,57 @@ export default class RotatePlan extends BaseCommand {
     'lockstep rotate plan payments --out plan.json',
     'lockstep rotate plan payments --out runbook.md',
   ]
-  static override args = familyArg
-  static override flags = flagsOf('rotate plan')
+  static override args = shared.familyArg
+  static override flags = {
+    ...shared.clusterFlags,
+    ...shared.utilityFlag,
+    ...shared.userFlag,
+    ...shared.alternateFlag,
+    admin: shared.adminFlags.admin,
+    store: shared.storeFlags.store,
+    ...shared.outFlag,
+    format: Flags.option({
+      summary: 'By default, the extension of --out decides',
+      options: ['json', 'markdown'] as const,
+    })(),
+    ...shared.rolloutFlag,
+    ...shared.skipFlags,
+    ...shared.createMissingFlag,
+    ...shared.lockoutFlag,
+    ...shared.hsmFlags,
+    ...shared.lockFlag,
+  }
 
   async run() {
-    const { flags } = await this.parse(RotatePlan)
+    const { args, flags } = await this.parse(RotatePlan)
+    const settings = await this.readSettings(args.family)
     const path = flags.out === '-' ? undefined : flags.out
-    const format = flags.format ?? (flags.out && (flags.out.endsWith('.md') ? 'markdown' : 'json'))
+    const format = flags.format ?? formatOf(flags.out)
     if (path !== undefined) await requireOut(path, format === 'markdown' ? 'runbook' : 'plan')
-    let planned: Awaited<ReturnType<typeof planOnly>> | undefined
-    const document = await withProgress(this.output, { 'dry-run': true }, async (run) => {
-      planned = await planOnly(flags, run)
-      return summarize(planned.state)
-    })
-    if (document.outcome !== 'planned' || !planned?.state.plan) return document
+    const follower = new RunFollower(this.output, settings, { 'dry-run': true })
+    const { document, preview } = await follower.run((family) => family.plan(flags))
+    if (document.outcome !== 'planned' || preview === null) return document
 
-    const { invocation, warnings } = planned
-    const { plan } = planned.state
+    const { plan, invocation } = preview
     const result = { ...document, plan }
     const text =
       format === 'markdown'
-        ? renderRunbook(plan, {
-            admins: adminNames(flags.admin, plan),
-            locations: invocation.locations,
-          })
+        ? renderRunbook(plan, invocation.locations, settings)
         : JSON.stringify(result, null, 2)
     if (path !== undefined) await writeOut(path, `${text.trimEnd()}\n`, { mode: 0o644 })
-    if (format && path === undefined) this.logRaw(text)
-    else this.log(renderPlan(plan, { ...invocation, verbose: flags.verbose }))
+    if (format !== undefined && path === undefined) this.logRaw(text)
+    else this.log(renderPreview({ ...preview, warnings: [] }, settings, this.output))
     if (path !== undefined) this.log(`Wrote ${path}`)
-    for (const warning of warnings) this.note(warning)
+    for (const warning of preview.warnings) this.note(formatNotice(warning, this.line))
     return result
   }
 }
 
-const adminNames = (texts: readonly string[] = [], { clusters }: Plan) => {
-  const admins = texts.map(parseClusterAdmin)
-  return new Map(
-    clusters.flatMap(({ clusterId }) => {
-      const admin =
-        admins.find(({ cluster }) => cluster?.clusterId === clusterId) ??
-        admins.find(({ cluster }) => !cluster)
-      return admin === undefined ? [] : [[clusterId, admin.value.name] as const]
-    }),
-  )
+/** @throws {LockstepError} `FORMAT_MISSING` */
+const formatOf = (out: string | undefined) => {
+  if (out === undefined) return undefined
+  const format = out === '-' ? 'json' : FORMATS[extname(out).toLowerCase()]
+  if (format === undefined)
+    throw new LockstepError({ code: 'FORMAT_MISSING', reason: 'plan', path: out })
+  return format
 }

@@ -1,8 +1,8 @@
-import { familyArg } from '../../cli/families/family-arg.js'
-import { flagsOf } from '../../cli/options/flags.js'
-import { ResumeCommand } from '../../cli/rotate/resume-command.js'
+import { FamilyCommand } from '../../cli/family-command.js'
+import * as shared from '../../cli/flags.js'
+import { RunFollower } from '../../cli/progress/follow-run.js'
 
-export default class RotateResume extends ResumeCommand {
+export default class RotateResume extends FamilyCommand {
   static override summary = 'Continue a rotation that has stopped, on any host.'
   static override description = 'If a rollback has started, it continues the rollback.'
   static exitCodes = {
@@ -16,10 +16,25 @@ export default class RotateResume extends ResumeCommand {
     'lockstep rotate resume payments',
     'lockstep rotate resume payments --skip eu-west-1',
   ]
-  static override args = familyArg
-  static override flags = flagsOf('rotate resume')
+  static override args = shared.familyArg
+  static override flags = {
+    ...shared.clusterFlags,
+    ...shared.userFlag,
+    ...shared.adminFlags,
+    'new-password': shared.passwordFlags['new-password'],
+    ...shared.existingRotationFlags,
+    ...shared.paceFlags,
+    ...shared.runFlags,
+    ...shared.createMissingFlag,
+  }
 
   async run() {
-    return this.continueRotation('resume', (await this.parse(RotateResume)).flags)
+    const { args, flags } = await this.parse(RotateResume)
+    const { settings, choice } = await this.findRotation(args.family)
+    const { newPasswords } = this.overrides
+    const { document } = await new RunFollower(this.output, settings, flags).run((family) =>
+      family.resume({ ...shared.runOptions(flags), ...choice, newPasswords }),
+    )
+    return document
   }
 }

@@ -1,8 +1,8 @@
-import { familyArg } from '../../cli/families/family-arg.js'
-import { flagsOf } from '../../cli/options/flags.js'
-import { ResumeCommand } from '../../cli/rotate/resume-command.js'
+import { FamilyCommand } from '../../cli/family-command.js'
+import * as shared from '../../cli/flags.js'
+import { RunFollower } from '../../cli/progress/follow-run.js'
 
-export default class RotateRollback extends ResumeCommand {
+export default class RotateRollback extends FamilyCommand {
   static override summary = 'Restore the old password of a rotation that has stopped.'
   static override description =
     'If the new password is already current, it prints the command that undoes that.'
@@ -14,10 +14,21 @@ export default class RotateRollback extends ResumeCommand {
     6: 'issues, or too late',
   }
   static override examples = ['lockstep rotate rollback payments']
-  static override args = familyArg
-  static override flags = flagsOf('rotate rollback')
+  static override args = shared.familyArg
+  static override flags = {
+    ...shared.clusterFlags,
+    ...shared.userFlag,
+    ...shared.adminFlags,
+    ...shared.existingRotationFlags,
+    ...shared.runFlags,
+  }
 
   async run() {
-    return this.continueRotation('rollback', (await this.parse(RotateRollback)).flags)
+    const { args, flags } = await this.parse(RotateRollback)
+    const { settings, choice } = await this.findRotation(args.family)
+    const { document } = await new RunFollower(this.output, settings, flags).run((family) =>
+      family.rollback({ ...shared.runOptions(flags), ...choice }),
+    )
+    return document
   }
 }

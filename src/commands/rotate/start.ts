@@ -1,12 +1,11 @@
-import { BaseCommand } from '../../cli/base-command.js'
-import { familyArg } from '../../cli/families/family-arg.js'
-import { clusterRefsOf } from '../../cli/inputs/rotation-filter.js'
-import { flagsOf } from '../../cli/options/flags.js'
-import { withProgress } from '../../cli/progress/with-progress.js'
-import { summarize } from '../../rotation/history/summary.js'
-import type { Plan } from '../../rotation/record/plan.js'
+import { Flags } from '@oclif/core'
+import { FamilyCommand } from '../../cli/family-command.js'
+import * as shared from '../../cli/flags.js'
+import { RunFollower } from '../../cli/progress/follow-run.js'
+import { renderPreview } from '../../cli/views/plan.js'
+import { readSavedPlan } from '../../family/inputs/saved-plan.js'
 
-export default class RotateStart extends BaseCommand {
+export default class RotateStart extends FamilyCommand {
   static override summary = 'Change the password of HSM users on every HSM of cloned clusters.'
   static override description =
     'Runs all checks, shows the plan and asks before it changes anything.'
@@ -18,27 +17,77 @@ export default class RotateStart extends BaseCommand {
     6: 'done with issues',
   }
   static override examples = ['lockstep rotate start payments --current-password prompt']
-  static override args = familyArg
-  static override flags = flagsOf('rotate start')
+  static override args = shared.familyArg
+  static override flags = {
+    source: Flags.string({
+      summary: 'Cluster to change first, as REGION/CLUSTER-ID',
+      helpValue: 'CLUSTER',
+    }),
+    destination: shared.listFlag({ summary: 'Clone to change next', helpValue: 'CLUSTER' }),
+    ...shared.utilityFlag,
+    ...shared.userFlag,
+    alternate: Flags.boolean({
+      summary: 'Switch between two users, so that applications keep running',
+      helpGroup: 'pace',
+    }),
+    ...shared.adminFlags,
+    ...shared.passwordFlags,
+    ...shared.storeFlags,
+    plan: Flags.string({
+      summary: 'Plan to carry out, if the clusters still match it',
+      helpValue: 'FILE',
+      helpGroup: 'pace',
+      exclusive: ['source', 'destination', 'user', 'alternate', 'rollout', 'due'],
+    }),
+    due: Flags.boolean({
+      summary: 'For schedulers: rotate only if "every" has passed, or resume',
+      helpGroup: 'pace',
+      // A job that repeated these would lock a user, or discard every paused rotation.
+      exclusive: ['retry', 'discard-pending'],
+    }),
+    ...shared.rolloutFlag,
+    ...shared.paceFlags,
+    ...shared.runFlags,
+    ...shared.createMissingFlag,
+    'no-rollback': Flags.boolean({
+      summary: "Continue even if you won't be able to roll back",
+      helpGroup: 'failures',
+    }),
+    'discard-pending': Flags.boolean({
+      summary: "Replace a rotation that can't be resumed or rolled back",
+      helpGroup: 'failures',
+    }),
+  }
 
   async run() {
-    const { flags } = await this.parse(RotateStart)
-    let plan: Plan | null = null
-    const document = await withProgress(this.output, flags, async (run) => {
-      const ofFamily = clusterRefsOf(this.family ?? {})
-      // A run that isn't due doesn't load the engine.
-      const state = flags.due
-        ? await (await import('../../cli/rotate/due-rotation.js')).runDue(
-            flags,
-            run,
-            ofFamily,
-            this.everyMs,
-          )
-        : await (await import('../../cli/rotate/start-rotation.js')).runStart(flags, run, ofFamily)
-      if ('outcome' in state) return state
-      plan = state.plan
-      return summarize(state)
-    })
-    return flags['dry-run'] ? { ...document, plan } : document
+    const { args, flags } = await this.parse(RotateStart)
+    const saved =
+      flags.plan === undefined ? undefined : await this.#readPlan(flags.plan, args.family)
+    const settings = await this.readSettings(args.family, saved?.settings)
+    const options = {
+      ...shared.runOptions(flags),
+      skip: [...(saved?.skip ?? []), ...(flags.skip ?? [])],
+      noRollback: flags['no-rollback'],
+      discardPending: flags['discard-pending'],
+      currentPasswords: this.overrides.currentPasswords,
+      reviewed: saved?.plan,
+    }
+    const { document, preview } = await new RunFollower(this.output, settings, flags).runIfDue(
+      (family) => (flags.due ? family.rotateIfDue(options) : family.rotate(options)),
+    )
+    if (!flags['dry-run']) return document
+
+    if (preview !== null && document.outcome === 'planned') {
+      const text = renderPreview(preview, settings, this.output)
+      if (this.jsonEnabled() || flags.events === '-') this.note(text)
+      else this.log(text)
+    }
+    return { ...document, plan: preview?.plan ?? null }
+  }
+
+  /** The family comes first, so that advice about the plan names it. */
+  async #readPlan(path: string, family: string | undefined) {
+    await this.readSettings(family)
+    return readSavedPlan(path)
   }
 }

@@ -1,23 +1,20 @@
+import { EXIT } from '../../cli/advice/advice.js'
 import { formatCommand } from '../../cli/advice/command-line.js'
-import { explainDifference, passwordStep } from '../../cli/advice/users-commands.js'
-import { BaseCommand } from '../../cli/base-command.js'
+import { explainDifference, passwordStep, reportProblems } from '../../cli/advice/users-commands.js'
 import { renderNext } from '../../cli/error-report.js'
-import { familyArg } from '../../cli/families/family-arg.js'
-import { listedHsms, reportProblems } from '../../cli/inputs/listed-hsms.js'
-import { flagsOf } from '../../cli/options/flags.js'
+import { FamilyCommand } from '../../cli/family-command.js'
+import { clusterFlags, familyArg, hsmFlags, lockoutFlag, utilityFlag } from '../../cli/flags.js'
+import { paint } from '../../cli/terminal/style.js'
 import { formatUserCount, renderClusters, renderNoDrift } from '../../cli/views/users.js'
-import { EXIT } from '../../common/errors.js'
 import { userKey } from '../../common/hsm-user.js'
 import { counted } from '../../common/text.js'
-import { paint } from '../../host/terminal/style.js'
 import { whereOf } from '../../hsm/target.js'
 import { findDrift } from '../../users/drift.js'
-import { listUsers } from '../../users/list.js'
 
 /** Differences on the screen without `--verbose`. */
 const SHOWN = 10
 
-export default class UsersDrift extends BaseCommand {
+export default class UsersDrift extends FamilyCommand {
   static override summary = 'Find users that differ between HSMs, and show how to fix them.'
   static override description =
     `Finds users that are missing or locked, or differ in role, MFA or quorum key.
@@ -25,16 +22,16 @@ Needs no login, so it doesn't compare passwords.`
   static exitCodes = { 0: 'no differences', 3: "some didn't answer", 6: 'differences' }
   static override examples = ['lockstep users drift payments']
   static override args = familyArg
-  static override flags = flagsOf('users drift')
+  static override flags = { ...clusterFlags, ...utilityFlag, ...lockoutFlag, ...hsmFlags }
 
   async run() {
-    const { flags } = await this.parse(UsersDrift)
-    const { note, verbose } = this.output
-    const hsms = await listedHsms(flags, note)
-    const visited = await listUsers(hsms)
-    const { results: lists, problems } = visited
-    const context = { line: this.line, family: this.family, utility: hsms.client.utility }
-    const found = findDrift(lists, flags['lockout-limit'])
+    const { args, flags } = await this.parse(UsersDrift)
+    const { verbose } = flags
+    const family = await this.open(args.family)
+    const visited = await family.listUsers()
+    const { results: lists, problems, utility } = visited
+    const context = { line: this.line, settings: family.settings, utility }
+    const found = findDrift(lists, family.settings.lockoutLimit ?? flags['lockout-limit'])
     const differences = found.map((difference) => ({
       user: userKey(difference.user),
       field: difference.field,

@@ -1,20 +1,22 @@
+import { Flags } from '@oclif/core'
+import { EXIT } from '../../cli/advice/advice.js'
+import { reportOfProblem } from '../../cli/advice/advise.js'
 import { formatCommand } from '../../cli/advice/command-line.js'
-import { explainObstacles, familyUsers, verifyStep } from '../../cli/advice/users-commands.js'
-import { BaseCommand } from '../../cli/base-command.js'
+import { explainObstacles, verifyStep } from '../../cli/advice/users-commands.js'
 import { renderNext } from '../../cli/error-report.js'
-import { familyArg } from '../../cli/families/family-arg.js'
-import { listedHsms } from '../../cli/inputs/listed-hsms.js'
-import { findAccounts, openSyncPorts } from '../../cli/inputs/sync-ports.js'
-import { flagsOf, requireFlags } from '../../cli/options/flags.js'
+import { FamilyCommand } from '../../cli/family-command.js'
+import * as shared from '../../cli/flags.js'
+import { stopOnInterrupt } from '../../cli/interrupts.js'
+import { noteWorkDone } from '../../cli/terminal/output.js'
+import { terminalHost } from '../../cli/terminal-host.js'
 import { renderSyncOutcome, renderSyncPlan } from '../../cli/views/users.js'
-import { EXIT } from '../../common/errors.js'
-import { parseUserRef, userKey } from '../../common/hsm-user.js'
-import { noteWorkDone } from '../../host/terminal/output.js'
+import { userKey } from '../../common/hsm-user.js'
+import { sharedAbortController } from '../../common/shared-abort.js'
+import { openFamily } from '../../family/family.js'
+import type { Host, HostEvent } from '../../family/host.js'
 import { whereOf } from '../../hsm/target.js'
-import { syncUser } from '../../users/sync.js'
-import { chooseTargets } from '../../users/sync-plan.js'
 
-export default class UsersSync extends BaseCommand {
+export default class UsersSync extends FamilyCommand {
   static override summary = 'Replicate one user, with its password, to other HSMs.'
   static override description =
     `Runs user replicate (creates missing users) or CMU's syncUser (also overwrites).
@@ -29,61 +31,78 @@ It doesn't verify the password or update the store.`
   static override examples = [
     'lockstep users sync payments --user CU:app --from cluster-aaaaaaaaaaa',
   ]
-  static override args = familyArg
-  static override flags = flagsOf('users sync')
+  static override args = shared.familyArg
+  static override flags = {
+    ...shared.clusterFlags,
+    ...shared.utilityFlag,
+    user: Flags.string({ summary: 'User to replicate', helpValue: 'CU:NAME' }),
+    ...shared.alternateFlag,
+    ...shared.adminFlags,
+    ...shared.storeFlags,
+    from: Flags.string({
+      summary: 'Where to replicate the user from',
+      helpValue: 'HSM|CLUSTER|SERVER_ID',
+    }),
+    to: shared.listFlag({
+      summary: 'Where to replicate it, instead of everywhere',
+      helpValue: 'HSM|CLUSTER|SERVER_ID',
+    }),
+    ...shared.dryRunFlag,
+    ...shared.yesFlag,
+    ...shared.retryFlag,
+    ...shared.lockoutFlag,
+    ...shared.approvalFlags,
+    ...shared.hsmFlags,
+    ...shared.lockFlag,
+  }
 
   async run() {
-    const { flags } = await this.parse(UsersSync)
-    requireFlags(flags, 'source', 'user', 'from')
-    const user = parseUserRef(flags.user)
-    const listed = await listedHsms(flags, this.output.note)
-    const { origins, destinations, servers = [] } = chooseTargets(flags, listed)
-    const users = (this.family?.['user'] === undefined ? [user] : familyUsers(this.family)).map(
-      userKey,
-    )
-    const scope = { ...listed, targets: [...origins, ...destinations], users }
-    const ports = await openSyncPorts(flags, scope, this.output)
+    const { args, flags } = await this.parse(UsersSync)
+    const settings = await this.readSettings(args.family)
+    const needed = { source: settings.source, user: settings.users, from: flags.from }
+    this.requireFlags(needed, 'source', 'user', 'from')
+    const options = { ...shared.runOptions(flags), from: needed.from, to: flags.to }
+    const outcome = await openFamily(settings, this.#stoppableHost()).syncUser(options)
 
-    const outcome = await syncUser(
-      { user, origins, destinations, servers },
-      flags['dry-run'],
-      ports,
-    )
-    const { plan, written } = outcome
-    const context = { line: this.line, family: this.family, utility: listed.client.utility }
+    const { plan, written, utility } = outcome
+    const context = { line: this.line, settings, utility }
     const hasWork = plan.to.some(({ obstacle }) => obstacle === null)
     const obstacles = explainObstacles(plan, flags.to !== undefined, context)
-    const error =
-      outcome.error === null ? obstacles : (await this.output.describe(outcome.error)).report
+    const error = outcome.error === null ? obstacles : (await this.explain(outcome.error)).report
     if (error !== null) process.exitCode = hasWork ? EXIT.issues : EXIT.refused
 
     if (written.size > 0) {
       noteWorkDone()
-      const verify = verifyStep(
-        "The password wasn't verified. If you know it, log in with it",
-        user,
-        context,
-      )
-      const next = renderNext(error === null ? [verify] : [])
-      this.log(
-        [...renderSyncOutcome(outcome, error === null, this.output.verbose), ...next].join('\n'),
-      )
+      this.log(renderSyncOutcome(outcome, error === null, flags.verbose).join('\n'))
+      const text = "The password wasn't verified. If you know it, log in with it"
+      if (error === null) this.log(renderNext([verifyStep(text, plan.user, context)]).join('\n'))
     } else if (hasWork) {
-      this.log(
-        renderSyncPlan(plan, await findAccounts(flags, listed.clusters), this.output.verbose).join(
-          '\n',
-        ),
-      )
-      this.log(
-        `Nothing changed. To replicate it:\n  ${formatCommand(this.line, 'users sync', { 'dry-run': false })}`,
-      )
+      this.log(renderSyncPlan(plan, outcome.accounts, flags.verbose).join('\n'))
+      const command = formatCommand(this.line, 'users sync', { 'dry-run': false })
+      this.log(`Nothing changed. To replicate it:\n  ${command}`)
     }
-    if (error !== null && !this.jsonEnabled()) this.output.logError(error)
+    if (error !== null && !this.jsonEnabled()) this.logError(error)
+    const unwritten = (isPossible: boolean) =>
+      flags['dry-run'] && isPossible ? 'planned' : 'unchanged'
     const to = plan.to.map(({ target, obstacle }) => ({
       ...whereOf(target),
-      result:
-        written.get(target.id) ?? (flags['dry-run'] && obstacle === null ? 'planned' : 'unchanged'),
+      result: written.get(target.id) ?? unwritten(obstacle === null),
     }))
     return { user: userKey(plan.user), from: whereOf(plan.from), to, error }
+  }
+
+  /** Once the replication has begun, Ctrl-C lets the current command finish. */
+  #stoppableHost(): Host {
+    const { output } = this
+    const [terminal, stop] = [terminalHost(output), sharedAbortController()]
+    const exitNow = () => {
+      this.logError(reportOfProblem({ code: 'INTERRUPTED', reason: 'replicating' }, this.line))
+      process.exit(EXIT.issues)
+    }
+    const emit = (event: HostEvent) => {
+      if (event.type === 'begun') stopOnInterrupt(stop, output.note, exitNow)
+      terminal.emit?.(event)
+    }
+    return { ...terminal, emit, signal: stop.signal }
   }
 }

@@ -1,15 +1,20 @@
+import type { FileFault } from './host.js'
+
 /**
  * The problems of the command line. Their facts are what a command declares, never what was typed,
  * which may be a password. A `command` is a name such as `rotate start`.
  */
 export type CommandLineProblem =
   | ({ code: 'USAGE' } & Mistake)
+  | { code: 'EVENTS_AND_JSON' }
+  | { code: 'EVENTS_UNWRITABLE'; path: string; fault: FileFault }
   | { code: 'DIAGNOSTICS_SHOW_SECRETS'; reason: 'node-debug'; value: string }
   | { code: 'DIAGNOSTICS_SHOW_SECRETS'; reason: 'memory-dump'; option: string }
 
 /** What is wrong with a command line. */
 export type Mistake =
-  | { reason: 'flag-first' | 'aws-command' }
+  | { reason: 'flag-first' | 'aws-command' | 'not-a-family' }
+  | { reason: 'due-needs-new-password' | 'check-needs-file' }
   | { reason: 'unknown-command'; similar: string | null; topic: string | null }
   | { reason: 'unknown-group'; command: string; groups: readonly string[] }
   | { reason: 'unknown-flag'; command: string; similar: string | null; place: number }
@@ -17,7 +22,7 @@ export type Mistake =
   | { reason: 'wrong-argument'; command: string; argument: string; options: readonly string[] }
   | { reason: 'missing-flag' | 'repeated-flag'; command: string; flag: string }
   | { reason: 'missing-value' | 'wrong-value'; command: string; flag: string; takes: FlagValue }
-  | { reason: 'exclusive-flags'; command: string; flag: string; other: string }
+  | { reason: 'exclusive-flags' | 'dependent-flag'; command: string; flag: string; other: string }
   | { reason: 'unparsable'; command: string }
 
 /** What a flag takes: one of these words or placeholders, or a whole number. */

@@ -1,5 +1,74 @@
-/** The problems of lockstep.yaml and its families. */
-export type FamilyProblem = never
+import type { UserKey } from '../hsm-user.js'
+import type { ClusterId, RegionName, RotationId } from '../ids.js'
+import type { Owner } from '../owner.js'
+import type { FileFault } from './host.js'
 
-/** The notices of lockstep.yaml and its families. */
-export type FamilyNotice = never
+/** Something wrong in `lockstep.yaml`. It never has a value, which may be a password. */
+export type FileMistake<Nested> = {
+  line: number
+} /** `detail` is the YAML parser's. It's null for a value that starts with `*`. */ & (
+  | { kind: 'syntax'; detail: string | null }
+  | { kind: 'unknown-key'; key: string; similar: string | null }
+  /** `key` is a setting outside a family, a family's name, or a key without a value. */
+  | { kind: 'misplaced' | 'bad-name' | 'missing' | 'empty' | 'list'; key: string }
+  | { kind: 'wrong-type'; key: string; expected: 'text' | 'number' | 'boolean' | 'keys' }
+  | { kind: 'wrong-choice'; key: string; choices: readonly string[] }
+  | { kind: 'too-small' | 'too-big'; key: string; limit: number }
+  | ({ kind: 'wrong-value' } & Nested)
+  | { kind: 'overlap'; family: string; other: string; clusterId: ClusterId }
+)
+
+/** The problems of `lockstep.yaml` and of a family's actions. `Nested` holds another `problem`. */
+export type FamilyProblem<Nested> =
+  | { code: 'FAMILIES_MISSING'; path: string; fault: FileFault }
+  | { code: 'FAMILIES_UNREADABLE'; path: string; fault: FileFault }
+  | { code: 'BAD_FAMILIES'; path: string; mistakes: readonly FileMistake<Nested>[] }
+  | { code: 'UNKNOWN_FAMILY'; path: string; name: string; known: readonly string[] }
+  | { code: 'BAD_FAMILY_NAME' }
+  | { code: 'FAMILIES_EXIST'; path: string }
+  | { code: 'NO_CLUSTERS'; searched: string }
+  | { code: 'TOO_FEW_CLUSTERS'; clusterId: string }
+  | { code: 'NO_COMPLETED_ROTATION'; rotationId: RotationId | null }
+  | {
+      code: 'SEVERAL_ROTATIONS'
+      rotations: readonly {
+        rotationId: RotationId
+        family: string | null
+        users: readonly UserKey[]
+      }[]
+    }
+  /** Several profiles or roles could be the one for `resource`. */
+  | { code: 'IDENTITY_UNKNOWN'; reason: 'no-source'; resource: string }
+  | ({ code: 'IDENTITY_UNKNOWN'; reason: 'not-found'; resource: string } & Nested)
+  | { code: 'PLAN_UNREADABLE'; path: string; fault: FileFault }
+  | { code: 'PLAN_MALFORMED'; path: string; fault: string }
+  | {
+      code: 'PLAN_OUTDATED'
+      added: readonly string[]
+      removed: readonly string[]
+      /** What a new plan needs. The source comes first. */
+      clusters: readonly string[]
+      users: readonly UserKey[]
+      alternate: boolean
+      skip: readonly string[]
+    }
+
+/** The notices of a family's actions. Times are UTC, ISO 8601. */
+export type FamilyNotice<Inner> =
+  | { code: 'NEW_STORE'; path: string; key: 'passphrase' | 'identity' }
+  /** The key is asked for again. */
+  | { code: 'WRONG_STORE_KEY'; problem: Inner }
+  | { code: 'STORE_NOT_READ'; problem: Inner }
+  | { code: 'JOURNAL_NOT_USED'; problem: Inner }
+  | { code: 'ONLY_IN_JOURNAL' | 'NO_CHECKPOINT' }
+  | { code: 'REGION_SLOW'; region: RegionName; giveUpAt: string }
+  | { code: 'CLONE_NOT_INCLUDED'; clusterId: ClusterId; region: RegionName }
+  | { code: 'LEAVES_BEHIND'; clusterId: ClusterId }
+  | { code: 'PLAN_ONLY' | 'DISCARDS_PENDING' | 'AWAITING_START' }
+  | { code: 'MORE_STORE_WARNINGS'; count: number }
+  | { code: 'TAKING_OVER'; owner: Owner; waitMs: number }
+  /** `until` is null if the rotation waits for a person. */
+  | { code: 'LEFT_PAUSED'; until: string | null }
+  | { code: 'HOOK_DROPPED'; hook: string }
+  | { code: 'WOULD_SWITCH_BACK'; user: UserKey | null }
+  | { code: 'WATCHING'; rotationId: RotationId }

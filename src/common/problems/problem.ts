@@ -1,4 +1,3 @@
-import type { Advice, ExitCode } from '../advice.js'
 import type { ApprovalsNotice, ApprovalsProblem } from './approvals.js'
 import type { AwsNotice, AwsProblem } from './aws.js'
 import type { ClientConfigNotice, ClientConfigProblem } from './client-config.js'
@@ -18,12 +17,6 @@ import type { SettingsNotice, SettingsProblem } from './settings.js'
 import type { StoreNotice, StoreProblem } from './store.js'
 import type { UsersNotice, UsersProblem } from './users.js'
 
-/** The problem of an `OperatorError`. */
-export interface ProseProblem {
-  readonly code: 'PROSE'
-  readonly cause: { code: string; message: string; next: readonly Advice[]; exitCode: ExitCode }
-}
-
 /** A problem that any command may have. Records and journals don't keep its facts. */
 export type GeneralProblem =
   | ApprovalsProblem
@@ -31,7 +24,7 @@ export type GeneralProblem =
   | ClientConfigProblem
   | ClustersProblem
   | CommandLineProblem
-  | FamilyProblem
+  | FamilyProblem<{ problem: Problem }>
   | HostProblem
   | HsmProblem
   | JournalProblem
@@ -43,7 +36,6 @@ export type GeneralProblem =
   | SettingsProblem
   | StoreProblem
   | UsersProblem
-  | ProseProblem
 
 /**
  * Why a command stops, as a code with plain facts. A code may have variants, which `reason` tells
@@ -58,7 +50,7 @@ export type Notice = Readonly<
   | ClientConfigNotice
   | ClustersNotice
   | CommandLineNotice
-  | FamilyNotice
+  | FamilyNotice<Problem>
   | HostNotice
   | HsmNotice
   | JournalNotice
@@ -77,4 +69,4 @@ export type Notify = (notice: Notice) => void
 
 /** The code that scripts see. */
 export const codeOf = (problem: Problem): string =>
-  problem.code === 'EXTERNAL' || problem.code === 'PROSE' ? problem.cause.code : problem.code
+  problem.code === 'EXTERNAL' ? problem.cause.code : problem.code

@@ -1,6 +1,6 @@
 /** The operator was asked, and didn't agree. */
 export type QuestionsProblem =
-  | { code: 'INTERRUPTED'; reason: 'at-prompt' | 'before-changes' }
+  | { code: 'INTERRUPTED'; reason: 'at-prompt' | 'before-changes' | 'watching' | 'replicating' }
   | { code: 'DECLINED'; reason: 'sign' }
   | {
       code: 'DECLINED'

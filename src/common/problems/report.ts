@@ -1,7 +1,7 @@
 import type { RotationId } from '../ids.js'
 /** The problems of reports. */
 export type ReportProblem =
-  | { code: 'FORMAT_MISSING'; path: string }
+  | { code: 'FORMAT_MISSING'; reason: 'report' | 'plan'; path: string }
   | { code: 'NO_JOURNAL'; rotationId: RotationId }
 
 /** The notices of reports. */

@@ -2,6 +2,7 @@ import type { UserKey } from '../hsm-user.js'
 import type { ClusterId } from '../ids.js'
 import type { AwsCaller, AwsFailure } from './aws.js'
 import type { FileFault } from './host.js'
+import type { PasswordFault } from './secrets.js'
 
 // A fact named `store` is a store's description, such as `file:/var/lib/passwords.age`.
 
@@ -52,6 +53,11 @@ type KeysProblem = { code: 'STORE_KEYS' } & (
   /** `recipient` is null if it may be a secret key in the wrong place. */
   | { reason: 'bad-recipient'; recipient: string | null }
   | { reason: 'other-recipients'; count: number }
+  | { reason: 'not-a-file'; kind: 'secretsmanager' | 'command' }
+  | { reason: 'no-identity' | 'both-keys' | 'unstable-passphrase' }
+  /** `wouldAsk` says that an action which may prompt would get the key. */
+  | { reason: 'no-key'; wouldAsk: boolean }
+  | { reason: 'weak-passphrase'; fault: PasswordFault }
 )
 
 /** The state of a secret allows no rotation. */
@@ -129,7 +135,9 @@ export type StoreProblem =
     }
   /** `field` is empty if the document as a whole is wrong. */
   | { code: 'STORE_MALFORMED'; reason: 'bad-field'; store: string; field: string }
-  | { code: 'STORE_MALFORMED_NAME'; reason: 'no-family' }
+  | { code: 'STORE_MISSING'; reason: 'file'; path: string }
+  | { code: 'STORE_MALFORMED_NAME'; reason: 'form' | 'no-family' }
+  | { code: 'STORE_MALFORMED_NAME'; reason: 'key'; id: string }
   | { code: 'STORE_MALFORMED_NAME'; reason: 'no-user'; id: string; userCount: number }
   | { code: 'STORE_NOT_READ_BACK'; reason: 'file' | 'command'; store: string }
   | { code: 'STORE_CHANGED'; store: string }

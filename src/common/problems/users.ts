@@ -12,7 +12,10 @@ export type UsersProblem =
       value: string
       targets: readonly string[]
     }
-  /** `value` is an HSM. `corrected` has the values of that side, with the HSM's cluster in its place. */
+  /**
+   * `value` is an HSM. `corrected` has the values of that side, with the HSM's cluster in its
+   * place.
+   */
   | {
       code: 'BAD_TARGET'
       reason: 'hsm'

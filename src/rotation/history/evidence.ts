@@ -26,7 +26,7 @@ export interface JournalLines {
   readonly damage: LockstepError | null
 }
 
-/** @throws {OperatorError} `JOURNAL_UNREADABLE` */
+/** @throws {LockstepError} `JOURNAL_UNREADABLE` */
 export const readJournalLines = async (
   journals: Journals,
   rotationId: RotationId,

@@ -6,7 +6,7 @@ import type { Entry } from './events.js'
 export interface Journal {
   /**
    * Returns when the entry is on disk. Overlapping calls keep their order.
-   * @throws {OperatorError} `JOURNAL_UNWRITABLE`, for this and every later call
+   * @throws {LockstepError} `JOURNAL_UNWRITABLE`, for this and every later call
    */
   append(entry: Entry): Promise<Checkpoint>
   /** Never throws. */
@@ -23,14 +23,14 @@ export interface Journals {
    * Reads a journal, except for a torn last line. Calls `onEntry` for no entry if there is no
    * journal.
    * @param after skips the entries up to this checkpoint, to follow a journal that is being written
-   * @throws {OperatorError} `JOURNAL_BROKEN` at a line that doesn't follow from the one before, or
+   * @throws {LockstepError} `JOURNAL_BROKEN` at a line that doesn't follow from the one before, or
    *   doesn't pass `entryParser`; `JOURNAL_UNREADABLE`
    */
   read(rotationId: RotationId, onEntry: OnEntry, after?: Checkpoint): Promise<void>
   /**
    * Opens a journal for appending, or creates it. Removes a torn last line. A broken journal is
    * renamed, so that it's kept, and a new one begins.
-   * @throws {OperatorError} `JOURNAL_UNWRITABLE`
+   * @throws {LockstepError} `JOURNAL_UNWRITABLE`
    */
   open(rotationId: RotationId): Promise<Journal>
 }

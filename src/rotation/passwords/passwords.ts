@@ -171,7 +171,8 @@ export const newVersion = (
 /**
  * Returns the current version: the one that preflight tested, or the typed password, which any
  * start may have stored.
- * @throws {LockstepError} `ROTATION_IN_PROGRESS`, `TAKEN_OVER` if another host has rotated meanwhile
+ * @throws {LockstepError} `ROTATION_IN_PROGRESS`, `TAKEN_OVER` if another host has rotated
+ *   meanwhile
  */
 export const readAsTested = async (
   store: Store,
@@ -188,7 +189,8 @@ export const readAsTested = async (
 /**
  * Makes sure that the store's current passwords are the ones that preflight tested, because a
  * rollback sets those.
- * @throws {LockstepError} `ROTATION_IN_PROGRESS`, `TAKEN_OVER` if another host has rotated meanwhile
+ * @throws {LockstepError} `ROTATION_IN_PROGRESS`, `TAKEN_OVER` if another host has rotated
+ *   meanwhile
  */
 export const storeTypedPasswords = async (
   run: Starting,

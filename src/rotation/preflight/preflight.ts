@@ -1,6 +1,6 @@
 import { allSettled } from '../../common/all-settled.js'
 import { LockstepError, stopAt } from '../../common/errors.js'
-import { parseUserRef } from '../../common/hsm-user.js'
+import { userOfKey } from '../../common/hsm-user.js'
 import type { Problem } from '../../common/problems/problem.js'
 import { isRotationError } from '../../common/recorded-problems.js'
 import { HsmFailure } from '../../hsm/hsm-client.js'
@@ -107,7 +107,7 @@ export const checkOldPasswords = async (
 
   const recall = async ({ target }: TargetState) => {
     for (const ofUser of passwords) {
-      const at = await run.gate.refusedAt(parseUserRef(ofUser.inUse), target, labelFor(ofUser))
+      const at = await run.gate.refusedAt(userOfKey(ofUser.inUse), target, labelFor(ofUser))
       if (at !== null) return noteRefusal(target, ofUser, at)
     }
   }

@@ -2,11 +2,11 @@ import { groupBy } from '../../common/group-by.js'
 import {
   type HsmUser,
   type HsmUserRef,
-  parseUserRef,
   sameName,
   sameUser,
   type UserKey,
   userKey,
+  userOfKey,
 } from '../../common/hsm-user.js'
 import type { ClusterId } from '../../common/ids.js'
 import type { Problem } from '../../common/problems/problem.js'
@@ -32,7 +32,7 @@ export const userProblems = (
   record.users.flatMap((user, index): Problem[] => {
     // A catch-up doesn't need the standby. The next switch creates it.
     if (record.repeat && record.alternate !== null && user !== record.alternate.to) return []
-    const { type, name } = parseUserRef(user)
+    const { type, name } = userOfKey(user)
     if (type === 'AU' || sameName(name, 'app_user'))
       return [{ code: 'USER_NOT_ROTATABLE', user, reason: 'service' }]
     if (sameName(name, 'kmsuser')) return [{ code: 'USER_NOT_ROTATABLE', user, reason: 'kms' }]
@@ -90,7 +90,7 @@ export const adminAndSignerProblems = (
 ): readonly Problem[] => {
   const { target, inspection } = state
   const admin = run.ports.adminOf(target.clusterId).user
-  if (sameUser(admin, parseUserRef(user)))
+  if (sameUser(admin, userOfKey(user)))
     return [{ code: 'USER_NOT_ROTATABLE', user, reason: 'admin' }]
   const problems = signerProblems(
     run.approvals,

@@ -1,5 +1,5 @@
 import { allSettled } from '../../common/all-settled.js'
-import { findUser, type HsmUser, indexByName, parseUserRef } from '../../common/hsm-user.js'
+import { findUser, type HsmUser, indexByName, userOfKey } from '../../common/hsm-user.js'
 import { sharedAbortController } from '../../common/shared-abort.js'
 import { whereOf } from '../../hsm/target.js'
 import { isLocked } from '../../locks/failed-logins/login-gate.js'
@@ -41,7 +41,7 @@ export const readUsers = async (
 
   const users = state.users.map(({ user }) => user)
   const rowsNamed = indexByName(inspection.users)
-  const rows = users.map(parseUserRef).map((ref) => findUser(rowsNamed(ref.name), ref) ?? null)
+  const rows = users.map(userOfKey).map((ref) => findUser(rowsNamed(ref.name), ref) ?? null)
   for (const [index, progress] of state.users.entries()) progress.row = rows[index] ?? null
   const usersThat = (test: (row: HsmUser | null) => boolean) =>
     users.filter((_, index) => test(rows[index] ?? null))

@@ -1,6 +1,6 @@
 import type { Subject } from '../../approvals/approvals.js'
 import { LockstepError, stopAt } from '../../common/errors.js'
-import { type HsmUser, parseUserRef } from '../../common/hsm-user.js'
+import { type HsmUser, userOfKey } from '../../common/hsm-user.js'
 import {
   type Answer,
   type CommandOptions,
@@ -58,7 +58,7 @@ const changeQuorumOf = ({ inspection }: TargetState): number => inspection?.quor
 const createUser = async (run: OwningRun, job: Job): Promise<void> => {
   const { state, progress, user, password } = job
   const { target } = state
-  const created = progress.row ?? parseUserRef(user)
+  const created = progress.row ?? userOfKey(user)
   const answer = await write(run, job, {
     operation: 'create-user',
     needed: changeQuorumOf(state),
@@ -252,7 +252,7 @@ const write = (
     const subject = {
       operation,
       target,
-      user: progress.row ?? parseUserRef(user),
+      user: progress.row ?? userOfKey(user),
       password: which,
       admin,
     }

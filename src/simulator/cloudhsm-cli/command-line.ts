@@ -195,7 +195,9 @@ const groupHelp = (path: readonly string[], commands: readonly Syntax[]): string
   return `${usage(...path, '<COMMAND>')}\n\nCommands:\n${lines.join('\n')}\n\nOptions:\n  -h, --help\n`
 }
 
-/** One piece of a line. A backslash at the very end has nothing to escape, and stands for itself. */
+/**
+ * One piece of a line. A backslash at the very end has nothing to escape, and stands for itself.
+ */
 const PIECE = /(?<space>\s+)|'(?<single>[^']*)'|"(?<double>(?:\\.|[^"\\])*)"|(?<open>['"])|\\?./gs
 
 const withoutEscapes = (text: string): string => text.replace(/\\(.)/gs, '$1')

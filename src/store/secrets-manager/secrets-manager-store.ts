@@ -4,7 +4,7 @@ import { isDeepStrictEqual } from 'node:util'
 import pLimit from 'p-limit'
 import type { AwsContext } from '../../aws/context.js'
 import { LockstepError } from '../../common/errors.js'
-import { isUserText, type UserKey, userName } from '../../common/hsm-user.js'
+import { readUserRef, type UserKey, userName } from '../../common/hsm-user.js'
 import type { Notify } from '../../common/problems/problem.js'
 import type { StoreName, StoreNotice } from '../../common/problems/store.js'
 import type { Labels, SecretState, Store, Version } from '../store.js'
@@ -135,7 +135,7 @@ class SecretsManagerStore implements Store {
     const user = [values.pending, values.current, values.previous].find(
       (value) => value?.user,
     )?.user
-    return user && isUserText(user) ? [user] : []
+    return user && readUserRef(user) ? [user] : []
   }
 
   async read(user: UserKey): Promise<Labels> {

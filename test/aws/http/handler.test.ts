@@ -9,7 +9,7 @@ import { AwsCloudHsmApi } from '../../../src/clusters/cloudhsm-api/aws-cloudhsm-
 import type { ClusterId, RegionName } from '../../../src/common/ids.js'
 import { secretSource } from '../../../src/secrets/secret-source.js'
 import { type AwsBehindProxy, startAwsBehindProxy } from '../../helpers/aws-behind-proxy.js'
-import { awsContext } from '../../helpers/aws-context.js'
+import { awsContext, secretSources } from '../../helpers/aws-context.js'
 import { wordedFailure } from '../../helpers/aws-failure.js'
 import { startAwsServer } from '../../helpers/aws-fixtures.js'
 import { openTable } from '../../helpers/lock-tables.js'
@@ -82,8 +82,8 @@ describe('a proxy with its own CA', () => {
   })
 
   test('Secrets Manager and DynamoDB calls use the proxy', async () => {
-    const use = { flag: '--password', what: 'password' }
-    const secret = await secretSource(awsContext()).resolve(
+    const use = { kind: 'password', users: [] } as const
+    const secret = await secretSource(secretSources()).resolve(
       {
         kind: 'secretsmanager',
         id: `arn:aws:secretsmanager:${EU}:111122223333:secret:x`,

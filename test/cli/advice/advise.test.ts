@@ -4,6 +4,7 @@ import { exitCodeOfRotation } from '../../../src/cli/advice/exit-code.js'
 import type { Problem } from '../../../src/common/problems/problem.js'
 import { withoutText } from '../../../src/common/recorded-problems.js'
 import type { RotationEvent } from '../../../src/rotation/journal/events.js'
+import { lineOf } from '../../helpers/command-line.js'
 import {
   APP,
   begun,
@@ -11,7 +12,6 @@ import {
   EU,
   finished,
   hsmOf,
-  lineOf,
   OWNER,
   run,
   stopped,
@@ -35,10 +35,7 @@ const UNREADABLE: Problem = {
 const BUSY: Problem = { code: 'STORE_BUSY', store: 'file:store.age' }
 
 test('the advice for a refused dry run repeats the typed command, with --dry-run', () => {
-  const line = {
-    ...lineOf('rotate start'),
-    flags: ['--dry-run', '--reason', "Bob's request", '--json'],
-  }
+  const line = lineOf('rotate start', ['--dry-run', '--reason', "Bob's request", '--json'])
   expect(commandsAfter([run(), INTERRUPTED], line)).toEqual([
     "start payments --dry-run --reason 'Bob'\\''s request'",
   ])

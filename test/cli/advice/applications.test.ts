@@ -1,7 +1,9 @@
 import { expect, test } from '@jest/globals'
 import { adviseApplications } from '../../../src/cli/advice/applications.js'
 import type { UserKey } from '../../../src/common/hsm-user.js'
+import { parseSettings } from '../../../src/family/settings.js'
 import type { RotationEvent } from '../../../src/rotation/journal/events.js'
+import { lineOf } from '../../helpers/command-line.js'
 import {
   APP,
   begun,
@@ -9,7 +11,6 @@ import {
   EU,
   finished,
   hsmOf,
-  lineOf,
   stopped,
   summaryAfter,
   US,
@@ -21,8 +22,9 @@ const adviceAfter = (
   store = 'file:passwords.age',
   line = lineOf('rotate start'),
 ) =>
-  adviseApplications(summaryAfter(events), line, { store, user: [APP] }).map(({ text, command }) =>
-    command === null ? text : `${text}: ${command.replace('lockstep store get ', '')}`,
+  adviseApplications(summaryAfter(events), line, parseSettings({ store, user: [APP] })).map(
+    ({ text, command }) =>
+      command === null ? text : `${text}: ${command.replace('lockstep store get ', '')}`,
   )
 
 const PAUSED = stopped({ code: 'INTERRUPTED' })

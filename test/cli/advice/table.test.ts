@@ -4,6 +4,7 @@ import { advise } from '../../../src/cli/advice/advise.js'
 import type { CommandLine } from '../../../src/cli/advice/command-line.js'
 import { ROTATION_ROWS } from '../../../src/cli/catalog/catalog.js'
 import type { Problem } from '../../../src/common/problems/problem.js'
+import { lineOf } from '../../helpers/command-line.js'
 import {
   APP,
   begun,
@@ -100,7 +101,7 @@ const withAllFlags = async (command: string, family: string | null): Promise<Com
     const value = flag.helpValue?.includes('SECRET') ? 'prompt' : '5'
     return [`--${name}`, flag.options?.[0] ?? value]
   })
-  return { command, family, flags }
+  return lineOf(command, flags, family)
 }
 
 /** Parses lockstep's part of a line, which may have shell commands around it. */
@@ -139,7 +140,9 @@ test('resume repeats every typed flag that it accepts, except for those meant fo
     advise(summaryAfter([...begun(), stopped({ code: 'INTERRUPTED' })]), line)?.next ?? []
   const accepted = Object.keys((await load('rotate resume')).flags).map((name) => `--${name}`)
   const dropped = accepted.filter(
-    (flag) => line.flags.includes(flag) && !resume?.command?.split(' ').includes(flag),
+    (flag) =>
+      line.flags.some(({ name }) => `--${name}` === flag) &&
+      !resume?.command?.split(' ').includes(flag),
   )
   expect(dropped.sort()).toEqual([
     '--dry-run',
@@ -153,7 +156,7 @@ test('resume repeats every typed flag that it accepts, except for those meant fo
 })
 
 test('every message begins with a fragment of at most 80 characters', () => {
-  const line = { command: 'rotate start', family: null, flags: [] }
+  const line = lineOf('rotate start', [], null)
   const headlines = CODES.flatMap(problemsOf).map(
     (problem) =>
       advise(summaryAfter([run(), stopped(problem)]), line)?.message.split('\n')[0] ?? '',

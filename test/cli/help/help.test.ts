@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs'
 import { expect, test } from '@jest/globals'
 import type { Interfaces } from '@oclif/core'
 import { commandPage } from '../../../src/cli/help/command-page.js'
-import { wrap } from '../../../src/host/terminal/wrap.js'
+import { wrap } from '../../../src/cli/terminal/wrap.js'
 import { lockstepInWorker, projectPath } from '../../helpers/lockstep.js'
 
 const manifest: Interfaces.Manifest = JSON.parse(

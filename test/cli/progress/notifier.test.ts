@@ -4,10 +4,10 @@ import { exitCodeOfRotation } from '../../../src/cli/advice/exit-code.js'
 import { Notifier } from '../../../src/cli/progress/notifier.js'
 import type { Notification } from '../../../src/notifications/receiver.js'
 import type { RotationEvent } from '../../../src/rotation/journal/events.js'
+import { lineOf } from '../../helpers/command-line.js'
 import {
   begun,
   finished,
-  lineOf,
   run,
   SIGNING_REQUEST,
   stopped,

@@ -1,9 +1,11 @@
 import { expect, test } from '@jest/globals'
+import { marks } from '../../../src/cli/terminal/style.js'
 import { renderRotation } from '../../../src/cli/views/rotation.js'
 import type { UserKey } from '../../../src/common/hsm-user.js'
 import type { Problem } from '../../../src/common/problems/problem.js'
-import { marks } from '../../../src/host/terminal/style.js'
+import { parseSettings } from '../../../src/family/settings.js'
 import type { RotationEvent } from '../../../src/rotation/journal/events.js'
+import { lineOf } from '../../helpers/command-line.js'
 import {
   APP,
   begun,
@@ -11,7 +13,6 @@ import {
   EU,
   finished,
   hsmOf,
-  lineOf,
   run,
   stopped,
   summaryAfter,
@@ -20,7 +21,7 @@ import {
   write,
 } from '../../helpers/events.js'
 
-const CONTEXT = { line: lineOf('rotate start'), user: [APP] }
+const CONTEXT = { line: lineOf('rotate start'), settings: parseSettings({ user: [APP] }) }
 const screenOf = (...events: RotationEvent[]) =>
   renderRotation(summaryAfter(events), CONTEXT).split('\n')
 const pausedBy = (...problems: Problem[]): RotationEvent[] => [
@@ -55,7 +56,7 @@ test('a rotation that skipped a Region with unknown HSMs never says "all"', () =
 
 test('a pause after --before-change says that applications may still be stopped', () => {
   const summary = summaryAfter([...begun(), ...change(US), ...pausedBy(unreachable(EU))])
-  expect(renderRotation(summary, { ...CONTEXT, 'before-change': 'stop-app' })).toContain(
+  expect(renderRotation(summary, { ...CONTEXT, settings: { beforeChange: 'stop-app' } })).toContain(
     'they stay stopped',
   )
 })
@@ -175,7 +176,7 @@ test('a start that failed while it wrote to the store claims only that no HSM wa
 test("a running rotation's status command has none of the start's flags that status lacks", () => {
   const summary = { ...summaryAfter(begun()), outcome: 'running', problems: [] } as const
   const line = lineOf('rotate status', '--bake-time 5m --profile prod')
-  expect(renderRotation(summary, { line })).toContain(
+  expect(renderRotation(summary, { line, settings: {} })).toContain(
     '\n  lockstep rotate status payments --profile prod --watch\n',
   )
 })

@@ -3,25 +3,16 @@ import { readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { expect, test } from '@jest/globals'
 import { runShell, type ShellOptions } from '../../../src/host/shell/run-shell.js'
-import { takeSecretVariables } from '../../../src/host/shell/secret-variables.js'
 import { projectPath } from '../../helpers/lockstep.js'
 import { tempFolders } from '../../helpers/temp-folder.js'
 
 const newFolder = tempFolders()
 const maxBytes = 1024 * 1024
 
-test('a command gets its input, its variables, and the environment without secrets', async () => {
-  Object.assign(process.env, {
-    DOCKER_HOST: 'docker',
-    NEW: 'TEST-SECRET',
-    LOCKSTEP_STORE_PASSPHRASE: 'TEST-SECRET',
-  })
-  takeSecretVariables(['--new-password', 'CU:app=env:NEW'])
+test("a command gets its input, its variables, and this process's environment", async () => {
+  process.env['DOCKER_HOST'] = 'docker'
   const options = { input: 'input ', variables: { OWN: 'own' }, maxBytes }
-  const { error, stdout } = await runShell(
-    'cat; echo $OWN $DOCKER_HOST $NEW $LOCKSTEP_STORE_PASSPHRASE',
-    options,
-  )
+  const { error, stdout } = await runShell('cat; echo $OWN $DOCKER_HOST', options)
   expect([error, stdout.toString()]).toEqual([null, 'input own docker\n'])
 })
 

@@ -1,11 +1,10 @@
 import { showCluster } from '../../../clusters/cluster.js'
-import { EXIT } from '../../../common/errors.js'
 import type { UserKey } from '../../../common/hsm-user.js'
 import type { Owner } from '../../../common/owner.js'
 import type { RunProblem } from '../../../common/problems/rotation.js'
-import { cutShort } from '../../../common/text.js'
+import { cutShort, formatTime } from '../../../common/text.js'
 import type { Summary } from '../../../rotation/history/summary.js'
-import { formatTime } from '../../progress/notices.js'
+import { EXIT } from '../../advice/advice.js'
 import { type RotationRows, step } from '../row.js'
 import type { Situation } from '../situation.js'
 

@@ -1,9 +1,8 @@
-import { EXIT } from '../../../common/errors.js'
 import { sameName } from '../../../common/hsm-user.js'
 import type { RecordProblem } from '../../../common/problems/rotation.js'
-import { cutShort, truncate } from '../../../common/text.js'
+import { cutShort, formatTime, truncate } from '../../../common/text.js'
+import { EXIT } from '../../advice/advice.js'
 import { formatCommand } from '../../advice/command-line.js'
-import { formatTime } from '../../progress/notices.js'
 import { type RotationRows, step } from '../row.js'
 import type { Situation } from '../situation.js'
 

@@ -1,8 +1,7 @@
 import type { AdminProblem, UserProblem } from '../../../common/problems/rotation.js'
-import { counted } from '../../../common/text.js'
+import { counted, formatTime } from '../../../common/text.js'
 import { formatWhere } from '../../../hsm/target.js'
 import type { NextStep } from '../../error-report.js'
-import { formatTime } from '../../progress/notices.js'
 import { type RotationRows, reason, step } from '../row.js'
 import type { Situation } from '../situation.js'
 

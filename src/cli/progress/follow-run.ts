@@ -1,0 +1,198 @@
+import { existsSync } from 'node:fs'
+import { sharedAbortController } from '../../common/shared-abort.js'
+import { formatTime } from '../../common/text.js'
+import type { NotDue } from '../../family/actions/due.js'
+import type { RotationChoice } from '../../family/actions/locate.js'
+import type { RotationResult } from '../../family/actions/run.js'
+import { type Family, openFamily } from '../../family/family.js'
+import type { HostEvent } from '../../family/host.js'
+import type { Settings } from '../../family/settings.js'
+import type { RotationState } from '../../rotation/history/state.js'
+import { type Summary, summarize } from '../../rotation/history/summary.js'
+import { journalPath } from '../../rotation/journal/journal-directory.js'
+import { EXIT, type ExitCode } from '../advice/advice.js'
+import { documentOf, type RotationDocument, reportOfProblem } from '../advice/advise.js'
+import { exitCodeOfRotation } from '../advice/exit-code.js'
+import { renderError } from '../error-report.js'
+import { leaveOnInterrupt, stopOnInterrupt } from '../interrupts.js'
+import type { Output } from '../output.js'
+import { type Display, openDisplay } from '../tasks/index.js'
+import { noteWorkDone } from '../terminal/output.js'
+import { terminalHost } from '../terminal-host.js'
+import { type NotDueDocument, notDueDocument } from '../views/not-due.js'
+import { renderPreview } from '../views/plan.js'
+import { renderRotation } from '../views/rotation.js'
+import { type ListenerFlags, Listeners } from './listeners.js'
+import type { FinalDocument } from './notifier.js'
+
+/**
+ * Follows one run of the engine: with listr2 tasks, `--events`, `--notify` and signals. Then it
+ * shows how the run has ended, and sets the exit code.
+ */
+export class RunFollower {
+  readonly #screen: Output
+  readonly #display: Display
+  readonly #listeners: Listeners
+  readonly #stop = sharedAbortController()
+  #state: RotationState | null = null
+
+  constructor(
+    output: Output,
+    private readonly settings: Settings,
+    private readonly flags: ListenerFlags,
+  ) {
+    const hasEvents = flags.events === '-'
+    this.#screen = hasEvents ? { ...output, log: output.note } : output
+    this.#display = displayFor(output, hasEvents)
+    this.#listeners = new Listeners(flags, this.#display.note)
+  }
+
+  /** Runs an action that ends with a rotation, and returns its result with its JSON. */
+  async run(action: (family: Family) => Promise<RotationResult>) {
+    const result = await this.#follow(action)
+    return { ...result, document: await this.#showRotation(result) }
+  }
+
+  /** The same for an action that may have nothing to do. */
+  async runIfDue(action: (family: Family) => Promise<RotationResult | NotDue>) {
+    const result = await this.#follow(action)
+    if (!('summary' in result)) return { preview: null, document: await this.#showNotDue(result) }
+    return { ...result, document: await this.#showRotation(result) }
+  }
+
+  async #follow<Result>(action: (family: Family) => Promise<Result>): Promise<Result> {
+    const { line, json, explain } = this.#screen
+    const { note, suspend } = this.#display
+    const terminal = terminalHost({ ...this.#screen, note, suspend })
+    const emit = (event: HostEvent) => {
+      this.#onEvent(event)
+      terminal.emit?.(event)
+    }
+    const family = openFamily(this.settings, { ...terminal, emit, signal: this.#stop.signal })
+    leaveOnInterrupt(() => this.#exitNow())
+    try {
+      await this.#listeners.open(family, line, json)
+      return await action(family)
+    } catch (error) {
+      const { report, exitCode } = await explain(error as Error)
+      await this.#end({ error: report }, exitCode)
+      throw error
+    }
+  }
+
+  #onEvent(event: HostEvent): void {
+    if (event.type === 'progress') {
+      this.#state = event.state
+      this.#display.onEvent(event.entry, event.state)
+      this.#listeners.onEvent(event.entry, event.state)
+    } else if (event.type === 'plan') {
+      this.#display.note(renderPreview(event.preview, this.settings, this.#screen))
+    } else if (event.type === 'begun') {
+      stopOnInterrupt(this.#stop, this.#display.note, () => this.#exitNow())
+    } else if (event.type === 'notice' && event.notice.code === 'LEFT_PAUSED') {
+      this.#listeners.notifyOnlyAtEnd()
+    }
+  }
+
+  async #end(document: FinalDocument | NotDueDocument, exitCode: ExitCode): Promise<void> {
+    const { error } = document
+    // The document goes to stdout, which a job may not keep.
+    if (this.#screen.json && error !== null) {
+      this.#display.note(`Exit code ${exitCode}, ${error.code}: ${error.message.split('\n')[0]}`)
+    }
+    await Promise.all([this.#display.end(), this.#listeners.end(document, exitCode)])
+    // A receiver that failed has added a note.
+    await this.#display.end()
+  }
+
+  async #showRotation({ summary }: RotationResult): Promise<RotationDocument> {
+    const { line, note } = this.#screen
+    const isDryRun = this.flags['dry-run']
+    if (!isDryRun) noteWorkDone()
+    await this.#end(documentOf(summary, line), exitCodeOfRotation(summary))
+    // This sets the result apart from the progress above it.
+    if (this.#state !== null && process.stderr.isTTY) note('')
+    const document = showRotation(this.#screen, summary, this.settings)
+    if (isDryRun && document.error === null && document.outcome === 'paused') {
+      const verb = line.command.replace('rotate ', '')
+      note(`Dry run: ${verb} would continue. Logins and HSMs weren't checked.`)
+      process.exitCode = EXIT.done
+    }
+    return document
+  }
+
+  async #showNotDue(result: NotDue): Promise<NotDueDocument> {
+    const { line, json, log, note } = this.#screen
+    const document = notDueDocument(result, this.settings, line)
+    const exitCode = document.error === null ? EXIT.done : EXIT.issues
+    process.exitCode = exitCode
+    await this.#end(document, exitCode)
+    const show = json ? note : log
+    show(`${line.family} isn't due until ${result.dueAt && formatTime(result.dueAt)}.`)
+    if (document.error !== null && !json) note(renderError(document.error))
+    return document
+  }
+
+  #exitNow(): never {
+    const [screen, state] = [this.#screen, this.#state]
+    this.#display.release()
+    if (state === null) {
+      const error = reportOfProblem({ code: 'INTERRUPTED', reason: 'before-changes' }, screen.line)
+      this.#listeners.endNow({ error }, EXIT.interrupted)
+      screen.logError(error)
+      return process.exit(EXIT.interrupted)
+    }
+    const at = new Date().toISOString()
+    const summary = summarize({
+      ...state,
+      // The write of the pending record may be in progress.
+      begun: state.begun || state.step !== 'preflight' || state.runs.at(-1)?.command !== 'start',
+      stopped: state.stopped ?? { problems: [{ code: 'INTERRUPTED' }], at },
+    })
+    this.#listeners.endNow(documentOf(summary, screen.line), exitCodeOfRotation(summary))
+    const document = showRotation(screen, summary, this.settings)
+    if (screen.json) screen.logJson(document)
+    return process.exit()
+  }
+}
+
+/** The list is redrawn only if nothing else writes to the terminal. */
+const displayFor = ({ json, note }: Output, hasEvents = false): Display => {
+  const isTerminal = process.stdout.isTTY && process.stderr.isTTY && process.env['TERM'] !== 'dumb'
+  return openDisplay({ live: isTerminal && !json && !hasEvents, write: note })
+}
+
+/** Prints a rotation for people, sets the exit code, and returns the JSON. */
+export const showRotation = (
+  output: Output,
+  summary: Summary,
+  settings: Settings,
+): RotationDocument => {
+  const { line, verbose } = output
+  process.exitCode = exitCodeOfRotation(summary)
+  if (!output.json && summary.outcome !== 'planned') {
+    const path = journalPath(summary.rotationId)
+    const journal = existsSync(path) ? path : undefined
+    const show = summary.outcome === 'refused' ? output.note : output.log
+    show(renderRotation(summary, { settings, line, verbose, journal }))
+  }
+  return documentOf(summary, line)
+}
+
+/** Shows the tasks of a rotation that another process runs. Ctrl-C ends only this program. */
+export const watchRotation = async (output: Output, settings: Settings, choice: RotationChoice) => {
+  const display = displayFor(output)
+  const terminal = terminalHost({ ...output, note: display.note, suspend: display.suspend })
+  const emit = (event: HostEvent) => {
+    if (event.type === 'progress') display.onEvent(event.entry, event.state)
+    terminal.emit?.(event)
+  }
+  leaveOnInterrupt(() => {
+    display.release()
+    output.logError(reportOfProblem({ code: 'INTERRUPTED', reason: 'watching' }, output.line))
+    process.exit(EXIT.interrupted)
+  })
+  await openFamily(settings, { ...terminal, emit })
+    .watch(choice)
+    .finally(display.end)
+}

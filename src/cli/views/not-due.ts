@@ -1,0 +1,31 @@
+import type { NotDue } from '../../family/actions/due.js'
+import { userKeysIn } from '../../family/members.js'
+import type { Settings } from '../../family/settings.js'
+import { reportOfProblem } from '../advice/advise.js'
+import type { CommandLine } from '../advice/command-line.js'
+
+/** It has the keys of a rotation, so that a script needs no second case. */
+export type NotDueDocument = ReturnType<typeof notDueDocument>
+
+/** The JSON of a `--due` that had nothing to do. */
+export const notDueDocument = (result: NotDue, settings: Settings, line: CommandLine) => ({
+  schemaVersion: 1,
+  rotationId: null,
+  family: line.family,
+  users: userKeysIn(settings),
+  alternate: null,
+  direction: null,
+  repeat: false,
+  outcome: 'not-due' as const,
+  step: null,
+  startedAt: null,
+  endedAt: null,
+  changedAt: result.changedAt,
+  dueAt: result.dueAt,
+  clusters: [],
+  hsmUsers: [],
+  skipped: [],
+  behind: result.behind,
+  rollback: { possible: null, reason: 'not-checked' },
+  error: result.problem && reportOfProblem(result.problem, line),
+})

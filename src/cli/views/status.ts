@@ -1,0 +1,28 @@
+import { type RotationStatus, unverifiedNotice } from '../../family/actions/status.js'
+import type { Settings } from '../../family/settings.js'
+import { journalFieldsOf } from '../../report/journal-text.js'
+import { hasRun } from '../../rotation/history/state.js'
+import { type CommandLine, formatCommand } from '../advice/command-line.js'
+import { formatNotice } from '../catalog/catalog.js'
+
+/** What `rotate status` says first: why the store doesn't confirm all of the journal. */
+export const renderDoubts = (status: RotationStatus, settings: Settings, line: CommandLine) => {
+  const { summary, evidence, storeCompared } = status
+  const notice = unverifiedNotice(status)
+  const doubts = notice === null ? [] : [formatNotice(notice, line)]
+  if (evidence.finding === 'partly-covered' || evidence.finding === 'run-missing') {
+    doubts.push(`Warning: ${journalFieldsOf(evidence).journalWarning}`)
+  }
+  if (storeCompared || summary.outcome === 'running') return doubts
+  const text = "The store wasn't read, so only this host's journal says this. To check"
+  if (settings.store === undefined) return [...doubts, `${text}, add --store.`]
+  return [...doubts, `${text}:\n  ${formatCommand(line, 'rotate status')}`]
+}
+
+/** What it says last, if the host that ran the rotation knows more. */
+export const renderOtherHost = ({ state, summary }: RotationStatus): readonly string[] => {
+  const { owner } = state.record
+  const hasUnknown = summary.hsmUsers.some((row) => row.state === 'unknown')
+  if (hasRun(state, owner) || summary.endedAt !== null || !hasUnknown) return []
+  return [`The journal on ${owner.host} has the logins. If that host is up, run status there.`]
+}

@@ -1,0 +1,171 @@
+import { LockstepError } from '../../common/errors.js'
+import { type UserKey, userKey } from '../../common/hsm-user.js'
+import type { ClusterId } from '../../common/ids.js'
+import { type AccessPolicy, leastPolicy } from '../../doctor/access-policy.js'
+import type { Job, JobSecret } from '../../doctor/job.js'
+import { type Diagnosis, runChecks } from '../../doctor/run-checks.js'
+import { LoginGate } from '../../locks/failed-logins/login-gate.js'
+import type { NewPassword } from '../../rotation/passwords/passwords.js'
+import { checkSigners } from '../../rotation/preflight/preflight.js'
+import { secretsOf } from '../../rotation/record/alternate.js'
+import type { TargetCheck } from '../../rotation/start.js'
+import { listedAdmin } from '../../rotation/steps/admin-login.js'
+import { requireNewPassword, requireTypable } from '../../secrets/password.js'
+import { isSecretForm, type NewPasswordForm } from '../../secrets/secret-form.js'
+import type { Store } from '../../store/store.js'
+import { type ClusterAdmin, chooseAdmins } from '../inputs/admins.js'
+import { formsByUser } from '../inputs/passwords.js'
+import { clustersOf, userKeysIn } from '../members.js'
+import type { Context, Services } from '../services/services.js'
+import { DEFAULTS, type Settings } from '../settings.js'
+import type { ForUser } from '../values.js'
+import { plan } from './plan.js'
+import type { RotateOptions } from './rotate.js'
+
+/** What the rotation that `doctor` prepares for will be given. */
+export type DoctorOptions = Pick<RotateOptions, 'currentPasswords'>
+
+/** Shorter than a rotation's, so that you don't wait minutes for an HSM that doesn't respond. */
+export const DOCTOR_TIMEOUT_MS = 20_000
+
+/** Runs every check that needs no login. It changes nothing but the state folder. */
+export const doctor = async (
+  context: Context<Services>,
+  options: DoctorOptions,
+): Promise<Diagnosis> => runChecks(await readJob(context, options))
+
+/** Returns the least IAM policy that the family's rotations need. */
+export const accessPolicy = async (context: Context<Services>): Promise<AccessPolicy> =>
+  leastPolicy(await readJob(context, {}), context.settings.name ?? null)
+
+/** It refuses the settings that a start would refuse. */
+const readJob = async (context: Context<Services>, options: DoctorOptions): Promise<Job> => {
+  const { settings, host, services } = context
+  const { users = [], store: form, alternate = false } = settings
+  const clusters = clustersOf(settings)
+  const hasAdmins = settings.admins !== undefined && clusters.length > 0
+  const admins = hasAdmins ? chooseAdmins(settings, { used: clusters, all: clusters }, true) : []
+  formsByUser('current-password', settings.currentPasswords, users)
+  const next = formsByUser('new-password', settings.newPasswords ?? [GENERATE], users)
+  const placeholder = (source: NewPasswordForm): NewPassword => {
+    if (source.kind === 'current') return 'current'
+    return source.kind === 'store' ? source : services.generatePassword()
+  }
+  return {
+    sources: services.secretSources,
+    aws: services.aws,
+    discover: (scope) => services.discoverIn(scope),
+    clusters,
+    scope: await services.readScope(),
+    utility: settings.utility ?? DEFAULTS.utility,
+    users: userKeysIn(settings),
+    alternate,
+    secrets: secretsIn(settings, options),
+    newPasswords: new Map([...next].map(([user, source]) => [user, placeholder(source)])),
+    store: form === undefined ? null : { form, open: () => openWithoutPrompt(context) },
+    lock: settings.lock ?? null,
+    notifying: { forms: settings.notify ?? [], key: settings.notifySecret ?? null },
+    canAsk: host.askSecret !== undefined,
+    plan: async () => {
+      const checkAdmin = admins.length === 0 ? undefined : await adminCheck(context, admins)
+      const quiet = { ...context, host: {}, settings: { ...settings, users, rollout: ALL_AT_ONCE } }
+      return plan(quiet, {}, checkAdmin)
+    },
+  }
+}
+
+const GENERATE = { user: null, value: { kind: 'generate' } } as const
+const ALL_AT_ONCE = 'all-at-once' as const
+
+/** It returns null if a rotation would ask for the key. */
+const openWithoutPrompt = ({ settings, services }: Context): Promise<Store | null> =>
+  services
+    .openStore({ users: userKeysIn(settings), mayCreate: true, mayPrompt: false, isOptional: true })
+    .catch((error: unknown) => {
+      const problem = error instanceof LockstepError ? error.problem : null
+      if (problem?.code === 'STORE_KEYS' && problem.reason === 'no-key' && problem.wouldAsk)
+        return null
+      throw error
+    })
+
+/** What would stop a start before the admin's first login. */
+const adminCheck = async (
+  { settings, services }: Context<Services>,
+  admins: readonly ClusterAdmin[],
+): Promise<TargetCheck> => {
+  const { users = [], lockoutLimit = DEFAULTS.lockoutLimit } = settings
+  const openApprovals = await services.readSigners({
+    clusters: clustersOf(settings),
+    admins,
+    users,
+  })
+  // Nothing is signed, so there is no rotation to name or report to.
+  const run = { rotationId: null, signal: AbortSignal.abort(), onEvent: async () => undefined }
+  const approvals = openApprovals(run)
+  const gate = new LoginGate(await services.openFailedLogins(), {
+    lockoutLimit,
+    now: services.clock.now,
+  })
+  const adminOf = (clusterId: ClusterId) =>
+    admins.find(({ cluster }) => cluster.clusterId === clusterId) as ClusterAdmin
+  return async (targets) => {
+    checkSigners({ approvals, ports: { adminOf } }, targets)
+    for (const { target, inspection } of targets) {
+      const user = listedAdmin(adminOf(target.clusterId).user, target, inspection?.users ?? [])
+      // Unanswered logins don't count once one clone accepts the password.
+      await gate.check({ target, user, isAdmin: true }, true)
+    }
+  }
+}
+
+/** Every secret that a rotation would fetch, except for the store's key. */
+const secretsIn = (settings: Settings, options: DoctorOptions): readonly JobSecret[] => {
+  const { admins, notify = [], notifySecret } = settings
+  const prompt = admins === undefined ? [] : [{ value: { kind: 'prompt' } } as const]
+  const ofAdmins = (settings.adminPasswords ?? prompt).map(
+    ({ value }): JobSecret => ({
+      form: value,
+      purpose: { kind: 'admin-password', admins: [], clusters: [] },
+      validate: (password) => requireTypable(password, 'the admin'),
+    }),
+  )
+  const urls = notify.filter((form) => form.kind === 'webhook').map(({ url }) => url)
+  return [
+    ...ofAdmins,
+    ...currentPasswordsIn(settings, options),
+    ...newPasswordsIn(settings),
+    ...(notifySecret ? [{ form: notifySecret, purpose: { kind: 'notify-secret' } } as const] : []),
+    ...urls.flatMap((url): JobSecret[] =>
+      'kind' in url ? [{ form: url, purpose: { kind: 'notify' } }] : [],
+    ),
+  ]
+}
+
+const ownersOf = (settings: Settings, { user }: ForUser<unknown>): readonly UserKey[] =>
+  user === null ? userKeysIn(settings) : [userKey(user)]
+
+const currentPasswordsIn = (settings: Settings, options: DoctorOptions): readonly JobSecret[] =>
+  (settings.currentPasswords ?? []).map((password) => {
+    const users = ownersOf(settings, password)
+    const overridesStore = options.currentPasswords?.includes(password)
+    const isFallback =
+      !overridesStore && settings.store !== undefined && settings.users !== undefined
+    const stored = settings.alternate
+      ? secretsOf({ users: userKeysIn(settings), alternate: true })
+      : users
+    return {
+      form: password.value,
+      purpose: { kind: 'current-password', users },
+      validate: (secret) => requireTypable(secret, users.join(', ') || 'the user'),
+      ...(isFallback && { unlessStored: stored }),
+    }
+  })
+
+const newPasswordsIn = (settings: Settings): readonly JobSecret[] =>
+  (settings.newPasswords ?? []).flatMap((password): JobSecret[] => {
+    if (!isSecretForm(password.value)) return []
+    const users = ownersOf(settings, password)
+    const validate: JobSecret['validate'] = (secret) =>
+      requireNewPassword(secret, users.join(', ') || 'the user')
+    return [{ form: password.value, purpose: { kind: 'new-password', users }, validate }]
+  })

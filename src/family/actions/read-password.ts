@@ -1,0 +1,57 @@
+import { type HsmUserRef, type UserKey, userKey, userOfKey } from '../../common/hsm-user.js'
+import type { ClusterId } from '../../common/ids.js'
+import { findClusterPassword } from '../../rotation/passwords/cluster-passwords.js'
+import { findPassword } from '../../store/copy-password.js'
+import { findSharedSecret } from '../../store/shared-secret.js'
+import type { Label } from '../../store/store.js'
+import { clustersOf, declaredIn, requireOneUser, userKeysIn } from '../members.js'
+import type { Context } from '../services/services.js'
+
+/** Whose password to read. */
+interface PasswordOwner {
+  /**
+   * If two users alternate, their secret has now one's password, now the other's. With this, the
+   * other's is the error `NOT_IN_STORE`.
+   */
+  readonly owner?: HsmUserRef | undefined
+}
+
+/** Which of a user's passwords to read. */
+export interface PasswordOptions extends PasswordOwner {
+  /** The default is `current`. */
+  readonly label?: Label | undefined
+}
+
+/** Which of the passwords that a cluster may have to read. */
+export interface ClusterPasswordOptions extends PasswordOwner {
+  readonly clusterId: ClusterId
+  /** It's counted from 1, which is the default. */
+  readonly candidate?: number | undefined
+}
+
+/** Reads a password of the family's one user, or of the one in use, from the store. */
+export const readPassword = async (context: Context, options: PasswordOptions) => {
+  const { store, request } = await openSecret(context, options)
+  const clusters = clustersOf(declaredIn(context.settings))
+  return findPassword(store, { ...request, label: options.label ?? 'current', clusters })
+}
+
+/** Reads the password that a cluster has, also if it's behind. */
+export const readClusterPassword = async (context: Context, options: ClusterPasswordOptions) => {
+  const { store, request } = await openSecret(context, options)
+  const { clusterId, candidate = 1 } = options
+  return findClusterPassword(store, { ...request, clusterId, candidate })
+}
+
+const openSecret = async ({ settings, services }: Context, { owner }: PasswordOwner) => {
+  // In a family whose users alternate, its first user names the secret, whatever overrides it.
+  const isPair = settings.alternate && settings.name !== undefined
+  const users = userKeysIn(isPair ? declaredIn(settings) : settings)
+  if (users.length > 1 && !settings.alternate) requireOneUser(settings)
+  const store = await services.openStore({ users, mayCreate: false })
+  const onlyStored = async (): Promise<UserKey> =>
+    userKey(requireOneUser({ users: (await store.users()).map(userOfKey) }))
+  const shared = users.length === 0 ? null : await findSharedSecret(store, users.slice(0, 1), users)
+  const secret = shared?.user ?? users[0] ?? (await onlyStored())
+  return { store, request: { secret, wanted: owner && userKey(owner) } }
+}

@@ -1,0 +1,171 @@
+import { refOf } from '../../clusters/cluster.js'
+import { LockstepError } from '../../common/errors.js'
+import { type UserKey, userOfKey } from '../../common/hsm-user.js'
+import { Secret } from '../../common/secret.js'
+import { concludeRotation } from '../../rotation/conclude.js'
+import type { RotationPorts } from '../../rotation/engine/ports.js'
+import type { RotationState } from '../../rotation/history/state.js'
+import { readStatus } from '../../rotation/history/status.js'
+import { summarize } from '../../rotation/history/summary.js'
+import { changingUsers } from '../../rotation/record/alternate.js'
+import type { PendingRecord } from '../../rotation/record/pending-record.js'
+import { type Scope, settleScope } from '../../rotation/record/scope.js'
+import { resolveSkips } from '../../rotation/record/skips.js'
+import { resumeRotation } from '../../rotation/resume.js'
+import { findSwitch, type Switch } from '../../rotation/switch-back.js'
+import type { NewPasswordForm } from '../../secrets/secret-form.js'
+import type { Store } from '../../store/store.js'
+import { fetchNewPasswords, formsByUser } from '../inputs/passwords.js'
+import type { Context } from '../services/services.js'
+import type { ForUser } from '../values.js'
+import { findLead, locate, type RotationChoice } from './locate.js'
+import {
+  ask,
+  askToTakeOver,
+  begin,
+  engineOptions,
+  invocationOf,
+  type RotationResult,
+  type RunOptions,
+  readAdmins,
+} from './run.js'
+import { unverifiedNotice } from './status.js'
+
+/** What holds for one rollback. */
+export type RollbackOptions = Omit<RunOptions, 'pauseBefore'> & RotationChoice
+
+/** What holds for one resume. */
+export interface ResumeOptions extends RunOptions, RotationChoice {
+  /** These replace the pending passwords. Those of the settings only serve a user that has none. */
+  readonly newPasswords?: readonly ForUser<NewPasswordForm>[] | undefined
+}
+
+type Command = 'resume' | 'rollback'
+
+/** Continues a rotation in its direction. The store decides, so it works the same on every host. */
+export const resume = (context: Context, options: ResumeOptions): Promise<RotationResult> =>
+  continueRotation(context, 'resume', options)
+
+/** Restores the old password, or switches back to the former user. */
+export const rollback = (context: Context, options: RollbackOptions): Promise<RotationResult> => {
+  // These settings are for the way forward.
+  const settings = { ...context.settings, bakeMs: 0, createMissing: false, newPasswords: [] }
+  return continueRotation({ ...context, settings }, 'rollback', options)
+}
+
+const continueRotation = async (
+  context: Context,
+  command: Command,
+  options: ResumeOptions,
+): Promise<RotationResult> => {
+  const { services, notify } = context
+  const lead = await findLead(context, options)
+  const opened = await services.openStore({ ...lead.secrets, mayCreate: false })
+  const { record, ...rotation } = await locate(context, lead, opened)
+  const { scope } = rotation
+  const store = await services.storeForChange(opened, rotation.users)
+  const takeOver = async (open: Pick<OpenRotation, 'record' | 'reopen'>) => {
+    warnOfDroppedHooks(context, lead.journal)
+    const state = await takeOverRotation(context, options, { ...open, command, scope, store })
+    return { summary: summarize(state), preview: null }
+  }
+  if (record !== undefined) return takeOver({ record })
+
+  const switched = command === 'rollback' ? await findSwitch(store, rotation, scope) : null
+  const { journals, clock } = services
+  const ports = { journals, clock, store, isRunning: services.isRunning.bind(services) }
+  if (switched === null) {
+    const status = await concludeRotation({ ...rotation, command }, ports)
+    const notice = unverifiedNotice(status)
+    if (notice !== null) notify(notice)
+    return { summary: status.summary, preview: null }
+  }
+  // A dry run must not open the switch again.
+  if (options.dryRun) {
+    notify({ code: 'WOULD_SWITCH_BACK', user: switched.record.alternate?.from ?? null })
+    return { summary: (await readStatus(rotation, ports)).summary, preview: null }
+  }
+  await services.adopt(switched.record, scope)
+  return takeOver(switched)
+}
+
+const warnOfDroppedHooks = ({ settings, notify }: Context, journal: RotationState | null): void => {
+  const earlier = new Set(journal?.runs.flatMap(({ invocation }) => invocation.hooks))
+  const now = { 'before-change': settings.beforeChange, 'after-change': settings.afterChange }
+  for (const hook of earlier) if (now[hook] === undefined) notify({ code: 'HOOK_DROPPED', hook })
+}
+
+/** A rotation that the services have adopted. */
+interface OpenRotation {
+  readonly command: Command
+  readonly record: PendingRecord
+  /** What the operator has named. */
+  readonly scope: Scope
+  readonly store: Store
+  /** For a switch that has ended, this writes its record. */
+  readonly reopen?: Switch['reopen']
+  /** Whether a scheduler repeats this run. */
+  readonly due?: boolean
+}
+
+/** Fetches the secrets, and runs the engine on a rotation that is in the store. */
+export const takeOverRotation = async (
+  context: Context,
+  options: ResumeOptions,
+  { command, record, store, reopen, due = false, ...named }: OpenRotation,
+): Promise<RotationState> => {
+  const { settings, services } = context
+  const askAboutScope = () => ask(context, { about: 'scope', record })
+  const scope = await settleScope(record, named.scope, services.clock.now(), askAboutScope)
+  const request = engineOptions(context, options)
+  // A mistyped value must not leave a switch open.
+  if (reopen) resolveSkips(request.skip, record.clusters)
+
+  const wholeClusters = record.skipped.filter(({ hsmId }) => hsmId === null)
+  const skip = [...request.skip, ...wholeClusters.map(({ clusterId }) => clusterId)]
+  const reached = await services.reachClusters(skip)
+  const clusters = reached.clusters.map(refOf)
+  const admins = await readAdmins(context, { clusters, skip, users: record.users.map(userOfKey) })
+  const passwords = await fetchPasswords(context, options, record)
+  const [client, locks] = await Promise.all([
+    services.openClient(record.utility),
+    services.openLocks(record.utility),
+  ])
+  const facts = { store: store.description, admins: admins.names }
+  const invocation = invocationOf(context, options, reached, facts)
+  const confirm: RotationPorts['confirm'] = async (question) =>
+    question.about !== 'takeover' || askToTakeOver(context, question.owner, options.confirmed)
+  const { inventory } = reached
+  const ports = { ...admins.ports, ...locks, client, store, inventory, confirm }
+
+  await reopen?.(services)
+  const leased = Boolean(settings.lock)
+  return resumeRotation(
+    { ...request, ...passwords, command, record, scope, invocation, leased, due },
+    { ...ports, hooks: services.hooks(scope), ...begin(context) },
+  )
+}
+
+const fetchPasswords = async (
+  { settings, services }: Context,
+  options: ResumeOptions,
+  record: PendingRecord,
+) => {
+  const changing = changingUsers(record).map(userOfKey)
+  const forms = formsByUser('new-password', options.newPasswords, changing)
+  const replacements = new Map<UserKey, Secret>()
+  for (const [user, password] of await fetchNewPasswords(forms, services)) {
+    if (!(password instanceof Secret)) throw new LockstepError({ code: 'CANNOT_REPLACE_PASSWORD' })
+    replacements.set(user, password)
+  }
+  const newPasswordOf = async (user: UserKey): Promise<Secret | null> => {
+    const form = formsByUser(
+      'new-password',
+      settings.newPasswords,
+      record.users.map(userOfKey),
+    ).get(user)
+    const password = form && (await fetchNewPasswords(new Map([[user, form]]), services)).get(user)
+    return password instanceof Secret ? password : null
+  }
+  return { replacements, newPasswordOf }
+}

@@ -1,0 +1,200 @@
+import { readClusterRef } from '../../clusters/cluster.js'
+import { LockstepError } from '../../common/errors.js'
+import type { HsmUserRef, UserKey } from '../../common/hsm-user.js'
+import { Secret } from '../../common/secret.js'
+import type { Schedule } from '../../rotation/due.js'
+import type { RotationPorts } from '../../rotation/engine/ports.js'
+import { otherUser, userOf } from '../../rotation/record/alternate.js'
+import type { Plan } from '../../rotation/record/plan.js'
+import { startRotation } from '../../rotation/start.js'
+import type { NewPasswordForm, SecretForm } from '../../secrets/secret-form.js'
+import type { Store } from '../../store/store.js'
+import {
+  fetchCurrentPasswords,
+  fetchNewPasswords,
+  formsByUser,
+  type PasswordForms,
+} from '../inputs/passwords.js'
+import { requireSameHsms } from '../inputs/saved-plan.js'
+import { clustersOf, declaredIn, userKeysIn } from '../members.js'
+import type { Context } from '../services/services.js'
+import { requireSettings } from '../settings.js'
+import type { ForUser } from '../values.js'
+import {
+  plan,
+  prepareRotation,
+  readStoreWarnings,
+  requireUsers,
+  warningsOf,
+  withPreview,
+} from './plan.js'
+import {
+  ask,
+  askToTakeOver,
+  begin,
+  type EndedRun,
+  invocationOf,
+  type RotationResult,
+  type RunOptions,
+  readAdmins,
+  resultOf,
+} from './run.js'
+
+/** What holds for one new rotation. */
+export interface RotateOptions extends RunOptions {
+  /** What the HSMs have now. Unlike those of the settings, these override the store's. */
+  readonly currentPasswords?: readonly ForUser<SecretForm>[] | undefined
+  /** Accepts that the rotation can't be rolled back, if the old password isn't known. */
+  readonly noRollback?: boolean | undefined
+  /** Replaces a rotation in the store that can't be resumed or rolled back. */
+  readonly discardPending?: boolean | undefined
+  /** A plan that was reviewed. The rotation is refused if the HSMs aren't the same any more. */
+  readonly reviewed?: Plan | undefined
+}
+
+/** What a scheduled run has read before it starts a rotation. */
+interface Scheduled {
+  readonly store: Store
+  readonly schedule: Schedule
+}
+
+const GENERATE = [{ user: null, value: { kind: 'generate' } }] as const
+
+/** Starts a rotation. A dry run without an admin or a store only plans. */
+export const rotate = async (context: Context, options: RotateOptions): Promise<RotationResult> => {
+  if (!options.dryRun) return resultOf(await start(context, options))
+  const { admins, store, newPasswords = GENERATE } = context.settings
+  const settings = { ...context.settings, newPasswords }
+  const result =
+    admins === undefined || store === undefined
+      ? withoutLogins(await plan(context, options))
+      : resultOf(await start({ ...context, settings }, options))
+  const { preview, summary } = result
+  if (preview !== null && summary.problems.length === 0) {
+    requireSameHsms(options.reviewed, preview.plan)
+  }
+  return result
+}
+
+const withoutLogins = ({ summary, preview }: RotationResult): RotationResult => ({
+  summary,
+  preview: preview && { ...preview, warnings: [...preview.warnings, { code: 'PLAN_ONLY' }] },
+})
+
+/** Fetches the secrets, finds the clusters, and runs the engine. */
+export const start = async (
+  context: Context,
+  options: RotateOptions,
+  scheduled?: Scheduled,
+): Promise<EndedRun> => {
+  const { settings, host, services } = context
+  const unprompted = host.askSecret === undefined ? (['adminPasswords'] as const) : []
+  requireSettings(settings, 'source', 'users', 'admins', ...unprompted, 'newPasswords', 'store')
+  const users = requireUsers(settings)
+  const forms = chooseForms(context, options, users)
+
+  // These may prompt, so they run one at a time, in the same order as for a resume.
+  const store = scheduled?.store ?? (await openForChange(context))
+  const skip = options.skip ?? []
+  const skipped = skip.map(readClusterRef).filter((ref) => ref !== null)
+  const clusters = [...clustersOf(settings), ...skipped]
+  const admins = await readAdmins(context, { clusters, skip, users })
+  const passwords = await fetchPasswords(context, forms, store)
+
+  const { found, request, ports } = await prepareRotation(context, options)
+  const facts = { store: store.description, admins: admins.names }
+  const invocation = invocationOf(context, options, found, facts)
+  const ofStore = await readStoreWarnings(context, () => store, found)
+  const warnings = [...warningsOf(context, found), ...ofStore]
+  const confirm: RotationPorts['confirm'] = async (question) => {
+    if (question.about === 'takeover')
+      return askToTakeOver(context, question.owner, options.confirmed)
+    requireSameHsms(options.reviewed, question.plan)
+    host.emit?.({ type: 'plan', preview: { plan: question.plan, invocation, warnings } })
+    if (options.discardPending) context.notify({ code: 'DISCARDS_PENDING' })
+    return ask(context, question, options.confirmed)
+  }
+  const writing = { ...(await services.openLocks(found.utility)), hooks: services.hooks() }
+  const state = await startRotation(
+    {
+      ...request,
+      ...passwords,
+      invocation,
+      familyClusters: clustersOf(declaredIn(settings)),
+      noRollback: consentToNoRollback(context, options),
+      discardPending: options.discardPending ?? false,
+      schedule: scheduled?.schedule,
+    },
+    { ...ports, ...admins.ports, ...writing, store, confirm, ...begin(context) },
+  )
+  // Another tool may have overwritten the password.
+  if (state.stopped?.problems[0]?.code === 'OLD_PASSWORD_REFUSED') ofStore.forEach(context.notify)
+  return withPreview(state, { invocation, warnings })
+}
+
+/** Opens the store for a new rotation. */
+export const openForChange = async ({ settings, services }: Context): Promise<Store> => {
+  const users = userKeysIn(settings)
+  return services.storeForChange(await services.openStore({ users, mayCreate: true }), users)
+}
+
+/** Consent in advance was given by a person who hadn't seen that a rollback isn't possible. */
+const consentToNoRollback = ({ host }: Context, { noRollback, confirmed }: RotateOptions) => {
+  if (noRollback) return 'accepted'
+  return host.confirm !== undefined && !confirmed ? 'ask' : 'refused'
+}
+
+/** Where the passwords of each user come from. */
+interface Forms {
+  readonly next: PasswordForms<NewPasswordForm>
+  /** These override the store's. */
+  readonly current: PasswordForms<SecretForm>
+  /** These count only if the store has none, since the first rotation outdates a setting. */
+  readonly fallback: PasswordForms<SecretForm>
+}
+
+const chooseForms = (
+  { settings }: Context,
+  options: RotateOptions,
+  users: readonly HsmUserRef[],
+): Forms => {
+  const current = formsByUser('current-password', options.currentPasswords, users)
+  const fallback = formsByUser('current-password', settings.currentPasswords, users)
+  const next = formsByUser('new-password', settings.newPasswords, users)
+  const scope = userKeysIn(settings).find((user) => !next.has(user))
+  if (scope === undefined) return { next, current, fallback }
+  throw new LockstepError({
+    code: 'FLAG_MISSING',
+    reason: 'for-one',
+    setting: 'new-password',
+    scope,
+  })
+}
+
+/** Decides which passwords count, and fetches only those. */
+const fetchPasswords = async ({ settings, services }: Context, forms: Forms, store: Store) => {
+  const users = userKeysIn(settings)
+  const first = users[0] as UserKey
+  // Of two alternating users, one has the current password and the other gets the new one.
+  const inUse = settings.alternate ? userOf(users, (await store.read(first)).current) : null
+  const isStored = async (user: UserKey) =>
+    Boolean((await store.read(inUse === null ? user : first)).current?.password)
+
+  const current: PasswordForms<SecretForm> = new Map()
+  for (const user of inUse === null ? users : [inUse]) {
+    const [given, fallback] = [forms.current.get(user), forms.fallback.get(user)]
+    if (given !== undefined) current.set(user, given)
+    else if (fallback !== undefined && !(await isStored(user))) current.set(user, fallback)
+  }
+  const changing = inUse === null ? users : [otherUser(users, inUse)]
+  const next = new Map([...forms.next].filter(([user]) => changing.includes(user)))
+
+  const typedPasswords = await fetchCurrentPasswords(current, services)
+  const newPasswords = await fetchNewPasswords(next, services)
+  for (const [user, password] of newPasswords) {
+    if (password instanceof Secret && typedPasswords.get(inUse ?? user)?.equals(password)) {
+      throw new LockstepError({ code: 'SAME_PASSWORD', user, isDue: false })
+    }
+  }
+  return { typedPasswords, newPasswords }
+}

@@ -1,0 +1,142 @@
+import { isSkipped } from '../../clusters/choose-clusters.js'
+import type { ClusterRef } from '../../clusters/cluster.js'
+import type { HsmUserRef } from '../../common/hsm-user.js'
+import type { Owner } from '../../common/owner.js'
+import type { Stage } from '../../common/stages.js'
+import { hideCommand } from '../../common/text.js'
+import { VERSION } from '../../common/version.js'
+import { SEND_WITHIN_MS } from '../../rotation/engine/ownership.js'
+import type { RunOptions as EngineOptions, RotationPorts } from '../../rotation/engine/ports.js'
+import type { RotationState } from '../../rotation/history/state.js'
+import { type Summary, summarize } from '../../rotation/history/summary.js'
+import type { Invocation } from '../../rotation/journal/events.js'
+import type { Preview, Question } from '../host.js'
+import { adminNames, chooseAdmins, fetchAdminPasswords } from '../inputs/admins.js'
+import type { Context, ReachedClusters } from '../services/services.js'
+import { DEFAULTS } from '../settings.js'
+
+// What the actions that run the engine have in common.
+
+/** What holds for one plan or run, and so is no setting. */
+export interface PlanOptions {
+  /** The HSMs, clusters and Regions to continue without. */
+  readonly skip?: readonly string[] | undefined
+  /** Why you rotate or skip, for the journal and the report. */
+  readonly reason?: string | undefined
+  /** A change or incident number, for the journal and the report. */
+  readonly ticket?: string | undefined
+}
+
+/** What holds for one run that changes passwords. */
+export interface RunOptions extends PlanOptions {
+  /** Gives consent in advance, to the plan and to a takeover. */
+  readonly confirmed?: boolean | undefined
+  /** Runs the checks, and changes nothing. */
+  readonly dryRun?: boolean | undefined
+  /** Tries a password again that a cluster has refused in an earlier run. */
+  readonly retry?: boolean | undefined
+  /** Pauses the rotation before this stage. */
+  readonly pauseBefore?: Stage | undefined
+}
+
+/** How a run has ended. A refusal or a pause is a result too: see `summary.problems`. */
+export interface RotationResult {
+  readonly summary: Summary
+  /** It's null unless this run has made a plan. */
+  readonly preview: Preview | null
+}
+
+/** The same inside the library, with the engine's whole state. */
+export interface EndedRun {
+  readonly state: RotationState
+  readonly preview: Preview | null
+}
+
+/** What a caller gets of a run. */
+export const resultOf = ({ state, preview }: EndedRun): RotationResult => ({
+  summary: summarize(state),
+  preview,
+})
+
+/** The engine's options, except for the invocation. */
+export const engineOptions = (
+  { settings }: Context,
+  options: RunOptions,
+): Omit<EngineOptions, 'invocation'> => ({
+  skip: options.skip ?? [],
+  pauseBefore: options.pauseBefore ?? null,
+  retry: options.retry ?? false,
+  dryRun: options.dryRun ?? false,
+  createMissing: settings.createMissing ?? false,
+  bakeMs: settings.bakeMs ?? 0,
+  drainMs: settings.drainMs ?? 0,
+  lockoutLimit: settings.lockoutLimit ?? DEFAULTS.lockoutLimit,
+})
+
+/** How a run was called, for its journal. */
+export const invocationOf = (
+  { settings }: Context,
+  options: PlanOptions,
+  { identities, locations }: ReachedClusters,
+  { store, admins }: Pick<Invocation, 'store' | 'admins'>,
+): Invocation => ({
+  version: VERSION,
+  store: hideCommand(store),
+  admins,
+  identities,
+  locations,
+  hooks: [
+    ...(settings.beforeChange ? (['before-change'] as const) : []),
+    ...(settings.afterChange ? (['after-change'] as const) : []),
+  ],
+  reason: options.reason?.trim() || null,
+  ticket: options.ticket?.trim() || null,
+})
+
+/** Reads who makes the change and who approves it, and fetches the admins' passwords. */
+export const readAdmins = async (
+  { settings, host, services }: Context,
+  subjects: {
+    readonly clusters: readonly ClusterRef[]
+    readonly skip: readonly string[]
+    readonly users: readonly HsmUserRef[]
+  },
+) => {
+  const { clusters, skip, users } = subjects
+  const used = clusters.filter((cluster) => !isSkipped(cluster, skip))
+  const admins = chooseAdmins(settings, { used, all: clusters }, host.askSecret !== undefined)
+  const openApprovals = await services.readSigners({ clusters, admins, users })
+  const adminOf = await fetchAdminPasswords(admins, services.secrets)
+  return { names: adminNames(admins), ports: { openApprovals, adminOf } }
+}
+
+/** Tells the host that the engine begins, and returns the ports that every run has. */
+export const begin = ({ host, services }: Context) => {
+  host.emit?.({ type: 'begun' })
+  const { clock, process, uuid, journals } = services
+  const onEvent: RotationPorts['onEvent'] = (entry, state) =>
+    host.emit?.({ type: 'progress', entry, state })
+  return {
+    clock,
+    process,
+    uuid,
+    journals,
+    onEvent,
+    signal: host.signal ?? new AbortController().signal,
+    ...(host.describe && { describe: host.describe.bind(host) }),
+  }
+}
+
+/** Returns true if consent was given in advance, and null if there is no person to ask. */
+export const ask = async (
+  { host }: Context,
+  question: Question,
+  confirmed = false,
+): Promise<boolean | null> => confirmed || (host.confirm?.(question) ?? null)
+
+/** Asks the same about a process that may still be running. */
+export const askToTakeOver = async (context: Context, owner: Owner, confirmed = false) => {
+  if (!confirmed && context.host.confirm === undefined) return null
+  context.notify({ code: 'TAKING_OVER', owner, waitMs: owner.responseTimeoutMs + SEND_WITHIN_MS })
+  return ask(context, { about: 'takeover', owner }, confirmed)
+}

@@ -1,0 +1,140 @@
+import { hasCode, LockstepError } from '../../common/errors.js'
+import type { RotationId } from '../../common/ids.js'
+import type { Notice, Problem } from '../../common/problems/problem.js'
+import { isOpen } from '../../rotation/history/history.js'
+import { applyEntry, type RotationState } from '../../rotation/history/state.js'
+import { readJournalState, readStatus, type Status } from '../../rotation/history/status.js'
+import { type Summary, summarize } from '../../rotation/history/summary.js'
+import type { OnEntry } from '../../rotation/journal/journal.js'
+import type { Checkpoint } from '../../rotation/record/pending-record.js'
+import type { Store } from '../../store/store.js'
+import { clusterIdsIn } from '../members.js'
+import type { Context, Services } from '../services/services.js'
+import { findLead, locate, type RotationChoice } from './locate.js'
+
+/** Which rotation to read, and how. */
+export interface StatusOptions extends RotationChoice {
+  /** If it's false, the host isn't asked for the store's key as long as there is a journal. */
+  readonly mayPrompt?: boolean | undefined
+}
+
+/** How far a rotation got, and what verifies that. */
+export interface RotationStatus extends Status {
+  /** If it's false, only this host's journal says this. */
+  readonly storeCompared: boolean
+}
+
+/** Reads the journal and the locks, and the store if it can be opened. It changes nothing. */
+export const status = async (context: Context, options: StatusOptions): Promise<RotationStatus> => {
+  const { settings, services, notify } = context
+  const lead = await findLead(context, options)
+  const { journal } = lead
+  const read = async (store: Store | null) => {
+    const { journals, process } = services
+    const ports = {
+      journals,
+      store,
+      host: process.host,
+      isRunning: services.isRunning.bind(services),
+    }
+    const found = await readStatus(await locate(context, lead, store), ports)
+    return { ...found, storeCompared: store !== null }
+  }
+  if (settings.store === undefined) return read(null)
+  try {
+    const mayPrompt = options.mayPrompt !== false || journal === null
+    return await read(await services.openStore({ ...lead.secrets, mayCreate: false, mayPrompt }))
+  } catch (error) {
+    if (journal === null || !isOutage(error)) throw error
+    if (hasCode(error, 'STORE_KEYS')) return read(null)
+    // An ended rotation says nothing about whether another host has begun a newer one.
+    if (!isOpen(journal) && options.rotationId === undefined) throw error
+    notify({ code: 'STORE_NOT_READ', problem: error.problem })
+    return read(null)
+  }
+}
+
+/** Whether the store couldn't be read. What it says about a rotation is never set aside. */
+const isOutage = (error: unknown): error is LockstepError =>
+  error instanceof LockstepError &&
+  !hasCode(error, 'INTERRUPTED', 'NO_ROTATION', 'RECORD_DAMAGED', 'RECORD_DOES_NOT_FIT')
+
+/** The warning for a store that was read, and doesn't confirm what the journal says. */
+export const unverifiedNotice = ({ summary, evidence }: Status): Notice | null => {
+  if (evidence.finding !== 'no-checkpoint' || summary.outcome === 'running') return null
+  return { code: summary.journalOnly ? 'ONLY_IN_JOURNAL' : 'NO_CHECKPOINT' }
+}
+
+const POLL_MS = 250
+
+/**
+ * Waits for a rotation that is about to start on this host. It has its locks from the checks on,
+ * but a journal only once its question is answered.
+ */
+export const awaitStart = async (
+  { settings, host, services, notify }: Context<Services>,
+  rotationId?: RotationId,
+): Promise<void> => {
+  const clusterIds = clusterIdsIn(settings)
+  for (let polls = 0; !host.signal?.aborted; polls += 1) {
+    const [locks, journals] = [
+      await services.hostLocks.find(rotationId),
+      await services.journals.list(),
+    ]
+    const running = locks
+      .filter(({ clusterId }) => clusterIds.length === 0 || clusterIds.includes(clusterId))
+      .flatMap(({ holder }) => holder?.rotationId ?? [])
+    if (running.length === 0 || running.some((id) => journals.includes(id))) return
+    if (polls === 0) notify({ code: 'AWAITING_START' })
+    await services.clock.wait(POLL_MS, host.signal)
+  }
+}
+
+/** Sends the host each entry that another process adds to a journal, until that process ends. */
+export const watch = async (context: Context, choice: RotationChoice): Promise<void> => {
+  const { host, services, notify } = context
+  const rotationId = (await findLead(context, choice)).journal?.record.rotationId
+  if (rotationId === undefined || !(await services.isRunning(rotationId))) return
+  notify({ code: 'WATCHING', rotationId })
+  let state: RotationState | null = null
+  let seen: Checkpoint | undefined
+  const follow =
+    (isNews: boolean): OnEntry =>
+    (entry, checkpoint) => {
+      state = applyEntry(state, entry)
+      seen = checkpoint
+      if (isNews) host.emit?.({ type: 'progress', entry, state })
+    }
+  await services.journals.read(rotationId, follow(false))
+  for (let isRunning = true; isRunning && !host.signal?.aborted; ) {
+    await services.clock.wait(POLL_MS, host.signal)
+    // The locks come first, because a run writes its last entry before it releases them.
+    isRunning = await services.isRunning(rotationId)
+    await services.journals.read(rotationId, follow(true), seen)
+  }
+}
+
+/** The rotations that ran on this host, oldest first, whatever their family. */
+export interface RotationList {
+  readonly rotations: readonly Summary[]
+  readonly unreadable: readonly { readonly rotationId: RotationId; readonly problem: Problem }[]
+}
+
+/** Reads this host's journals. It doesn't show what other hosts did. */
+export const listRotations = async ({ services }: Context<Services>): Promise<RotationList> => {
+  // The locks come first, because a run writes its last entry before it releases them.
+  const locks = (await services.hostLocks.find()).filter(({ process }) => process === 'runs')
+  const running = locks.map(({ holder }) => holder?.rotationId)
+  const rotations: Summary[] = []
+  const unreadable: RotationList['unreadable'][number][] = []
+  for (const rotationId of await services.journals.list()) {
+    try {
+      const state = await readJournalState(services.journals, rotationId)
+      if (state !== null) rotations.push(summarize(state, running.includes(rotationId)))
+    } catch (error) {
+      if (!(error instanceof LockstepError)) throw error
+      unreadable.push({ rotationId, problem: error.problem })
+    }
+  }
+  return { rotations, unreadable }
+}

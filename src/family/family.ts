@@ -1,0 +1,199 @@
+import { SignIn } from '../aws/sign-in/credentials.js'
+import type { RotationId } from '../common/ids.js'
+import type { SecretPurpose } from '../common/problems/secrets.js'
+import { Secret } from '../common/secret.js'
+import { openReceivers } from '../notifications/open-receivers.js'
+import { Outbox } from '../notifications/outbox.js'
+import type { SecretForm } from '../secrets/secret-form.js'
+import * as clusters from './actions/clusters.js'
+import { accessPolicy, DOCTOR_TIMEOUT_MS, type DoctorOptions, doctor } from './actions/doctor.js'
+import { type DueOptions, readDueStatus, rotateIfDue } from './actions/due.js'
+import { type RotationChoice, searchJournals } from './actions/locate.js'
+import { plan } from './actions/plan.js'
+import * as passwords from './actions/read-password.js'
+import { type ResumeOptions, type RollbackOptions, resume, rollback } from './actions/resume.js'
+import { type RotateOptions, rotate } from './actions/rotate.js'
+import type { PlanOptions } from './actions/run.js'
+import { awaitStart, listRotations, type StatusOptions, status, watch } from './actions/status.js'
+import { forceUnlock, type UnlockOptions } from './actions/unlock.js'
+import * as users from './actions/users.js'
+import type { Host } from './host.js'
+import { openContext } from './services/open-services.js'
+import type { Settings } from './settings.js'
+
+/**
+ * Opens a family of cloned clusters. It reads and calls nothing until you run an action, and shares
+ * no state with other families.
+ */
+export const openFamily = (settings: Settings, host: Host = {}): Family =>
+  new Family(settings, host, signInFor(host))
+
+/** Opens several families that sign in to AWS together, so that an MFA code is entered once. */
+export const openFamilies = (all: readonly Settings[], host: Host = {}): readonly Family[] => {
+  const signIn = signInFor(host)
+  return all.map((settings) => new Family(settings, host, signIn))
+}
+
+const signInFor = (host: Host): SignIn => {
+  const ask = host.askSecret?.bind(host)
+  return new SignIn(ask && (async (device) => new Secret(await ask({ kind: 'mfa-code', device }))))
+}
+
+/**
+ * What lockstep does with a family. Each action throws a `LockstepError` for what keeps it from
+ * beginning. Once the engine runs, a refusal or a pause is a result: see `summary.problems`.
+ */
+export class Family {
+  readonly #host: Host
+  readonly #signIn: SignIn
+
+  /** Use `openFamily`. */
+  constructor(
+    readonly settings: Settings,
+    host: Host,
+    signIn: SignIn,
+  ) {
+    this.#host = host
+    this.#signIn = signIn
+  }
+
+  #open() {
+    return openContext(this.settings, this.#host, this.#signIn)
+  }
+
+  /** Finds out what a rotation would do. It needs no password. */
+  plan(options: PlanOptions = {}) {
+    return plan(this.#open(), options)
+  }
+
+  /** Checks everything, asks, and changes the users' passwords on every HSM. */
+  rotate(options: RotateOptions = {}) {
+    return rotate(this.#open(), options)
+  }
+
+  /** For a scheduler: resumes an open rotation, starts one that is due, or only reads the store. */
+  rotateIfDue(options: DueOptions = {}) {
+    return rotateIfDue(this.#open(), options)
+  }
+
+  /** Continues a rotation that has stopped, in its direction. It works on any host. */
+  resume(options: ResumeOptions = {}) {
+    return resume(this.#open(), options)
+  }
+
+  /** Restores the old password of a rotation that has stopped, or switches back to a user. */
+  rollback(options: RollbackOptions = {}) {
+    return rollback(this.#open(), options)
+  }
+
+  /** Says which HSM has which password, from the store and this host's journal. */
+  status(options: StatusOptions = {}) {
+    return status(this.#open(), options)
+  }
+
+  /** Reads from the store how old the passwords are, and what is open or behind. */
+  readDueStatus() {
+    return readDueStatus(this.#open())
+  }
+
+  /** Finds this host's journal of a rotation. Without a family, that says which family it was. */
+  searchJournals(rotationId?: RotationId) {
+    return searchJournals(this.#open(), rotationId)
+  }
+
+  /** Waits until a rotation that is about to start on this host has a journal. */
+  awaitStart(rotationId?: RotationId) {
+    return awaitStart(this.#open(), rotationId)
+  }
+
+  /** Sends the host the progress of a rotation that another process runs on this host. */
+  watch(choice: RotationChoice = {}) {
+    return watch(this.#open(), choice)
+  }
+
+  /** Lists the rotations of every family that ran on this host. */
+  listRotations() {
+    return listRotations(this.#open())
+  }
+
+  /** Removes the locks that a killed rotation left in the lock table. */
+  forceUnlock(options: UnlockOptions = {}) {
+    return forceUnlock(this.#open(), options)
+  }
+
+  /** Reads the password of the family's one user, or of the one in use, from the store. */
+  readPassword(options: passwords.PasswordOptions = {}) {
+    return passwords.readPassword(this.#open(), options)
+  }
+
+  /** Reads the password that one cluster has, also if it's behind. */
+  readClusterPassword(options: passwords.ClusterPasswordOptions) {
+    return passwords.readClusterPassword(this.#open(), options)
+  }
+
+  /** Lists the users of every HSM. It needs no login. */
+  listUsers() {
+    return users.listUsers(this.#open())
+  }
+
+  /** Logs in as the family's one user. A wrong password costs one failed login on each HSM. */
+  verifyPassword(password: SecretForm) {
+    return users.verifyPassword(this.#open(), password)
+  }
+
+  /** Replicates the family's one user, with its password, by `syncUser` or `user replicate`. */
+  syncUser(options: users.SyncOptions) {
+    return users.syncUser(this.#open(), options)
+  }
+
+  /** Lists the clusters of every Region that the settings search, and groups the clones. */
+  discover() {
+    return clusters.discover(this.#open())
+  }
+
+  /** Says whether the family's clusters are clones, and why. */
+  verifyClones() {
+    return clusters.verifyClones(this.#open())
+  }
+
+  /** Says which backups have a password from before a rotation that completed on this host. */
+  listBackups(rotationId?: RotationId) {
+    return clusters.listBackups(this.#open(), rotationId)
+  }
+
+  /** Builds the client config that lists the HSMs of all clones. It writes nothing. */
+  generateConfig(options: clusters.ConfigOptions = {}) {
+    return clusters.generateConfig(this.#open(), options)
+  }
+
+  /** Checks this host, its access to AWS, and the connection to every HSM, without a login. */
+  doctor(options: DoctorOptions = {}) {
+    const settings = { responseTimeoutMs: DOCTOR_TIMEOUT_MS, ...this.settings }
+    return doctor(openContext(settings, this.#host, this.#signIn), options)
+  }
+
+  /** Returns the least IAM policy that the family's rotations need. */
+  accessPolicy() {
+    return accessPolicy(this.#open())
+  }
+
+  /** Fetches a secret that is no setting, such as the passphrase of a signer's key. */
+  readSecret(form: SecretForm, purpose: SecretPurpose) {
+    return this.#open().services.secrets.resolve(form, purpose)
+  }
+
+  /** Says whether the settings lead to the simulator instead of AWS. */
+  usesSimulator() {
+    return this.#open().services.usesSimulator()
+  }
+
+  /**
+   * Opens the receivers of `notify`. Only the caller sends them messages, since it has the words.
+   */
+  async openNotifications(): Promise<readonly Outbox[]> {
+    const { settings, services, notify } = this.#open()
+    const notifying = { forms: settings.notify ?? [], key: settings.notifySecret ?? null }
+    const receivers = await openReceivers(services.secretSources, notifying)
+    return receivers.map((receiver) => new Outbox(receiver, notify))
+  }
+}

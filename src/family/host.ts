@@ -1,0 +1,67 @@
+import type { Owner } from '../common/owner.js'
+import type { Notice, Problem } from '../common/problems/problem.js'
+import type { SecretPurpose } from '../common/problems/secrets.js'
+import type { Where } from '../hsm/target.js'
+import type { UnlockQuestion } from '../locks/force-unlock.js'
+import type { RotationState } from '../rotation/history/state.js'
+import type { Entry, Invocation } from '../rotation/journal/events.js'
+import type { PendingRecord } from '../rotation/record/pending-record.js'
+import type { Plan } from '../rotation/record/plan.js'
+import type { SyncPlan } from '../users/sync-plan.js'
+
+/** All that the library knows of its caller: events go out, and answers come in. */
+export interface Host {
+  /** Receives what happens, as it happens. It must neither throw nor block. */
+  emit?(event: HostEvent): void
+  /** Asks a person. Without it, whatever needs consent is refused, unless it's `confirmed`. */
+  confirm?(question: Question): Promise<boolean>
+  /** Asks a person for a secret whose setting is `prompt`, or for the code of an MFA device. */
+  askSecret?(purpose: SecretPurpose): Promise<string>
+  /** Wraps each hook, which writes to this process's stderr and may prompt on its terminal. */
+  aroundHook?<T>(run: () => Promise<T>): Promise<T>
+  /** Words a problem for the journal, which otherwise keeps only its code. */
+  describe?(problem: Problem): string
+  /** Once it aborts, a run finishes the commands that it has sent, and pauses. */
+  readonly signal?: AbortSignal
+  /** What `env:NAME` reads. The default is `process.env`. */
+  readonly env?: NodeJS.ProcessEnv
+}
+
+/** What a rotation will do. */
+export interface Preview {
+  readonly plan: Plan
+  /** Where the clusters, the store and the lock table are, and which hooks will run. */
+  readonly invocation: Invocation
+  readonly warnings: readonly Notice[]
+}
+
+/** What a `Host` is told. */
+export type HostEvent = Readonly<
+  | { type: 'notice'; notice: Notice }
+  /** An HSM is slow to answer. */
+  | { type: 'waiting'; where: Where; giveUpAt: Date }
+  /** From now on the action may change something, so stop it by the signal instead of exiting. */
+  | { type: 'begun' }
+  /** The checks have passed. The question whether to start comes next, unless it's confirmed. */
+  | { type: 'plan'; preview: Preview }
+  /** The same for a replication. `accounts` are the AWS accounts of its clusters. */
+  | { type: 'sync-plan'; plan: SyncPlan; accounts: readonly string[] }
+  /** An entry of the rotation's journal, and the state that includes it. */
+  | { type: 'progress'; entry: Entry; state: RotationState }
+  /** The same entries about signatures, from a replication, which has no journal. */
+  | { type: 'signing'; entry: Entry }
+>
+
+/** What a `Host` is asked. */
+export type Question = Readonly<
+  /** If the plan says that a rollback isn't possible, a yes also accepts that. */
+  | { about: 'start'; plan: Plan }
+  /** A process on another host has the rotation, and may still be running. */
+  | { about: 'takeover'; owner: Owner }
+  /** No family says what may change. Consent in advance never answers this. */
+  | { about: 'scope'; record: PendingRecord }
+  /** A replication can't be rolled back. */
+  | { about: 'sync'; plan: SyncPlan }
+  /** Whether the process that has a lock has stopped. */
+  | ({ about: 'unlock' } & UnlockQuestion)
+>

@@ -1,0 +1,88 @@
+import { parseResource } from '../../aws/access.js'
+import { discoverFamily, isSkipped } from '../../clusters/choose-clusters.js'
+import { chooseUtility } from '../../clusters/choose-utility.js'
+import type { KnownCluster } from '../../clusters/cluster.js'
+import { type Aws, awsInventory, findLocations, placesFor } from '../../clusters/open-aws.js'
+import { LockstepError } from '../../common/errors.js'
+import { clustersOf } from '../members.js'
+import { DEFAULTS, type Settings } from '../settings.js'
+import type { FoundClusters, ReachedClusters } from './services.js'
+
+/** Implements `RotationServices.findClusters`. */
+export const findClusters = async (
+  aws: Aws,
+  settings: Settings,
+  skip: readonly string[],
+): Promise<FoundClusters> => {
+  const named = clustersOf(settings)
+  const wanted = named.filter((ref) => !isSkipped(ref, skip))
+  if (wanted.length === 0) throw new LockstepError({ code: 'EVERYTHING_SKIPPED' })
+  const located = wanted.flatMap(({ region, profile = null }) =>
+    region === undefined ? [] : [{ region, profile, account: null }],
+  )
+  // This runs beside the discovery, and `aws` keeps its answers.
+  void findIdentities(aws, located)
+
+  const found = await discoverFamily(aws, named, skip)
+  const { clusters, listed, discovery, warnings } = found
+  const clones = found.forgotten.map(({ clusterId, region, hsmIds }) => ({
+    clusterId,
+    region,
+    hsmIds,
+  }))
+  if (clones.length > 0) throw new LockstepError({ code: 'CLONE_NOT_LISTED', clones })
+
+  // Without a listed cluster the HSM type isn't known, and the preflight refuses anyway.
+  const choice = listed.length === 0 ? 'cloudhsm-cli' : (settings.utility ?? DEFAULTS.utility)
+  const used = clusters.filter((known) =>
+    listed.some((other) => other.clusterId === known.clusterId),
+  )
+  const isEmptyRegion = (value: string) =>
+    discovery.problems.some(({ region }) => region === value) &&
+    !clusters.some(({ region }) => region === value)
+  return {
+    clusters,
+    utility: chooseUtility(choice, listed).utility,
+    skip: skip.filter((value) => !isEmptyRegion(value)),
+    warnings,
+    inventory: awsInventory(aws, discovery),
+    identities: await findIdentities(aws, used),
+    locations: await locate(aws, settings, clusters),
+  }
+}
+
+/** Implements `RotationServices.reachClusters`. */
+export const reachClusters = async (
+  aws: Aws,
+  settings: Settings,
+  clusters: readonly KnownCluster[],
+  skip: readonly string[],
+): Promise<ReachedClusters> => {
+  const inventory = awsInventory(aws)
+  // The engine reads the record again, which has the profiles that it was written with.
+  const withOwnProfile = (known: KnownCluster): KnownCluster => {
+    const adopted = clusters.find(({ clusterId }) => clusterId === known.clusterId) ?? clusters[0]
+    return { ...known, profile: adopted?.profile ?? null }
+  }
+  const used = clusters.filter((cluster) => !isSkipped(cluster, skip))
+  return {
+    clusters,
+    inventory: { list: (known) => inventory.list(known.map(withOwnProfile)) },
+    identities: await findIdentities(aws, used),
+    locations: await locate(aws, settings, clusters),
+  }
+}
+
+const findIdentities = async (
+  aws: Aws,
+  clusters: readonly Omit<KnownCluster, 'clusterId' | 'hsmIds'>[],
+): Promise<string[]> => {
+  const places = clusters.flatMap((cluster) => placesFor(aws.scope, cluster).slice(0, 1))
+  const callers = await Promise.all(places.map(aws.callerAt))
+  return [...new Set(callers.filter((arn) => arn !== null))]
+}
+
+const locate = (aws: Aws, { store, lock = null }: Settings, clusters: readonly KnownCluster[]) => {
+  const secret = store?.kind === 'secretsmanager' ? parseResource(store.id) : null
+  return findLocations(aws, clusters, { secret, lock })
+}

@@ -1,0 +1,50 @@
+import { showCluster } from '../../clusters/cluster.js'
+import { userName } from '../../common/hsm-user.js'
+import { runShell } from '../../host/shell/run-shell.js'
+import type { HookOutcome, RotationPorts } from '../../rotation/engine/ports.js'
+import type { PendingRecord } from '../../rotation/record/pending-record.js'
+import { hasCluster, type Scope } from '../../rotation/record/scope.js'
+import type { Host } from '../host.js'
+import { secretVariablesOf } from '../members.js'
+import type { Settings } from '../settings.js'
+
+/** Runs the hooks in a shell. Their output goes to stderr unchanged. */
+export const hookCommands = (
+  settings: Settings,
+  host: Host,
+  scope?: Scope,
+): RotationPorts['hooks'] => {
+  const hidden = Object.fromEntries(secretVariablesOf(settings).map((name) => [name, undefined]))
+  const hook =
+    (name: keyof RotationPorts['hooks'], command: string) =>
+    async (record: PendingRecord, outcome?: HookOutcome) => {
+      const variables = { ...hidden, ...variablesOf(record, outcome, scope), LOCKSTEP_HOOK: name }
+      const run = () => runShell(command, { variables, showOutput: true, mayPrompt: true })
+      return (await (host.aroundHook?.(run) ?? run())).error
+    }
+  const { beforeChange, afterChange } = settings
+  return {
+    ...(beforeChange && { 'before-change': hook('before-change', beforeChange) }),
+    ...(afterChange && { 'after-change': hook('after-change', afterChange) }),
+  }
+}
+
+const variablesOf = (
+  record: PendingRecord,
+  outcome?: HookOutcome,
+  scope?: Scope,
+): NodeJS.ProcessEnv => {
+  const { rotationId, users, alternate, clusters } = record
+  const inUse = outcome?.startsWith('completed') ? alternate?.to : alternate?.from
+  const [source, ...destinations] = clusters.map((cluster) =>
+    scope === undefined || hasCluster(scope, cluster) ? showCluster(cluster) : '',
+  )
+  return {
+    LOCKSTEP_ROTATION: rotationId,
+    LOCKSTEP_USERS: users.join(' '),
+    LOCKSTEP_USERNAME: inUse && userName(inUse),
+    LOCKSTEP_SOURCE: source,
+    LOCKSTEP_DESTINATIONS: destinations.filter(Boolean).join(' '),
+    LOCKSTEP_OUTCOME: outcome,
+  }
+}

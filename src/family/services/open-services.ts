@@ -1,0 +1,228 @@
+import { randomUUID } from 'node:crypto'
+import { hostname } from 'node:os'
+import { join } from 'node:path'
+import { readAccounts } from '../../aws/accounts-file.js'
+import { AwsContext } from '../../aws/context.js'
+import { usesSimulator } from '../../aws/provider.js'
+import type { SignIn } from '../../aws/sign-in/credentials.js'
+import type { UtilityName } from '../../clusters/choose-utility.js'
+import { AwsCloudHsmApi } from '../../clusters/cloudhsm-api/aws-cloudhsm-api.js'
+import { type ClusterRef, type KnownCluster, refOf } from '../../clusters/cluster.js'
+import { discoverClusters } from '../../clusters/discovery/discover-clusters.js'
+import type { DiscoveryScope } from '../../clusters/discovery/ports.js'
+import { allRegionsFor, identitiesIn, scopeForClusters } from '../../clusters/discovery/scope.js'
+import { openAws } from '../../clusters/open-aws.js'
+import { systemClock } from '../../common/clock.js'
+import type { UserKey } from '../../common/hsm-user.js'
+import type { RotationId } from '../../common/ids.js'
+import type { Notify } from '../../common/problems/problem.js'
+import {
+  checkStateFolder,
+  locksFolder,
+  requirePreparedStateFolder,
+  stateDirectory,
+} from '../../host/folders.js'
+import { operatorName } from '../../host/system-user.js'
+import { openClient, responseTimeoutMs } from '../../hsm/open-client.js'
+import { locksTogether } from '../../locks/cluster-lock.js'
+import { LockTable } from '../../locks/dynamodb/lock-table.js'
+import { sharedFailures } from '../../locks/dynamodb/shared-failures.js'
+import { leaseTimes, sharedLocks } from '../../locks/dynamodb/shared-locks.js'
+import { FailureFiles } from '../../locks/failed-logins/failure-files.js'
+import { simulatorFailures } from '../../locks/failed-logins/failures.js'
+import { machineLocks } from '../../locks/machine-locks.js'
+import { journalDirectory } from '../../rotation/journal/journal-directory.js'
+import type { PendingRecord } from '../../rotation/record/pending-record.js'
+import type { Scope } from '../../rotation/record/scope.js'
+import { generatePassword } from '../../secrets/password.js'
+import { type SecretSources, secretSource } from '../../secrets/secret-source.js'
+import { keepApart } from '../../store/keep-apart.js'
+import type { Store } from '../../store/store.js'
+import type { Host } from '../host.js'
+import { clusterIdsIn, clustersOf, requireClusters } from '../members.js'
+import type { Settings } from '../settings.js'
+import { findClusters, reachClusters } from './clusters.js'
+import { hookCommands } from './hooks.js'
+import { openStore } from './open-store.js'
+import type { Context, Services, SigningSubjects, StoreUse } from './services.js'
+import { readSigners } from './signers.js'
+import { sourceOf } from './source.js'
+
+/**
+ * The one place that opens AWS, the store, the locks and the utility. Each action gets a context of
+ * its own, so actions share nothing but `signIn`. Nothing is read or called until it's used.
+ */
+export const openContext = (settings: Settings, host: Host, signIn: SignIn): Context<Services> => {
+  const notify: Notify = (notice) => host.emit?.({ type: 'notice', notice })
+  return { settings, host, notify, services: new OpenServices(settings, host, signIn, notify) }
+}
+
+/** A family's real services. */
+export class OpenServices implements Services {
+  readonly clock = systemClock
+  readonly process = { user: operatorName(), host: hostname(), pid: process.pid }
+  readonly uuid = randomUUID
+  readonly generatePassword = generatePassword
+  readonly journals = journalDirectory()
+  readonly hostLocks = machineLocks(locksFolder())
+  readonly aws: AwsContext
+  readonly secretSources: SecretSources
+  readonly #table: LockTable | null
+  #scope: Promise<DiscoveryScope> | undefined
+  /** The clusters of the adopted rotation. */
+  #recorded: readonly KnownCluster[] = []
+
+  constructor(
+    private readonly settings: Settings,
+    private readonly host: Host,
+    signIn: SignIn,
+    private readonly notify: Notify,
+  ) {
+    const source = sourceOf(settings, {
+      discoverIn: (scope) => this.discoverIn(scope),
+      readScope: () => this.readScope(),
+      recorded: () => this.#recorded,
+    })
+    this.aws = new AwsContext(signIn, source)
+    const ask = host.askSecret?.bind(host)
+    this.secretSources = { aws: this.aws, env: host.env ?? process.env, ask, notify }
+    this.#table = settings.lock ? new LockTable(this.aws, settings.lock) : null
+  }
+
+  // AWS
+
+  readScope(): Promise<DiscoveryScope> {
+    this.#scope ??= readScope(this.settings)
+    return this.#scope
+  }
+
+  async openAws(clusters: readonly ClusterRef[]) {
+    return openAws(this.aws, await this.readScope(), clusters, (region, at) => {
+      if (!clusters.some((cluster) => cluster.region === region)) return
+      this.notify({ code: 'REGION_SLOW', region, giveUpAt: at.toISOString() })
+    })
+  }
+
+  async discover(clusters: readonly ClusterRef[], withEveryBackup = false) {
+    const scope = scopeForClusters(await this.readScope(), clusters)
+    return this.discoverIn({ ...scope, withEveryBackup })
+  }
+
+  async discoverIn(scope: DiscoveryScope) {
+    const api = new AwsCloudHsmApi({ signIn: this.aws.signIn, regions: await allRegionsFor(scope) })
+    return discoverClusters(api, scope)
+  }
+
+  async findClusters(skip: readonly string[]) {
+    return findClusters(await this.openAws(requireClusters(this.settings)), this.settings, skip)
+  }
+
+  async adopt({ clusters }: PendingRecord, scope: Scope) {
+    // With a family, a record can't choose the AWS profile of a cluster.
+    const identities = identitiesIn(scopeForClusters(await this.readScope(), scope.clusters))
+    const own = identities.map(({ profile }) => profile)
+    const isAllowed = ({ profile }: KnownCluster) => scope.family === null || own.includes(profile)
+    this.#recorded = clusters.map((cluster) =>
+      isAllowed(cluster) ? cluster : { ...cluster, profile: own[0] ?? null },
+    )
+  }
+
+  async reachClusters(skip: readonly string[]) {
+    const aws = await this.openAws(this.#recorded.map(refOf))
+    return reachClusters(aws, this.settings, this.#recorded, skip)
+  }
+
+  usesSimulator() {
+    const { source, profiles = [], endpointUrl } = this.settings
+    const profile = source?.profile ?? profiles[0] ?? null
+    // The first call to AWS reports a bad endpoint.
+    return usesSimulator({ profile, endpointUrl: endpointUrl ?? undefined }).catch(() => false)
+  }
+
+  // Secrets and the store
+
+  get secrets() {
+    return secretSource(this.secretSources)
+  }
+
+  openStore(use: StoreUse) {
+    return openStore(this.settings, use, this.secretSources)
+  }
+
+  async storeForChange(store: Store, users: readonly UserKey[]) {
+    const { source, store: form } = this.settings
+    const named = source === undefined ? this.#recorded.map(refOf) : clustersOf(this.settings)
+    const scope = scopeForClusters(await this.readScope(), named)
+    const all = [...identitiesIn(scope), ...this.#recorded].map(({ profile }) => profile)
+    const { endpointUrl } = scope
+    const identities = [...new Set(all)].map((profile) => ({ profile, endpointUrl }))
+    const secret = form?.kind === 'secretsmanager' ? form.id : null
+    return keepApart(store, { aws: this.aws, identities, users, secret })
+  }
+
+  // Locks and failed logins
+
+  get lockFinder() {
+    return this.#locksFor(0)
+  }
+
+  async openLocks(utility: UtilityName) {
+    await checkStateFolder()
+    const timeoutMs = this.settings.responseTimeoutMs ?? responseTimeoutMs(utility)
+    return { locks: this.#locksFor(timeoutMs), failedLogins: await this.openFailedLogins() }
+  }
+
+  #locksFor(timeoutMs: number) {
+    if (this.#table === null) return this.hostLocks
+    const times = leaseTimes(timeoutMs)
+    const shared = sharedLocks({ table: this.#table, times, notify: this.notify })
+    return locksTogether(this.hostLocks, shared)
+  }
+
+  async openFailedLogins() {
+    const files = new FailureFiles(join(stateDirectory(), 'failed-logins'))
+    const counts = this.#table === null ? files : sharedFailures(this.#table, files)
+    return (await this.usesSimulator()) ? simulatorFailures(counts) : counts
+  }
+
+  requireLastingState() {
+    if (this.#table === null) requirePreparedStateFolder()
+  }
+
+  async isRunning(rotationId: RotationId) {
+    const recorded = this.#recorded.map(({ clusterId }) => clusterId)
+    const locks = await this.lockFinder
+      .find(rotationId, [...clusterIdsIn(this.settings), ...recorded])
+      .catch(() => this.hostLocks.find(rotationId))
+    return locks.some((lock) => lock.process === 'runs')
+  }
+
+  // The utility, and the operator's own programs
+
+  openClient(utility: UtilityName) {
+    return openClient({
+      utility,
+      responseTimeoutMs: this.settings.responseTimeoutMs,
+      onWaiting: (where, giveUpAt) => this.host.emit?.({ type: 'waiting', where, giveUpAt }),
+    })
+  }
+
+  readSigners(subjects: SigningSubjects) {
+    return readSigners(this.settings, subjects)
+  }
+
+  hooks(scope?: Scope) {
+    return hookCommands(this.settings, this.host, scope)
+  }
+}
+
+const readScope = async (settings: Settings): Promise<DiscoveryScope> => {
+  const { regions = [], profiles = [], accountsFile, roleArn, endpointUrl } = settings
+  return {
+    regions: [...new Set(regions)],
+    profiles: [...new Set(profiles)],
+    targets: accountsFile === undefined ? [] : await readAccounts(accountsFile),
+    ...(roleArn !== undefined && { roleArn }),
+    ...(endpointUrl && { endpointUrl }),
+  }
+}

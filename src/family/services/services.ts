@@ -1,0 +1,138 @@
+import type { OpenApprovals } from '../../approvals/approvals.js'
+import type { AwsContext } from '../../aws/context.js'
+import type { AwsLocations } from '../../aws/location.js'
+import type { UtilityName } from '../../clusters/choose-utility.js'
+import type { ClusterRef, Inventory, KnownCluster } from '../../clusters/cluster.js'
+import type { Discovery } from '../../clusters/discovery/discovery.js'
+import type { DiscoveryScope } from '../../clusters/discovery/ports.js'
+import type { Aws } from '../../clusters/open-aws.js'
+import type { HsmUserRef, UserKey } from '../../common/hsm-user.js'
+import type { RotationId } from '../../common/ids.js'
+import type { Notice, Notify } from '../../common/problems/problem.js'
+import type { Secret } from '../../common/secret.js'
+import type { HsmClient } from '../../hsm/hsm-client.js'
+import type { LockFinder } from '../../locks/cluster-lock.js'
+import type { RotationPorts } from '../../rotation/engine/ports.js'
+import type { PendingRecord } from '../../rotation/record/pending-record.js'
+import type { Scope } from '../../rotation/record/scope.js'
+import type { SecretSource, SecretSources } from '../../secrets/secret-source.js'
+import type { Store } from '../../store/store.js'
+import type { Host } from '../host.js'
+import type { Settings } from '../settings.js'
+
+/** What every action gets. */
+export interface Context<S extends RotationServices = RotationServices> {
+  readonly settings: Settings
+  readonly host: Host
+  readonly services: S
+  /** Sends a notice to the host. */
+  readonly notify: Notify
+}
+
+/**
+ * The outside world of a family's rotations, opened when it's needed. The actions decide everything
+ * else, so the random stories run them on a world in memory.
+ */
+export interface RotationServices
+  extends Pick<RotationPorts, 'clock' | 'process' | 'uuid' | 'journals'> {
+  readonly secrets: SecretSource
+  /** Makes a new password for a user. */
+  generatePassword(): Secret
+  /** Opens the store and reads it once, so that a wrong name or key is found at once. */
+  openStore(use: StoreUse): Promise<Store>
+  /**
+   * Returns the store for an action that writes it, or uses its passwords on HSMs.
+   * @throws {LockstepError} as `keepApart`
+   */
+  storeForChange(store: Store, users: readonly UserKey[]): Promise<Store>
+  /**
+   * Asks AWS for the clusters of a new rotation, and chooses their utility.
+   * @throws {LockstepError} `CLONE_NOT_LISTED`, and those of the discovery
+   */
+  findClusters(skip: readonly string[]): Promise<FoundClusters>
+  /**
+   * Notes the rotation that the action is about. Its clusters then decide the identity and Region
+   * of a secret, if the settings leave them open.
+   */
+  adopt(record: PendingRecord, scope: Scope): Promise<void>
+  /** Prepares AWS for the clusters of the adopted rotation. It lists none of them yet. */
+  reachClusters(skip: readonly string[]): Promise<ReachedClusters>
+  openClient(utility: UtilityName): Promise<HsmClient>
+  /**
+   * The locks of the clusters, and the counts of failed logins.
+   * @throws {LockstepError} `STATE_UNWRITABLE`
+   */
+  openLocks(utility: UtilityName): Promise<Pick<RotationPorts, 'locks' | 'failedLogins'>>
+  /** @throws {LockstepError} `STATE_NOT_PREPARED` unless failed logins outlive this process */
+  requireLastingState(): void
+  /** Whether a process has a rotation's locks. If the lock table fails, this host's decide. */
+  isRunning(rotationId: RotationId): Promise<boolean>
+  /** Reads who signs what, with their public keys. */
+  readSigners(subjects: SigningSubjects): Promise<OpenApprovals>
+  /**
+   * @param scope a record may skip clusters that it doesn't have, and hooks aren't told of those
+   */
+  hooks(scope?: Scope): RotationPorts['hooks']
+}
+
+/** All of a family's outside world. */
+export interface Services extends RotationServices {
+  readonly aws: AwsContext
+  readonly secretSources: SecretSources
+  /** Where the settings say to look for clusters. */
+  readScope(): Promise<DiscoveryScope>
+  /** The CloudHSM API for these clusters. */
+  openAws(clusters: readonly ClusterRef[]): Promise<Aws>
+  /** Searches that scope, and the Regions of these clusters. */
+  discover(clusters: readonly ClusterRef[], withEveryBackup?: boolean): Promise<Discovery>
+  /** Searches exactly this scope. */
+  discoverIn(scope: DiscoveryScope): Promise<Discovery>
+  /** Finds this host's locks, and those in the lock table. */
+  readonly lockFinder: LockFinder
+  /** Finds only this host's locks. */
+  readonly hostLocks: LockFinder
+  /** The counts of failed logins, for an action that only reads them. */
+  openFailedLogins(): Promise<RotationPorts['failedLogins']>
+  /** Whether the settings lead to the simulator. It never throws. */
+  usesSimulator(): Promise<boolean>
+}
+
+/** What a store is opened for. */
+export interface StoreUse {
+  /** Empty if they aren't known yet. */
+  readonly users: readonly UserKey[]
+  /** Whether the users share a secret. By default, the settings say. */
+  readonly alternate?: boolean
+  /** Whether a missing file is a new store instead of an error. */
+  readonly mayCreate: boolean
+  /** If it's false, a key that only a person has is the error `STORE_KEYS`. */
+  readonly mayPrompt?: boolean
+  /** If it's true, the action can do without the store: it doesn't wait long for a key. */
+  readonly isOptional?: boolean
+}
+
+/** The clusters of a rotation, with the way to AWS's list of their HSMs. */
+export interface ReachedClusters {
+  /** The source first, and skipped ones too. */
+  readonly clusters: readonly KnownCluster[]
+  readonly inventory: Inventory
+  /** The ARNs of the identities that list them. */
+  readonly identities: readonly string[]
+  readonly locations: AwsLocations
+}
+
+/** The clusters of a rotation that is about to start. */
+export interface FoundClusters extends ReachedClusters {
+  readonly utility: UtilityName
+  /** What was to be skipped, without silent Regions that have no cluster. */
+  readonly skip: readonly string[]
+  readonly warnings: readonly Notice[]
+}
+
+/** What may need a signature. */
+export interface SigningSubjects {
+  readonly clusters: readonly ClusterRef[]
+  readonly admins: readonly { readonly cluster: ClusterRef; readonly user: HsmUserRef }[]
+  /** The users that log in. Null if none does. */
+  readonly users: readonly HsmUserRef[] | null
+}
