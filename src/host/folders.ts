@@ -148,7 +148,7 @@ export const makeTempFolder = (prefix: string): string => {
 export const makeFolder = (path: string): void => {
   if (existsSync(path)) {
     const owner = ownerLockedOut(path)
-    if (owner !== null) throw new UnusableFile(`is for ${owner}, not for root`)
+    if (owner !== null) throw new UnusableFile({ kind: 'not-for-root', owner })
     return
   }
   makeFolder(dirname(path))

@@ -157,7 +157,7 @@ const showClaim = async (path: string, file: string): Promise<SocketLock> => {
     const draft = `.${randomBytes(12).toString('hex')}`
     await once(server.listen(folder.pathOf(draft)), 'listening')
     using socket = holdSocket(folder, draft)
-    if (socket === null) throw new UnusableFile('is being changed by another program')
+    if (socket === null) throw new UnusableFile({ kind: 'changing' })
     // Only an account that may write a socket can ask whether its process runs.
     if (isOwn(socket)) tryOrNull(() => chmodSync(socket.path, 0o666))
     await rename(folder.pathOf(draft), folder.pathOf(file))

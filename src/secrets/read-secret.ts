@@ -72,12 +72,11 @@ export const fromCommand = async (
 
 /** @throws {UnusableFile} */
 const secretInBytes = (bytes: Buffer, purpose: SecretPurpose): Secret => {
-  if (bytes.length > MAX_BYTES) throw new UnusableFile(`is larger than ${MAX_BYTES / 1024} KiB`)
+  if (bytes.length > MAX_BYTES) throw new UnusableFile({ kind: 'too-large', maxBytes: MAX_BYTES })
   if (/^\s*(age-encryption\.org\/|-----BEGIN AGE ENCRYPTED)/.test(bytes.toString('latin1'))) {
-    throw new UnusableFile('is encrypted, which is not supported by lockstep')
+    throw new UnusableFile({ kind: 'encrypted' })
   }
   const secret = secretIn(decodeText(bytes), purpose)
-  if (secret === null)
-    throw new UnusableFile(bytes.length === 0 ? 'is empty' : 'begins with an empty line')
+  if (secret === null) throw new UnusableFile({ kind: bytes.length === 0 ? 'empty' : 'empty-line' })
   return secret
 }

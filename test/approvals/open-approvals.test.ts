@@ -50,7 +50,7 @@ const unwritable: DirectorySigner = {
         code: 'REQUEST_UNWRITABLE',
         reason: 'requests',
         path: 'no folder',
-        fault: { errno: 'ENOENT', syscall: 'mkdir' },
+        fault: { kind: 'system', errno: 'ENOENT', syscall: 'mkdir' },
       }),
     ),
 }

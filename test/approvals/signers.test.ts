@@ -3,6 +3,7 @@ import { join } from 'node:path'
 import { expect, test } from '@jest/globals'
 import { commandSigner, directorySigner } from '../../src/approvals/signers.js'
 import { sha256 } from '../../src/common/sha256.js'
+import { messageFrom } from '../helpers/errors.js'
 import { plantLink, testAsRoot } from '../helpers/other-account.js'
 import { tempFolders } from '../helpers/temp-folder.js'
 import { requestOf, TOKEN } from './fixtures.js'
@@ -63,7 +64,7 @@ test("dir: may be the operator's own link, which is followed only once", async (
 testAsRoot("dir: can't be another account's link", async () => {
   const link = join(await newFolder(), 'link')
   await plantLink(await newFolder(), link)
-  await expect(directorySigner(link)).rejects.toThrow("another account's link")
+  expect(await messageFrom(directorySigner(link))).toContain("another account's link")
 })
 
 test.each([

@@ -1,7 +1,9 @@
 import type { Advice } from '../../src/cli/advice/advice.js'
 import { exitCodeOf, formatNotice, wordsFor } from '../../src/cli/catalog/catalog.js'
+import { formatFault } from '../../src/cli/catalog/file-faults.js'
 import { LockstepError } from '../../src/common/errors.js'
 import type { Notify } from '../../src/common/problems/problem.js'
+import { faultOf } from '../../src/host/files/file-error.js'
 
 /** An error as the catalog words it. */
 export interface Worded {
@@ -36,6 +38,16 @@ export const operatorErrorOf = async (
 /** The message of the error that `work` is rejected with. */
 export const messageFrom = async (work: Promise<unknown>): Promise<string> =>
   (await operatorErrorOf(() => work)).message
+
+/** What the catalog says about the file for which `work` throws. */
+export const faultFrom = async (work: () => unknown): Promise<string> => {
+  try {
+    await work()
+  } catch (error) {
+    return formatFault(faultOf(error))
+  }
+  throw new Error('an error of a file was expected, and nothing was thrown')
+}
 
 /** Adds the text of each notice to `texts`. */
 export const wordingInto =

@@ -2,7 +2,7 @@ import { readdir } from 'node:fs/promises'
 import { join } from 'node:path'
 import { expect, test } from '@jest/globals'
 import { checkStateFolder, makeFolder, stateDirectory } from '../../src/host/folders.js'
-import { operatorErrorOf } from '../helpers/errors.js'
+import { faultFrom, operatorErrorOf } from '../helpers/errors.js'
 import { giveAway, OTHER_UID, testAsRoot } from '../helpers/other-account.js'
 import { tempFolders } from '../helpers/temp-folder.js'
 
@@ -47,7 +47,7 @@ testAsRoot.each(['.', 'not/yet'])(
         expect.stringContaining(`sudo -u '#${OTHER_UID}' LOCKSTEP_STATE_DIR=${folder}`),
       ]),
     })
-    expect(() => makeFolder(folder)).toThrow('not for root')
+    expect(await faultFrom(() => makeFolder(folder))).toContain('not for root')
     expect(await readdir(home)).toEqual([])
   },
 )

@@ -1,7 +1,28 @@
+/** The kinds of files that lockstep recognizes by their content. A `secret` has any other. */
+export type FileContentKind =
+  | 'bundle'
+  | 'store'
+  | 'key'
+  | 'plan'
+  | 'runbook'
+  | 'configuration'
+  | 'report'
+  | 'secret'
+
 /** What is wrong with a file or a folder. `faultOf` makes it from what was thrown. */
-export type FileFault =
-  | { readonly errno: string; readonly syscall: string }
-  | { readonly unusable: string; readonly isWritten: boolean }
+export type FileFault = Readonly<
+  /** The system's error. During a write, `system` is about the folder, and `inaccessible` isn't. */
+  | { kind: 'system' | 'inaccessible'; errno: string; syscall: string }
+  /** The file has its new content, but a power failure could still undo that. */
+  | { kind: 'not-flushed'; errno: string }
+  | { kind: 'link' | 'folder' | 'pipe' | 'socket' | 'device' }
+  | { kind: 'broken-link' | 'link-loop' | 'behind-link-loop' | 'changing' }
+  | { kind: 'foreign-link' | 'folder-is-link'; link: string }
+  | { kind: 'not-for-root'; owner: string }
+  | { kind: 'too-large'; maxBytes: number }
+  | { kind: 'other-content'; found: FileContentKind; wanted: FileContentKind }
+  | { kind: 'not-text' | 'long-line' | 'encrypted' | 'empty' | 'empty-line' }
+>
 
 /** The problems of this host's files and folders. */
 export type HostProblem =

@@ -10,7 +10,7 @@ export const decodeText = (bytes: Uint8Array): string => {
   // The decoder's error may name a byte of a password.
   const text = tryOrNull(() => new TextDecoder(encodingOf(bytes), { fatal: true }).decode(bytes))
   if (text !== null && !text.includes('\0')) return text
-  throw new UnusableFile("isn't text in UTF-8 or UTF-16")
+  throw new UnusableFile({ kind: 'not-text' })
 }
 
 /** @throws {UnusableFile} and the system's own errors */

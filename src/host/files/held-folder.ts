@@ -39,7 +39,7 @@ export class HeldFolder implements Disposable {
     }
     const followLink = (target: string) => {
       links += 1
-      if (links > MAX_LINKS) throw new UnusableFile('is behind a link to itself')
+      if (links > MAX_LINKS) throw new UnusableFile({ kind: 'behind-link-loop' })
       names.unshift(...target.split('/'))
       if (isAbsolute(target)) moveTo(new HeldFolder('/', '/'))
     }
@@ -49,7 +49,7 @@ export class HeldFolder implements Disposable {
         const target = folder.readTrustedLink(name)
         if (target !== null) followLink(target)
         else if (folder.stat(name)?.isSymbolicLink()) {
-          throw new UnusableFile(`is behind another account's link, ${join(folder.path, name)}`)
+          throw new UnusableFile({ kind: 'foreign-link', link: join(folder.path, name) })
         } else moveTo(folder.openFolder(name))
       }
       return folder
@@ -74,7 +74,7 @@ export class HeldFolder implements Disposable {
    */
   openFolder(name: string): HeldFolder {
     if (this.stat(name)?.isSymbolicLink())
-      throw new UnusableFile(`needs the folder ${name}, which is a link`)
+      throw new UnusableFile({ kind: 'folder-is-link', link: name })
     return new HeldFolder(join(this.path, name), this.pathOf(name))
   }
 
@@ -120,7 +120,7 @@ export interface Place {
  * @throws {UnusableFile} and the system's own errors
  */
 export const findPlace = (path: string, links = 0): Place & Disposable => {
-  if (links > MAX_LINKS) throw new UnusableFile('is a link to itself')
+  if (links > MAX_LINKS) throw new UnusableFile({ kind: 'link-loop' })
   // Only a folder's name can end with a slash.
   const [parent, name] = path.endsWith('/') ? [path, '.'] : [dirname(path), basename(path)]
   const folder = HeldFolder.open(parent)
@@ -143,7 +143,7 @@ const findTarget = (path: string, links: number): Place & Disposable => {
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code !== 'ENOENT') throw error
     // Where /dev/stdout leads if it's piped.
-    throw new UnusableFile(/\/(pipe|socket):\[\d+\]$/.test(path) ? 'is a pipe' : 'is a broken link')
+    throw new UnusableFile({ kind: /\/(pipe|socket):\[\d+\]$/.test(path) ? 'pipe' : 'broken-link' })
   }
   return findPlace(path, links)
 }

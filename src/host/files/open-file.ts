@@ -40,7 +40,7 @@ export const openStream = (path: string): number => {
   const isOwnDescriptor = /^\/(dev\/std(out|err)|(dev|proc\/self)\/fd\/\d+)$/.test(path)
   if (isOwnDescriptor) return openSync(path, FLAGS.append & ~constants.O_NOFOLLOW)
   using place = findPlace(path)
-  if (place.folder.stat(place.name)?.isSymbolicLink()) throw new UnusableFile(`is ${LINK}`)
+  if (place.folder.stat(place.name)?.isSymbolicLink()) throw new UnusableFile({ kind: 'link' })
   return openSync(place.folder.pathOf(place.name), FLAGS.append, 0o600)
 }
 
@@ -65,7 +65,7 @@ export const readWholeFile = (path: string, maxBytes: number): FileContent => {
  */
 export const readFileAt = (place: Place, maxBytes: number): FileContent => {
   const content = readHeadAt(place, maxBytes)
-  if (content.stats.size > maxBytes) throw new UnusableFile(`is larger than ${maxBytes / 1024} KiB`)
+  if (content.stats.size > maxBytes) throw new UnusableFile({ kind: 'too-large', maxBytes })
   return content
 }
 
@@ -91,16 +91,14 @@ export const readHeadAt = ({ folder, name }: Place, maxBytes: number): FileConte
   }
 }
 
-const LINK = "a link that lockstep doesn't follow"
-
 /** @throws {UnusableFile} */
 export const requireRegular = (stats: Stats): void => {
-  if (!stats.isFile()) throw new UnusableFile(`is ${typeOf(stats)}`)
+  if (!stats.isFile()) throw new UnusableFile({ kind: typeOf(stats) })
 }
 
-const typeOf = (stats: Stats): string => {
-  if (stats.isSymbolicLink()) return LINK
-  if (stats.isDirectory()) return 'a folder'
-  if (stats.isFIFO()) return 'a pipe'
-  return stats.isSocket() ? 'a socket' : 'a device'
+const typeOf = (stats: Stats) => {
+  if (stats.isSymbolicLink()) return 'link'
+  if (stats.isDirectory()) return 'folder'
+  if (stats.isFIFO()) return 'pipe'
+  return stats.isSocket() ? 'socket' : 'device'
 }

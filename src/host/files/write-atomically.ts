@@ -1,7 +1,8 @@
 import { randomBytes } from 'node:crypto'
 import { constants, type Stats } from 'node:fs'
 import { link, open, rename, unlink, writeFile } from 'node:fs/promises'
-import { formatFileError, NotFlushed, UnusableFile } from './file-error.js'
+import type { FileContentKind } from '../../common/problems/host.js'
+import { UnusableFile } from './file-error.js'
 import { findPlace, type Place } from './held-folder.js'
 import { readHeadAt, requireRegular } from './open-file.js'
 
@@ -60,8 +61,8 @@ export const writeAt = async (
   } finally {
     await unlink(draft).catch(() => undefined)
   }
-  await syncFolder(folder.pathOf('.')).catch(({ code }: NodeJS.ErrnoException) => {
-    throw new NotFlushed(`was written, but flushing its folder failed with ${code}`)
+  await syncFolder(folder.pathOf('.')).catch(({ code = '' }: NodeJS.ErrnoException) => {
+    throw new UnusableFile({ kind: 'not-flushed', errno: code })
   })
 }
 
@@ -126,30 +127,24 @@ const moveIfMissing = (draft: string, target: string): Promise<void> =>
  * The kinds of files that lockstep recognizes by their content, so that it never replaces one with
  * another.
  */
-const KINDS = {
+const KINDS: Readonly<Record<Exclude<FileContentKind, 'secret'>, RegExp>> = {
   // First, because it contains files of other kinds.
-  bundle: { name: 'an evidence bundle', pattern: /^r-\d{8}-\d{6}-[a-z0-9]{4}\/SHA256SUMS/ },
-  store: {
-    name: 'a password store',
-    pattern: /^(age-encryption\.org\/|\s*-----BEGIN AGE ENCRYPTED FILE)/,
-  },
-  key: {
-    name: 'a private key',
-    pattern: /^(AGE-SECRET-KEY-|AGE-PLUGIN-|-----BEGIN [A-Z ]*PRIVATE KEY)/m,
-  },
-  plan: { name: 'a plan', pattern: /^\{\s*"schemaVersion".*"outcome": "planned"/s },
-  runbook: { name: 'a runbook', pattern: /^# Change the password of / },
+  bundle: /^r-\d{8}-\d{6}-[a-z0-9]{4}\/SHA256SUMS/,
+  store: /^(age-encryption\.org\/|\s*-----BEGIN AGE ENCRYPTED FILE)/,
+  key: /^(AGE-SECRET-KEY-|AGE-PLUGIN-|-----BEGIN [A-Z ]*PRIVATE KEY)/m,
+  plan: /^\{\s*"schemaVersion".*"outcome": "planned"/s,
+  runbook: /^# Change the password of /,
   // Even if its JSON is damaged. lockstep's own lists of servers have HSM IDs.
-  configuration: { name: 'a client config', pattern: /^(?!.*"hsmId").*"servers"\s*:/s },
+  configuration: /^(?!.*"hsmId").*"servers"\s*:/s,
   // HTML, Markdown or JSON. A journal also names its rotation, but begins differently.
-  report: { name: 'a report', pattern: /^(<|\*\*|\{\n).*\br-\d{8}-\d{6}-[a-z0-9]{4}\b/s },
-} as const
+  report: /^(<|\*\*|\{\n).*\br-\d{8}-\d{6}-[a-z0-9]{4}\b/s,
+}
 
 /**
  * What lockstep writes to a path of the operator. Each replaces only its own kind; a secret, only
  * unknown content.
  */
-export type Written = Exclude<keyof typeof KINDS, 'key'> | 'secret'
+export type Written = Exclude<FileContentKind, 'key'>
 
 const HEAD_BYTES = 64 * 1024
 
@@ -167,9 +162,11 @@ export const requireReplaceable = async (
     using place = findPlace(path)
     return requireReplaceableAt(place, written)
   } catch (error) {
-    const { code } = error as NodeJS.ErrnoException
+    const { code, syscall = 'access' } = error as NodeJS.ErrnoException
     if (code === 'ENOENT') return null
-    throw code === undefined ? error : new UnusableFile(formatFileError(error))
+    throw code === undefined
+      ? error
+      : new UnusableFile({ kind: 'inaccessible', errno: code, syscall })
   }
 }
 
@@ -181,9 +178,8 @@ const requireReplaceableAt = (place: Place, written?: Written): Stats | null => 
   // Without zero bytes: UTF-16 has them between letters, and a power failure can leave a file full
   // of them.
   const head = readHeadAt(place, HEAD_BYTES).bytes.toString('latin1').replaceAll('\0', '')
-  const [kind = 'secret', found] =
-    Object.entries(KINDS).find(([, { pattern }]) => pattern.test(head)) ?? []
+  const [kind = 'secret'] = Object.entries(KINDS).find(([, pattern]) => pattern.test(head)) ?? []
   if (head === '' || kind === written) return stats
-  const wanted = written === 'secret' ? 'a password' : KINDS[written].name
-  throw new UnusableFile(found ? `is ${found.name}, not ${wanted}` : `exists and isn't ${wanted}`)
+  const found = kind as FileContentKind
+  throw new UnusableFile({ kind: 'other-content', found, wanted: written })
 }

@@ -122,7 +122,7 @@ export const readLines = async (
     let bytes = 0
     let tornBytes = 0
     for (;;) {
-      if (tornBytes >= MAX_LINE_BYTES) throw new UnusableFile('has a line that is too long')
+      if (tornBytes >= MAX_LINE_BYTES) throw new UnusableFile({ kind: 'long-line' })
       if (tornBytes === buffer.length) buffer = Buffer.concat([buffer], 2 * buffer.length)
       const { bytesRead } = await file.read(buffer, tornBytes, buffer.length - tornBytes)
       if (bytesRead === 0) return { bytes, tornBytes }

@@ -30,7 +30,7 @@ const UNREADABLE: Problem = {
   code: 'STORE_UNREADABLE',
   reason: 'file',
   path: 'store.age',
-  fault: { errno: 'EISDIR', syscall: 'read' },
+  fault: { kind: 'system', errno: 'EISDIR', syscall: 'read' },
 }
 const BUSY: Problem = { code: 'STORE_BUSY', store: 'file:store.age' }
 

@@ -29,5 +29,5 @@ test.each([
   ['a program', Buffer.from('\x7fELF\x02\x01\x01\0\0\0', 'latin1')],
   ['empty bytes', Buffer.alloc(8)],
 ])('decodeText refuses %s without showing it', (_, bytes) => {
-  expect(() => decodeText(bytes)).toThrow(/^isn't text in UTF-8 or UTF-16$/)
+  expect(() => decodeText(bytes)).toThrow(/^not-text$/)
 })

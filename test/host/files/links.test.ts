@@ -18,6 +18,7 @@ import { openFile, readWholeFile } from '../../../src/host/files/open-file.js'
 import { writeAtomically } from '../../../src/host/files/write-atomically.js'
 import { makeFolder } from '../../../src/host/folders.js'
 import { journalDirectory, journalPath } from '../../../src/rotation/journal/journal-directory.js'
+import { faultFrom, operatorErrorOf } from '../../helpers/errors.js'
 import { plantLink, testAsRoot } from '../../helpers/other-account.js'
 import { tempFolders } from '../../helpers/temp-folder.js'
 
@@ -55,7 +56,9 @@ testAsRoot.each([
   ['a new folder', async (path: string) => makeFolder(join(path, 'new'))],
 ])("%s behind another account's link to a folder is refused", async (_, use) => {
   const { shared, expectUnchanged } = await scene()
-  await expect(use(join(shared, 'folder'))).rejects.toThrow("is behind another account's link")
+  expect(await faultFrom(() => use(join(shared, 'folder')))).toContain(
+    "is behind another account's link",
+  )
   await expectUnchanged()
 })
 
@@ -82,7 +85,7 @@ test('a folder that is swapped for a link during a write still gets the file', a
 test.each(['loop', 'loop/file'])('the path %s with a link to itself is refused', async (name) => {
   const folder = await newFolder()
   await symlink('loop', join(folder, 'loop'))
-  await expect(writeAtomically(join(folder, name), 'new', PRIVATE)).rejects.toThrow(
+  expect(await faultFrom(() => writeAtomically(join(folder, name), 'new', PRIVATE))).toContain(
     'a link to itself',
   )
 })
@@ -93,16 +96,15 @@ test('a pipe and a huge file are refused without being read', async () => {
   execFileSync('mkfifo', [pipe])
   await writeFile(huge, '')
   await truncate(huge, 2 ** 33)
-  await expect(openFile(pipe, 'read')).rejects.toThrow('is a pipe')
-  expect(() => readWholeFile(pipe, 1024)).toThrow('is a pipe')
-  expect(() => readWholeFile(huge, 1024)).toThrow('is larger than 1 KiB')
+  expect(await faultFrom(() => openFile(pipe, 'read'))).toContain('is a pipe')
+  expect(await faultFrom(() => readWholeFile(pipe, 1024))).toContain('is a pipe')
+  expect(await faultFrom(() => readWholeFile(huge, 1024))).toContain('is larger than 1 KiB')
 })
 
 testAsRoot("--events doesn't append through another account's link", async () => {
   const { shared } = await scene()
-  expect(() => openEventLog(join(shared, 'file'), () => {})).toThrow(
-    "a link that lockstep doesn't follow",
-  )
+  const { message } = await operatorErrorOf(() => openEventLog(join(shared, 'file'), () => {}))
+  expect(message).toContain("a link that lockstep doesn't follow")
 })
 
 testAsRoot("config generate doesn't read what another account's link leads to", async () => {

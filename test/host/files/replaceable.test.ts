@@ -12,7 +12,7 @@ import {
   writeAtomically,
 } from '../../../src/host/files/write-atomically.js'
 import { twoClones } from '../../helpers/clusters.js'
-import { operatorErrorOf } from '../../helpers/errors.js'
+import { faultFrom, operatorErrorOf } from '../../helpers/errors.js'
 import { tempFolders } from '../../helpers/temp-folder.js'
 
 const folder = tempFolders()
@@ -89,7 +89,9 @@ test.each([
   const path = join(await folder(), 'file')
   await make(path)
   const before = await stat(path).catch(() => null)
-  await expect(writeAtomically(path, 'TEST', { mode: 0o600 })).rejects.toThrow(`is ${what}`)
+  expect(await faultFrom(() => writeAtomically(path, 'TEST', { mode: 0o600 }))).toContain(
+    `is ${what}`,
+  )
   expect((await stat(path).catch(() => null))?.ino).toBe(before?.ino)
 })
 
@@ -97,6 +99,8 @@ test('writeAtomically refuses to replace a socket', async () => {
   const path = join(await folder(), 'socket')
   const server = createServer()
   await new Promise<void>((resolve) => void server.listen(path, resolve))
-  await expect(writeAtomically(path, 'TEST', { mode: 0o600 })).rejects.toThrow('is a socket')
+  expect(await faultFrom(() => writeAtomically(path, 'TEST', { mode: 0o600 }))).toContain(
+    'is a socket',
+  )
   await new Promise((resolve) => server.close(resolve))
 })
