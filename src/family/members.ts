@@ -73,8 +73,8 @@ export const scopeOf = (settings: Settings): Scope => {
   const both = [settings, declaredIn(settings)]
   return {
     family: settings.name ?? null,
-    users: both.flatMap(userKeysIn),
-    clusters: both.flatMap(clustersOf),
+    users: [...new Set(both.flatMap(userKeysIn))],
+    clusters: [...new Set(both.flatMap(clustersOf))],
     alternate: settings.alternate ?? false,
   }
 }

@@ -54,7 +54,9 @@ export class Limits implements Observer {
   adviceOf(process: Process, startedAt: number): ErrorReport | null {
     if (this.world.time.ms - startedAt > MAX_RUN_MS) this.report('a run waits for hours')
     const [command = '', ...flags] = process.commandLine.split(' ')
-    return this.#read(process.refusal ?? process.summary, command, flags)
+    const { notDue } = process
+    if (notDue === null) return this.#read(process.refusal ?? process.summary, command, flags)
+    return notDue.problem && this.#read(new LockstepError(notDue.problem), command, flags)
   }
 
   /** The same for `rotate status`. */

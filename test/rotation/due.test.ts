@@ -77,7 +77,7 @@ test('a --due start that gets the lock after another has rotated logs in nowhere
   const world = await dueWorld()
   await world.A.run('start --due --skip cluster-b')
   const late = await world.B.run('start --due --skip cluster-b')
-  expect([late.codes, late.callsOf('login'), world.stored()]).toEqual([['TAKEN_OVER'], [], ROTATED])
+  expect([late.outcome, late.callsOf('login'), world.stored()]).toEqual(['not-due', [], ROTATED])
 })
 
 test('--due refuses a new password that is the current one, which would stay due', async () => {

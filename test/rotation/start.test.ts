@@ -104,7 +104,7 @@ test('the rollout stops if applications lock the user during the bake time', asy
 test('a bake time of 30 days passes in full, and the journal can be read afterward', async () => {
   const world = new World()
   const bakeMs = 30 * 86_400_000
-  const { outcome, events } = await world.A.run(`start --bake-time ${bakeMs / 1000}`)
+  const { outcome, events } = await world.A.run('start --bake-time 30d')
   const [first, second] = events.filter(({ event }) => event.type === 'write')
 
   expect(outcome).toBe('completed')

@@ -1,24 +1,20 @@
-import { NO_LOCATIONS } from '../../src/aws/location.js'
-import type { UserKey } from '../../src/common/hsm-user.js'
+import { type HsmUserRef, type UserKey, userOfKey } from '../../src/common/hsm-user.js'
 import type { RotationId } from '../../src/common/ids.js'
-import { HOOKS } from '../../src/common/problems/rotation.js'
-import type { Secret } from '../../src/common/secret.js'
 import type { Stage } from '../../src/common/stages.js'
-import { DEFAULTS } from '../../src/family/settings.js'
-import { concludeRotation } from '../../src/rotation/conclude.js'
-import { readDue } from '../../src/rotation/due.js'
-import type { RunOptions } from '../../src/rotation/engine/ports.js'
-import { type Summary, summarize } from '../../src/rotation/history/summary.js'
-import type { NewPassword } from '../../src/rotation/passwords/passwords.js'
-import { findRecords } from '../../src/rotation/record/record-store.js'
-import { requireFit, type Scope } from '../../src/rotation/record/scope.js'
+import { type NotDue, rotateIfDue } from '../../src/family/actions/due.js'
+import { resume, rollback } from '../../src/family/actions/resume.js'
+import { rotate } from '../../src/family/actions/rotate.js'
+import type { RunOptions } from '../../src/family/actions/run.js'
+import { scopeOf as scopeOfSettings } from '../../src/family/members.js'
+import { withOverrides } from '../../src/family/overrides.js'
+import { parseSettings, type Settings } from '../../src/family/settings.js'
+import type { ForUser } from '../../src/family/values.js'
+import type { Summary } from '../../src/rotation/history/summary.js'
+import type { Scope } from '../../src/rotation/record/scope.js'
 import type { Rollout } from '../../src/rotation/record/targets.js'
-import { resumeRotation } from '../../src/rotation/resume.js'
-import { startRotation } from '../../src/rotation/start.js'
-import { findSwitch } from '../../src/rotation/switch-back.js'
-import { secretOf } from './passwords.js'
-import { portsOf } from './ports.js'
+import type { NewPasswordForm, SecretForm } from '../../src/secrets/secret-form.js'
 import type { Process } from './process.js'
+import { contextOf } from './services.js'
 import type { World } from './world.js'
 
 export const FAMILY = 'payments'
@@ -64,178 +60,113 @@ export const flagsOf = (commandLine: string): Map<string, string[]> => {
 }
 
 /** The family's settings. Once a start has had `--alternate`, that is one of them. */
-export const scopeOf = ({ userKeys, clusters, processes }: World): Scope => ({
-  family: FAMILY,
-  users: userKeys,
-  clusters: clusters.map(({ id, region }) => ({ clusterId: id, region })),
-  alternate: processes.some(({ commandLine }) => commandLine.includes('--alternate')),
+export const familyOf = (world: World): Settings => ({
+  name: FAMILY,
+  ...clustersOf(world),
+  users: world.userKeys.map(userOfKey),
+  alternate: world.processes.some(({ commandLine }) => commandLine.includes('--alternate')),
+  everyMs: EVERY_MS,
+  admins: [{ cluster: null, value: { type: 'CO', name: 'admin' } }],
+  adminPasswords: [{ cluster: null, value: named(world.adminPassword) }],
+  newPasswords: [{ user: null, value: { kind: 'generate' } }],
+  store: { kind: 'command', command: 'memory' },
+  beforeChange: 'stop',
+  afterChange: 'start',
 })
+
+export const scopeOf = (world: World): Scope => scopeOfSettings(familyOf(world))
+
+const clustersOf = ({ clusters }: World, without?: string): Settings => {
+  const [source, ...destinations] = clusters
+    .filter(({ id }) => id !== without)
+    .map(({ id, region }) => ({ clusterId: id, region }))
+  return { ...(source && { source }), destinations }
+}
+
+const named = (name: string): SecretForm => ({ kind: 'env', name })
 
 /**
- * Does for `start`, `resume` and `rollback` what the command line does around the engine. A
- * password is `env:NAME` for the password NAME, or `generate` for `new`, `new2`, …. A time is in
- * seconds. `--without CLUSTER` starts with flags that don't name it, and `--no-family` without
- * settings that do. `--only USER` names one user of the family. `--new-password` and
- * `--current-password` may have `USER=` before the value.
+ * Runs the library's action for `start`, `resume` or `rollback`. A password is `env:NAME` for the
+ * password NAME, or `generate` for `new`, `new2`, …. A time is in seconds. `--without CLUSTER`
+ * starts with flags that don't name it, and `--no-family` without settings that do. `--only USER`
+ * names one user of the family. `--new-password` and `--current-password` may have `USER=` before
+ * the value.
  */
-export const runCommand = async (process: Process): Promise<Summary> => {
+export const runCommand = async (process: Process): Promise<Summary | NotDue> => {
   const { world, commandLine } = process
   const [command] = commandLine.split(' ')
-  const line = new CommandLine(world, commandLine)
-  const ports = portsOf(process)
-  // With `--due`, a start resumes what is open, and is refused with TAKEN_OVER if the password
-  // isn't due.
-  const isResumed =
-    line.has('due') && (await readDue(world.store, line.schedule, world.time.now())).open !== null
-  if (isResumed) return continueRotation(process, 'resume', line, ports)
-  if (command === 'start') return summarize(await startRotation(startRequest(world, line), ports))
-  if (command === 'resume' || command === 'rollback')
-    return continueRotation(process, command, line, ports)
-  throw new Error(`the world has no command ${command}`)
+  const flags = flagsOf(commandLine)
+  const overrides = overridesOf(world, flags, command === 'start')
+  const { name: _, ...unnamed } = familyOf(world)
+  const family = flags.has('no-family') ? unnamed : familyOf(world)
+  const context = contextOf(process, withOverrides(family, overrides))
+  const options = {
+    ...runOptions(world, flags),
+    rotationId: flags.get('rotation')?.at(-1) as RotationId | undefined,
+    noRollback: flags.has('no-rollback'),
+    discardPending: flags.has('discard-pending'),
+    currentPasswords: overrides.currentPasswords,
+    newPasswords: overrides.newPasswords,
+  }
+  const action = flags.has('due') ? rotateIfDue : ACTIONS[command ?? '']
+  if (action === undefined) throw new Error(`the world has no command ${command}`)
+  const result = await action(context, options)
+  return 'summary' in result ? result.summary : result
 }
 
-/** The flags of one command, and the users and passwords that they name. */
-class CommandLine {
-  readonly users: readonly UserKey[]
-  readonly schedule
-  readonly #flags: Map<string, string[]>
-  #generated: string | undefined
+const ACTIONS: Readonly<Record<string, typeof rotate>> = { start: rotate, resume, rollback }
 
-  constructor(
-    private readonly world: World,
-    text: string,
-  ) {
-    this.#flags = flagsOf(text)
-    this.users = (this.#flags.get('only') as UserKey[] | undefined) ?? world.userKeys
-    const clusterIds = world.clusters.map(({ id }) => id)
-    this.schedule = { users: this.users, clusterIds, everyMs: EVERY_MS }
-  }
+type Flags = ReturnType<typeof flagsOf>
 
-  has(name: string): boolean {
-    return this.#flags.has(name)
-  }
-
-  all(name: string): readonly string[] {
-    return this.#flags.get(name) ?? []
-  }
-
-  last(name: string): string | undefined {
-    return this.all(name).at(-1)
-  }
-
-  milliseconds(name: string): number {
-    return Number.parseInt(this.last(name) ?? '0', 10) * 1000
-  }
-
-  secret(source: string): Secret {
-    if (source.startsWith('env:')) return secretOf(source.slice(4))
-    this.#generated ??= this.world.generatePassword()
-    return secretOf(this.#generated)
-  }
-
-  byUser<T>(
-    name: string,
-    read: (source: string, user: UserKey) => T,
-    fallback?: string,
-  ): Map<UserKey, T> {
-    const values = this.all(name)
-    const forAll = values.findLast((value) => !value.includes('=')) ?? fallback
-    const result = new Map<UserKey, T>()
-    for (const user of this.users) {
-      const own = values.find((value) => value.startsWith(`${user}=`))?.slice(user.length + 1)
-      const source = own ?? forAll
-      if (source) result.set(user, read(source, user))
-    }
-    return result
-  }
-}
-
-const runOptions = (world: World, line: CommandLine): RunOptions => ({
-  invocation: {
-    hooks: HOOKS,
-    version: '1.0.0',
-    store: world.store.description,
-    admins: ['admin'],
-    identities: [],
-    locations: NO_LOCATIONS,
-    reason: line.last('reason') ?? null,
-    ticket: null,
-  },
-  skip: line.all('skip'),
-  createMissing: line.has('create-missing'),
-  pauseBefore: (line.last('pause-before') ?? null) as Stage | null,
-  bakeMs: line.milliseconds('bake-time'),
-  drainMs: line.milliseconds('wait-for-drain'),
-  lockoutLimit: Number(line.last('lockout-limit') ?? DEFAULTS.lockoutLimit),
-  retry: line.has('retry'),
-  dryRun: line.has('dry-run'),
+const runOptions = (world: World, flags: Flags): RunOptions => ({
+  skip: flags.get('skip'),
+  reason: flags.get('reason')?.at(-1),
+  pauseBefore: flags.get('pause-before')?.at(-1) as Stage | undefined,
+  retry: flags.has('retry'),
+  dryRun: flags.has('dry-run'),
+  confirmed: world.answer === '--yes',
 })
 
-const startRequest = (world: World, line: CommandLine) => {
-  const newPassword = (source: string): NewPassword => {
-    if (source.startsWith('store:')) return { versionId: source.slice(6) }
-    return source === 'current' ? source : line.secret(source)
-  }
-  const oldPassword = (source: string, user: UserKey) =>
-    source === 'prompt'
-      ? secretOf(world.hsms[0]?.accounts.get(user.slice(3))?.password ?? '')
-      : line.secret(source)
-  const named = world.clusters.filter(({ id }) => id !== line.last('without'))
-  const clusters = named.map(({ id, region, listed, hsms }) => {
-    const hsmIds = listed ? hsms.map((hsm) => hsm.id) : []
-    return { clusterId: id, region, profile: null, account: '111122223333', hsmIds }
-  })
-  const unlessAccepted = typeof world.answer === 'boolean' ? 'ask' : 'refused'
+const overridesOf = (world: World, flags: Flags, isStart: boolean): Settings => {
+  const last = (name: string) => flags.get(name)?.at(-1)
+  const users = ((flags.get('only') as UserKey[] | undefined) ?? world.userKeys).map(userOfKey)
+  const currentPasswords = passwordsOf(flags.get('current-password'), users, (text, user) =>
+    named(
+      text === 'prompt' ? (world.hsms[0]?.accounts.get(user.name)?.password ?? '') : text.slice(4),
+    ),
+  )
+  const newPasswords = passwordsOf(flags.get('new-password'), users, newPasswordOf)
+  const limit = last('lockout-limit')
   return {
-    ...runOptions(world, line),
-    family: FAMILY,
-    clusters,
-    familyClusters: line.has('no-family') ? [] : scopeOf(world).clusters,
-    users: line.users,
-    alternate: line.has('alternate'),
-    rollout: (line.last('rollout') ?? 'one-region-at-a-time') as Rollout,
-    newPasswords: line.byUser('new-password', newPassword, 'generate'),
-    schedule: line.has('due') ? line.schedule : undefined,
-    typedPasswords: line.byUser('current-password', oldPassword),
-    discardPending: line.has('discard-pending'),
-    noRollback: line.has('no-rollback') ? 'accepted' : unlessAccepted,
-  } as const
+    ...parseSettings({
+      rollout: last('rollout') as Rollout | undefined,
+      'bake-time': last('bake-time'),
+      'wait-for-drain': last('wait-for-drain'),
+      'create-missing': flags.has('create-missing'),
+      lock: flags.has('lock') ? 'dynamodb:us-east-1/locks' : undefined,
+    }),
+    ...(limit && { lockoutLimit: Number(limit) }),
+    ...(isStart && { ...clustersOf(world, last('without')), alternate: flags.has('alternate') }),
+    ...(currentPasswords.length > 0 && { currentPasswords }),
+    ...(newPasswords.length > 0 && { newPasswords }),
+    users,
+  }
 }
 
-const continueRotation = async (
-  process: Process,
-  command: 'resume' | 'rollback',
-  line: CommandLine,
-  ports: ReturnType<typeof portsOf>,
-): Promise<Summary> => {
-  const { world, machine } = process
-  const { users } = line
-  const [open] = await findRecords(world.store, users)
-  const rotationId = (line.last('rotation') ?? world.rotationId) as RotationId
-  const scope = scopeOf(world)
-  const mayBeSwitch = open === undefined && command === 'rollback' && scope.alternate
-  const switched = mayBeSwitch ? await findSwitch(ports.store, { rotationId, users }, scope) : null
-  const record = open ?? switched?.record
-  if (record !== undefined) requireFit(record, scope, world.time.now())
-  await switched?.reopen(ports)
-  if (record === undefined) {
-    const faultFreePorts = {
-      journals: machine.journals,
-      store: world.store,
-      clock: ports.clock,
-      isRunning: async (id: string) => machine.lockHolder?.rotationId === id,
-    }
-    return (await concludeRotation({ rotationId, users, scope, command }, faultFreePorts)).summary
-  }
-  const request = {
-    ...runOptions(world, line),
-    command,
-    record,
-    scope,
-    replacements: line.byUser('new-password', (source) => line.secret(source)),
-    newPasswordOf: async () => line.secret('generate'),
-    leased: line.has('lock'),
-    due: line.has('due'),
-  } as const
-  return summarize(await resumeRotation(request, ports))
+/** One value for each user that the texts have one for. */
+const passwordsOf = <Form>(
+  texts: readonly string[] | undefined,
+  users: readonly HsmUserRef[],
+  read: (text: string, user: HsmUserRef) => Form,
+): ForUser<Form>[] =>
+  users.flatMap((user) => {
+    const own = texts?.find((text) => text.startsWith(`CU:${user.name}=`))?.replace(/^[^=]*=/, '')
+    const text = own ?? texts?.findLast((other) => !other.includes('='))
+    return text === undefined ? [] : [{ user, value: read(text, user) }]
+  })
+
+const newPasswordOf = (text: string): NewPasswordForm => {
+  if (text.startsWith('env:')) return named(text.slice('env:'.length))
+  if (text.startsWith('store:')) return { kind: 'store', versionId: text.slice('store:'.length) }
+  return { kind: text === 'current' ? 'current' : 'generate' }
 }

@@ -1,15 +1,14 @@
-import type { UserKey } from '../../src/common/hsm-user.js'
 import type { RotationId } from '../../src/common/ids.js'
+import { status } from '../../src/family/actions/status.js'
 import { readStatus } from '../../src/rotation/history/status.js'
 import type { Summary } from '../../src/rotation/history/summary.js'
 import type { Entry } from '../../src/rotation/journal/events.js'
 import type { Journals } from '../../src/rotation/journal/journal.js'
 import type { Checkpoint } from '../../src/rotation/record/pending-record.js'
-import { findLastRotation, findRecords } from '../../src/rotation/record/record-store.js'
-import { requireFit } from '../../src/rotation/record/scope.js'
 import { memoryFailedLogins } from '../helpers/memory-failed-logins.js'
-import { runCommand, scopeOf } from './command.js'
+import { familyOf, runCommand } from './command.js'
 import { Process } from './process.js'
+import { contextOf } from './services.js'
 import type { World } from './world.js'
 
 /** A host with its own state folder. */
@@ -61,12 +60,9 @@ export class Machine {
    * @throws {LockstepError}
    */
   async statusOfFamily(): Promise<Summary> {
-    const { store, userKeys, time } = this.world
-    const [open] = await findRecords(store, userKeys)
-    if (open !== undefined) requireFit(open, scopeOf(this.world), time.now())
-    return this.status({
-      rotationId: open?.rotationId ?? (await findLastRotation(store, userKeys[0] as UserKey)),
-    })
+    const { world } = this
+    const context = contextOf(new Process(world, this, 'status'), familyOf(world))
+    return (await status(context, {})).summary
   }
 
   loseJournals(): void {

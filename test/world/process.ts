@@ -1,4 +1,5 @@
 import { LockstepError } from '../../src/common/errors.js'
+import type { NotDue } from '../../src/family/actions/due.js'
 import type { Target } from '../../src/hsm/target.js'
 import type { Summary } from '../../src/rotation/history/summary.js'
 import type { Entry } from '../../src/rotation/journal/events.js'
@@ -90,7 +91,7 @@ export const fails = ({ fault }: Call): boolean =>
 
 const MAX_CALLS = 5000
 
-type End = { readonly summary: Summary } | { readonly error: unknown }
+type End = { readonly summary: Summary } | { readonly notDue: NotDue } | { readonly error: unknown }
 
 /** A new promise each time, so that its waiters can be garbage collected. */
 export const never = () => new Promise<never>(() => {})
@@ -125,6 +126,7 @@ export class Process {
     if (this.#end === null)
       throw new Error(`"${this.commandLine}" has no summary: it's ${this.state}`)
     if ('error' in this.#end) throw this.#end.error
+    if ('notDue' in this.#end) throw new Error(`"${this.commandLine}" had nothing to do`)
     return this.#end.summary
   }
 
@@ -135,11 +137,18 @@ export class Process {
     throw this.#end.error
   }
 
-  get outcome(): Summary['outcome'] | 'killed' | 'asleep' {
+  /** What a `--due` found, if it had nothing to do. */
+  get notDue(): NotDue | null {
+    return this.#end !== null && 'notDue' in this.#end ? this.#end.notDue : null
+  }
+
+  get outcome(): Summary['outcome'] | 'killed' | 'asleep' | 'not-due' {
+    if (this.notDue !== null) return 'not-due'
     return this.state === 'killed' || this.state === 'asleep' ? this.state : this.summary.outcome
   }
 
   get codes(): string[] {
+    if (this.notDue !== null) return this.notDue.problem === null ? [] : [this.notDue.problem.code]
     return this.summary.problems.map(({ code }) => code)
   }
 
@@ -148,9 +157,9 @@ export class Process {
     return this.calls.filter(matcher(words))
   }
 
-  run(work: Promise<Summary>): void {
+  run(work: Promise<Summary | NotDue>): void {
     work.then(
-      (summary) => this.#finish({ summary }),
+      (result) => this.#finish('dueAt' in result ? { notDue: result } : { summary: result }),
       (error) => this.#finish({ error }),
     )
   }

@@ -1,0 +1,84 @@
+import { NO_LOCATIONS } from '../../src/aws/location.js'
+import type { KnownCluster } from '../../src/clusters/cluster.js'
+import type { Host } from '../../src/family/host.js'
+import { clusterIdsIn } from '../../src/family/members.js'
+import type { Context, RotationServices } from '../../src/family/services/services.js'
+import type { Settings } from '../../src/family/settings.js'
+import type { Store } from '../../src/store/store.js'
+import { secretOf } from './passwords.js'
+import { portsOf } from './ports.js'
+import type { Process } from './process.js'
+
+/**
+ * What the library's actions get in the world. The password NAME is `env:NAME`, and all users of a
+ * command get the same generated one: `new`, then `new2`, and so on.
+ *
+ * Reads of the store and of journals have no faults until the engine begins. An action that meets a
+ * fault before that only throws it, and has changed nothing.
+ */
+export const contextOf = (process: Process, settings: Settings): Context => {
+  const { world, machine } = process
+  const ports = portsOf(process)
+  let hasBegun = false
+  let generated: string | undefined
+  let recorded: readonly KnownCluster[] = []
+  const reach = { inventory: ports.inventory, identities: [], locations: NO_LOCATIONS }
+
+  const services: RotationServices = {
+    clock: ports.clock,
+    process: ports.process,
+    uuid: ports.uuid,
+    get journals() {
+      return hasBegun ? ports.journals : machine.journals
+    },
+    secrets: { resolve: async (form) => secretOf(form.kind === 'env' ? form.name : '') },
+    generatePassword: () => {
+      generated ??= world.generatePassword()
+      return secretOf(generated)
+    },
+    openStore: async () => withReadsOf(() => (hasBegun ? ports.store : world.store), ports.store),
+    storeForChange: async (store) => store,
+    findClusters: async (skip) => {
+      const clusters = clusterIdsIn(settings).map((clusterId) => {
+        const { region, listed, hsms } = world.cluster(clusterId)
+        const hsmIds = listed ? hsms.map(({ id }) => id) : []
+        return { clusterId, region, profile: null, account: '111122223333', hsmIds }
+      })
+      return { ...reach, clusters, skip, utility: world.utility, warnings: [] }
+    },
+    adopt: async ({ clusters }) => {
+      recorded = clusters
+    },
+    reachClusters: async () => ({ ...reach, clusters: recorded }),
+    openClient: async () => ports.client,
+    openLocks: async () => ({ locks: ports.locks, failedLogins: ports.failedLogins }),
+    requireLastingState: () => undefined,
+    isRunning: async (rotationId) => machine.lockHolder?.rotationId === rotationId,
+    readSigners: async () => ports.openApprovals,
+    hooks: () => ports.hooks,
+  }
+  const confirm: Host['confirm'] = ({ about }) =>
+    process.call(
+      'confirm',
+      { detail: about },
+      () => world.answer !== false,
+      () => false,
+    )
+  const host: Host = {
+    signal: ports.signal,
+    ...(world.answer !== null && { confirm }),
+    emit: (event) => {
+      if (event.type === 'begun') hasBegun = true
+      if (event.type === 'progress') ports.onEvent(event.entry, event.state)
+    },
+  }
+  return { settings, host, services, notify: () => undefined }
+}
+
+const withReadsOf = (reader: () => Store, store: Store): Store => ({
+  ...store,
+  read: (user) => reader().read(user),
+  find: (user, id) => reader().find(user, id),
+  readState: (user) => reader().readState(user),
+  findState: (user, id) => reader().findState(user, id),
+})
