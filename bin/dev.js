@@ -6,6 +6,9 @@ import { join } from 'node:path'
 import { execute, Plugin } from '@oclif/core'
 import { register } from 'tsx/esm/api'
 
+// The build does the same for the bundle.
+process.env.AWS_SDK_JS_NODE_VERSION_SUPPORT_WARNING_DISABLED = 'true'
+
 register()
 const { prepareOclif } = await import('../src/cli/prepare-oclif.ts')
 

@@ -51,6 +51,8 @@ const bundlePrograms = async () => {
     mainFields: ['module', 'main'],
     external: Object.keys(dependencies),
     banner: { js: REQUIRE },
+    // The SDK warns about its future versions, which a user of this bundle can't install anyway.
+    define: { 'process.env.AWS_SDK_JS_NODE_VERSION_SUPPORT_WARNING_DISABLED': '"true"' },
     sourcemap: true,
     metafile: true,
   })

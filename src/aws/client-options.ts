@@ -17,14 +17,10 @@ export const clientOptions = async (
   service: Service,
   access: AwsAccess,
   { maxAttempts, timeouts, env }: Tuning,
-) => {
-  // The SDK's warning about future versions of Node would interrupt the progress display.
-  process.env['AWS_SDK_JS_NODE_VERSION_SUPPORT_WARNING_DISABLED'] ??= 'true'
-  return {
-    ...(await endpointOptions(service, access, env)),
-    region: await regionFor(access),
-    credentials: signIn.credentialsFor(access),
-    requestHandler: new AwsHttpHandler(access.profile, env, timeouts, signIn.caBundles),
-    maxAttempts,
-  }
-}
+) => ({
+  ...(await endpointOptions(service, access, env)),
+  region: await regionFor(access),
+  credentials: signIn.credentialsFor(access),
+  requestHandler: new AwsHttpHandler(access.profile, env, timeouts, signIn.caBundles),
+  maxAttempts,
+})

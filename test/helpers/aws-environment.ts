@@ -21,6 +21,7 @@ export const awsEnvironment = (): ((config: string) => Promise<void>) => {
       AWS_CONFIG_FILE: file,
       AWS_SHARED_CREDENTIALS_FILE: '/dev/null',
       AWS_EC2_METADATA_DISABLED: 'true',
+      AWS_SDK_JS_NODE_VERSION_SUPPORT_WARNING_DISABLED: 'true',
     })
   })
   afterAll(() => {

@@ -12,8 +12,6 @@ const hook: Hook.Init = async () => {
     reportError(new LockstepError({ code: 'INTERRUPTED', reason: 'before-changes' }))
     process.exit()
   })
-  // The SDK's notice about future Node versions is of no use during a rotation.
-  process.env['AWS_SDK_JS_NODE_VERSION_SUPPORT_WARNING_DISABLED'] ??= 'true'
 }
 
 export default hook
