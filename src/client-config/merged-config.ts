@@ -5,6 +5,7 @@ import {
   type Cluster,
   type ClusterRef,
   type HsmAddresses,
+  type HsmEndpoint,
   requireDistinctAddresses,
 } from '../clusters/cluster.js'
 import { type Discovery, findCluster } from '../clusters/discovery/discovery.js'
@@ -26,7 +27,19 @@ interface GenerateRequest {
   readonly skipInactive: boolean
 }
 
-export type GeneratedConfig = ReturnType<typeof generateConfig>
+/** An HSM of a merged config. Its `serverId` is its place in the file, counted from 0. */
+interface Server extends HsmEndpoint, Pick<Cluster, 'clusterId' | 'region'> {
+  readonly serverId: number
+}
+
+/** A merged client config, and what it lists. */
+export interface GeneratedConfig {
+  readonly config: ClientConfig
+  readonly servers: readonly Server[]
+  /** The HSMs that it leaves out. */
+  readonly skipped: readonly InactiveHsm[]
+  readonly warnings: readonly Notice[]
+}
 
 /**
  * The merged client config that lists every HSM of the named clones.
@@ -37,7 +50,7 @@ export type GeneratedConfig = ReturnType<typeof generateConfig>
 export const generateConfig = (
   discovery: Discovery,
   { named, existing, ...request }: GenerateRequest,
-) => {
+): GeneratedConfig => {
   const clusters = named.map((ref) => findCluster(discovery, ref))
   checkClones(discovery, clusters, 'refuse')
   clusters.forEach(requireActive)

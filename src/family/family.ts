@@ -1,20 +1,39 @@
 import { SignIn } from '../aws/sign-in/credentials.js'
-import type { RotationId } from '../common/ids.js'
+import type { Discovery } from '../clusters/discovery/discovery.js'
+import type { ClusterId, RotationId } from '../common/ids.js'
 import type { SecretPurpose } from '../common/problems/secrets.js'
 import { Secret } from '../common/secret.js'
+import type { AccessPolicy } from '../doctor/access-policy.js'
+import type { Diagnosis } from '../doctor/run-checks.js'
 import { openReceivers } from '../notifications/open-receivers.js'
 import { Outbox } from '../notifications/outbox.js'
+import type { ClusterPassword } from '../rotation/passwords/cluster-passwords.js'
 import type { SecretForm } from '../secrets/secret-form.js'
+import type { StoredPassword } from '../store/copy-password.js'
 import * as clusters from './actions/clusters.js'
 import { accessPolicy, DOCTOR_TIMEOUT_MS, type DoctorOptions, doctor } from './actions/doctor.js'
-import { type DueOptions, readDueStatus, rotateIfDue } from './actions/due.js'
-import { type RotationChoice, searchJournals } from './actions/locate.js'
+import {
+  type DueOptions,
+  type DueStatus,
+  type NotDue,
+  readDueStatus,
+  rotateIfDue,
+} from './actions/due.js'
+import { type JournalSearch, type RotationChoice, searchJournals } from './actions/locate.js'
 import { plan } from './actions/plan.js'
 import * as passwords from './actions/read-password.js'
 import { type ResumeOptions, type RollbackOptions, resume, rollback } from './actions/resume.js'
 import { type RotateOptions, rotate } from './actions/rotate.js'
-import type { PlanOptions } from './actions/run.js'
-import { awaitStart, listRotations, type StatusOptions, status, watch } from './actions/status.js'
+import type { PlanOptions, RotationResult } from './actions/run.js'
+import {
+  awaitStart,
+  listRotations,
+  type RotationList,
+  type RotationStatus,
+  type StatusOptions,
+  status,
+  watch,
+} from './actions/status.js'
 import { forceUnlock, type UnlockOptions } from './actions/unlock.js'
 import * as users from './actions/users.js'
 import type { Host } from './host.js'
@@ -62,128 +81,130 @@ export class Family {
   }
 
   /** Finds out what a rotation would do. It needs no password. */
-  plan(options: PlanOptions = {}) {
+  async plan(options: PlanOptions = {}): Promise<RotationResult> {
     return plan(this.#open(), options)
   }
 
   /** Checks everything, asks, and changes the users' passwords on every HSM. */
-  rotate(options: RotateOptions = {}) {
+  async rotate(options: RotateOptions = {}): Promise<RotationResult> {
     return rotate(this.#open(), options)
   }
 
   /** For a scheduler: resumes an open rotation, starts one that is due, or only reads the store. */
-  rotateIfDue(options: DueOptions = {}) {
+  async rotateIfDue(options: DueOptions = {}): Promise<RotationResult | NotDue> {
     return rotateIfDue(this.#open(), options)
   }
 
   /** Continues a rotation that has stopped, in its direction. It works on any host. */
-  resume(options: ResumeOptions = {}) {
+  async resume(options: ResumeOptions = {}): Promise<RotationResult> {
     return resume(this.#open(), options)
   }
 
   /** Restores the old password of a rotation that has stopped, or switches back to a user. */
-  rollback(options: RollbackOptions = {}) {
+  async rollback(options: RollbackOptions = {}): Promise<RotationResult> {
     return rollback(this.#open(), options)
   }
 
   /** Says which HSM has which password, from the store and this host's journal. */
-  status(options: StatusOptions = {}) {
+  async status(options: StatusOptions = {}): Promise<RotationStatus> {
     return status(this.#open(), options)
   }
 
   /** Reads from the store how old the passwords are, and what is open or behind. */
-  readDueStatus() {
+  async readDueStatus(): Promise<DueStatus> {
     return readDueStatus(this.#open())
   }
 
   /** Finds this host's journal of a rotation. Without a family, that says which family it was. */
-  searchJournals(rotationId?: RotationId) {
+  async searchJournals(rotationId?: RotationId): Promise<JournalSearch> {
     return searchJournals(this.#open(), rotationId)
   }
 
   /** Waits until a rotation that is about to start on this host has a journal. */
-  awaitStart(rotationId?: RotationId) {
+  async awaitStart(rotationId?: RotationId): Promise<void> {
     return awaitStart(this.#open(), rotationId)
   }
 
   /** Sends the host the progress of a rotation that another process runs on this host. */
-  watch(choice: RotationChoice = {}) {
+  async watch(choice: RotationChoice = {}): Promise<void> {
     return watch(this.#open(), choice)
   }
 
   /** Lists the rotations of every family that ran on this host. */
-  listRotations() {
+  async listRotations(): Promise<RotationList> {
     return listRotations(this.#open())
   }
 
-  /** Removes the locks that a killed rotation left in the lock table. */
-  forceUnlock(options: UnlockOptions = {}) {
+  /**
+   * Removes the locks that a killed rotation left in the lock table, and returns those clusters.
+   */
+  async forceUnlock(options: UnlockOptions = {}): Promise<readonly ClusterId[]> {
     return forceUnlock(this.#open(), options)
   }
 
   /** Reads the password of the family's one user, or of the one in use, from the store. */
-  readPassword(options: passwords.PasswordOptions = {}) {
+  async readPassword(options: passwords.PasswordOptions = {}): Promise<StoredPassword> {
     return passwords.readPassword(this.#open(), options)
   }
 
   /** Reads the password that one cluster has, also if it's behind. */
-  readClusterPassword(options: passwords.ClusterPasswordOptions) {
+  async readClusterPassword(options: passwords.ClusterPasswordOptions): Promise<ClusterPassword> {
     return passwords.readClusterPassword(this.#open(), options)
   }
 
   /** Lists the users of every HSM. It needs no login. */
-  listUsers() {
+  async listUsers(): Promise<users.UserListing> {
     return users.listUsers(this.#open())
   }
 
   /** Logs in as the family's one user. A wrong password costs one failed login on each HSM. */
-  verifyPassword(password: SecretForm) {
+  async verifyPassword(password: SecretForm): Promise<users.PasswordCheck> {
     return users.verifyPassword(this.#open(), password)
   }
 
   /** Replicates the family's one user, with its password, by `syncUser` or `user replicate`. */
-  syncUser(options: users.SyncOptions) {
+  async syncUser(options: users.SyncOptions): Promise<users.SyncResult> {
     return users.syncUser(this.#open(), options)
   }
 
   /** Lists the clusters of every Region that the settings search, and groups the clones. */
-  discover() {
+  async discover(): Promise<Discovery> {
     return clusters.discover(this.#open())
   }
 
   /** Says whether the family's clusters are clones, and why. */
-  verifyClones() {
+  async verifyClones(): Promise<clusters.CloneCheck> {
     return clusters.verifyClones(this.#open())
   }
 
   /** Says which backups have a password from before a rotation that completed on this host. */
-  listBackups(rotationId?: RotationId) {
+  async listBackups(rotationId?: RotationId): Promise<clusters.BackupList> {
     return clusters.listBackups(this.#open(), rotationId)
   }
 
   /** Builds the client config that lists the HSMs of all clones. It writes nothing. */
-  generateConfig(options: clusters.ConfigOptions = {}) {
+  async generateConfig(options: clusters.ConfigOptions = {}): Promise<clusters.MergedConfig> {
     return clusters.generateConfig(this.#open(), options)
   }
 
   /** Checks this host, its access to AWS, and the connection to every HSM, without a login. */
-  doctor(options: DoctorOptions = {}) {
+  async doctor(options: DoctorOptions = {}): Promise<Diagnosis> {
     const settings = { responseTimeoutMs: DOCTOR_TIMEOUT_MS, ...this.settings }
     return doctor(openContext(settings, this.#host, this.#signIn), options)
   }
 
   /** Returns the least IAM policy that the family's rotations need. */
-  accessPolicy() {
+  async accessPolicy(): Promise<AccessPolicy> {
     return accessPolicy(this.#open())
   }
 
   /** Fetches a secret that is no setting, such as the passphrase of a signer's key. */
-  readSecret(form: SecretForm, purpose: SecretPurpose) {
+  async readSecret(form: SecretForm, purpose: SecretPurpose): Promise<Secret> {
     return this.#open().services.secrets.resolve(form, purpose)
   }
 
   /** Says whether the settings lead to the simulator instead of AWS. */
-  usesSimulator() {
+  async usesSimulator(): Promise<boolean> {
     return this.#open().services.usesSimulator()
   }
 

@@ -23,7 +23,10 @@ export interface Host {
   describe?(problem: Problem): string
   /** Once it aborts, a run finishes the commands that it has sent, and pauses. */
   readonly signal?: AbortSignal
-  /** What `env:NAME` reads. The default is `process.env`. */
+  /**
+   * What `env:NAME` and `LOCKSTEP_STORE_PASSPHRASE` are read from, instead of `process.env`. No
+   * child process inherits it. AWS's variables, the state folder and the utility are the process's.
+   */
   readonly env?: NodeJS.ProcessEnv
 }
 

@@ -1,7 +1,7 @@
 import { stat } from 'node:fs/promises'
 import { LockstepError } from '../common/errors.js'
 import { sameName, type UserKey, userName } from '../common/hsm-user.js'
-import type { ClusterId } from '../common/ids.js'
+import type { ClusterId, RotationId } from '../common/ids.js'
 import type { Notice } from '../common/problems/problem.js'
 import type { Secret } from '../common/secret.js'
 import { hideRest } from '../common/text.js'
@@ -41,16 +41,26 @@ interface PasswordRequest {
   readonly clusters: readonly { readonly clusterId: ClusterId }[]
 }
 
+/** A user with its password. */
 export interface Credentials {
   readonly user: UserKey
   readonly password: Secret
+}
+
+/** The password that has a label in the store. */
+export interface StoredPassword extends Credentials {
+  readonly versionId: string
+  /** The rotation that made it, or null if none did. */
+  readonly rotationId: RotationId | null
+  /** Whether an open rotation is setting another one, so that some HSMs may refuse this one. */
+  readonly isBeingReplaced: boolean
 }
 
 /** @throws {LockstepError} `NOT_IN_STORE` */
 export const findPassword = async (
   store: Store,
   { secret: user, wanted, label, clusters }: PasswordRequest,
-) => {
+): Promise<StoredPassword> => {
   const labels = await store.read(user)
   const version = labels[label]
   if (!version?.password) {

@@ -1,10 +1,15 @@
 import type { ClientConfig } from '../../client-config/config-file.js'
-import { generateConfig as mergeConfig } from '../../client-config/merged-config.js'
-import { judgeClones, otherClones } from '../../clusters/clone-verdict.js'
+import {
+  type GeneratedConfig,
+  generateConfig as mergeConfig,
+} from '../../client-config/merged-config.js'
+import { type CloneVerdict, judgeClones, otherClones } from '../../clusters/clone-verdict.js'
+import type { Cluster } from '../../clusters/cluster.js'
 import type { Discovery } from '../../clusters/discovery/discovery.js'
 import { findCluster } from '../../clusters/discovery/discovery.js'
-import { listBackups as compareBackups } from '../../clusters/old-backups.js'
+import { listBackups as compareBackups, type ListedBackup } from '../../clusters/old-backups.js'
 import { LockstepError } from '../../common/errors.js'
+import type { UserKey } from '../../common/hsm-user.js'
 import type { RotationId } from '../../common/ids.js'
 import {
   madeNewPassword,
@@ -20,8 +25,21 @@ import { DEFAULTS } from '../settings.js'
 export const discover = ({ settings, services }: Context<Services>): Promise<Discovery> =>
   services.discover(clustersOf(settings))
 
+/** Whether a family's clusters are clones. */
+export interface CloneCheck {
+  readonly discovery: Discovery
+  /** The source is first. */
+  readonly clusters: readonly Cluster[]
+  readonly verdict: CloneVerdict
+  /** The clones that the family doesn't list. */
+  readonly otherClones: readonly Cluster[]
+}
+
 /** Says whether the family's clusters are clones, and why. */
-export const verifyClones = async ({ settings, services }: Context<Services>) => {
+export const verifyClones = async ({
+  settings,
+  services,
+}: Context<Services>): Promise<CloneCheck> => {
   const refs = requireClusters(settings)
   if (refs.length < 2) {
     throw new LockstepError({ code: 'TOO_FEW_CLUSTERS', clusterId: refs[0]?.clusterId ?? '' })
@@ -32,6 +50,14 @@ export const verifyClones = async ({ settings, services }: Context<Services>) =>
   return { discovery, clusters, verdict, otherClones: otherClones(discovery, clusters) }
 }
 
+/** A family's backups, compared with one rotation of these users. */
+export interface BackupList {
+  readonly rotationId: RotationId
+  readonly users: readonly UserKey[]
+  readonly discovery: Discovery
+  readonly backups: readonly ListedBackup[]
+}
+
 /**
  * Compares the family's backups with a rotation that completed on this host.
  * @param rotationId by default, the last one that made a new password
@@ -39,7 +65,7 @@ export const verifyClones = async ({ settings, services }: Context<Services>) =>
 export const listBackups = async (
   { settings, services, notify }: Context<Services>,
   rotationId?: RotationId,
-) => {
+): Promise<BackupList> => {
   const filter = filterOf(settings, rotationId)
   const all = await readRotations(services.journals, notify)
   const rotation = all.findLast((one) => madeNewPassword(one) && matchesFilter(filter, one.record))
@@ -69,11 +95,16 @@ export interface ConfigOptions {
   readonly skipInactive?: boolean | undefined
 }
 
+/** The client config of all clones, and the search that it's made from. */
+export interface MergedConfig extends GeneratedConfig {
+  readonly discovery: Discovery
+}
+
 /** Builds the client config that lists the HSMs of all clones. It writes nothing. */
 export const generateConfig = async (
   { settings, services }: Context<Services>,
   { existing = null, skipInactive = false }: ConfigOptions,
-) => {
+): Promise<MergedConfig> => {
   const named = requireClusters(settings)
   const discovery = await services.discover(named)
   const utility = settings.utility ?? DEFAULTS.utility

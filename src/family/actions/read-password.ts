@@ -1,7 +1,10 @@
 import { type HsmUserRef, type UserKey, userKey, userOfKey } from '../../common/hsm-user.js'
 import type { ClusterId } from '../../common/ids.js'
-import { findClusterPassword } from '../../rotation/passwords/cluster-passwords.js'
-import { findPassword } from '../../store/copy-password.js'
+import {
+  type ClusterPassword,
+  findClusterPassword,
+} from '../../rotation/passwords/cluster-passwords.js'
+import { findPassword, type StoredPassword } from '../../store/copy-password.js'
 import { findSharedSecret } from '../../store/shared-secret.js'
 import type { Label } from '../../store/store.js'
 import { clustersOf, declaredIn, requireOneUser, userKeysIn } from '../members.js'
@@ -30,14 +33,20 @@ export interface ClusterPasswordOptions extends PasswordOwner {
 }
 
 /** Reads a password of the family's one user, or of the one in use, from the store. */
-export const readPassword = async (context: Context, options: PasswordOptions) => {
+export const readPassword = async (
+  context: Context,
+  options: PasswordOptions,
+): Promise<StoredPassword> => {
   const { store, request } = await openSecret(context, options)
   const clusters = clustersOf(declaredIn(context.settings))
   return findPassword(store, { ...request, label: options.label ?? 'current', clusters })
 }
 
 /** Reads the password that a cluster has, also if it's behind. */
-export const readClusterPassword = async (context: Context, options: ClusterPasswordOptions) => {
+export const readClusterPassword = async (
+  context: Context,
+  options: ClusterPasswordOptions,
+): Promise<ClusterPassword> => {
   const { store, request } = await openSecret(context, options)
   const { clusterId, candidate = 1 } = options
   return findClusterPassword(store, { ...request, clusterId, candidate })

@@ -6,31 +6,55 @@ import { type Discovery, findCluster } from '../../clusters/discovery/discovery.
 import { unansweredIn } from '../../clusters/discovery/region-problems.js'
 import { findAccount, findLocations } from '../../clusters/open-aws.js'
 import { hasCode, LockstepError } from '../../common/errors.js'
-import { userKey } from '../../common/hsm-user.js'
+import { type HsmUserRef, userKey } from '../../common/hsm-user.js'
 import type { TargetProblem } from '../../common/problems/rotation.js'
 import type { Target } from '../../hsm/target.js'
 import { LoginGate } from '../../locks/failed-logins/login-gate.js'
 import { readListing } from '../../rotation/record/targets.js'
 import { requireTypable } from '../../secrets/password.js'
 import type { SecretForm } from '../../secrets/secret-form.js'
-import { type ListedHsms, listUsers as readUsers } from '../../users/list.js'
-import { refuseOpenRotation, syncUser as replicate, type SyncPorts } from '../../users/sync.js'
+import {
+  type ListedHsms,
+  listUsers as readUsers,
+  type UserList,
+  type Visited,
+} from '../../users/list.js'
+import {
+  refuseOpenRotation,
+  syncUser as replicate,
+  type SyncOutcome,
+  type SyncPorts,
+} from '../../users/sync.js'
 import { chooseTargets } from '../../users/sync-plan.js'
-import { verifyPassword as logIn } from '../../users/verify.js'
+import { verifyPassword as logIn, type Verdict } from '../../users/verify.js'
 import { chooseAdmins, fetchAdminPasswords } from '../inputs/admins.js'
 import { declaredIn, requireClusters, requireOneUser, userKeysIn } from '../members.js'
 import type { Context, Services } from '../services/services.js'
 import { DEFAULTS, requireSettings } from '../settings.js'
 import { ask, begin, type RunOptions } from './run.js'
 
+/** The users of each cluster or, with CMU, of each HSM. */
+export interface UserListing extends Visited<UserList> {
+  readonly utility: UtilityName
+}
+
 /** Lists the users of every HSM. It needs no login. */
-export const listUsers = async (context: Context<Services>) => {
+export const listUsers = async (context: Context<Services>): Promise<UserListing> => {
   const hsms = await listHsms(context)
   return { ...(await readUsers(hsms)), utility: hsms.client.utility }
 }
 
+/** Which clusters or, with CMU, which HSMs accept a user's password. */
+export interface PasswordCheck extends Visited<Verdict> {
+  readonly user: HsmUserRef
+  readonly utility: UtilityName
+}
+
 /** Logs in as the family's one user. A wrong password costs one failed login on each HSM. */
-export const verifyPassword = async (context: Context<Services>, form: SecretForm) => {
+export const verifyPassword = async (
+  context: Context<Services>,
+  form: SecretForm,
+): Promise<PasswordCheck> => {
   const { settings, services } = context
   requireSettings(settings, 'source', 'users')
   const user = requireOneUser(settings)
@@ -53,8 +77,18 @@ export interface SyncOptions extends Pick<RunOptions, 'confirmed' | 'dryRun' | '
   readonly to?: readonly string[] | undefined
 }
 
+/** How a replication has ended. */
+export interface SyncResult extends SyncOutcome {
+  /** The AWS accounts of the clusters. It's empty if anything was written. */
+  readonly accounts: readonly string[]
+  readonly utility: UtilityName
+}
+
 /** Replicates the family's one user, with its password, by `syncUser` or `user replicate`. */
-export const syncUser = async (context: Context<Services>, options: SyncOptions) => {
+export const syncUser = async (
+  context: Context<Services>,
+  options: SyncOptions,
+): Promise<SyncResult> => {
   const { settings } = context
   requireSettings(settings, 'source', 'users')
   const user = requireOneUser(settings)

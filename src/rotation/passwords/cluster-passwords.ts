@@ -2,6 +2,7 @@ import { LockstepError } from '../../common/errors.js'
 import { sameName, type UserKey } from '../../common/hsm-user.js'
 import type { ClusterId } from '../../common/ids.js'
 import type { Secret } from '../../common/secret.js'
+import type { Credentials } from '../../store/copy-password.js'
 import type { Labels, Store } from '../../store/store.js'
 import { KeptRows, labeledPasswords } from '../record/behind.js'
 import { readRecordFor } from '../record/record-store.js'
@@ -17,13 +18,23 @@ interface ClusterRequest {
   readonly candidate: number
 }
 
+/** A password that a cluster may have. */
+export interface ClusterPassword extends Credentials {
+  /** How many passwords the cluster may have. */
+  readonly candidates: number
+  /** Whether this one is the store's current password. */
+  readonly isCurrent: boolean
+}
+
 /**
  * Finds a password that one cluster may have, as far as the store knows. It logs in nowhere.
- * @returns also how many candidates there are, and whether this one is the current password
  * @throws {LockstepError} `NOT_IN_STORE`
  * @throws {LockstepError} `RECORD_DAMAGED`
  */
-export const findClusterPassword = async (store: Store, request: ClusterRequest) => {
+export const findClusterPassword = async (
+  store: Store,
+  request: ClusterRequest,
+): Promise<ClusterPassword> => {
   const { secret, wanted, clusterId, candidate } = request
   const labels = await store.read(secret)
   const { current, pending } = labels
