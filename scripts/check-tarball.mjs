@@ -84,11 +84,17 @@ const checkBill = async (text) => {
   )
 }
 
-const CONSUMER = `import { Secret } from 'cloudhsm-lockstep'
+const CONSUMER = `
+import { type DueStatus, type Host, openFamily, parseSettings } from 'cloudhsm-lockstep'
 
-// @ts-expect-error Without the package's types, this would compile.
-const wrong: number = Secret
-console.log(typeof wrong)
+const host: Host = { env: { LOCKSTEP_STORE_PASSPHRASE: 'TEST-passphrase-1' } }
+const settings = parseSettings({ user: 'CU:app', every: '90d', store: 'file:new.age' })
+const family = openFamily(settings, host)
+const status: DueStatus = await family.readDueStatus()
+console.log(status.isDue)
+
+// @ts-expect-error Without the types of the bundled packages, this would compile.
+export const wrong = async (): Promise<number> => (await family.plan()).preview!.plan.utility
 `
 
 /** Compiles and runs a program that has nothing but the installed package and Node's types. */
@@ -101,7 +107,7 @@ const checkLibrary = () => {
   const options = '--strict --module node16 --target es2022 --types node consumer.mts'.split(' ')
   run('compile a user of the library', join(root, 'node_modules/.bin/tsc'), options, { cwd })
   const printed = run('run it', process.execPath, ['consumer.mjs'], { cwd })
-  if (printed !== 'function\n') throw new Failed(`the user of the library printed ${printed}`)
+  if (printed !== 'true\n') throw new Failed(`the user of the library printed ${printed}`)
 }
 
 const check = async () => {

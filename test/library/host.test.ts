@@ -1,0 +1,91 @@
+import { expect, test } from '@jest/globals'
+import { type Host, LockstepError, openFamily, parseSettings } from '../../src/index.js'
+import { awsEnvironment } from '../helpers/aws-environment.js'
+import { OLD_PASSWORD, testFamily } from '../helpers/families.js'
+import { sharedFleet } from '../helpers/shared-fleet.js'
+import { STORE_RECIPIENT } from '../helpers/stores.js'
+import { NEW_PASSWORD } from '../helpers/workplace.js'
+
+const USER = 'CU:app_crypto'
+const families = {
+  paused: testFamily('paused'),
+  declined: testFamily('declined'),
+  alone: testFamily('alone'),
+  prompt: testFamily('prompt'),
+}
+awsEnvironment()
+const fleet = sharedFleet(families)
+
+/** Points this process at the simulator, with the passwords in its environment. */
+const prepare = async (name: keyof typeof families, adminPassword = 'env:ADMIN') => {
+  const place = await fleet.at(name)
+  const { HOME, TMPDIR, ...env } = place.env
+  Object.assign(process.env, env)
+  const text = {
+    source: families[name].source,
+    destination: families[name].destination,
+    user: USER,
+    admin: 'admin',
+    'admin-password': adminPassword,
+    'current-password': 'env:OLD',
+    'new-password': 'env:NEW',
+    store: `file:${place.storePath}`,
+    'store-recipient': STORE_RECIPIENT,
+    'store-identity': 'env:STORE_KEY',
+  }
+  return { place, settings: parseSettings(text, { name }) }
+}
+
+test("the host's signal pauses a rotation, and a family with another host resumes it", async () => {
+  const { place, settings } = await prepare('paused')
+  const stop = new AbortController()
+  const host: Host = {
+    signal: stop.signal,
+    emit: (event) => {
+      if (event.type === 'progress' && event.entry.event.type === 'answer') stop.abort()
+    },
+  }
+
+  const { summary: paused } = await openFamily(settings, host).rotate({ confirmed: true })
+  expect(paused.outcome).toBe('paused')
+  expect(paused.problems).toMatchObject([{ code: 'INTERRUPTED' }])
+  expect(await place.holds(USER, NEW_PASSWORD)).toEqual([true, false])
+
+  const { summary } = await openFamily(settings).resume({ rotationId: paused.rotationId })
+  expect(summary.outcome).toBe('completed')
+  expect(await place.holds(USER, NEW_PASSWORD)).toEqual([true, true])
+})
+
+test('a declined question is a result with the plan, and changes nothing', async () => {
+  const { place, settings } = await prepare('declined')
+
+  const { summary, preview } = await openFamily(settings, { confirm: async () => false }).rotate()
+
+  expect(summary.outcome).toBe('refused')
+  expect(summary.problems).toMatchObject([{ code: 'DECLINED' }])
+  expect(preview?.plan.rollback.possible).toBe(true)
+  expect(await place.holds(USER, OLD_PASSWORD)).toEqual([true, true])
+  expect(await place.kept()).toMatchObject({ store: false, locks: [] })
+})
+
+test('without a host, a rotation starts only if it is confirmed in advance', async () => {
+  const { place, settings } = await prepare('alone')
+  const family = openFamily(settings)
+
+  expect((await family.rotate()).summary.problems).toMatchObject([
+    { code: 'CONFIRMATION_REQUIRED' },
+  ])
+  expect(await place.holds(USER, OLD_PASSWORD)).toEqual([true, true])
+
+  expect((await family.rotate({ confirmed: true })).summary.outcome).toBe('completed')
+  expect(await place.holds(USER, NEW_PASSWORD)).toEqual([true, true])
+})
+
+test('without a host, a secret that needs a prompt is an error with a code', async () => {
+  const { settings } = await prepare('prompt', 'prompt')
+
+  const rotation = openFamily(settings).rotate({ confirmed: true })
+
+  await expect(rotation).rejects.toBeInstanceOf(LockstepError)
+  await expect(rotation).rejects.toMatchObject({ problem: { code: 'NO_TERMINAL' } })
+})
