@@ -34,9 +34,6 @@ const LAYERS = {
   ],
 }
 
-/** The circles in these folders are yet to be removed. */
-const EXEMPT = ['src/cli', 'src/common']
-
 const root = join(import.meta.dirname, '..')
 
 const readImports = (file) => {
@@ -87,7 +84,6 @@ const arrows = readdirSync(join(root, 'src'), { recursive: true })
 
 for (const arrow of arrows) {
   const { folder, from, to } = arrow
-  if (EXEMPT.some((exempt) => `${folder}/`.startsWith(`${exempt}/`))) continue
   if (folder in LAYERS) {
     if (!pointsDown(arrow)) fail(arrow, 'see the layers in scripts/check-layers.mjs')
   } else if (isInCircle(arrow, arrows)) {

@@ -1,5 +1,14 @@
-import type { Advice, FlagChanges } from './advice/advice.js'
+import type { FlagChanges } from './command-line.js'
 import { paint } from './terminal/style.js'
+
+/**
+ * What to do about an error: a sentence, a command to paste, or the typed command with other flags.
+ * `text` introduces the command and gets a colon after it.
+ */
+export type Advice =
+  | string
+  | { readonly text: string; readonly command: string }
+  | { readonly text: string; readonly flags: FlagChanges }
 
 /** One thing that the operator can do. `command` is ready to paste. */
 export interface NextStep {
@@ -7,14 +16,17 @@ export interface NextStep {
   readonly command: string | null
 }
 
-/** The `error` of every JSON document. */
+/** The `error` of every JSON document. The first line of `message` is a fragment. */
 export interface ErrorReport {
   readonly code: string
   readonly message: string
   readonly next: readonly NextStep[]
 }
 
-/** @param retyped returns the typed command with other flags */
+/**
+ * Turns advice into commands to paste.
+ * @param retyped returns the typed command with other flags
+ */
 export const nextSteps = (
   advice: readonly Advice[],
   retyped?: (flags: FlagChanges) => string,
@@ -27,6 +39,7 @@ export const nextSteps = (
     }
   })
 
+/** An error as people see it, with its code in the last line. */
 export const renderError = ({ code, message, next }: ErrorReport): string =>
   [
     `${paint('failed', 'Error:')} ${message}`,

@@ -1,6 +1,6 @@
 import { formatJson } from '../common/printable.js'
 import { explainError } from './advice/advise.js'
-import { NO_LINE } from './advice/command-line.js'
+import { NO_LINE } from './command-line.js'
 import { renderError } from './error-report.js'
 import { leave } from './terminal/output.js'
 import { formatFor } from './terminal/wrap.js'

@@ -15,9 +15,9 @@ import {
 } from '../family/settings.js'
 import * as parse from '../family/values.js'
 import type { SecretForm } from '../secrets/secret-form.js'
-import { formatCommand } from './advice/command-line.js'
 import { BaseCommand } from './base-command.js'
 import { messageOf } from './catalog/catalog.js'
+import { formatCommand } from './command-line.js'
 import type { Explained } from './output.js'
 import { terminalHost } from './terminal-host.js'
 

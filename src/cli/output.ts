@@ -1,6 +1,6 @@
-import type { ExitCode } from './advice/advice.js'
-import type { CommandLine } from './advice/command-line.js'
+import type { CommandLine } from './command-line.js'
 import type { ErrorReport } from './error-report.js'
+import type { ExitCode } from './exit-codes.js'
 
 /** What code outside a command needs in order to write as the command does. */
 export interface Output {

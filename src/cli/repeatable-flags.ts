@@ -2,7 +2,7 @@ import type { Interfaces } from '@oclif/core'
 import { tryOrNull } from '../common/errors.js'
 import { isSettingKey, parseSettings } from '../family/settings.js'
 import { readSecretForm } from '../secrets/secret-form.js'
-import type { TypedFlag } from './advice/command-line.js'
+import type { TypedFlag } from './command-line.js'
 
 /** Any URL may be a secret, as those of chat services are. */
 export const isLiteralWebhook = ({ name, value = '' }: TypedFlag): boolean =>

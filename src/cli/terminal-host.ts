@@ -7,8 +7,8 @@ import { changingClusters } from '../rotation/record/scope.js'
 import { formatNotice, messageOf } from './catalog/catalog.js'
 import { formatPurpose } from './catalog/secrets.js'
 import type { Output } from './output.js'
-import { noticeOf, waitingFor } from './progress/notices.js'
 import { askHidden, confirm, hasTerminal } from './terminal/question.js'
+import { noticeOf, waitingFor } from './views/events.js'
 import { renderSyncPlan } from './views/users.js'
 
 /** Where the host prints, and how it gets the terminal for a question. */

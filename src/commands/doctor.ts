@@ -1,5 +1,5 @@
 import { Flags } from '@oclif/core'
-import { EXIT } from '../cli/advice/advice.js'
+import { EXIT } from '../cli/exit-codes.js'
 import { FamilyCommand } from '../cli/family-command.js'
 import * as shared from '../cli/flags.js'
 import { renderDoctor, wordChecks } from '../cli/views/doctor.js'

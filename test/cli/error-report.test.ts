@@ -1,6 +1,6 @@
 import { expect, test } from '@jest/globals'
 import { explainError } from '../../src/cli/advice/advise.js'
-import { NO_LINE } from '../../src/cli/advice/command-line.js'
+import { NO_LINE } from '../../src/cli/command-line.js'
 import { nextSteps, renderError } from '../../src/cli/error-report.js'
 import { wrap } from '../../src/cli/terminal/wrap.js'
 

@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs'
 import type { Interfaces } from '@oclif/core'
-import type { CommandLine, TypedFlag } from '../../src/cli/advice/command-line.js'
+import type { CommandLine, TypedFlag } from '../../src/cli/command-line.js'
 
 const MANIFEST = new URL('../../../oclif.manifest.json', import.meta.url)
 const { commands }: Interfaces.Manifest = JSON.parse(readFileSync(MANIFEST, 'utf8'))

@@ -1,6 +1,6 @@
-import type { Advice } from '../../src/cli/advice/advice.js'
 import { exitCodeOf, formatNotice, wordsFor } from '../../src/cli/catalog/catalog.js'
 import { formatFault } from '../../src/cli/catalog/file-faults.js'
+import type { Advice } from '../../src/cli/error-report.js'
 import { LockstepError } from '../../src/common/errors.js'
 import type { Notify } from '../../src/common/problems/problem.js'
 import { faultOf } from '../../src/host/files/file-error.js'

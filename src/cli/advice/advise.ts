@@ -9,15 +9,9 @@ import { exitCodeOf, rowOf } from '../catalog/catalog.js'
 import { TARGET_ROWS } from '../catalog/rotation/target-rows.js'
 import { step } from '../catalog/row.js'
 import { Situation } from '../catalog/situation.js'
+import { type CommandLine, NO_LINE } from '../command-line.js'
 import type { ErrorReport, NextStep } from '../error-report.js'
-import { EXIT, type ExitCode } from './advice.js'
-import { type CommandLine, NO_LINE } from './command-line.js'
-import { exitCodeOfRotation } from './exit-code.js'
-
-/** The first line of `message` is a fragment; sentences may follow. */
-export interface Advice extends ErrorReport {
-  readonly exitCode: ExitCode
-}
+import { EXIT, type ExitCode } from '../exit-codes.js'
 
 /** The JSON of every rotation command. */
 export interface RotationDocument extends Omit<Summary, 'problems' | 'journalOnly'> {
@@ -28,27 +22,13 @@ export interface RotationDocument extends Omit<Summary, 'problems' | 'journalOnl
  * The message and the next commands for a rotation's first problem. Null if it has none.
  * @param verbose false omits the details, and what the lines of the clusters show
  */
-export const advise = (summary: Summary, line: CommandLine, verbose = true): Advice | null => {
+export const advise = (summary: Summary, line: CommandLine, verbose = true): ErrorReport | null => {
   const [problem] = summary.problems
-  if (problem === undefined) return null
-  return {
-    ...explain(problem, new Situation(summary, line), verbose),
-    exitCode: exitCodeOfRotation(summary),
-  }
+  return problem === undefined ? null : explain(problem, new Situation(summary, line), verbose)
 }
 
-/** The same for a `LockstepError` outside a rotation. */
+/** The same for a problem outside a rotation. */
 export const errorOf = (
-  problem: Problem,
-  line: CommandLine,
-  others: readonly Problem[] = [],
-): Advice => ({
-  ...explain(problem, new Situation(null, line, [problem, ...others])),
-  exitCode: exitCodeOf(problem),
-})
-
-/** The report of a problem, without its exit code. */
-export const reportOfProblem = (
   problem: Problem,
   line: CommandLine,
   others: readonly Problem[] = [],
@@ -65,16 +45,14 @@ export const explainError = (
       exitCode: EXIT.unexpected,
     }
   }
-  const { exitCode, ...report } = errorOf(error.problem, line, error.others)
-  return { report, exitCode }
+  const { problem, others } = error
+  return { report: errorOf(problem, line, others), exitCode: exitCodeOf(problem) }
 }
 
+/** A rotation as `--json` prints it. */
 export const documentOf = (summary: Summary, line: CommandLine): RotationDocument => {
-  const { problems, journalOnly: _journalOnly, ...facts } = summary
-  return {
-    ...facts,
-    error: problems[0] === undefined ? null : explain(problems[0], new Situation(summary, line)),
-  }
+  const { problems: _problems, journalOnly: _journalOnly, ...facts } = summary
+  return { ...facts, error: advise(summary, line) }
 }
 
 /** The first line of a problem's message. */

@@ -1,17 +1,15 @@
-import { existsSync } from 'node:fs'
 import { groupBy } from '../../common/group-by.js'
 import { cutShort } from '../../common/text.js'
-import { userKeysIn } from '../../family/members.js'
 import type { Settings } from '../../family/settings.js'
 import type { PasswordState } from '../../rotation/history/state.js'
 import type { Summary } from '../../rotation/history/summary.js'
 import { isClusterSkipped } from '../../rotation/record/skips.js'
-import { formatStoreForm } from '../../store/store-form.js'
 import { step } from '../catalog/row.js'
 import { Situation } from '../catalog/situation.js'
+import { storeGet } from '../catalog/store-get.js'
+import type { FlagChanges } from '../command-line.js'
+import { type CommandLine, typedValues } from '../command-line.js'
 import type { NextStep } from '../error-report.js'
-import type { FlagChanges } from './advice.js'
-import { type CommandLine, formatCommand, typedValues } from './command-line.js'
 
 type Cluster = Summary['clusters'][number]
 
@@ -231,33 +229,4 @@ const formatPlaces = ({ clusters: all }: Summary, clusters: readonly Cluster[]):
     all.every((other) => other.region !== region || clusters.includes(other))
   const names = clusters.map(({ region, clusterId }) => (isWhole(region) ? region : clusterId))
   return cutShort([...new Set(names)], ', ', 3)
-}
-
-export const storeGet = (
-  summary: Summary,
-  line: CommandLine,
-  settings: Settings,
-  flags: FlagChanges,
-): string => {
-  const { subjects, firstUser } = new Situation(summary, line)
-  const { clusters = [], alternate = null } = subjects ?? {}
-  const isFamilys = line.family !== null && typedValues(line, 'user').length === 0
-  const isFamilysUser =
-    isFamilys && (alternate !== null || userKeysIn(settings).join() === firstUser[0])
-  // `store get` has no `--source`, so without a family it needs the Region of a secret that has no
-  // ARN.
-  const needsRegion =
-    line.family === null &&
-    /^secretsmanager:(?!arn:)/.test(
-      settings.store ? formatStoreForm(settings.store) : typedValues(line, 'store').join(),
-    )
-  return formatCommand(line, 'store get', {
-    ...(needsRegion &&
-      clusters.length > 0 && { region: clusters.slice(0, 1).map(({ region }) => region) }),
-    user: isFamilysUser ? false : firstUser,
-    ...(alternate !== null && !isFamilysUser && { alternate: true }),
-    ...flags,
-    // The file may be left from an earlier rotation.
-    force: existsSync(String(flags['to']).replace('file:', '')),
-  })
 }

@@ -1,6 +1,6 @@
 import type { Summary } from '../../rotation/history/summary.js'
 import { exitCodeOf } from '../catalog/catalog.js'
-import { EXIT, type ExitCode } from './advice.js'
+import { EXIT, type ExitCode } from '../exit-codes.js'
 
 /**
  * 0 if done, 3 if refused, 4 if paused, 6 if it ended with issues, unless the problem has an exit

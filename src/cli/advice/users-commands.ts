@@ -13,11 +13,11 @@ import type { UserList } from '../../users/list.js'
 import { planSync, type SyncChoice, type SyncPlan } from '../../users/sync-plan.js'
 import type { Verdict } from '../../users/verify.js'
 import { step } from '../catalog/row.js'
+import { type CommandLine, formatCommand, hasFlag } from '../command-line.js'
 import type { ErrorReport, NextStep } from '../error-report.js'
+import { EXIT } from '../exit-codes.js'
 import type { Output } from '../output.js'
-import { EXIT } from './advice.js'
-import { reportOfProblem } from './advise.js'
-import { type CommandLine, formatCommand, hasFlag } from './command-line.js'
+import { errorOf } from './advise.js'
 
 /** How a `users` command was called. */
 interface UsersContext {
@@ -51,7 +51,7 @@ export const reportProblems = (
   output: Output,
 ): ErrorReport | null => {
   if (first === undefined) return null
-  const error = reportOfProblem(first, output.line, others)
+  const error = errorOf(first, output.line, others)
   process.exitCode = EXIT.refused
   if (!output.json) output.logError(error)
   return error

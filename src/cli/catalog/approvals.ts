@@ -1,8 +1,8 @@
 import { showCluster } from '../../clusters/cluster.js'
 import type { ApprovalsNotice, ApprovalsProblem } from '../../common/problems/approvals.js'
 import { shellWord } from '../../common/text.js'
-import { EXIT } from '../advice/advice.js'
-import { formatCommand } from '../advice/command-line.js'
+import { formatCommand } from '../command-line.js'
+import { EXIT } from '../exit-codes.js'
 import { formatFault } from './file-faults.js'
 import { type Notices, type Rows, refused, usage } from './row.js'
 

@@ -12,7 +12,7 @@ import type {
   SignInCause,
 } from '../../common/problems/aws-failure.js'
 import { nearest, shellWord } from '../../common/text.js'
-import type { Advice } from '../advice/advice.js'
+import type { Advice } from '../error-report.js'
 import { formatFault } from './file-faults.js'
 
 type FailureWords = readonly [message: string, ...next: Advice[]]

@@ -5,7 +5,7 @@ import type {
   InactiveHsm,
 } from '../../common/problems/client-config.js'
 import { counted } from '../../common/text.js'
-import { EXIT } from '../advice/advice.js'
+import { EXIT } from '../exit-codes.js'
 import { formatFault } from './file-faults.js'
 import { type Notices, type Rows, refused, usage } from './row.js'
 

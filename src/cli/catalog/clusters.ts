@@ -1,7 +1,7 @@
 import { showCluster } from '../../clusters/cluster.js'
 import type { ClustersNotice, ClustersProblem } from '../../common/problems/clusters.js'
 import { counted, cutShort } from '../../common/text.js'
-import type { Advice } from '../advice/advice.js'
+import type { Advice } from '../error-report.js'
 import { formatFailure, wordsOfFailure } from './aws-failures.js'
 import { formatDoubt } from './lineage.js'
 import { formatProblems, problemAdvice } from './regions.js'

@@ -1,7 +1,7 @@
 import { type AwsAccess, accountOf, type Identity } from '../../aws/access.js'
 import { type ClusterLocation, refOf, showClusterRef } from '../../clusters/cluster.js'
 import { shellWord } from '../../common/text.js'
-import type { Advice } from '../advice/advice.js'
+import type { Advice } from '../error-report.js'
 
 /** Names an identity in a sentence. */
 export const formatIdentity = ({ profile, roleArn }: Identity): string =>

@@ -13,8 +13,8 @@ import type {
   UtilityFact,
 } from '../../doctor/finding.js'
 import type { Checked } from '../../doctor/run-checks.js'
-import type { Advice } from '../advice/advice.js'
-import type { CommandLine } from '../advice/command-line.js'
+import type { CommandLine } from '../command-line.js'
+import type { Advice } from '../error-report.js'
 import { wordsOfFailure } from './aws.js'
 import { formatWarning, wordsFor } from './catalog.js'
 import { formatFault } from './file-faults.js'

@@ -1,7 +1,7 @@
 import { dirname, resolve } from 'node:path'
 import type { HostNotice, HostProblem } from '../../common/problems/host.js'
 import { shellWord } from '../../common/text.js'
-import type { Advice } from '../advice/advice.js'
+import type { Advice } from '../error-report.js'
 import { formatFault, formatWriteFault } from './file-faults.js'
 import type { Notices, Rows } from './row.js'
 import { refused, usage } from './row.js'

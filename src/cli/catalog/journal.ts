@@ -1,6 +1,6 @@
 import type { JournalNotice, JournalProblem } from '../../common/problems/journal.js'
 import { shellWord } from '../../common/text.js'
-import type { Advice } from '../advice/advice.js'
+import type { Advice } from '../error-report.js'
 import { formatFault } from './file-faults.js'
 import type { Notices, Rows } from './row.js'
 import { refused, warning } from './row.js'

@@ -7,7 +7,7 @@ import type {
   TableItems,
 } from '../../common/problems/locks.js'
 import { formatList, shellWord } from '../../common/text.js'
-import type { Advice } from '../advice/advice.js'
+import type { Advice } from '../error-report.js'
 import { wordsOfFailure } from './aws.js'
 import { awsCliAdvice, formatFlags } from './command-words.js'
 import { formatFault } from './file-faults.js'

@@ -1,4 +1,4 @@
-import { EXIT, type ExitCode } from '../advice/advice.js'
+import { EXIT, type ExitCode } from '../exit-codes.js'
 import { GENERAL_ROWS, ROTATION_ROWS } from './catalog.js'
 
 interface Entry {

@@ -4,7 +4,7 @@ import { groupBy } from '../../common/group-by.js'
 import type { AwsFailure } from '../../common/problems/aws-failure.js'
 import type { DiscoveryProblem } from '../../common/problems/clusters.js'
 import { cutShort } from '../../common/text.js'
-import type { Advice } from '../advice/advice.js'
+import type { Advice } from '../error-report.js'
 import { wordsOfFailure } from './aws-failures.js'
 import { awsCliAdvice } from './command-words.js'
 

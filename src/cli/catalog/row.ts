@@ -1,7 +1,7 @@
 import type { Notice, Problem } from '../../common/problems/problem.js'
-import { type Advice, EXIT, type ExitCode } from '../advice/advice.js'
 import type { NextStep } from '../error-report.js'
-import { nextSteps, renderWarning } from '../error-report.js'
+import { type Advice, nextSteps, renderWarning } from '../error-report.js'
+import { EXIT, type ExitCode } from '../exit-codes.js'
 import type { Situation } from './situation.js'
 
 /**

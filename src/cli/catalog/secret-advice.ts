@@ -7,7 +7,7 @@ import type {
   VersionLabel,
 } from '../../common/problems/store.js'
 import { isPlainId } from '../../common/schemas.js'
-import type { Advice } from '../advice/advice.js'
+import type { Advice } from '../error-report.js'
 import { wordsOfFailure } from './aws.js'
 import { awsCliAdvice } from './command-words.js'
 import type { Words } from './row.js'

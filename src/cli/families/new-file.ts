@@ -16,8 +16,8 @@ import { parseSettings, type SettingsText } from '../../family/settings.js'
 import { faultOf } from '../../host/files/file-error.js'
 import { probeFolderOf, writeAtomically } from '../../host/files/write-atomically.js'
 import { formatStoreForm } from '../../store/store-form.js'
-import type { Advice } from '../advice/advice.js'
-import { commandWithFile } from '../advice/command-line.js'
+import { commandWithFile } from '../command-line.js'
+import type { Advice } from '../error-report.js'
 
 export interface NewFamily {
   readonly name: string

@@ -10,13 +10,13 @@ import type { Settings } from '../../family/settings.js'
 import type { RotationState } from '../../rotation/history/state.js'
 import { type Summary, summarize } from '../../rotation/history/summary.js'
 import { journalPath } from '../../rotation/journal/journal-directory.js'
-import { EXIT, type ExitCode } from '../advice/advice.js'
-import { documentOf, type RotationDocument, reportOfProblem } from '../advice/advise.js'
+import { documentOf, errorOf, type RotationDocument } from '../advice/advise.js'
 import { exitCodeOfRotation } from '../advice/exit-code.js'
 import { renderError } from '../error-report.js'
+import { EXIT, type ExitCode } from '../exit-codes.js'
 import { leaveOnInterrupt, stopOnInterrupt } from '../interrupts.js'
 import type { Output } from '../output.js'
-import { type Display, openDisplay } from '../tasks/index.js'
+import { type Display, openDisplay } from '../tasks/display.js'
 import { noteWorkDone } from '../terminal/output.js'
 import { terminalHost } from '../terminal-host.js'
 import { type NotDueDocument, notDueDocument } from '../views/not-due.js'
@@ -137,7 +137,7 @@ export class RunFollower {
     const [screen, state] = [this.#screen, this.#state]
     this.#display.release()
     if (state === null) {
-      const error = reportOfProblem({ code: 'INTERRUPTED', reason: 'before-changes' }, screen.line)
+      const error = errorOf({ code: 'INTERRUPTED', reason: 'before-changes' }, screen.line)
       this.#listeners.endNow({ error }, EXIT.interrupted)
       screen.logError(error)
       return process.exit(EXIT.interrupted)
@@ -189,7 +189,7 @@ export const watchRotation = async (output: Output, settings: Settings, choice: 
   }
   leaveOnInterrupt(() => {
     display.release()
-    output.logError(reportOfProblem({ code: 'INTERRUPTED', reason: 'watching' }, output.line))
+    output.logError(errorOf({ code: 'INTERRUPTED', reason: 'watching' }, output.line))
     process.exit(EXIT.interrupted)
   })
   await openFamily(settings, { ...terminal, emit })

@@ -5,13 +5,13 @@ import type { Notification } from '../../notifications/receiver.js'
 import type { RotationState } from '../../rotation/history/state.js'
 import { summarize } from '../../rotation/history/summary.js'
 import type { Entry } from '../../rotation/journal/events.js'
-import { EXIT } from '../advice/advice.js'
 import { documentOf, type RotationDocument } from '../advice/advise.js'
-import type { CommandLine } from '../advice/command-line.js'
 import { forOthers } from '../advice/for-others.js'
+import type { CommandLine } from '../command-line.js'
 import type { ErrorReport } from '../error-report.js'
+import { EXIT } from '../exit-codes.js'
+import { describeRequest } from '../views/events.js'
 import { headlineOfRotation } from '../views/rotation.js'
-import { describeRequest } from './notices.js'
 
 /** What a command prints with `--json`. */
 export type FinalDocument = RotationDocument | { readonly error: ErrorReport }
@@ -67,36 +67,25 @@ export class Notifier {
 
   end(original: FinalDocument, exitCode: number): void {
     const document = forOthers(original)
-    const { error } = document
-    const outcome =
-      'outcome' in document ? document.outcome : exitCode === EXIT.unexpected ? 'failed' : 'refused'
-    // A secret that can't be fetched exits with 2 as well, but it can happen to a job that used to
-    // work.
-    const isMistyped = exitCode === EXIT.usage && !error?.code.startsWith('SECRET_')
-    const isKnownToOperator =
-      isMistyped || exitCode === EXIT.interrupted || error?.code === 'DECLINED'
-    const hadEndedBefore =
-      (outcome === 'completed' || outcome === 'rolled-back') && !this.#ownsRecord
-    if ((isKnownToOperator && !this.sender.isDue) || hadEndedBefore) return
+    const outcome = outcomeOf(document, exitCode)
+    const hasEnded = outcome === 'completed' || outcome === 'rolled-back'
+    if (hasEnded && !this.#ownsRecord) return
+    if (isKnownToOperator(document.error, exitCode) && !this.sender.isDue) return
 
+    const { error } = document
     const problem = error?.message.split('\n')[0]
-    const headline = 'outcome' in document ? headlineOfRotation(document) : `Error: ${problem}`
     const isBehind = outcome === 'refused' && error?.code === 'CLUSTERS_BEHIND'
     const hasIssues = exitCode === EXIT.issues && !isBehind
-    const issue = hasIssues ? `. With issues: ${problem}` : ''
     const isDown = outcome === 'paused' && this.#ranBeforeChange
-    const down = isDown ? '. Applications that --before-change stopped are still down' : ''
-    const command = error?.next.find((next) => next.command !== null)
-    const next = command === undefined ? '' : `. ${command.text}: ${command.command}`
-    const event = isBehind ? 'behind' : outcome
-    this.#notify(
-      hasIssues ? `${event}-with-issues` : event,
-      `${headline}${issue}${down}${next}`,
-      document,
-      {
-        exitCode,
-      },
-    )
+    const next = error?.next.find(({ command }) => command !== null)
+    const sentences = [
+      'outcome' in document ? headlineOfRotation(document) : `Error: ${problem}`,
+      hasIssues && `With issues: ${problem}`,
+      isDown && 'Applications that --before-change stopped are still down',
+      next && `${next.text}: ${next.command}`,
+    ]
+    const event = `${isBehind ? 'behind' : outcome}${hasIssues ? '-with-issues' : ''}`
+    this.#notify(event, sentences.filter(Boolean).join('. '), document, { exitCode })
   }
 
   #notify(event: string, text: string, document: FinalDocument, more: object = {}): void {
@@ -115,4 +104,17 @@ export class Notifier {
     const sender = `${program}${family === null ? '' : ` ${family}`} on ${host}`
     this.send({ ...heading, text: `${sender}: ${text}`, ...facts, family, ...more })
   }
+}
+
+const outcomeOf = (document: FinalDocument, exitCode: number): string => {
+  if ('outcome' in document) return document.outcome
+  return exitCode === EXIT.unexpected ? 'failed' : 'refused'
+}
+
+/** Whether the person who typed the command has caused this ending. */
+const isKnownToOperator = (error: ErrorReport | null, exitCode: number): boolean => {
+  // A secret that can't be fetched exits with 2 as well, but it can happen to a job that used to
+  // work.
+  const isMistyped = exitCode === EXIT.usage && !error?.code.startsWith('SECRET_')
+  return isMistyped || exitCode === EXIT.interrupted || error?.code === 'DECLINED'
 }

@@ -2,7 +2,7 @@ import type { ListrTask } from 'listr2'
 import { printable } from '../../common/printable.js'
 import { counted, formatDuration } from '../../common/text.js'
 import type { RotationStep } from '../../rotation/journal/events.js'
-import { WAITS } from '../progress/notices.js'
+import { WAITS } from '../views/events.js'
 import type { Step, TargetProgress } from './step.js'
 
 // The engine does the work. These tasks only wait for its steps, and say how each one ended.

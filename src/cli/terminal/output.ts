@@ -1,6 +1,6 @@
 import { closeSync } from 'node:fs'
 import { isatty } from 'node:tty'
-import { EXIT } from '../advice/advice.js'
+import { EXIT } from '../exit-codes.js'
 import { widthOf } from './style.js'
 
 /** The first write error of each stream. */

@@ -6,11 +6,11 @@ import { counted, formatList } from '../../common/text.js'
 import type { Checked, CheckGroup, Diagnosis } from '../../doctor/run-checks.js'
 import { SETTINGS, type Settings } from '../../family/settings.js'
 import { formatStoreForm } from '../../store/store-form.js'
-import type { FlagChanges } from '../advice/advice.js'
-import { type Advice, advise, errorOf } from '../advice/advise.js'
-import { type CommandLine, formatCommand } from '../advice/command-line.js'
+import { advise, errorOf } from '../advice/advise.js'
 import { formatUtility, wordsOfCheck } from '../catalog/findings.js'
-import { type NextStep, nextSteps, renderNext } from '../error-report.js'
+import type { FlagChanges } from '../command-line.js'
+import { type CommandLine, formatCommand } from '../command-line.js'
+import { type ErrorReport, type NextStep, nextSteps, renderNext } from '../error-report.js'
 import { marks, paint, widthOf } from '../terminal/style.js'
 import { renderLocations } from './plan.js'
 
@@ -39,17 +39,15 @@ const explainCheck = (
   line: CommandLine,
 ): Pick<WordedCheck, 'message' | 'next' | 'code'> => {
   const start = { ...line, command: 'rotate start' }
-  if (check.code === 'PLAN_STOPPED') return withoutExitCode(advise(check.summary, start) as Advice)
+  if (check.code === 'PLAN_STOPPED') return advise(check.summary, start) as ErrorReport
   if (check.code === 'PROBLEM' && isRotationProblem(check.problem))
-    return withoutExitCode(errorOf(check.problem, start))
+    return errorOf(check.problem, start)
   const [message, ...advice] = wordsOfCheck(check, start)
   const next = nextSteps(advice, (flags) => commandWith(flags, line))
   return check.code === 'PROBLEM'
     ? { message, next, code: codeOf(check.problem) }
     : { message, next }
 }
-
-const withoutExitCode = ({ message, next, code }: Advice) => ({ message, next, code })
 
 /** Advice to change a flag repeats doctor if doctor has that flag. */
 const commandWith = (flags: FlagChanges, line: CommandLine): string => {

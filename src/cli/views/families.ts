@@ -3,8 +3,8 @@ import { cutShort } from '../../common/text.js'
 import type { DueStatus } from '../../family/actions/due.js'
 import { clusterIdsIn, userKeysIn } from '../../family/members.js'
 import type { Settings } from '../../family/settings.js'
-import { reportOfProblem } from '../advice/advise.js'
-import { type CommandLine, commandWithFile } from '../advice/command-line.js'
+import { errorOf } from '../advice/advise.js'
+import { type CommandLine, commandWithFile } from '../command-line.js'
 import { type NextStep, renderNext } from '../error-report.js'
 import type { NewFamily } from '../families/new-file.js'
 import { marks, paint } from '../terminal/style.js'
@@ -39,7 +39,7 @@ export const listedFamily = (
   const { name = '' } = settings
   const family = { name, clusterIds: clusterIdsIn(settings), users: userKeysIn(settings) }
   if (status instanceof LockstepError) {
-    const error = reportOfProblem(status.problem, { ...line, command: 'doctor', family: name })
+    const error = errorOf(status.problem, { ...line, command: 'doctor', family: name })
     const text = `Can't tell whether ${name} is due: ${error.message.split('\n')[0]}. Check it`
     const next = [{ text, command: commandWithFile(`doctor ${name}`, path) }]
     return { ...family, changedAt: null, dueAt: null, open: [], due: null, next, error }

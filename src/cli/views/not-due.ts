@@ -1,8 +1,8 @@
 import type { NotDue } from '../../family/actions/due.js'
 import { userKeysIn } from '../../family/members.js'
 import type { Settings } from '../../family/settings.js'
-import { reportOfProblem } from '../advice/advise.js'
-import type { CommandLine } from '../advice/command-line.js'
+import { errorOf } from '../advice/advise.js'
+import type { CommandLine } from '../command-line.js'
 
 /** It has the keys of a rotation, so that a script needs no second case. */
 export type NotDueDocument = ReturnType<typeof notDueDocument>
@@ -27,5 +27,5 @@ export const notDueDocument = (result: NotDue, settings: Settings, line: Command
   skipped: [],
   behind: result.behind,
   rollback: { possible: null, reason: 'not-checked' },
-  error: result.problem && reportOfProblem(result.problem, line),
+  error: result.problem && errorOf(result.problem, line),
 })

@@ -2,8 +2,8 @@ import { type RotationStatus, unverifiedNotice } from '../../family/actions/stat
 import type { Settings } from '../../family/settings.js'
 import { journalFieldsOf } from '../../report/journal-text.js'
 import { hasRun } from '../../rotation/history/state.js'
-import { type CommandLine, formatCommand } from '../advice/command-line.js'
 import { formatNotice } from '../catalog/catalog.js'
+import { type CommandLine, formatCommand } from '../command-line.js'
 
 /** What `rotate status` says first: why the store doesn't confirm all of the journal. */
 export const renderDoubts = (status: RotationStatus, settings: Settings, line: CommandLine) => {

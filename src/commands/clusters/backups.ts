@@ -1,4 +1,4 @@
-import { EXIT } from '../../cli/advice/advice.js'
+import { EXIT } from '../../cli/exit-codes.js'
 import { FamilyCommand } from '../../cli/family-command.js'
 import { awsFlags, familyArg, fileFlag, rotationFlag } from '../../cli/flags.js'
 import { renderBackups, renderProblems } from '../../cli/views/clusters.js'

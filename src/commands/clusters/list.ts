@@ -1,6 +1,6 @@
 import { existsSync } from 'node:fs'
-import { EXIT } from '../../cli/advice/advice.js'
-import { formatCommand } from '../../cli/advice/command-line.js'
+import { formatCommand } from '../../cli/command-line.js'
+import { EXIT } from '../../cli/exit-codes.js'
 import { FamilyCommand } from '../../cli/family-command.js'
 import { awsFlags, verboseFlag } from '../../cli/flags.js'
 import { renderClusters, renderProblems, renderSearched } from '../../cli/views/clusters.js'

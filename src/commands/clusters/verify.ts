@@ -1,6 +1,6 @@
 import { Args } from '@oclif/core'
-import { EXIT } from '../../cli/advice/advice.js'
-import { formatCommand } from '../../cli/advice/command-line.js'
+import { formatCommand } from '../../cli/command-line.js'
+import { EXIT } from '../../cli/exit-codes.js'
 import { FamilyCommand } from '../../cli/family-command.js'
 import { awsFlags, fileFlag } from '../../cli/flags.js'
 import { terminalHost } from '../../cli/terminal-host.js'

@@ -1,6 +1,6 @@
 import { Flags } from '@oclif/core'
 import pLimit from 'p-limit'
-import { EXIT } from '../../cli/advice/advice.js'
+import { EXIT } from '../../cli/exit-codes.js'
 import { FamilyCommand } from '../../cli/family-command.js'
 import { fileFlag } from '../../cli/flags.js'
 import { terminalHost } from '../../cli/terminal-host.js'

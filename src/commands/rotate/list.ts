@@ -1,6 +1,6 @@
-import { EXIT } from '../../cli/advice/advice.js'
-import { reportOfProblem } from '../../cli/advice/advise.js'
+import { errorOf } from '../../cli/advice/advise.js'
 import { renderWarning } from '../../cli/error-report.js'
+import { EXIT } from '../../cli/exit-codes.js'
 import { FamilyCommand } from '../../cli/family-command.js'
 import { paint } from '../../cli/terminal/style.js'
 import { renderTable } from '../../cli/terminal/table.js'
@@ -19,7 +19,7 @@ export default class RotateList extends FamilyCommand {
     const rotations = list.rotations.map(briefOf)
     const unreadable = list.unreadable.map(({ rotationId, problem }) => ({
       rotationId,
-      error: reportOfProblem(problem, this.line),
+      error: errorOf(problem, this.line),
     }))
     if (rotations.length + unreadable.length === 0) this.log('No rotation has run on this host.')
     if (rotations.length > 0) {

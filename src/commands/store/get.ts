@@ -1,6 +1,6 @@
 import { Flags } from '@oclif/core'
-import { formatCommand } from '../../cli/advice/command-line.js'
 import { formatNotice } from '../../cli/catalog/catalog.js'
+import { formatCommand } from '../../cli/command-line.js'
 import { FamilyCommand } from '../../cli/family-command.js'
 import * as shared from '../../cli/flags.js'
 import { noteWorkDone } from '../../cli/terminal/output.js'

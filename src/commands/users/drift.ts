@@ -1,7 +1,7 @@
-import { EXIT } from '../../cli/advice/advice.js'
-import { formatCommand } from '../../cli/advice/command-line.js'
 import { explainDifference, passwordStep, reportProblems } from '../../cli/advice/users-commands.js'
-import { renderNext } from '../../cli/error-report.js'
+import { formatCommand } from '../../cli/command-line.js'
+import { type ErrorReport, renderNext } from '../../cli/error-report.js'
+import { EXIT } from '../../cli/exit-codes.js'
 import { FamilyCommand } from '../../cli/family-command.js'
 import { clusterFlags, familyArg, hsmFlags, lockoutFlag, utilityFlag } from '../../cli/flags.js'
 import { paint } from '../../cli/terminal/style.js'
@@ -41,14 +41,7 @@ Needs no login, so it doesn't compare passwords.`
     if (found.length > 0) process.exitCode = EXIT.issues
 
     if (lists.length > 0) {
-      const shown = verbose ? differences : differences.slice(0, SHOWN)
-      for (const { message, next } of shown)
-        this.log([paint('warning', message), ...renderNext(next)].join('\n'))
-      if (shown.length < found.length) {
-        this.log(
-          `See ${found.length - SHOWN} more:\n  ${formatCommand(this.line, 'users drift', { verbose: true })}`,
-        )
-      }
+      this.#show(differences, verbose)
       if (found.length === 0) this.log(renderNoDrift(visited))
       if (verbose || problems.length > 0)
         this.log(renderClusters(visited, formatUserCount, verbose).join('\n'))
@@ -56,5 +49,14 @@ Needs no login, so it doesn't compare passwords.`
       this.log(renderNext([passwordStep(count, { differences: found, lists }, context)]).join('\n'))
     }
     return { differences, passwordsCompared: false, error: reportProblems(problems, this.output) }
+  }
+
+  #show(differences: readonly Omit<ErrorReport, 'code'>[], verbose: boolean): void {
+    const shown = verbose ? differences : differences.slice(0, SHOWN)
+    for (const { message, next } of shown)
+      this.log([paint('warning', message), ...renderNext(next)].join('\n'))
+    if (shown.length === differences.length) return
+    const command = formatCommand(this.line, 'users drift', { verbose: true })
+    this.log(`See ${differences.length - SHOWN} more:\n  ${command}`)
   }
 }

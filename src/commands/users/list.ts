@@ -1,5 +1,5 @@
-import { formatCommand } from '../../cli/advice/command-line.js'
 import { reportProblems } from '../../cli/advice/users-commands.js'
+import { formatCommand } from '../../cli/command-line.js'
 import { FamilyCommand } from '../../cli/family-command.js'
 import { clusterFlags, familyArg, hsmFlags, utilityFlag } from '../../cli/flags.js'
 import { countHsms, formatUserCount, renderClusters, renderUsers } from '../../cli/views/users.js'

@@ -1,9 +1,9 @@
 import { Flags } from '@oclif/core'
-import { EXIT } from '../../cli/advice/advice.js'
-import { reportOfProblem } from '../../cli/advice/advise.js'
-import { formatCommand } from '../../cli/advice/command-line.js'
+import { errorOf } from '../../cli/advice/advise.js'
 import { explainObstacles, verifyStep } from '../../cli/advice/users-commands.js'
+import { formatCommand } from '../../cli/command-line.js'
 import { renderNext } from '../../cli/error-report.js'
+import { EXIT } from '../../cli/exit-codes.js'
 import { FamilyCommand } from '../../cli/family-command.js'
 import * as shared from '../../cli/flags.js'
 import { stopOnInterrupt } from '../../cli/interrupts.js'
@@ -96,7 +96,7 @@ It doesn't verify the password or update the store.`
     const { output } = this
     const [terminal, stop] = [terminalHost(output), sharedAbortController()]
     const exitNow = () => {
-      this.logError(reportOfProblem({ code: 'INTERRUPTED', reason: 'replicating' }, this.line))
+      this.logError(errorOf({ code: 'INTERRUPTED', reason: 'replicating' }, this.line))
       process.exit(EXIT.issues)
     }
     const emit = (event: HostEvent) => {

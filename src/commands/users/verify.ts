@@ -1,7 +1,7 @@
 import { Flags } from '@oclif/core'
-import { EXIT } from '../../cli/advice/advice.js'
 import { adviseOnVerdicts, reportProblems } from '../../cli/advice/users-commands.js'
 import { renderNext } from '../../cli/error-report.js'
+import { EXIT } from '../../cli/exit-codes.js'
 import { FamilyCommand } from '../../cli/family-command.js'
 import * as shared from '../../cli/flags.js'
 import { loginOf, renderVerdicts } from '../../cli/views/users.js'

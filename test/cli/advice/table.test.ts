@@ -1,8 +1,8 @@
 import { expect, test } from '@jest/globals'
 import { type Command, Parser } from '@oclif/core'
 import { advise } from '../../../src/cli/advice/advise.js'
-import type { CommandLine } from '../../../src/cli/advice/command-line.js'
 import { ROTATION_ROWS } from '../../../src/cli/catalog/catalog.js'
+import type { CommandLine } from '../../../src/cli/command-line.js'
 import type { Problem } from '../../../src/common/problems/problem.js'
 import { lineOf } from '../../helpers/command-line.js'
 import {

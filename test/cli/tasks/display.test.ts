@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals'
-import { openDisplay } from '../../../src/cli/tasks/index.js'
+import { openDisplay } from '../../../src/cli/tasks/display.js'
 import type { UserKey } from '../../../src/common/hsm-user.js'
 import { applyEntry, type RotationState } from '../../../src/rotation/history/state.js'
 import type { RotationEvent } from '../../../src/rotation/journal/events.js'

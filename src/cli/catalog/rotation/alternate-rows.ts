@@ -4,10 +4,10 @@ import type { AlternateProblem, UnsharedKey } from '../../../common/problems/rot
 import { counted, cutShort, shellWord } from '../../../common/text.js'
 import { programPath } from '../../../hsm/installed-config.js'
 import { formatWhere } from '../../../hsm/target.js'
-import { storeGet } from '../../advice/applications.js'
 import type { NextStep } from '../../error-report.js'
 import { type RotationRows, step } from '../row.js'
 import type { Situation } from '../situation.js'
+import { storeGet } from '../store-get.js'
 
 /** For more keys of one owner and cluster, the advice is a loop. */
 const MAX_COMMANDS = 3

@@ -4,7 +4,7 @@ import type { Owner } from '../../../common/owner.js'
 import type { RunProblem } from '../../../common/problems/rotation.js'
 import { cutShort, formatTime } from '../../../common/text.js'
 import type { Summary } from '../../../rotation/history/summary.js'
-import { EXIT } from '../../advice/advice.js'
+import { EXIT } from '../../exit-codes.js'
 import { type RotationRows, step } from '../row.js'
 import type { Situation } from '../situation.js'
 

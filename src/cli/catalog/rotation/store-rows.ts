@@ -1,8 +1,8 @@
 import { sameName } from '../../../common/hsm-user.js'
 import type { RecordProblem } from '../../../common/problems/rotation.js'
 import { cutShort, formatTime, truncate } from '../../../common/text.js'
-import { EXIT } from '../../advice/advice.js'
-import { formatCommand } from '../../advice/command-line.js'
+import { formatCommand } from '../../command-line.js'
+import { EXIT } from '../../exit-codes.js'
 import { type RotationRows, step } from '../row.js'
 import type { Situation } from '../situation.js'
 

@@ -1,7 +1,6 @@
 import type { Command } from '@oclif/core'
-import { shellWord } from '../../common/text.js'
-import { FAMILIES_FILE } from '../../family/file/read-families.js'
-import type { FlagChanges } from './advice.js'
+import { shellWord } from '../common/text.js'
+import { FAMILIES_FILE } from '../family/file/read-families.js'
 
 /** A flag as it was typed, by its long name. A switch has no value. */
 export interface TypedFlag {
@@ -19,6 +18,9 @@ export interface CommandLine {
   /** The flags that a command declares. */
   flagsOf(command: string): Command.Cached['flags']
 }
+
+/** By flag: the values that replace the typed ones, `true` for a switch, or `false` to drop it. */
+export type FlagChanges = Readonly<Record<string, string | readonly string[] | boolean>>
 
 /** For words outside any command. */
 export const NO_LINE: CommandLine = { command: '', family: null, flags: [], flagsOf: () => ({}) }
