@@ -73,7 +73,7 @@ export abstract class FamilyCommand extends BaseCommand {
       file: this.given['file'] as string | undefined,
       env: this.output.env,
     })
-    this.hideVariables(file.families.flatMap(({ settings }) => secretVariablesOf(settings)))
+    this.hideVariables(file.secretVariables)
     return file
   }
 

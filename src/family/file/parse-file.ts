@@ -16,6 +16,8 @@ export interface FamilyText {
   readonly name: string
   readonly line: number
   readonly text: SettingsText
+  /** The file's defaults, also those that the family overrides. */
+  readonly defaults: SettingsText
 }
 
 /**
@@ -49,6 +51,7 @@ export const parseFamiliesFile = (path: string, text: string): readonly FamilyTe
     name,
     line: lineOf(['families', name]),
     text: { ...content.defaults, ...own },
+    defaults: content.defaults ?? {},
   }))
 }
 

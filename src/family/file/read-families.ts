@@ -4,7 +4,7 @@ import { LockstepError } from '../../common/errors.js'
 import { readText } from '../../host/files/decode-text.js'
 import { faultOf } from '../../host/files/file-error.js'
 import { readSettingsFile } from '../../host/files/settings-file.js'
-import { clusterIdsIn, PASSPHRASE_VARIABLE } from '../members.js'
+import { clusterIdsIn, PASSPHRASE_VARIABLE, secretVariablesOf } from '../members.js'
 import { parseSettings, type Settings, type SettingsText } from '../settings.js'
 import { parseFamiliesFile } from './parse-file.js'
 
@@ -27,6 +27,8 @@ export interface FamiliesFile {
   readonly path: string
   /** The settings include the file's defaults, and their paths are absolute. */
   readonly families: readonly { readonly line: number; readonly settings: NamedSettings }[]
+  /** Every variable that the file names for a secret, also in a setting that is overridden. */
+  readonly secretVariables: readonly string[]
 }
 
 /** The settings of a family in a file. */
@@ -41,11 +43,15 @@ export const readFamilies = async (options: FileOptions = {}): Promise<FamiliesF
   const { file, env = process.env } = options
   const path = file ?? FAMILIES_FILE
   const folder = dirname(resolve(path))
-  const families = parseFamiliesFile(path, await readFile(file)).map(({ name, line, text }) => ({
+  const written = parseFamiliesFile(path, await readFile(file))
+  const families = written.map(({ name, line, text }) => ({
     line,
     settings: { ...parseSettings(belowEnvironment(text, env), { folder }), name },
   }))
-  return { path, families }
+  const variables = written
+    .flatMap(({ text, defaults }) => [text, defaults])
+    .flatMap((text) => secretVariablesOf(parseSettings(text)))
+  return { path, families, secretVariables: [...new Set(variables)] }
 }
 
 const readFile = async (file: string | undefined): Promise<string> => {
