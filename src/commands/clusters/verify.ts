@@ -59,9 +59,9 @@ export default class ClustersVerify extends FamilyCommand {
     }
   }
 
-  /** The first word is a family unless it's a cluster. Further clusters are added to it. */
+  /** The first word may be a family. Further clusters are added to it. */
   async #settingsFor([first = '', ...others]: readonly string[]) {
-    const isName = FAMILY_NAME.test(first) && readClusterRef(first) === null
+    const isName = await this.#namesFamily(first)
     const parseCluster = (text: string) => parse.cluster(text, { setting: '' })
     const settings = await this.readSettings(isName ? first : undefined).catch((error: unknown) => {
       // Without a family of that name, it's a mistyped ID.
@@ -72,5 +72,14 @@ export default class ClustersVerify extends FamilyCommand {
     const typed = (isName ? others : [first, ...others]).map(parseCluster)
     const [source, ...destinations] = [...clustersOf(settings), ...typed]
     return { ...settings, ...(source && { source }), destinations }
+  }
+
+  /**
+   * A word that could be a cluster's ID is one, unless `lockstep.yaml` has a family of that name.
+   */
+  async #namesFamily(word: string): Promise<boolean> {
+    if (readClusterRef(word) === null) return FAMILY_NAME.test(word)
+    const file = await this.readFamilies().catch(() => null)
+    return file?.families.some(({ settings }) => settings.name === word) ?? false
   }
 }
