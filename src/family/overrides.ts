@@ -9,12 +9,14 @@ import type { ForCluster, ForUser } from './values.js'
  * users, since each try would be a failed login.
  */
 export const withOverrides = (family: Settings, overrides: Settings): Settings => {
-  const hasOwnAdmins = (overrides.admins ?? []).every((admin) => isFamilyAdmin(family, admin))
+  const admins = merge(family.admins, overrides.admins, clusterOf)
+  // A family that names no admin has its passwords for whichever is named later.
+  const hasOwnAdmins = family.admins === undefined || areSameAdmins(family.admins, admins ?? [])
   const ofAdmins = <Value>(own?: readonly ForCluster<Value>[]) => (hasOwnAdmins ? own : undefined)
   const ofUsers = <Form extends NewPasswordForm>(own?: readonly ForUser<Form>[]) =>
     own?.filter((password) => appliesTo(overrides.users, password, family))
   const lists = {
-    admins: merge(family.admins, overrides.admins, clusterOf),
+    admins,
     adminPasswords: merge(ofAdmins(family.adminPasswords), overrides.adminPasswords, clusterOf),
     adminMfa: merge(ofAdmins(family.adminMfa), overrides.adminMfa, clusterOf),
     newPasswords: merge(ofUsers(family.newPasswords), overrides.newPasswords, userOf),
@@ -49,10 +51,16 @@ const merge = <Item>(
   return merged.length === 0 ? undefined : merged
 }
 
-/** A family that names no admin has its passwords for whichever is named later. */
-const isFamilyAdmin = ({ admins }: Settings, admin: ForCluster<HsmUserRef>): boolean =>
-  admins?.some((own) => clusterOf(own) === clusterOf(admin) && sameUser(own.value, admin.value)) ??
-  true
+type Admins = readonly ForCluster<HsmUserRef>[]
+
+/** If a cluster's own admin is left out, the common admin would get that cluster's password. */
+const areSameAdmins = (own: Admins, merged: Admins): boolean =>
+  own.length === merged.length &&
+  merged.every((admin) =>
+    own.some(
+      (other) => clusterOf(other) === clusterOf(admin) && sameUser(other.value, admin.value),
+    ),
+  )
 
 /** @param users those that replace the family's, if any do */
 const appliesTo = (
