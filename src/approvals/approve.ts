@@ -1,3 +1,4 @@
+import { existsSync } from 'node:fs'
 import { readdir } from 'node:fs/promises'
 import { join } from 'node:path'
 import * as z from 'zod'
@@ -46,7 +47,8 @@ const checkRequest = (folder: string, now: Date): SigningRequest => {
       return readInFolder(folder, file, MAX_FILE_BYTES)
     } catch (error) {
       const fault = faultOf(error)
-      throw new LockstepError({ code: 'REQUEST_UNREADABLE', folder, file, fault, inside: [] })
+      const facts = { folder: existsSync(folder) ? folder : null, file, fault, inside: [] }
+      throw new LockstepError({ code: 'REQUEST_UNREADABLE', ...facts })
     }
   }
   const text = String(read('REQUEST.txt'))

@@ -33,4 +33,6 @@ const isReadable = ({ name, value }: TypedFlag, flag?: Interfaces.FlagInput[stri
 }
 
 const hideUnset = (value: string, env: NodeJS.ProcessEnv): string =>
-  value.replace(/(?<=^(?:[^=]*=)?env:)\w+$/, (name) => (Object.hasOwn(env, name) ? name : 'NAME'))
+  value.replace(/(?<=^(?:[^=]*=|webhook:)?env:)\w+$/, (name) =>
+    Object.hasOwn(env, name) ? name : 'NAME',
+  )

@@ -1,3 +1,4 @@
+import { existsSync } from 'node:fs'
 import { Args, Flags } from '@oclif/core'
 import { readRequest, signRequest } from '../approvals/approve.js'
 import { codeOf, describeEffect, formatFacts } from '../approvals/signing-request.js'
@@ -35,8 +36,8 @@ export default class Approve extends FamilyCommand {
 
   async run(): Promise<{ path: string; name: string; signature: string }> {
     const { args, flags } = await this.parse(Approve)
-    // Printed commands repeat the argument.
-    this.line = { ...this.line, family: args.dir }
+    // Printed commands repeat the argument, unless it may be a misplaced password.
+    this.line = { ...this.line, family: existsSync(args.dir) ? args.dir : 'DIR' }
     this.requireFlags(flags, 'as', 'key')
     const { as: name, key } = flags
     const passphrase = this.readSecretFlag('key-passphrase', flags['key-passphrase'])

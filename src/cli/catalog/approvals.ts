@@ -53,7 +53,9 @@ export const APPROVALS_ROWS: Rows<ApprovalsProblem> = {
   REQUEST_UNREADABLE: usage(
     "The folder isn't a signing request",
     ({ folder, file, fault, inside }, { line }) => [
-      `${folder} isn't a signing request\n${file} ${formatFault(fault)}.`,
+      folder === null
+        ? "that folder doesn't exist"
+        : `${folder} isn't a signing request\n${file} ${formatFault(fault)}.`,
       inside.length === 0 && 'Name the folder that contains REQUEST.txt.',
       ...inside.map((open) => ({
         text: open.request,

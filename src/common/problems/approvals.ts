@@ -43,7 +43,8 @@ export type ApprovalsProblem =
   /** `inside` are the requests that the folder contains, instead of being one. */
   | {
       code: 'REQUEST_UNREADABLE'
-      folder: string
+      /** It's null if nothing has that name, since it may be a misplaced password. */
+      folder: string | null
       file: string
       fault: FileFault
       inside: readonly OpenRequest[]
