@@ -36,6 +36,7 @@ import {
 } from './actions/status.js'
 import { forceUnlock, type UnlockOptions } from './actions/unlock.js'
 import * as users from './actions/users.js'
+import { checkSettings } from './check-settings.js'
 import type { Host } from './host.js'
 import { openContext } from './services/open-services.js'
 import type { Settings } from './settings.js'
@@ -76,8 +77,9 @@ export class Family {
     this.#signIn = signIn
   }
 
-  #open() {
-    return openContext(this.settings, this.#host, this.#signIn)
+  #open(settings = this.settings) {
+    checkSettings(settings)
+    return openContext(settings, this.#host, this.#signIn)
   }
 
   /** Finds out what a rotation would do. It needs no password. */
@@ -190,7 +192,7 @@ export class Family {
   /** Checks this host, its access to AWS, and the connection to every HSM, without a login. */
   async doctor(options: DoctorOptions = {}): Promise<Diagnosis> {
     const settings = { responseTimeoutMs: DOCTOR_TIMEOUT_MS, ...this.settings }
-    return doctor(openContext(settings, this.#host, this.#signIn), options)
+    return doctor(this.#open(settings), options)
   }
 
   /** Returns the least IAM policy that the family's rotations need. */
