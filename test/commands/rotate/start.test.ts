@@ -6,11 +6,18 @@ import { sharedFleet } from '../../helpers/shared-fleet.js'
 import { lockstepOnTerminal } from '../../helpers/terminal.js'
 import { NEW_PASSWORD, type Workplace } from '../../helpers/workplace.js'
 
+const ODD_USER = { type: 'CU', name: 'app_crypto', password: '$uperpass123' }
+
 const families = {
   still: testFamily('still'),
   planned: testFamily('planned'),
   asked: testFamily('asked'),
   grown: testFamily('grown'),
+  lacking: testFamily('lacking', {
+    destinationFields: { users: [{ type: 'CU', name: 'app_crypto', absent: true }] },
+  }),
+  older: testFamily('older', { hsmType: 'hsm1.medium' }),
+  odd: testFamily('odd', { users: [ODD_USER] }),
 }
 const fleet = sharedFleet(families)
 
@@ -114,6 +121,53 @@ test('--plan is refused if an HSM was added since', async () => {
     exitCode: 3,
     json: { error: { code: 'PLAN_OUTDATED' } },
   })
+})
+
+test('--plan keeps --create-missing, so the advice for a missing user works', async () => {
+  const place = await fleet.at('lacking')
+  const { json } = await place.run([
+    'rotate',
+    'plan',
+    ...subject(place),
+    '--create-missing',
+    '--json',
+  ])
+  // This is the plan from before the user was deleted.
+  await place.write('plan.json', JSON.stringify({ plan: { ...json.plan, missing: [] } }))
+  const { error } = (await place.start(['--plan=plan.json'])).json
+  expect(error.code).toBe('USER_MISSING')
+
+  const advised = error.next[0].command.split(' ').slice(1)
+  expect(advised).toEqual(expect.arrayContaining(['--plan', '--create-missing']))
+  expect(await place.run(advised)).toMatchObject({ exitCode: 0 })
+  expect(await place.holds('CU:app_crypto', NEW_PASSWORD)).toEqual([true, true])
+})
+
+test("--utility overrides the plan's", async () => {
+  const place = await fleet.at('older')
+  await place.run([
+    'rotate',
+    'plan',
+    ...subject(place),
+    '--utility=cloudhsm-cli',
+    '--out=plan.json',
+  ])
+  const utilityWith = async (...flags: string[]) =>
+    (await place.start(['--plan=plan.json', '--dry-run', ...flags])).json.plan.utility
+  expect(await utilityWith()).toBe('cloudhsm-cli')
+  expect(await utilityWith('--utility=cmu')).toBe('cmu')
+})
+
+test('passwords that look like variables, and reasons in any script, are taken as they are', async () => {
+  const place = await fleet.at('odd')
+  const env = { OLD: ODD_USER.password, NEW: '$UPERPASS_456' }
+  const [chinese, russian] = ['定期轮换', 'плановая смена']
+  await place.start([`--reason=${chinese}`, '--pause-before=source'], { env })
+  expect(await place.resume([`--reason=${russian}`], { env })).toMatchObject({ exitCode: 0 })
+  expect(await place.holds('CU:app_crypto', env.NEW)).toEqual([true, true])
+  const report = await place.run(['report', '--format=markdown', '--out=-'])
+  expect(report.stdout).toContain(chinese)
+  expect(report.stdout).toContain(russian)
 })
 
 test('neither the journal nor a printed command has the URL of a webhook', async () => {
