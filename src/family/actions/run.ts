@@ -110,8 +110,13 @@ export const readAdmins = async (
   return { names: adminNames(admins), ports: { openApprovals, adminOf } }
 }
 
+type CommonPorts = Pick<
+  RotationPorts,
+  'clock' | 'process' | 'uuid' | 'journals' | 'onEvent' | 'signal' | 'describe'
+>
+
 /** Tells the host that the engine begins, and returns the ports that every run has. */
-export const begin = ({ host, services }: Context) => {
+export const begin = ({ host, services }: Context): CommonPorts => {
   host.emit?.({ type: 'begun' })
   const { clock, process, uuid, journals } = services
   const onEvent: RotationPorts['onEvent'] = (entry, state) =>
