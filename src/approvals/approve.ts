@@ -28,8 +28,8 @@ const MAX_SUGGESTIONS = 5
 
 /**
  * Reads a signing request that can still be signed, and checks that its three files agree.
- * @throws {LockstepError} `REQUEST_UNREADABLE` (exit 2); `REQUEST_CLOSED`, `REQUEST_MODIFIED`,
- *   `REQUEST_EXPIRED` (exit 3)
+ * @throws {LockstepError} `REQUEST_UNREADABLE`; `REQUEST_CLOSED`, `REQUEST_MODIFIED`,
+ *   `REQUEST_EXPIRED`
  */
 export const readRequest = async (folder: string, now: Date): Promise<SigningRequest> => {
   try {
@@ -94,7 +94,7 @@ interface LocalSigner {
 /**
  * Asks, signs, and writes `NAME.sig` to the request's folder.
  * @returns the name as the request spells it, and the path of the signature
- * @throws {LockstepError} `NOT_ASKED`, `DECLINED`, `SIGNER_FAILED`, `REQUEST_UNWRITABLE` (exit 3),
+ * @throws {LockstepError} `NOT_ASKED`, `DECLINED`, `SIGNER_FAILED`, `REQUEST_UNWRITABLE`,
  *   and those of `readPrivateKey`
  */
 export const signRequest = async (folder: string, request: SigningRequest, signer: LocalSigner) => {

@@ -12,7 +12,7 @@ const ENCRYPTED = /BEGIN ENCRYPTED PRIVATE KEY|Proc-Type: 4,ENCRYPTED/
 
 /**
  * @returns PEM, the same for the same key however its file is formatted
- * @throws {LockstepError} `KEY_UNREADABLE`, `KEY_IS_PRIVATE`, `KEY_INVALID` (exit 2)
+ * @throws {LockstepError} `KEY_UNREADABLE`, `KEY_IS_PRIVATE`, `KEY_INVALID`
  */
 export const readPublicKey = async (path: string): Promise<string> => {
   const pem = await readPem(path)
@@ -23,7 +23,7 @@ export const readPublicKey = async (path: string): Promise<string> => {
 
 /**
  * @param askPassphrase called only if the key is encrypted
- * @throws {LockstepError} `KEY_UNREADABLE`, `KEY_IS_PUBLIC`, `KEY_INVALID` (exit 2)
+ * @throws {LockstepError} `KEY_UNREADABLE`, `KEY_IS_PUBLIC`, `KEY_INVALID`
  */
 export const readPrivateKey = async (
   path: string,

@@ -98,7 +98,7 @@ const MAX_ANSWERS = 100
 /**
  * Writes a folder for each signing request into `directory`, and reads the signatures that people
  * add to it.
- * @throws {LockstepError} `REQUEST_UNWRITABLE` (exit 2)
+ * @throws {LockstepError} `REQUEST_UNWRITABLE`
  */
 export const directorySigner = async (directory: string): Promise<DirectorySigner> => {
   const unwritable = (error: unknown): never => {

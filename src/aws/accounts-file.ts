@@ -22,7 +22,7 @@ const Account = z
 
 const AccountsFile = z.strictObject({ accounts: z.array(Account).min(1) })
 
-/** @throws {LockstepError} exit 2: `ACCOUNTS_UNREADABLE`, `BAD_ACCOUNTS`, `BAD_REGION` */
+/** @throws {LockstepError} `ACCOUNTS_UNREADABLE`, `BAD_ACCOUNTS`, `BAD_REGION` */
 export const readAccounts = async (
   file: string,
 ): Promise<(Identity & { regions: RegionName[] })[]> => {

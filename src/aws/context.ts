@@ -25,7 +25,7 @@ export class AwsContext {
   /**
    * Finds the identity and Region for a resource. It ignores `AWS_REGION`, which differs between
    * hosts.
-   * @throws {LockstepError} `REGION_UNKNOWN`, `IDENTITY_UNKNOWN` (exit 2)
+   * @throws {LockstepError} `REGION_UNKNOWN`, `IDENTITY_UNKNOWN`
    */
   async accessTo(resource: AwsResource): Promise<AwsAccess & { readonly region: string }> {
     const source = this.source

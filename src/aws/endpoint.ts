@@ -10,7 +10,7 @@ export type Service = 'cloudhsm_v2' | 'secrets_manager' | 'dynamodb' | 'sns' | '
  * here. The settings' endpoint is meant for CloudHSM, so another service's own endpoint overrides
  * it.
  * Source: AWS SDKs and Tools Reference Guide, "Service-specific endpoints".
- * @throws {LockstepError} `BAD_ENDPOINT_URL` (exit 2)
+ * @throws {LockstepError} `BAD_ENDPOINT_URL`
  */
 export const endpointOf = async (service: Service, access: AwsAccess, env = process.env) => {
   const { endpointUrl } = access
@@ -55,7 +55,7 @@ export const endpointOptions = async (service: Service, access: AwsAccess, env =
   }
 }
 
-/** @throws {LockstepError} `BAD_ENDPOINT_URL` (exit 2) */
+/** @throws {LockstepError} `BAD_ENDPOINT_URL` */
 export const checkEndpoint = (text: string | undefined): string | undefined => {
   if (!text) return undefined
   const url = URL.canParse(text) ? new URL(text) : null

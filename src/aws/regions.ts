@@ -50,7 +50,7 @@ export const isAlwaysEnabled = (region: string): boolean => ALWAYS_ENABLED.test(
 
 /**
  * Accepts any well-formed name, since AWS may have Regions that are newer than lockstep.
- * @throws {LockstepError} `BAD_REGION` (exit 2)
+ * @throws {LockstepError} `BAD_REGION`
  */
 export const parseRegion = (text: string, origin: ValueOrigin): RegionName => {
   if (isRegionName(text)) return text
@@ -73,7 +73,7 @@ export const regionFor = async ({ region, profile, roleArn }: AwsAccess): Promis
 /**
  * The Regions to search if no Region is named: those of the named clusters, and the rest of their
  * partition or `LOCKSTEP_REGIONS`. If no cluster is named, the identities decide the partition.
- * @throws {LockstepError} `BAD_REGION` (exit 2)
+ * @throws {LockstepError} `BAD_REGION`
  */
 export const regionsToSearch = async (
   named: readonly RegionName[],

@@ -25,12 +25,12 @@ interface ConfigFile {
   write(config: ClientConfig): Promise<void>
 }
 
-/** @throws {LockstepError} `CONFIG_UNREADABLE`, `CONFIG_MALFORMED` (exit 2) */
+/** @throws {LockstepError} `CONFIG_UNREADABLE`, `CONFIG_MALFORMED` */
 export const readConfig = async (path: string): Promise<ClientConfig> =>
   parseConfig(path, await readText(path).catch((error) => Promise.reject(unreadable(path, error))))
 
 /**
- * @throws {LockstepError} those of `readConfig`; `OUT_UNWRITABLE` (exit 2) if the file isn't a
+ * @throws {LockstepError} those of `readConfig`; `OUT_UNWRITABLE` if the file isn't a
  *   client config
  */
 export const openConfigFile = async (path: string): Promise<ConfigFile> => {

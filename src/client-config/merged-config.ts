@@ -43,7 +43,7 @@ export interface GeneratedConfig {
 
 /**
  * The merged client config that lists every HSM of the named clones.
- * @throws {LockstepError} exit 3: `CLUSTER_NOT_ACTIVE`, `HSM_NOT_ACTIVE`,
+ * @throws {LockstepError} `CLUSTER_NOT_ACTIVE`, `HSM_NOT_ACTIVE`,
  *   `CONFIG_OF_OTHER_UTILITY`, `DUPLICATE_ADDRESS`, and those of `findCluster`, `checkClones` and
  *   `chooseUtility`
  */

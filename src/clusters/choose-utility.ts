@@ -15,7 +15,7 @@ export type UtilityChoice = UtilityName | 'auto'
 /**
  * `auto` means CMU if all clusters are hsm1.medium, the only type that it supports.
  * Sources: AWS CloudHSM User Guide, `hsm1-to-hsm2-migration` and `cloudhsm_cli-user-replicate`.
- * @throws {LockstepError} exit 3: `HSM_TYPE_NOT_SUPPORTED`
+ * @throws {LockstepError} `HSM_TYPE_NOT_SUPPORTED`
  */
 export const chooseUtility = (
   choice: UtilityChoice,

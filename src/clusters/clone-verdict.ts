@@ -88,7 +88,7 @@ const originDoubts = ({ clusters, backups }: Discovery, cluster: Cluster): Clone
  * Checks that the clusters are clones of the first one.
  * @param unverified what to do if AWS shows neither that they are nor that they aren't
  * @returns warnings
- * @throws {LockstepError} exit 3: `NOT_A_CLONE`, `CLONE_NOT_VERIFIED`
+ * @throws {LockstepError} `NOT_A_CLONE`, `CLONE_NOT_VERIFIED`
  */
 export const checkClones = (
   discovery: Discovery,

@@ -145,7 +145,7 @@ export const activeHsms = (cluster: Cluster): readonly HsmEndpoint[] =>
   })
 
 /**
- * @throws {LockstepError} exit 3: `DUPLICATE_ADDRESS`, which happens if the clusters' networks
+ * @throws {LockstepError} `DUPLICATE_ADDRESS`, which happens if the clusters' networks
  *   overlap
  */
 export const requireDistinctAddresses = (clusters: readonly Cluster[]): void => {

@@ -23,7 +23,7 @@ const STORE_ACTIONS = [
  * The least that a job needs. Sources: AWS Service Authorization Reference (the CloudHSM calls have
  * no resource-level permissions); AWS Secrets Manager User Guide, "Limiting access to specific
  * secrets".
- * @throws {LockstepError} `REGION_UNKNOWN`, `IDENTITY_UNKNOWN` (exit 2)
+ * @throws {LockstepError} `REGION_UNKNOWN`, `IDENTITY_UNKNOWN`
  */
 export const leastPolicy = async (job: Job, family: string | null): Promise<AccessPolicy> => {
   const scope = scopeForClusters(job.scope, job.clusters)

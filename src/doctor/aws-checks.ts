@@ -5,6 +5,8 @@ import { ApiFailure, failureOf } from '../aws/failure.js'
 import type { SignIn } from '../aws/sign-in/credentials.js'
 import { isGap } from '../clusters/discovery/region-problems.js'
 import { groupBy } from '../common/group-by.js'
+import { checkLockTable } from '../locks/dynamodb/lock-table.js'
+import { checkReceivers } from '../notifications/open-receivers.js'
 import { caught, type Finding, failure, type Identity, notChecked, ok, warning } from './finding.js'
 import { type Check, identitiesOf, mainIdentity } from './job.js'
 
@@ -84,7 +86,6 @@ export const checkPermissions: Check = async (_, shared) => {
 
 export const checkLock: Check = async ({ aws, lock, clusters }) => {
   if (lock === null) return []
-  const { checkLockTable } = await import('../locks/dynamodb/lock-table.js')
   const clusterIds = clusters.map(({ clusterId }) => clusterId)
   if (!(await checkLockTable(aws, lock, clusterIds)))
     return [notChecked({ code: 'LOCK_TABLE_NOT_TRIED' })]
@@ -94,7 +95,6 @@ export const checkLock: Check = async ({ aws, lock, clusters }) => {
 /** Sends no notification. A rotation doesn't depend on them, so a problem is only a warning. */
 export const checkNotify: Check = async ({ sources, notifying }) => {
   if (notifying.forms.length === 0) return []
-  const { checkReceivers } = await import('../notifications/open-receivers.js')
   const results = await checkReceivers(sources, notifying)
   const findings = results.map(({ name: receiver, problem }) =>
     problem === null

@@ -1,5 +1,6 @@
 import { existsSync } from 'node:fs'
 import type { ClientConfig } from '../client-config/config-file.js'
+import { readConfig } from '../client-config/config-file.js'
 import type { UtilityName } from '../clusters/choose-utility.js'
 import { LockstepError } from '../common/errors.js'
 
@@ -32,8 +33,7 @@ export const configPath = (utility: UtilityName, env = process.env): string =>
  * This host's client config. Sessions take certificates and other settings from it, but their HSMs
  * from AWS.
  * @returns null if the host has none and no variable names one
- * @throws {LockstepError} `CONFIG_UNREADABLE`, `CONFIG_MALFORMED`, `CONFIG_OF_OTHER_UTILITY` (exit
- *   2)
+ * @throws {LockstepError} `CONFIG_UNREADABLE`, `CONFIG_MALFORMED`, `CONFIG_OF_OTHER_UTILITY`
  */
 export const installedConfig = async <Utility extends UtilityName>(
   utility: Utility,
@@ -41,7 +41,6 @@ export const installedConfig = async <Utility extends UtilityName>(
 ) => {
   const path = configPath(utility, env)
   if (path === LOCATIONS[utility].config && !existsSync(path)) return null
-  const { readConfig } = await import('../client-config/config-file.js')
   const config = await readConfig(path)
   if (config.utility === utility) return config as Extract<ClientConfig, { utility: Utility }>
   throw new LockstepError({

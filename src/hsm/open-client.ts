@@ -1,6 +1,8 @@
 import type { UtilityName } from '../clusters/choose-utility.js'
 import { tryOrNull } from '../common/errors.js'
 import { checkTempFolder } from '../host/folders.js'
+import { cliClient } from './cloudhsm-cli/client.js'
+import { cmuClient } from './cmu/client.js'
 import type { HsmClient } from './hsm-client.js'
 import { removeAbandoned } from './process/session-folder.js'
 import type { Where } from './target.js'
@@ -34,14 +36,12 @@ export const openClient = async (options: ClientOptions): Promise<HsmClient> => 
   const onWaiting = oncePerWait(options.onWaiting)
   void sweepTempFolder()
   if (utility === 'cmu') {
-    const { cmuClient } = await import('./cmu/client.js')
     return cmuClient(env, {
       responseMs,
       connectMs: options.responseTimeoutMs ?? CMU_CONNECT_MS,
       onWaiting,
     })
   }
-  const { cliClient } = await import('./cloudhsm-cli/client.js')
   return cliClient(env, { responseMs, connectMs: responseMs, onWaiting })
 }
 

@@ -17,7 +17,7 @@ export interface HeldLock {
 export interface ClusterLocks {
   /**
    * Locks all clusters or none.
-   * @throws {LockstepError} `LOCKED` (exit 5), which names the holder
+   * @throws {LockstepError} `LOCKED`, which names the holder
    */
   acquire(clusterIds: readonly ClusterId[], rotationId: RotationId | null): Promise<HeldLock>
 }

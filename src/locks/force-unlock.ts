@@ -21,7 +21,7 @@ interface Unlock {
 /**
  * Removes the leases that a killed rotation left in the lock table, and repairs damaged items.
  * @returns the clusters that were unlocked
- * @throws {LockstepError} `LOCKED` (exit 5), `DECLINED`
+ * @throws {LockstepError} `LOCKED`, `DECLINED`
  */
 export const forceUnlock = async (
   finder: LockFinder,

@@ -20,9 +20,9 @@ const EXTENSIONS: Readonly<Record<string, ReportFormat>> = {
 }
 
 /**
- * The format that `--format` names, or else the extension of `--out`.
+ * The format that `format` names, or else the extension of `out`.
  * @param out undefined for stdout
- * @throws {LockstepError} `FORMAT_MISSING` (exit 2)
+ * @throws {LockstepError} `FORMAT_MISSING`
  */
 export const formatOf = (
   format: ReportFormat | undefined,

@@ -11,7 +11,7 @@ import type { PendingRecord, Skipped } from './record/pending-record.js'
 import { findRecords } from './record/record-store.js'
 import { hasSkips } from './record/skips.js'
 
-// The rules of `--due`. Only the store decides, so every host gets the same answer.
+// The rules of `rotateIfDue`. Only the store decides, so every host gets the same answer.
 
 const HOUR_MS = 3_600_000
 
@@ -61,7 +61,7 @@ const dateOf = (version: Version | null, { clusterIds }: Schedule, now: Date): n
   if (!version?.password) return Number.NaN
   const { clusters, rotationId, createdAt, overwrites } = version
   const isOurs = clusters.length > 0
-  // Without a rotation, it's what `--current-password` gave: an old password in a new version.
+  // Without a rotation, it's what `currentPasswords` gave: an old password in a new version.
   const isTyped = rotationId === null && overwrites === undefined
   if (isOurs && (isTyped || !clusters.some((id) => clusterIds.includes(id)))) return Number.NaN
   // A host with a wrong clock must not stop rotations for years.
@@ -114,7 +114,8 @@ const NEED_A_PERSON: readonly Problem['code'][] = [
 ]
 
 /**
- * Why `--due` must leave a rotation as it is, and until when; without an end it waits for a person.
+ * Why `rotateIfDue` must leave a rotation as it is, and until when; without an end it waits for a
+ * person.
  */
 export const heldBack = async (store: Store, record: PendingRecord, now: Date) => {
   const { held, owner } = record

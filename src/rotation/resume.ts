@@ -31,13 +31,13 @@ interface ResumeRequest extends RunOptions {
   readonly record: PendingRecord
   /** What may change, as `settleScope` returned it. */
   readonly scope: Scope
-  /** From `resume --new-password`. They replace the pending passwords. */
+  /** They replace the pending passwords. */
   readonly replacements: ReadonlyMap<UserKey, Secret>
   /** The new password of a user whose pending one was never stored. */
   newPasswordOf(user: UserKey): Promise<Secret | null>
-  /** Whether `--lock` is in use. Then its lease decides whether the previous owner has ended. */
+  /** Whether `lock` is in use. Then its lease decides whether the previous owner has ended. */
   readonly leased: boolean
-  /** A scheduler repeats this run (`--due`), so it decides nothing that is up to a person. */
+  /** A scheduler repeats this run, so it decides nothing that is up to a person. */
   readonly due: boolean
 }
 
@@ -261,7 +261,7 @@ const confirmTakeover = async (
   owner: Owner,
 ): Promise<void> => {
   if (dryRun && !due) return
-  // A job's `--yes` was written long before, by a person who didn't know of this owner.
+  // A job's `confirmed` was written long before, by a person who didn't know of this owner.
   const answer = due ? null : await ports.confirm({ about: 'takeover', owner })
   if (answer === null) throw new LockstepError({ code: 'OWNER_MAY_BE_RUNNING', owner })
   if (!answer) throw new LockstepError({ code: 'DECLINED' })

@@ -61,7 +61,7 @@ interface StartRequest extends PlanRequest, RunOptions, Given {
    * behind.
    */
   readonly familyClusters: readonly ClusterRef[]
-  /** With `--due`. */
+  /** With `rotateIfDue`. */
   readonly schedule?: Schedule | undefined
 }
 
@@ -188,7 +188,7 @@ const begin = async (
   return record
 }
 
-/** With `--no-rollback`, an old password that a target refuses only counts as unknown. */
+/** With `noRollback`, an old password that a target refuses only counts as unknown. */
 const acceptsOld = async (
   run: Run,
   passwords: readonly UserPasswords[],

@@ -15,7 +15,7 @@ const COMMAND_TIMEOUT_MS = 60_000
 const READABLE_BY_OTHERS = 0o044
 
 /**
- * The value of `--to`. It's never the screen, because scrollback and logs would keep the password.
+ * The value of `to`. It's never the screen, because scrollback and logs would keep the password.
  */
 export interface Destination {
   readonly kind: 'file' | 'command'
@@ -127,7 +127,7 @@ const toCommand = async ({ user, password }: Credentials, command: string): Prom
 const toFile = async (password: Secret, name: string, force: boolean): Promise<Notice | null> => {
   const path = absolutePath(name)
   try {
-    // First, so that --force isn't advised for a file that it won't replace.
+    // First, so that `force` isn't advised for a file that it won't replace.
     await requireReplaceable(path, 'secret')
     await writeAtomically(path, password.reveal(), { mode: 0o600, exclusive: !force })
   } catch (error) {

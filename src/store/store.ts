@@ -19,7 +19,7 @@ export interface Version {
    */
   readonly user?: UserKey
   /**
-   * The other one of those two users, so that a command without `--alternate` knows that they share
+   * The other one of those two users, so that a command without `alternate` knows that they share
    * the secret.
    */
   readonly standby?: UserKey

@@ -44,7 +44,7 @@ export interface SyncPlan {
   }[]
 }
 
-/** `origins` are the targets that `--from` names. The first one that has the user is used. */
+/** `origins` are the targets that `from` names. The first one that has the user is used. */
 export interface SyncChoice {
   readonly user: HsmUserRef
   readonly origins: readonly [Target, ...Target[]]
@@ -119,7 +119,7 @@ const obstacleOn = (
 }
 
 /**
- * The targets that `--from` and `--to` name. Without `--to`, all targets are destinations.
+ * The targets that `from` and `to` name. Without `to`, all targets are destinations.
  * @param targets in the order of the merged config, which gives each HSM of CMU its server ID
  * @param problems why other HSMs and clusters can't be used
  * @throws {LockstepError} `BAD_TARGET`, or one of the problems if it concerns them

@@ -1,3 +1,6 @@
+import { createInterface } from 'node:readline/promises'
+import prompt from '@inquirer/confirm'
+import password from '@inquirer/password'
 import { LockstepError } from '../../common/errors.js'
 import { paint, printableOn, widthOf } from './style.js'
 import { wrapLine } from './wrap.js'
@@ -8,22 +11,20 @@ export const hasTerminal = (): boolean =>
 
 /**
  * Asks yes or no. Without a terminal, the answer is no.
- * @throws {LockstepError} `INTERRUPTED` (exit 130)
+ * @throws {LockstepError} `INTERRUPTED`
  */
 export const confirm = async (question: string): Promise<boolean> => {
   if (!hasTerminal()) return false
   if (isDumb()) return /^y/i.test(await ask(`${question} (y/N)`, readLine(false)))
-  const { default: prompt } = await import('@inquirer/confirm')
   return ask(question, (config, context) => prompt({ ...config, default: false }, context))
 }
 
 /**
  * Asks without showing the answer. It needs a terminal.
- * @throws {LockstepError} `INTERRUPTED` (exit 130)
+ * @throws {LockstepError} `INTERRUPTED`
  */
 export const askHidden = async (question: string): Promise<string> => {
   if (isDumb()) return (await ask(question, readLine(true))) || askHidden(question)
-  const { default: password } = await import('@inquirer/password')
   const validate = (answer: string) => answer !== '' || "It can't be empty."
   return ask(question, (config, context) =>
     password({ ...config, toggleMask: false, validate }, context),
@@ -39,7 +40,6 @@ const readLine =
     { message }: { readonly message: string },
     { output, signal }: Context,
   ): Promise<string> => {
-    const { createInterface } = await import('node:readline/promises')
     // With `terminal`, readline takes over the echo, and has no output for it.
     const lines = createInterface({ input: process.stdin, terminal: isHidden })
     output.write(`? ${message} `)

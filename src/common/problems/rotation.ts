@@ -46,7 +46,7 @@ const count = z.int().min(0)
 const stored = z.boolean().optional()
 
 /**
- * A target can't be used. `--skip` continues without it. `where.hsmIds` is empty if only the
+ * A target can't be used. `skip` continues without it. `where.hsmIds` is empty if only the
  * cluster can be named.
  */
 export const TARGET_PROBLEMS = [
@@ -79,7 +79,7 @@ export const unsharedKeySchema = z.strictObject({
   shareWith: text,
 })
 
-/** Only with `--alternate`, or with a secret that was used that way. */
+/** Only with `alternate`, or with a secret that was used that way. */
 export const ALTERNATE_PROBLEMS = [
   /** Only the run that compared the keys has them. */
   at(['KEYS_NOT_SHARED'], { keys: listOf(unsharedKeySchema), count }),
@@ -111,11 +111,11 @@ export const USER_PROBLEMS = [
 
 /** The store doesn't have what the rotation needs, or has what it can't use. */
 export const RECORD_PROBLEMS = [
-  /** A start needs `--current-password`, or `--no-rollback` unless two users alternate. */
+  /** A start needs `currentPasswords`, or `noRollback` unless two users alternate. */
   of(['OLD_PASSWORD_UNKNOWN'], { user, alternate: z.boolean().optional() }),
   of(['NEW_PASSWORD_MISSING'], { user }),
   /**
-   * `version` is `current` or the ID that `--new-password` names, or `old` or `new` during a
+   * `version` is `current` or the ID that `newPasswords` names, or `old` or `new` during a
    * rotation.
    */
   of(['PASSWORD_NOT_IN_STORE'], { user, version: text }),
@@ -132,7 +132,7 @@ export const RECORD_PROBLEMS = [
   of(['RECORD_DAMAGED'], { user, field: text }),
   /**
    * The users and clusters that only the record has, and whether only it or the settings have
-   * `--alternate`.
+   * `alternate`.
    */
   of(['RECORD_DOES_NOT_FIT'], { extra: listOf(text), alternation: z.boolean() }),
   /** The settings don't say what may change, and no person was there to ask. */
@@ -148,7 +148,7 @@ export const RUN_PROBLEMS = [
   of(['CLONE_NOT_LISTED'], { clones: listOf(whereSchema) }),
   of(['BAD_SKIP'], { value: text, known: listOf(text) }),
   of(['EVERYTHING_SKIPPED', 'CONFIRMATION_REQUIRED', 'DECLINED', 'INTERRUPTED', 'NO_ROTATION'], {}),
-  /** `resume --new-password` is too late, or the rotation doesn't set a new password. */
+  /** A resume with `newPasswords` is too late, or the rotation doesn't set a new password. */
   of(['CANNOT_REPLACE_PASSWORD'], {}),
   of(['OWNER_MAY_BE_RUNNING', 'KILLED'], { owner }),
   of(['TAKEN_OVER'], { owner: owner.nullable() }),

@@ -9,7 +9,7 @@ const MAX_BYTES = 16 * 1024 * 1024
 /**
  * Reads settings that the operator didn't name. They can run commands, so they must not be another
  * account's.
- * @throws {LockstepError} `FAMILIES_UNTRUSTED` (exit 2)
+ * @throws {LockstepError} `FAMILIES_UNTRUSTED`
  * @throws {UnusableFile} and the system's own errors
  */
 export const readSettingsFile = (path: string): string => {

@@ -31,7 +31,7 @@ interface Update {
 const TIMEOUTS = { connectionTimeout: 3_000, requestTimeout: 5_000 }
 const STILL_HELD = 'fence = :fence AND attribute_exists(holder)'
 
-/** The table of `--lock`. Its methods throw `LOCK_TABLE` and `LOCK_UNREACHABLE` (exit 3). */
+/** The table of `lock`. Its methods throw `LOCK_TABLE` and `LOCK_UNREACHABLE`. */
 export class LockTable {
   /** `REGION/TABLE` */
   readonly name: string
@@ -47,7 +47,7 @@ export class LockTable {
 
   /**
    * Null if the table has no item for the cluster.
-   * @throws {LockstepError} `LOCK_DAMAGED` (exit 5)
+   * @throws {LockstepError} `LOCK_DAMAGED`
    */
   async get(clusterId: ClusterId): Promise<LockItem | null> {
     const item = await this.inspect(clusterId)
@@ -201,7 +201,7 @@ export class LockTable {
 /**
  * Makes every call that a lock needs. It changes nothing, because fencing tokens start at 1.
  * @returns false if no cluster is named, and a policy allows only the items of certain clusters
- * @throws {LockstepError} `LOCK_TABLE`, `LOCK_UNREACHABLE` (exit 3); `LOCK_DAMAGED` (exit 5)
+ * @throws {LockstepError} `LOCK_TABLE`, `LOCK_UNREACHABLE`; `LOCK_DAMAGED`
  */
 export const checkLockTable = async (
   aws: AwsContext,

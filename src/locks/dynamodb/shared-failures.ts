@@ -24,7 +24,7 @@ const MAX_ATTEMPTS = 100
 
 /**
  * Failed logins in the lock table, in the item of their cluster. The files get a copy for commands
- * without `--lock`.
+ * without `lock`.
  */
 export const sharedFailures = (
   table: Pick<LockTable, 'name' | 'get' | 'setFailedLogins'>,

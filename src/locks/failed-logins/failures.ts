@@ -16,7 +16,7 @@ export interface Failures {
 }
 
 /**
- * lockstep counts no further, so that the highest `--lockout-limit` allows one more login whatever
+ * lockstep counts no further, so that the highest `lockoutLimit` allows one more login whatever
  * a count says. HSMs lock a user far earlier.
  */
 export const MOST_FAILURES = 47

@@ -129,7 +129,7 @@ export class LoginGate {
 
   /**
    * When the target refused the password with this label: UTC, ISO 8601. Null if it hasn't, if
-   * lockstep has set one there since, and with `--retry`.
+   * lockstep has set one there since, and with `retry`.
    */
   async refusedAt(user: HsmUserRef, target: Target, label: string): Promise<string | null> {
     if (this.options.retry) return null

@@ -48,7 +48,7 @@ export interface Knowledge {
     readonly back: boolean
     readonly repeat: boolean
     readonly finishing: boolean
-    /** With `--alternate`: the user in use before the rotation, and after it. */
+    /** With `alternate`: the user in use before the rotation, and after it. */
     readonly alternate: { readonly from: number; readonly to: number } | null
   }
   /**
@@ -141,7 +141,7 @@ const needsHsms = (known: Knowledge): boolean => {
   // Otherwise a rotation to the current password, which promotes nothing, would store again each
   // password that it has discarded.
   if (known.did.ranAfterHook) return false
-  // Only --after-change had failed. Otherwise applications would have to stop again for a password
+  // Only `afterChange` had failed. Otherwise applications would have to stop again for a password
   // that is verified.
   if (known.record.finishing) return false
 

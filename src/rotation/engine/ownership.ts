@@ -170,7 +170,7 @@ export class Ownership {
 
   async #put(record: PendingRecord, pending: Version, replaces: Version | null): Promise<void> {
     const { store, uuid, clock } = this.run.ports
-    // If it kept the date of the start, `--due` would rotate again right after a long pause.
+    // If it kept the date of the start, `rotateIfDue` would rotate again right after a long pause.
     const version = { ...pending, versionId: uuid(), createdAt: clock.now().toISOString(), record }
     const won = await store
       .put(this.firstUser, 'pending', version, replaces?.versionId ?? null)

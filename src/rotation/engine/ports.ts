@@ -48,8 +48,8 @@ export interface RotationPorts {
     ) => Promise<string | null>
   }
   /**
-   * Shows what the question is about, and asks. Returns true with `--yes`, and null if there is no
-   * terminal.
+   * Shows what the question is about, and asks. Returns true with `confirmed`, and null if there is
+   * no terminal.
    */
   confirm(question: Question): Promise<boolean | null>
   /** Called for each event, after `state` includes it. Must not throw. */

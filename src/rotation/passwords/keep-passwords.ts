@@ -112,7 +112,7 @@ export const keepUnverified = async (run: OwningRun, isPromoted: boolean): Promi
   run.did.keptPasswords = true
 }
 
-/** Before `resume --new-password` replaces the pending password of a secret. */
+/** Before a resume with `newPasswords` replaces the pending password of a secret. */
 export const keepReplaced = (run: OwningRun, secret: UserKey, labels: Labels): Promise<void> => {
   const { record } = run.ownership
   return changeRows(run, secret, (rows) =>
@@ -136,7 +136,7 @@ const changeRowsAtStart = (
 
 /**
  * Before a start changes any label. It keeps what preflight has found out, and what only the
- * present labels say: the password that `--current-password` replaces, lockstep's own if another
+ * present labels say: the password that `currentPasswords` replaces, lockstep's own if another
  * tool has replaced that, a pending one whose record is gone, and the standby's.
  */
 export const keepAtStart = (
@@ -179,13 +179,13 @@ export const keepAtStart = (
 
 /**
  * The pending password of a secret that has no open rotation, if it has one. HSMs may have it:
- * `--discard-pending` removes the record, but leaves the secrets of users that it doesn't name.
+ * `discardPending` removes the record, but leaves the secrets of users that it doesn't name.
  */
 export const orphanIn = ({ pending, current }: Labels): readonly Secret[] =>
   pending?.password && !current?.password?.equals(pending.password) ? [pending.password] : []
 
 /**
- * Before `--discard-pending` removes a pending version. Its record isn't believed, so any cluster
+ * Before `discardPending` removes a pending version. Its record isn't believed, so any cluster
  * may have it.
  * @param accepted the clusters that have accepted it, as that record says. It's the likelier
  *   password there.

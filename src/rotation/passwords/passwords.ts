@@ -23,10 +23,10 @@ type Request = Pick<PendingRecord, 'users'> &
 /** What the operator says about the passwords of a start. */
 export interface Given {
   readonly newPasswords: ReadonlyMap<UserKey, NewPassword>
-  /** From `--current-password`. They take precedence over the store's. */
+  /** From `currentPasswords`. They take precedence over the store's. */
   readonly typedPasswords: ReadonlyMap<UserKey, Secret>
   /**
-   * Whether it may start without a known old password: by `--no-rollback`, if a person agrees, or
+   * Whether it may start without a known old password: by `noRollback`, if a person agrees, or
    * not.
    */
   readonly noRollback: 'accepted' | 'ask' | 'refused'

@@ -11,7 +11,7 @@ export interface UserPasswords {
   /** As the store had them before preflight. */
   readonly labels: Labels
   readonly old: Secret | null
-  /** Whether `old` comes from `--current-password`, and isn't what the store has. */
+  /** Whether `old` comes from `currentPasswords`, and isn't what the store has. */
   readonly typed: boolean
   readonly next: Secret
   /** The version that `next` comes from. */

@@ -7,7 +7,7 @@ import { readRecordFor } from '../record/record-store.js'
 import { waitsTooLong } from '../record/scope.js'
 
 /**
- * `--discard-pending`, the way out of a record that can't be continued: it removes the pending
+ * `discardPending`, the way out of a record that can't be continued: it removes the pending
  * versions that preflight has read. Their passwords stay in the store, and every cluster is behind
  * until a rotation has verified it.
  * @param record of the start that does this

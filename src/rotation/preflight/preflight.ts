@@ -26,7 +26,7 @@ import { inspect, isMissing } from '../steps/inspect.js'
 import { logIn } from '../steps/verify.js'
 
 /**
- * Reads AWS's list, and adds it and what `--skip` names to a record. Skipped Regions aren't asked.
+ * Reads AWS's list, and adds it and what `skip` names to a record. Skipped Regions aren't asked.
  * @throws {LockstepError} `BAD_SKIP`
  */
 export const readInventory = async (

@@ -2,7 +2,7 @@ import { formatUsers, sameName, type UserKey } from '../../common/hsm-user.js'
 import type { Version } from '../../store/store.js'
 import type { Alternation, PendingRecord } from './pending-record.js'
 
-// With `--alternate`, two users share one secret, which names the one in use. A rotation changes
+// With `alternate`, two users share one secret, which names the one in use. A rotation changes
 // the other one, the standby, and then switches to it. See docs/no-downtime.md.
 
 type Users = Pick<PendingRecord, 'users'> & { readonly alternate?: Alternation | boolean | null }

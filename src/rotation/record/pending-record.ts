@@ -52,7 +52,7 @@ export type RunCheckpoint = Readonly<z.infer<typeof checkpointSchema>>
 export const alternationSchema = z.strictObject({ from: userKeySchema, to: userKeySchema })
 
 /**
- * The user in use before a rotation with `--alternate`, and after it. They are the same if it sets
+ * The user in use before a rotation with `alternate`, and after it. They are the same if it sets
  * no new password.
  */
 export type Alternation = Readonly<z.infer<typeof alternationSchema>>
@@ -146,11 +146,11 @@ const fieldsSchema = z.strictObject({
   /** The users that had MFA in preflight. A target that lacks the user, or its MFA, gets it too. */
   mfa: listOf(z.strictObject({ user: userKeySchema, isQuorumKey: z.boolean() })),
   /**
-   * The users whose pending password `resume --new-password` has yet to replace. It must not become
-   * current.
+   * The users whose pending password a resume with `newPasswords` has yet to replace. It must not
+   * become current.
    */
   replacing: listOf(userKeySchema),
-  /** Every target is verified. Only `--after-change` and removing the record are left. */
+  /** Every target is verified. Only `afterChange` and removing the record are left. */
   finishing: z.boolean(),
   owner: ownerSchema,
   /** Set if the owner has paused. None of its commands can arrive after `quietAt`. */

@@ -80,7 +80,7 @@ export const readRecordFor = async (store: Store, user: UserKey, pending: Versio
 
 /**
  * Whether a pending version belongs to a rotation that has lost its record, and never ended.
- * `--discard-pending` leaves such a version in the secret of each user that it doesn't name.
+ * `discardPending` leaves such a version in the secret of each user that it doesn't name.
  */
 export const isOrphan = async (
   store: Store,

@@ -77,7 +77,7 @@ export const requireFit = (record: PendingRecord, scope: Scope, now: Date): void
  * Returns the scope in which a record may be continued. Without a family, a person can agree to the
  * record's own.
  * @param ask shows the record's users and clusters; it returns null if there is no person, whatever
- *   `--yes` says
+ *   `confirmed` says
  * @throws {LockstepError} as `requireFit`; `SCOPE_NOT_CONFIRMED`, `DECLINED`
  */
 export const settleScope = async (

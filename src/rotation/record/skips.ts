@@ -5,7 +5,7 @@ import type { PendingRecord, Skipped } from './pending-record.js'
 import { rollbackVerdict } from './rollback-verdict.js'
 
 /**
- * Finds the HSMs and clusters that the values of `--skip` name.
+ * Finds the HSMs and clusters that the values of `skip` name.
  * @param earlier what earlier runs skipped; it stays skipped
  * @throws {LockstepError} `BAD_SKIP`
  */
@@ -38,7 +38,7 @@ export const resolveSkips = (
   return skipped
 }
 
-/** Whether a value of `--skip` names the whole cluster. */
+/** Whether a value of `skip` names the whole cluster. */
 export const namesCluster = (value: string, { region, clusterId }: KnownCluster): boolean =>
   value === region || value.split('/').at(-1) === clusterId
 

@@ -43,7 +43,7 @@ export const announceAndWait = (
   until: number,
 ): Promise<void> => announceWait(run, reason, until).then(() => waitUntil(run, until))
 
-/** What comes between two groups: `--pause-before` and `--bake-time`. */
+/** What comes between two groups: `pauseBefore` and `bakeMs`. */
 export const enterGroup = async (run: OwningRun, index: number): Promise<void> => {
   const { pauseBefore, bakeMs, drainMs } = run.options
   const group = run.targets.groups[index]
