@@ -173,11 +173,10 @@ test('passwords that look like variables, and reasons in any script, are taken a
 test('neither the journal nor a printed command has the URL of a webhook', async () => {
   const place = await fleet.at('still')
   const hooks = ['--notify=webhook:http://127.0.0.1:1/plain-words', '--notify=webhook:env:HOOK']
-  const { json, stderr } = await place.start([
-    '--pause-before=source',
-    '--store=file:other.age',
-    ...hooks,
-  ])
+  const { json, stderr } = await place.start(
+    ['--pause-before=source', '--store=file:other.age', ...hooks],
+    { env: { HOOK: 'http://127.0.0.1:1/plain-words' } },
+  )
   const journal = await readFile(
     join(place.stateDir, 'rotations', `${json.rotationId}.jsonl`),
     'utf8',
