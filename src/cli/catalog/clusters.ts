@@ -89,4 +89,6 @@ export const CLUSTERS_NOTICES: Notices<ClustersNotice> = {
     `Can't verify that ${clusters.map(showCluster).join(' and ')} are clones: ${doubts.map(formatDoubt).join('; ')}`,
   CANNOT_REPLICATE_TO_HSM1: ({ cluster, hsmType, newerType }) =>
     `Warning: ${showCluster(cluster)} is ${hsmType}. AWS can't replicate users to it from ${newerType}.`,
+  MIGRATION_CAN_BE_ROLLED_BACK: ({ cluster, until }) =>
+    `Warning: ${showCluster(cluster)} was migrated to another HSM type. You can roll that back until ${until}, which restores the old password.`,
 }

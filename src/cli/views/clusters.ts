@@ -10,9 +10,11 @@ import {
 import type { Discovery } from '../../clusters/discovery/discovery.js'
 import { isGap, unansweredIn } from '../../clusters/discovery/region-problems.js'
 import type { CloneEvidence } from '../../clusters/lineage/group.js'
+import { migrationWarnings } from '../../clusters/migration.js'
 import type { ListedBackup } from '../../clusters/old-backups.js'
 import { groupBy } from '../../common/group-by.js'
 import { counted, cutShort } from '../../common/text.js'
+import { formatWarning } from '../catalog/catalog.js'
 import { formatCloneFact, formatDoubt } from '../catalog/lineage.js'
 import { formatProblems, problemAdvice } from '../catalog/regions.js'
 import { nextSteps, renderNext } from '../error-report.js'
@@ -47,6 +49,7 @@ export const renderClusters = (discovery: Discovery, verbose: boolean): string[]
         section(`${members.length} clones of each other`, members, evidence),
       ),
     ...(single.length === 0 ? [] : section(`No clone found${limit}`, single)),
+    ...migrationWarnings(discovery.clusters, new Date()).map((notice) => formatWarning(notice)),
   ]
 }
 

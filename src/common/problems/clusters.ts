@@ -92,3 +92,5 @@ export type ClustersNotice =
       hsmType: string
       newerType: string
     }
+  /** `until` is UTC, in ISO 8601. */
+  | { code: 'MIGRATION_CAN_BE_ROLLED_BACK'; cluster: ClusterInRegion; until: string }

@@ -2,6 +2,7 @@ import { parseResource } from '../../aws/access.js'
 import { discoverFamily, isSkipped } from '../../clusters/choose-clusters.js'
 import { chooseUtility } from '../../clusters/choose-utility.js'
 import type { KnownCluster } from '../../clusters/cluster.js'
+import { migrationWarnings } from '../../clusters/migration.js'
 import { type Aws, awsInventory, findLocations, placesFor } from '../../clusters/open-aws.js'
 import { LockstepError } from '../../common/errors.js'
 import { clustersOf } from '../members.js'
@@ -13,6 +14,7 @@ export const findClusters = async (
   aws: Aws,
   settings: Settings,
   skip: readonly string[],
+  now: Date,
 ): Promise<FoundClusters> => {
   const named = clustersOf(settings)
   const wanted = named.filter((ref) => !isSkipped(ref, skip))
@@ -44,7 +46,7 @@ export const findClusters = async (
     clusters,
     utility: chooseUtility(choice, listed).utility,
     skip: skip.filter((value) => !isEmptyRegion(value)),
-    warnings,
+    warnings: [...warnings, ...migrationWarnings(listed, now)],
     inventory: awsInventory(aws, discovery),
     identities: await findIdentities(aws, used),
     locations: await locate(aws, settings, clusters),

@@ -114,7 +114,8 @@ export class OpenServices implements Services {
   }
 
   async findClusters(skip: readonly string[]) {
-    return findClusters(await this.openAws(requireClusters(this.settings)), this.settings, skip)
+    const aws = await this.openAws(requireClusters(this.settings))
+    return findClusters(aws, this.settings, skip, this.clock.now())
   }
 
   async adopt({ clusters }: PendingRecord, scope: Scope) {

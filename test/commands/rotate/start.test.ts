@@ -18,6 +18,7 @@ const families = {
   }),
   older: testFamily('older', { hsmType: 'hsm1.medium' }),
   odd: testFamily('odd', { users: [ODD_USER] }),
+  migrated: testFamily('migrated', { destinationFields: { hsmTypeRollbackHours: 24 } }),
 }
 const fleet = sharedFleet(families)
 
@@ -49,6 +50,13 @@ test('rotate plan prints text, JSON and a runbook, and changes nothing', async (
     '--username second_admin',
   )
   await expectUnchanged(place)
+})
+
+test('rotate plan and clusters list warn about a migration that can be rolled back', async () => {
+  const place = await fleet.at('migrated')
+  const warning = new RegExp(`${families.migrated.destination}.* was migrated .* old password`)
+  expect((await place.run(['rotate', 'plan', ...subject(place)])).stderr).toMatch(warning)
+  expect((await place.run(['clusters', 'list'])).stdout).toMatch(warning)
 })
 
 test('a dry run checks the old password if it has an admin and a store, and otherwise only plans', async () => {
