@@ -33,7 +33,9 @@ const SUBJECT = {
 const program: ProgramSigner = { sign: async (request, name) => signedBy(name, request) }
 const failing: ProgramSigner = {
   sign: () =>
-    Promise.reject(new LockstepError({ code: 'SIGNER_FAILED', reason: 'ended', ending: 'exit 3' })),
+    Promise.reject(
+      new LockstepError({ code: 'SIGNER_FAILED', reason: 'ended', ending: 'exited with 3' }),
+    ),
 }
 const hanging: ProgramSigner = {
   sign: (_request, _name, signal) =>
@@ -189,7 +191,9 @@ test.each([
 
 test('too few working signers end the wait at once, with each failure', async () => {
   const run = setUp({ alice: failing, bob: unwritable, carol: people() })
-  await expect(run.write()).rejects.toMatchObject(notApproved('alice: exit 3'))
+  await expect(run.write()).rejects.toMatchObject(
+    notApproved('alice: the signing command exited with 3'),
+  )
   expect(run.log()).toEqual([
     'ask [requests/1]',
     'signature-rejected bob',

@@ -21,7 +21,7 @@ test.each([
   ['--plan p.json --user CU:app', "--user can't be used with --plan", 'rotate start --help'],
   ['--rollout all', "--rollout doesn't accept that value", 'one-region-at-a-time or all-at-once'],
   ['--lockout-limit 2', "--lockout-limit doesn't accept that value", 'number from 3 to 50'],
-  [`--new-password ${PASSWORD}`, "--new-password doesn't accept the secret itself", 'env:NAME'],
+  [`--new-password ${PASSWORD}`, "--new-password doesn't accept the password itself", 'env:NAME'],
 ])('rotate start %s is a usage error: %s', async (flags, message, advice) => {
   const error = await errorOf(`rotate start payments ${flags}`)
   expect(error).toMatchObject({ exitCode: 2, message })

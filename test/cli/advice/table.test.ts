@@ -93,9 +93,14 @@ const summariesOf = (problem: Problem, command: string) => {
 const load = async (command: string): Promise<typeof Command> =>
   (await import(`../../../src/commands/${command.replace(' ', '/')}.js`)).default
 
+const flagsOf = async (command: string) => {
+  const { baseFlags, flags } = await load(command)
+  return { ...baseFlags, ...flags }
+}
+
 /** The command with every flag that it has, except for those that exclude others. */
 const withAllFlags = async (command: string, family: string | null): Promise<CommandLine> => {
-  const flags = Object.entries((await load(command)).flags).flatMap(([name, flag]) => {
+  const flags = Object.entries(await flagsOf(command)).flatMap(([name, flag]) => {
     if (flag.exclusive !== undefined) return []
     if (flag.type === 'boolean') return [`--${name}`]
     const value = flag.helpValue?.includes('SECRET') ? 'prompt' : '5'
@@ -138,7 +143,7 @@ test('resume repeats every typed flag that it accepts, except for those meant fo
   const line = await withAllFlags('rotate start', 'payments')
   const [resume] =
     advise(summaryAfter([...begun(), stopped({ code: 'INTERRUPTED' })]), line)?.next ?? []
-  const accepted = Object.keys((await load('rotate resume')).flags).map((name) => `--${name}`)
+  const accepted = Object.keys(await flagsOf('rotate resume')).map((name) => `--${name}`)
   const dropped = accepted.filter(
     (flag) =>
       line.flags.some(({ name }) => `--${name}` === flag) &&

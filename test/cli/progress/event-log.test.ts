@@ -3,6 +3,7 @@ import { closeSync, constants, openSync, readFileSync, writeFileSync } from 'nod
 import { join } from 'node:path'
 import { expect, jest, test } from '@jest/globals'
 import { openEventLog } from '../../../src/cli/progress/event-log.js'
+import { operatorErrorOf } from '../../helpers/errors.js'
 import { tempFolders } from '../../helpers/temp-folder.js'
 
 const newFolder = tempFolders()
@@ -24,8 +25,9 @@ test('a line is appended to the file before write returns', async () => {
 
 test('a missing folder and a pipe without a reader are refused at once', async () => {
   const pipe = await newPipe()
-  expect(() => openEventLog('no/such/run.jsonl', () => {})).toThrow('the folder no/such')
-  expect(() => openEventLog(pipe, () => {})).toThrow('it has no reader')
+  const refusalOf = (path: string) => operatorErrorOf(() => openEventLog(path, () => {}))
+  expect((await refusalOf('no/such/run.jsonl')).message).toContain('the folder no/such')
+  expect((await refusalOf(pipe)).message).toContain('it has no reader')
 })
 
 test.each([

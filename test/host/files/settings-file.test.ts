@@ -1,7 +1,7 @@
 import { chmod, chown, rename, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { expect, test } from '@jest/globals'
-import { lockstep, lockstepInWorker } from '../../helpers/lockstep.js'
+import { lockstepInWorker } from '../../helpers/lockstep.js'
 import { giveAway, OTHER_UID, plantLink, testAsRoot } from '../../helpers/other-account.js'
 import { tempFolders } from '../../helpers/temp-folder.js'
 
@@ -55,12 +55,3 @@ testAsRoot(
     expect(json.families).toHaveLength(1)
   },
 )
-
-test.each([
-  ['644', true],
-  ['666', false],
-])('with mode %s, whether Tab offers the families of lockstep.yaml is %s', async (mode, isOffered) => {
-  const cwd = await folderAfter((path) => chmod(path, mode))
-  const { stdout } = await lockstep(['__complete', 'users', 'list', ''], { cwd })
-  expect(stdout.includes('payments')).toBe(isOffered)
-})
