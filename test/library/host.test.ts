@@ -1,5 +1,11 @@
 import { expect, test } from '@jest/globals'
-import { type Host, LockstepError, openFamily, parseSettings } from '../../src/index.js'
+import {
+  type Host,
+  LockstepError,
+  openFamily,
+  type Problem,
+  parseSettings,
+} from '../../src/index.js'
 import { awsEnvironment } from '../helpers/aws-environment.js'
 import { OLD_PASSWORD, testFamily } from '../helpers/families.js'
 import { sharedFleet } from '../helpers/shared-fleet.js'
@@ -12,6 +18,7 @@ const families = {
   declined: testFamily('declined'),
   alone: testFamily('alone'),
   prompt: testFamily('prompt'),
+  twice: testFamily('twice'),
 }
 awsEnvironment()
 const fleet = sharedFleet(families)
@@ -66,6 +73,21 @@ test('a declined question is a result with the plan, and changes nothing', async
   expect(preview?.plan.rollback.possible).toBe(true)
   expect(await place.holds(USER, OLD_PASSWORD)).toEqual([true, true])
   expect(await place.kept()).toMatchObject({ store: false, locks: [] })
+})
+
+test('a second rotation of the same clusters in one process finds them in use', async () => {
+  const { settings } = await prepare('twice')
+  const problems: Problem[] = []
+  const confirm = async () => {
+    const { summary } = await openFamily(settings).rotate({ confirmed: true })
+    problems.push(...summary.problems)
+    return true
+  }
+
+  const { summary } = await openFamily(settings, { confirm }).rotate()
+
+  expect(problems).toMatchObject([{ code: 'LOCKED' }])
+  expect(summary.outcome).toBe('completed')
 })
 
 test('without a host, a rotation starts only if it is confirmed in advance', async () => {
