@@ -23,18 +23,22 @@ const row = (name: string, ...figures: string[]) =>
   print(`${name.padEnd(24)}${figures.join('')}`.trimEnd())
 
 const startUp = async (): Promise<void> => {
+  const { error, stdout } = spawnSync('aws', ['--version'], { encoding: 'utf8' })
+  if (error) return print("Start-up wasn't measured: the AWS CLI isn't installed")
   const env = { LOCKSTEP_STATE_DIR: join(tmpdir(), `lockstep-bench-${process.pid}`) }
-  const node = (args: readonly string[]) => () => timed(process.execPath, args, env)
-  const { bare, version, help, list } = await medians(quick ? 3 : 21, {
-    bare: node(['-e', '0']),
-    version: node([LOCKSTEP, '--version']),
-    help: node([LOCKSTEP, '--help']),
-    list: node([LOCKSTEP, 'rotate', 'list']),
+  const lockstep = (args: readonly string[]) => () =>
+    timed(process.execPath, [LOCKSTEP, ...args], env)
+  const { aws, version, help, list } = await medians(quick ? 3 : 21, {
+    aws: () => timed('aws', ['--version'], env),
+    version: lockstep(['--version']),
+    help: lockstep(['--help']),
+    list: lockstep(['rotate', 'list']),
   })
-  print(`Start-up, relative to node -e 0 (${Math.round(bare * 1000)} ms)`)
-  row('--version', atMost(1.3, version / bare, 'x'))
-  row('--help', atMost(1.3, help / bare, 'x'))
-  row('rotate list', atMost(3.2, list / bare, 'x'))
+  const name = stdout.split(' ')[0]
+  print(`Start-up, relative to aws --version (${name}, ${Math.round(aws * 1000)} ms)`)
+  row('--version', atMost(1, version / aws, 'x'))
+  row('--help', atMost(1, help / aws, 'x'))
+  row('rotate list', atMost(1, list / aws, 'x'))
 }
 
 const rotation = async (): Promise<void> => {

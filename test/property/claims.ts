@@ -21,6 +21,12 @@ import { has, type Witness } from './witness.js'
 const hasUnconfirmedRecord = (start: Process): boolean =>
   start.callsOf('store.put').some(fails) && start.callsOf('store.read').some(fails)
 
+/** The last rotation of a host may be a start that has its locks, but no record yet. */
+const requireRunningStart = ({ machine, summary, commandLine }: Process): void => {
+  if (summary.outcome === 'running' && machine.lockHolder?.rotationId === summary.rotationId) return
+  throw new Error(`${commandLine} says ${summary.outcome} of a rotation that never began`)
+}
+
 /** Compares the output of commands and of `status` with what the witness has seen. */
 export class Claims {
   /** What each command reported about a rollback since the store last changed. */
@@ -114,8 +120,10 @@ export class Claims {
       if (hasBegun) witness.report(`${command} says ${summary.outcome}, but has begun`)
       return
     }
-    if (rotation === undefined)
-      throw new Error(`${command} says ${summary.outcome} of a rotation that never began`)
+    if (rotation === undefined) {
+      requireRunningStart(process)
+      return
+    }
     // A process that slept reports the store as it last read it.
     const lastRead = calls.findLast(
       ({ name, result }) => name.startsWith('store.') && result !== undefined,
