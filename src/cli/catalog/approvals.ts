@@ -1,10 +1,10 @@
 import { showCluster } from '../../clusters/cluster.js'
-import type { ApprovalsNotice, ApprovalsProblem } from '../../common/problems/approvals.js'
+import type { ApprovalsProblem } from '../../common/problems/approvals.js'
 import { shellWord } from '../../common/text.js'
 import { formatCommand } from '../command-line.js'
 import { EXIT } from '../exit-codes.js'
 import { formatFault } from './file-faults.js'
-import { type Notices, type Rows, refused, usage } from './row.js'
+import { type Rows, refused, usage } from './row.js'
 
 const HOW_TO_SIGN = 'It must read 32 bytes from stdin and print their signature, without prompting.'
 
@@ -112,8 +112,6 @@ export const APPROVALS_ROWS: Rows<ApprovalsProblem> = {
     ],
   }),
 }
-
-export const APPROVALS_NOTICES: Notices<ApprovalsNotice> = {}
 
 const within = (waitMs: number): string =>
   `within ${Math.round(waitMs / 1000)} s (--wait-for-approval)`

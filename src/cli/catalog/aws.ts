@@ -1,7 +1,7 @@
-import type { AwsNotice, AwsProblem } from '../../common/problems/aws.js'
+import type { AwsProblem } from '../../common/problems/aws.js'
 import { guessRegion } from './aws-failures.js'
 import { formatFault } from './file-faults.js'
-import { type Notices, type Rows, usage } from './row.js'
+import { type Rows, usage } from './row.js'
 
 export { wordsOfFailure } from './aws-failures.js'
 
@@ -36,5 +36,3 @@ export const AWS_ROWS: Rows<AwsProblem> = {
     },
   }),
 }
-
-export const AWS_NOTICES: Notices<AwsNotice> = {}

@@ -1,23 +1,22 @@
 import type { GeneralProblem, Notice, Problem } from '../../common/problems/problem.js'
-import { codeOf, type Notify } from '../../common/problems/problem.js'
+import { codeOf } from '../../common/problems/problem.js'
 import type { RotationProblem } from '../../common/problems/rotation.js'
-import type { CommandLine } from '../command-line.js'
 import { NO_LINE } from '../command-line.js'
 import { type Advice, nextSteps } from '../error-report.js'
 import { EXIT, type ExitCode } from '../exit-codes.js'
-import { APPROVALS_NOTICES, APPROVALS_ROWS } from './approvals.js'
-import { AWS_NOTICES, AWS_ROWS } from './aws.js'
+import { APPROVALS_ROWS } from './approvals.js'
+import { AWS_ROWS } from './aws.js'
 import { CLIENT_CONFIG_NOTICES, CLIENT_CONFIG_ROWS } from './client-config.js'
 import { CLUSTERS_NOTICES, CLUSTERS_ROWS } from './clusters.js'
-import { COMMAND_LINE_NOTICES, COMMAND_LINE_ROWS } from './command-line.js'
+import { COMMAND_LINE_ROWS } from './command-line.js'
 import { FAMILY_NOTICES, FAMILY_ROWS } from './family.js'
-import { HOST_NOTICES, HOST_ROWS } from './host.js'
-import { HSM_NOTICES, HSM_ROWS } from './hsm.js'
+import { HOST_ROWS } from './host.js'
+import { HSM_ROWS } from './hsm.js'
 import { JOURNAL_NOTICES, JOURNAL_ROWS } from './journal.js'
 import { LOCKS_NOTICES, LOCKS_ROWS } from './locks.js'
 import { NOTIFICATIONS_NOTICES, NOTIFICATIONS_ROWS } from './notifications.js'
-import { QUESTIONS_NOTICES, QUESTIONS_ROWS } from './questions.js'
-import { REPORT_NOTICES, REPORT_ROWS } from './report.js'
+import { QUESTIONS_ROWS } from './questions.js'
+import { REPORT_ROWS } from './report.js'
 import { ALTERNATE_ROWS } from './rotation/alternate-rows.js'
 import { RUN_ROWS } from './rotation/run-rows.js'
 import { RECORD_ROWS } from './rotation/store-rows.js'
@@ -34,10 +33,10 @@ import {
   step,
 } from './row.js'
 import { SECRETS_NOTICES, SECRETS_ROWS } from './secrets.js'
-import { SETTINGS_NOTICES, SETTINGS_ROWS } from './settings.js'
+import { SETTINGS_ROWS } from './settings.js'
 import { Situation } from './situation.js'
 import { STORE_NOTICES, STORE_ROWS } from './store.js'
-import { USERS_NOTICES, USERS_ROWS } from './users.js'
+import { USERS_ROWS } from './users.js'
 
 /** The rows of the problems that any command may have. */
 export const GENERAL_ROWS: Rows<GeneralProblem> = {
@@ -76,23 +75,14 @@ export const ROTATION_ROWS: RotationRows<RotationProblem> = {
 }
 
 const NOTICES: Notices<Notice> = {
-  ...APPROVALS_NOTICES,
-  ...AWS_NOTICES,
   ...CLIENT_CONFIG_NOTICES,
   ...CLUSTERS_NOTICES,
-  ...COMMAND_LINE_NOTICES,
   ...FAMILY_NOTICES,
-  ...HOST_NOTICES,
-  ...HSM_NOTICES,
   ...JOURNAL_NOTICES,
   ...LOCKS_NOTICES,
   ...NOTIFICATIONS_NOTICES,
-  ...QUESTIONS_NOTICES,
-  ...REPORT_NOTICES,
   ...SECRETS_NOTICES,
-  ...SETTINGS_NOTICES,
   ...STORE_NOTICES,
-  ...USERS_NOTICES,
 }
 
 type AnyRow = Omit<Row<Problem>, 'say'> & { say: Say<Problem> | Record<string, Say<Problem>> }
@@ -174,12 +164,6 @@ export const formatNotice = (notice: Notice, line = OUTSIDE.line): string => {
   ) => string
   return format(notice, situation, nestedIn(situation))
 }
-
-/** Passes the text of each notice to `note`. */
-export const noting =
-  (note: (text: string) => void, line?: CommandLine): Notify =>
-  (notice) =>
-    note(formatNotice(notice, line))
 
 /** The text of a notice without its label, for a list of warnings in JSON. */
 export const formatWarning = (notice: Notice, line = OUTSIDE.line): string =>

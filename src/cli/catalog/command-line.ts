@@ -1,13 +1,9 @@
 import { dirname } from 'node:path'
-import type {
-  CommandLineNotice,
-  CommandLineProblem,
-  FlagValue,
-} from '../../common/problems/command-line.js'
+import type { CommandLineProblem, FlagValue } from '../../common/problems/command-line.js'
 import type { FileFault } from '../../common/problems/host.js'
 import { formatList } from '../../common/text.js'
 import { formatFault, isErrno } from './file-faults.js'
-import { type Notices, type Rows, usage } from './row.js'
+import { type Rows, usage } from './row.js'
 
 /** The advice that fits every mistake in the flags of a command. */
 export const seeHelp = (command: string) => ({
@@ -132,5 +128,3 @@ export const COMMAND_LINE_ROWS: Rows<CommandLineProblem> = {
     ],
   }),
 }
-
-export const COMMAND_LINE_NOTICES: Notices<CommandLineNotice> = {}

@@ -1,9 +1,9 @@
 import { dirname, resolve } from 'node:path'
-import type { HostNotice, HostProblem } from '../../common/problems/host.js'
+import type { HostProblem } from '../../common/problems/host.js'
 import { shellWord } from '../../common/text.js'
 import type { Advice } from '../error-report.js'
 import { formatFault, formatWriteFault } from './file-faults.js'
-import type { Notices, Rows } from './row.js'
+import type { Rows } from './row.js'
 import { refused, usage } from './row.js'
 
 const MOVE_STATE =
@@ -88,5 +88,3 @@ const nameIt = (file: string): Advice => ({
   text: 'It can run commands as you. If you have read it and trust it',
   flags: { file },
 })
-
-export const HOST_NOTICES: Notices<HostNotice> = {}

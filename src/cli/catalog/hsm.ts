@@ -1,14 +1,13 @@
 import { basename } from 'node:path'
 import type {
   ConfigDifference,
-  HsmNotice,
   HsmProblem,
   ProgramEnd,
   ProgramSetting,
 } from '../../common/problems/hsm.js'
 import { shellWord } from '../../common/text.js'
 import { formatClusterFlags } from './command-words.js'
-import { type Notices, type Rows, refused } from './row.js'
+import { type Rows, refused } from './row.js'
 
 const WRAPPER_ADVICE =
   "If it's a wrapper, it must start AWS's utility without asking questions. " +
@@ -102,8 +101,6 @@ export const HSM_ROWS: Rows<HsmProblem> = {
     ],
   }),
 }
-
-export const HSM_NOTICES: Notices<HsmNotice> = {}
 
 const setVariable = ({ variable, program }: ProgramSetting): string =>
   `Set ${variable} to the path of ${program}.`

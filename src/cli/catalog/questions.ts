@@ -1,5 +1,5 @@
-import type { QuestionsNotice, QuestionsProblem } from '../../common/problems/questions.js'
-import type { Notices, Rows } from './row.js'
+import type { QuestionsProblem } from '../../common/problems/questions.js'
+import type { Rows } from './row.js'
 import { interrupted, refused } from './row.js'
 
 export const QUESTIONS_ROWS: Rows<QuestionsProblem> = {
@@ -26,5 +26,3 @@ export const QUESTIONS_ROWS: Rows<QuestionsProblem> = {
     },
   }),
 }
-
-export const QUESTIONS_NOTICES: Notices<QuestionsNotice> = {}

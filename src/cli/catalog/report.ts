@@ -1,6 +1,6 @@
 import { extname } from 'node:path'
-import type { ReportNotice, ReportProblem } from '../../common/problems/report.js'
-import type { Notices, Rows } from './row.js'
+import type { ReportProblem } from '../../common/problems/report.js'
+import type { Rows } from './row.js'
 import { refused, usage } from './row.js'
 
 const withExtension = (path: string, extension: string): string =>
@@ -30,5 +30,3 @@ export const REPORT_ROWS: Rows<ReportProblem> = {
     ],
   ),
 }
-
-export const REPORT_NOTICES: Notices<ReportNotice> = {}

@@ -1,7 +1,7 @@
 import { formatUsers, userName } from '../../common/hsm-user.js'
-import type { SettingsNotice, SettingsProblem } from '../../common/problems/settings.js'
+import type { SettingsProblem } from '../../common/problems/settings.js'
 import { cutShort, formatList } from '../../common/text.js'
-import { type Notices, type Rows, type Say, usage } from './row.js'
+import { type Rows, type Say, usage } from './row.js'
 
 /** Values for the advice on a missing flag. Without one, it's `prompt`. */
 const EXAMPLES: Readonly<Record<string, string>> = {
@@ -231,5 +231,3 @@ export const SETTINGS_ROWS: Rows<SettingsProblem> = {
     ],
   }),
 }
-
-export const SETTINGS_NOTICES: Notices<SettingsNotice> = {}

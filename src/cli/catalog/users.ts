@@ -1,5 +1,5 @@
-import type { UsersNotice, UsersProblem } from '../../common/problems/users.js'
-import type { Notices, Rows } from './row.js'
+import type { UsersProblem } from '../../common/problems/users.js'
+import type { Rows } from './row.js'
 import { refused, usage } from './row.js'
 
 export const USERS_ROWS: Rows<UsersProblem> = {
@@ -38,5 +38,3 @@ export const USERS_ROWS: Rows<UsersProblem> = {
     ],
   }),
 }
-
-export const USERS_NOTICES: Notices<UsersNotice> = {}

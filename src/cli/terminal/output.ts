@@ -11,7 +11,7 @@ let isWorkDone = false
  * Records write errors (a closed pipe or terminal, a full disk), which would otherwise end the
  * program in the middle of its work. It removes oclif's listeners, which throw.
  */
-export const surviveLostOutput = (): void => {
+const surviveLostOutput = (): void => {
   for (const stream of [process.stdout, process.stderr]) {
     stream.removeAllListeners('error')
     stream.on('error', (error: NodeJS.ErrnoException) => {

@@ -59,6 +59,3 @@ export type ApprovalsProblem =
   | { code: 'KEY_IS_PUBLIC'; path: string }
   | { code: 'KEY_INVALID'; reason: 'public' | 'private' | 'passphrase'; path: string }
   | { code: 'KEY_INVALID'; reason: 'algorithm'; path: string; bits: number }
-
-/** The notices of signing and approvals. */
-export type ApprovalsNotice = never

@@ -30,6 +30,3 @@ export type AwsProblem =
       value: string | null
       message: string
     }
-
-/** The notices of access to AWS. */
-export type AwsNotice = never

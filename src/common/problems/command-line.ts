@@ -27,6 +27,3 @@ export type Mistake =
 
 /** What a flag takes: one of these words or placeholders, or a whole number. */
 export type FlagValue = { oneOf: readonly string[] } | { min: number; max: number }
-
-/** The notices of the command line. */
-export type CommandLineNotice = never

@@ -37,6 +37,3 @@ export type HostProblem =
   /** The path ends with the extension `asked`, and the content is that of `extension`. */
   | { code: 'OUT_UNWRITABLE'; reason: 'extension'; path: string; asked: string; extension: string }
   | { code: 'FAMILIES_UNTRUSTED'; reason: 'owner' | 'writable'; path: string }
-
-/** The notices of this host's files and folders. */
-export type HostNotice = never

@@ -48,6 +48,3 @@ export type HsmProblem =
   | { code: 'NOT_TYPABLE'; reason: 'password' | 'command' }
   /** `text` is the beginning of the name, or the user. */
   | { code: 'NOT_TYPABLE'; reason: 'name' | 'role'; text: string }
-
-/** The notices of AWS's utilities. */
-export type HsmNotice = never

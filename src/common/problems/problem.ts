@@ -1,21 +1,21 @@
-import type { ApprovalsNotice, ApprovalsProblem } from './approvals.js'
-import type { AwsNotice, AwsProblem } from './aws.js'
+import type { ApprovalsProblem } from './approvals.js'
+import type { AwsProblem } from './aws.js'
 import type { ClientConfigNotice, ClientConfigProblem } from './client-config.js'
 import type { ClustersNotice, ClustersProblem } from './clusters.js'
-import type { CommandLineNotice, CommandLineProblem } from './command-line.js'
+import type { CommandLineProblem } from './command-line.js'
 import type { FamilyNotice, FamilyProblem } from './family.js'
-import type { HostNotice, HostProblem } from './host.js'
-import type { HsmNotice, HsmProblem } from './hsm.js'
+import type { HostProblem } from './host.js'
+import type { HsmProblem } from './hsm.js'
 import type { JournalNotice, JournalProblem } from './journal.js'
 import type { LocksNotice, LocksProblem } from './locks.js'
 import type { NotificationsNotice, NotificationsProblem } from './notifications.js'
-import type { QuestionsNotice, QuestionsProblem } from './questions.js'
-import type { ReportNotice, ReportProblem } from './report.js'
+import type { QuestionsProblem } from './questions.js'
+import type { ReportProblem } from './report.js'
 import type { RotationProblem } from './rotation.js'
 import type { SecretsNotice, SecretsProblem } from './secrets.js'
-import type { SettingsNotice, SettingsProblem } from './settings.js'
+import type { SettingsProblem } from './settings.js'
 import type { StoreNotice, StoreProblem } from './store.js'
-import type { UsersNotice, UsersProblem } from './users.js'
+import type { UsersProblem } from './users.js'
 
 /** A problem that any command may have. Records and journals don't keep its facts. */
 export type GeneralProblem =
@@ -45,23 +45,14 @@ export type Problem = Readonly<RotationProblem | GeneralProblem>
 
 /** Something that the operator should know, and that doesn't stop the command. */
 export type Notice = Readonly<
-  | ApprovalsNotice
-  | AwsNotice
   | ClientConfigNotice
   | ClustersNotice
-  | CommandLineNotice
   | FamilyNotice<Problem>
-  | HostNotice
-  | HsmNotice
   | JournalNotice
   | LocksNotice
   | NotificationsNotice<Problem>
-  | QuestionsNotice
-  | ReportNotice
   | SecretsNotice
-  | SettingsNotice
   | StoreNotice
-  | UsersNotice
 >
 
 /** Receives notices as they occur. */

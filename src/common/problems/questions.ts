@@ -8,6 +8,3 @@ export type QuestionsProblem =
       clusterId: string
       holder: { pid: number; host: string } | null
     }
-
-/** The notices of questions. */
-export type QuestionsNotice = never

@@ -3,6 +3,3 @@ import type { RotationId } from '../ids.js'
 export type ReportProblem =
   | { code: 'FORMAT_MISSING'; reason: 'report' | 'plan'; path: string }
   | { code: 'NO_JOURNAL'; rotationId: RotationId }
-
-/** The notices of reports. */
-export type ReportNotice = never

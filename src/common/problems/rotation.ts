@@ -49,7 +49,7 @@ const stored = z.boolean().optional()
  * A target can't be used. `skip` continues without it. `where.hsmIds` is empty if only the
  * cluster can be named.
  */
-export const TARGET_PROBLEMS = [
+const TARGET_PROBLEMS = [
   at(['REGION_NOT_RESPONDING'], { detail: text, failure }),
   at(['HSM_UNREACHABLE', 'HSM_NOT_RESPONDING', 'HSM_BUSY', 'HSMS_CHANGED'], { detail: text }),
   at(['CLUSTER_NOT_FOUND'], {}),
@@ -58,7 +58,7 @@ export const TARGET_PROBLEMS = [
   at(['UTILITY_FAILED'], { detail: text, transcript: text }),
 ] as const
 
-export const ADMIN_PROBLEMS = [
+const ADMIN_PROBLEMS = [
   at(['ADMIN_NOT_FOUND', 'ADMIN_NEEDS_MFA'], { admin: name }),
   /** `at` is the time of an earlier run's failed login, or null if this run made it. */
   at(['ADMIN_LOGIN_FAILED'], { admin: name, at: timeSchema.nullable() }),
@@ -72,7 +72,7 @@ export const ADMIN_PROBLEMS = [
 ] as const
 
 /** `owner` and `shareWith` are names of crypto users. */
-export const unsharedKeySchema = z.strictObject({
+const unsharedKeySchema = z.strictObject({
   reference: text,
   label: text,
   owner: text,
@@ -80,7 +80,7 @@ export const unsharedKeySchema = z.strictObject({
 })
 
 /** Only with `alternate`, or with a secret that was used that way. */
-export const ALTERNATE_PROBLEMS = [
+const ALTERNATE_PROBLEMS = [
   /** Only the run that compared the keys has them. */
   at(['KEYS_NOT_SHARED'], { keys: listOf(unsharedKeySchema), count }),
   /** The store's current password was accepted in preflight, and isn't any more. */
@@ -89,7 +89,7 @@ export const ALTERNATE_PROBLEMS = [
   of(['OTHER_USER_IN_USE'], { user, inUse: user, standby: user.optional() }),
 ] as const
 
-export const USER_PROBLEMS = [
+const USER_PROBLEMS = [
   of(['USER_NOT_FOUND'], { user, similar: listOf(text) }),
   of(['USER_NOT_ROTATABLE'], { user, reason: z.enum(['admin', 'service', 'kms', 'quorum-key']) }),
   at(['USER_MISSING', 'USER_NEEDS_MFA', 'USER_LOGGED_IN', 'NOT_VERIFIED'], { user }),
@@ -110,7 +110,7 @@ export const USER_PROBLEMS = [
 ] as const
 
 /** The store doesn't have what the rotation needs, or has what it can't use. */
-export const RECORD_PROBLEMS = [
+const RECORD_PROBLEMS = [
   /** A start needs `currentPasswords`, or `noRollback` unless two users alternate. */
   of(['OLD_PASSWORD_UNKNOWN'], { user, alternate: z.boolean().optional() }),
   of(['NEW_PASSWORD_MISSING'], { user }),
@@ -144,7 +144,7 @@ export const RECORD_PROBLEMS = [
   of(['CLUSTERS_BEHIND'], { clusters: listOf(clusterIdSchema), user: user.optional() }),
 ] as const
 
-export const RUN_PROBLEMS = [
+const RUN_PROBLEMS = [
   of(['CLONE_NOT_LISTED'], { clones: listOf(whereSchema) }),
   of(['BAD_SKIP'], { value: text, known: listOf(text) }),
   of(['EVERYTHING_SKIPPED', 'CONFIRMATION_REQUIRED', 'DECLINED', 'INTERRUPTED', 'NO_ROTATION'], {}),

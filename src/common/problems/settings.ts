@@ -52,6 +52,3 @@ export type SettingsProblem =
   | { code: 'CANNOT_ALTERNATE'; reason: 'users'; users: readonly UserKey[] }
   | { code: 'CANNOT_ALTERNATE'; reason: 'order'; users: readonly [UserKey, UserKey] }
   | { code: 'CANNOT_ALTERNATE'; reason: 'cmu' }
-
-/** The notices of settings. */
-export type SettingsNotice = never

@@ -24,6 +24,3 @@ export type UsersProblem =
       corrected: readonly string[]
     }
   | { code: 'BAD_TARGET'; reason: 'same'; value: string }
-
-/** The notices of `users sync`. */
-export type UsersNotice = never

@@ -79,7 +79,7 @@ export const lastRotation = async (
 }
 
 /** The rotations that wrote a pending record for any of these users on any of these clusters. */
-export const rotationsOf = (
+const rotationsOf = (
   rotations: readonly RotationState[],
   filter: Omit<RotationFilter, 'rotationId'>,
 ) =>
@@ -87,14 +87,13 @@ export const rotationsOf = (
     ({ begun, record }) => begun && matchesFilter({ rotationId: null, ...filter }, record),
   )
 
-export const isCompleted = ({ finished }: RotationState): boolean =>
-  finished?.outcome === 'completed'
+const isCompleted = ({ finished }: RotationState): boolean => finished?.outcome === 'completed'
 
 /** A rotation to the store's current password makes none. */
 export const madeNewPassword = (state: RotationState): boolean =>
   isCompleted(state) && !state.record.repeat
 
-export const hasSkipped = ({ record }: RotationState, clusterId: ClusterId): boolean =>
+const hasSkipped = ({ record }: RotationState, clusterId: ClusterId): boolean =>
   hasSkips(record.skipped, clusterId)
 
 /**

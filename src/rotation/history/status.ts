@@ -172,7 +172,7 @@ const readBehindAtEnd = async (
 }
 
 /** For a journal that isn't within a family's scope. */
-export const journalDoesNotFit = (rotationId: RotationId, family: string | null): LockstepError =>
+const journalDoesNotFit = (rotationId: RotationId, family: string | null): LockstepError =>
   new LockstepError({ code: 'JOURNAL_DOES_NOT_FIT', rotationId, family })
 
 const isCurrent = async (store: Store, { users, rotationId }: PendingRecord): Promise<boolean> =>
