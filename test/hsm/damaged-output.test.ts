@@ -5,11 +5,12 @@ import { LockstepError } from '../../src/common/errors.js'
 import { type Answer, HsmFailure } from '../../src/hsm/hsm-client.js'
 import type { startInTerminal } from '../../src/hsm/process/terminal.js'
 import { inTerminal } from '../helpers/in-process-utilities.js'
-import { ADMIN, ADMIN_PASSWORD, APP, NEW, OLD, SEND, startFleet } from './fleet.js'
 import { recording, replaying, type Turn } from './recording.js'
 
 const start = jest.fn<typeof startInTerminal>()
 jest.unstable_mockModule('../../src/hsm/process/terminal.js', () => ({ startInTerminal: start }))
+// A static import would load the clients before their terminal is replaced.
+const { ADMIN, ADMIN_PASSWORD, APP, NEW, OLD, SEND, startFleet } = await import('./fleet.js')
 
 const ANSWERS = ['refused', 'done', 'refused', 'done']
 const LOG_LINE =

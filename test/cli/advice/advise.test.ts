@@ -125,14 +125,10 @@ test('a rollback that is too late names the old password by its version', () => 
 })
 
 test('a failure of the store keeps its own code and advice', () => {
-  expect(
-    advise(
-      summaryAfter([...begun({ direction: 'back' }), stopped(UNREADABLE)]),
-      lineOf('rotate resume'),
-    ),
-  ).toEqual({
+  const summary = summaryAfter([...begun({ direction: 'back' }), stopped(UNREADABLE)])
+  expect(exitCodeOfRotation(summary)).toBe(4)
+  expect(advise(summary, lineOf('rotate resume'))).toEqual({
     code: 'STORE_UNREADABLE',
-    exitCode: 4,
     message: 'the store store.age is a folder',
     next: [
       { text: 'Check --store.', command: null },
@@ -199,13 +195,10 @@ test('advice from a plan names the start if only that takes the flag', () => {
 })
 
 test('where a record has only the code of a failure, its meaning says why the run paused', () => {
-  const advice = advise(
-    summaryAfter([...begun(), stopped(withoutText(BUSY))]),
-    lineOf('rotate status'),
-  )
-  expect(advice).toMatchObject({
+  const summary = summaryAfter([...begun(), stopped(withoutText(BUSY))])
+  expect(exitCodeOfRotation(summary)).toBe(5)
+  expect(advise(summary, lineOf('rotate status'))).toMatchObject({
     code: 'STORE_BUSY',
-    exitCode: 5,
     message: "another process is writing to the store's file",
   })
 })
