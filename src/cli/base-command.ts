@@ -7,7 +7,7 @@ import type { CommandLine } from './command-line.js'
 import { type ErrorReport, renderError } from './error-report.js'
 import { EXIT } from './exit-codes.js'
 import type { Explained, Output } from './output.js'
-import { rewordParseError } from './parse-errors.js'
+import { refuseSwitchValues, rewordParseError } from './parse-errors.js'
 import { isLiteralWebhook, repeatableFlags } from './repeatable-flags.js'
 import { formatFor } from './terminal/wrap.js'
 
@@ -54,6 +54,7 @@ export abstract class BaseCommand extends Command {
   protected override async parse<F extends Values, B extends Values, A extends Values>(
     options?: Interfaces.Input<F, B, A>,
   ): Promise<Interfaces.ParserOutput<F, B, A>> {
+    refuseSwitchValues(this.argv, this.ctor)
     const parsed = await super.parse(options)
     const { flags: declared = {} } = this.ctor
     const isGiven = (name: string) => !parsed.metadata.flags[name]?.setFromDefault

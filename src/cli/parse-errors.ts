@@ -27,6 +27,20 @@ interface ParseError extends Error {
   }
 }
 
+/**
+ * oclif reads `--yes=false` as `--yes` and an argument `false`, which is the opposite of what it
+ * says.
+ * @throws {LockstepError} `USAGE`
+ */
+export const refuseSwitchValues = (argv: readonly string[], definition: Command.Class): void => {
+  const command = definition.id.replaceAll(':', ' ')
+  for (const [flag, { type }] of Object.entries({ ...definition.baseFlags, ...definition.flags })) {
+    if (type === 'boolean' && argv.some((word) => word.startsWith(`--${flag}=`))) {
+      throw new LockstepError({ code: 'USAGE', reason: 'switch-value', command, flag })
+    }
+  }
+}
+
 /** Returns an error that is safe to print for one of oclif's parser, and any other as it is. */
 export const rewordParseError = (
   error: Error,

@@ -16,7 +16,8 @@ test.each([
   ['--regoin eu-west-1', 'rotate start has no such flag', 'Did you mean --region?'],
   ['--yes --frobnicate', 'rotate start has no such flag', 'Check flag number 2.'],
   ['--store --yes', '--store needs a value', 'It takes STORE.'],
-  ['--yes=false', 'rotate start takes only one argument, FAMILY', 'Give each value its own flag'],
+  ['--yes=false', '--yes takes no value', 'leave it out'],
+  ['more', 'rotate start takes only one argument, FAMILY', 'Give each value its own flag'],
   ['--ticket a --ticket b', '--ticket can be used only once', 'rotate start --help'],
   ['--plan p.json --user CU:app', "--user can't be used with --plan", 'rotate start --help'],
   ['--rollout all', "--rollout doesn't accept that value", 'one-region-at-a-time or all-at-once'],
@@ -31,6 +32,7 @@ test.each([
 test.each([
   ['approve', 'approve needs its argument DIR'],
   ['rotate list payments', 'rotate list takes no argument'],
+  ['families init --alternate=false', '--alternate takes no value'],
   ['--profile prod clusters list', 'the command must come before its flags'],
 ])('lockstep %s is a usage error: %s', async (line, message) => {
   expect(await errorOf(line)).toMatchObject({ exitCode: 2, message })

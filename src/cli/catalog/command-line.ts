@@ -73,6 +73,11 @@ export const COMMAND_LINE_ROWS: Rows<CommandLineProblem> = {
     ],
     'missing-flag': ({ command, flag }) => [`--${flag} is missing`, seeHelp(command)],
     'repeated-flag': ({ command, flag }) => [`--${flag} can be used only once`, seeHelp(command)],
+    'switch-value': ({ command, flag }) => [
+      `--${flag} takes no value`,
+      'Write it alone to turn it on, or leave it out.',
+      seeHelp(command),
+    ],
     'missing-value': ({ command, flag, takes }) => [
       `--${flag} needs a value`,
       formatTakes(takes),
