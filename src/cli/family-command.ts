@@ -31,9 +31,14 @@ export abstract class FamilyCommand extends BaseCommand {
     return Object.fromEntries(Object.entries(this.given).filter(([name]) => isSettingKey(name)))
   }
 
-  /** Reads the settings, and opens the family with a host that prints notices and asks. */
+  /** Reads the settings, and opens the family. */
   protected async open(name?: string): Promise<Family> {
-    return openFamily(await this.readSettings(name), terminalHost(this.output))
+    return this.openWith(await this.readSettings(name))
+  }
+
+  /** Opens a family with a host that prints notices and asks. */
+  protected openWith(settings: Settings): Family {
+    return openFamily(settings, terminalHost(this.output))
   }
 
   /**

@@ -16,15 +16,20 @@ type Screen = Pick<Output, 'line' | 'verbose' | 'env' | 'note'> & {
   readonly suspend?: <T>(work: () => Promise<T>) => Promise<T>
 }
 
-/** The library's host for a person at a terminal, or for a script: then it has no one to ask. */
-export const terminalHost = (screen: Screen): Host => {
+/**
+ * The library's host for a person at a terminal, or for a script: then it has no one to ask.
+ * @param own the caller's part: its `emit` gets each event before it's printed
+ */
+export const terminalHost = (screen: Screen, own: Pick<Host, 'emit' | 'signal'> = {}): Host => {
   const { suspend = (work) => work() } = screen
   const waits = new Set<string>()
   return {
+    ...own,
     env: screen.env,
     describe: messageOf,
     aroundHook: suspend,
     emit: (event) => {
+      own.emit?.(event)
       const text = textOf(event, screen)
       if (text === null || waits.has(text)) return
       if (event.type === 'waiting') waits.add(text)

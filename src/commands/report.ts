@@ -4,9 +4,7 @@ import { forOthers } from '../cli/advice/for-others.js'
 import { FamilyCommand } from '../cli/family-command.js'
 import { existingRotationFlags, familyArg, outFlag } from '../cli/flags.js'
 import { noteWorkDone } from '../cli/terminal/output.js'
-import { terminalHost } from '../cli/terminal-host.js'
 import { LockstepError } from '../common/errors.js'
-import { openFamily } from '../family/family.js'
 import { requireOwnKind, writeOut } from '../host/files/out-file.js'
 import { journalFieldsOf } from '../report/journal-text.js'
 import { formatOf, renderReport } from '../report/render-report.js'
@@ -39,7 +37,7 @@ export default class Report extends FamilyCommand {
     if (format === 'bundle' && out === undefined) {
       throw new LockstepError({ code: 'FLAG_MISSING', reason: 'bundle-file' })
     }
-    const family = openFamily(settings, terminalHost(this.output))
+    const family = this.openWith(settings)
     const status = await family.status({ ...choice, mayPrompt: flags.store !== undefined })
 
     const locations = status.state.runs.at(-1)?.invocation.locations ?? null

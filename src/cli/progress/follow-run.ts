@@ -47,28 +47,18 @@ export class RunFollower {
     this.#listeners = new Listeners(flags, this.#display.note)
   }
 
-  /** Runs an action that ends with a rotation, and returns its result with its JSON. */
-  async run(action: (family: Family) => Promise<RotationResult>) {
-    const result = await this.#follow(action)
-    return { ...result, document: await this.#showRotation(result) }
-  }
-
-  /** The same for an action that may have nothing to do. */
-  async runIfDue(action: (family: Family) => Promise<RotationResult | NotDue>) {
+  /** Runs an action, and returns its JSON and the plan that it has made. */
+  async run(action: (family: Family) => Promise<RotationResult | NotDue>) {
     const result = await this.#follow(action)
     if (!('summary' in result)) return { preview: null, document: await this.#showNotDue(result) }
-    return { ...result, document: await this.#showRotation(result) }
+    return { preview: result.preview, document: await this.#showRotation(result) }
   }
 
   async #follow<Result>(action: (family: Family) => Promise<Result>): Promise<Result> {
     const { line, json, explain } = this.#screen
     const { note, suspend } = this.#display
-    const terminal = terminalHost({ ...this.#screen, note, suspend })
-    const emit = (event: HostEvent) => {
-      this.#onEvent(event)
-      terminal.emit?.(event)
-    }
-    const family = openFamily(this.settings, { ...terminal, emit, signal: this.#stop.signal })
+    const own = { emit: (event: HostEvent) => this.#onEvent(event), signal: this.#stop.signal }
+    const family = openFamily(this.settings, terminalHost({ ...this.#screen, note, suspend }, own))
     leaveOnInterrupt(() => this.#exitNow())
     try {
       await this.#listeners.open(family, line, json)
@@ -182,17 +172,14 @@ export const showRotation = (
 /** Shows the tasks of a rotation that another process runs. Ctrl-C ends only this program. */
 export const watchRotation = async (output: Output, settings: Settings, choice: RotationChoice) => {
   const display = displayFor(output)
-  const terminal = terminalHost({ ...output, note: display.note, suspend: display.suspend })
   const emit = (event: HostEvent) => {
     if (event.type === 'progress') display.onEvent(event.entry, event.state)
-    terminal.emit?.(event)
   }
   leaveOnInterrupt(() => {
     display.release()
     output.logError(errorOf({ code: 'INTERRUPTED', reason: 'watching' }, output.line))
     process.exit(EXIT.interrupted)
   })
-  await openFamily(settings, { ...terminal, emit })
-    .watch(choice)
-    .finally(display.end)
+  const host = terminalHost({ ...output, note: display.note, suspend: display.suspend }, { emit })
+  await openFamily(settings, host).watch(choice).finally(display.end)
 }

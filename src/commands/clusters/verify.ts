@@ -3,12 +3,10 @@ import { formatCommand } from '../../cli/command-line.js'
 import { EXIT } from '../../cli/exit-codes.js'
 import { FamilyCommand } from '../../cli/family-command.js'
 import { awsFlags, fileFlag } from '../../cli/flags.js'
-import { terminalHost } from '../../cli/terminal-host.js'
 import { renderProblems, renderVerdict } from '../../cli/views/clusters.js'
 import { problemsJson, verdictJson } from '../../cli/views/clusters-json.js'
 import { readClusterRef } from '../../clusters/cluster.js'
 import { hasCode } from '../../common/errors.js'
-import { openFamily } from '../../family/family.js'
 import { FAMILY_NAME } from '../../family/file/schema.js'
 import { clustersOf } from '../../family/members.js'
 import * as parse from '../../family/values.js'
@@ -42,7 +40,7 @@ export default class ClustersVerify extends FamilyCommand {
   async run() {
     const { args } = await this.parse(ClustersVerify)
     const settings = await this.#settingsFor(args.cluster)
-    const found = await openFamily(settings, terminalHost(this.output)).verifyClones()
+    const found = await this.openWith(settings).verifyClones()
     const { discovery, clusters, verdict: answer, otherClones } = found
     const list = formatCommand({ ...this.line, family: null }, 'clusters list')
     process.exitCode = EXIT_CODES[answer.verdict]

@@ -1,4 +1,3 @@
-import { Flags } from '@oclif/core'
 import { FamilyCommand } from '../../cli/family-command.js'
 import * as shared from '../../cli/flags.js'
 
@@ -17,11 +16,7 @@ export default class RotateForceUnlock extends FamilyCommand {
     ...shared.rotationFlag,
     ...shared.yesFlag,
     ...shared.identityFlags,
-    lock: Flags.string({
-      summary: 'Table that shares locks and failed logins with other hosts',
-      helpValue: 'dynamodb:REGION/TABLE',
-      env: 'LOCKSTEP_LOCK',
-    }),
+    lock: { ...shared.lockFlag.lock, helpGroup: 'main' },
     ...shared.fileFlag,
   }
 

@@ -72,7 +72,7 @@ export default class RotateStart extends FamilyCommand {
       currentPasswords: this.overrides.currentPasswords,
       reviewed: saved?.plan,
     }
-    const { document, preview } = await new RunFollower(this.output, settings, flags).runIfDue(
+    const { document, preview } = await new RunFollower(this.output, settings, flags).run(
       (family) => (flags.due ? family.rotateIfDue(options) : family.rotate(options)),
     )
     if (!flags['dry-run']) return document

@@ -2,9 +2,7 @@ import { Flags } from '@oclif/core'
 import { FamilyCommand } from '../../cli/family-command.js'
 import { existingRotationFlags, familyArg, verboseFlag } from '../../cli/flags.js'
 import { showRotation, watchRotation } from '../../cli/progress/follow-run.js'
-import { terminalHost } from '../../cli/terminal-host.js'
 import { renderDoubts, renderOtherHost } from '../../cli/views/status.js'
-import { openFamily } from '../../family/family.js'
 import { journalFieldsOf } from '../../report/journal-text.js'
 
 export default class RotateStatus extends FamilyCommand {
@@ -25,10 +23,7 @@ export default class RotateStatus extends FamilyCommand {
     const { settings, choice } = await this.findRotation(args.family, { awaitsStart: flags.watch })
     if (flags.watch) await watchRotation(this.output, settings, choice)
     const mayPrompt = args.family !== undefined || flags.store !== undefined
-    const status = await openFamily(settings, terminalHost(this.output)).status({
-      ...choice,
-      mayPrompt,
-    })
+    const status = await this.openWith(settings).status({ ...choice, mayPrompt })
 
     for (const text of renderDoubts(status, settings, this.line)) this.note(text)
     const document = showRotation(this.output, status.summary, settings)

@@ -94,15 +94,14 @@ It doesn't verify the password or update the store.`
   /** Once the replication has begun, Ctrl-C lets the current command finish. */
   #stoppableHost(): Host {
     const { output } = this
-    const [terminal, stop] = [terminalHost(output), sharedAbortController()]
+    const stop = sharedAbortController()
     const exitNow = () => {
       this.logError(errorOf({ code: 'INTERRUPTED', reason: 'replicating' }, this.line))
       process.exit(EXIT.issues)
     }
     const emit = (event: HostEvent) => {
       if (event.type === 'begun') stopOnInterrupt(stop, output.note, exitNow)
-      terminal.emit?.(event)
     }
-    return { ...terminal, emit, signal: stop.signal }
+    return terminalHost(output, { emit, signal: stop.signal })
   }
 }
