@@ -10,20 +10,11 @@ import {
   userKey,
 } from '../common/hsm-user.js'
 import type { TargetProblem } from '../common/problems/rotation.js'
+import type { SyncObstacle, UsersProblem } from '../common/problems/users.js'
 import { nearest } from '../common/text.js'
 import { type Target, whereOf } from '../hsm/target.js'
 import { distinctUsers, isPartial } from './drift.js'
 import { type UserList, userList } from './list.js'
-
-/** Why a user can't be replicated to a target. */
-export type Obstacle =
-  /** AWS doesn't document what `user replicate` does to a user that exists. */
-  | 'USER_EXISTS'
-  /** `syncUser` names the user by its ID, and could overwrite another user. */
-  | 'USER_ID_TAKEN'
-  | 'USER_ID_DIFFERS'
-  /** AWS doesn't document whether `syncUser` keeps MFA and quorum keys. */
-  | 'USER_HAS_KEYS'
 
 /** An HSM that was named by its place in CMU's merged config, counted from 0. */
 export interface Server {
@@ -40,7 +31,7 @@ export interface SyncPlan {
   readonly to: readonly {
     readonly target: Target
     readonly exists: boolean
-    readonly obstacle: Obstacle | null
+    readonly obstacle: SyncObstacle | null
   }[]
 }
 
@@ -109,7 +100,7 @@ const obstacleOn = (
   utility: UtilityName,
   user: HsmUser,
   { users, findName }: UserList,
-): Obstacle | null => {
+): SyncObstacle | null => {
   const existing = findName(user.name)
   if (utility === 'cloudhsm-cli') return existing === undefined ? null : 'USER_EXISTS'
   if (users.some((other) => other.userId === user.userId && !sameUser(other, user)))
@@ -179,4 +170,22 @@ const findServers = (
     .filter(
       ({ serverId, target }) => target.id !== target.clusterId && names.includes(`${serverId}`),
     )
+}
+
+/**
+ * Why a plan leaves destinations unchanged. It's null if it has no obstacle that matters.
+ * @param areNamed whether the operator chose the destinations. If not, one that has the user is no
+ *   problem as long as another one needs it.
+ */
+export const obstacleProblem = ({ user, to }: SyncPlan, areNamed: boolean): UsersProblem | null => {
+  const mayExist = !areNamed && to.some(({ obstacle }) => obstacle === null)
+  const blocked = to.filter(
+    ({ obstacle, exists }) => obstacle && !(obstacle === 'USER_EXISTS' && exists && mayExist),
+  )
+  const code = blocked[0]?.obstacle
+  if (!code) return null
+  const targets = blocked
+    .filter(({ obstacle }) => obstacle === code)
+    .map(({ target: { id, clusterId, region } }) => ({ id, clusterId, region }))
+  return { code, user: userKey(user), userId: user.userId, targets }
 }

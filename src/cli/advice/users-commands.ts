@@ -1,18 +1,17 @@
 import type { UtilityName } from '../../clusters/choose-utility.js'
 import { showCluster } from '../../clusters/cluster.js'
-import { groupBy } from '../../common/group-by.js'
 import { adminType, findUser, type HsmUserRef, sameUser, userKey } from '../../common/hsm-user.js'
+import type { Problem } from '../../common/problems/problem.js'
 import type { TargetProblem } from '../../common/problems/rotation.js'
 import { isRotationError } from '../../common/recorded-problems.js'
-import { cutShort } from '../../common/text.js'
 import { declaredIn } from '../../family/members.js'
 import type { Settings } from '../../family/settings.js'
-import type { Target } from '../../hsm/target.js'
 import { type Difference, type DriftField, distinctUsers } from '../../users/drift.js'
 import type { UserList } from '../../users/list.js'
 import { planSync, type SyncChoice, type SyncPlan } from '../../users/sync-plan.js'
 import type { Verdict } from '../../users/verify.js'
 import { step } from '../catalog/row.js'
+import { formatTargets } from '../catalog/users.js'
 import { type CommandLine, formatCommand, hasFlag } from '../command-line.js'
 import type { ErrorReport, NextStep } from '../error-report.js'
 import { EXIT } from '../exit-codes.js'
@@ -25,16 +24,6 @@ interface UsersContext {
   readonly settings: Settings
   readonly utility: UtilityName
 }
-
-/** Names clusters with CloudHSM CLI, and HSMs with CMU. */
-const formatTargets = (targets: readonly Target[]): string =>
-  [...groupBy(targets, showCluster)]
-    .map(([cluster, alike]) =>
-      alike[0].id === alike[0].clusterId
-        ? cluster
-        : `${cutShort(alike.map(({ id }) => id))} (${alike[0].region})`,
-    )
-    .join(', ')
 
 const keyOf = (user: HsmUserRef) => userKey({ ...user, type: adminType(user.type) })
 
@@ -57,6 +46,7 @@ export const reportProblems = (
   return error
 }
 
+/** A step whose command logs in as the user. */
 export const verifyStep = (text: string, user: HsmUserRef, { line }: UsersContext): NextStep =>
   step(text, formatCommand(line, 'users verify', { user: keyOf(user), password: 'prompt' }))
 
@@ -173,6 +163,7 @@ const DRIFT_ROWS: Readonly<Record<DriftField, DriftRow>> = {
   },
 }
 
+/** Words one difference of `users drift`, with the commands that fix it. */
 export const explainDifference = (
   difference: Difference,
   lists: readonly UserList[],
@@ -251,6 +242,7 @@ const canReplicate = (
   }
 }
 
+/** What to do after `users verify`. */
 export const adviseOnVerdicts = (
   user: HsmUserRef,
   verdicts: readonly Verdict[],
@@ -276,36 +268,12 @@ export const adviseOnVerdicts = (
     : []
 }
 
-/**
- * Why `users sync` leaves targets unchanged, and what works there.
- * @param areNamed without `--to`, a cluster that has the user is no error as long as another one
- *   needs it
- */
-export const explainObstacles = (
+/** The report of a `users sync` that has left targets unchanged, with what works there. */
+export const explainObstacle = (
+  problem: Problem,
   { user, to }: SyncPlan,
-  areNamed: boolean,
   context: UsersContext,
-): ErrorReport | null => {
-  const mayExist = !areNamed && to.some(({ obstacle }) => obstacle === null)
-  const blocked = to.filter(
-    ({ obstacle, exists }) => obstacle && !(obstacle === 'USER_EXISTS' && exists && mayExist),
-  )
-  const code = blocked[0]?.obstacle
-  if (!code) return null
-  const where = formatTargets(
-    blocked.filter(({ obstacle }) => obstacle === code).map(({ target }) => target),
-  )
-  const reason = {
-    USER_EXISTS: 'It exists there. With CloudHSM CLI, lockstep replicates only missing users.',
-    USER_ID_TAKEN: `Its ID ${user.userId} belongs to another user there, which syncUser could overwrite.`,
-    USER_ID_DIFFERS: 'It has another ID there, and syncUser names users by ID.',
-    USER_HAS_KEYS:
-      "It has MFA or a quorum key, and AWS doesn't document whether syncUser keeps them.",
-  }[code]
-  const isMissing = blocked.some(({ exists }) => !exists)
-  return {
-    code,
-    message: `can't replicate ${userKey(user)} to ${where}\n${reason}`,
-    next: [setPasswordStep(context, user, isMissing)],
-  }
+): ErrorReport => {
+  const isMissing = to.some(({ obstacle, exists }) => obstacle !== null && !exists)
+  return { ...errorOf(problem, context.line), next: [setPasswordStep(context, user, isMissing)] }
 }

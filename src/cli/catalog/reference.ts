@@ -17,6 +17,7 @@ export const errorReference = (): string => `# Error codes
 
 An error ends with its code, and [the JSON](scripts.md#read-the-json) has it in \`error.code\`.
 If you don't know a code, [act on the exit code](scripts.md#act-on-the-exit-code). \`UNEXPECTED\` is a bug in lockstep, and exits with 1.
+\`OUTPUT_UNWRITABLE\` means that stdout can't be written. It exits with 1 too, unless the command has changed something or has another error.
 
 ## Codes of a rotation
 
@@ -27,6 +28,7 @@ ${tableOf(ROTATION_ROWS)}
 ## Codes of any command
 
 If one of these pauses a rotation, the exit code is 4, unless it's 5 here.
+\`users sync\` exits with 6 instead of 3 if other destinations can get the user.
 
 ${tableOf(GENERAL_ROWS)}
 `

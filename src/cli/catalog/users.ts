@@ -1,6 +1,23 @@
-import type { UsersProblem } from '../../common/problems/users.js'
-import type { Rows } from './row.js'
-import { refused, usage } from './row.js'
+import { showCluster } from '../../clusters/cluster.js'
+import { groupBy } from '../../common/group-by.js'
+import type { TargetName, UsersProblem } from '../../common/problems/users.js'
+import { cutShort } from '../../common/text.js'
+import { type Rows, refused, usage, type Words } from './row.js'
+
+/** Names clusters with CloudHSM CLI, and HSMs with CMU. */
+export const formatTargets = (targets: readonly TargetName[]): string =>
+  [...groupBy(targets, showCluster)]
+    .map(([cluster, alike]) =>
+      alike[0].id === alike[0].clusterId
+        ? cluster
+        : `${cutShort(alike.map(({ id }) => id))} (${alike[0].region})`,
+    )
+    .join(', ')
+
+const cannotReplicate = (
+  { user, targets }: { user: string; targets: readonly TargetName[] },
+  reason: string,
+): Words => [`can't replicate ${user} to ${formatTargets(targets)}\n${reason}`]
 
 export const USERS_ROWS: Rows<UsersProblem> = {
   SAME_PASSWORD: usage('The new password is the same as the current one', ({ user, isDue }) => [
@@ -20,6 +37,31 @@ export const USERS_ROWS: Rows<UsersProblem> = {
       { text: 'Replicate it from where it exists', flags: { from: holder } },
     ],
   }),
+  USER_EXISTS: refused('A destination of `users sync` has the user already', (problem) =>
+    cannotReplicate(
+      problem,
+      'It exists there. With CloudHSM CLI, lockstep replicates only missing users.',
+    ),
+  ),
+  USER_ID_TAKEN: refused(
+    "On a destination of `users sync`, another user has the user's ID",
+    (problem) =>
+      cannotReplicate(
+        problem,
+        `Its ID ${problem.userId} belongs to another user there, which syncUser could overwrite.`,
+      ),
+  ),
+  USER_ID_DIFFERS: refused('On a destination of `users sync`, the user has another ID', (problem) =>
+    cannotReplicate(problem, 'It has another ID there, and syncUser names users by ID.'),
+  ),
+  USER_HAS_KEYS: refused(
+    'The user has MFA or a quorum key, which `syncUser` might not keep',
+    (problem) =>
+      cannotReplicate(
+        problem,
+        "It has MFA or a quorum key, and AWS doesn't document whether syncUser keeps them.",
+      ),
+  ),
   BAD_TARGET: usage('`--from` or `--to` names nothing that `users sync` can use', {
     unknown: ({ side, value, targets }) => [
       `--${side} can't be ${value}`,

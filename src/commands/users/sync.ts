@@ -1,6 +1,6 @@
 import { Flags } from '@oclif/core'
 import { errorOf } from '../../cli/advice/advise.js'
-import { explainObstacles, verifyStep } from '../../cli/advice/users-commands.js'
+import { explainObstacle, verifyStep } from '../../cli/advice/users-commands.js'
 import { formatCommand } from '../../cli/command-line.js'
 import { renderNext } from '../../cli/error-report.js'
 import { EXIT } from '../../cli/exit-codes.js'
@@ -67,8 +67,8 @@ It doesn't verify the password or update the store.`
     const { plan, written, utility } = outcome
     const context = { line: this.line, settings, utility }
     const hasWork = plan.to.some(({ obstacle }) => obstacle === null)
-    const obstacles = explainObstacles(plan, flags.to !== undefined, context)
-    const error = outcome.error === null ? obstacles : (await this.explain(outcome.error)).report
+    const blocked = outcome.obstacle && explainObstacle(outcome.obstacle, plan, context)
+    const error = outcome.error === null ? blocked : (await this.explain(outcome.error)).report
     if (error !== null) process.exitCode = hasWork ? EXIT.issues : EXIT.refused
 
     if (written.size > 0) {

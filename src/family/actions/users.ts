@@ -7,6 +7,7 @@ import { unansweredIn } from '../../clusters/discovery/region-problems.js'
 import { findAccount, findLocations } from '../../clusters/open-aws.js'
 import { hasCode, LockstepError } from '../../common/errors.js'
 import { type HsmUserRef, userKey } from '../../common/hsm-user.js'
+import type { Problem } from '../../common/problems/problem.js'
 import type { TargetProblem } from '../../common/problems/rotation.js'
 import type { Target } from '../../hsm/target.js'
 import { LoginGate } from '../../locks/failed-logins/login-gate.js'
@@ -25,7 +26,7 @@ import {
   type SyncOutcome,
   type SyncPorts,
 } from '../../users/sync.js'
-import { chooseTargets } from '../../users/sync-plan.js'
+import { chooseTargets, obstacleProblem } from '../../users/sync-plan.js'
 import { verifyPassword as logIn, type Verdict } from '../../users/verify.js'
 import { chooseAdmins, fetchAdminPasswords } from '../inputs/admins.js'
 import { declaredIn, requireClusters, requireOneUser, userKeysIn } from '../members.js'
@@ -79,6 +80,8 @@ export interface SyncOptions extends Pick<RunOptions, 'confirmed' | 'dryRun' | '
 
 /** How a replication has ended. */
 export interface SyncResult extends SyncOutcome {
+  /** Why the plan leaves out destinations that should get the user, if it does. */
+  readonly obstacle: Problem | null
   /** The AWS accounts of the clusters. It's empty if anything was written. */
   readonly accounts: readonly string[]
   readonly utility: UtilityName
@@ -101,7 +104,8 @@ export const syncUser = async (
   const outcome = await replicate({ ...chosen, user }, options.dryRun ?? false, ports)
   // Only a plan that wasn't carried out shows them.
   const accounts = outcome.written.size === 0 ? await findAccounts(context, hsms.clusters) : []
-  return { ...outcome, accounts, utility: hsms.client.utility }
+  const obstacle = obstacleProblem(outcome.plan, options.to !== undefined)
+  return { ...outcome, obstacle, accounts, utility: hsms.client.utility }
 }
 
 const openSyncPorts = async (
