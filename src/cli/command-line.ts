@@ -70,8 +70,11 @@ export const formatCommand = (
   return ['lockstep', command, ...words.map(shellWord)].join(' ')
 }
 
+/** The file of families that a command reads without `--file`. */
+export const defaultFile = (): string => process.env['LOCKSTEP_FILE'] || FAMILIES_FILE
+
 /** A command to paste that reads this file of families. */
 export const commandWithFile = (command: string, path: string): string => {
-  const isDefault = path === (process.env['LOCKSTEP_FILE'] || FAMILIES_FILE)
+  const isDefault = path === defaultFile()
   return isDefault ? `lockstep ${command}` : `lockstep ${command} --file ${shellWord(path)}`
 }

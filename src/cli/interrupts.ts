@@ -1,5 +1,5 @@
 /** Ctrl-C, a request to stop, and a closed terminal. */
-const SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const
+export const SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const
 
 type Listener = (signal: NodeJS.Signals) => void
 

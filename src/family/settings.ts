@@ -253,6 +253,13 @@ export const parseSettings = (text: SettingsText, options: ParseOptions = {}): S
   return settings
 }
 
+/** The settings without which no rotation starts. */
+export const NEEDED_TO_START = ['source', 'users', 'admins', 'newPasswords', 'store'] as const
+
+/** The keys of those of these settings that are absent. */
+export const missingKeys = (settings: Settings, fields: readonly Field[]): readonly string[] =>
+  fields.filter((field) => settings[field] === undefined).map((field) => SETTINGS[field].key)
+
 /**
  * Names all missing settings at once.
  * @throws {LockstepError} `FLAG_MISSING`
@@ -261,8 +268,7 @@ export function requireSettings<F extends Field>(
   settings: Settings,
   ...fields: readonly F[]
 ): asserts settings is Settings & Required<Pick<Settings, F>> {
-  const missing = fields.filter((field) => settings[field] === undefined)
-  if (missing.length === 0) return
-  const keys = missing.map((field) => SETTINGS[field].key)
+  const keys = missingKeys(settings, fields)
+  if (keys.length === 0) return
   throw new LockstepError({ code: 'FLAG_MISSING', reason: 'settings', settings: keys })
 }

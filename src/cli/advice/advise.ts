@@ -5,6 +5,7 @@ import type { Problem } from '../../common/problems/problem.js'
 import { codeOf } from '../../common/problems/problem.js'
 import type { Where } from '../../hsm/target.js'
 import type { Summary } from '../../rotation/history/summary.js'
+import { skippedIn } from '../../rotation/record/skips.js'
 import { exitCodeOf, rowOf } from '../catalog/catalog.js'
 import { TARGET_ROWS } from '../catalog/rotation/target-rows.js'
 import { step } from '../catalog/row.js'
@@ -153,9 +154,7 @@ const hasNoHsmLeft = (
   clusterId: Where['clusterId'],
   obstacles: readonly Obstacle[],
 ): boolean => {
-  const skipped = summary.skipped
-    .filter((skip) => skip.clusterId === clusterId)
-    .map(({ hsmId }) => hsmId)
+  const skipped = skippedIn(summary.skipped, clusterId)
   if (skipped.includes(null) || obstacles.some(({ where }) => where.hsmIds.length === 0))
     return true
   const unusable = new Set([...skipped, ...obstacles.flatMap(({ where }) => where.hsmIds)])

@@ -3,7 +3,7 @@ import { cutShort } from '../../common/text.js'
 import type { Settings } from '../../family/settings.js'
 import type { PasswordState } from '../../rotation/history/state.js'
 import type { Summary } from '../../rotation/history/summary.js'
-import { isClusterSkipped } from '../../rotation/record/skips.js'
+import { isClusterSkipped, skippedIn } from '../../rotation/record/skips.js'
 import { step } from '../catalog/row.js'
 import { Situation } from '../catalog/situation.js'
 import { storeGet } from '../catalog/store-get.js'
@@ -205,9 +205,7 @@ const copyForEachUser = (context: Context, text: string, flags: FlagChanges): Ne
 
 /** A skipped HSM doesn't count, because applications use the other HSMs of its cluster. */
 const needOf = (summary: Summary, { clusterId }: Cluster): Need => {
-  const skipped = summary.skipped
-    .filter((skip) => skip.clusterId === clusterId)
-    .map(({ hsmId }) => hsmId)
+  const skipped = skippedIn(summary.skipped, clusterId)
   const rows = summary.hsmUsers.filter(
     (row) => row.clusterId === clusterId && row.state !== 'missing',
   )

@@ -2,7 +2,6 @@ import { existsSync } from 'node:fs'
 import { userKeysIn } from '../../family/members.js'
 import type { Settings } from '../../family/settings.js'
 import type { Summary } from '../../rotation/history/summary.js'
-import { formatStoreForm } from '../../store/store-form.js'
 import { type CommandLine, type FlagChanges, formatCommand, typedValues } from '../command-line.js'
 import { Situation } from './situation.js'
 
@@ -20,11 +19,9 @@ export const storeGet = (
     isFamilys && (alternate !== null || userKeysIn(settings).join() === firstUser[0])
   // `store get` has no `--source`, so without a family it needs the Region of a secret that has no
   // ARN.
+  const { store } = settings
   const needsRegion =
-    line.family === null &&
-    /^secretsmanager:(?!arn:)/.test(
-      settings.store ? formatStoreForm(settings.store) : typedValues(line, 'store').join(),
-    )
+    line.family === null && store?.kind === 'secretsmanager' && !store.id.startsWith('arn:')
   return formatCommand(line, 'store get', {
     ...(needsRegion &&
       clusters.length > 0 && { region: clusters.slice(0, 1).map(({ region }) => region) }),

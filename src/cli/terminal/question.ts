@@ -2,6 +2,7 @@ import { createInterface } from 'node:readline/promises'
 import prompt from '@inquirer/confirm'
 import password from '@inquirer/password'
 import { LockstepError } from '../../common/errors.js'
+import { SIGNALS } from '../interrupts.js'
 import { paint, printableOn, widthOf } from './style.js'
 import { wrapLine } from './wrap.js'
 
@@ -101,8 +102,7 @@ const ask = async <T>(
       return process.stdin
     }
   }
-  const signals = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const
-  for (const signal of signals) process.once(signal, interrupt)
+  for (const signal of SIGNALS) process.once(signal, interrupt)
   process.stdin.on('keypress', onKey).on('end', interrupt).on('error', interrupt)
   try {
     return await prompt(configOf(question), { output: process.stderr, signal: interruption.signal })
@@ -111,7 +111,7 @@ const ask = async <T>(
     if (!interruption.signal.aborted && (error as Error).name !== 'ExitPromptError') throw error
     throw new LockstepError({ code: 'INTERRUPTED', reason: 'at-prompt' })
   } finally {
-    for (const signal of signals) process.off(signal, interrupt)
+    for (const signal of SIGNALS) process.off(signal, interrupt)
     process.stdin.off('keypress', onKey).off('end', interrupt).off('error', interrupt)
   }
 }

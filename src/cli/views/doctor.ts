@@ -4,7 +4,7 @@ import { codeOf } from '../../common/problems/problem.js'
 import { isRotationProblem } from '../../common/recorded-problems.js'
 import { counted, formatList } from '../../common/text.js'
 import type { Checked, CheckGroup, Diagnosis } from '../../doctor/run-checks.js'
-import { SETTINGS, type Settings } from '../../family/settings.js'
+import { missingKeys, NEEDED_TO_START, type Settings } from '../../family/settings.js'
 import { formatStoreForm } from '../../store/store-form.js'
 import { advise, errorOf } from '../advice/advise.js'
 import { formatUtility, wordsOfCheck } from '../catalog/findings.js'
@@ -114,15 +114,11 @@ const checkLines = (check: WordedCheck): readonly string[] => {
   ]
 }
 
-const NEEDED_TO_START = ['source', 'users', 'admins', 'newPasswords', 'store'] as const
-
 const verdictOf = (
   checks: readonly WordedCheck[],
   { line, settings, verbose }: DoctorContext,
 ): readonly string[] => {
-  const missing = NEEDED_TO_START.filter((field) => settings[field] === undefined).map(
-    (field) => SETTINGS[field].key,
-  )
+  const missing = missingKeys(settings, NEEDED_TO_START)
   const problems = checks.filter(({ status }) => status === 'failure').length
   if (problems > 0) {
     const all = ` All ${checks.length} checks: ${formatCommand(line, 'doctor', { verbose: true })}`

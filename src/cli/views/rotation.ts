@@ -7,6 +7,7 @@ import type { Settings } from '../../family/settings.js'
 import { formatPasswordState } from '../../report/user-groups.js'
 import type { HsmUserRow, Summary } from '../../rotation/history/summary.js'
 import { changingUsers, formatRotation } from '../../rotation/record/alternate.js'
+import { skippedIn } from '../../rotation/record/skips.js'
 import { advise, type RotationDocument } from '../advice/advise.js'
 import { adviseApplications } from '../advice/applications.js'
 import { step } from '../catalog/row.js'
@@ -192,9 +193,7 @@ const rowsOfCluster = (
   verbose: boolean,
 ) => {
   const rows = summary.hsmUsers.filter((row) => row.clusterId === clusterId)
-  const skipped = summary.skipped
-    .filter((skip) => skip.clusterId === clusterId)
-    .map(({ hsmId }) => hsmId)
+  const skipped = skippedIn(summary.skipped, clusterId)
   const rowsOf = (hsmId: HsmId) => rows.filter(({ hsmIds }) => hsmIds.includes(hsmId))
   const passwordOf = (hsmId: HsmId) =>
     formatPassword(summary, rowsOf(hsmId), skipped.includes(null) || skipped.includes(hsmId))

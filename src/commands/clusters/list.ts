@@ -1,5 +1,5 @@
 import { existsSync } from 'node:fs'
-import { formatCommand } from '../../cli/command-line.js'
+import { defaultFile, formatCommand } from '../../cli/command-line.js'
 import { EXIT } from '../../cli/exit-codes.js'
 import { FamilyCommand } from '../../cli/family-command.js'
 import { awsFlags, verboseFlag } from '../../cli/flags.js'
@@ -44,7 +44,7 @@ export default class ClustersList extends FamilyCommand {
     if (clusterCount === 0) {
       return 'For another account, add --profile NAME. See your default account:\n  aws sts get-caller-identity'
     }
-    return existsSync(process.env['LOCKSTEP_FILE'] || FAMILIES_FILE)
+    return existsSync(defaultFile())
       ? 'See the families that you have set up:\n  lockstep families list'
       : `Write them to ${FAMILIES_FILE}:\n  ${formatCommand(this.line, 'families init')}`
   }

@@ -20,7 +20,7 @@ import type { Context, Services } from '../services/services.js'
 import { DEFAULTS, type Settings } from '../settings.js'
 import type { ForUser } from '../values.js'
 import { plan } from './plan.js'
-import type { RotateOptions } from './rotate.js'
+import { GENERATE, type RotateOptions } from './rotate.js'
 
 /** What the rotation that `doctor` prepares for will be given. */
 export type DoctorOptions = Pick<RotateOptions, 'currentPasswords'>
@@ -46,7 +46,7 @@ const readJob = async (context: Context<Services>, options: DoctorOptions): Prom
   const hasAdmins = settings.admins !== undefined && clusters.length > 0
   const admins = hasAdmins ? chooseAdmins(settings, { used: clusters, all: clusters }, true) : []
   formsByUser('current-password', settings.currentPasswords, users)
-  const next = formsByUser('new-password', settings.newPasswords ?? [GENERATE], users)
+  const next = formsByUser('new-password', settings.newPasswords ?? GENERATE, users)
   const placeholder = (source: NewPasswordForm): NewPassword => {
     if (source.kind === 'current') return 'current'
     return source.kind === 'store' ? source : services.generatePassword()
@@ -74,7 +74,6 @@ const readJob = async (context: Context<Services>, options: DoctorOptions): Prom
   }
 }
 
-const GENERATE = { user: null, value: { kind: 'generate' } } as const
 const ALL_AT_ONCE = 'all-at-once' as const
 
 /** It returns null if a rotation would ask for the key. */

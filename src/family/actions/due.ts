@@ -10,7 +10,7 @@ import type { Store } from '../../store/store.js'
 import { formsByUser } from '../inputs/passwords.js'
 import { scheduleOf, scopeOf } from '../members.js'
 import type { Context } from '../services/services.js'
-import { requireSettings, type Settings } from '../settings.js'
+import { NEEDED_TO_START, requireSettings, type Settings } from '../settings.js'
 import { takeOverRotation } from './resume.js'
 import { openForChange, type RotateOptions, start } from './rotate.js'
 import { type RotationResult, resultOf } from './run.js'
@@ -97,7 +97,7 @@ const requireSchedulable = (settings: Settings): void => {
       family: settings.name ?? null,
     })
   }
-  requireSettings(settings, 'source', 'users', 'admins', 'newPasswords', 'store')
+  requireSettings(settings, ...NEEDED_TO_START)
   const forms = formsByUser('new-password', settings.newPasswords, settings.users)
   if ([...forms.values()].some(({ kind }) => kind === 'current' || kind === 'store')) {
     throw new LockstepError({ code: 'USAGE', reason: 'due-needs-new-password' })

@@ -58,7 +58,8 @@ interface Scheduled {
   readonly schedule: Schedule
 }
 
-const GENERATE = [{ user: null, value: { kind: 'generate' } }] as const
+/** The new passwords of a check whose settings have none. */
+export const GENERATE = [{ user: null, value: { kind: 'generate' } }] as const
 
 /** Starts a rotation. A dry run without an admin or a store only plans. */
 export const rotate = async (context: Context, options: RotateOptions): Promise<RotationResult> => {

@@ -8,6 +8,7 @@ import { readText } from '../../host/files/decode-text.js'
 import { faultOf } from '../../host/files/file-error.js'
 import { parseDocument } from '../../host/files/parse-document.js'
 import type { Plan } from '../../rotation/record/plan.js'
+import { isClusterSkipped } from '../../rotation/record/skips.js'
 import { ROLLOUTS } from '../../rotation/record/targets.js'
 import type { Settings } from '../settings.js'
 
@@ -73,11 +74,10 @@ const skipsOf = ({ skipped }: Plan) => skipped.map(({ clusterId, hsmId }) => hsm
  */
 export const requireSameHsms = (reviewed: Plan | undefined, now: Plan): void => {
   if (reviewed === undefined) return
-  const skipped = now.skipped
-    .filter(({ hsmId }) => hsmId === null)
-    .map(({ clusterId }) => clusterId)
   const hsmsOf = ({ clusters }: Plan) =>
-    clusters.filter(({ clusterId }) => !skipped.includes(clusterId)).flatMap(({ hsmIds }) => hsmIds)
+    clusters
+      .filter(({ clusterId }) => !isClusterSkipped(now.skipped, clusterId))
+      .flatMap(({ hsmIds }) => hsmIds)
   const [before, after] = [hsmsOf(reviewed), hsmsOf(now)]
   const added = after.filter((hsmId) => !before.includes(hsmId))
   const removed = before.filter((hsmId) => !after.includes(hsmId))

@@ -1,6 +1,6 @@
 import type { KnownCluster } from '../../clusters/cluster.js'
 import { LockstepError } from '../../common/errors.js'
-import type { ClusterId } from '../../common/ids.js'
+import type { ClusterId, HsmId } from '../../common/ids.js'
 import type { PendingRecord, Skipped } from './pending-record.js'
 import { rollbackVerdict } from './rollback-verdict.js'
 
@@ -50,6 +50,10 @@ const namedBy = (value: string, cluster: KnownCluster): Skipped[] => {
 
 export const isClusterSkipped = (skipped: readonly Skipped[], clusterId: ClusterId): boolean =>
   skipped.some((skip) => skip.clusterId === clusterId && skip.hsmId === null)
+
+/** The skipped HSMs of a cluster. A null among them stands for the whole cluster. */
+export const skippedIn = (skipped: readonly Skipped[], clusterId: ClusterId): (HsmId | null)[] =>
+  skipped.filter((skip) => skip.clusterId === clusterId).map(({ hsmId }) => hsmId)
 
 /** Whether a cluster is skipped, or any of its HSMs. */
 export const hasSkips = (skipped: readonly Skipped[], clusterId: ClusterId): boolean =>
