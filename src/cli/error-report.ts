@@ -27,7 +27,7 @@ export interface ErrorReport {
  * Turns advice into commands to paste.
  * @param retyped returns the typed command with other flags
  */
-export const nextSteps = (
+export const resolveAdvice = (
   advice: readonly Advice[],
   retyped?: (flags: FlagChanges) => string,
 ): NextStep[] =>

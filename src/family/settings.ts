@@ -67,7 +67,7 @@ export interface Settings {
   readonly lockoutLimit?: number
 
   /** The admins who can approve for a quorum. */
-  readonly approvers?: readonly parse.ForCluster<parse.Approver>[]
+  readonly approvers?: readonly parse.ForCluster<parse.ApproverForm>[]
   /** The files with the signers' public keys. */
   readonly approverKeys?: readonly parse.ApproverKey[]
   /** Who signs the admins' MFA tokens. */

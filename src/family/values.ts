@@ -47,7 +47,7 @@ export interface ForUser<Value> {
 }
 
 /** An admin who can approve for a quorum. */
-export interface Approver {
+export interface ApproverForm {
   readonly name: string
   readonly signer: SignerForm
 }
@@ -146,7 +146,7 @@ export const signer: Parser<SignerForm> = (text, place) => {
 }
 
 /** Reads `NAME=SIGNER`. */
-export const approver: Parser<Approver> = (text, place) => {
+export const approver: Parser<ApproverForm> = (text, place) => {
   const [typed, rest] = splitAtEquals(text)
   const name = typed.replace(/^CO:/, '')
   if (isUserName(name)) return { name, signer: signer(rest, place) }

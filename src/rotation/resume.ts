@@ -7,7 +7,7 @@ import { explainTooLate } from './conclude.js'
 import { heldBack } from './due.js'
 import { knownQuietAt, ranHere, readHistory } from './engine/earlier-runs.js'
 import { guardStore, Ownership, quietAfter } from './engine/ownership.js'
-import type { RotationPorts, RunOptions } from './engine/ports.js'
+import type { EngineOptions, RotationPorts } from './engine/ports.js'
 import { newOwner, type Run, stopIfInterrupted, withRun } from './engine/run.js'
 import { applyRecord, type RotationState, stateOf } from './history/state.js'
 import { endingOf } from './history/summary.js'
@@ -25,7 +25,7 @@ import { putResponsiveFirst } from './steps/inspect.js'
 import { announceAndWait, announceWait, waitUntil } from './steps/waits.js'
 import { canSwitchBack } from './switch-back.js'
 
-interface ResumeRequest extends RunOptions {
+interface ResumeRequest extends EngineOptions {
   readonly command: 'resume' | 'rollback'
   /** As `findRecords` returned it. */
   readonly record: PendingRecord

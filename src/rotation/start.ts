@@ -6,7 +6,7 @@ import type { RotationId } from '../common/ids.js'
 import type { Version } from '../store/store.js'
 import { requireDue, requireNothingBehind, type Schedule } from './due.js'
 import { guardStore, Ownership } from './engine/ownership.js'
-import type { RotationPorts, RunOptions } from './engine/ports.js'
+import type { EngineOptions, RotationPorts } from './engine/ports.js'
 import {
   newOwner,
   type PlanPorts,
@@ -45,7 +45,7 @@ import { usersWithMfa } from './steps/eligibility.js'
 import { announceWait } from './steps/waits.js'
 
 interface PlanRequest
-  extends Pick<RunOptions, 'invocation' | 'skip' | 'createMissing' | 'lockoutLimit'> {
+  extends Pick<EngineOptions, 'invocation' | 'skip' | 'createMissing' | 'lockoutLimit'> {
   readonly family: string | null
   /** The source first. Includes skipped clones. */
   readonly clusters: readonly KnownCluster[]
@@ -55,7 +55,7 @@ interface PlanRequest
   readonly rollout: Rollout
 }
 
-interface StartRequest extends PlanRequest, RunOptions, Given {
+interface StartRequest extends PlanRequest, EngineOptions, Given {
   /**
    * The clusters of the family's own settings. Flags may name fewer, which leaves the others
    * behind.

@@ -1,7 +1,7 @@
 import { expect, test } from '@jest/globals'
 import { explainError } from '../../src/cli/advice/advise.js'
 import { NO_LINE } from '../../src/cli/command-line.js'
-import { nextSteps, renderError } from '../../src/cli/error-report.js'
+import { renderError, resolveAdvice } from '../../src/cli/error-report.js'
 import { wrap } from '../../src/cli/terminal/wrap.js'
 
 test('an error wraps its sentences, shows each command whole on its own line, and ends with its code', () => {
@@ -11,7 +11,7 @@ test('an error wraps its sentences, shows each command whole on its own line, an
     { text: 'Or use another profile', flags: { profile: 'a' } },
     { text: 'Or use another profile', flags: { profile: 'b' } },
   ]
-  const next = nextSteps(advice, ({ profile }) => `lockstep doctor --profile ${profile}`)
+  const next = resolveAdvice(advice, ({ profile }) => `lockstep doctor --profile ${profile}`)
   const report = { code: 'SOME_CODE', message: 'the session of profile "prod" has expired', next }
   expect(wrap(renderError(report), 30).split('\n')).toEqual([
     'Error: the session of profile',

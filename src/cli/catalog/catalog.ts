@@ -2,7 +2,7 @@ import type { GeneralProblem, Notice, Problem } from '../../common/problems/prob
 import { codeOf } from '../../common/problems/problem.js'
 import type { RotationProblem } from '../../common/problems/rotation.js'
 import { NO_LINE } from '../command-line.js'
-import { type Advice, nextSteps } from '../error-report.js'
+import { type Advice, resolveAdvice } from '../error-report.js'
 import { EXIT, type ExitCode } from '../exit-codes.js'
 import { APPROVALS_ROWS } from './approvals.js'
 import { AWS_ROWS } from './aws.js'
@@ -133,7 +133,7 @@ export const rowOf = (problem: Problem): Omit<RotationRow<Problem>, 'meaning'> =
     next: (_, situation) => {
       const [, ...advice] = wordsFor(problem, situation)
       return [
-        ...nextSteps(advice, (flags) => situation.retryReplacing(flags)),
+        ...resolveAdvice(advice, (flags) => situation.retryReplacing(flags)),
         situation.summary !== null && stepAfterFix(codeOf(problem), situation),
       ]
     },

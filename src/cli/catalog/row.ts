@@ -1,6 +1,6 @@
 import type { Notice, Problem } from '../../common/problems/problem.js'
 import type { NextStep } from '../error-report.js'
-import { type Advice, nextSteps, renderWarning } from '../error-report.js'
+import { type Advice, renderWarning, resolveAdvice } from '../error-report.js'
 import { EXIT, type ExitCode } from '../exit-codes.js'
 import type { Situation } from './situation.js'
 
@@ -52,7 +52,7 @@ export type Notices<N extends Notice> = {
 
 /** The text of a notice that is a warning, with what to do about it. */
 export const warning = (...[message, ...advice]: Words): string =>
-  renderWarning({ message, next: nextSteps(advice.filter((next) => next !== false)) })
+  renderWarning({ message, next: resolveAdvice(advice.filter((next) => next !== false)) })
 
 const exitingWith =
   (exitCode: ExitCode) =>
@@ -104,6 +104,7 @@ export type RotationRows<P extends Problem> = {
   readonly [Code in P['code']]: RotationRow<P & { readonly code: Code }>
 }
 
+/** One thing to do, with its command if there is one. */
 export const step = (text: string, command: string | null = null): NextStep => ({ text, command })
 
 /** A line with the message of AWS, a utility or a signer. */

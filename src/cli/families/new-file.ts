@@ -19,6 +19,7 @@ import { formatStoreForm } from '../../store/store-form.js'
 import { commandWithFile } from '../command-line.js'
 import type { Advice } from '../error-report.js'
 
+/** A family that `families init` writes. */
 export interface NewFamily {
   readonly name: string
   /** The source first. */
@@ -61,6 +62,7 @@ export const familiesIn = ({ clusters, families }: Discovery, name: string): rea
       clusters: members.sort(originalFirst),
     }))
 
+/** Whether a cluster belongs in the new file. */
 export const hasHsms = (cluster: Cluster): boolean => cluster.hsms.length > 0 && !isDeleted(cluster)
 
 /** What to do after `families init`. */

@@ -17,7 +17,7 @@ import { counted, cutShort } from '../../common/text.js'
 import { formatWarning } from '../catalog/catalog.js'
 import { formatCloneFact, formatDoubt } from '../catalog/lineage.js'
 import { formatProblems, problemAdvice } from '../catalog/regions.js'
-import { nextSteps, renderNext } from '../error-report.js'
+import { renderNext, resolveAdvice } from '../error-report.js'
 import { columns, marks, paint } from '../terminal/style.js'
 import { renderTable } from '../terminal/table.js'
 import { formatDeleteCommand } from './clusters-json.js'
@@ -127,7 +127,7 @@ export const renderProblems = ({ problems, conflicts }: Discovery): string[] => 
         `${paint('warning', 'Warning:')} ${formatDoubt({ reason: 'conflict', ...conflict })}`,
     ),
     ...formatProblems(gaps).map((text) => `${paint('warning', 'Incomplete:')} ${text}`),
-    ...nextSteps(problemAdvice(gaps)).map((step) => renderNext([step]).join('\n')),
+    ...resolveAdvice(problemAdvice(gaps)).map((step) => renderNext([step]).join('\n')),
   ]
 }
 

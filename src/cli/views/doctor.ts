@@ -10,7 +10,7 @@ import { advise, errorOf } from '../advice/advise.js'
 import { formatUtility, wordsOfCheck } from '../catalog/findings.js'
 import type { FlagChanges } from '../command-line.js'
 import { type CommandLine, formatCommand } from '../command-line.js'
-import { type ErrorReport, type NextStep, nextSteps, renderNext } from '../error-report.js'
+import { type ErrorReport, type NextStep, renderNext, resolveAdvice } from '../error-report.js'
 import { marks, paint, widthOf } from '../terminal/style.js'
 import { renderLocations } from './plan.js'
 
@@ -43,7 +43,7 @@ const explainCheck = (
   if (check.code === 'PROBLEM' && isRotationProblem(check.problem))
     return errorOf(check.problem, start)
   const [message, ...advice] = wordsOfCheck(check, start)
-  const next = nextSteps(advice, (flags) => commandWith(flags, line))
+  const next = resolveAdvice(advice, (flags) => commandWith(flags, line))
   return check.code === 'PROBLEM'
     ? { message, next, code: codeOf(check.problem) }
     : { message, next }

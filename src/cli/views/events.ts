@@ -9,6 +9,7 @@ export const WAITS = {
   drain: 'an application is still logged in',
 }
 
+/** The line for an HSM that is slow to answer. */
 export const waitingFor = (where: Where, giveUpAt: Date): string =>
   `No answer yet from ${formatWhere(where)}. Giving up at ${formatTime(giveUpAt.toISOString())}`
 
@@ -44,6 +45,7 @@ const OPERATIONS = {
   replicate: 'replicating',
 }
 
+/** Who must approve what, and by when. */
 export const describeRequest = (
   request: Extract<RotationEvent, { type: 'signing-requested' }>,
 ): string => {

@@ -18,13 +18,14 @@ interface TargetLine {
   readonly text: string
 }
 
+/** The number of HSMs that these targets have. */
 export const countHsms = (items: readonly { readonly target: Target }[]): number =>
   items.reduce((sum, { target }) => sum + target.hsms.length, 0)
 
 const formatIds = (ids: readonly string[]): string => cutShort(ids, ', ', 1)
 
 /** One line for each cluster. Its HSMs follow if they differ, or with `--verbose`. */
-const clusterRows = (lines: readonly TargetLine[], verbose: boolean) =>
+const targetRows = (lines: readonly TargetLine[], verbose: boolean) =>
   [...groupBy(lines, ({ target }) => target.clusterId).values()].flatMap((cluster) => {
     const { region, clusterId } = cluster[0].target
     const head = [region, clusterId, counted(countHsms(cluster), 'HSM')]
@@ -41,7 +42,7 @@ const clusterRows = (lines: readonly TargetLine[], verbose: boolean) =>
   })
 
 /** The clusters' lines, including those that have no result. */
-export const renderClusters = <T extends { readonly target: Target }>(
+export const renderVisited = <T extends { readonly target: Target }>(
   { targets, results, problems }: Visited<T>,
   format: (result: T) => string,
   verbose: boolean,
@@ -61,7 +62,7 @@ export const renderClusters = <T extends { readonly target: Target }>(
       return [where.region, where.clusterId, '', paint('unknown', 'not checked')]
     },
   )
-  return columns([...clusterRows(lines, verbose), ...unlistedRows])
+  return columns([...targetRows(lines, verbose), ...unlistedRows])
 }
 
 const formatUnchecked = ({ hsms }: Target, problems: readonly TargetProblem[]): string => {
@@ -75,6 +76,7 @@ const formatUnchecked = ({ hsms }: Target, problems: readonly TargetProblem[]): 
   return `${paint('unknown', 'not checked')}${silent === 0 ? '' : `, ${some}`}`
 }
 
+/** For example `3 users`. */
 export const formatUserCount = ({ users }: UserList): string =>
   counted(new Set(users.map(({ name }) => name)).size, 'user')
 
@@ -127,6 +129,7 @@ const formatUser = (row: HsmUser | undefined, user: HsmUser): string => {
   return words.filter(Boolean).join(', ') || 'exists'
 }
 
+/** What `users drift` says if it found no difference. */
 export const renderNoDrift = ({ results, problems }: Visited<UserList>): string => {
   const hsms = counted(countHsms(results), 'HSM')
   return problems.length === 0
@@ -134,6 +137,7 @@ export const renderNoDrift = ({ results, problems }: Visited<UserList>): string 
     : `No differences on the ${hsms} that answered`
 }
 
+/** The screen of `users verify`. */
 export const renderVerdicts = (
   user: HsmUserRef,
   visited: Visited<Verdict>,
@@ -147,7 +151,7 @@ export const renderVerdicts = (
   const headline = isVerified
     ? `${marks().ok} This password of ${userKey(user)} is verified on ${all > 1 ? 'all ' : ''}${some}`
     : `${marks().failed} This password of ${userKey(user)} is verified on ${verified > 0 ? `only ${some}` : 'no HSM'}`
-  return [headline, ...renderClusters(visited, formatVerdict, verbose)]
+  return [headline, ...renderVisited(visited, formatVerdict, verbose)]
 }
 
 const OBSTACLES = {
@@ -189,7 +193,7 @@ const syncLines = (
     text: to.obstacle === null ? formatTarget(to) : paint('old', 'unchanged'),
   }))
   return [
-    ...columns(clusterRows([{ target: plan.from, text: 'source' }, ...to], verbose)),
+    ...columns(targetRows([{ target: plan.from, text: 'source' }, ...to], verbose)),
     ...plan.servers.map(
       ({ serverId, target }) =>
         `Server ${serverId} of the merged config is ${formatWhere(whereOf(target))}`,
@@ -197,6 +201,7 @@ const syncLines = (
   ]
 }
 
+/** What `users sync` will do, to read before you confirm it. */
 export const renderSyncPlan = (
   plan: SyncPlan,
   accounts: readonly string[],
@@ -215,6 +220,7 @@ export const renderSyncPlan = (
   ]
 }
 
+/** What `users sync` has done. */
 export const renderSyncOutcome = (
   { plan, written, commands }: SyncOutcome,
   isDone: boolean,

@@ -5,7 +5,7 @@ import { EXIT } from '../../cli/exit-codes.js'
 import { FamilyCommand } from '../../cli/family-command.js'
 import { clusterFlags, familyArg, hsmFlags, lockoutFlag, utilityFlag } from '../../cli/flags.js'
 import { paint } from '../../cli/terminal/style.js'
-import { formatUserCount, renderClusters, renderNoDrift } from '../../cli/views/users.js'
+import { formatUserCount, renderNoDrift, renderVisited } from '../../cli/views/users.js'
 import { userKey } from '../../common/hsm-user.js'
 import { counted } from '../../common/text.js'
 import { whereOf } from '../../hsm/target.js'
@@ -44,7 +44,7 @@ Needs no login, so it doesn't compare passwords.`
       this.#show(differences, verbose)
       if (found.length === 0) this.log(renderNoDrift(visited))
       if (verbose || problems.length > 0)
-        this.log(renderClusters(visited, formatUserCount, verbose).join('\n'))
+        this.log(renderVisited(visited, formatUserCount, verbose).join('\n'))
       const count = found.length === 0 ? '' : `${counted(found.length, 'difference')}. `
       this.log(renderNext([passwordStep(count, { differences: found, lists }, context)]).join('\n'))
     }

@@ -64,7 +64,7 @@ export type Question =
   | { readonly about: 'takeover'; readonly owner: Owner }
 
 /** What `start`, `resume` and `rollback` all take. */
-export interface RunOptions {
+export interface EngineOptions {
   readonly invocation: Invocation
   /** IDs of HSMs, clusters (`region/` may come first) and Regions. */
   readonly skip: readonly string[]

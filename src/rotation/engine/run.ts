@@ -14,7 +14,7 @@ import type { RotationState } from '../history/state.js'
 import { clusterIdsOf } from '../record/pending-record.js'
 import type { Knowledge } from './next-steps.js'
 import type { Ownership } from './ownership.js'
-import type { RotationPorts, RunOptions } from './ports.js'
+import type { EngineOptions, RotationPorts } from './ports.js'
 import { Recorder } from './recorder.js'
 import { TargetStates } from './target-states.js'
 
@@ -26,7 +26,7 @@ export type PlanPorts = Pick<
 /** A command that reads the HSMs of a rotation, and logs in to none. */
 export interface ReadingRun {
   readonly ports: PlanPorts
-  readonly options: Pick<RunOptions, 'lockoutLimit'>
+  readonly options: Pick<EngineOptions, 'lockoutLimit'>
   readonly recorder: Recorder
   readonly targets: TargetStates
   readonly sessions: SessionPool
@@ -35,7 +35,7 @@ export interface ReadingRun {
 /** One run of `start`, `resume` or `rollback`. */
 export interface Run extends ReadingRun {
   readonly ports: RotationPorts
-  readonly options: RunOptions
+  readonly options: EngineOptions
   readonly gate: LoginGate
   readonly approvals: Approvals
   readonly lock: HeldLock
@@ -90,7 +90,7 @@ export const withReadingRun = async (
 /** Like `withReadingRun`, while holding the locks of the rotation's clusters. */
 export const withRun = async (
   state: RotationState,
-  options: RunOptions,
+  options: EngineOptions,
   ports: RotationPorts,
   work: (run: Run) => Promise<void>,
 ): Promise<RotationState> => {

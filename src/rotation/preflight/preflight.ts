@@ -8,7 +8,7 @@ import { problemOfFailure } from '../../hsm/session-pool.js'
 import { type Target, whereOf } from '../../hsm/target.js'
 import { labelOf } from '../../locks/failed-logins/login-gate.js'
 import { attemptWithRetries } from '../engine/attempt.js'
-import type { RunOptions } from '../engine/ports.js'
+import type { EngineOptions } from '../engine/ports.js'
 import { type ReadingRun, type Run, stopIfInterrupted } from '../engine/run.js'
 import type { TargetState } from '../engine/target-states.js'
 import type { UserPasswords } from '../passwords/user-passwords.js'
@@ -32,7 +32,7 @@ import { logIn } from '../steps/verify.js'
 export const readInventory = async (
   { targets }: ReadingRun,
   record: PendingRecord,
-  { skip }: Pick<RunOptions, 'skip'>,
+  { skip }: Pick<EngineOptions, 'skip'>,
 ): Promise<PendingRecord> => {
   const wholeClusters = skip.filter((value) =>
     record.clusters.some((cluster) => namesCluster(value, cluster)),

@@ -1,7 +1,7 @@
 import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { expect, test } from '@jest/globals'
-import { nextSteps } from '../../../src/cli/error-report.js'
+import { resolveAdvice } from '../../../src/cli/error-report.js'
 import { requireFixedConfig } from '../../../src/hsm/cloudhsm-cli/fixed-config.js'
 import type { Target } from '../../../src/hsm/target.js'
 import { operatorErrorOf } from '../../helpers/errors.js'
@@ -37,5 +37,5 @@ test.each([
 ])('a fixed client config with %j is refused: it %s', async (servers, problem, advice) => {
   const error = await operatorErrorOf(() => check(servers))
   expect(error.message).toContain(`which ${problem}`)
-  expect(nextSteps(error.next).map(({ text, command }) => command ?? text)[0]).toContain(advice)
+  expect(resolveAdvice(error.next).map(({ text, command }) => command ?? text)[0]).toContain(advice)
 })
