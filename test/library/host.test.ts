@@ -19,6 +19,7 @@ const families = {
   alone: testFamily('alone'),
   prompt: testFamily('prompt'),
   twice: testFamily('twice'),
+  unanswered: testFamily('unanswered'),
 }
 awsEnvironment()
 const fleet = sharedFleet(families)
@@ -72,6 +73,17 @@ test('a declined question is a result with the plan, and changes nothing', async
   expect(summary.problems).toMatchObject([{ code: 'DECLINED' }])
   expect(preview?.plan.rollback.possible).toBe(true)
   expect(await place.holds(USER, OLD_PASSWORD)).toEqual([true, true])
+  expect(await place.kept()).toMatchObject({ store: false, locks: [] })
+})
+
+test("the host's signal ends a question that has no answer, and frees the clusters", async () => {
+  const { place, settings } = await prepare('unanswered')
+  const stop = new AbortController()
+  const confirm = () => new Promise<boolean>(() => stop.abort())
+
+  const { summary } = await openFamily(settings, { confirm, signal: stop.signal }).rotate()
+
+  expect(summary).toMatchObject({ outcome: 'refused', problems: [{ code: 'INTERRUPTED' }] })
   expect(await place.kept()).toMatchObject({ store: false, locks: [] })
 })
 

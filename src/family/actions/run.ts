@@ -1,5 +1,6 @@
 import { isSkipped } from '../../clusters/choose-clusters.js'
 import type { ClusterRef } from '../../clusters/cluster.js'
+import { LockstepError } from '../../common/errors.js'
 import type { HsmUserRef } from '../../common/hsm-user.js'
 import type { Owner } from '../../common/owner.js'
 import type { Stage } from '../../common/stages.js'
@@ -132,16 +133,40 @@ export const begin = ({ host, services }: Context): CommonPorts => {
   }
 }
 
-/** Returns true if consent was given in advance, and null if there is no person to ask. */
+/**
+ * Returns true if consent was given in advance, and null if there is no person to ask.
+ * @throws {LockstepError} `INTERRUPTED` if the host's signal aborts before the answer
+ */
 export const ask = async (
   { host }: Context,
   question: Question,
   confirmed = false,
-): Promise<boolean | null> => confirmed || (host.confirm?.(question) ?? null)
+): Promise<boolean | null> => {
+  // Only `true` is consent. A caller in JavaScript may pass a text such as "false".
+  if (confirmed === true) return true
+  const confirm = host.confirm?.bind(host)
+  if (confirm === undefined) return null
+  return (await unlessAborted(host.signal, () => confirm(question))) === true
+}
+
+/** A run has its locks while it asks, so it can't wait for a person who has left. */
+const unlessAborted = async (signal: AbortSignal | undefined, answer: () => Promise<boolean>) => {
+  let interrupt = (): void => undefined
+  try {
+    return await new Promise((resolve, reject) => {
+      interrupt = () => reject(new LockstepError({ code: 'INTERRUPTED', reason: 'at-prompt' }))
+      if (signal?.aborted) return interrupt()
+      signal?.addEventListener('abort', interrupt)
+      Promise.resolve(answer()).then(resolve, reject)
+    })
+  } finally {
+    signal?.removeEventListener('abort', interrupt)
+  }
+}
 
 /** Asks the same about a process that may still be running. */
 export const askToTakeOver = async (context: Context, owner: Owner, confirmed = false) => {
-  if (!confirmed && context.host.confirm === undefined) return null
+  if (confirmed !== true && context.host.confirm === undefined) return null
   context.notify({ code: 'TAKING_OVER', owner, waitMs: owner.responseTimeoutMs + SEND_WITHIN_MS })
   return ask(context, { about: 'takeover', owner }, confirmed)
 }
