@@ -32,7 +32,9 @@ export const readAccounts = async (
   const { data, error } = AccountsFile.safeParse(parseYaml(file, text), { reportInput: true })
   if (error !== undefined) {
     const [{ path, message, input }] = error.issues as [z.core.$ZodIssue]
-    const value = typeof input === 'object' || input === undefined ? null : JSON.stringify(input)
+    // A file that is only a text may be a password's.
+    const isShown = path.length > 0 && typeof input !== 'object' && input !== undefined
+    const value = isShown ? JSON.stringify(input) : null
     throw new LockstepError({
       code: 'BAD_ACCOUNTS',
       reason: 'schema',
@@ -51,9 +53,12 @@ export const readAccounts = async (
 
 const parseYaml = (file: string, text: string): unknown => {
   try {
-    return parse(text)
+    // The parser's warnings repeat the text.
+    return parse(text, { logLevel: 'error' })
   } catch (error) {
-    const message = (error as Error).message.replace(/:?\n.*/s, '')
+    const [first = ''] = (error as Error).message.split(/:?\n/)
+    // So do its errors, between a colon, a quote or a backslash and the place.
+    const message = first.replace(/(: | "| \\).*?(?= at line \d|$)/, '')
     throw new LockstepError({ code: 'BAD_ACCOUNTS', reason: 'yaml', file, message })
   }
 }

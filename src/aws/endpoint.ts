@@ -62,5 +62,5 @@ export const checkEndpoint = (text: string | undefined): string | undefined => {
   // A password in the URL would end up in messages and logs.
   if (url !== null && /^https?:$/.test(url.protocol) && url.username === '' && url.password === '')
     return text
-  throw new LockstepError({ code: 'BAD_ENDPOINT_URL', url: text.replace(/[^/]*@/, '') })
+  throw new LockstepError({ code: 'BAD_ENDPOINT_URL' })
 }

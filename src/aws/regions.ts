@@ -1,6 +1,7 @@
 import { LockstepError } from '../common/errors.js'
 import { isRegionName, type RegionName } from '../common/ids.js'
 import type { ValueOrigin } from '../common/problems/aws.js'
+import { nearest } from '../common/text.js'
 import type { AwsAccess, Identity } from './access.js'
 import { settingsOf } from './profiles.js'
 
@@ -54,7 +55,9 @@ export const isAlwaysEnabled = (region: string): boolean => ALWAYS_ENABLED.test(
  */
 export const parseRegion = (text: string, origin: ValueOrigin): RegionName => {
   if (isRegionName(text)) return text
-  throw new LockstepError({ code: 'BAD_REGION', text, origin })
+  // A setting that resembles no Region may be a misplaced password.
+  const isShown = 'source' in origin || nearest(text, REGIONS).length > 0
+  throw new LockstepError({ code: 'BAD_REGION', text: isShown ? text : null, origin })
 }
 
 /**

@@ -1,5 +1,6 @@
 import type { Interfaces } from '@oclif/core'
 import { tryOrNull } from '../common/errors.js'
+import { looksLikePlace } from '../common/ids.js'
 import { isSettingKey, parseSettings } from '../family/settings.js'
 import { readSecretForm } from '../secrets/secret-form.js'
 import type { TypedFlag } from './command-line.js'
@@ -20,9 +21,20 @@ export const repeatableFlags = (
 ): readonly TypedFlag[] =>
   typed
     .filter((flag) => !isLiteralWebhook(flag) && isReadable(flag, declared[flag.name]))
-    .map(({ name, value }) =>
-      value === undefined ? { name } : { name, value: hideUnset(value, env) },
-    )
+    .map(({ name, value }) => {
+      if (value === undefined) return { name }
+      return { name, value: placeholderFor(name, value, declared[name]) ?? hideUnset(value, env) }
+    })
+
+/**
+ * These values are read too late to be refused first. Leaving one out would change what the command
+ * does: without its `--to`, a replication reaches every cluster.
+ */
+const placeholderFor = (name: string, value: string, flag?: Interfaces.FlagInput[string]) => {
+  if (name === 'store-recipient') return value.startsWith('age1') ? null : 'KEY'
+  const takesPlace = flag?.type === 'option' && flag.helpValue?.includes('CLUSTER')
+  return takesPlace && !isSettingKey(name) && !looksLikePlace(value) ? 'CLUSTER' : null
+}
 
 const isReadable = ({ name, value }: TypedFlag, flag?: Interfaces.FlagInput[string]): boolean => {
   // oclif has checked switches, numbers and choices.

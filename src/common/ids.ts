@@ -34,4 +34,11 @@ export const isHsmId = (text: string): text is HsmId => HSM_ID.test(text)
 /** Checks the form only: the Region may not exist. */
 export const isRegionName = (text: string): text is RegionName => REGION.test(text)
 
+/**
+ * Whether a text is meant as a Region, a cluster, an HSM or a server ID, even if it's mistyped. Any
+ * other text isn't repeated, since it may be a misplaced password.
+ */
+export const looksLikePlace = (text: string): boolean =>
+  isRegionName(text) || /^\d{1,3}$|(^|\/)(cluster|hsm)-\w*$/.test(text)
+
 export const isRotationId = (text: string): text is RotationId => ROTATION_ID.test(text)

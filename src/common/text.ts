@@ -63,11 +63,5 @@ export const hideCommand = (text: string): string =>
 export const plainName = (name: string): string =>
   name.slice(0, 64).replace(/ as |[^\w.@-]/g, (found) => (found === ' as ' ? found : '_')) || '_'
 
-/**
- * Ends a malformed value at its first colon or space. The rest may be a command or a URL with a
- * token.
- */
-export const hideRest = (text: string): string => text.replace(/([:\s]).+/s, '$1...')
-
 /** An ISO 8601 time without its milliseconds. */
 export const formatTime = (at: string): string => at.replace(/\.\d+/, '')

@@ -4,7 +4,6 @@ import { sameName, type UserKey, userName } from '../common/hsm-user.js'
 import type { ClusterId, RotationId } from '../common/ids.js'
 import type { Notice } from '../common/problems/problem.js'
 import type { Secret } from '../common/secret.js'
-import { hideRest } from '../common/text.js'
 import { faultOf } from '../host/files/file-error.js'
 import { requireReplaceable, writeAtomically } from '../host/files/write-atomically.js'
 import { absolutePath } from '../host/folders.js'
@@ -26,7 +25,7 @@ export interface Destination {
 export const parseDestination = (text: string): Destination => {
   const [, kind, value = ''] = /^(\w+):(.*\S.*)$/s.exec(text) ?? []
   if (kind === 'command' || (kind === 'file' && value !== '-')) return { kind, value }
-  throw new LockstepError({ code: 'TO_MALFORMED', shown: hideRest(text) })
+  throw new LockstepError({ code: 'TO_MALFORMED' })
 }
 
 interface PasswordRequest {

@@ -9,6 +9,7 @@ import {
   sameUser,
   userKey,
 } from '../common/hsm-user.js'
+import { looksLikePlace } from '../common/ids.js'
 import type { TargetProblem } from '../common/problems/rotation.js'
 import type { SyncObstacle, UsersProblem } from '../common/problems/users.js'
 import { nearest } from '../common/text.js'
@@ -138,6 +139,7 @@ export const chooseTargets = (
       throw new LockstepError({
         ...facts,
         reason: 'unknown',
+        value: looksLikePlace(value) ? value : null,
         targets: targets.map((target) => target.id),
       })
     const given = side === 'from' ? [from] : (to ?? [])

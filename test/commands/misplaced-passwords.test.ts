@@ -61,6 +61,14 @@ test.each([
   `${START} --admin-password ${family.destination}=env:PW`,
   `${START} --new-password CU:app_crypto=env:PW`,
   `${START} --store PW`,
+  `${START} --region PW`,
+  `${START} --endpoint-url https://me:PW/x@proxy.example`,
+  'rotate plan payments --skip PW',
+  'doctor payments --store-recipient PW',
+  'store get payments --to PW',
+  'store get payments --cluster PW',
+  'users sync payments --from PW',
+  'users sync payments --to PW',
   'rotate start payments --yes --current-password env:PW',
   'doctor payments --admin-password env:PW',
   'users verify payments --password PW',
@@ -88,6 +96,23 @@ test.each([
   for (const line of [START, 'families list']) {
     expect(JSON.stringify(await outputOf(line, '', keys))).not.toContain('hunter2')
   }
+})
+
+test.each([
+  ['families list --file', `families: {payments: {admin-password:${WORD}}}`],
+  ['families list --file', `families: {payments: {admin-password: {[${WORD}]: 1}}}`],
+  ['families list --file', `families: {payments: {admin-password: "\\U${WORD}"}}`],
+  ['clusters list --accounts', WORD],
+  ['clusters list --accounts', `*${WORD}`],
+  ['clusters list --accounts', `!${WORD} x`],
+])("lockstep %s doesn't repeat the password in the file %s", async (line, text) => {
+  const place = await fleet.at('family')
+  await place.write('mistaken.yaml', text)
+
+  const { exitCode, stdout, stderr } = await place.run([...line.split(' '), 'mistaken.yaml'])
+
+  expect(exitCode).toBe(2)
+  expect(stdout + stderr).not.toContain('hunter2')
 })
 
 test('the search sees the events and the notification of such a run', async () => {

@@ -13,8 +13,8 @@ test("an error's message is its code with its facts", () => {
 })
 
 test("an error's message hides a command, which may contain a token", () => {
-  const error = new LockstepError({ code: 'TO_MALFORMED', shown: 'command:send --token TEST' })
-  expect(error.message).toBe('TO_MALFORMED {"shown":"command:CMD"}')
+  const error = new LockstepError({ code: 'REGION_UNKNOWN', secretId: 'command:send --token TEST' })
+  expect(error.message).toBe('REGION_UNKNOWN {"secretId":"command:CMD"}')
 })
 
 test('a journal keeps the code and the message of a general problem, and none of its facts', () => {

@@ -128,11 +128,11 @@ describe('where to search', () => {
     [{ region: ['us_east_1'] }, 'BAD_REGION', 'invalid Region "us_east_1" in --region'],
     [{ profile: [' '] }, 'BAD_PROFILE', '--profile is empty'],
     [{ 'role-arn': 'HsmReader' }, 'BAD_ROLE_ARN', "--role-arn isn't the ARN of a role"],
-    [{ 'endpoint-url': 'localhost' }, 'BAD_ENDPOINT_URL', 'invalid AWS endpoint "localhost"'],
+    [{ 'endpoint-url': 'localhost' }, 'BAD_ENDPOINT_URL', 'invalid AWS endpoint'],
     [
       { 'endpoint-url': 'https://me:TEST-SECRET@h.example' },
       'BAD_ENDPOINT_URL',
-      'invalid AWS endpoint "https://h.example"',
+      'invalid AWS endpoint',
     ],
   ])('the setting %j is refused with %s', async (text, code, message) => {
     expect(await errorOf(text)).toMatchObject({ code, message, exitCode: 2 })

@@ -8,13 +8,14 @@ export { wordsOfFailure } from './aws-failures.js'
 const ACCOUNTS_FORMAT = 'The format is accounts: [{profile, regions, roleArn, externalId}].'
 
 export const AWS_ROWS: Rows<AwsProblem> = {
-  BAD_REGION: usage("A text isn't the name of a Region", ({ text, origin }, situation) => [
-    `invalid Region "${text}" in ${'source' in origin ? origin.source : situation.setting(origin.setting)}`,
-    ...guessRegion(text),
-    'Use a name such as eu-west-1.',
-  ]),
-  BAD_ENDPOINT_URL: usage("An AWS endpoint isn't an HTTP URL, or has a login", ({ url }) => [
-    `invalid AWS endpoint "${url}"`,
+  BAD_REGION: usage("A text isn't the name of a Region", ({ text, origin }, situation) => {
+    const where = 'source' in origin ? origin.source : situation.setting(origin.setting)
+    const advice = 'Use a name such as eu-west-1.'
+    if (text === null) return [`invalid Region in ${where}`, advice]
+    return [`invalid Region "${text}" in ${where}`, ...guessRegion(text), advice]
+  }),
+  BAD_ENDPOINT_URL: usage("An AWS endpoint isn't an HTTP URL, or has a login", () => [
+    'invalid AWS endpoint',
     'Use an http or https URL without a user name or password.',
     "Check --endpoint-url, the AWS_ENDPOINT_URL variables, and the profile's endpoint_url.",
   ]),

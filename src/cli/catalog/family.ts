@@ -68,6 +68,7 @@ const unknownKey = (
   { key, similar }: Mistake & { kind: 'unknown-key' },
   { line }: Situation,
 ): readonly [string, ...Advice[]] => {
+  if (key === null) return ['unknown key', 'A key needs a space after its colon.']
   if (key === 'json' || key in line.flagsOf('rotate start')) {
     return [`${key} can't be set in this file`, `Add --${key} to the command instead.`]
   }

@@ -314,8 +314,8 @@ export const STORE_ROWS: Rows<StoreProblem> = {
       { text: 'To copy the likeliest', flags: { candidate: false } },
     ],
   }),
-  TO_MALFORMED: usage('`--to` is neither a file nor a command', ({ shown }) => [
-    `--to "${shown}" isn't file:PATH or command:CMD`,
+  TO_MALFORMED: usage('`--to` is neither a file nor a command', () => [
+    "--to isn't file:PATH or command:CMD",
     {
       text: 'lockstep never prints a password. Copy it to a file',
       flags: { to: 'file:app-password' },

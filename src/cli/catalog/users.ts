@@ -64,7 +64,7 @@ export const USERS_ROWS: Rows<UsersProblem> = {
   ),
   BAD_TARGET: usage('`--from` or `--to` names nothing that `users sync` can use', {
     unknown: ({ side, value, targets }) => [
-      `--${side} can't be ${value}`,
+      value === null ? `--${side} names no HSM or cluster` : `--${side} can't be ${value}`,
       `Name one of these: ${targets.join(', ')}.`,
     ],
     hsm: ({ side, value, corrected }) => [

@@ -15,9 +15,10 @@ export type ValueOrigin = { readonly setting: string } | { readonly source: stri
 
 /** The problems of access to AWS. */
 export type AwsProblem =
-  | { code: 'BAD_REGION'; text: string; origin: ValueOrigin }
+  /** `text` is null if it may be a misplaced password. */
+  | { code: 'BAD_REGION'; text: string | null; origin: ValueOrigin }
   /** The URL is without its login. */
-  | { code: 'BAD_ENDPOINT_URL'; url: string }
+  | { code: 'BAD_ENDPOINT_URL' }
   | { code: 'REGION_UNKNOWN'; secretId: string }
   | { code: 'ACCOUNTS_UNREADABLE'; file: string; fault: FileFault }
   /** `message` is that of the YAML parser, or of the schema. */

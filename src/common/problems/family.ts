@@ -8,7 +8,8 @@ export type FileMistake<Nested> = {
   line: number
 } /** `detail` is the YAML parser's. It's null for a value that starts with `*`. */ & (
   | { kind: 'syntax'; detail: string | null }
-  | { kind: 'unknown-key'; key: string; similar: string | null }
+  /** `key` is null if it may contain a password. */
+  | { kind: 'unknown-key'; key: string | null; similar: string | null }
   /** `key` is a setting outside a family, a family's name, or a key without a value. */
   | { kind: 'misplaced' | 'bad-name' | 'missing' | 'empty' | 'list'; key: string }
   | { kind: 'wrong-type'; key: string; expected: 'text' | 'number' | 'boolean' | 'keys' }

@@ -146,7 +146,7 @@ const RECORD_PROBLEMS = [
 
 const RUN_PROBLEMS = [
   of(['CLONE_NOT_LISTED'], { clones: listOf(whereSchema) }),
-  of(['BAD_SKIP'], { value: text, known: listOf(text) }),
+  of(['BAD_SKIP'], { value: text.nullable(), known: listOf(text) }),
   of(['EVERYTHING_SKIPPED', 'CONFIRMATION_REQUIRED', 'DECLINED', 'INTERRUPTED', 'NO_ROTATION'], {}),
   /** A resume with `newPasswords` is too late, or the rotation doesn't set a new password. */
   of(['CANNOT_REPLACE_PASSWORD'], {}),

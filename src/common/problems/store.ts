@@ -114,7 +114,7 @@ type CopyProblem =
     }
   | { code: 'NOT_IN_STORE'; reason: 'no-candidate'; clusterId: ClusterId; count: number }
   /** `shown` is the value up to where a secret might begin. */
-  | { code: 'TO_MALFORMED'; shown: string }
+  | { code: 'TO_MALFORMED' }
   | { code: 'TO_COMMAND'; detail: string }
   | { code: 'TO_UNWRITABLE'; path: string; fault: FileFault }
   | { code: 'FILE_EXISTS'; reason: 'to'; path: string }

@@ -29,7 +29,8 @@ export type UsersProblem =
       code: 'BAD_TARGET'
       reason: 'unknown'
       side: 'from' | 'to'
-      value: string
+      /** It's null if it may be a misplaced password. */
+      value: string | null
       targets: readonly string[]
     }
   /**

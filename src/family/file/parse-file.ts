@@ -28,7 +28,8 @@ export const parseFamiliesFile = (path: string, text: string): readonly FamilyTe
   const refuse = (mistakes: readonly Mistake[]) =>
     new LockstepError({ code: 'BAD_FAMILIES', path, mistakes })
   const lineCounter = new LineCounter()
-  const document = parseDocument(text, { lineCounter, prettyErrors: false })
+  // The parser's warnings repeat the text.
+  const document = parseDocument(text, { lineCounter, prettyErrors: false, logLevel: 'error' })
   const lineAt = (offset = 0) => Math.max(1, lineCounter.linePos(offset).line)
   const invalid = findSyntaxError(document)
   if (invalid !== null) {
@@ -57,9 +58,9 @@ export const parseFamiliesFile = (path: string, text: string): readonly FamilyTe
 
 const findSyntaxError = (document: Document) => {
   const [error] = document.errors
-  // After a colon or a quote, the parser repeats the text.
+  // After a colon, a quote or a backslash, the parser repeats the text.
   if (error !== undefined)
-    return { offset: error.pos[0], detail: error.message.replace(/(: | ").*/s, '') }
+    return { offset: error.pos[0], detail: error.message.replace(/(: | "| \\).*/s, '') }
   let offset: number | undefined
   visit(document, {
     Alias(_, alias) {
@@ -126,7 +127,9 @@ const unknownKey = (key: string, parent: KeyPath, line: number): Mistake => {
   if (isSettingKey(key)) return { kind: 'misplaced', line, key }
   const known =
     parent.length === 0 ? TOP_KEYS : Object.values(SETTINGS).map((setting) => setting.key)
-  return { kind: 'unknown-key', line, key, similar: nearest(key, known, 1)[0] ?? null }
+  // Without a space after its colon, a key includes its value, which may be a password.
+  const shown = /^[a-z_ -]+$/i.test(key) ? key : null
+  return { kind: 'unknown-key', line, key: shown, similar: nearest(key, known, 1)[0] ?? null }
 }
 
 const EXPECTED: Readonly<Record<string, 'text' | 'number' | 'boolean'>> = {

@@ -1,6 +1,6 @@
 import type { KnownCluster } from '../../clusters/cluster.js'
 import { LockstepError } from '../../common/errors.js'
-import type { ClusterId, HsmId } from '../../common/ids.js'
+import { type ClusterId, type HsmId, looksLikePlace } from '../../common/ids.js'
 import type { PendingRecord, Skipped } from './pending-record.js'
 import { rollbackVerdict } from './rollback-verdict.js'
 
@@ -26,7 +26,8 @@ export const resolveSkips = (
         clusterId,
         ...hsmIds,
       ])
-      throw new LockstepError({ code: 'BAD_SKIP', value, known: [...new Set(known)] })
+      const shown = looksLikePlace(value) ? value : null
+      throw new LockstepError({ code: 'BAD_SKIP', value: shown, known: [...new Set(known)] })
     }
     for (const { clusterId, hsmId } of named) {
       const isKnown = skipped.some(

@@ -1,5 +1,6 @@
 import { showCluster } from '../../../clusters/cluster.js'
 import type { UserKey } from '../../../common/hsm-user.js'
+import { looksLikePlace } from '../../../common/ids.js'
 import type { Owner } from '../../../common/owner.js'
 import type { RunProblem } from '../../../common/problems/rotation.js'
 import { cutShort, formatTime } from '../../../common/text.js'
@@ -49,11 +50,15 @@ export const RUN_ROWS: RotationRows<Exclude<RunProblem, { code: 'EXTERNAL' }>> =
     exitCode: EXIT.usage,
     rollback: false,
     message: ({ value, known }) => [
-      `--skip ${value} isn't part of this rotation`,
+      value === null
+        ? '--skip names no HSM, cluster or Region'
+        : `--skip ${value} isn't part of this rotation`,
       `You can skip ${cutShort(known, ', ', 12)}.`,
     ],
     next: ({ value }, situation) => {
-      const skip = situation.typed('skip').filter((other) => other !== value)
+      const skip = situation
+        .typed('skip')
+        .filter((other) => other !== value && looksLikePlace(other))
       return [step('Run without it', situation.retryReplacing({ skip }))]
     },
   },
