@@ -1,13 +1,23 @@
 // The flags that several commands share. One that is also a key of `lockstep.yaml` stays text here:
 // `parseSettings` reads both. A flag without `helpGroup` is on a command's first page of help.
+
 import { Args, Flags } from '@oclif/core'
 import { STAGES, type Stage } from '../common/stages.js'
 import type { RunOptions } from '../family/actions/run.js'
 import { DEFAULTS, LOCKOUT_LIMITS, UTILITY_CHOICES } from '../family/settings.js'
 import { ROLLOUTS } from '../rotation/record/targets.js'
+import { readSecretForm } from '../secrets/secret-form.js'
 
 /** A flag that can be repeated. Each takes one value, so that a FAMILY after it isn't another. */
 export const listFlag = Flags.custom({ multiple: true, multipleNonGreedy: true })
+
+/** What a flag that is no setting has, so that printed commands repeat no mistyped value of it. */
+export type Readable = { isReadable(text: string): boolean }
+
+const SECRET = { helpValue: 'SECRET', isReadable: (text: string) => readSecretForm(text) !== null }
+
+/** A flag that is no setting, and says where a secret comes from. Read it with `readSecretFlag`. */
+export const secretFlag = Flags.custom<string>(SECRET)
 
 /** The argument of commands that take a family's name instead of flags. */
 export const familyArg = {

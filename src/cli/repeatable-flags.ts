@@ -2,8 +2,8 @@ import type { Interfaces } from '@oclif/core'
 import { tryOrNull } from '../common/errors.js'
 import { looksLikePlace } from '../common/ids.js'
 import { isSettingKey, parseSettings } from '../family/settings.js'
-import { readSecretForm } from '../secrets/secret-form.js'
 import type { TypedFlag } from './command-line.js'
+import type { Readable } from './flags.js'
 
 /** Any URL may be a secret, as those of chat services are. */
 export const isLiteralWebhook = ({ name, value = '' }: TypedFlag): boolean =>
@@ -40,8 +40,7 @@ const isReadable = ({ name, value }: TypedFlag, flag?: Interfaces.FlagInput[stri
   // oclif has checked switches, numbers and choices.
   if (value === undefined || flag?.type !== 'option' || 'min' in flag) return true
   if (isSettingKey(name)) return tryOrNull(() => parseSettings({ [name]: value })) !== null
-  if (flag.helpValue === 'SECRET') return readSecretForm(value) !== null
-  return flag.helpValue !== 'file:PATH|command:CMD' || /^(file|command):/.test(value)
+  return (flag as Partial<Readable>).isReadable?.(value) ?? true
 }
 
 const hideUnset = (value: string, env: NodeJS.ProcessEnv): string =>

@@ -3,7 +3,7 @@ import { Args, Flags } from '@oclif/core'
 import { readRequest, signRequest } from '../approvals/approve.js'
 import { codeOf, describeEffect, formatFacts } from '../approvals/signing-request.js'
 import { FamilyCommand } from '../cli/family-command.js'
-import { yesFlag } from '../cli/flags.js'
+import { secretFlag, yesFlag } from '../cli/flags.js'
 import { confirm } from '../cli/terminal/question.js'
 import { marks, paint } from '../cli/terminal/style.js'
 
@@ -27,11 +27,7 @@ export default class Approve extends FamilyCommand {
       summary: 'Your private key in PEM, or a command that signs a 32-byte digest',
       helpValue: 'FILE|command:CMD',
     }),
-    'key-passphrase': Flags.string({
-      summary: 'Passphrase of the key file',
-      helpValue: 'SECRET',
-      default: 'prompt',
-    }),
+    'key-passphrase': secretFlag({ summary: 'Passphrase of the key file', default: 'prompt' }),
   }
 
   async run(): Promise<{ path: string; name: string; signature: string }> {

@@ -2,6 +2,7 @@ import { expect, test } from '@jest/globals'
 import { repeatableFlags } from '../../src/cli/repeatable-flags.js'
 import RotateStart from '../../src/commands/rotate/start.js'
 import StoreGet from '../../src/commands/store/get.js'
+import UsersVerify from '../../src/commands/users/verify.js'
 import { parseSettings } from '../../src/family/settings.js'
 import { parseDestination } from '../../src/store/copy-password.js'
 import { operatorErrorOf, shownParts } from '../helpers/errors.js'
@@ -26,6 +27,11 @@ test.each([
     expect(shownParts(await operatorErrorOf(parse))).not.toContain('TEST-SECRET')
     expect(repeatableFlags([{ name, value }], DECLARED, {})).toEqual([])
   }
+})
+
+test('a flag that is no setting is repeated only if it says where a secret comes from', () => {
+  const typed = ['hunter2', 'prompt'].map((value) => ({ name: 'password', value }))
+  expect(repeatableFlags(typed, UsersVerify.flags, {})).toEqual([typed[1]])
 })
 
 test.each([

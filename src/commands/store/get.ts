@@ -22,7 +22,11 @@ export default class StoreGet extends FamilyCommand {
     user: shared.listFlag({ summary: 'User whose password you need', helpValue: 'CU:NAME' }),
     ...shared.alternateFlag,
     ...shared.storeFlags,
-    to: Flags.string({ summary: 'Where to copy the password', helpValue: 'file:PATH|command:CMD' }),
+    to: Flags.custom<string, shared.Readable>()({
+      summary: 'Where to copy the password',
+      helpValue: 'file:PATH|command:CMD',
+      isReadable: (text) => /^(file|command):/.test(text),
+    }),
     label: Flags.option({
       summary: 'Which password to copy',
       options: ['pending', 'current', 'previous'] as const,

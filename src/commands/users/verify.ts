@@ -20,7 +20,7 @@ Skips a user that has MFA or is close to being locked.`
     ...shared.clusterFlags,
     ...shared.utilityFlag,
     user: Flags.string({ summary: 'User to log in as', helpValue: 'CU:NAME' }),
-    password: Flags.string({ summary: 'Password to verify by login', helpValue: 'SECRET' }),
+    password: shared.secretFlag({ summary: 'Password to verify by login' }),
     ...shared.lockoutFlag,
     ...shared.hsmFlags,
     ...shared.lockFlag,
