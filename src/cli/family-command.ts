@@ -26,7 +26,7 @@ export abstract class FamilyCommand extends BaseCommand {
   /** The settings that the flags and the environment give. `readSettings` reads them. */
   protected overrides: Settings = {}
 
-  /** Their text. */
+  /** The same settings as they were typed. */
   protected get givenText(): SettingsText {
     return Object.fromEntries(Object.entries(this.given).filter(([name]) => isSettingKey(name)))
   }

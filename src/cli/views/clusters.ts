@@ -137,7 +137,7 @@ export const renderVerdict = (
   answer: CloneVerdict,
   others: readonly Cluster[],
 ) => {
-  const { verdict, evidence, doubts } = answer
+  const { verdict, doubts } = answer
   const { ok, failed } = marks()
   const subject = `${clusters.length} clusters`
   const headings = {
@@ -146,23 +146,28 @@ export const renderVerdict = (
     unknown: `${failed} Can't verify that these ${subject} are clones`,
     'not-a-clone': `${failed} These ${subject} aren't ${clusters.length > 2 ? 'all ' : ''}clones`,
   }
-  const against = evidence.filter(({ fact }) => fact.reason.startsWith('different'))
-  const reasons =
-    against.length > 0
-      ? [...groupBy(against, ({ fact }) => formatCloneFact(fact)).values()].flatMap(([fact]) =>
-          formatEvidence([fact], clusters.length),
-        )
-      : formatEvidence(
-          verdict === 'not-a-clone' || verdict === 'unknown' ? [] : evidence,
-          clusters.length,
-        )
   return [
     headings[verdict],
     ...clusterRows(clusters),
     paint('heading', 'Why'),
-    ...[...reasons, ...doubts.map(formatDoubt)].map((reason) => `  ${reason}`),
+    ...[...reasonsFor(answer, clusters.length), ...doubts.map(formatDoubt)].map(
+      (reason) => `  ${reason}`,
+    ),
     ...others.map((clone) => `${showCluster(clone)} is also a clone.`),
   ]
+}
+
+/** The facts against, each for its first pair. Without any, the facts that make them clones. */
+const reasonsFor = ({ verdict, evidence }: CloneVerdict, clusterCount: number): string[] => {
+  const against = evidence.filter(
+    ({ fact }) => fact.reason === 'different-certificates' || fact.reason === 'different-modes',
+  )
+  if (against.length > 0) {
+    const alike = [...groupBy(against, ({ fact }) => formatCloneFact(fact)).values()]
+    return alike.flatMap(([first]) => formatEvidence([first], clusterCount))
+  }
+  const areClones = verdict === 'clone' || verdict === 'probably-clone'
+  return areClones ? formatEvidence(evidence, clusterCount) : []
 }
 
 /** `--json` has all of them. */

@@ -63,16 +63,22 @@ const stepsIfDue = (name: string, { open, behind, isDue }: DueStatus): [string, 
   return isDue ? [['is due. Change its password', `rotate start ${name}`]] : []
 }
 
+const formatDue = ({ due, dueAt }: Pick<ListedFamily, 'due' | 'dueAt'>): string => {
+  if (due === null) return 'not known'
+  if (dueAt !== null) return dueAt.slice(0, 10)
+  return due ? 'now' : '-'
+}
+
 /** `families list`. */
 export const renderFamilies = (families: readonly ListedFamily[]): string => {
   const next = renderNext(families.flatMap((family) => family.next))
   const ending = next.length === 0 ? ['Nothing is due.'] : next
   if (families.length === 0) return ending.join('\n')
-  const rows = families.map(({ name, clusterIds, users, changedAt, dueAt, due }) => [
+  const rows = families.map(({ name, clusterIds, users, changedAt, ...family }) => [
     name,
     String(clusterIds.length),
     changedAt?.slice(0, 10) ?? '-',
-    due === null ? 'not known' : (dueAt?.slice(0, 10) ?? (due ? 'now' : '-')),
+    formatDue(family),
     cutShort(users) || '-',
   ])
   return [renderTable(['FAMILY', 'CLUSTERS', 'CHANGED', 'DUE', 'USERS'], rows), '', ...ending].join(
