@@ -1,6 +1,5 @@
 import { existsSync } from 'node:fs'
-import type { ClientConfig } from '../client-config/config-file.js'
-import { readConfig } from '../client-config/config-file.js'
+import { type ClientConfig, readConfig } from '../client-config/config-file.js'
 import type { UtilityName } from '../clusters/choose-utility.js'
 import { LockstepError } from '../common/errors.js'
 

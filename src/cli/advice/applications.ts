@@ -7,8 +7,7 @@ import { isClusterSkipped, skippedIn } from '../../rotation/record/skips.js'
 import { step } from '../catalog/row.js'
 import { Situation } from '../catalog/situation.js'
 import { storeGet } from '../catalog/store-get.js'
-import type { FlagChanges } from '../command-line.js'
-import { type CommandLine, typedValues } from '../command-line.js'
+import { type CommandLine, type FlagChanges, typedValues } from '../command-line.js'
 import type { NextStep } from '../error-report.js'
 
 type Cluster = Summary['clusters'][number]

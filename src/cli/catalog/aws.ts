@@ -3,8 +3,6 @@ import { guessRegion } from './aws-failures.js'
 import { formatFault } from './file-faults.js'
 import { type Rows, usage } from './row.js'
 
-export { wordsOfFailure } from './aws-failures.js'
-
 const ACCOUNTS_FORMAT = 'The format is accounts: [{profile, regions, roleArn, externalId}].'
 
 export const AWS_ROWS: Rows<AwsProblem> = {

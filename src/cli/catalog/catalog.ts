@@ -1,5 +1,9 @@
-import type { GeneralProblem, Notice, Problem } from '../../common/problems/problem.js'
-import { codeOf } from '../../common/problems/problem.js'
+import {
+  codeOf,
+  type GeneralProblem,
+  type Notice,
+  type Problem,
+} from '../../common/problems/problem.js'
 import type { RotationProblem } from '../../common/problems/rotation.js'
 import { NO_LINE } from '../command-line.js'
 import { type Advice, resolveAdvice } from '../error-report.js'

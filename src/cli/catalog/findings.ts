@@ -1,5 +1,5 @@
 import { showCluster } from '../../clusters/cluster.js'
-import type { AwsFailure } from '../../common/problems/aws.js'
+import type { AwsFailure } from '../../common/problems/aws-failure.js'
 import { counted, shellWord } from '../../common/text.js'
 import type {
   AwsFact,
@@ -15,7 +15,7 @@ import type {
 import type { Checked } from '../../doctor/run-checks.js'
 import type { CommandLine } from '../command-line.js'
 import type { Advice } from '../error-report.js'
-import { wordsOfFailure } from './aws.js'
+import { wordsOfFailure } from './aws-failures.js'
 import { formatWarning, wordsFor } from './catalog.js'
 import { formatFault } from './file-faults.js'
 import { formatProblems, problemAdvice } from './regions.js'

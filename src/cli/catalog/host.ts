@@ -3,8 +3,7 @@ import type { HostProblem } from '../../common/problems/host.js'
 import { shellWord } from '../../common/text.js'
 import type { Advice } from '../error-report.js'
 import { formatFault, formatWriteFault } from './file-faults.js'
-import type { Rows } from './row.js'
-import { refused, usage } from './row.js'
+import { type Rows, refused, usage } from './row.js'
 
 const MOVE_STATE =
   'Set LOCKSTEP_STATE_DIR to a writable folder. In a container, put it on a volume.'

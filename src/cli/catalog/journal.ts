@@ -2,8 +2,7 @@ import type { JournalNotice, JournalProblem } from '../../common/problems/journa
 import { shellWord } from '../../common/text.js'
 import type { Advice } from '../error-report.js'
 import { formatFault } from './file-faults.js'
-import type { Notices, Rows } from './row.js'
-import { refused, warning } from './row.js'
+import { type Notices, type Rows, refused, warning } from './row.js'
 
 export const JOURNAL_ROWS: Rows<JournalProblem> = {
   JOURNAL_BROKEN: refused('A line of a journal is damaged or was modified', {

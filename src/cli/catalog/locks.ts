@@ -8,7 +8,7 @@ import type {
 } from '../../common/problems/locks.js'
 import { formatList, shellWord } from '../../common/text.js'
 import type { Advice } from '../error-report.js'
-import { wordsOfFailure } from './aws.js'
+import { wordsOfFailure } from './aws-failures.js'
 import { awsCliAdvice, formatFlags } from './command-words.js'
 import { formatFault } from './file-faults.js'
 import { locked, type Notices, type Rows, refused, type Words } from './row.js'

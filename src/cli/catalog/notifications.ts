@@ -3,7 +3,7 @@ import type {
   NotificationsProblem,
 } from '../../common/problems/notifications.js'
 import type { Problem } from '../../common/problems/problem.js'
-import { wordsOfFailure } from './aws.js'
+import { wordsOfFailure } from './aws-failures.js'
 import { type Notices, type Rows, refused } from './row.js'
 
 export const NOTIFICATIONS_ROWS: Rows<NotificationsProblem> = {

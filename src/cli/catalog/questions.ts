@@ -1,6 +1,5 @@
 import type { QuestionsProblem } from '../../common/problems/questions.js'
-import type { Rows } from './row.js'
-import { interrupted, refused } from './row.js'
+import { interrupted, type Rows, refused } from './row.js'
 
 export const QUESTIONS_ROWS: Rows<QuestionsProblem> = {
   INTERRUPTED: interrupted('Ctrl-C or a signal stopped the command', {

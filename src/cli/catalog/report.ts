@@ -1,7 +1,6 @@
 import { extname } from 'node:path'
 import type { ReportProblem } from '../../common/problems/report.js'
-import type { Rows } from './row.js'
-import { refused, usage } from './row.js'
+import { type Rows, refused, usage } from './row.js'
 
 const withExtension = (path: string, extension: string): string =>
   `${path.slice(0, path.length - extname(path).length)}${extension}`

@@ -1,6 +1,5 @@
 import type { Notice, Problem } from '../../common/problems/problem.js'
-import type { NextStep } from '../error-report.js'
-import { type Advice, renderWarning, resolveAdvice } from '../error-report.js'
+import { type Advice, type NextStep, renderWarning, resolveAdvice } from '../error-report.js'
 import { EXIT, type ExitCode } from '../exit-codes.js'
 import type { Situation } from './situation.js'
 

@@ -1,5 +1,5 @@
 import { arnIn } from '../../aws/access.js'
-import type { AwsFailure } from '../../common/problems/aws.js'
+import type { AwsFailure } from '../../common/problems/aws-failure.js'
 import type {
   SecretError,
   SecretRef,
@@ -8,7 +8,7 @@ import type {
 } from '../../common/problems/store.js'
 import { isPlainId } from '../../common/schemas.js'
 import type { Advice } from '../error-report.js'
-import { wordsOfFailure } from './aws.js'
+import { wordsOfFailure } from './aws-failures.js'
 import { awsCliAdvice } from './command-words.js'
 import type { Words } from './row.js'
 

@@ -6,7 +6,7 @@ import type {
 } from '../../common/problems/secrets.js'
 import { shellWord } from '../../common/text.js'
 import { absolutePath } from '../../host/folders.js'
-import { wordsOfFailure } from './aws.js'
+import { wordsOfFailure } from './aws-failures.js'
 import { formatFault } from './file-faults.js'
 import { type Notices, type Rows, refused, usage } from './row.js'
 

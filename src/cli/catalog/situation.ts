@@ -2,8 +2,13 @@ import { showCluster } from '../../clusters/cluster.js'
 import type { UserKey } from '../../common/hsm-user.js'
 import type { Problem } from '../../common/problems/problem.js'
 import type { Summary } from '../../rotation/history/summary.js'
-import type { FlagChanges } from '../command-line.js'
-import { type CommandLine, formatCommand, hasFlag, typedValues } from '../command-line.js'
+import {
+  type CommandLine,
+  type FlagChanges,
+  formatCommand,
+  hasFlag,
+  typedValues,
+} from '../command-line.js'
 import type { NextStep } from '../error-report.js'
 
 const ONE_RUN = { 'new-password': false, 'dry-run': false, retry: false }

@@ -1,7 +1,5 @@
 import type { FileFault } from './host.js'
 
-export type { AwsFailure } from './aws-failure.js'
-
 /** Who called AWS, and where. An `AwsAccess` is one. */
 export interface AwsCaller {
   readonly profile: string | null

@@ -1,5 +1,6 @@
 import type { ClusterId, RotationId } from '../ids.js'
-import type { AwsCaller, AwsFailure } from './aws.js'
+import type { AwsCaller } from './aws.js'
+import type { AwsFailure } from './aws-failure.js'
 import type { FileFault } from './host.js'
 
 /** The process that has a cluster's lock. */

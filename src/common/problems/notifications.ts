@@ -1,4 +1,4 @@
-import type { AwsFailure } from './aws.js'
+import type { AwsFailure } from './aws-failure.js'
 
 /** Why a receiver didn't get a message. It never stops a rotation. */
 export type DeliveryProblem = { code: 'NOTIFY_FAILED' } & (

@@ -1,5 +1,5 @@
 import type { UserKey } from '../hsm-user.js'
-import type { AwsFailure } from './aws.js'
+import type { AwsFailure } from './aws-failure.js'
 import type { FileFault } from './host.js'
 
 /**

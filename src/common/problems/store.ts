@@ -1,6 +1,7 @@
 import type { UserKey } from '../hsm-user.js'
 import type { ClusterId } from '../ids.js'
-import type { AwsCaller, AwsFailure } from './aws.js'
+import type { AwsCaller } from './aws.js'
+import type { AwsFailure } from './aws-failure.js'
 import type { FileFault } from './host.js'
 import type { PasswordFault } from './secrets.js'
 

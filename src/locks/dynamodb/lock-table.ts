@@ -4,8 +4,7 @@ import {
   GetItemCommand,
   UpdateItemCommand,
 } from '@aws-sdk/client-dynamodb'
-import type { AwsAccess } from '../../aws/access.js'
-import { callerIn } from '../../aws/access.js'
+import { type AwsAccess, callerIn } from '../../aws/access.js'
 import { clientOptions } from '../../aws/client-options.js'
 import type { AwsContext } from '../../aws/context.js'
 import { failureOf, toFailure } from '../../aws/failure.js'

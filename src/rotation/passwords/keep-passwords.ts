@@ -12,8 +12,7 @@ import {
   subjectsOf,
   usersIn,
 } from '../record/behind.js'
-import type { PendingRecord } from '../record/pending-record.js'
-import { clusterIdsOf } from '../record/pending-record.js'
+import { clusterIdsOf, type PendingRecord } from '../record/pending-record.js'
 import { hasSkips, isClusterSkipped } from '../record/skips.js'
 import type { UserPasswords } from './user-passwords.js'
 

@@ -7,8 +7,7 @@ import {
   type SecretsManagerClient,
   UpdateSecretVersionStageCommand,
 } from '@aws-sdk/client-secrets-manager'
-import type { AwsAccess } from '../../aws/access.js'
-import { callerIn } from '../../aws/access.js'
+import { type AwsAccess, callerIn } from '../../aws/access.js'
 import { failureOf, NoAccess } from '../../aws/failure.js'
 import { LockstepError } from '../../common/errors.js'
 import type { SecretRef } from '../../common/problems/store.js'
