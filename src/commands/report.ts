@@ -1,6 +1,7 @@
 import { Flags } from '@oclif/core'
 import { documentOf, headlineOf } from '../cli/advice/advise.js'
 import { forOthers } from '../cli/advice/for-others.js'
+import { formatCommand } from '../cli/command-line.js'
 import { FamilyCommand } from '../cli/family-command.js'
 import { existingRotationFlags, familyArg, outFlag } from '../cli/flags.js'
 import { noteWorkDone } from '../cli/terminal/output.js'
@@ -38,7 +39,9 @@ export default class Report extends FamilyCommand {
       throw new LockstepError({ code: 'FLAG_MISSING', reason: 'bundle-file' })
     }
     const family = this.openWith(settings)
-    const status = await family.status({ ...choice, mayPrompt: flags.store !== undefined })
+    const storeFlags = [flags.store, flags['store-passphrase'], flags['store-identity']]
+    const mayPrompt = storeFlags.some((value) => value !== undefined)
+    const status = await family.status({ ...choice, mayPrompt })
 
     const locations = status.state.runs.at(-1)?.invocation.locations ?? null
     const { schemaVersion, ...facts } = forOthers(documentOf(status.summary, this.line))
@@ -57,6 +60,10 @@ export default class Report extends FamilyCommand {
     await writeOut(out, content, { mode: 0o666, written })
     noteWorkDone()
     if (report.warning !== null) this.note(`Warning: ${report.warning}`)
+    if (!status.storeCompared && settings.store?.kind === 'file') {
+      const key = settings.storeIdentity === undefined ? 'store-passphrase' : 'store-identity'
+      this.note(`To verify it:\n  ${formatCommand(this.line, 'report', { [key]: 'prompt' })}`)
+    }
     this.log(`${report.headline}\nWrote ${out}`)
     return document
   }

@@ -4,9 +4,11 @@ import { join } from 'node:path'
 import { beforeAll, expect, test } from '@jest/globals'
 import { testFamily } from '../helpers/families.js'
 import { sharedFleet } from '../helpers/shared-fleet.js'
+import { lockstepOnTerminal } from '../helpers/terminal.js'
 import type { Workplace } from '../helpers/workplace.js'
 
-const fleet = sharedFleet({ audited: testFamily('audited') })
+const families = { audited: testFamily('audited'), locked: testFamily('locked') }
+const fleet = sharedFleet(families)
 
 let place: Workplace
 let rotationId: string
@@ -26,6 +28,31 @@ test('report prints Markdown, with the ticket and the comparison of journal and 
   expect(stdout).toMatch(/\*\*✅ The password of CU:app_crypto was changed on all 2 HSMs/)
   expect(stdout).toContain('- Ticket: CHG0042')
   expect(stdout).toContain('The journal matches the checkpoint in the store up to line')
+})
+
+test("a report without the store's key names the command that prompts for it", async () => {
+  const { write, run, env, folder } = await fleet.at('locked')
+  const { source, destination } = families.locked
+  const payments = {
+    source,
+    destination,
+    user: 'CU:app_crypto',
+    store: 'file:payments.age',
+    'store-identity': 'prompt',
+  }
+  await write('lockstep.yaml', JSON.stringify({ version: 1, families: { payments } }))
+  const start =
+    'rotate start payments --yes --admin admin --admin-password env:ADMIN ' +
+    '--current-password env:OLD --new-password generate --store-identity env:STORE_KEY'
+  expect((await run(start.split(' '))).exitCode).toBe(0)
+
+  const verify = 'report payments --out report.md --store-identity prompt'
+  expect((await run(['report', 'payments', '--out=report.md'])).stderr).toContain(verify)
+  const { exitCode, screen } = await lockstepOnTerminal(verify.split(' '), { env, cwd: folder }, [
+    [/of the store/, env['STORE_KEY'] ?? ''],
+  ])
+  expect(exitCode).toBe(0)
+  expect(screen).not.toContain('Warning')
 })
 
 test('tar and sha256sum accept a bundle, which has the journal, the plan and the document of status', async () => {
