@@ -51,7 +51,9 @@ export const adviseApplications = (
   if (outcome === 'rolled-back') return repeat ? [] : adviseAfterRollback(context)
   if (!byNeed.has('new') && !byNeed.has('unknown')) return adviseUnchanged(context)
   if (repeat) return [...adviseUnchanged(context), copyCurrent(context)]
-  if (outcome === 'paused') return [...adviseUnchanged(context), copyPending(context)]
+  if (outcome === 'paused') {
+    return [...adviseUnchanged(context), ...adviseStopped(context), copyPending(context)]
+  }
   return [...adviseLeftBehind(context), ...adviseAfterChange(context)]
 }
 
@@ -69,6 +71,13 @@ const adviseUnchanged = (context: Context): NextStep[] => {
   const applications = applicationsThatNeed(context, 'old')
   if (context.summary.repeat) return [step(`${applications} keep their password.`)]
   return [step(`${applications} keep the old password.`)]
+}
+
+/** Either password may be wrong on some HSMs of such a cluster, and failed logins lock the user. */
+const adviseStopped = (context: Context): NextStep[] => {
+  if (!context.byNeed.has('unknown')) return []
+  const applications = applicationsThatNeed(context, 'unknown')
+  return [step(`${applications} should stay stopped until you resume or roll back.`)]
 }
 
 const copyPending = (context: Context): NextStep => {

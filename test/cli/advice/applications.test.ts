@@ -40,6 +40,7 @@ test.each<[string, RotationEvent[], string[]]>([
     'a write without an answer',
     [...begun(), ...change(US), ...write(EU, UNANSWERED), PAUSED],
     [
+      'Applications in eu-west-1 should stay stopped until you resume or roll back.',
       'Applications in us-east-1 need the new password; those in eu-west-1 may too: payments --label pending --to file:new-password',
     ],
   ],
