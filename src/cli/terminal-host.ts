@@ -27,7 +27,6 @@ export const terminalHost = (screen: Screen, own: Pick<Host, 'emit' | 'signal'> 
     ...own,
     env: screen.env,
     describe: messageOf,
-    aroundHook: suspend,
     emit: (event) => {
       own.emit?.(event)
       const text = textOf(event, screen)

@@ -18,7 +18,7 @@ export interface Host {
   /** Asks a person for a secret whose setting is `prompt`, or for the code of an MFA device. */
   askSecret?(purpose: SecretPurpose): Promise<string>
   /** Wraps each hook, which writes to this process's stderr and may prompt on its terminal. */
-  aroundHook?<T>(run: () => Promise<T>): Promise<T>
+  aroundHook?<T>(run: () => Promise<T>, hook: 'before-change' | 'after-change'): Promise<T>
   /** Words a problem for the journal, which otherwise keeps only its code. */
   describe?(problem: Problem): string
   /** Once it aborts, a run finishes the commands that it has sent, and pauses. */

@@ -56,9 +56,10 @@ export class RunFollower {
 
   async #follow<Result>(action: (family: Family) => Promise<Result>): Promise<Result> {
     const { line, json, explain } = this.#screen
-    const { note, suspend } = this.#display
+    const { note, suspend, aroundHook } = this.#display
     const own = { emit: (event: HostEvent) => this.#onEvent(event), signal: this.#stop.signal }
-    const family = openFamily(this.settings, terminalHost({ ...this.#screen, note, suspend }, own))
+    const host = terminalHost({ ...this.#screen, note, suspend }, own)
+    const family = openFamily(this.settings, { ...host, aroundHook })
     leaveOnInterrupt(() => this.#exitNow())
     try {
       await this.#listeners.open(family, line, json)

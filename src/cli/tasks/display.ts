@@ -1,6 +1,7 @@
 import { setImmediate as tasksCatchUp } from 'node:timers/promises'
 import { Listr } from 'listr2'
 import { formatTime } from '../../common/text.js'
+import type { Host } from '../../family/host.js'
 import type { RotationState } from '../../rotation/history/state.js'
 import type { Entry, RotationEvent, RotationStep } from '../../rotation/journal/events.js'
 import { switchesUser } from '../../rotation/record/alternate.js'
@@ -18,9 +19,11 @@ export interface Display {
   note(text: string): void
   /**
    * Takes the list off the terminal, writes all earlier notes, and keeps the list off until `work`
-   * ends, also if events arrive. It is for a question, a prompt or a hook.
+   * ends, also if events arrive. It is for a question or a prompt.
    */
   suspend<T>(work: () => Promise<T>): Promise<T>
+  /** Suspends the list for a hook, and says which one runs, because it may print nothing. */
+  readonly aroundHook: NonNullable<Host['aroundHook']>
   /** Ends the list when the run has ended, also by an exception. It may be called twice. */
   end(): Promise<void>
   /** Frees the terminal at once, for a program that is about to exit. */
@@ -52,6 +55,14 @@ export const openDisplay = (options: DisplayOptions): Display => {
       })
     return queue
   }
+  const suspend: Display['suspend'] = async (work) => {
+    await inTurn(() => lists.suspend())
+    try {
+      return await work()
+    } finally {
+      lists.screen.suspensions -= 1
+    }
+  }
   return {
     onEvent: (entry, state) => void inTurn(() => lists.follow(entry, state)),
     note: (text) => {
@@ -59,13 +70,10 @@ export const openDisplay = (options: DisplayOptions): Display => {
       unwritten.push(text)
       void inTurn(() => lists.print(...unwritten.splice(0, 1)))
     },
-    suspend: async (work) => {
-      await inTurn(() => lists.suspend())
-      try {
-        return await work()
-      } finally {
-        lists.screen.suspensions -= 1
-      }
+    suspend,
+    aroundHook: (run, hook) => {
+      void inTurn(() => lists.announceHook(hook))
+      return suspend(run)
     },
     end: () => inTurn(() => lists.end(false)),
     release: () => {
@@ -114,8 +122,14 @@ class TaskLists {
       await tasksCatchUp()
     }
     const notice = this.#noticeOf({ at, event })
-    if (notice !== null && this.options.live) this.print(notice)
-    else if (notice !== null) this.#logger.log('OUTPUT', notice)
+    if (notice !== null) this.#printNotice(notice)
+  }
+
+  async announceHook(hook: string): Promise<void> {
+    // This hook runs after the last step has done its work, so its output belongs below the list.
+    if (hook === 'after-change') await this.end(true)
+    this.#at = new Date().toISOString()
+    this.#printNotice(`Running --${hook}`)
   }
 
   /** Prints above the list. */
@@ -146,6 +160,11 @@ class TaskLists {
     this.options.write(`A bug in the progress display didn't stop the rotation: ${error}`)
   }
 
+  #printNotice(text: string): void {
+    if (this.options.live) this.print(text)
+    else this.#logger.log('OUTPUT', text)
+  }
+
   async #advance(event: RotationEvent, state: RotationState): Promise<void> {
     switch (event.type) {
       case 'run':
@@ -156,7 +175,7 @@ class TaskLists {
       case 'plan':
         return this.end(true)
       case 'hook':
-        // This hook runs after the last step has done its work.
+        // `status --watch` learns of the hook only now.
         return event.hook === 'after-change' ? this.end(true) : undefined
       case 'stopped': {
         const code = event.problems[0]?.code

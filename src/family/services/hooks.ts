@@ -20,7 +20,7 @@ export const hookCommands = (
     async (record: PendingRecord, outcome?: HookOutcome) => {
       const variables = { ...hidden, ...variablesOf(record, outcome, scope), LOCKSTEP_HOOK: name }
       const run = () => runShell(command, { variables, showOutput: true, mayPrompt: true })
-      return (await (host.aroundHook?.(run) ?? run())).error
+      return (await (host.aroundHook?.(run, name) ?? run())).error
     }
   const { beforeChange, afterChange } = settings
   return {

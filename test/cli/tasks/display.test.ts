@@ -142,6 +142,18 @@ test('all earlier events and notes are written in order before suspended work be
   expect(written).toEqual(['[STARTED] Checks', '[OUTPUT] the plan'])
 })
 
+test('--after-change is announced below the last step, before it runs', async () => {
+  const { lines, display } = openLog()
+  const promoted: RotationEvent = { type: 'store', user: APP, action: 'promoted' }
+  summaryAfter([...begun(), { type: 'step', step: 'finalize' }, promoted], display.onEvent)
+  const written = await display.aroundHook(async () => withoutTime(lines), 'after-change')
+  await display.end()
+  expect(written.slice(-2)).toEqual([
+    '[COMPLETED] Finish new password is current',
+    '[OUTPUT] Running --after-change',
+  ])
+})
+
 test('a release writes the notes that still wait for their turn, at once and only once', async () => {
   const { lines, display } = openLog()
   summaryAfter([run()], display.onEvent)
