@@ -5,6 +5,7 @@ export const QUESTIONS_ROWS: Rows<QuestionsProblem> = {
   INTERRUPTED: interrupted('Ctrl-C or a signal stopped the command', {
     'at-prompt': () => ['interrupted at a prompt'],
     'before-changes': () => ['interrupted; this command changed nothing'],
+    copying: () => ['interrupted; the password may have been copied'],
     watching: () => ['stopped watching; the rotation continues'],
     replicating: () => [
       'interrupted\nThe user may have been replicated to some HSMs.',

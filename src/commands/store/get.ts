@@ -1,8 +1,11 @@
 import { Flags } from '@oclif/core'
+import { errorOf } from '../../cli/advice/advise.js'
 import { formatNotice } from '../../cli/catalog/catalog.js'
 import { formatCommand } from '../../cli/command-line.js'
+import { EXIT } from '../../cli/exit-codes.js'
 import { FamilyCommand } from '../../cli/family-command.js'
 import * as shared from '../../cli/flags.js'
+import { leaveOnInterrupt } from '../../cli/interrupts.js'
 import { noteWorkDone } from '../../cli/terminal/output.js'
 import * as parse from '../../family/values.js'
 import { type Credentials, copyPassword, parseDestination } from '../../store/copy-password.js'
@@ -59,6 +62,10 @@ export default class StoreGet extends FamilyCommand {
     // With --alternate, --user names the secret, not the password.
     const owner = flags.alternate ? undefined : this.overrides.users?.[0]
     const copy = async (credentials: Credentials, what: string) => {
+      leaveOnInterrupt(() => {
+        this.logError(errorOf({ code: 'INTERRUPTED', reason: 'copying' }, this.line))
+        process.exit(EXIT.interrupted)
+      })
       const warning = await copyPassword(credentials, destination, force)
       noteWorkDone()
       if (!this.jsonEnabled()) this.note(`Copied ${what} to ${to}`)

@@ -1,6 +1,9 @@
 /** The operator was asked, and didn't agree. */
 export type QuestionsProblem =
-  | { code: 'INTERRUPTED'; reason: 'at-prompt' | 'before-changes' | 'watching' | 'replicating' }
+  | {
+      code: 'INTERRUPTED'
+      reason: 'at-prompt' | 'before-changes' | 'watching' | 'replicating' | 'copying'
+    }
   | { code: 'DECLINED'; reason: 'sign' }
   | {
       code: 'DECLINED'

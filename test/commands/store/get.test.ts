@@ -5,6 +5,7 @@ import type { UserKey } from '../../../src/common/hsm-user.js'
 import { Secret } from '../../../src/common/secret.js'
 import { ageCipher } from '../../../src/store/age.js'
 import { fileStore } from '../../../src/store/file-store.js'
+import { lockstep } from '../../helpers/lockstep.js'
 import { run } from '../../helpers/run-command.js'
 import { APP, idOf, STORE_IDENTITY, STORE_RECIPIENT, versionOf } from '../../helpers/stores.js'
 import { tempFolders } from '../../helpers/temp-folder.js'
@@ -139,4 +140,16 @@ test.each([
   )
   const { json } = await get(`file:${out}`, ...flags.split(' '))
   expect(json).toMatchObject({ user: 'CU:other', versionId: idOf('second') })
+})
+
+test("a signal after the command got the password doesn't claim that nothing changed", async () => {
+  const store = [`--store=file:${folder}/store.age`, '--store-identity=env:KEY']
+  const to = `--to=command:cat >${out}; kill -TERM $PPID; while kill -0 $PPID; do :; done`
+
+  const { exitCode, stderr } = await lockstep(['store', 'get', ...store, to], {
+    env: { KEY: STORE_IDENTITY, HOME: folder },
+  })
+
+  expect(stderr).toContain('interrupted; the password may have been copied')
+  expect(exitCode).toBe(130)
 })
