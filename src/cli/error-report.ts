@@ -5,10 +5,7 @@ import { paint } from './terminal/style.js'
  * What to do about an error: a sentence, a command to paste, or the typed command with other flags.
  * `text` introduces the command and gets a colon after it.
  */
-export type Advice =
-  | string
-  | { readonly text: string; readonly command: string }
-  | { readonly text: string; readonly flags: FlagChanges }
+export type Advice = string | NextStep | { readonly text: string; readonly flags: FlagChanges }
 
 /** One thing that the operator can do. `command` is ready to paste. */
 export interface NextStep {
@@ -50,8 +47,11 @@ export const renderError = ({ code, message, next }: ErrorReport): string =>
     `Code: ${code}`,
   ].join('\n')
 
-/** For an error that doesn't stop the command. */
-export const renderWarning = ({ message, next }: Omit<ErrorReport, 'code'>): string =>
+/** Something that is wrong, and doesn't stop the command. */
+export type Warning = Omit<ErrorReport, 'code'>
+
+/** A warning as people see it. */
+export const renderWarning = ({ message, next }: Warning): string =>
   [`Warning: ${message}`, ...renderNext(next)].join('\n')
 
 /**

@@ -1,6 +1,7 @@
 import { Flags } from '@oclif/core'
-import { documentOf, headlineOf } from '../cli/advice/advise.js'
+import { documentOf } from '../cli/advice/advise.js'
 import { forOthers } from '../cli/advice/for-others.js'
+import { headlineOf } from '../cli/catalog/catalog.js'
 import { formatCommand } from '../cli/command-line.js'
 import { FamilyCommand } from '../cli/family-command.js'
 import { existingRotationFlags, familyArg, outFlag } from '../cli/flags.js'

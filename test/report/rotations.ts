@@ -1,5 +1,6 @@
 import { NO_LOCATIONS } from '../../src/aws/location.js'
-import { documentOf, headlineOf } from '../../src/cli/advice/advise.js'
+import { documentOf } from '../../src/cli/advice/advise.js'
+import { headlineOf } from '../../src/cli/catalog/catalog.js'
 import type { KnownCluster } from '../../src/clusters/cluster.js'
 import type { UserKey } from '../../src/common/hsm-user.js'
 import type { RotationId } from '../../src/common/ids.js'

@@ -2,15 +2,16 @@ import { LockstepError } from '../../common/errors.js'
 import { groupBy } from '../../common/group-by.js'
 import { isClusterId, isHsmId, isRegionName } from '../../common/ids.js'
 import { codeOf, type Problem } from '../../common/problems/problem.js'
+import { isRotationProblem } from '../../common/recorded-problems.js'
 import type { Where } from '../../hsm/target.js'
 import type { Summary } from '../../rotation/history/summary.js'
 import { skippedIn } from '../../rotation/record/skips.js'
-import { exitCodeOf, rowOf } from '../catalog/catalog.js'
+import { exitCodeOf, extrasOf, headlineOf, stepAfterFix, wordsFor } from '../catalog/catalog.js'
 import { TARGET_ROWS } from '../catalog/rotation/target-rows.js'
 import { step } from '../catalog/row.js'
 import { Situation } from '../catalog/situation.js'
-import { type CommandLine, NO_LINE } from '../command-line.js'
-import type { ErrorReport, NextStep } from '../error-report.js'
+import type { CommandLine } from '../command-line.js'
+import { type ErrorReport, type NextStep, resolveAdvice } from '../error-report.js'
 import { EXIT, type ExitCode } from '../exit-codes.js'
 
 /** The JSON of every rotation command. */
@@ -55,32 +56,31 @@ export const documentOf = (summary: Summary, line: CommandLine): RotationDocumen
   return { ...facts, error: advise(summary, line) }
 }
 
-/** The first line of a problem's message. */
-export const headlineOf = (problem: Problem): string =>
-  rowOf(problem).message(problem, new Situation(null, NO_LINE))[0]
-
 const explain = (problem: Problem, situation: Situation, verbose = true): ErrorReport => {
   const { summary } = situation
-  const row = rowOf(problem)
-  const obstacles = (row.skip ? situation.problems : [])
+  const [message, ...advice] = wordsFor(problem, situation)
+  const extras = extrasOf(problem)
+  const obstacles = (extras.skip ? situation.problems : [])
     .filter((other) => 'where' in other)
     .filter(({ code }) => code === problem.code || code in TARGET_ROWS)
-  const [headline, ...sentences] = row.message(problem, situation)
-  const details = verbose ? (row.details?.(problem) ?? []) : []
+  const details = verbose ? (extras.details?.(problem) ?? []) : []
   const unshown = obstacles.filter(
     (other) => verbose || !situation.hasBegun || !isShownAsSilent(other),
   )
-  const others = [...new Set(unshown.map(headlineOf))].filter((other) => other !== headline)
+  const others = [...new Set(unshown.map(headlineOf))].filter(
+    (other) => other !== headlineOf(problem),
+  )
 
-  const offersRollback = row.rollback !== false && situation.offersRollback
+  const offersRollback = extras.rollback !== false && situation.offersRollback
   const next = [
-    ...row.next(problem, situation),
+    ...resolveAdvice(advice, (flags) => situation.retryReplacing(flags)),
+    summary !== null && !isRotationProblem(problem) && stepAfterFix(problem.code, situation),
     obstacles.length > 0 && skipStep(obstacles, situation),
     offersRollback && step(rollbackTextOf(summary), situation.onRotation('rotate rollback')),
   ].filter((step) => step !== false)
   return {
     code: codeOf(problem),
-    message: [headline, ...sentences, ...details, ...formatOthers(others, verbose ? 5 : 1)]
+    message: [message, ...details, ...formatOthers(others, verbose ? 5 : 1)]
       .filter((line) => line !== '')
       .join('\n'),
     next: situation.complete(next),

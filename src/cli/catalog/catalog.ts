@@ -5,8 +5,9 @@ import {
   type Problem,
 } from '../../common/problems/problem.js'
 import type { RotationProblem } from '../../common/problems/rotation.js'
-import { NO_LINE } from '../command-line.js'
-import { type Advice, resolveAdvice } from '../error-report.js'
+import { isRotationProblem } from '../../common/recorded-problems.js'
+import { type CommandLine, NO_LINE } from '../command-line.js'
+import { type NextStep, renderNext, renderWarning } from '../error-report.js'
 import { EXIT, type ExitCode } from '../exit-codes.js'
 import { APPROVALS_ROWS } from './approvals.js'
 import { AWS_ROWS } from './aws.js'
@@ -29,12 +30,15 @@ import { ADMIN_ROWS, USER_ROWS } from './rotation/user-rows.js'
 import {
   type Nested,
   type Notices,
+  type NoticeWords,
   type RotationRow,
   type RotationRows,
   type Row,
   type Rows,
   type Say,
+  type SayNotice,
   step,
+  type Words,
 } from './row.js'
 import { SECRETS_NOTICES, SECRETS_ROWS } from './secrets.js'
 import { SETTINGS_ROWS } from './settings.js'
@@ -96,28 +100,28 @@ const generalRowOf = (code: string) =>
 
 const reasonOf = (problem: Problem): string => ('reason' in problem ? String(problem.reason) : '')
 
-/** Undefined for a rotation's own problem. Where both have a code, only one has this reason. */
-const sayOf = (problem: Problem): Say<Problem> | undefined => {
-  const say = generalRowOf(problem.code)?.say
-  return typeof say === 'function' ? say : say?.[reasonOf(problem)]
-}
+const rotationRowOf = (problem: RotationProblem) =>
+  ROTATION_ROWS[problem.code] as RotationRow<RotationProblem>
 
 const OUTSIDE = new Situation(null, NO_LINE)
 
 /** The message of a problem and its advice, without what a rotation would add. */
 export const wordsFor = (problem: Problem, situation = OUTSIDE): ReturnType<Nested> => {
-  const say = sayOf(problem)
-  if (say === undefined) {
-    const row = rowOf(problem)
-    const lines = row.message(problem, situation).filter((line) => line !== '')
-    const steps = row.next(problem, situation).filter((next) => next !== false)
-    const advice = steps.map(
-      ({ text, command }): Advice => (command === null ? text : { text, command }),
-    )
-    return [lines.join('\n'), ...advice]
-  }
-  const [message, ...next] = say(problem, situation, nestedIn(situation))
+  const [message, ...next] = isRotationProblem(problem)
+    ? sayOfRotation(problem, situation)
+    : sayOf(problem)(problem, situation, nestedIn(situation))
   return [message, ...next.filter((advice) => advice !== false)]
+}
+
+const sayOf = (problem: Problem): Say<Problem> => {
+  const { say } = generalRowOf(problem.code) as AnyRow
+  return typeof say === 'function' ? say : (say[reasonOf(problem)] as Say<Problem>)
+}
+
+const sayOfRotation = (problem: RotationProblem, situation: Situation): Words => {
+  const row = rotationRowOf(problem)
+  const lines = row.message(problem, situation).filter((line) => line !== '')
+  return [lines.join('\n'), ...row.next(problem, situation)]
 }
 
 const nestedIn =
@@ -128,52 +132,50 @@ const nestedIn =
 /** The message of a problem, without its advice. */
 export const messageOf = (problem: Problem): string => wordsFor(problem)[0]
 
-/** The row of any problem, as a rotation uses it. */
-export const rowOf = (problem: Problem): Omit<RotationRow<Problem>, 'meaning'> => {
-  if (sayOf(problem) === undefined)
-    return ROTATION_ROWS[problem.code as RotationProblem['code']] as RotationRow<Problem>
-  return {
-    message: (_, situation) => [wordsFor(problem, situation)[0]],
-    next: (_, situation) => {
-      const [, ...advice] = wordsFor(problem, situation)
-      return [
-        ...resolveAdvice(advice, (flags) => situation.retryReplacing(flags)),
-        situation.summary !== null && stepAfterFix(codeOf(problem), situation),
-      ]
-    },
-  }
-}
+/** The same without the sentences that a rotation's own problem has after its first line. */
+export const headlineOf = (problem: Problem): string =>
+  isRotationProblem(problem)
+    ? rotationRowOf(problem).message(problem, OUTSIDE)[0]
+    : messageOf(problem)
+
+/** What a rotation adds to the words of a problem. */
+export const extrasOf = (
+  problem: Problem,
+): Pick<RotationRow<Problem>, 'skip' | 'rollback' | 'details'> =>
+  isRotationProblem(problem) ? rotationRowOf(problem) : {}
 
 /** @param isOpen whether a rotation has begun, and hasn't ended */
 export const exitCodeOf = (problem: Problem, isOpen = false): ExitCode => {
-  const own = generalExitCodeOf(problem)
-  if (own !== undefined) return isOpen && own !== EXIT.locked ? EXIT.paused : own
-  if (problem.code === 'INTERRUPTED' && !isOpen) return EXIT.interrupted
-  return rowOf(problem).exitCode ?? (isOpen ? EXIT.paused : EXIT.refused)
+  const byOutcome = isOpen ? EXIT.paused : EXIT.refused
+  if (isRotationProblem(problem) && problem.code !== 'EXTERNAL') {
+    if (problem.code === 'INTERRUPTED' && !isOpen) return EXIT.interrupted
+    return rotationRowOf(problem).exitCode ?? byOutcome
+  }
+  const row = generalRowOf(codeOf(problem))
+  const own = row?.exitCodes?.[reasonOf(problem)] ?? row?.exitCode ?? byOutcome
+  return isOpen && own !== EXIT.locked ? EXIT.paused : own
 }
 
-const generalExitCodeOf = (problem: Problem): ExitCode | undefined => {
-  if (problem.code === 'EXTERNAL') return generalRowOf(problem.cause.code)?.exitCode
-  const row = sayOf(problem) && generalRowOf(problem.code)
-  return row?.exitCodes?.[reasonOf(problem)] ?? row?.exitCode
+const wordsOfNotice = (notice: Notice, line: CommandLine): NoticeWords => {
+  const situation = new Situation(null, line)
+  const say = NOTICES[notice.code] as SayNotice<Notice>
+  return say(notice, situation, nestedIn(situation))
 }
 
 /** The text of a notice, for stderr. */
-export const formatNotice = (notice: Notice, line = OUTSIDE.line): string => {
-  const situation = new Situation(null, line)
-  const format = NOTICES[notice.code] as (
-    notice: Notice,
-    situation: Situation,
-    nested: Nested,
-  ) => string
-  return format(notice, situation, nestedIn(situation))
+export const formatNotice = (notice: Notice, line = NO_LINE): string => {
+  const words = wordsOfNotice(notice, line)
+  return typeof words === 'string' ? words : renderWarning(words)
 }
 
 /** The text of a notice without its label, for a list of warnings in JSON. */
-export const formatWarning = (notice: Notice, line = OUTSIDE.line): string =>
-  formatNotice(notice, line).replace(/^Warning: /, '')
+export const formatWarning = (notice: Notice, line = NO_LINE): string => {
+  const words = wordsOfNotice(notice, line)
+  return typeof words === 'string' ? words : [words.message, ...renderNext(words.next)].join('\n')
+}
 
-const stepAfterFix = (code: string, situation: Situation) =>
+/** How a rotation continues after a problem that isn't its own. */
+export const stepAfterFix = (code: string, situation: Situation): NextStep =>
   step(
     // The other run may be this very rotation, started twice.
     code === 'LOCKED'

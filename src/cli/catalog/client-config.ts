@@ -7,7 +7,7 @@ import type {
 import { counted } from '../../common/text.js'
 import { EXIT } from '../exit-codes.js'
 import { formatFault } from './file-faults.js'
-import { type Notices, type Rows, refused, usage } from './row.js'
+import { type Notices, type Rows, refused, usage, warning } from './row.js'
 
 export const CLIENT_CONFIG_ROWS: Rows<ClientConfigProblem> = {
   CONFIG_UNREADABLE: usage("A client config can't be read", ({ path, fault }) => [
@@ -56,14 +56,14 @@ export const CLIENT_CONFIG_ROWS: Rows<ClientConfigProblem> = {
 
 export const CLIENT_CONFIG_NOTICES: Notices<ClientConfigNotice> = {
   CONFIG_LACKS_CLONE: ({ cluster }) =>
-    `Warning: ${showCluster(cluster)} is also a clone, and isn't included.`,
-  CONFIG_LACKS_HSM: ({ hsm }) => `Warning: ${formatInactive(hsm)} It isn't included.`,
+    warning(`${showCluster(cluster)} is also a clone, and isn't included.`),
+  CONFIG_LACKS_HSM: ({ hsm }) => warning(`${formatInactive(hsm)} It isn't included.`),
   CONFIG_HAS_OTHER_CLUSTER: ({ clusterId, address }) => {
     const cluster = clusterId ?? `a cluster at ${address}`
-    return `Warning: The file also lists ${cluster}, which wasn't checked or changed.`
+    return warning(`The file also lists ${cluster}, which wasn't checked or changed.`)
   },
   CONFIG_DISABLES_HSM: ({ address }) =>
-    `Warning: ${address} has "enable": false, so changes made with this file may miss that HSM.`,
+    warning(`${address} has "enable": false, so changes made with this file may miss that HSM.`),
 }
 
 const formatInactive = ({ hsmId, state, ...cluster }: InactiveHsm): string =>

@@ -5,7 +5,7 @@ import type { Advice } from '../error-report.js'
 import { formatFailure, wordsOfFailure } from './aws-failures.js'
 import { formatDoubt } from './lineage.js'
 import { formatProblems, problemAdvice } from './regions.js'
-import { type Notices, type Rows, refused } from './row.js'
+import { type Notices, type Rows, refused, warning } from './row.js'
 
 const seeWhy = (refs: readonly string[]): Advice => ({
   text: 'See why',
@@ -83,12 +83,16 @@ export const CLUSTERS_ROWS: Rows<ClustersProblem> = {
 
 export const CLUSTERS_NOTICES: Notices<ClustersNotice> = {
   CLONES_NOT_CHECKED: ({ problems }) =>
-    `Warning: Can't check for more clones: ${formatProblems(problems).join('; ')}`,
-  SEARCH_NARROWED: ({ regions }) => `Warning: Searched only ${regions.join(', ')} for more clones.`,
+    warning(`Can't check for more clones: ${formatProblems(problems).join('; ')}`),
+  SEARCH_NARROWED: ({ regions }) => warning(`Searched only ${regions.join(', ')} for more clones.`),
   CLONES_UNVERIFIED: ({ clusters, doubts }) =>
     `Can't verify that ${clusters.map(showCluster).join(' and ')} are clones: ${doubts.map(formatDoubt).join('; ')}`,
   CANNOT_REPLICATE_TO_HSM1: ({ cluster, hsmType, newerType }) =>
-    `Warning: ${showCluster(cluster)} is ${hsmType}. AWS can't replicate users to it from ${newerType}.`,
+    warning(
+      `${showCluster(cluster)} is ${hsmType}. AWS can't replicate users to it from ${newerType}.`,
+    ),
   MIGRATION_CAN_BE_ROLLED_BACK: ({ cluster, until }) =>
-    `Warning: ${showCluster(cluster)} was migrated to another HSM type. You can roll that back until ${until}, which restores the old password.`,
+    warning(
+      `${showCluster(cluster)} was migrated to another HSM type. You can roll that back until ${until}, which restores the old password.`,
+    ),
 }

@@ -3,7 +3,7 @@ import type { CommandLineProblem, FlagValue } from '../../common/problems/comman
 import type { FileFault } from '../../common/problems/host.js'
 import { formatList } from '../../common/text.js'
 import { formatFault, isErrno } from './file-faults.js'
-import { type Rows, usage } from './row.js'
+import { failed, type Rows, usage } from './row.js'
 
 /** The advice that fits every mistake in the flags of a command. */
 export const seeHelp = (command: string) => ({
@@ -122,6 +122,13 @@ export const COMMAND_LINE_ROWS: Rows<CommandLineProblem> = {
     `can't write --events ${path}: ${whyNoEvents(path, fault)}`,
     'Name a file that you can write, or - for stdout.',
   ]),
+  OUTPUT_UNWRITABLE: failed(
+    "stdout can't be written; a command that has changed something, or has another error, keeps its exit code",
+    ({ detail, isWorkDone }) => [
+      `can't write to stdout: ${detail}`,
+      isWorkDone && 'The command itself ran to its end. Only its output is lost.',
+    ],
+  ),
   DIAGNOSTICS_SHOW_SECRETS: usage('A debugging option of Node could reveal passwords', {
     'node-debug': ({ value }) => [
       `NODE_DEBUG="${value}" could make Node print passwords`,

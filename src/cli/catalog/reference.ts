@@ -17,7 +17,6 @@ export const errorReference = (): string => `# Error codes
 
 An error ends with its code, and [the JSON](scripts.md#read-the-json) has it in \`error.code\`.
 If you don't know a code, [act on the exit code](scripts.md#act-on-the-exit-code). \`UNEXPECTED\` is a bug in lockstep, and exits with 1.
-\`OUTPUT_UNWRITABLE\` means that stdout can't be written. It exits with 1 too, unless the command has changed something or has another error.
 
 ## Codes of a rotation
 

@@ -1,5 +1,5 @@
 import type { Notice, Problem } from '../../common/problems/problem.js'
-import { type Advice, type NextStep, renderWarning, resolveAdvice } from '../error-report.js'
+import { type Advice, type NextStep, resolveAdvice, type Warning } from '../error-report.js'
 import { EXIT, type ExitCode } from '../exit-codes.js'
 import type { Situation } from './situation.js'
 
@@ -40,18 +40,22 @@ export type Rows<P extends Problem> = {
   readonly [Code in P['code']]: Row<P & { readonly code: Code }>
 }
 
-/** The text for every code of these notices. A warning begins with `Warning: `. */
+/** A line, or a warning with what to do about it. */
+export type NoticeWords = string | Warning
+
+/** Words one notice. */
+export type SayNotice<N> = (notice: N, situation: Situation, nested: Nested) => NoticeWords
+
+/** The words for every code of these notices. */
 export type Notices<N extends Notice> = {
-  readonly [Code in N['code']]: (
-    notice: N & { readonly code: Code },
-    situation: Situation,
-    nested: Nested,
-  ) => string
+  readonly [Code in N['code']]: SayNotice<N & { readonly code: Code }>
 }
 
-/** The text of a notice that is a warning, with what to do about it. */
-export const warning = (...[message, ...advice]: Words): string =>
-  renderWarning({ message, next: resolveAdvice(advice.filter((next) => next !== false)) })
+/** The words of a notice that is a warning. */
+export const warning = (...[message, ...advice]: Words): Warning => ({
+  message,
+  next: resolveAdvice(advice.filter((next) => next !== false)),
+})
 
 const exitingWith =
   (exitCode: ExitCode) =>
@@ -74,6 +78,9 @@ export const refused = exitingWith(EXIT.refused)
 
 /** Another run has the clusters, or may have them: exit 5. */
 export const locked = exitingWith(EXIT.locked)
+
+/** The command couldn't do its job, whatever it was given: exit 1. */
+export const failed = exitingWith(EXIT.unexpected)
 
 /** The operator stopped the command: exit 130. */
 export const interrupted = exitingWith(EXIT.interrupted)

@@ -8,7 +8,7 @@ import { shellWord } from '../../common/text.js'
 import { absolutePath } from '../../host/folders.js'
 import { wordsOfFailure } from './aws-failures.js'
 import { formatFault } from './file-faults.js'
-import { type Notices, type Rows, refused, usage } from './row.js'
+import { type Notices, type Rows, refused, usage, warning } from './row.js'
 
 /** Names a secret after "the", such as `new password of CU:app`. */
 export const formatPurpose = (purpose: SecretPurpose): string => {
@@ -162,6 +162,9 @@ const runIt = (purpose: SecretPurpose): string =>
 
 export const SECRETS_NOTICES: Notices<SecretsNotice> = {
   SECRET_FILE_SHARED: ({ path }) =>
-    `Warning: other accounts can read ${path}. To protect it:\n  chmod 600 ${shellWord(absolutePath(path))}`,
-  ASKING_INSTEAD: ({ problem }, _, nested) => `Warning: ${nested(problem)[0]}`,
+    warning(`other accounts can read ${path}.`, {
+      text: 'To protect it',
+      command: `chmod 600 ${shellWord(absolutePath(path))}`,
+    }),
+  ASKING_INSTEAD: ({ problem }, _, nested) => warning(nested(problem)[0]),
 }

@@ -1,7 +1,6 @@
 import { Errors, type Hook } from '@oclif/core'
-import { fail } from '../fail.js'
+import { fail, leave } from '../fail.js'
 import { rewordParseError } from '../parse-errors.js'
-import { leave } from '../terminal/output.js'
 
 /**
  * Reports the errors that no `BaseCommand` has caught, such as a plugin's, and ends the process.

@@ -1,6 +1,5 @@
 import { closeSync } from 'node:fs'
 import { isatty } from 'node:tty'
-import { EXIT } from '../exit-codes.js'
 import { widthOf } from './style.js'
 
 /** The first write error of each stream. */
@@ -48,19 +47,15 @@ export const noteWorkDone = (): void => {
 }
 
 /**
- * Exits when all output is written. Lost output is an error of a command that only prints, except
- * for a closed pipe.
+ * Waits until all output is written.
+ * @returns the problem if stdout has lost some; a closed pipe is none
  */
-export const leave = async (): Promise<never> => {
+export const flushOutput = async () => {
   for (const stream of [process.stdout, process.stderr])
     if (stream.writableLength > 0) await flush(stream)
   // A stream reports its error a moment after the write.
   await new Promise((resolve) => setImmediate(resolve))
   const failure = failures.get(process.stdout)
-  if (failure === undefined || failure.code === 'EPIPE') process.exit()
-  const done = isWorkDone ? 'The command itself ran to its end. Only its output is lost.\n' : ''
-  process.stderr.write(
-    `Error: can't write to stdout: ${failure.message}\n${done}Code: OUTPUT_UNWRITABLE\n`,
-  )
-  process.exit(process.exitCode || (isWorkDone ? EXIT.done : EXIT.unexpected))
+  if (failure === undefined || failure.code === 'EPIPE') return null
+  return { code: 'OUTPUT_UNWRITABLE', detail: failure.message, isWorkDone } as const
 }

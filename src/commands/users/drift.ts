@@ -1,6 +1,6 @@
 import { explainDifference, passwordStep, reportProblems } from '../../cli/advice/users-commands.js'
 import { formatCommand } from '../../cli/command-line.js'
-import { type ErrorReport, renderNext } from '../../cli/error-report.js'
+import { renderNext, type Warning } from '../../cli/error-report.js'
 import { EXIT } from '../../cli/exit-codes.js'
 import { FamilyCommand } from '../../cli/family-command.js'
 import { clusterFlags, familyArg, hsmFlags, lockoutFlag, utilityFlag } from '../../cli/flags.js'
@@ -51,7 +51,7 @@ Needs no login, so it doesn't compare passwords.`
     return { differences, passwordsCompared: false, error: reportProblems(problems, this.output) }
   }
 
-  #show(differences: readonly Omit<ErrorReport, 'code'>[], verbose: boolean): void {
+  #show(differences: readonly Warning[], verbose: boolean): void {
     const shown = verbose ? differences : differences.slice(0, SHOWN)
     for (const { message, next } of shown)
       this.log([paint('warning', message), ...renderNext(next)].join('\n'))

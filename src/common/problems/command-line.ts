@@ -7,6 +7,7 @@ import type { FileFault } from './host.js'
 export type CommandLineProblem =
   | ({ code: 'USAGE' } & Mistake)
   | { code: 'EVENTS_AND_JSON' }
+  | { code: 'OUTPUT_UNWRITABLE'; detail: string; isWorkDone: boolean }
   | { code: 'EVENTS_UNWRITABLE'; path: string; fault: FileFault }
   | { code: 'DIAGNOSTICS_SHOW_SECRETS'; reason: 'node-debug'; value: string }
   | { code: 'DIAGNOSTICS_SHOW_SECRETS'; reason: 'memory-dump'; option: string }
