@@ -6,6 +6,7 @@ import nock from 'nock'
 import { NoAccess } from '../../src/aws/failure.js'
 import { SignIn } from '../../src/aws/sign-in/credentials.js'
 import { Secret } from '../../src/common/secret.js'
+import { clearSettings } from '../helpers/aws-environment.js'
 import { wordedFailure } from '../helpers/aws-failure.js'
 import { useNock } from '../helpers/nock.js'
 import { tempFolders } from '../helpers/temp-folder.js'
@@ -23,8 +24,7 @@ let aws: SignIn
 beforeEach(async () => {
   home = await makeFolder()
   aws = new SignIn()
-  for (const name of Object.keys(process.env))
-    if (/^AWS_|_proxy$/i.test(name)) delete process.env[name]
+  clearSettings()
   Object.assign(process.env, {
     HOME: home,
     AWS_CONFIG_FILE: join(home, 'config'),

@@ -3,6 +3,12 @@ import { join } from 'node:path'
 import { afterAll, beforeEach } from '@jest/globals'
 import { tempFolders } from './temp-folder.js'
 
+/** Removes the variables of AWS, lockstep and proxies, but not the one that keeps the SDK quiet. */
+export const clearSettings = (): void => {
+  for (const name of Object.keys(process.env))
+    if (/^(AWS(?!_SDK_JS_NODE)|LOCKSTEP)_|_proxy$/i.test(name)) delete process.env[name]
+}
+
 /**
  * Gives each test an environment without AWS settings. Returns a function that writes its AWS
  * config file.
@@ -14,14 +20,12 @@ export const awsEnvironment = (): ((config: string) => Promise<void>) => {
   beforeEach(async () => {
     const folder = await newFolder()
     file = join(folder, 'config')
-    for (const name of Object.keys(process.env))
-      if (/^(AWS|LOCKSTEP)_|_proxy$/i.test(name)) delete process.env[name]
+    clearSettings()
     Object.assign(process.env, {
       LOCKSTEP_STATE_DIR: folder,
       AWS_CONFIG_FILE: file,
       AWS_SHARED_CREDENTIALS_FILE: '/dev/null',
       AWS_EC2_METADATA_DISABLED: 'true',
-      AWS_SDK_JS_NODE_VERSION_SUPPORT_WARNING_DISABLED: 'true',
     })
   })
   afterAll(() => {

@@ -10,6 +10,7 @@ import type { ClusterId, RegionName } from '../../../src/common/ids.js'
 import { secretSource } from '../../../src/secrets/secret-source.js'
 import { type AwsBehindProxy, startAwsBehindProxy } from '../../helpers/aws-behind-proxy.js'
 import { awsContext, secretSources } from '../../helpers/aws-context.js'
+import { clearSettings } from '../../helpers/aws-environment.js'
 import { wordedFailure } from '../../helpers/aws-failure.js'
 import { startAwsServer } from '../../helpers/aws-fixtures.js'
 import { openTable } from '../../helpers/lock-tables.js'
@@ -42,8 +43,7 @@ beforeAll(async () => {
   await writeFile(join(home, `.aws/sso/cache/${token}.json`), JSON.stringify(session))
 })
 beforeEach(() => {
-  for (const name of Object.keys(process.env))
-    if (/^AWS_|_proxy$/i.test(name)) delete process.env[name]
+  clearSettings()
   Object.assign(process.env, {
     AWS_ACCESS_KEY_ID: 'AKIATESTTESTTESTTEST',
     AWS_SECRET_ACCESS_KEY: 'TEST-SECRET-key',

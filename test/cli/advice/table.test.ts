@@ -19,58 +19,49 @@ import {
   US,
 } from '../../helpers/events.js'
 
-/** Every fact that any problem has. */
+/** Every fact that any problem has, except the `reason` that tells variants apart. */
 const FACTS = {
-  ...{
-    where: hsmOf(EU, 0),
-    user: APP,
-    admin: 'admin',
-    owner: OWNER,
-    detail: 'why',
-    transcript: 'a\nb',
-    at: null,
-  },
-  ...{
-    state: 'DEGRADED',
-    failures: 3,
-    unanswered: 1,
-    needed: 2,
-    approvers: [],
-    similar: [],
-    attributes: ['mfa'],
-  },
-  ...{
-    reason: 'kms',
-    clones: [EU],
-    value: 'x',
-    known: ['y'],
-    version: 'v',
-    clusters: ['c'],
-    before: 'canary',
-  },
-  ...{
-    hook: 'after-change',
-    versions: { [APP]: 'v1' },
-    rotationId: 'r-2',
-    inUse: 'CU:other',
-    count: 1,
-  },
-  ...{
-    label: 'current',
-    field: 'owner',
-    extra: ['x'],
-    users: [APP],
-    until: '2026-03-01T03:15:00Z',
-    stored: true,
-  },
+  where: hsmOf(EU, 0),
+  user: APP,
+  admin: 'admin',
+  owner: OWNER,
+  detail: 'why',
+  transcript: 'a\nb',
+  at: null,
+  state: 'DEGRADED',
+  failures: 3,
+  unanswered: 1,
+  needed: 2,
+  approvers: [],
+  similar: [],
+  attributes: ['mfa'],
+  clones: [EU],
+  value: 'x',
+  known: ['y'],
+  version: 'v',
+  clusters: ['c'],
+  before: 'canary',
+  hook: 'after-change',
+  versions: { [APP]: 'v1' },
+  rotationId: 'r-2',
+  inUse: 'CU:other',
+  count: 1,
+  label: 'current',
+  field: 'owner',
+  extra: ['x'],
+  users: [APP],
+  until: '2026-03-01T03:15:00Z',
+  stored: true,
   keys: [{ reference: '0x1', label: 'signing', owner: 'app', shareWith: 'other' }],
   cause: { code: 'STORE_UNREADABLE', message: 'why' },
 }
 const CODES = Object.keys(ROTATION_ROWS)
-const problemsOf = (code: string) =>
-  [true, false].map(
-    (isAdmin) => ({ ...FACTS, code, isAdmin, typed: isAdmin }) as unknown as Problem,
+const problemsOf = (code: string) => {
+  const facts = code === 'USER_NOT_ROTATABLE' ? { ...FACTS, reason: 'kms' } : FACTS
+  return [true, false].map(
+    (isAdmin) => ({ ...facts, code, isAdmin, typed: isAdmin }) as unknown as Problem,
   )
+}
 
 /** Codes that occur only before a rotation has begun, and only after. */
 const BEFORE_ONLY = /^(CLONE_NOT|OLD_PASSWORD|CONFIRMATION|STORE_OF|STORE_FULL|USER_NOT_FOUND)/

@@ -10,6 +10,7 @@ import {
 import type { Place, PlaceApi } from '../../../src/clusters/discovery/ports.js'
 import type { RegionName } from '../../../src/common/ids.js'
 import { awsContext } from '../../helpers/aws-context.js'
+import { clearSettings } from '../../helpers/aws-environment.js'
 import { wordedFailure } from '../../helpers/aws-failure.js'
 import { fixture } from '../../helpers/aws-fixtures.js'
 import { useNock } from '../../helpers/nock.js'
@@ -78,13 +79,11 @@ const KEYS = {
 }
 const saved = { ...process.env }
 beforeEach(() => {
-  for (const name of Object.keys(process.env)) if (name.startsWith('AWS_')) delete process.env[name]
+  clearSettings()
   Object.assign(process.env, KEYS)
 })
 afterEach(() => {
-  for (const name of Object.keys(process.env)) if (name.startsWith('AWS_')) delete process.env[name]
-  for (const [name, value] of Object.entries(saved))
-    if (name.startsWith('AWS_')) process.env[name] = value
+  process.env = { ...saved }
 })
 
 describe('DescribeClusters', () => {
