@@ -66,6 +66,10 @@ const rotation = async (): Promise<void> => {
 const PRINT_PEAK =
   'data:text/javascript,process.on("exit", () => console.error(process.resourceUsage().maxRSS))'
 
+/** In megabytes. `PRINT_PEAK` has printed kilobytes. */
+const peakOf = ({ stderr }: { stderr: string }): number =>
+  Math.round(Number(stderr.trim().split('\n').at(-1)) / 1024)
+
 const scale = async (): Promise<void> => {
   const size = quick ? { clusters: [2, 2], users: 64 } : { clusters: [28, 28, 28, 28], users: 1024 }
   print(`Scale: ${size.users} users on ${size.clusters.join('+')} HSMs`)
@@ -76,21 +80,19 @@ const scale = async (): Promise<void> => {
       const lockstep = (...args: string[]) =>
         timed(
           process.execPath,
-          ['--import', PRINT_PEAK, LOCKSTEP, ...args, ...clusterFlags(fleet), '--json'],
+          ['--import', PRINT_PEAK, LOCKSTEP, ...args, ...clusterFlags(fleet)],
           {
             ...env,
             LOCKSTEP_STATE_DIR: dir,
           },
         )
-      const plan = await lockstep('rotate', 'plan', ...userFlags(fleet))
+      const plan = await lockstep('rotate', 'plan', ...userFlags(fleet), '--json')
       row(`${utility} plan`, atMost(5, plan.seconds, 's'))
       const list = await lockstep('users', 'list')
-      const peakKilobytes = Number(list.stderr.trim().split('\n').at(-1))
-      row(
-        `${utility} users list`,
-        atMost(4, list.seconds, 's'),
-        atMost(150, Math.round(peakKilobytes / 1024), 'MB'),
-      )
+      row(`${utility} users list`, atMost(4, list.seconds, 's'), atMost(150, peakOf(list), 'MB'))
+      // This has no target: the document has every user of every HSM, and is in memory as a whole.
+      const json = await lockstep('users', 'list', '--json')
+      row('  with --json', `${json.seconds.toFixed(2).padStart(6)} s and ${peakOf(json)} MB`)
     })
   }
 }
