@@ -1,4 +1,5 @@
 import { Agent as HttpsAgent } from 'node:https'
+import type { Readable } from 'node:stream'
 import { HttpRequest, type HttpResponse } from '@smithy/core/protocols'
 import { NodeHttpHandler } from '@smithy/node-http-handler'
 import type { HttpHandlerOptions } from '@smithy/types'
@@ -10,7 +11,10 @@ import { type ForwardProxy, ProxyRefusal, ProxyTunnel, proxyFor } from './proxy.
 /** In milliseconds. */
 export interface Timeouts {
   readonly connectionTimeout: number
-  /** Without it, a request waits until the caller aborts it. */
+  /**
+   * For a response to begin, and again for it to end. Without it, a request waits until the caller
+   * aborts it.
+   */
   readonly requestTimeout?: number
 }
 
@@ -41,6 +45,7 @@ export class AwsHttpHandler {
         route.caBundle = await this.caBundles.read(this.profile, this.env)
       }
       const result = await this.#send(request, route, options)
+      result.response.body = await readBody(result.response.body, this.timeouts.requestTimeout)
       this.failure = null
       return result
     } catch (error) {
@@ -91,6 +96,22 @@ export class AwsHttpHandler {
     })
     this.#handlers.set(key, handler)
     return handler
+  }
+}
+
+/**
+ * The SDK's time limit ends with the headers. It would wait forever for the rest, if a Region or a
+ * proxy fails after them.
+ */
+const readBody = async (body: Readable, limitMs: number | undefined): Promise<Buffer> => {
+  const giveUp = () => {
+    body.destroy(Object.assign(new Error("the response didn't end"), { name: 'TimeoutError' }))
+  }
+  const timer = limitMs === undefined ? undefined : setTimeout(giveUp, limitMs)
+  try {
+    return Buffer.concat(await body.toArray())
+  } finally {
+    clearTimeout(timer)
   }
 }
 

@@ -1,11 +1,16 @@
 import { execFile } from 'node:child_process'
 import { createHash } from 'node:crypto'
 import { mkdir, writeFile } from 'node:fs/promises'
+import { createServer } from 'node:http'
+import type { AddressInfo } from 'node:net'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from '@jest/globals'
 import { ApiFailure } from '../../../src/aws/failure.js'
-import { AwsCloudHsmApi } from '../../../src/clusters/cloudhsm-api/aws-cloudhsm-api.js'
+import {
+  AwsCloudHsmApi,
+  type CallLimits,
+} from '../../../src/clusters/cloudhsm-api/aws-cloudhsm-api.js'
 import type { ClusterId, RegionName } from '../../../src/common/ids.js'
 import { secretSource } from '../../../src/secrets/secret-source.js'
 import { type AwsBehindProxy, startAwsBehindProxy } from '../../helpers/aws-behind-proxy.js'
@@ -100,17 +105,17 @@ describe('a proxy with its own CA', () => {
 })
 
 describe('connections to AWS', () => {
-  const listClusters = async (endpointUrl?: string) => {
+  const listClusters = async (endpointUrl?: string, limits: Partial<CallLimits> = {}) => {
     const place = { region: EU, profile: null, named: true }
     const region = await new AwsCloudHsmApi({
       signIn: awsContext().signIn,
       regions: [EU],
-      limits: { attempts: 1 },
+      limits: { attempts: 1, ...limits },
     }).open(place, endpointUrl)
     return region.describeClusters().finally(() => region.close())
   }
-  const failure = async (endpointUrl?: string) => {
-    const error: unknown = await listClusters(endpointUrl).then(
+  const failure = async (endpointUrl?: string, limits: Partial<CallLimits> = {}) => {
+    const error: unknown = await listClusters(endpointUrl, limits).then(
       () => null,
       (thrown) => thrown,
     )
@@ -129,6 +134,21 @@ describe('connections to AWS', () => {
     process.env['NO_PROXY'] = '127.0.0.0/8'
     expect(await listClusters(plain.url)).toEqual([])
     expect(aws.asked).toEqual([`POST ${plain.url}/`])
+  })
+
+  test('the time limit of a request also ends a response that stops in its body', async () => {
+    const server = createServer((_, response) => response.write('{'))
+    await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve))
+    const host = `127.0.0.1:${(server.address() as AddressInfo).port}`
+    try {
+      expect(await failure(`http://${host}`, { callMs: 200, placeMs: 10_000 })).toMatchObject({
+        kind: 'unreachable',
+        message: expect.stringContaining(host),
+      })
+    } finally {
+      server.closeAllConnections()
+      server.close()
+    }
   })
 
   test('a proxy that rejects the login is named, with and without a tunnel', async () => {
