@@ -236,6 +236,20 @@ test.each([
 })
 
 test.each([
+  ['repeats its token', () => 'again', 'the same page token came twice'],
+  ["doesn't end", (page: number) => `page-${page}`, 'the list has more than 400 pages'],
+])('a list of versions that %s is an error', async (_, tokenOf, message) => {
+  let pages = 0
+  intercept('ListSecretVersionIds', async () => {
+    pages += 1
+    return pages > 500 ? {} : { Versions: [], NextToken: tokenOf(pages) }
+  })
+  const error = await operatorErrorOf(async () => open().checkPermissions?.([APP]))
+  expect(error.code).toBe('STORE_UNREADABLE')
+  expect(shownParts(error)).toContain(message)
+})
+
+test.each([
   'not JSON',
   { username: 'app' },
 ])('after the unusable version %j, the last good one counts', async (value) => {

@@ -53,6 +53,7 @@ const RESPONSE_CAUSES: Causes<ResponseCause> = {
   ],
   'not-json': ({ status }) => [`the response isn't JSON (HTTP ${status})`],
   'repeated-token': () => ['the same page token came twice'],
+  'many-pages': ({ limit }) => [`the list has more than ${limit} pages`],
   'missing-field': ({ field, ownerId }) => [`the response has no ${formatField(field, ownerId)}`],
   'invalid-field': ({ field, ownerId, value }) => [
     `the response has an invalid ${formatField(field, ownerId)}: ${value}`,

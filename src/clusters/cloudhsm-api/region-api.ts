@@ -7,6 +7,7 @@ import {
   paginateDescribeClusters,
 } from '@aws-sdk/client-cloudhsm-v2'
 import { ApiFailure, failureOf } from '../../aws/failure.js'
+import { readAll } from '../../aws/pages.js'
 import { hasCloudHsm } from '../../aws/regions.js'
 import { TimedOut } from '../../aws/timeout.js'
 import type { RegionName } from '../../common/ids.js'
@@ -14,7 +15,7 @@ import { setAwakeTimeout } from '../../host/awake-time.js'
 import type { Cluster } from '../cluster.js'
 import type { Place, PlaceApi } from '../discovery/ports.js'
 import type { BackupRecord, ClusterBackup } from '../lineage/backup.js'
-import { badResponse, requireList, toBackupRecord, toCluster, toClusterBackup } from './records.js'
+import { requireList, toBackupRecord, toCluster, toClusterBackup } from './records.js'
 
 /** The largest pages that AWS allows. Source: CloudHSM v2 API model. */
 const CLUSTERS_PER_PAGE = 25
@@ -127,22 +128,4 @@ export class RegionApi implements PlaceApi {
     // A proxy reports an unknown host with an HTTP status.
     return !named && !hasCloudHsm(region) && (code === 'ENOTFOUND' || name === 'ProxyRefusal')
   }
-}
-
-/**
- * Collects the items of all pages. The paginator's `stopOnSameToken` would pass off a part of the
- * list as the whole, so a repeated token is a failure here.
- */
-const readAll = async <Page extends { readonly NextToken?: string | undefined }, Item>(
-  pages: AsyncIterable<Page>,
-  itemsOf: (page: Page) => readonly Item[],
-): Promise<Item[]> => {
-  const items: Item[] = []
-  const tokens = new Set<string | undefined>()
-  for await (const page of pages) {
-    if (tokens.has(page.NextToken)) throw badResponse({ reason: 'repeated-token' })
-    tokens.add(page.NextToken)
-    items.push(...itemsOf(page))
-  }
-  return items
 }

@@ -25,6 +25,7 @@ export type ResponseCause =
   | { reason: 'wrong-clock'; error: AwsError }
   | { reason: 'not-json'; status: number | null }
   | { reason: 'repeated-token' }
+  | { reason: 'many-pages'; limit: number }
   | { reason: 'missing-field'; field: string; ownerId: string | null }
   | { reason: 'invalid-field'; field: string; ownerId: string | null; value: string }
   | { reason: 'no-answer'; ms: number }

@@ -8,7 +8,8 @@ import {
   UpdateSecretVersionStageCommand,
 } from '@aws-sdk/client-secrets-manager'
 import { type AwsAccess, callerIn } from '../../aws/access.js'
-import { failureOf, NoAccess } from '../../aws/failure.js'
+import { ApiFailure, failureOf, NoAccess } from '../../aws/failure.js'
+import { readAll } from '../../aws/pages.js'
 import { LockstepError } from '../../common/errors.js'
 import type { SecretRef } from '../../common/problems/store.js'
 import { Secret } from '../../common/secret.js'
@@ -222,16 +223,11 @@ export class AwsSecret {
    * the past.
    */
   async roomAt(versions: number): Promise<number> {
-    const list = async (client: SecretsManagerClient) => {
-      const pages = paginateListSecretVersionIds(
-        { client },
-        { SecretId: this.id, IncludeDeprecated: true, MaxResults: 100 },
-      )
-      const listed = []
-      for await (const { Versions = [] } of pages) listed.push(...Versions)
-      return listed
-    }
-    const all = await list(this.aws.client).catch((error) => {
+    const pages = paginateListSecretVersionIds(
+      { client: this.aws.client },
+      { SecretId: this.id, IncludeDeprecated: true, MaxResults: 100 },
+    )
+    const all = await readAll(pages, (page) => page.Versions ?? []).catch((error) => {
       throw this.#failure(error, 'read')
     })
     const excess = all.length + versions - MAX_VERSIONS
@@ -322,7 +318,7 @@ export class AwsSecret {
     const secret = this.ref
     // AWS's message about a write may quote the value, unless AWS has denied access.
     const cause = action === 'read' ? error : undefined
-    if (error instanceof NoAccess)
+    if (error instanceof NoAccess || error instanceof ApiFailure)
       return new LockstepError(
         { code, reason: 'no-access', secret, failure: failureOf(error) },
         { cause },
