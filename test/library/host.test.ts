@@ -1,4 +1,5 @@
 import { expect, test } from '@jest/globals'
+import { prepareStateFolder } from '../../src/host/folders.js'
 import {
   type Host,
   LockstepError,
@@ -7,7 +8,7 @@ import {
   parseSettings,
 } from '../../src/index.js'
 import { awsEnvironment } from '../helpers/aws-environment.js'
-import { OLD_PASSWORD, testFamily } from '../helpers/families.js'
+import { ADMIN_PASSWORD, OLD_PASSWORD, testFamily } from '../helpers/families.js'
 import { sharedFleet } from '../helpers/shared-fleet.js'
 import { STORE_RECIPIENT } from '../helpers/stores.js'
 import { NEW_PASSWORD } from '../helpers/workplace.js'
@@ -20,6 +21,7 @@ const families = {
   prompt: testFamily('prompt'),
   twice: testFamily('twice'),
   unanswered: testFamily('unanswered'),
+  racing: testFamily('racing'),
 }
 awsEnvironment()
 const fleet = sharedFleet(families)
@@ -100,6 +102,26 @@ test('a second rotation of the same clusters in one process finds them in use', 
 
   expect(problems).toMatchObject([{ code: 'LOCKED' }])
   expect(summary.outcome).toBe('completed')
+})
+
+test("a scheduled run isn't due if another one of this process has ended its rotation", async () => {
+  const { settings } = await prepare('racing', 'prompt')
+  await prepareStateFolder()
+  const open = (host: Host) =>
+    openFamily(
+      { ...settings, everyMs: 86_400_000 },
+      { askSecret: async () => ADMIN_PASSWORD, ...host },
+    )
+  await open({}).rotate({ confirmed: true, pauseBefore: 'source' })
+  // By its prompt, the run has found the rotation open, and has no lock yet.
+  const askSecret = async () => {
+    await open({}).resume()
+    return ADMIN_PASSWORD
+  }
+
+  const result = await open({ askSecret }).rotateIfDue({ confirmed: true })
+
+  expect(result).toMatchObject({ problem: null, behind: [] })
 })
 
 test('without a host, a rotation starts only if it is confirmed in advance', async () => {

@@ -64,9 +64,8 @@ export const rotateIfDue = async (
     due.open === null
       ? await start(context, options, { store, schedule })
       : await resumeOpen(context, options, due.open, store)
-  const { stopped, runs } = run.state
-  const hasRun = runs.at(-1)?.owner.pid === services.process.pid
-  if (hasRun || stopped?.problems[0]?.code !== 'TAKEN_OVER') return resultOf(run)
+  const { stopped, hasOwnRun } = run.state
+  if (hasOwnRun || stopped?.problems[0]?.code !== 'TAKEN_OVER') return resultOf(run)
   // Another run may have done the work before this one had the lock.
   const now = await read()
   return now.isDue || now.open !== null ? resultOf(run) : notDue(now)

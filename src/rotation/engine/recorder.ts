@@ -20,6 +20,7 @@ export class Recorder {
   async emit(event: RotationEvent): Promise<void> {
     const at = this.ports.clock.now().toISOString()
     const entry = { at, event: asRecorded(event, this.ports.describe) }
+    if (event.type === 'run') this.state.hasOwnRun = true
     // Only the state has the advice, which this run shows when it ends.
     this.ports.onEvent(entry, applyEntry(this.state, { at, event }))
     if (this.#journal === null) this.#unwritten.push(entry)

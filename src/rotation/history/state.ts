@@ -28,6 +28,8 @@ export interface RotationState {
   record: PendingRecord
   /** This host's runs, oldest first. */
   readonly runs: EventOf<'run'>[]
+  /** Whether the last of them is the run that has this state, and not one from the journal. */
+  hasOwnRun: boolean
   plan: Plan | null
   clusters: readonly KnownCluster[]
   groups: readonly Group[]
@@ -69,6 +71,7 @@ export const hsmUserOf = (
 export const stateOf = (record: PendingRecord): RotationState => ({
   record,
   runs: [],
+  hasOwnRun: false,
   plan: null,
   clusters: record.clusters,
   groups: [],
