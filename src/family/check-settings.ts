@@ -20,7 +20,14 @@ const CLUSTER = z.object({ clusterId, region: region.optional(), profile: profil
 const USERS = z.array(userKeySchema)
 
 const TIMES = ['everyMs', 'bakeMs', 'drainMs', 'approvalWaitMs'] as const
-const PLAIN = ['utility', 'rollout', 'alternate', 'createMissing', 'lockoutLimit'] as const
+const PLAIN = [
+  'utility',
+  'rollout',
+  'alternate',
+  'createMissing',
+  'lockoutLimit',
+  'allowSelfApproval',
+] as const
 
 /**
  * Refuses settings that no parser would have made. A caller of the library can build them, and a

@@ -6,6 +6,7 @@ import {
   openFamily,
   type Problem,
   parseSettings,
+  type RotateOptions,
 } from '../../src/index.js'
 import { awsEnvironment } from '../helpers/aws-environment.js'
 import { ADMIN_PASSWORD, OLD_PASSWORD, testFamily } from '../helpers/families.js'
@@ -21,6 +22,7 @@ const families = {
   prompt: testFamily('prompt'),
   twice: testFamily('twice'),
   unanswered: testFamily('unanswered'),
+  text: testFamily('text', { hsmType: 'hsm1.medium' }),
   racing: testFamily('racing'),
 }
 awsEnvironment()
@@ -122,6 +124,25 @@ test("a scheduled run isn't due if another one of this process has ended its rot
   const result = await open({ askSecret }).rotateIfDue({ confirmed: true })
 
   expect(result).toMatchObject({ problem: null, behind: [] })
+})
+
+test('no option takes the text "false" for consent', async () => {
+  const { settings } = await prepare('text')
+  const text = 'false' as unknown as boolean
+  const family = openFamily({ ...settings, currentPasswords: [] })
+  const currentPasswords = settings.currentPasswords
+  const codeOf = async (options: RotateOptions) =>
+    (await family.rotate({ confirmed: true, ...options })).summary.problems[0]?.code
+
+  await expect(family.syncUser({ from: '0', confirmed: text })).rejects.toMatchObject({
+    code: 'CONFIRMATION_REQUIRED',
+  })
+  expect(await codeOf({ noRollback: text })).toBe('OLD_PASSWORD_UNKNOWN')
+  expect(await codeOf({ currentPasswords, pauseBefore: 'source' })).toBe('PAUSE_REQUESTED')
+  expect(await codeOf({ currentPasswords, discardPending: text })).toBe('ROTATION_IN_PROGRESS')
+  await expect(openFamily({ ...settings, allowSelfApproval: text }).plan()).rejects.toMatchObject({
+    code: 'BAD_SETTING',
+  })
 })
 
 test('without a host, a rotation starts only if it is confirmed in advance', async () => {

@@ -112,7 +112,7 @@ export const start = async (
       return askToTakeOver(context, question.owner, options.confirmed)
     requireSameHsms(options.reviewed, question.plan)
     host.emit?.({ type: 'plan', preview: { plan: question.plan, invocation, warnings } })
-    if (options.discardPending) context.notify({ code: 'DISCARDS_PENDING' })
+    if (options.discardPending === true) context.notify({ code: 'DISCARDS_PENDING' })
     return ask(context, question, options.confirmed)
   }
   const writing = { ...(await services.openLocks(found.utility)), hooks: services.hooks() }
@@ -123,7 +123,7 @@ export const start = async (
       invocation,
       familyClusters: clustersOf(declaredIn(settings)),
       noRollback: consentToNoRollback(context, options),
-      discardPending: options.discardPending ?? false,
+      discardPending: options.discardPending === true,
       schedule: scheduled?.schedule,
     },
     { ...ports, ...admins.ports, ...writing, store, confirm, ...begin(context) },
@@ -141,8 +141,8 @@ export const openForChange = async ({ settings, services }: Context): Promise<St
 
 /** Consent in advance was given by a person who hadn't seen that a rollback isn't possible. */
 const consentToNoRollback = ({ host }: Context, { noRollback, confirmed }: RotateOptions) => {
-  if (noRollback) return 'accepted'
-  return host.confirm !== undefined && !confirmed ? 'ask' : 'refused'
+  if (noRollback === true) return 'accepted'
+  return host.confirm !== undefined && confirmed !== true ? 'ask' : 'refused'
 }
 
 /** Where the passwords of each user come from. */

@@ -66,7 +66,7 @@ export const engineOptions = (
 ): Omit<EngineOptions, 'invocation'> => ({
   skip: options.skip ?? [],
   pauseBefore: options.pauseBefore ?? null,
-  retry: options.retry ?? false,
+  retry: options.retry === true,
   dryRun: options.dryRun ?? false,
   createMissing: settings.createMissing ?? false,
   bakeMs: settings.bakeMs ?? 0,

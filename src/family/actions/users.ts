@@ -139,7 +139,7 @@ const openSyncPorts = async (
     ...{ client, clock, locks, adminOf, signal, gate, approvals },
     refuseOpenRotation: (ids) => refuseOpenRotation(ids, { store, journals, users, notify }),
     confirm: async (plan) => {
-      if (confirmed) return true
+      if (confirmed === true) return true
       host.emit?.({ type: 'sync-plan', plan, accounts: await findAccounts(context, listed) })
       return ask(context, { about: 'sync', plan })
     },
@@ -163,7 +163,11 @@ const openGate = async ({ settings, services }: Context, utility: UtilityName, r
   const { lockoutLimit = DEFAULTS.lockoutLimit } = settings
   return {
     locks,
-    gate: new LoginGate(failedLogins, { lockoutLimit, retry, now: services.clock.now }),
+    gate: new LoginGate(failedLogins, {
+      lockoutLimit,
+      retry: retry === true,
+      now: services.clock.now,
+    }),
   }
 }
 
