@@ -20,7 +20,7 @@ export default class ConfigGenerate extends FamilyCommand {
   }
   static override examples = [
     'lockstep config generate payments --out merged.cfg',
-    'lockstep config generate payments --out /opt/cloudhsm/etc/cloudhsm-cli.cfg --check',
+    'lockstep config generate payments --out merged.cfg --check',
   ]
   static override args = shared.familyArg
   static override flags = {

@@ -8,7 +8,7 @@ export default class RotateForceUnlock extends FamilyCommand {
   static exitCodes = { 0: 'unlocked', 3: 'declined', 5: 'still running' }
   static override examples = [
     'lockstep rotate force-unlock payments',
-    'lockstep rotate force-unlock --source cluster-aaaaaaaaaaa --lock dynamodb:us-east-1/hsm-rotations',
+    'lockstep rotate force-unlock payments --lock dynamodb:us-east-1/hsm-rotations',
   ]
   static override args = shared.familyArg
   static override flags = {

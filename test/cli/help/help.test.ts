@@ -53,8 +53,8 @@ test.each(COMMANDS)('the help of $id has at most 28 lines, and fits any terminal
   const page = (width: number) => wrap(commandPage(command, width), width)
   expect(page(80).split('\n').length).toBeLessThanOrEqual(28)
   for (const width of [60, 80, 120]) {
-    // Examples are never wrapped.
-    const text = page(width).replace(/^EXAMPLES\n( .*\n)*/m, '')
+    // Examples are never wrapped, so they are written for 80 columns.
+    const text = width < 80 ? page(width).replace(/^EXAMPLES\n( .*\n)*/m, '') : page(width)
     expect(text.split('\n').filter((line) => line.length > width)).toEqual([])
   }
 })
