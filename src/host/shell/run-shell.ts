@@ -51,6 +51,7 @@ export const runShell = async (command: string, options: ShellOptions): Promise<
   const chunks: Buffer[] = []
   let bytes = 0
   let stderr = ''
+  let isLineOpen = false
   let killedFor: string | null = null
   const kill = (reason: string) => {
     if (child.exitCode !== null) return
@@ -68,7 +69,10 @@ export const runShell = async (command: string, options: ShellOptions): Promise<
   // A command doesn't have to read its input.
   child.stdin?.on('error', () => undefined).end(input)
   child.stdout?.on('data', (chunk: Buffer) => {
-    if (showOutput) return void process.stderr.write(chunk)
+    if (showOutput) {
+      isLineOpen = !chunk.toString().endsWith('\n')
+      return void process.stderr.write(chunk)
+    }
     bytes += chunk.length
     if (bytes <= maxBytes) return void chunks.push(chunk)
     killedFor ??= `printed more than ${maxBytes / 1024} KiB`
@@ -86,7 +90,17 @@ export const runShell = async (command: string, options: ShellOptions): Promise<
   signal?.removeEventListener('abort', cancel)
   cancelCleanup?.()
   await Promise.all([child.stdout, child.stderr].map((pipe) => pipe && release(pipe)))
+  if (isLineOpen) process.stderr.write('\n')
+  if (showOutput && child.stdout === null) endLineOnTerminal()
   return { error: killedFor ?? error, stdout: Buffer.concat(chunks), stderr }
+}
+
+/**
+ * Output that went straight to the terminal may have ended within a line. A line's width of spaces
+ * wraps only in that case, so the cursor ends at the start of an empty line either way.
+ */
+const endLineOnTerminal = (): void => {
+  process.stderr.write(`${' '.repeat(process.stderr.columns)}\r`)
 }
 
 const start = (
