@@ -24,6 +24,11 @@ export interface Screen {
 class SharedStderr extends ProcessOutput {
   override hijack(): void {}
   override release(): void {}
+
+  /** listr2 would return a copy, which keeps its size when the window is resized. */
+  override get stdout(): NodeJS.WriteStream {
+    return process.stderr
+  }
 }
 
 class AsciiSpinner extends Spinner {
