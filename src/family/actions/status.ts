@@ -8,6 +8,7 @@ import { type Summary, summarize } from '../../rotation/history/summary.js'
 import type { OnEntry } from '../../rotation/journal/journal.js'
 import type { Checkpoint } from '../../rotation/record/pending-record.js'
 import type { Store } from '../../store/store.js'
+import type { HostEvent } from '../host.js'
 import { clusterIdsIn } from '../members.js'
 import type { Context, Services } from '../services/services.js'
 import { findLead, locate, type RotationChoice } from './locate.js'
@@ -90,7 +91,10 @@ export const awaitStart = async (
   }
 }
 
-/** Sends the host each entry that another process adds to a journal, until that process ends. */
+/**
+ * Sends the host the last entry of a journal, and each one that another process adds, until that
+ * process ends.
+ */
 export const watch = async (context: Context, choice: RotationChoice): Promise<void> => {
   const { host, services, notify } = context
   const rotationId = (await findLead(context, choice)).journal?.record.rotationId
@@ -98,14 +102,18 @@ export const watch = async (context: Context, choice: RotationChoice): Promise<v
   notify({ code: 'WATCHING', rotationId })
   let state: RotationState | null = null
   let seen: Checkpoint | undefined
+  let last: HostEvent | undefined
   const follow =
     (isNews: boolean): OnEntry =>
     (entry, checkpoint) => {
       state = applyEntry(state, entry)
       seen = checkpoint
-      if (isNews) host.emit?.({ type: 'progress', entry, state })
+      last = { type: 'progress', entry, state }
+      if (isNews) host.emit?.(last)
     }
   await services.journals.read(rotationId, follow(false))
+  // During a wait, the next entry may be many minutes away.
+  if (last !== undefined) host.emit?.(last)
   for (let isRunning = true; isRunning && !host.signal?.aborted; ) {
     await services.clock.wait(POLL_MS, host.signal)
     // The locks come first, because a run writes its last entry before it releases them.
