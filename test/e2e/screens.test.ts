@@ -10,6 +10,8 @@ const fleet = sharedFleet({
   drawn: testFamily('drawn', { source: 2, destination: 2 }),
   crowded: cmuFamily('crowded', { source: 1, destination: 9 }),
   copied: testFamily('copied', { source: 1, destination: 1 }),
+  resized: testFamily('resized', { source: 1, destination: 1 }),
+  hooked: testFamily('hooked', { source: 1, destination: 1 }),
   piped: testFamily('piped', { source: 1, destination: 1 }),
 })
 
@@ -66,6 +68,43 @@ test('a step with many HSMs shows only some of them, and counts them all', async
   await fleet.fault(...application, '--off')
   expect(await run.ended).toBe(0)
   expect(run.text()).toMatch(/✔ Rollout +8 HSMs verified\n✔ Finish/)
+})
+
+test('the list follows the size of the window, and a watcher sees a wait that has begun', async () => {
+  const place = await fleet.at('resized')
+  const terminal = { env: { ...place.env, LANG: 'C.UTF-8' }, cwd: place.folder, columns: 50 }
+  const run = lockstepOnScreen(
+    [
+      ...['rotate', 'start', ...place.clusterFlags, ...place.resumeFlags, '--user=CU:app_crypto'],
+      ...['--current-password=env:OLD', '--new-password=generate', '--bake-time=10m', '--yes'],
+    ],
+    terminal,
+  )
+  await run.until(/Waiting .*: bake time/)
+  run.resize(100)
+  await run.until(/: user change-password, login succeeded\n/)
+  const watch = lockstepOnScreen(['rotate', 'status', '--watch'], terminal)
+  await watch.until(/Waiting .*: bake time/)
+  run.type('\u0003')
+  expect(await Promise.all([run.ended, watch.ended])).toEqual([4, 4])
+})
+
+test("a hook's output ends with one line break, on a terminal and in a log", async () => {
+  const place = await fleet.at('hooked')
+  const start = [
+    ...['rotate', 'start', ...place.clusterFlags, ...place.resumeFlags, '--user=CU:app_crypto'],
+    ...['--before-change=printf stopped', '--after-change=echo started'],
+    ...['--new-password=generate', '--yes'],
+  ]
+  const terminal = { env: place.env, cwd: place.folder, columns: 80, rows: 50 }
+  const run = lockstepOnScreen([...start, '--current-password=env:OLD'], terminal)
+  expect(await run.ended).toBe(0)
+  expect(run.text()).toMatch(/^stopped *\n--before-change succeeded/m)
+  expect(run.text()).toMatch(/^started\n--after-change succeeded/m)
+
+  const { stderr } = await place.run(start, { ownProcess: true })
+  expect(stderr).toMatch(/^stopped\n.* --before-change succeeded/m)
+  expect(stderr).toMatch(/^started\n.* --after-change succeeded/m)
 })
 
 test('--events - has stdout to itself, and ends with the document', async () => {

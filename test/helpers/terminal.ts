@@ -61,6 +61,7 @@ export interface Screen {
   /** Waits until the screen matches. @returns the whole screen */
   until(shown: RegExp): Promise<string>
   type(text: string): void
+  resize(columns: number): void
   /** Resolves with the exit code, once everything is on the screen. */
   readonly ended: Promise<number>
 }
@@ -111,6 +112,10 @@ export const lockstepOnScreen = (
         check()
       }),
     type: (typed) => pty.write(typed),
+    resize: (columns) => {
+      terminal.resize(columns, rows)
+      pty.resize(columns, rows)
+    },
     ended: new Promise((resolve) => {
       pty.onExit(({ exitCode }) => terminal.write('', () => resolve(exitCode)))
     }),
