@@ -36,10 +36,10 @@ export const webhook = ({ name, url, key }: Webhook, env: NodeJS.ProcessEnv): Re
       headers: { host: url.host, 'user-agent': 'lockstep', ...headers },
       ...(body !== '' && { body }),
     })
-    const { response } = await handler.handle(request, { abortSignal }).catch((error: Error) => {
+    const options = { abortSignal, ignoreBody: true }
+    const { response } = await handler.handle(request, options).catch((error: Error) => {
       throw new Undelivered(failedRequest(error))
     })
-    response.body?.resume?.()
     return response.statusCode
   }
   return {

@@ -1,3 +1,5 @@
+import { createServer } from 'node:http'
+import type { AddressInfo } from 'node:net'
 import { expect, test } from '@jest/globals'
 import type { Notification } from '../../src/notifications/receiver.js'
 import { webhook } from '../../src/notifications/webhook.js'
@@ -43,4 +45,18 @@ test.each([
     isFinal,
   })
   hook.close()
+})
+
+test("a webhook has its message once it answers HTTP 200, even if the body doesn't end", async () => {
+  const server = createServer((_, response) => response.write('ok'))
+  await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve))
+  const url = new URL(`http://127.0.0.1:${(server.address() as AddressInfo).port}`)
+  const hook = webhook({ name: 'hook', url, key: null }, {})
+  try {
+    await expect(hook.send(message, signal)).resolves.toBeUndefined()
+  } finally {
+    hook.close()
+    server.closeAllConnections()
+    server.close()
+  }
 })

@@ -18,6 +18,11 @@ export interface Timeouts {
   readonly requestTimeout?: number
 }
 
+interface RequestOptions extends HttpHandlerOptions {
+  /** Returns as soon as the status and the headers have come. */
+  readonly ignoreBody?: boolean
+}
+
 /** Sends the requests of any AWS client with the proxy and CA bundle that the AWS CLI would use. */
 export class AwsHttpHandler {
   readonly metadata = { handlerProtocol: 'http/1.1' }
@@ -36,7 +41,7 @@ export class AwsHttpHandler {
 
   async handle(
     request: HttpRequest,
-    options?: HttpHandlerOptions,
+    options?: RequestOptions,
   ): Promise<{ response: HttpResponse }> {
     const route: Route = { proxy: null, caBundle: null }
     try {
@@ -44,10 +49,11 @@ export class AwsHttpHandler {
       if (request.protocol === 'https:' || route.proxy?.url.protocol === 'https:') {
         route.caBundle = await this.caBundles.read(this.profile, this.env)
       }
-      const result = await this.#send(request, route, options)
-      result.response.body = await readBody(result.response.body, this.timeouts.requestTimeout)
+      const { response } = await this.#send(request, route, options)
+      if (options?.ignoreBody) response.body.resume()
+      else response.body = await readBody(response.body, this.timeouts.requestTimeout)
       this.failure = null
-      return result
+      return { response }
     } catch (error) {
       if ((error as Error).name === 'AbortError') throw error
       this.failure = error instanceof NoAccess ? error : connectionError(error, request, route)
