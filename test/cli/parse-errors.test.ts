@@ -90,6 +90,13 @@ test.each([
   }
 })
 
+test("autocomplete names a cache folder that it can't write", async () => {
+  const env = { XDG_CACHE_HOME: '/dev/null' }
+  const { exitCode, stderr } = await lockstep(['autocomplete', 'bash'], { env })
+  expect(exitCode).toBe(2)
+  expect(stderr).toMatch(/can't write \/dev\/null\/lockstep.*XDG_CACHE_HOME/s)
+})
+
 test("DEBUG=* doesn't print the arguments", async () => {
   const env = { DEBUG: '*', CLI_FLAGS_DEBUG: '1' }
   const { exitCode, stdout, stderr } = await lockstep(['rotate', 'start', '--pw', PASSWORD], {

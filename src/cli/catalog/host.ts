@@ -49,6 +49,10 @@ export const HOST_ROWS: Rows<HostProblem> = {
     'Set TMPDIR to a writable folder.',
   ]),
   OUT_UNWRITABLE: usage("The file that the command makes can't be written", {
+    completion: ({ path, fault }) => [
+      formatWriteFault(path, fault),
+      'Set XDG_CACHE_HOME to a writable folder.',
+    ],
     families: ({ path, fault }) => [
       `can't write ${path}`,
       `The folder ${resolve(dirname(path))} ${formatFault(fault)}.`,

@@ -33,7 +33,12 @@ export type HostProblem =
   | { code: 'STATE_UNWRITABLE'; reason: 'folder' | 'failed-logins'; path: string; fault: FileFault }
   | { code: 'STATE_NOT_PREPARED'; folder: string }
   | { code: 'TEMP_UNWRITABLE'; folder: string; fault: FileFault }
-  | { code: 'OUT_UNWRITABLE'; reason: 'file' | 'families'; path: string; fault: FileFault }
+  | {
+      code: 'OUT_UNWRITABLE'
+      reason: 'file' | 'families' | 'completion'
+      path: string
+      fault: FileFault
+    }
   /** The path ends with the extension `asked`, and the content is that of `extension`. */
   | { code: 'OUT_UNWRITABLE'; reason: 'extension'; path: string; asked: string; extension: string }
   | { code: 'FAMILIES_UNTRUSTED'; reason: 'owner' | 'writable'; path: string }
