@@ -71,7 +71,7 @@ export const runShell = async (command: string, options: ShellOptions): Promise<
   child.stdout?.on('data', (chunk: Buffer) => {
     if (showOutput) {
       isLineOpen = !chunk.toString().endsWith('\n')
-      return void process.stderr.write(chunk)
+      return show(chunk)
     }
     bytes += chunk.length
     if (bytes <= maxBytes) return void chunks.push(chunk)
@@ -90,9 +90,20 @@ export const runShell = async (command: string, options: ShellOptions): Promise<
   signal?.removeEventListener('abort', cancel)
   cancelCleanup?.()
   await Promise.all([child.stdout, child.stderr].map((pipe) => pipe && release(pipe)))
-  if (isLineOpen) process.stderr.write('\n')
+  if (isLineOpen) show('\n')
   if (showOutput && child.stdout === null) endLineOnTerminal()
   return { error: killedFor ?? error, stdout: Buffer.concat(chunks), stderr }
+}
+
+/**
+ * Ignores a closed terminal or pipe, as `console` does. Its error would otherwise end a program
+ * that uses the library in the middle of a rotation.
+ */
+const show = (output: string | Buffer): void => {
+  const { stderr } = process
+  stderr.write(output, (error) => {
+    if (error && stderr.listenerCount('error') === 0) stderr.once('error', () => undefined)
+  })
 }
 
 /**
@@ -100,7 +111,7 @@ export const runShell = async (command: string, options: ShellOptions): Promise<
  * wraps only in that case, so the cursor ends at the start of an empty line either way.
  */
 const endLineOnTerminal = (): void => {
-  process.stderr.write(`${' '.repeat(process.stderr.columns)}\r`)
+  show(`${' '.repeat(process.stderr.columns)}\r`)
 }
 
 const start = (

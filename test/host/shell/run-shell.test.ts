@@ -1,4 +1,5 @@
-import { execFileSync } from 'node:child_process'
+import { execFileSync, spawn } from 'node:child_process'
+import { once } from 'node:events'
 import { readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { expect, test } from '@jest/globals'
@@ -65,6 +66,14 @@ test.each<[string, ShellOptions]>([
     writeFile(join(cwd, 'in'), 'alive\n'),
   ])
   expect(answer).toBe('alive\n')
+})
+
+test("output that can't be shown doesn't end a program that uses the library", async () => {
+  const script = `const { runShell } = await import('${projectPath('dist/src/host/shell/run-shell.js')}')
+    await runShell('head -c 900000 /dev/zero', { showOutput: true })`
+  const program = spawn(process.execPath, ['--input-type=module', '--eval', script])
+  program.stderr.destroy()
+  expect(await once(program, 'exit')).toEqual([0, null])
 })
 
 test('a command that is still fetching something ends with lockstep', async () => {
