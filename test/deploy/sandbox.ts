@@ -1,6 +1,7 @@
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { existsSync } from 'node:fs'
+import { resolve } from 'node:path'
 import type { Readable } from 'node:stream'
 import { json, text } from 'node:stream/consumers'
 import { type Ended, endedWith, projectPath } from '../helpers/lockstep.js'
@@ -54,10 +55,7 @@ export const runJob = async (
     ],
     ['--unshare-user', '--uid', job.uid, '--gid', job.uid, '--proc', '/proc', '--dev', '/dev'],
     ...[...system, projectPath(), fleet.dir].map((path) => ['--ro-bind', path, path]),
-    // The simulated utility starts Node by this path.
-    system.some((path) => process.execPath.startsWith(`${path}/`))
-      ? []
-      : ['--ro-bind', process.execPath, process.execPath],
+    ...(system.some((path) => process.execPath.startsWith(`${path}/`)) ? [] : nodeMounts()),
     ...Object.entries(files).map(([inside, outside]) => ['--ro-bind', outside, inside]),
     ['--symlink', projectPath('bin/run.js'), job.program],
     ...job.writable.map((path) => ['--tmpfs', path]),
@@ -81,4 +79,17 @@ export const runJob = async (
   })
   const [stdout, [exitCode]] = await Promise.all([text(output), once(child, 'close')])
   return endedWith({ exitCode, stdout, stderr })
+}
+
+/**
+ * For a Node outside the system's folders. The simulated utility starts it by its own path, and
+ * some builds, such as conda's, load libraries from the `lib` beside their folder.
+ */
+const nodeMounts = (): string[][] => {
+  const libraries = resolve(process.execPath, '../../lib')
+  return [
+    ['--ro-bind', process.execPath, process.execPath],
+    ['--ro-bind-try', libraries, libraries],
+    ['--ro-bind-try', libraries, '/usr/local/lib'],
+  ]
 }

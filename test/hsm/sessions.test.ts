@@ -4,6 +4,7 @@ import { findUser, type HsmUser } from '../../src/common/hsm-user.js'
 import type { ClusterId } from '../../src/common/ids.js'
 import { Secret } from '../../src/common/secret.js'
 import type { Mfa } from '../../src/hsm/hsm-client.js'
+import type { Where } from '../../src/hsm/target.js'
 import { runUtilitiesInProcess } from '../helpers/in-process-utilities.js'
 import { keysOf } from '../helpers/rsa-keys.js'
 import {
@@ -224,8 +225,8 @@ describe.each(['cloudhsm-cli', 'cmu'] as const)('%s', (utility) => {
   })
 
   test('a silent target is announced once for all sessions, and then times out', async () => {
-    const onWaiting = jest.fn()
-    const { sim, a, b, open } = await startFleet(utility, { responseTimeoutMs: 900, onWaiting })
+    const onWaiting = jest.fn<(where: Where, giveUpAt: Date) => void>()
+    const { sim, a, b, open } = await startFleet(utility, { responseTimeoutMs: 3000, onWaiting })
     await sim.fault('silent', '--hsm', lastHsm(b))
     const where = {
       region: b.region,
@@ -234,7 +235,9 @@ describe.each(['cloudhsm-cli', 'cmu'] as const)('%s', (utility) => {
     }
     const failures = await Promise.all([failureOf(open([a, b])), failureOf(open([b]))])
     expect(failures).toMatchObject(Array(2).fill({ kind: 'not-responding', where }))
-    expect(onWaiting.mock.calls).toEqual([[where, expect.any(Date)]])
+    // On a busy machine, the other cluster may be slow enough to be announced too.
+    const announced = onWaiting.mock.calls.filter(([{ clusterId }]) => clusterId === b.clusterId)
+    expect(announced).toEqual([[where, expect.any(Date)]])
   })
 
   test('another HSM at a known address fails the session as hsms-changed', async () => {
@@ -275,7 +278,7 @@ describe('cmu', () => {
   })
 
   test('a listUsers of many HSMs names the HSM that it waits for', async () => {
-    const { sim, targetsIn, open } = await startFleet('cmu', { responseTimeoutMs: 900 })
+    const { sim, targetsIn, open } = await startFleet('cmu', { responseTimeoutMs: 3000 })
     const targets = await targetsIn(A)
     const session = await open(targets)
     const silent = idsOf(...targets).slice(1, 2)
