@@ -26,6 +26,8 @@ const SLOW = [
   'hsm/damaged-output',
   'test/model/',
   'property/every-field',
+  'rotation/hostile-journal',
+  'locks/dynamodb/hostile-items',
 ]
 const hasPattern = process.argv.slice(2).some((arg) => !arg.startsWith('-'))
 
