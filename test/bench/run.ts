@@ -20,7 +20,7 @@ const { quick } = values
 const UTILITIES = ['cloudhsm-cli', 'cmu'] as const
 
 const row = (name: string, ...figures: string[]) =>
-  print(`${name.padEnd(24)}${figures.join('')}`.trimEnd())
+  print(`${name.padEnd(31)}${figures.join('')}`.trimEnd())
 
 const startUp = async (): Promise<void> => {
   const { error, stdout } = spawnSync('aws', ['--version'], { encoding: 'utf8' })
@@ -88,11 +88,17 @@ const scale = async (): Promise<void> => {
         )
       const plan = await lockstep('rotate', 'plan', ...userFlags(fleet), '--json')
       row(`${utility} plan`, atMost(5, plan.seconds, 's'))
-      const list = await lockstep('users', 'list')
-      row(`${utility} users list`, atMost(4, list.seconds, 's'), atMost(150, peakOf(list), 'MB'))
-      // This has no target: the document has every user of every HSM, and is in memory as a whole.
-      const json = await lockstep('users', 'list', '--json')
-      row('  with --json', `${json.seconds.toFixed(2).padStart(6)} s and ${peakOf(json)} MB`)
+      for (const args of [
+        ['users', 'list'],
+        ['users', 'list', '--json'],
+      ]) {
+        const list = await lockstep(...args)
+        row(
+          `${utility} ${args.join(' ')}`,
+          atMost(4, list.seconds, 's'),
+          atMost(150, peakOf(list), 'MB'),
+        )
+      }
     })
   }
 }
