@@ -87,6 +87,8 @@ test('the list follows the size of the window, and a watcher sees a wait that ha
   await watch.until(/Waiting .*: bake time/)
   run.type('\u0003')
   expect(await Promise.all([run.ended, watch.ended])).toEqual([4, 4])
+  // The step had done its work before the watcher came.
+  expect(watch.text()).toMatch(/✔ Source +1 HSM verified/)
 })
 
 test("a hook's output ends with one line break, on a terminal and in a log", async () => {

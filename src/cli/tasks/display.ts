@@ -111,10 +111,7 @@ class TaskLists {
   }
 
   async follow({ at, event }: Entry, state: RotationState): Promise<void> {
-    // `status --watch` joins in the middle of a step.
-    const joins = this.#at === null && !['run', 'step', 'stopped'].includes(event.type)
     this.#at = at
-    if (joins) await this.#enter(state.step, state)
     await this.#advance(event, state)
     const step = this.#current
     if (step?.follow(event)) {

@@ -62,7 +62,7 @@ const targetTask = (step: Step, index: number, live: boolean): ListrTask => ({
     if (target === undefined) return
     await (live ? drawActivity : logCommands)(task, step, target)
     const hasFailed = !target.isVerified && step.status === 'stopped'
-    // A watcher that joins late doesn't see the logins of all users, so it has nothing to say.
+    // If the engine went on without this target, it has nothing to say.
     const hasResult = target.isVerified || hasFailed
     task.title = hasResult && (!live || hasRoom(step, target)) ? target.result : ''
     if (hasFailed) throw new Error(target.result)

@@ -5,6 +5,7 @@ import { isOpen } from '../../rotation/history/history.js'
 import { applyEntry, type RotationState } from '../../rotation/history/state.js'
 import { readJournalState, readStatus, type Status } from '../../rotation/history/status.js'
 import { type Summary, summarize } from '../../rotation/history/summary.js'
+import type { RotationStep } from '../../rotation/journal/events.js'
 import type { OnEntry } from '../../rotation/journal/journal.js'
 import type { Checkpoint } from '../../rotation/record/pending-record.js'
 import type { Store } from '../../store/store.js'
@@ -68,6 +69,8 @@ export const unverifiedNotice = ({ summary, evidence }: Status): Notice | null =
 
 const POLL_MS = 250
 
+type Progress = Extract<HostEvent, { type: 'progress' }>
+
 /**
  * Waits for a rotation that is about to start on this host. It has its locks from the checks on,
  * but a journal only once its question is answered.
@@ -92,8 +95,8 @@ export const awaitStart = async (
 }
 
 /**
- * Sends the host the last entry of a journal, and each one that another process adds, until that
- * process ends.
+ * Sends the host the entries of the present step, and each one that another process adds, until
+ * that process ends.
  */
 export const watch = async (context: Context, choice: RotationChoice): Promise<void> => {
   const { host, services, notify } = context
@@ -102,23 +105,31 @@ export const watch = async (context: Context, choice: RotationChoice): Promise<v
   notify({ code: 'WATCHING', rotationId })
   let state: RotationState | null = null
   let seen: Checkpoint | undefined
-  let last: HostEvent | undefined
-  const follow =
-    (isNews: boolean): OnEntry =>
-    (entry, checkpoint) => {
+  const read = (onEvent: (event: Progress) => void) => {
+    const onEntry: OnEntry = (entry, checkpoint) => {
       state = applyEntry(state, entry)
       seen = checkpoint
-      last = { type: 'progress', entry, state }
-      if (isNews) host.emit?.(last)
+      onEvent({ type: 'progress', entry, state })
     }
-  await services.journals.read(rotationId, follow(false))
-  // During a wait, the next entry may be many minutes away.
-  if (last !== undefined) host.emit?.(last)
+    return services.journals.read(rotationId, onEntry, seen)
+  }
+  // How a step ends depends on all that it has done, also before the watcher came.
+  let sinceStep: Progress[] = []
+  let step: RotationStep | undefined
+  await read((progress) => {
+    const { event } = progress.entry
+    if (event.type === 'run' || (event.type === 'step' && event.step !== step)) {
+      sinceStep = []
+      step = event.type === 'step' ? event.step : 'preflight'
+    }
+    sinceStep.push(progress)
+  })
+  for (const progress of sinceStep) host.emit?.(progress)
   for (let isRunning = true; isRunning && !host.signal?.aborted; ) {
     await services.clock.wait(POLL_MS, host.signal)
     // The locks come first, because a run writes its last entry before it releases them.
     isRunning = await services.isRunning(rotationId)
-    await services.journals.read(rotationId, follow(true), seen)
+    await read((progress) => host.emit?.(progress))
   }
 }
 

@@ -1,7 +1,6 @@
 import { expect, test } from '@jest/globals'
 import { openDisplay } from '../../../src/cli/tasks/display.js'
 import type { UserKey } from '../../../src/common/hsm-user.js'
-import { applyEntry, type RotationState } from '../../../src/rotation/history/state.js'
 import type { RotationEvent } from '../../../src/rotation/journal/events.js'
 import {
   APP,
@@ -121,16 +120,6 @@ test('a wait shows its end, and a signing request its folder and code', async ()
     '[OUTPUT] Folder /stick/1',
     expect.stringContaining('Code K7Q2-9XPM'),
   ])
-})
-
-test('a display that joins in the middle of a step begins with that step', async () => {
-  const { lines, display } = openLog()
-  const at = '2026-12-23T08:00:00.000Z'
-  let state: RotationState | null = null
-  for (const event of [...begun(), SOURCE]) state = applyEntry(state, { at, event })
-  for (const event of change(US)) display.onEvent({ at, event }, applyEntry(state, { at, event }))
-  await display.end()
-  expect(withoutTime(lines)[0]).toBe('[STARTED] Source')
 })
 
 test('all earlier events and notes are written in order before suspended work begins', async () => {
