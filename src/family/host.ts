@@ -1,3 +1,4 @@
+import { LockstepError } from '../common/errors.js'
 import type { Owner } from '../common/owner.js'
 import type { Notice, Problem } from '../common/problems/problem.js'
 import type { SecretPurpose } from '../common/problems/secrets.js'
@@ -21,7 +22,7 @@ export interface Host {
   aroundHook?<T>(run: () => Promise<T>, hook: 'before-change' | 'after-change'): Promise<T>
   /** Words a problem for the journal, which otherwise keeps only its code. */
   describe?(problem: Problem): string
-  /** Once it aborts, a run finishes the commands that it has sent, and pauses. */
+  /** Once it aborts, no answer is awaited. A run finishes the commands it has sent, and pauses. */
   readonly signal?: AbortSignal
   /**
    * What `env:NAME` and `LOCKSTEP_STORE_PASSPHRASE` are read from, instead of `process.env`. No
@@ -68,3 +69,30 @@ export type Question = Readonly<
   /** Whether the process that has a lock has stopped. */
   | ({ about: 'unlock' } & UnlockQuestion)
 >
+
+/**
+ * Waits for a person's answer. A run may have locks, so it can't wait for one who has left.
+ * @throws {LockstepError} `INTERRUPTED` if the signal aborts first
+ */
+export const unlessAborted = async <Answer>(
+  signal: AbortSignal | undefined,
+  answer: () => Promise<Answer>,
+): Promise<Answer> => {
+  let interrupt = (): void => undefined
+  try {
+    return await new Promise((resolve, reject) => {
+      interrupt = () => reject(new LockstepError({ code: 'INTERRUPTED', reason: 'at-prompt' }))
+      if (signal?.aborted) return interrupt()
+      signal?.addEventListener('abort', interrupt)
+      Promise.resolve(answer()).then(resolve, reject)
+    })
+  } finally {
+    signal?.removeEventListener('abort', interrupt)
+  }
+}
+
+/** Returns the host's `askSecret`, if it has one, as a function that ends with the host's signal. */
+export const askSecretOf = (host: Host): Host['askSecret'] => {
+  const ask = host.askSecret?.bind(host)
+  return ask && ((purpose) => unlessAborted(host.signal, () => ask(purpose)))
+}

@@ -22,6 +22,7 @@ const families = {
   prompt: testFamily('prompt'),
   twice: testFamily('twice'),
   unanswered: testFamily('unanswered'),
+  unprompted: testFamily('unprompted'),
   text: testFamily('text', { hsmType: 'hsm1.medium' }),
   racing: testFamily('racing'),
 }
@@ -88,6 +89,19 @@ test("the host's signal ends a question that has no answer, and frees the cluste
   const { summary } = await openFamily(settings, { confirm, signal: stop.signal }).rotate()
 
   expect(summary).toMatchObject({ outcome: 'refused', problems: [{ code: 'INTERRUPTED' }] })
+  expect(await place.kept()).toMatchObject({ store: false, locks: [] })
+})
+
+test("the host's signal ends a prompt for a secret", async () => {
+  const { place, settings } = await prepare('unprompted', 'prompt')
+  const stop = new AbortController()
+  const askSecret = () => new Promise<string>(() => stop.abort())
+
+  const rotation = openFamily(settings, { askSecret, signal: stop.signal }).rotate({
+    confirmed: true,
+  })
+
+  await expect(rotation).rejects.toMatchObject({ problem: { code: 'INTERRUPTED' } })
   expect(await place.kept()).toMatchObject({ store: false, locks: [] })
 })
 

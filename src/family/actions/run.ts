@@ -1,6 +1,5 @@
 import { isSkipped } from '../../clusters/choose-clusters.js'
 import type { ClusterRef } from '../../clusters/cluster.js'
-import { LockstepError } from '../../common/errors.js'
 import type { HsmUserRef } from '../../common/hsm-user.js'
 import type { Owner } from '../../common/owner.js'
 import type { Stage } from '../../common/stages.js'
@@ -11,7 +10,7 @@ import type { EngineOptions, RotationPorts } from '../../rotation/engine/ports.j
 import type { RotationState } from '../../rotation/history/state.js'
 import { type Summary, summarize } from '../../rotation/history/summary.js'
 import type { Invocation } from '../../rotation/journal/events.js'
-import type { Preview, Question } from '../host.js'
+import { type Preview, type Question, unlessAborted } from '../host.js'
 import { adminNames, chooseAdmins, fetchAdminPasswords } from '../inputs/admins.js'
 import type { Context, ReachedClusters } from '../services/services.js'
 import { DEFAULTS } from '../settings.js'
@@ -147,21 +146,6 @@ export const ask = async (
   const confirm = host.confirm?.bind(host)
   if (confirm === undefined) return null
   return (await unlessAborted(host.signal, () => confirm(question))) === true
-}
-
-/** A run has its locks while it asks, so it can't wait for a person who has left. */
-const unlessAborted = async (signal: AbortSignal | undefined, answer: () => Promise<boolean>) => {
-  let interrupt = (): void => undefined
-  try {
-    return await new Promise((resolve, reject) => {
-      interrupt = () => reject(new LockstepError({ code: 'INTERRUPTED', reason: 'at-prompt' }))
-      if (signal?.aborted) return interrupt()
-      signal?.addEventListener('abort', interrupt)
-      Promise.resolve(answer()).then(resolve, reject)
-    })
-  } finally {
-    signal?.removeEventListener('abort', interrupt)
-  }
 }
 
 /** Asks the same about a process that may still be running. */
