@@ -95,6 +95,8 @@ export const runShell = async (command: string, options: ShellOptions): Promise<
   return { error: killedFor ?? error, stdout: Buffer.concat(chunks), stderr }
 }
 
+const ignore = (): void => undefined
+
 /**
  * Ignores a closed terminal or pipe, as `console` does. Its error would otherwise end a program
  * that uses the library in the middle of a rotation.
@@ -102,7 +104,8 @@ export const runShell = async (command: string, options: ShellOptions): Promise<
 const show = (output: string | Buffer): void => {
   const { stderr } = process
   stderr.write(output, (error) => {
-    if (error && stderr.listenerCount('error') === 0) stderr.once('error', () => undefined)
+    // Another listener may not be enough: that of `pipe` throws unless one is left.
+    if (error && !stderr.listeners('error').includes(ignore)) stderr.once('error', ignore)
   })
 }
 

@@ -70,6 +70,7 @@ test.each<[string, ShellOptions]>([
 
 test("output that can't be shown doesn't end a program that uses the library", async () => {
   const script = `const { runShell } = await import('${projectPath('dist/src/host/shell/run-shell.js')}')
+    new (await import('node:stream')).PassThrough().pipe(process.stderr)
     await runShell('head -c 900000 /dev/zero', { showOutput: true })`
   const program = spawn(process.execPath, ['--input-type=module', '--eval', script])
   program.stderr.destroy()
