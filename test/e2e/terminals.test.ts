@@ -2,7 +2,7 @@ import { stripVTControlCharacters } from 'node:util'
 import { afterAll, beforeAll, expect, test } from '@jest/globals'
 import { projectPath } from '../helpers/lockstep.js'
 import { openSite, type Site, USER } from '../helpers/site.js'
-import { onTerminal } from '../helpers/terminal.js'
+import { lockstepOnScreen, onTerminal } from '../helpers/terminal.js'
 
 let site: Site
 beforeAll(async () => {
@@ -36,4 +36,20 @@ test('a terminal without a size or UTF-8 shows whole lines of ASCII', async () =
 
 test('TERM=dumb gets no escape sequence, not even in the question', async () => {
   expect(await rotate('TERM=dumb "$@"')).not.toContain('\u001b')
+})
+
+test('a signal at a prompt ends its line before the error', async () => {
+  const start = ['rotate', 'start', ...site.clusterFlags, ...site.storeFlags, `--user=${USER}`]
+  const run = lockstepOnScreen(
+    [...start, '--admin=admin', '--admin-password=prompt', '--new-password=generate'],
+    {
+      env: site.env,
+      cwd: site.folder,
+      columns: 200,
+    },
+  )
+  await run.until(/\? .*admin/)
+  run.kill('SIGTERM')
+  expect(await run.ended).toBe(130)
+  expect(run.text()).toMatch(/^Error: interrupted/m)
 })

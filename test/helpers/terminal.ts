@@ -62,6 +62,7 @@ export interface Screen {
   until(shown: RegExp): Promise<string>
   type(text: string): void
   resize(columns: number): void
+  kill(signal: NodeJS.Signals): void
   /** Resolves with the exit code, once everything is on the screen. */
   readonly ended: Promise<number>
 }
@@ -112,6 +113,7 @@ export const lockstepOnScreen = (
         check()
       }),
     type: (typed) => pty.write(typed),
+    kill: (signal) => pty.kill(signal),
     resize: (columns) => {
       terminal.resize(columns, rows)
       pty.resize(columns, rows)

@@ -80,6 +80,8 @@ interface Context {
   readonly signal: AbortSignal
 }
 
+const SHOW_CURSOR = '\u001b[?25h'
+
 /** Ctrl-C, a closed terminal and the end of input all cancel the question. */
 const ask = async <T>(
   question: string,
@@ -102,7 +104,12 @@ const ask = async <T>(
       return process.stdin
     }
   }
-  for (const signal of SIGNALS) process.once(signal, interrupt)
+  // The program's own listener may print and exit before inquirer has cleaned up.
+  const onSignal = () => {
+    process.stderr.write(isDumb() ? '\n' : `${SHOW_CURSOR}\n`)
+    interrupt()
+  }
+  for (const signal of SIGNALS) process.prependOnceListener(signal, onSignal)
   process.stdin.on('keypress', onKey).on('end', interrupt).on('error', interrupt)
   try {
     return await prompt(configOf(question), { output: process.stderr, signal: interruption.signal })
@@ -111,7 +118,7 @@ const ask = async <T>(
     if (!interruption.signal.aborted && (error as Error).name !== 'ExitPromptError') throw error
     throw new LockstepError({ code: 'INTERRUPTED', reason: 'at-prompt' })
   } finally {
-    for (const signal of SIGNALS) process.off(signal, interrupt)
+    for (const signal of SIGNALS) process.off(signal, onSignal)
     process.stdin.off('keypress', onKey).off('end', interrupt).off('error', interrupt)
   }
 }
