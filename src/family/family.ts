@@ -37,7 +37,7 @@ import {
 import { forceUnlock, type UnlockOptions } from './actions/unlock.js'
 import * as users from './actions/users.js'
 import { checkSettings } from './check-settings.js'
-import { askSecretOf, type Host } from './host.js'
+import type { Host } from './host.js'
 import { openContext } from './services/open-services.js'
 import type { Settings } from './settings.js'
 
@@ -55,7 +55,8 @@ export const openFamilies = (all: readonly Settings[], host: Host = {}): readonl
 }
 
 const signInFor = (host: Host): SignIn => {
-  const ask = askSecretOf(host)
+  // The host's signal doesn't end this question, because a run needs AWS to record its pause.
+  const ask = host.askSecret?.bind(host)
   return new SignIn(ask && (async (device) => new Secret(await ask({ kind: 'mfa-code', device }))))
 }
 

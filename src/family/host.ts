@@ -22,7 +22,10 @@ export interface Host {
   aroundHook?<T>(run: () => Promise<T>, hook: 'before-change' | 'after-change'): Promise<T>
   /** Words a problem for the journal, which otherwise keeps only its code. */
   describe?(problem: Problem): string
-  /** Once it aborts, no answer is awaited. A run finishes the commands it has sent, and pauses. */
+  /**
+   * Once it aborts, a run finishes the commands that it has sent, and pauses. No answer is awaited
+   * then, except an MFA code for AWS.
+   */
   readonly signal?: AbortSignal
   /**
    * What `env:NAME` and `LOCKSTEP_STORE_PASSPHRASE` are read from, instead of `process.env`. No
@@ -89,10 +92,4 @@ export const unlessAborted = async <Answer>(
   } finally {
     signal?.removeEventListener('abort', interrupt)
   }
-}
-
-/** Returns the host's `askSecret`, if it has one, as a function that ends with the host's signal. */
-export const askSecretOf = (host: Host): Host['askSecret'] => {
-  const ask = host.askSecret?.bind(host)
-  return ask && ((purpose) => unlessAborted(host.signal, () => ask(purpose)))
 }

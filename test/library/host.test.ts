@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals'
-import { prepareStateFolder } from '../../src/host/folders.js'
+import { locksFolder, prepareStateFolder } from '../../src/host/folders.js'
 import {
   type Host,
   LockstepError,
@@ -7,7 +7,9 @@ import {
   type Problem,
   parseSettings,
   type RotateOptions,
+  withOverrides,
 } from '../../src/index.js'
+import { machineLocks } from '../../src/locks/machine-locks.js'
 import { awsEnvironment } from '../helpers/aws-environment.js'
 import { ADMIN_PASSWORD, OLD_PASSWORD, testFamily } from '../helpers/families.js'
 import { sharedFleet } from '../helpers/shared-fleet.js'
@@ -23,10 +25,12 @@ const families = {
   twice: testFamily('twice'),
   unanswered: testFamily('unanswered'),
   unprompted: testFamily('unprompted'),
+  mfa: testFamily('mfa'),
+  watched: testFamily('watched'),
   text: testFamily('text', { hsmType: 'hsm1.medium' }),
   racing: testFamily('racing'),
 }
-awsEnvironment()
+const configureAws = awsEnvironment()
 const fleet = sharedFleet(families)
 
 /** Points this process at the simulator, with the passwords in its environment. */
@@ -103,6 +107,45 @@ test("the host's signal ends a prompt for a secret", async () => {
 
   await expect(rotation).rejects.toMatchObject({ problem: { code: 'INTERRUPTED' } })
   expect(await place.kept()).toMatchObject({ store: false, locks: [] })
+})
+
+test('an MFA code is still asked for after the signal, because a pause needs AWS', async () => {
+  const { place, settings } = await prepare('mfa')
+  const { AWS_ACCESS_KEY_ID: id, AWS_SECRET_ACCESS_KEY: key } = place.env
+  const account = 'arn:aws:iam::111122223333'
+  await configureAws(
+    `[profile keys]\naws_access_key_id = ${id}\naws_secret_access_key = ${key}\n` +
+      `[profile hsm]\nsource_profile = keys\nrole_arn = ${account}:role/hsm\nmfa_serial = ${account}:mfa/me\n`,
+  )
+  const asked: string[] = []
+  const askSecret: Host['askSecret'] = async ({ kind }) => {
+    asked.push(kind)
+    return '123456'
+  }
+  const signingIn = withOverrides(settings, parseSettings({ profile: 'hsm' }))
+
+  await openFamily(signingIn, { askSecret, signal: AbortSignal.abort() }).listUsers()
+
+  expect(asked).toEqual(['mfa-code'])
+})
+
+test("a watcher of a resume isn't sent the step at which the run before it stopped", async () => {
+  const { settings } = await prepare('watched')
+  const { summary } = await openFamily(settings).rotate({ confirmed: true, pauseBefore: 'canary' })
+  const { rotationId } = summary
+  const seen: string[] = []
+  // The watcher only looks once, while the resume has its locks and no entry yet.
+  const watcher: Host = {
+    signal: AbortSignal.abort(),
+    emit: (event) => seen.push(event.type),
+  }
+  const clusterIds = summary.clusters.map(({ clusterId }) => clusterId)
+  const lock = await machineLocks(locksFolder()).acquire(clusterIds, rotationId)
+
+  await openFamily(settings, watcher).watch({ rotationId })
+  await lock.release()
+
+  expect(seen).toEqual(['notice'])
 })
 
 test('a second rotation of the same clusters in one process finds them in use', async () => {

@@ -98,7 +98,7 @@ export const awaitStart = async (
  * Sends the host the entries of the present step, and each one that another process adds, until
  * that process ends.
  */
-export const watch = async (context: Context, choice: RotationChoice): Promise<void> => {
+export const watch = async (context: Context<Services>, choice: RotationChoice): Promise<void> => {
   const { host, services, notify } = context
   const rotationId = (await findLead(context, choice)).journal?.record.rotationId
   if (rotationId === undefined || !(await services.isRunning(rotationId))) return
@@ -113,23 +113,39 @@ export const watch = async (context: Context, choice: RotationChoice): Promise<v
     }
     return services.journals.read(rotationId, onEntry, seen)
   }
-  // How a step ends depends on all that it has done, also before the watcher came.
-  let sinceStep: Progress[] = []
-  let step: RotationStep | undefined
-  await read((progress) => {
-    const { event } = progress.entry
-    if (event.type === 'run' || (event.type === 'step' && event.step !== step)) {
-      sinceStep = []
-      step = event.type === 'step' ? event.step : 'preflight'
-    }
-    sinceStep.push(progress)
-  })
-  for (const progress of sinceStep) host.emit?.(progress)
+  const locks = await services.hostLocks.find(rotationId)
+  const earlier = new PresentStep()
+  await read((progress) => earlier.add(progress))
+  // A resume has its locks before its first entry. Until then, the journal ends with another run.
+  if (locks.some(({ holder }) => earlier.isOf(holder?.pid))) {
+    for (const progress of earlier.events) host.emit?.(progress)
+  }
   for (let isRunning = true; isRunning && !host.signal?.aborted; ) {
     await services.clock.wait(POLL_MS, host.signal)
     // The locks come first, because a run writes its last entry before it releases them.
     isRunning = await services.isRunning(rotationId)
     await read((progress) => host.emit?.(progress))
+  }
+}
+
+/** How a step ends depends on all that it has done, also before a watcher came. */
+class PresentStep {
+  events: Progress[] = []
+  #step: RotationStep = 'preflight'
+
+  add(progress: Progress): void {
+    const { event } = progress.entry
+    if (event.type === 'run' || (event.type === 'step' && event.step !== this.#step)) {
+      this.events = []
+      this.#step = event.type === 'step' ? event.step : 'preflight'
+    }
+    this.events.push(progress)
+  }
+
+  /** Whether it's a step of that process's run, and the run hasn't stopped. */
+  isOf(pid: number | undefined): boolean {
+    const state = this.events.at(-1)?.state
+    return state?.stopped === null && state.runs.at(-1)?.owner.pid === pid
   }
 }
 

@@ -38,7 +38,7 @@ import { generatePassword } from '../../secrets/password.js'
 import { type SecretSources, secretSource } from '../../secrets/secret-source.js'
 import { keepApart } from '../../store/keep-apart.js'
 import type { Store } from '../../store/store.js'
-import { askSecretOf, type Host } from '../host.js'
+import { type Host, unlessAborted } from '../host.js'
 import { clusterIdsIn, clustersOf, requireClusters } from '../members.js'
 import type { Settings } from '../settings.js'
 import { findClusters, reachClusters } from './clusters.js'
@@ -84,7 +84,9 @@ export class OpenServices implements Services {
       recorded: () => this.#recorded,
     })
     this.aws = new AwsContext(signIn, source)
-    const ask = askSecretOf(host)
+    const askSecret = host.askSecret?.bind(host)
+    const ask: Host['askSecret'] =
+      askSecret && ((purpose) => unlessAborted(host.signal, () => askSecret(purpose)))
     this.secretSources = { aws: this.aws, env: host.env ?? process.env, ask, notify }
     this.#table = settings.lock ? new LockTable(this.aws, settings.lock) : null
   }
