@@ -117,7 +117,8 @@ export const watch = async (context: Context<Services>, choice: RotationChoice):
   const earlier = new PresentStep()
   await read((progress) => earlier.add(progress))
   // A resume has its locks before its first entry. Until then, the journal ends with another run.
-  if (locks.some(({ holder }) => earlier.isOf(holder?.pid))) {
+  const holder = locks.find(({ process }) => process === 'runs')?.holder
+  if (holder && earlier.endsAfter(holder.since)) {
     for (const progress of earlier.events) host.emit?.(progress)
   }
   for (let isRunning = true; isRunning && !host.signal?.aborted; ) {
@@ -142,10 +143,8 @@ class PresentStep {
     this.events.push(progress)
   }
 
-  /** Whether it's a step of that process's run, and the run hasn't stopped. */
-  isOf(pid: number | undefined): boolean {
-    const state = this.events.at(-1)?.state
-    return state?.stopped === null && state.runs.at(-1)?.owner.pid === pid
+  endsAfter(time: string): boolean {
+    return Date.parse(this.events.at(-1)?.entry.at ?? '') > Date.parse(time)
   }
 }
 
