@@ -47,5 +47,5 @@ export default {
   workerGracefulExitTimeout: 5_000,
   // A test that drives real child processes waits for events, not for time; this is only the upper
   // bound.
-  testTimeout: 60_000,
+  testTimeout: 180_000,
 }

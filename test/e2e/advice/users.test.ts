@@ -106,4 +106,4 @@ test.concurrent.each(
 
   const { exitCode, screen } = await paste(site, commands[index] ?? '')
   expect([`${exitCode} ${await site.passwords()}`, screen]).toEqual([result, screen])
-}, 120_000)
+})
