@@ -24,6 +24,7 @@ export class Outbox {
   #isDelivering = false
   #isClosing = false
   #lastProblem: Problem | null = null
+  #failuresInARow = 0
 
   constructor(
     private readonly receiver: Receiver,
@@ -72,6 +73,7 @@ export class Outbox {
       try {
         await this.receiver.send(next, this.#closed.signal)
         this.#queue.shift()
+        this.#failuresInARow = 0
         pauseMs = BACKOFF_MS.first
       } catch (error) {
         if (this.#closed.signal.aborted) break
@@ -84,9 +86,13 @@ export class Outbox {
     this.#isDelivering = false
   }
 
-  /** At the end, a receiver is tried again only if it answers. */
+  /**
+   * At the end, a receiver is tried again if it answers, or after a single failure: a server may
+   * close an idle connection just as it's used.
+   */
   #givesUp(error: unknown): boolean {
-    return this.#isClosing && !(error instanceof Undelivered && error.isAnswered)
+    const isAnswered = error instanceof Undelivered && error.isAnswered
+    return this.#isClosing && !isAnswered && this.#failuresInARow > 1
   }
 
   /** @returns the length of the next pause */
@@ -98,6 +104,7 @@ export class Outbox {
 
   /** Reports the first failure, while the operator can still fix it. */
   #noteError(error: unknown): void {
+    this.#failuresInARow += 1
     const isFirst = this.#lastProblem === null
     const problem = deliveryProblemOf(error)
     this.#lastProblem = problem

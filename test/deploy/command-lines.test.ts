@@ -119,7 +119,9 @@ testNeeding('bwrap')(
       files: { [`${credentials}/${setting('LoadCredential').split(':')[0]}`]: file },
       program: '/usr/local/bin/lockstep',
     }
-    expectExit(await runJob(job, accounts), 0)
+    const ended = await runJob(job, accounts)
+    expectExit(ended, 0)
+    expect(ended.stderr).not.toContain("didn't confirm")
     expect(await accounts.inUse()).toEqual(ROTATED)
     const { messages = [] } = await accounts.fleet.state()
     expect(messages.map(({ attributes }) => attributes['event'])).toEqual(['started', 'completed'])

@@ -44,6 +44,19 @@ test('a refused notification does not block later ones, and is named at the end'
   expect(notes).toEqual(["hook didn't confirm these notifications: started (it answered HTTP 400)"])
 })
 
+test.each([
+  [1, []],
+  [2, [expect.stringContaining('confirm these notifications: completed')]],
+])('the last notification gets one more attempt if %i connections break', async (breaks, lost) => {
+  let attempts = 0
+  const { outbox, notes } = outboxFor(async () => {
+    if (++attempts <= breaks) throw Object.assign(new Error('reset'), { code: 'ECONNRESET' })
+  })
+  outbox.add(message('completed'))
+  await outbox.end()
+  expect([attempts, notes]).toEqual([2, lost])
+})
+
 test('closing an outbox names the notification that is still being sent', () => {
   const { outbox, notes } = outboxFor(() => new Promise(() => {}))
   outbox.add(message('paused'))
