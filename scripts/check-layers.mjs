@@ -10,7 +10,7 @@ const LAYERS = {
     ['cli'],
     ['index.ts'],
     ['family'],
-    ['doctor'],
+    ['doctor', 'check'],
     ['report', 'users', 'notifications'],
     ['rotation'],
     ['approvals', 'store', 'locks'],

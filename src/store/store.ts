@@ -1,6 +1,7 @@
 import type { Provider } from '../aws/provider.js'
 import type { UserKey } from '../common/hsm-user.js'
 import type { ClusterId, RotationId } from '../common/ids.js'
+import type { Problem } from '../common/problems/problem.js'
 import type { StoreNotice } from '../common/problems/store.js'
 import type { Secret } from '../common/secret.js'
 
@@ -70,8 +71,26 @@ export interface SecretState {
   readonly ending: unknown
 }
 
+/** What a secret gives the applications of one Region. */
+export type Copy = Readonly<
+  | {
+      /** `separate`: a secret with this ARN that doesn't follow the primary, as after a promotion. */
+      kind: 'primary' | 'replica' | 'separate'
+      /** What AWSCURRENT has there. Both are null if it has no login. */
+      user: UserKey | null
+      password: Secret | null
+      /** What the primary says about it. It's null for the primary, or if that didn't answer. */
+      replication: 'in-sync' | 'in-progress' | 'failed' | null
+    }
+  /** With `failed`, the primary lists a replica that AWS couldn't create. */
+  | { kind: 'none'; replication: 'failed' | null }
+  | { kind: 'unreadable'; problem: Problem }
+>
+
 /** Other tools write to Secrets Manager too, it has quotas, and a change takes several requests. */
 interface SecretsManagerOnly {
+  /** Reads AWSCURRENT in one Region, as an application there does. It never falls back. */
+  readCopy(user: UserKey, region: string): Promise<Copy>
   /**
    * When a secret will have room for this many more versions: UTC, ISO 8601. Null if it has now.
    */

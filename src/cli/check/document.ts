@@ -1,0 +1,40 @@
+import type { OpenRotation, PasswordAge, Readiness, RegionCheck } from '../../check/result.js'
+import type { RegionName } from '../../common/ids.js'
+import type { ErrorReport } from '../error-report.js'
+
+/** The JSON of `lockstep check`. Every other format is made from it. */
+export interface CheckDocument {
+  readonly schemaVersion: 1
+  /** When the check began: UTC, ISO 8601. */
+  readonly checkedAt: string
+  readonly families: readonly CheckedFamily[]
+}
+
+/** One family. If its settings can't be read, it's `unknown`, with a finding and no Regions. */
+export interface CheckedFamily {
+  /** It's null if flags name the clusters. */
+  readonly family: string | null
+  readonly state: Readiness
+  /** The main reason in a few words, for a list of families. It's null if the family is ready. */
+  readonly why: string | null
+  /** The source's comes first. */
+  readonly regions: readonly RegionCheck[]
+  /** It's null without a store, or if that can't be read. Then `rotation` isn't known either. */
+  readonly password: PasswordAge | null
+  readonly rotation: OpenRotation | null
+  /** The most severe come first. */
+  readonly findings: readonly WordedFinding[]
+  /** What wasn't asked for, such as `keys (--keys)`. */
+  readonly notChecked: readonly string[]
+}
+
+/** A finding with its sentences and next commands. */
+export interface WordedFinding extends ErrorReport {
+  /**
+   * An `error` makes a family not ready, and `unknown` is what couldn't be checked. The others
+   * don't change the state.
+   */
+  readonly severity: 'error' | 'unknown' | 'warning' | 'info'
+  /** It's null if it concerns the whole family. */
+  readonly region: RegionName | null
+}
