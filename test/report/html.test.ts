@@ -2,8 +2,10 @@ import { readFileSync } from 'node:fs'
 import { createRequire } from 'node:module'
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals'
 import type { Browser, Page } from 'playwright-core'
+import { renderCheckPage } from '../../src/cli/check/html.js'
 import type { UserKey } from '../../src/common/hsm-user.js'
 import { renderHtml } from '../../src/report/html/page.js'
+import { brokenFamily, checkOf, familyBehind, readyFamily } from '../cli/check/checked-families.js'
 import { browserPath } from '../helpers/browser.js'
 import { A, APP, B, begin, change, login, recordOf, reportAfter, stop, write } from './rotations.js'
 
@@ -14,7 +16,7 @@ const HOSTILE =
   '<img src=x onerror=document.title="taken">"\'><script>document.title="taken"</script>'
 
 const record = recordOf({ users: [APP, HOSTILE as UserKey], skipped: [{ ...B, hsmId: null }] })
-const html = renderHtml(
+const report = renderHtml(
   reportAfter([
     ...begin('start', record, {
       reason: HOSTILE,
@@ -40,8 +42,18 @@ const html = renderHtml(
   ]),
 )
 
-withBrowser('the HTML report of a rotation with errors', () => {
-  let browser: Browser
+const check = renderCheckPage(
+  checkOf(readyFamily('ledger'), familyBehind(HOSTILE), brokenFamily('signing', HOSTILE)),
+  { user: HOSTILE, host: 'bastion', version: '1.0.0', isSimulator: true },
+)
+
+let browser: Browser | undefined
+afterAll(() => browser?.close())
+
+withBrowser.each([
+  ['the report of a rotation with errors', report, 'carol (2 needed)'],
+  ['the page of a check', check, 'lockstep repair'],
+])('%s', (_name, html, shown) => {
   let page: Page
   const requestsAndErrors: string[] = []
 
@@ -49,18 +61,17 @@ withBrowser('the HTML report of a rotation with errors', () => {
     const { chromium } = await import('playwright-core')
     // Chromium's sandbox doesn't run as root.
     const args = process.getuid?.() === 0 ? ['--no-sandbox'] : []
-    browser = await chromium.launch({ executablePath: executablePath ?? '', args })
+    browser ??= await chromium.launch({ executablePath: executablePath ?? '', args })
     page = await browser.newPage()
     page.on('request', (request) => requestsAndErrors.push(request.url()))
     page.on('console', (message) => requestsAndErrors.push(message.text()))
     await page.setContent(html)
   })
-  afterAll(() => browser?.close())
 
-  test('the HTML report loads nothing, names the approver, and shows markup in names as text', async () => {
+  test('the HTML page loads nothing, and shows markup in names as text', async () => {
     expect(requestsAndErrors).toEqual([])
     const text = await page.locator('main').innerText()
-    expect(text).toContain('carol (2 needed)')
+    expect(text).toContain(shown)
     expect(text).toContain(HOSTILE)
     expect(await page.locator('img, script, [onerror]').count()).toBe(0)
   })
@@ -68,7 +79,7 @@ withBrowser('the HTML report of a rotation with errors', () => {
   test.each([
     ['a phone', 'screen', 390],
     ['a sheet of paper', 'print', 794],
-  ] as const)('the HTML report fits %s', async (_, media, width) => {
+  ] as const)('the HTML page fits %s', async (_, media, width) => {
     await page.emulateMedia({ media })
     await page.setViewportSize({ width, height: 900 })
     const tooWide = `[...document.querySelectorAll('main *')]
@@ -79,7 +90,7 @@ withBrowser('the HTML report of a rotation with errors', () => {
   test.each([
     'light',
     'dark',
-  ] as const)('the HTML report passes the accessibility checks of axe in %s colors', async (colorScheme) => {
+  ] as const)('the HTML page passes the accessibility checks of axe in %s colors', async (colorScheme) => {
     await page.emulateMedia({ media: 'screen', colorScheme })
     await page.evaluate(
       readFileSync(createRequire(import.meta.url).resolve('axe-core/axe.min.js'), 'utf8'),

@@ -1,6 +1,5 @@
 import { groupBy } from '../../common/group-by.js'
 import { formatUsers } from '../../common/hsm-user.js'
-import { sha256 } from '../../common/sha256.js'
 import { cutShort } from '../../common/text.js'
 import { formatWhere } from '../../hsm/target.js'
 import type { PasswordState } from '../../rotation/history/state.js'
@@ -9,41 +8,21 @@ import { describeJournal } from '../journal-text.js'
 import { type Fact, knownFacts, type Report, SIMULATOR_NOTICE } from '../report.js'
 import { eventsOf, formatClock, formatTime, type RecordedRun, signingRequestsOf } from '../runs.js'
 import { conditionsOf, formatPasswordState, type UserGroup } from '../user-groups.js'
-import { type Content, factList, limited, Markup, markup, section, table } from './markup.js'
-import { STYLE } from './style.js'
+import { nextSteps, renderPage, sign } from './frame.js'
+import { type Content, factList, limited, type Markup, markup, section, table } from './markup.js'
 import { timeline } from './timeline.js'
 
-const POLICY = `default-src 'none'; style-src 'sha256-${sha256(STYLE).toString('base64')}'; base-uri 'none'; form-action 'none'`
-
-const SIGNS = {
-  good: markup`<circle cx="16" cy="16" r="15" class="fill"/><path d="M9 16.6l4.8 4.8L23.4 11" class="cut"/>`,
-  'rolled-back': markup`<circle cx="16" cy="16" r="15" class="fill"/><path d="M24 16H9m6-6l-6 6 6 6" class="cut"/>`,
-  issues: markup`<path d="M16 2L31 29H1z" class="fill"/><path d="M16 11v9m0 3.6v.4" class="cut"/>`,
-  open: markup`<rect x="1" y="1" width="30" height="30" rx="5" class="fill"/><path d="M11.5 9.5v13m9-13v13" class="cut"/>`,
-} as const
-
-/** One file that loads nothing and runs no script. */
-export const renderHtml = (report: Report): string =>
-  markup`<!doctype html>
-<html lang="en">
-<head>
-<meta charset="utf-8">
-<meta http-equiv="Content-Security-Policy" content="${POLICY}">
-<meta name="viewport" content="width=device-width, initial-scale=1">
-<title>${report.isSimulator && 'SIMULATOR '}${report.summary.rotationId}: ${report.summary.outcome}</title>
-<style>${new Markup(STYLE)}</style>
-</head>
-<body>
-<main>
-${header(report)}
-${passwordsSection(report)}
-${report.next.length > 0 && nextSection(report)}
-${report.runs.length > 0 && [incidentsSection(report), runsSection(report)]}
-${journalSection(report)}
-</main>
-</body>
-</html>
-`.text
+/** The report of a rotation as one HTML file. */
+export const renderHtml = (report: Report): string => {
+  const { isSimulator, summary, next, runs } = report
+  return renderPage(`${isSimulator ? 'SIMULATOR ' : ''}${summary.rotationId}: ${summary.outcome}`, [
+    header(report),
+    passwordsSection(report),
+    next.length > 0 && section('next', 'What to do next', nextSteps(next)),
+    runs.length > 0 && [incidentsSection(report), runsSection(report)],
+    journalSection(report),
+  ])
+}
 
 const header = ({
   summary,
@@ -55,23 +34,15 @@ const header = ({
   facts,
   locations,
 }: Report): Markup =>
-  markup`<header class="${status}">
+  markup`<header>
 ${isSimulator && markup`<p class="simulator">${SIMULATOR_NOTICE}</p>`}
 ${warning !== null && markup`<p class="warning">${warning}</p>`}
 <p class="over">AWS CloudHSM password rotation <code>${summary.rotationId}</code></p>
-<h1><svg class="sign" viewBox="0 0 32 32" aria-hidden="true">${SIGNS[status]}</svg><span>${headline}</span></h1>
+<h1>${sign(status)}<span>${headline}</span></h1>
 <ul class="remarks">${remarks.map((remark) => markup`<li>${remark}</li>`)}</ul>
 ${factList(facts)}
 ${factList(locations)}
 </header>`
-
-const nextSection = ({ next }: Report): Markup =>
-  section('next', 'What to do next', next.map(nextStep))
-
-const nextStep = ({ text, command }: Report['next'][number]): Markup =>
-  command === null
-    ? markup`<p>${text}</p>`
-    : markup`<p>${text}:</p><pre><code>${command}</code></pre>`
 
 const RUN_VERBS = {
   start: 'started the rotation',

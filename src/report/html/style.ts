@@ -32,9 +32,13 @@ ul, ol { list-style: none; }
 .over { color: var(--soft); font-size: .8667rem; }
 .over code { margin-left: .6em; white-space: nowrap; color: var(--ink); }
 h1 { display: flex; gap: 1rem; margin: .9rem 0 0; font-size: 1.72rem; line-height: 1.27; font-weight: 600; letter-spacing: -.014em; text-wrap: pretty; }
-.sign { flex: none; width: 2.15rem; height: 2.15rem; margin-top: .02rem; color: var(--good); }
-.issues .sign, .rolled-back .sign { color: var(--issues); }
-.open .sign { color: var(--bad); }
+.sign { flex: none; width: 1rem; height: 1rem; margin: 0 .45rem -.16rem 0; }
+h1 .sign { width: 2.15rem; height: 2.15rem; margin: .02rem 0 0; }
+.good { color: var(--good); }
+.issues, .rolled-back { color: var(--issues); }
+.open, .bad { color: var(--bad); }
+.unsure { color: var(--unknown); }
+.info { color: var(--soft); }
 .remarks { margin: .5rem 0 1.5rem 3.15rem; font-size: 1.07rem; }
 .facts { display: flex; flex-wrap: wrap; gap: .9rem 2.25rem; }
 p + .facts { margin-top: .6rem; }
@@ -71,7 +75,7 @@ svg { overflow: visible; }
 .fill { fill: currentColor; }
 .line, .cut { fill: none; stroke: currentColor; stroke-width: 1.9; stroke-linecap: round; stroke-linejoin: round; }
 .cut { stroke: var(--paper); }
-.sign .cut { stroke-width: 3.2; }
+.sign .cut, .sign .line { stroke-width: 3.2; }
 
 .legend div { display: grid; grid-template-columns: 9.5rem 1fr; gap: 1rem; margin-top: .15rem; }
 .legend dt { color: var(--ink); font-size: inherit; }
@@ -91,10 +95,36 @@ rect.writes, rect.logins { fill: var(--work); }
 .incidents time { color: var(--soft); }
 .resolution::before { content: "\\2192"; margin-right: .5em; color: var(--good); }
 
+a { color: inherit; text-underline-offset: .15em; }
+.glance { overflow-wrap: normal; }
+.glance tbody th, .glance .why { overflow-wrap: anywhere; }
+.glance tbody th { min-width: 9.5rem; }
+.glance small, .glance code { display: block; }
+.glance b:has(.sign), .glance time, .age, .chip { white-space: nowrap; }
+.chip { display: inline-block; margin-right: .8rem; font-size: .8667rem; }
+.chip .sign { width: .8rem; height: .8rem; margin: 0 .25rem -.1rem 0; }
+.said { position: absolute; width: 1px; height: 1px; overflow: hidden; clip-path: inset(50%); }
+.family { padding-top: 1.25rem; border-top: 2px solid var(--line); }
+.family .facts { margin-bottom: .6rem; }
+.findings li { display: grid; grid-template-columns: 9.5rem minmax(0, 1fr); gap: 1rem; padding: .7rem 0; }
+.findings li + li { border-top: 1px solid var(--line); }
+.findings small { display: block; margin-left: 1.45rem; }
+.findings pre { margin-bottom: .4rem; }
+.findings .note { margin-top: .1rem; }
+table + .findings { margin-top: .5rem; }
+
+@media screen and (max-width: 58rem) {
+  .glance thead { display: none; }
+  .glance tr { display: block; padding: .55rem 0; border-bottom: 1px solid var(--line); }
+  .glance tbody th { display: block; padding: 0 0 .2rem; border: 0; }
+  .glance td { display: grid; grid-template-columns: 8.5rem minmax(0, 1fr); padding: .05rem 0; border: 0; }
+  .glance td::before { content: attr(data-label); color: var(--soft); font-size: .8667rem; }
+}
+
 @media screen and (max-width: 44rem) {
   main { padding: 1.5rem 1rem 3rem; }
   h1 { font-size: 1.32rem; gap: .75rem; }
-  .sign { width: 1.65rem; height: 1.65rem; }
+  h1 .sign { width: 1.65rem; height: 1.65rem; }
   .remarks { margin-left: 0; }
   .facts { gap: .7rem 1.5rem; }
   section { margin-top: 2.25rem; }
@@ -105,7 +135,8 @@ rect.writes, rect.logins { fill: var(--work); }
   .legend div { grid-template-columns: 1fr; gap: 0; margin-top: .4rem; }
   .lane { grid-template-columns: 1fr auto; gap: 0 1rem; padding: .2rem 0; }
   .lane > svg, .axis { grid-column: 1 / 3; grid-row: 2; }
-  .incidents li { grid-template-columns: 1fr; gap: 0; }
+  .incidents li, .findings li { grid-template-columns: minmax(0, 1fr); gap: 0; }
+  .findings small { display: inline; margin-left: .6rem; }
 }
 
 @media print {
@@ -117,6 +148,8 @@ rect.writes, rect.logins { fill: var(--work); }
   .passwords th:nth-child(2) { width: 41%; }
   .passwords th:nth-child(3) { width: 21%; }
   section { margin-top: 1.9rem; }
+  a { text-decoration: none; }
+  .family:not(:has(.findings)) { break-inside: avoid; }
   h2, h3, thead { break-after: avoid; }
   tr, li, .timeline, dl div { break-inside: avoid; }
   .facts { gap: .6rem 1.6rem; }
