@@ -59,10 +59,10 @@ const ageOf = (versions: readonly (Version | null)[], schedule: Schedule, now: D
 /** NaN if the version doesn't show how old the family's password is. */
 const dateOf = (version: Version | null, { clusterIds }: Schedule, now: Date): number => {
   if (!version?.password) return Number.NaN
-  const { clusters, rotationId, createdAt, overwrites } = version
+  const { clusters, rotationId, createdAt } = version
   const isOurs = clusters.length > 0
   // Without a rotation, it's what `currentPasswords` gave: an old password in a new version.
-  const isTyped = rotationId === null && overwrites === undefined
+  const isTyped = rotationId === null
   if (isOurs && (isTyped || !clusters.some((id) => clusterIds.includes(id)))) return Number.NaN
   // A host with a wrong clock must not stop rotations for years.
   return Date.parse(createdAt) > now.getTime() + 24 * HOUR_MS ? Number.NaN : Date.parse(createdAt)

@@ -37,17 +37,19 @@ export interface Version {
   readonly createdAt: string
   /** The version whose password this one restores. */
   readonly restores?: string
-  /**
-   * If another tool wrote this version: lockstep's version, with another password, that it
-   * replaced.
-   */
-  readonly overwrites?: string
   /** JSON that belongs to the rotation engine, which checks it. It has no secrets. */
   readonly record?: unknown
 }
 
-/** One version can be both pending and current. */
-export type Labels = Readonly<Record<Label, Version | null>>
+/** The versions of one secret. One version can be both pending and current. */
+export interface Labels extends Readonly<Record<Label, Version | null>> {
+  /**
+   * What another tool has put in the place of `current`, if that is another login. Applications
+   * read it, but no HSM may have it, so it must never be set on one. Its password is null if it has
+   * none for the secret's users. Only Secrets Manager has claims.
+   */
+  readonly claim?: Version
+}
 
 /** All passwords that a user may have on one cluster. */
 export interface KeptPasswords {
@@ -110,8 +112,7 @@ interface SecretsManagerOnly {
   /** For the plan. @param regions of the clusters, the source's first */
   warnings(users: readonly UserKey[], regions: readonly string[]): Promise<readonly StoreNotice[]>
   /**
-   * If another tool has replaced the current password during a rotation, gives applications the
-   * right one again.
+   * If there is a claim, gives applications the current version again.
    */
   restoreCurrent(user: UserKey): Promise<void>
 }

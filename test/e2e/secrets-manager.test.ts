@@ -91,19 +91,6 @@ const rotateAndOverwrite = async (
   await site.client().send(new PutSecretValueCommand({ SecretId, SecretString }))
 }
 
-test("a start whose password a person has replaced doesn't advise setting that one on the HSMs", async () => {
-  await using site = await openSecretSite()
-  await rotateAndOverwrite(site)
-  const refused = await site.rotate('start', '--new-password=generate')
-  expect([endOf(refused), commandsOf(refused)]).toEqual([
-    '3 refused OLD_PASSWORD_REFUSED',
-    [
-      expect.stringMatching(/^lockstep doctor payments/),
-      expect.stringMatching(/generate --retry$/),
-    ],
-  ])
-})
-
 test("lockstep's password is kept for a skipped cluster, although a person has replaced it", async () => {
   await using site = await openSecretSite()
   await rotateAndOverwrite(site)

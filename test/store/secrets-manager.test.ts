@@ -6,12 +6,13 @@ import {
   RemoveRegionsFromReplicationCommand,
   ReplicateSecretToRegionsCommand,
   StopReplicationToReplicaCommand,
+  UpdateSecretVersionStageCommand,
 } from '@aws-sdk/client-secrets-manager'
 import { afterAll, beforeEach, expect, test } from '@jest/globals'
 import { connectToSecret } from '../../src/aws/secrets-manager.js'
 import { onSecret } from '../../src/cli/catalog/secret-advice.js'
 import type { UserKey } from '../../src/common/hsm-user.js'
-import type { ClusterId } from '../../src/common/ids.js'
+import type { Notice } from '../../src/common/problems/problem.js'
 import * as parse from '../../src/family/values.js'
 import { secretSource } from '../../src/secrets/secret-source.js'
 import { AwsSecret } from '../../src/store/secrets-manager/aws-secret.js'
@@ -57,6 +58,14 @@ const stages = async () =>
     .flat()
     .sort()
 
+const labelsOf = async (name: string) =>
+  (await aws.send(new DescribeSecretCommand({ SecretId }))).VersionIdsToStages?.[idOf(name)]
+
+const moveCurrent = (RemoveFromVersionId: string | undefined, MoveToVersionId: string) => {
+  const move = { SecretId, VersionStage: 'AWSCURRENT', RemoveFromVersionId, MoveToVersionId }
+  return aws.send(new UpdateSecretVersionStageCommand(move))
+}
+
 const otherToolPuts = (value: object | string, VersionStages = ['AWSCURRENT']) => {
   const SecretString = typeof value === 'string' ? value : JSON.stringify(value)
   return aws.send(new PutSecretValueCommand({ SecretId, SecretString, VersionStages }))
@@ -88,7 +97,7 @@ test('after a rotation, applications and secretsmanager:ID#password read the new
     password: 'TEST-SECRET-new',
     lockstep: expect.not.stringContaining('TEST-SECRET'),
   })
-  expect(await stages()).toEqual(['AWSCURRENT', 'AWSPREVIOUS'])
+  expect(await stages()).toEqual(['AWSCURRENT', 'AWSPREVIOUS', 'LOCKSTEP_CURRENT'])
   const form = parse.secret(
     `secretsmanager:${(await aws.send(new GetSecretValueCommand({ SecretId }))).ARN}#password`,
     { setting: 'password' },
@@ -121,13 +130,15 @@ test("another tool's username and password are the old password, and its other k
   expect(await passwordsOf(open())).toEqual({ current: 'new', previous: 'old' })
 })
 
-test("a password that was edited in AWS's console isn't credited to the last rotation", async () => {
+test("a password that was edited in AWS's console is a claim, with one warning", async () => {
   await rotate()
-  const { VersionId } = await otherToolPuts({
-    ...(await currentJson()),
-    password: 'TEST-SECRET-edited',
-  })
-  expect((await open().read(APP)).current).toMatchObject({ versionId: VersionId, rotationId: null })
+  const before = await open().read(APP)
+  await otherToolPuts({ ...(await currentJson()), password: 'TEST-SECRET-edited' })
+  const notices: Notice[] = []
+  const store = open({ notify: (notice) => notices.push(notice) })
+  expect(await passwordsOf(store)).toEqual({ current: 'new', claim: 'edited' })
+  expect((await store.read(APP)).current).toEqual(before.current)
+  expect(notices).toMatchObject([{ code: 'SECRET_OVERWRITTEN' }])
 })
 
 test("edits that keep the password keep its rotation and its age, and the editor's keys", async () => {
@@ -143,18 +154,46 @@ test("edits that keep the password keep its rotation and its age, and the editor
   expect(await passwordsOf(open())).toEqual({ pending: 'newer', current: 'newer', previous: 'new' })
 })
 
-test.each([
-  true,
-  false,
-])("another tool's password still names our clusters (copied key: %s)", async (copies) => {
-  const clusters = ['cluster-aaaaaaaaaaa' as ClusterId]
-  await open().put(APP, 'current', versionOf('old', { clusters }), null)
-  await otherToolPuts({
-    ...(copies && (await currentJson())),
-    username: 'app',
-    password: 'TEST-SECRET-theirs',
-  })
-  expect((await open().read(APP)).current).toMatchObject({ clusters, overwrites: idOf('old') })
+test("lockstep's version keeps a label under any number of other versions, and comes back", async () => {
+  await open().put(APP, 'current', versionOf('old'), null)
+  await rotate()
+  for (const name of ['one', 'two', 'three'])
+    await otherToolPuts({ username: 'app', password: `TEST-SECRET-${name}` })
+  expect(await passwordsOf(open())).toEqual({ current: 'new', previous: 'old', claim: 'three' })
+  expect(await labelsOf('new')).toEqual(['LOCKSTEP_CURRENT'])
+  await open().restoreCurrent?.(APP)
+  expect(await passwordsOf(open())).toEqual({ current: 'new', previous: 'old' })
+  expect(await labelsOf('old')).toEqual(['AWSPREVIOUS'])
+})
+
+test("a claim that was undone by hand doesn't count as the previous password", async () => {
+  await open().put(APP, 'current', versionOf('old'), null)
+  await rotate()
+  const { VersionId } = await otherToolPuts({ username: 'app', password: 'TEST-SECRET-theirs' })
+  await moveCurrent(VersionId, idOf('new'))
+  expect(await passwordsOf(open())).toEqual({ current: 'new', previous: 'old' })
+})
+
+test("AWSCURRENT on an earlier version of lockstep's is a claim, without that one's rotation", async () => {
+  await open().put(APP, 'current', versionOf('old'), null)
+  await rotate()
+  await moveCurrent(idOf('new'), idOf('old'))
+  expect(await passwordsOf(open())).toMatchObject({ current: 'new', claim: 'old' })
+  expect((await open().read(APP)).claim).toMatchObject({ rotationId: null, clusters: [] })
+})
+
+test('in a secret that lockstep never wrote, the newest password counts', async () => {
+  for (const name of ['one', 'two'])
+    await otherToolPuts({ username: 'app', password: `TEST-SECRET-${name}` })
+  expect(await passwordsOf(open())).toEqual({ current: 'two', previous: 'one' })
+})
+
+test('without LOCKSTEP_CURRENT, a version right after one of lockstep is still a claim', async () => {
+  await open().put(APP, 'current', versionOf('old'), null)
+  const remove = { SecretId, VersionStage: 'LOCKSTEP_CURRENT', RemoveFromVersionId: idOf('old') }
+  await aws.send(new UpdateSecretVersionStageCommand(remove))
+  await otherToolPuts({ username: 'app', password: 'TEST-SECRET-theirs' })
+  expect(await passwordsOf(open())).toEqual({ current: 'old', claim: 'theirs' })
 })
 
 test.each([
@@ -167,11 +206,11 @@ test.each([
   if (promoted) await open().promote(APP, idOf('new'), current?.versionId ?? null)
   for (const value of ['not JSON', { username: 'app', password: 'TEST-SECRET-theirs' }])
     await otherToolPuts(value)
-  expect(await passwordsOf(open())).toEqual(labels)
+  expect(await passwordsOf(open())).toEqual({ ...labels, claim: 'theirs' })
   await open().restoreCurrent?.(APP)
   expect(await open().discard(APP, idOf('new'))).toBe(true)
   expect(await currentJson()).toMatchObject({ password: `TEST-SECRET-${labels.current}` })
-  expect(await stages()).toEqual(['AWSCURRENT', 'AWSPREVIOUS'])
+  expect(await stages()).toEqual(['AWSCURRENT', 'AWSPREVIOUS', 'LOCKSTEP_CURRENT'])
 })
 
 test("another tool's version to which a run has reverted isn't undone", async () => {
@@ -188,10 +227,10 @@ test('a secret that contains {} counts as empty', async () => {
   await rotate()
 })
 
-test("a rotation has room next to 14 other labels, and doesn't begin with 15", async () => {
+test("a rotation has room next to 13 other labels, and doesn't begin with 14", async () => {
   await otherToolPuts(
     { username: 'app' },
-    Array.from({ length: 14 }, (_, index) => `L${index}`),
+    Array.from({ length: 13 }, (_, index) => `L${index}`),
   )
   await rotate()
   await otherToolPuts({ username: 'app' }, ['L14'])
@@ -252,10 +291,11 @@ test.each([
 test.each([
   'not JSON',
   { username: 'app' },
-])('after the unusable version %j, the last good one counts', async (value) => {
+  { username: 'postgres', password: 'TEST-SECRET-theirs' },
+])('the version %j is a claim without a password', async (value) => {
   await open().put(APP, 'current', versionOf('old'), null)
   await otherToolPuts(value)
-  expect(await passwordsOf(open())).toEqual({ current: 'old' })
+  expect(await passwordsOf(open())).toEqual({ current: 'old', claim: 'none' })
   await rotate()
   expect(await passwordsOf(open())).toEqual({ current: 'new', previous: 'old' })
 })
@@ -341,7 +381,7 @@ test('runs that end before they move a label leave one temporary label, which th
   expect(await stages()).toEqual(['AWSCURRENT', 'LOCKSTEP_NEW'])
   server.intercept = null
   await rotate()
-  expect(await stages()).toEqual(['AWSCURRENT', 'AWSPREVIOUS'])
+  expect(await stages()).toEqual(['AWSCURRENT', 'AWSPREVIOUS', 'LOCKSTEP_CURRENT'])
 })
 
 test.each([
@@ -461,7 +501,12 @@ const failFor = (versionId: string, __type: string) =>
 test('the kept passwords have a label of their own, and are in no version that applications read', async () => {
   await rotate()
   await open().putState(APP, stateOf('kept'), null)
-  expect(await stages()).toEqual(['AWSCURRENT', 'AWSPREVIOUS', 'LOCKSTEP_STATE'])
+  expect(await stages()).toEqual([
+    'AWSCURRENT',
+    'AWSPREVIOUS',
+    'LOCKSTEP_CURRENT',
+    'LOCKSTEP_STATE',
+  ])
   expect(JSON.stringify(await currentJson())).not.toContain('TEST-SECRET-kept')
 })
 
@@ -547,5 +592,5 @@ test('a version that is nested too deeply to compare counts as one without a pas
   await otherToolPuts(
     `{"username":"app","password":"TEST-SECRET-deep","deep":${'['.repeat(20_000)}${']'.repeat(20_000)}}`,
   )
-  expect(await passwordsOf(open())).toEqual({ current: 'old' })
+  expect(await passwordsOf(open())).toEqual({ current: 'old', claim: 'none' })
 })

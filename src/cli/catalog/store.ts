@@ -353,7 +353,7 @@ export const STORE_NOTICES: Notices<StoreNotice> = {
     const move = `--version-stage AWSCURRENT --remove-from-version-id ${versionId} --move-to-version-id ${overwrites}`
     const action = isPlainId(versionId) ? `update-secret-version-stage ${move}` : 'describe-secret'
     return warning(
-      `another tool has replaced the password in the secret ${secret.name}`,
+      `another tool has changed the login in the secret ${secret.name}\nApplications read a password that the HSMs may not have. lockstep uses its own last one.`,
       onSecret(secret, "If the HSMs don't have that one, restore lockstep's", action),
     )
   },

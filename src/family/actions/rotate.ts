@@ -128,8 +128,6 @@ export const start = async (
     },
     { ...ports, ...admins.ports, ...writing, store, confirm, ...begin(context) },
   )
-  // Another tool may have overwritten the password.
-  if (state.stopped?.problems[0]?.code === 'OLD_PASSWORD_REFUSED') ofStore.forEach(context.notify)
   return withPreview(state, { invocation, warnings })
 }
 

@@ -57,11 +57,11 @@ const openSecrets = async (
 ): Promise<Store> => {
   const { id, ...connection } = await connectToSecret(aws, name)
   const family = settings.name ?? null
-  const options = { ...connection, aws, suffix: name.slice(id.length), notify, family, users }
+  const options = { ...connection, aws, suffix: name.slice(id.length), family, users }
   if (users.length === 2 && id.includes('{user}')) {
     await requireSameOrder(secretsManagerStore(id, options), users, alternate)
   }
-  return secretsManagerStore(id, { ...options, alternate })
+  return secretsManagerStore(id, { ...options, alternate, notify })
 }
 
 /**

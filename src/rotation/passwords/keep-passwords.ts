@@ -135,8 +135,8 @@ const changeRowsAtStart = (
 
 /**
  * Before a start changes any label. It keeps what preflight has found out, and what only the
- * present labels say: the password that `currentPasswords` replaces, lockstep's own if another
- * tool has replaced that, a pending one whose record is gone, and the standby's.
+ * present labels say: the password that `currentPasswords` replaces, a claim,
+ * a pending one whose record is gone, and the standby's.
  */
 export const keepAtStart = (
   run: Starting,
@@ -152,7 +152,7 @@ export const keepAtStart = (
   const first = storesTyped ? [old] : []
   const last = record.alternate === null ? orphanIn(labels) : []
   const losesLabel =
-    current?.overwrites !== undefined ||
+    Boolean(labels.claim?.password) ||
     (storesTyped && Boolean(current?.password)) ||
     last.length > 0
   const standby = userOf(sharing, previous)

@@ -92,7 +92,7 @@ export const checkOldPasswords = async (
   const isStored = ({ labels }: UserPasswords) => Boolean(labels.current?.password)
   const noteRefusal = (target: Target, ofUser: UserPasswords, at: string | null) => {
     const { inUse: user, typed, labels } = ofUser
-    const overwritten = labels.current?.overwrites !== undefined
+    const overwritten = labels.claim !== undefined
     const where = whereOf(target)
     problems.push({
       code: 'OLD_PASSWORD_REFUSED',

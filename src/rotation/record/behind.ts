@@ -4,7 +4,7 @@ import { sameName, type UserKey } from '../../common/hsm-user.js'
 import type { ClusterId } from '../../common/ids.js'
 import type { Secret } from '../../common/secret.js'
 import { isPossiblePassword } from '../../secrets/password.js'
-import type { KeptPasswords, Labels, Store } from '../../store/store.js'
+import type { KeptPasswords, Labels, Store, Version } from '../../store/store.js'
 import { secretsOf, userOf } from './alternate.js'
 import { type Alternation, clusterIdsOf, type PendingRecord } from './pending-record.js'
 import { isOrphan } from './record-store.js'
@@ -150,8 +150,8 @@ const distinct = (passwords: Passwords): Passwords => {
 }
 
 /**
- * What a user has on a cluster without a row: the password under a label. If another tool has
- * replaced that, it may also still be lockstep's.
+ * What a user has on a cluster without a row: the password under a label. It may also be that
+ * of a claim, since a person can change the HSMs too.
  * @param sharing the users of the secret
  */
 export const labeledPasswords = (
@@ -159,11 +159,11 @@ export const labeledPasswords = (
   sharing: readonly UserKey[],
   user: UserKey,
 ): Passwords => {
-  const { current, previous } = labels
-  const ofPrevious =
-    previous !== null && userOf(sharing, previous) === user ? [previous.password] : []
-  if (userOf(sharing, current) !== user) return ofPrevious.length > 0 ? ofPrevious : [null]
-  return [current?.password ?? null, ...(current?.overwrites === undefined ? [] : ofPrevious)]
+  const { current, previous, claim } = labels
+  const isOfUser = (version: Version | null) => userOf(sharing, version) === user
+  const claimed = claim?.password && isOfUser(claim) ? [claim.password] : []
+  const labeled = isOfUser(current) ? current : previous
+  return [isOfUser(labeled) ? (labeled?.password ?? null) : null, ...claimed]
 }
 
 /** If the rows can't be read, any cluster may have any password. */

@@ -24,6 +24,11 @@ const AWS_LABELS = {
    * version.
    */
   promoted: 'LOCKSTEP_PROMOTED',
+  /**
+   * Stays on the last version that lockstep left as AWSCURRENT, whatever other tools write. During
+   * a rotation it's on the old one.
+   */
+  ours: 'LOCKSTEP_CURRENT',
   state: 'LOCKSTEP_STATE',
 } as const
 
@@ -274,6 +279,7 @@ export class AwsSecret {
       current: holder('current'),
       previous: holder('previous'),
       promoted: holder('promoted'),
+      ours: holder('ours'),
       state: holder('state'),
     }
   }

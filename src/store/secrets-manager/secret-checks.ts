@@ -134,10 +134,3 @@ export const replicaWarning = (
   const isListed = secret.details.ReplicationStatus?.some(({ Region }) => Region === other) ?? false
   return { code: 'SECRET_NOT_REPLICATED', secret: secret.ref, source, other, isListed }
 }
-
-/** Null unless another tool has replaced the current password. */
-export const overwrittenWarning = ({ secret, labels }: Snapshot): StoreNotice | null => {
-  if (labels.current?.overwrites === undefined) return null
-  const { versionId, overwrites } = labels.current
-  return { code: 'SECRET_OVERWRITTEN', secret: secret.ref, versionId, overwrites }
-}

@@ -20,8 +20,6 @@ export interface SecretValue extends Context {
   readonly text: Secret
   /** By AWS's clock. */
   readonly storedAt: string
-  /** The version whose key `lockstep` another tool has copied into this one. */
-  readonly copiedFrom?: string | undefined
   readonly isEmpty?: boolean
   /** Null if the value has no `username`. It's taken for a crypto user unless lockstep wrote it. */
   readonly user: UserKey | null
@@ -72,13 +70,7 @@ export const parseValue = (versionId: string, text: string, createdAt: string): 
     return { ...common, user, version, isOurs: true, otherKeys, base, replicas }
   }
   const version = password && { versionId, password, rotationId: null, clusters: [], createdAt }
-  return {
-    ...common,
-    user: `CU:${username}` as UserKey,
-    version,
-    otherKeys,
-    copiedFrom: ownFields?.versionId,
-  }
+  return { ...common, user: `CU:${username}` as UserKey, version, otherKeys }
 }
 
 /**

@@ -10,7 +10,6 @@ import type { StoreName, StoreNotice } from '../../common/problems/store.js'
 import type { Labels, SecretState, Store, Version } from '../store.js'
 import { AwsSecret, type Connection } from './aws-secret.js'
 import {
-  overwrittenWarning,
   refuseForeignPending,
   refuseLargeState,
   refuseLargeValue,
@@ -20,14 +19,7 @@ import {
   replicaWarning,
 } from './secret-checks.js'
 import { formatState, formatValue, stateIn } from './secret-value.js'
-import {
-  isOtherUser,
-  isSameLogin,
-  type Snapshot,
-  snapshotOf,
-  usersOf,
-  valuesOf,
-} from './snapshot.js'
+import { isOtherUser, type Snapshot, snapshotOf, usersOf, valuesOf } from './snapshot.js'
 
 export interface SecretsOptions extends Omit<Connection, 'wait'> {
   /** Reaches the secret's replicas. */
@@ -79,6 +71,8 @@ class SecretsManagerStore implements Store {
   readonly #limit = pLimit(USERS_AT_ONCE)
   /** The guard reads while changes wait for it. */
   readonly #readLimit = pLimit(USERS_AT_ONCE)
+  /** The IDs of the claims that the caller was warned of. */
+  readonly #warnedOf = new Set<string>()
   #guard = async () => {}
 
   constructor(
@@ -119,10 +113,9 @@ class SecretsManagerStore implements Store {
     regions: readonly string[],
   ): Promise<readonly StoreNotice[]> {
     const snapshots = await this.#readAll(users)
-    const aboutReplicas = snapshots.map(({ secret }) => replicaWarning(secret, regions))
-    return [...snapshots.map(overwrittenWarning), ...aboutReplicas].filter(
-      (warning) => warning !== null,
-    )
+    return snapshots
+      .map(({ secret }) => replicaWarning(secret, regions))
+      .filter((warning) => warning !== null)
   }
 
   guardWrites(guard: () => Promise<void>): void {
@@ -157,8 +150,11 @@ class SecretsManagerStore implements Store {
     return this.#with(user, async (snapshot) => {
       const holder = snapshot.labels[label]?.versionId ?? null
       if (holder === versionId || holder !== replaces) return holder === versionId
-      if (label === 'current') return add(snapshot, version, () => makeCurrent(snapshot, versionId))
-      if (holder === null) await requireFitToBegin(snapshot, version)
+      if (label === 'current') return addCurrent(snapshot, version)
+      if (holder === null) {
+        await requireFitToBegin(snapshot, version)
+        await markCurrent(snapshot)
+      }
       await fillIfEmpty(snapshot)
       return addPending(snapshot, version)
     })
@@ -189,26 +185,33 @@ class SecretsManagerStore implements Store {
       if (current?.versionId === versionId) return true
       if (previous?.versionId !== versionId || current?.versionId !== replaces) return false
       const { otherKeys } = (await snapshot.secret.find(versionId)) ?? {}
-      if (isDeepStrictEqual(otherKeys, snapshot.otherKeys)) return makeCurrent(snapshot, versionId)
+      const moveBackTo = async (target: string) => {
+        // First, because AWSCURRENT on any other version would be a claim.
+        await markAsOurs(snapshot, target)
+        return makeCurrent(snapshot, target)
+      }
+      if (isDeepStrictEqual(otherKeys, snapshot.otherKeys)) return moveBackTo(versionId)
       // Another tool has edited its own keys since then.
       const copy = { ...previous, versionId: randomUUID() }
-      return add(snapshot, copy, () => makeCurrent(snapshot, copy.versionId))
+      return add(snapshot, copy, () => moveBackTo(copy.versionId))
     })
   }
 
   restoreCurrent(user: UserKey): Promise<void> {
     return this.#with(user, async (snapshot) => {
-      const { secret, current: actual, labels } = snapshot
-      const wanted = labels.current?.password ? await secret.find(labels.current.versionId) : null
-      if (actual === null || wanted === null || isSameLogin(actual, wanted)) return
-      if (!(await makeCurrent(snapshot, wanted.versionId))) return
-      this.connection.notify?.({ code: 'SECRET_RESTORED', secret: secret.ref })
+      const { current, claim } = snapshot.labels
+      if (claim === undefined || !current?.password) return
+      if (!(await makeCurrent(snapshot, current.versionId))) return
+      this.connection.notify?.({ code: 'SECRET_RESTORED', secret: snapshot.secret.ref })
     })
   }
 
   discard(user: UserKey, versionId: string): Promise<boolean> {
-    return this.#with(user, async ({ secret, labels: { pending }, holders }) => {
+    return this.#with(user, async (snapshot) => {
+      const { secret, holders } = snapshot
+      const { pending } = snapshot.labels
       if (pending?.versionId !== versionId) return pending === null
+      await markCurrent(snapshot)
       if (holders.promoted !== null) await secret.move('promoted', holders.promoted, null)
       return holders.pending === null || secret.move('pending', versionId, null)
     })
@@ -256,7 +259,20 @@ class SecretsManagerStore implements Store {
   async #snapshot(user: UserKey): Promise<Snapshot> {
     const snapshot = await snapshotOf(this.#secret(user), user, this.sharing)
     await refuseOutdated(this.connection.aws, snapshot, this.#nameOf(snapshot.secret))
+    this.#warnOfClaim(snapshot)
     return snapshot
+  }
+
+  /** It's here so that no command can read a secret with a claim and say nothing. */
+  #warnOfClaim({ secret, labels: { claim, current } }: Snapshot): void {
+    if (claim === undefined || current === null || this.#warnedOf.has(claim.versionId)) return
+    this.#warnedOf.add(claim.versionId)
+    this.connection.notify?.({
+      code: 'SECRET_OVERWRITTEN',
+      secret: secret.ref,
+      versionId: claim.versionId,
+      overwrites: current.versionId,
+    })
   }
 
   #nameOf(secret: AwsSecret | undefined): StoreName {
@@ -319,6 +335,23 @@ const addPending = (snapshot: Snapshot, version: Version): Promise<boolean> =>
   add(snapshot, version, () =>
     snapshot.secret.move('pending', snapshot.holders.pending, version.versionId),
   )
+
+const addCurrent = (snapshot: Snapshot, version: Version): Promise<boolean> =>
+  add(snapshot, version, async () => {
+    if (!(await makeCurrent(snapshot, version.versionId))) return false
+    await markAsOurs(snapshot, version.versionId)
+    return true
+  })
+
+/** Notes which version is current, so that it keeps a label whatever other tools write. */
+const markCurrent = async (snapshot: Snapshot): Promise<void> => {
+  const { current } = snapshot.labels
+  if (current?.password) await markAsOurs(snapshot, current.versionId)
+}
+
+const markAsOurs = async ({ secret, holders }: Snapshot, versionId: string): Promise<void> => {
+  if (holders.ours !== versionId) await secret.move('ours', holders.ours, versionId)
+}
 
 const makeCurrent = async (
   { secret, holders, labels }: Snapshot,

@@ -78,31 +78,61 @@ export const valuesOf = async (secret: AwsSecret) => {
   }
 }
 
-/** The current and the previous version, as far as the HSMs are concerned. */
-const lastGoodOf = async (secret: AwsSecret, values: Awaited<ReturnType<typeof valuesOf>>) => {
-  const { holders, pending, current, previous } = values
-  const asLabeled = [current, previous] as const
-  if (current === null || current.isOurs) return asLabeled
+type Values = Awaited<ReturnType<typeof valuesOf>>
+
+/** Whether lockstep has put AWSCURRENT where it is. */
+const isAsLeft = ({ holders, pending }: Values, current: SecretValue): boolean => {
+  const ownIds = [holders.ours, holders.promoted, pending?.isOurs ? pending.versionId : null]
+  if (current.version !== null && ownIds.includes(current.versionId)) return true
+  // A version without a record was never pending. It gets LOCKSTEP_CURRENT after AWSCURRENT.
+  const wasPutAsCurrent = current.isOurs && current.version?.record === undefined
+  return wasPutAsCurrent && current.base === holders.ours
+}
+
+/** The version that would be AWSCURRENT without other tools, as far as lockstep has noted it. */
+const findOurs = async (secret: AwsSecret, { holders, pending }: Values) => {
   // Without AWSPENDING, the pending version was current until another tool wrote.
-  const tested = holders.pending === null ? pending : await secret.find(pending?.base)
-  const replaced = tested ?? (await secret.findInHistory(current.copiedFrom)) ?? previous
-  if (
-    replaced === null ||
-    replaced.versionId === current.versionId ||
-    replaced.storedAt > current.storedAt
-  ) {
-    return asLabeled
+  const ofRotation = holders.pending === null ? pending : await secret.findInHistory(pending?.base)
+  if (ofRotation?.version) return ofRotation
+  const labeled = holders.ours === null ? null : await secret.valueIfDecryptable(holders.ours)
+  return labeled?.version ? labeled : null
+}
+
+/** The version that counts as current, as far as the HSMs are concerned. */
+const findLastGood = async (secret: AwsSecret, values: Values): Promise<SecretValue | null> => {
+  const { current, previous } = values
+  if (current === null || isAsLeft(values, current)) return current
+  const ours = await findOurs(secret, values)
+  if (ours !== null) return ours
+  if (current.isOurs || !previous?.version) return current
+  // LOCKSTEP_CURRENT is missing. If lockstep never wrote the secret, any password counts.
+  const keepsPrevious =
+    previous.isOurs || current.version === null || isSameLogin(current, previous)
+  return keepsPrevious ? previous : current
+}
+
+/** The version that was current before the last good one. */
+const findOlder = async (secret: AwsSecret, values: Values, lastGood: SecretValue | null) => {
+  const { current, previous } = values
+  if (lastGood === null) return previous
+  // When AWSCURRENT moves back, AWSPREVIOUS moves to the claim.
+  const isFormerClaim =
+    previous !== null && !previous.isOurs && previous.storedAt > lastGood.storedAt
+  if (lastGood.versionId === current?.versionId && !isFormerClaim) return previous
+  return secret.findInHistory(lastGood.base)
+}
+
+/** Nothing but its login counts, even if it's an earlier version of lockstep's. */
+const claimOf = (value: SecretValue, user: UserKey, users: readonly UserKey[]): Version => {
+  const owner = users.find((known) => isSameUser(known, value.user ?? ''))
+  return {
+    versionId: value.versionId,
+    password: owner === undefined ? null : (value.version?.password ?? null),
+    ...(owner !== undefined && owner !== user && { user: owner }),
+    rotationId: null,
+    clusters: [],
+    createdAt: value.storedAt,
   }
-  // During a rotation, only what preflight has tested counts, because a rollback sets it.
-  if (tested?.version || current.version === null || isSameLogin(current, replaced)) {
-    return [replaced, await secret.findInHistory(replaced.base)] as const
-  }
-  // It may be right: a person can change the HSMs too. The next preflight tests it.
-  const ours = replaced.isOurs && {
-    clusters: replaced.version?.clusters ?? [],
-    overwrites: replaced.versionId,
-  }
-  return [{ ...current, version: { ...current.version, ...ours } }, previous] as const
 }
 
 /** @throws {LockstepError} `STORE_OTHER_USER`, `STORE_MALFORMED` */
@@ -113,11 +143,10 @@ export const snapshotOf = async (
 ): Promise<Snapshot> => {
   const values = await valuesOf(secret)
   const { holders, pending, current } = values
-  const [lastGood, older] = await lastGoodOf(secret, values)
+  const lastGood = await findLastGood(secret, values)
+  const older = await findOlder(secret, values, lastGood)
   const users = usersOf(user, sharing, [pending, lastGood, older])
-  const named = [pending?.isOurs ? pending : current, lastGood, pending, older].find(
-    (value) => value?.user,
-  )
+  const named = [lastGood, pending, older].find((value) => value?.user)
   if (named && isOtherUser(named, users)) {
     throw new LockstepError({ code: 'STORE_OTHER_USER', secret: secret.ref, user })
   }
@@ -132,6 +161,11 @@ export const snapshotOf = async (
   }
   const ofUser = (value: SecretValue | null) =>
     value && !isOtherUser(value, users) ? versionFor(user, value) : null
+  const isClaimed =
+    current !== null &&
+    lastGood !== null &&
+    current.versionId !== lastGood.versionId &&
+    !isSameLogin(current, lastGood)
   return {
     secret,
     user,
@@ -140,6 +174,7 @@ export const snapshotOf = async (
       pending: pending?.isOurs ? pending.version : null,
       current: ofUser(lastGood),
       previous: ofUser(older),
+      ...(isClaimed && { claim: claimOf(current, user, users) }),
     },
     pending,
     current,
