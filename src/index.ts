@@ -40,6 +40,7 @@ export type { PasswordCheck, SyncOptions, SyncResult, UserListing } from './fami
 export { type Family, openFamilies, openFamily } from './family/family.js'
 export {
   type FamiliesFile,
+  type FamilyEntry,
   type FileOptions,
   type NamedSettings,
   readFamilies,

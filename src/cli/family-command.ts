@@ -3,7 +3,13 @@ import type { RotationId } from '../common/ids.js'
 import type { Problem } from '../common/problems/problem.js'
 import { cutShort } from '../common/text.js'
 import { type Family, openFamily } from '../family/family.js'
-import { type FamiliesFile, familyNamed, readFamilies } from '../family/file/read-families.js'
+import {
+  entryNamed,
+  type FamiliesFile,
+  type FamilyEntry,
+  familyNamed,
+  readFamilies,
+} from '../family/file/read-families.js'
 import { FAMILY_NAME } from '../family/file/schema.js'
 import { secretVariablesOf } from '../family/members.js'
 import { withOverrides } from '../family/overrides.js'
@@ -17,9 +23,12 @@ import * as parse from '../family/values.js'
 import type { SecretForm } from '../secrets/secret-form.js'
 import { BaseCommand } from './base-command.js'
 import { messageOf } from './catalog/catalog.js'
-import { formatCommand } from './command-line.js'
+import { type CommandLine, formatCommand } from './command-line.js'
 import type { Explained } from './output.js'
 import { terminalHost } from './terminal-host.js'
+
+/** One of the families that a command works on. `line` is the command for this family alone. */
+export type ChosenFamily = FamilyEntry & { readonly line: CommandLine }
 
 /** A command whose settings come from its flags, then the environment, then a family. */
 export abstract class FamilyCommand extends BaseCommand {
@@ -46,29 +55,52 @@ export abstract class FamilyCommand extends BaseCommand {
    * @param between settings that override the family's, and that the flags override
    */
   protected async readSettings(name?: string, between?: Settings): Promise<Settings> {
-    const family = await this.#readFamily(name).catch((error) => {
-      // A password in the wrong place matters more, and may be why a word passes for a family.
-      parseSettings(this.givenText)
-      throw error
-    })
-    this.overrides = parseSettings(this.givenText, { region: family?.source?.region })
-    this.hideVariables(secretVariablesOf(this.overrides))
-    const layers = [family, between, this.overrides].filter((layer) => layer !== undefined)
-    return layers.reduce(withOverrides)
+    const [family] = name === undefined ? [] : await this.#findFamilies([name])
+    this.#readOverrides(family)
+    if (family?.problem) throw new LockstepError(family.problem)
+    const layers = [family?.settings, between, this.overrides]
+    return layers.filter((layer) => layer !== undefined).reduce(withOverrides)
   }
 
-  async #readFamily(name: string | undefined): Promise<Settings | undefined> {
-    if (name === undefined) return undefined
+  /**
+   * For a command that takes `[FAMILY...]`: the named families, or all if there is no name. Each
+   * has its settings with the flags' overrides, or its mistakes in `lockstep.yaml`. There is at
+   * least one.
+   * @throws {LockstepError} if the file, a name or a flag is wrong, which concerns all of them
+   */
+  protected async chooseFamilies(names: readonly string[]): Promise<readonly ChosenFamily[]> {
+    const families = await this.#findFamilies([...new Set(names)])
+    this.#readOverrides(families[0])
+    return families.map((family) => {
+      const { name } = family
+      const line = { ...this.line, family: name }
+      if (family.problem !== null) return { ...family, line }
+      const settings = { ...withOverrides(family.settings, this.overrides), name }
+      return { ...family, settings, line }
+    })
+  }
+
+  #readOverrides(family: FamilyEntry | undefined): void {
+    this.overrides = parseSettings(this.givenText, { region: family?.settings?.source?.region })
+    this.hideVariables(secretVariablesOf(this.overrides))
+  }
+
+  /** Without names, it finds all. */
+  async #findFamilies(names: readonly string[]): Promise<readonly FamilyEntry[]> {
     // A word that isn't a family is never repeated, since it may be a misplaced password.
     const stray = new LockstepError({ code: 'USAGE', reason: 'not-a-family' })
-    if (!FAMILY_NAME.test(name)) throw stray
     try {
-      const family = familyNamed(await this.readFamilies(), name)
-      this.line = { ...this.line, family: name }
-      return family
+      if (!names.every((name) => FAMILY_NAME.test(name))) throw stray
+      const file = await this.readFamilies()
+      if (names.length === 0) return file.families
+      const families = names.map((name) => entryNamed(file, name))
+      if (names.length === 1) this.line = { ...this.line, family: String(names[0]) }
+      return families
     } catch (error) {
-      const isFirstWord = this.argv[0] === name
-      throw !isFirstWord && hasCode(error, 'UNKNOWN_FAMILY', 'FAMILIES_MISSING') ? stray : error
+      // A password in the wrong place matters more, and may be why a word passes for a family.
+      parseSettings(this.givenText)
+      const comeFirst = names.every((name, index) => this.argv[index] === name)
+      throw !comeFirst && hasCode(error, 'UNKNOWN_FAMILY', 'FAMILIES_MISSING') ? stray : error
     }
   }
 
@@ -125,7 +157,7 @@ export abstract class FamilyCommand extends BaseCommand {
     if (isNamed || !(error instanceof LockstepError) || !mayLackFamily(error.problem))
       return explained
     const file = await this.readFamilies().catch(() => null)
-    const names = file?.families.map(({ settings }) => settings.name) ?? []
+    const names = file?.families.map(({ name }) => name) ?? []
     const [family] = names
     if (family === undefined) return explained
 

@@ -132,9 +132,15 @@ test("families init doesn't replace a file", async () => {
   ])
 })
 
-test('families list exits with 6 for a family that was never rotated, and its command names the file', async () => {
+test('families list shows each family, and exits with 2 if one has a mistake', async () => {
   await init([a, b], ['payments', '--user=CU:app'])
-  const { stdout, exitCode } = await run(['families', 'list', `--file=${path}`])
-  expect([exitCode, commandsIn(stdout)]).toEqual([6, ['rotate start payments']])
-  expect(stdout).toMatch(/^payments +2 +- +now +CU:app$/m)
+  const list = () => run(['families', 'list', `--file=${path}`])
+  expect((await list()).exitCode).toBe(0)
+
+  const text = await readFile(path, 'utf8')
+  await writeFile(path, text.replace('families:\n', 'families:\n  ledger: {sorce: x}\n'))
+  const { stdout, exitCode } = await list()
+  expect(exitCode).toBe(2)
+  expect(stdout).toMatch(/^payments +2 +90 d +CU:app$/m)
+  expect(stdout).toMatch(/ledger can't be used.*unknown key "sorce"/s)
 })

@@ -2,11 +2,7 @@ import { execFile } from 'node:child_process'
 import { readFile, symlink } from 'node:fs/promises'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
-import {
-  CreateSecretCommand,
-  PutSecretValueCommand,
-  SecretsManagerClient,
-} from '@aws-sdk/client-secrets-manager'
+import { PutSecretValueCommand } from '@aws-sdk/client-secrets-manager'
 import { expect, test } from '@jest/globals'
 import type { ClusterId } from '../../src/common/ids.js'
 import { machineLocks } from '../../src/locks/machine-locks.js'
@@ -26,9 +22,7 @@ const families = {
   idle: testFamily('idle'),
   skip: testFamily('skip'),
 }
-const OTHER = { account: '444455556666', accessKeyId: 'AKIAOTHEROTHEROTHER2' }
 const fleet = sharedFleet(families, {
-  accounts: [{ account: '111122223333' }, OTHER],
   secrets: [
     'hsm/behind',
     'hsm/blocked',
@@ -158,29 +152,7 @@ test.each([
   expect([exitCode, json.error.code]).toEqual([2, code])
 })
 
-test("families list --due reads each store with its family's role, and a store that fails hides no other", async () => {
-  const credentials = { accessKeyId: OTHER.accessKeyId, secretAccessKey: 'simulated' }
-  const client = new SecretsManagerClient({
-    region: 'us-east-1',
-    endpoint: fleet.running.ready.endpoint,
-    credentials,
-  })
-  const SecretString = JSON.stringify({ username: 'app_crypto', password: 'TEST-person-1' })
-  await client.send(new CreateSecretCommand({ Name: 'hsm/idle', SecretString }))
-  client.destroy()
-  const place = await job('idle', {
-    young: { every: '90d', 'role-arn': `arn:aws:iam::${OTHER.account}:role/lockstep` },
-    locked: { every: '90d', store: 'file:lockstep.yaml', 'store-passphrase': 'prompt' },
-  })
-  const { exitCode, json } = await place.run(['families', 'list', '--due', '--json'])
-  expect(exitCode).toBe(6)
-  expect(json.families).toMatchObject([
-    { name: 'payments', due: true, error: null },
-    { name: 'locked', due: null, error: { code: 'STORE_KEYS' } },
-  ])
-})
-
-test("a person's secret that names the second alternating user has an age, for --due and for the list", async () => {
+test("a person's secret that names the second alternating user has an age for --due", async () => {
   const client = secretsClient(fleet.running)
   const SecretString = JSON.stringify({ username: 'app_batch', password: 'TEST-person-1' })
   await client.send(new PutSecretValueCommand({ SecretId: 'hsm/pair', SecretString }))
@@ -190,21 +162,13 @@ test("a person's secret that names the second alternating user has an age, for -
     payments: { every: '90d', store: 'secretsmanager:hsm/pair', user, alternate: true },
   })
   await place.run(['doctor'])
-  const { families } = (await place.run(['families', 'list', '--json'])).json
-  expect([endOf(await place.run(DUE)), families[0].due]).toEqual(['0 not-due', false])
+  expect(endOf(await place.run(DUE))).toBe('0 not-due')
 })
 
-test('after --due --skip, families list advises a catch-up until one was made', async () => {
+test('--due exits with 6 if it skips a Region', async () => {
   const place = await job('skip')
-  const nextCommands = async () =>
-    (await place.run(['families', 'list', '--json'])).json.families[0].next.map(
-      ({ command }: { command: string }) => command,
-    )
   await place.run(['doctor'])
   expect(endOf(await place.run([...DUE, '--skip=eu-west-1']))).toBe('6 completed HSMS_SKIPPED')
-  expect(await nextCommands()).toEqual(['lockstep rotate start payments --new-password current'])
-  await place.run(['rotate', 'start', 'payments', '--new-password=current', '--yes'])
-  expect(await nextCommands()).toEqual([])
 })
 
 test('after a rollback without a changed Region, every host gets its password, and --due exits 6 and notifies', async () => {

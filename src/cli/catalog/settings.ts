@@ -185,7 +185,7 @@ export const SETTINGS_ROWS: Rows<SettingsProblem> = {
           'Add how old its passwords may get to lockstep.yaml, for example "every: 90d".',
         ]
       }
-      const command = situation.command('families list', { due: false })
+      const command = situation.command('families list')
       return ['--due needs a family', { text: 'Name one that has "every". To see them', command }]
     },
     'bundle-file': () => [

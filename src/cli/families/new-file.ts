@@ -152,7 +152,7 @@ const formatFile = (
     commented(`  admin: ${yamlOf(admin)}`, 'HSM admin who makes the change'),
     commented('  admin-password: prompt', 'or env:NAME, file:PATH, secretsmanager:ID'),
     '  new-password: generate',
-    commented('  every: 90d', 'for rotate start --due and families list'),
+    commented('  every: 90d', 'for rotate start --due and check'),
     ...AWS_KEYS.filter((key) => settings[key] !== undefined).map(
       (key) => `  ${key}: ${yamlOf(settings[key])}`,
     ),

@@ -78,6 +78,6 @@ export default class ClustersVerify extends FamilyCommand {
   async #namesFamily(word: string): Promise<boolean> {
     if (readClusterRef(word) === null) return FAMILY_NAME.test(word)
     const file = await this.readFamilies().catch(() => null)
-    return file?.families.some(({ settings }) => settings.name === word) ?? false
+    return file?.families.some(({ name }) => name === word) ?? false
   }
 }

@@ -11,18 +11,26 @@ type KeyPath = readonly PropertyKey[]
 type Mistake = FileMistake<{ problem: Problem }>
 type LineOf = (keys: KeyPath) => number
 
+/** A mistake, with the keys that lead to it. */
+interface Found {
+  readonly keys: KeyPath
+  readonly mistake: Mistake
+}
+
 /** One family as the file has it, with the file's defaults. */
 export interface FamilyText {
   readonly name: string
   readonly line: number
+  /** If there are `mistakes`, it may have any keys and values. */
   readonly text: SettingsText
   /** The file's defaults, also those that the family overrides. */
   readonly defaults: SettingsText
+  readonly mistakes: readonly Mistake[]
 }
 
 /**
  * Checks the text of `lockstep.yaml`, and names every mistake with its line.
- * @throws {LockstepError} `BAD_FAMILIES`
+ * @throws {LockstepError} `BAD_FAMILIES` if a mistake isn't confined to one family
  */
 export const parseFamiliesFile = (path: string, text: string): readonly FamilyText[] => {
   const refuse = (mistakes: readonly Mistake[]) =>
@@ -38,22 +46,44 @@ export const parseFamiliesFile = (path: string, text: string): readonly FamilyTe
 
   const lineOf: LineOf = (keys) => lineAt(offsetOf(document, keys))
   const content = document.toJS() ?? {}
-  const { error } = familiesSchema().safeParse(content, { reportInput: true })
-  const mistakes = [
-    ...(error?.issues.flatMap((issue) => mistakesOf(issue, lineOf)) ?? []),
-    ...sectionsOf(content).flatMap(([keys, section]) => wrongValues(keys, section, lineOf)),
-  ]
-  // An unknown key may be why another one is missing.
-  const isMissing = ({ kind }: Mistake) => Number(kind === 'missing')
-  mistakes.sort((a, b) => isMissing(a) - isMissing(b) || a.line - b.line)
-  if (mistakes.length > 0) throw refuse(mistakes)
-
-  return Object.entries<SettingsText>(content.families).map(([name, own]) => ({
+  const found = findMistakes(content, lineOf)
+  if (found.some(({ keys }) => familyAt(document, keys) === null)) {
+    throw refuse(found.map(({ mistake }) => mistake))
+  }
+  const families = Object.entries<SettingsText>(content.families)
+  if (families.length === 0) {
+    throw refuse([{ kind: 'empty', line: lineOf(['families']), key: 'families' }])
+  }
+  return families.map(([name, own]) => ({
     name,
     line: lineOf(['families', name]),
     text: { ...content.defaults, ...own },
     defaults: content.defaults ?? {},
+    mistakes: found.filter(({ keys }) => keys[1] === name).map(({ mistake }) => mistake),
   }))
+}
+
+const findMistakes = (content: object, lineOf: LineOf): readonly Found[] => {
+  const issues = familiesSchema().safeParse(content, { reportInput: true }).error?.issues ?? []
+  const ofShape = issues.flatMap((issue) =>
+    mistakesOf(issue, lineOf).map((mistake) => ({ keys: issue.path, mistake })),
+  )
+  const ofValues = sectionsOf(content).flatMap(([keys, section]) =>
+    wrongValues(keys, section, lineOf).map((mistake) => ({ keys, mistake })),
+  )
+  // An unknown key may be why another one is missing.
+  const isMissing = ({ mistake }: Found) => Number(mistake.kind === 'missing')
+  return [...ofShape, ...ofValues].sort(
+    (a, b) => isMissing(a) - isMissing(b) || a.mistake.line - b.mistake.line,
+  )
+}
+
+/** The family that these keys lead into, or null if they concern the whole file. */
+const familyAt = (document: Document, [top, name]: KeyPath): string | null => {
+  if (top !== 'families' || typeof name !== 'string') return null
+  // Otherwise a family would run without a setting that is indented too little, such as a hook.
+  const isStraySetting = isSettingKey(name) && !isMap(document.getIn([top, name], true))
+  return isStraySetting ? null : name
 }
 
 const findSyntaxError = (document: Document) => {

@@ -1,12 +1,13 @@
 import { dirname, resolve } from 'node:path'
 import { hasEndpointVariable } from '../../aws/endpoint.js'
 import { LockstepError } from '../../common/errors.js'
+import type { Problem } from '../../common/problems/problem.js'
 import { readText } from '../../host/files/decode-text.js'
 import { faultOf } from '../../host/files/file-error.js'
 import { readSettingsFile } from '../../host/files/settings-file.js'
 import { clusterIdsIn, PASSPHRASE_VARIABLE, secretVariablesOf } from '../members.js'
 import { parseSettings, type Settings, type SettingsText } from '../settings.js'
-import { parseFamiliesFile } from './parse-file.js'
+import { type FamilyText, parseFamiliesFile } from './parse-file.js'
 
 /** The file that is read unless another one is named. */
 export const FAMILIES_FILE = 'lockstep.yaml'
@@ -25,33 +26,82 @@ export interface FileOptions {
 /** The families of one file, in its order. */
 export interface FamiliesFile {
   readonly path: string
-  /** The settings include the file's defaults, and their paths are absolute. */
-  readonly families: readonly { readonly line: number; readonly settings: NamedSettings }[]
-  /** Every variable that the file names for a secret, also in a setting that is overridden. */
+  readonly families: readonly FamilyEntry[]
+  /**
+   * Every variable that the file names for a secret, also in a setting that is overridden, or in a
+   * family that has a mistake.
+   */
   readonly secretVariables: readonly string[]
 }
+
+/**
+ * A family of a file: its settings, or the mistakes that keep it from being used. The settings
+ * include the file's defaults, and their paths are absolute.
+ */
+export type FamilyEntry =
+  | { readonly name: string; readonly settings: NamedSettings; readonly problem: null }
+  | { readonly name: string; readonly settings: null; readonly problem: BadFamilies }
+
+type BadFamilies = Extract<Problem, { code: 'BAD_FAMILIES' }>
 
 /** The settings of a family in a file. */
 export type NamedSettings = Settings & { readonly name: string }
 
 /**
- * Reads and checks `lockstep.yaml`.
- * @throws {LockstepError} `FAMILIES_MISSING`, `FAMILIES_UNREADABLE`, `FAMILIES_UNTRUSTED`,
- *   `BAD_FAMILIES`
+ * Reads and checks `lockstep.yaml`. A mistake in one family is only that family's `problem`.
+ * @throws {LockstepError} `FAMILIES_MISSING`, `FAMILIES_UNREADABLE`, `FAMILIES_UNTRUSTED`; or
+ *   `BAD_FAMILIES` for a mistake that concerns all families, such as one in `defaults`
  */
 export const readFamilies = async (options: FileOptions = {}): Promise<FamiliesFile> => {
   const { file, env = process.env } = options
   const path = file ?? FAMILIES_FILE
   const folder = dirname(resolve(path))
   const written = parseFamiliesFile(path, await readFile(file))
-  const families = written.map(({ name, line, text }) => ({
-    line,
-    settings: { ...parseSettings(belowEnvironment(text, env), { folder }), name },
-  }))
-  const variables = written
-    .flatMap(({ text, defaults }) => [text, defaults])
-    .flatMap((text) => secretVariablesOf(parseSettings(text)))
-  return { path, families, secretVariables: [...new Set(variables)] }
+  const families: FamilyEntry[] = []
+  for (const { name, line, text, mistakes } of written) {
+    if (mistakes.length > 0) {
+      families.push({ name, settings: null, problem: { code: 'BAD_FAMILIES', path, mistakes } })
+      continue
+    }
+    const settings = { ...parseSettings(belowEnvironment(text, env), { folder }), name }
+    const overlap = findOverlap(settings, families)
+    if (overlap === null) {
+      families.push({ name, settings, problem: null })
+      continue
+    }
+    const mistake = { kind: 'overlap', line, family: name, ...overlap } as const
+    const problem = { code: 'BAD_FAMILIES', path, mistakes: [mistake] } as const
+    families.push({ name, settings: null, problem })
+  }
+  return { path, families, secretVariables: [...new Set(written.flatMap(variablesIn))] }
+}
+
+const variablesIn = ({ text, defaults, mistakes }: FamilyText): readonly string[] => [
+  ...secretVariablesOf(parseSettings(defaults)),
+  ...(mistakes.length === 0 ? secretVariablesOf(parseSettings(text)) : guessVariables(text)),
+]
+
+/** It looks below every key, since the key of a password may be the misspelled one. */
+const guessVariables = (text: object): readonly string[] =>
+  Object.values(text)
+    .flat()
+    .filter((value) => typeof value === 'string')
+    .map((value) => /(?:^|[=:])env:(\w+)/.exec(value)?.[1])
+    .filter((name) => name !== undefined)
+
+/**
+ * Two families that share a cluster must have the same clusters. They then differ in their users.
+ * The mistake is the later one's, so that adding a family can't stop one that works.
+ */
+const findOverlap = (settings: Settings, earlier: readonly FamilyEntry[]) => {
+  const own = clusterIdsIn(settings)
+  for (const other of earlier) {
+    const others = clusterIdsIn(other.settings ?? {})
+    const clusterId = own.find((id) => others.includes(id))
+    const areSame = own.every((id) => others.includes(id)) && others.every((id) => own.includes(id))
+    if (clusterId !== undefined && !areSame) return { other: other.name, clusterId }
+  }
+  return null
 }
 
 const readFile = async (file: string | undefined): Promise<string> => {
@@ -73,15 +123,24 @@ const belowEnvironment = (text: SettingsText, env: NodeJS.ProcessEnv): SettingsT
 })
 
 /**
- * Finds one family of a file.
+ * Finds one family of a file, which may have a mistake.
  * @throws {LockstepError} `UNKNOWN_FAMILY`
  */
-export const familyNamed = ({ path, families }: FamiliesFile, name: string): NamedSettings => {
-  const all = families.map(({ settings }) => settings)
-  const found = all.find((settings) => settings.name === name)
+export const entryNamed = ({ path, families }: FamiliesFile, name: string): FamilyEntry => {
+  const found = families.find((family) => family.name === name)
   if (found !== undefined) return found
-  const known = all.map((settings) => settings.name)
+  const known = families.map((family) => family.name)
   throw new LockstepError({ code: 'UNKNOWN_FAMILY', path, name, known })
+}
+
+/**
+ * Finds the settings of one family of a file.
+ * @throws {LockstepError} `UNKNOWN_FAMILY`, `BAD_FAMILIES`
+ */
+export const familyNamed = (file: FamiliesFile, name: string): NamedSettings => {
+  const { settings, problem } = entryNamed(file, name)
+  if (problem !== null) throw new LockstepError(problem)
+  return settings
 }
 
 /**
@@ -90,22 +149,3 @@ export const familyNamed = ({ path, families }: FamiliesFile, name: string): Nam
  */
 export const readFamily = async (name: string, options?: FileOptions): Promise<NamedSettings> =>
   familyNamed(await readFamilies(options), name)
-
-/**
- * Two families that share a cluster must have the same clusters. They then differ in their users.
- * @throws {LockstepError} `BAD_FAMILIES`
- */
-export const refuseOverlaps = ({ path, families }: FamiliesFile): void => {
-  for (const [index, { line, settings }] of families.entries()) {
-    const own = clusterIdsIn(settings)
-    for (const earlier of families.slice(0, index)) {
-      const others = clusterIdsIn(earlier.settings)
-      const shared = own.filter((id) => others.includes(id))
-      const [clusterId] = shared
-      if (clusterId === undefined || shared.length === Math.max(own.length, others.length)) continue
-      const names = { family: settings.name, other: earlier.settings.name }
-      const mistakes = [{ kind: 'overlap', line, clusterId, ...names }] as const
-      throw new LockstepError({ code: 'BAD_FAMILIES', path, mistakes })
-    }
-  }
-}

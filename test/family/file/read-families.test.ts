@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { beforeAll, expect, test } from '@jest/globals'
 import { explainError } from '../../../src/cli/advice/advise.js'
 import { formatJsonSchema } from '../../../src/cli/families/json-schema.js'
-import { readFamilies, readFamily, refuseOverlaps } from '../../../src/family/file/read-families.js'
+import { readFamilies, readFamily } from '../../../src/family/file/read-families.js'
 import { lineOf } from '../../helpers/command-line.js'
 import { operatorErrorOf, shownParts } from '../../helpers/errors.js'
 import { projectPath } from '../../helpers/lockstep.js'
@@ -25,7 +25,11 @@ const file = async (lines: readonly string[]): Promise<string> => {
   await writeFile(path, lines.join('\n'))
   return path
 }
-const check = async (path: string) => refuseOverlaps(await readFamilies({ file: path }))
+/** Throws the first mistake of the file, or of any of its families. */
+const check = async (path: string) => {
+  const { families } = await readFamilies({ file: path })
+  for (const { name } of families) await readFamily(name, { file: path })
+}
 const START = lineOf('rotate start', [], null)
 
 /** The error as `rotate start` reports it. */
@@ -188,4 +192,40 @@ test('two families may have the same clusters', async () => {
   await expect(
     check(await file([...FAMILY, '  batch:', `    source: ${SOURCE}`])),
   ).resolves.toBeUndefined()
+})
+
+test.each([
+  ['an unknown key', `source: ${CLONE}, adimn: admin`],
+  ['a wrong value', `source: ${CLONE}, user: nobody`],
+  ['no source', 'user: "CU:app"'],
+  ['some of the clusters of an earlier one', `source: ${SOURCE}, destination: ${CLONE}`],
+])('a family with %s stops no other', async (_, keys) => {
+  const path = await file([...FAMILY, `  ledger: {${keys}}`, `  batch: {source: ${SOURCE}}`])
+  expect((await readFamilies({ file: path })).families).toMatchObject([
+    { name: 'payments', problem: null },
+    { name: 'ledger', settings: null, problem: { code: 'BAD_FAMILIES', mistakes: [{ line: 5 }] } },
+    { name: 'batch', problem: null },
+  ])
+})
+
+test.each([
+  ['a mistake in the defaults', 'defaults: {every: soon}'],
+  ['a setting that is indented too little', '  before-change: ./drain'],
+])('%s stops all families', async (_, line) => {
+  const path = await file([...FAMILY, line])
+  await expect(readFamilies({ file: path })).rejects.toMatchObject({ code: 'BAD_FAMILIES' })
+})
+
+test('a file without a family is refused', async () => {
+  expect(await mistakesIn(['version: 1', 'families: {}'])).toBe('2: families is empty')
+})
+
+test('the variables of a family with a mistake count as secrets, also below a misspelled key', async () => {
+  const path = await file([
+    ...[...FAMILY, '  ledger:', '    admin-pasword: env:ADMIN'],
+    '    new-password: [oops, "CU:app=env:NEXT"]',
+    '    notify: webhook:env:HOOK_URL',
+  ])
+  const { secretVariables } = await readFamilies({ file: path })
+  expect(secretVariables).toEqual(expect.arrayContaining(['ADMIN', 'NEXT', 'HOOK_URL']))
 })
