@@ -1,9 +1,9 @@
-import { hash } from 'node:crypto'
 import { nextSteps } from '../../src/rotation/engine/next-steps.js'
 import { checkState, type Model } from './checks.js'
 import { compileWithout, type Rule } from './rules.js'
 import type { Scenario } from './scenarios.js'
-import { clone, initialState, type State } from './state.js'
+import { Seen } from './seen.js'
+import { clone, dropUnusedJournals, initialState, type State } from './state.js'
 import { finish, nextEvents, withoutFaults } from './world.js'
 
 interface Node {
@@ -32,19 +32,14 @@ export const explore = (scenario: Scenario, without?: Rule) => {
     violations.clear()
   }
 
-  // 48 bits of a hash, because the states themselves need too much memory.
-  const seen = new Set<number>()
-  const isNew = (state: State) => {
-    const { size } = seen
-    return seen.add(hash('sha1', JSON.stringify(state), 'buffer').readUIntBE(0, 6)).size > size
-  }
-
+  const seen = new Seen()
+  const finished = new Seen()
   const visit = (node: Node, state: State): Node[] => {
     node.state = null
     checkState(model, state)
     collect(node)
     const faultless = withoutFaults(state)
-    for (const machine of state.record && isNew(faultless) ? [0, 1] : []) {
+    for (const machine of state.record && finished.add(faultless) ? [0, 1] : []) {
       for (const command of ['resume', 'rollback'] as const)
         collect(node, finish(model, faultless, machine, command))
     }
@@ -54,7 +49,8 @@ export const explore = (scenario: Scenario, without?: Rule) => {
       const line = change(next)
       const successor = { state: next, label: label ?? String(line), parent: node }
       collect(successor)
-      return isNew(next) ? [successor] : []
+      dropUnusedJournals(next)
+      return seen.add(next) ? [successor] : []
     })
   }
 

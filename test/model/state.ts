@@ -153,8 +153,8 @@ export const keepPending = (
 export const clone = <T>(value: T): T => {
   if (typeof value !== 'object' || value === null) return value
   if (Array.isArray(value)) return value.map(clone) as T
-  const copy = {} as T
-  for (const key in value) copy[key] = clone(value[key])
+  const copy = { ...value }
+  for (const key in copy) if (typeof copy[key] === 'object') copy[key] = clone(copy[key])
   return copy
 }
 
@@ -201,4 +201,15 @@ export const initialState = (scenario: Scenario): State => {
 
 export const stop = (state: State, machine: number): void => {
   state.processes[machine] = null
+}
+
+/**
+ * Only a run that has begun and the owner's `status` read a journal. Without the others, states that
+ * differ only in their past are one.
+ */
+export const dropUnusedJournals = (state: State): void => {
+  for (const [machine, process] of state.processes.entries()) {
+    const hasBegun = process !== null && process.phase !== 'begin'
+    if (!hasBegun && !isOwner(state, machine)) state.journals[machine] = null
+  }
 }

@@ -8,6 +8,7 @@ import {
   keepPending,
   listed,
   type ModelRecord,
+  newProcess,
   type State,
   switches,
   up,
@@ -16,7 +17,11 @@ import {
 // How `start.ts` and `resume.ts` take ownership of the record. Both phases return false if the
 // process ends there.
 
-const versionOf = (state: State) => JSON.stringify([state.record, at(state.store, 0).pending])
+/** It names the owner from this machine's view, so that the machines can trade places. */
+const versionOf = ({ record, store }: State, machine: number) => {
+  const owner = [machine, 1 - machine].indexOf(record?.owner ?? -1)
+  return JSON.stringify([record && { ...record, owner }, at(store, 0).pending])
+}
 
 const newJournal = ({ scenario }: Model, record: ModelRecord, needsWrite: boolean): Journal => ({
   record,
@@ -52,7 +57,7 @@ export const begin = (model: Model, state: State, machine: number): boolean => {
   process.phase = 'own'
   process.listed = listed(state)
   process.session = up(state)
-  process.version = versionOf(state)
+  process.version = versionOf(state, machine)
   process.current = at(state.store, 0).current.id
 
   const unreachable = except(process.listed, process.session)
@@ -114,7 +119,7 @@ const beginResume = (model: Model, state: State, machine: number, skipped: numbe
 export const own = (model: Model, state: State, machine: number): boolean => {
   const process = at(state.processes, machine)
   const { record } = at(state.journals, machine)
-  if (versionOf(state) !== process.version) return false
+  if (versionOf(state, machine) !== process.version) return false
 
   if (process.command.startsWith('start')) {
     const isAsTested = at(state.store, 0).current.id === process.current
@@ -128,7 +133,9 @@ export const own = (model: Model, state: State, machine: number): boolean => {
   }
   if (record.alternate) state.spared = [...new Set([...state.spared, ...record.skipped])].sort()
   state.record = clone(record)
-  process.phase = 'work'
+  // How a run began no longer matters, and would only tell equal states apart.
+  const { listed, session } = process
+  state.processes[machine] = { ...newProcess(''), phase: 'work', listed, session }
   return true
 }
 

@@ -150,9 +150,9 @@ const onHsms = ({ scenario }: Model, state: State): ModelEvent[] => {
   return found
 }
 
-/** The same state when all faults are over and all processes are gone. */
+/** The same state when all faults are over and all processes are gone. It's no deep copy. */
 export const withoutFaults = (state: State): State => ({
-  ...clone(state),
+  ...state,
   faults: 0,
   commands: 0,
   keysAreShared: true,
