@@ -139,6 +139,14 @@ export const findClaims = async (
   return claims
 }
 
+/** Hides another process's claim, if this account may. That process sees it by `isVisible`. */
+export const removeClaim = (path: string, { file }: Claim): void => {
+  tryOrNull(() => {
+    using folder = HeldFolder.open(path)
+    unlinkSync(folder.pathOf(file))
+  })
+}
+
 const showClaim = async (path: string, file: string): Promise<SocketLock> => {
   const folder = HeldFolder.open(path)
   const server = createServer((socket) => socket.destroy()).unref()

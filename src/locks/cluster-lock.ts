@@ -16,10 +16,17 @@ export interface HeldLock {
 /** One run for each cluster at a time. */
 export interface ClusterLocks {
   /**
-   * Locks all clusters or none.
-   * @throws {LockstepError} `LOCKED`, which names the holder
+   * Locks all clusters or none. It waits for a check that has one of them, and takes the lock from
+   * a check that keeps it for a minute.
+   * @throws {LockstepError} `LOCKED`, which names the holder; `INTERRUPTED`
    */
   acquire(clusterIds: readonly ClusterId[], rotationId: RotationId | null): Promise<HeldLock>
+  /**
+   * Locks all clusters or none for the logins of a check, and waits for other checks. Since the
+   * lock can be taken away, call `assertHeld` before a login, and before believing a refusal.
+   * @throws {LockstepError} `LOCKED`, at once if a run has a cluster or waits for it; `INTERRUPTED`
+   */
+  acquireForCheck(clusterIds: readonly ClusterId[]): Promise<HeldLock>
 }
 
 /** This host's lock. Its process runs, and only that process can end it. */
@@ -47,23 +54,30 @@ export type FoundLock = FoundOnHost | FoundInTable
 
 export interface LockFinder {
   /**
-   * The locks of one rotation, or all. A damaged one may be any rotation's.
+   * The locks of one rotation, or all but those of checks. A damaged one may be any rotation's.
    * @param clusterIds the items to read in a lock table, where an account may have no access to
    *   others
    */
   find(rotationId?: RotationId, clusterIds?: readonly ClusterId[]): Promise<readonly FoundLock[]>
 }
 
+/** Runs `work`, and releases the lock if that throws. */
+export const releaseOnError = async <T>(lock: HeldLock, work: () => Promise<T>): Promise<T> => {
+  try {
+    return await work()
+  } catch (error) {
+    await lock.release()
+    throw error
+  }
+}
+
 type Locks = ClusterLocks & LockFinder
 
 /** Requires both locks, and takes the local one first. */
-export const locksTogether = (local: Locks, shared: Locks): Locks => ({
-  async acquire(clusterIds, rotationId) {
-    const first = await local.acquire(clusterIds, rotationId)
-    const second = await shared.acquire(clusterIds, rotationId).catch(async (error: unknown) => {
-      await first.release()
-      throw error
-    })
+export const locksTogether = (local: Locks, shared: Locks): Locks => {
+  const takeBoth = async (take: (locks: Locks) => Promise<HeldLock>): Promise<HeldLock> => {
+    const first = await take(local)
+    const second = await releaseOnError(first, () => take(shared))
     return {
       async assertHeld() {
         await first.assertHeld()
@@ -74,8 +88,12 @@ export const locksTogether = (local: Locks, shared: Locks): Locks => ({
         await first.release()
       },
     }
-  },
-  async find(rotationId, clusterIds) {
-    return [...(await local.find(rotationId)), ...(await shared.find(rotationId, clusterIds))]
-  },
-})
+  }
+  return {
+    acquire: (clusterIds, rotationId) => takeBoth((locks) => locks.acquire(clusterIds, rotationId)),
+    acquireForCheck: (clusterIds) => takeBoth((locks) => locks.acquireForCheck(clusterIds)),
+    async find(rotationId, clusterIds) {
+      return [...(await local.find(rotationId)), ...(await shared.find(rotationId, clusterIds))]
+    },
+  }
+}

@@ -16,6 +16,8 @@ export class Machine {
   journals = plainJournals()
   failedLogins = memoryFailedLogins()
   lockHolder: Process | null = null
+  /** The check that has this machine's lock. */
+  checker: Process | null = null
 
   constructor(
     private readonly world: World,

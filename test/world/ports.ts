@@ -2,11 +2,10 @@ import { type Approvals, NotApproved, type Subject } from '../../src/approvals/a
 import type { Inventory, Listing } from '../../src/clusters/cluster.js'
 import { LockstepError } from '../../src/common/errors.js'
 import type { UserKey } from '../../src/common/hsm-user.js'
-import type { ClusterId } from '../../src/common/ids.js'
-import type { ClusterLocks } from '../../src/locks/cluster-lock.js'
 import type { RotationPorts } from '../../src/rotation/engine/ports.js'
 import type { Journals } from '../../src/rotation/journal/journal.js'
 import type { Store } from '../../src/store/store.js'
+import { locksOf } from './locks.js'
 import { nameOf, secretOf } from './passwords.js'
 import { fails, never, type Process } from './process.js'
 import { RESPONSE_TIMEOUT_MS, Session } from './session.js'
@@ -122,33 +121,6 @@ const journalsOf = (process: Process, journals: Journals): Journals => ({
               fail,
             ),
       close: async () => void process.resources.delete(journal),
-    }
-  },
-})
-
-const HOLDER = {
-  rotationId: null,
-  user: 'ops',
-  host: 'other',
-  pid: 1,
-  since: '2026-03-01T03:15:00Z',
-}
-
-/** The lock of one machine, on all clusters. */
-const locksOf = (process: Process): ClusterLocks => ({
-  acquire: async ([clusterId = '' as ClusterId]) => {
-    const { machine } = process
-    await process.call('lock.acquire', {}, () => {})
-    if (machine.lockHolder !== null)
-      throw new LockstepError({ code: 'LOCKED', reason: 'on-host', clusterId, holder: HOLDER })
-    machine.lockHolder = process
-    const release = () => {
-      if (process.resources.delete(machine)) machine.lockHolder = null
-    }
-    process.resources.set(machine, release)
-    return {
-      assertHeld: () => process.call('lock.check', {}, () => {}),
-      release: async () => release(),
     }
   },
 })

@@ -30,6 +30,10 @@ export const LOCKS_ROWS: Rows<LocksProblem> = {
       'Find out who can write the lock table.',
       withoutTable('Until then', situation),
     ],
+    'by-checks': ({ clusterIds }) => [
+      `other checks keep taking the lock of ${formatList(clusterIds)}`,
+      'Check again later, and run fewer checks of these clusters at once.',
+    ],
   }),
   LOCK_LOST: locked('The run has lost the lock of a cluster', {
     removed: ({ folder }) => [`this run's lock was removed from ${folder}`, CHECK_OTHER_HOSTS],
@@ -97,6 +101,8 @@ export const LOCKS_ROWS: Rows<LocksProblem> = {
 export const LOCKS_NOTICES: Notices<LocksNotice> = {
   LEASE_EXPIRED: ({ host, clusterId, waitMs }) =>
     `The lease of ${host} on ${clusterId} has expired. Waiting ${Math.ceil(waitMs / 1000)} s in case it's renewed.`,
+  CHECK_HAS_LOCK: ({ clusterId, waitMs }) =>
+    `A check is using ${clusterId}. Waiting up to ${waitMs / 1000} s for it.`,
 }
 
 const inUse = (clusterId: ClusterId, { rotationId, user, host, pid, since }: LockHolder): Words => [

@@ -39,6 +39,7 @@ export type LocksProblem =
       items: TableItems
     }
   | { code: 'LOCKED'; reason: 'keeps-changing'; clusterId: ClusterId; table: string }
+  | { code: 'LOCKED'; reason: 'by-checks'; clusterIds: readonly ClusterId[] }
   | { code: 'LOCK_LOST'; reason: 'removed'; folder: string }
   | { code: 'LOCK_LOST'; reason: 'taken-over'; clusterId: ClusterId }
   | { code: 'LOCK_LOST'; reason: 'not-renewed'; table: string; failure: LockTableProblem | null }
@@ -54,9 +55,6 @@ export type LocksProblem =
   | { code: 'FAILED_LOGINS_UNREADABLE'; path: string; fault: FileFault | null }
 
 /** The notices of locks. */
-export type LocksNotice = {
-  code: 'LEASE_EXPIRED'
-  host: string
-  clusterId: ClusterId
-  waitMs: number
-}
+export type LocksNotice =
+  | { code: 'LEASE_EXPIRED'; host: string; clusterId: ClusterId; waitMs: number }
+  | { code: 'CHECK_HAS_LOCK'; clusterId: ClusterId; waitMs: number }

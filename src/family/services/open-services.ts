@@ -24,7 +24,7 @@ import {
 } from '../../host/folders.js'
 import { operatorName } from '../../host/system-user.js'
 import { openClient, responseTimeoutMs } from '../../hsm/open-client.js'
-import { locksTogether } from '../../locks/cluster-lock.js'
+import { type ClusterLocks, type LockFinder, locksTogether } from '../../locks/cluster-lock.js'
 import { LockTable } from '../../locks/dynamodb/lock-table.js'
 import { sharedFailures } from '../../locks/dynamodb/shared-failures.js'
 import { leaseTimes, sharedLocks } from '../../locks/dynamodb/shared-locks.js'
@@ -64,7 +64,7 @@ export class OpenServices implements Services {
   readonly uuid = randomUUID
   readonly generatePassword = generatePassword
   readonly journals = journalDirectory()
-  readonly hostLocks = machineLocks(locksFolder())
+  readonly hostLocks: ClusterLocks & LockFinder
   readonly aws: AwsContext
   readonly secretSources: SecretSources
   readonly #table: LockTable | null
@@ -88,6 +88,7 @@ export class OpenServices implements Services {
     const ask: Host['askSecret'] =
       askSecret && ((purpose) => unlessAborted(host.signal, () => askSecret(purpose)))
     this.secretSources = { aws: this.aws, env: host.env ?? process.env, ask, notify }
+    this.hostLocks = machineLocks(locksFolder(), { signal: host.signal, notify })
     this.#table = settings.lock ? new LockTable(this.aws, settings.lock) : null
   }
 
@@ -178,7 +179,8 @@ export class OpenServices implements Services {
   #locksFor(timeoutMs: number) {
     if (this.#table === null) return this.hostLocks
     const times = leaseTimes(timeoutMs)
-    const shared = sharedLocks({ table: this.#table, times, notify: this.notify })
+    const { signal } = this.host
+    const shared = sharedLocks({ table: this.#table, times, signal, notify: this.notify })
     return locksTogether(this.hostLocks, shared)
   }
 

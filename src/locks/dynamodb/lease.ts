@@ -1,24 +1,9 @@
-import { setTimeout as sleep } from 'node:timers/promises'
 import { LockstepError } from '../../common/errors.js'
 import type { ClusterId } from '../../common/ids.js'
 import type { LockTableProblem } from '../../common/problems/locks.js'
 import type { HeldLock } from '../cluster-lock.js'
+import type { LeaseClock } from '../lease-clock.js'
 import type { LockTable } from './lock-table.js'
-
-/** In milliseconds. A lease uses both clocks, because each can miss time that has passed. */
-export interface LeaseClock {
-  /** Advances while the host sleeps, but may be set back. */
-  wall(): number
-  /** Never goes back, but stops while the host sleeps. */
-  steady(): number
-  sleep(ms: number): Promise<void>
-}
-
-export const systemClock: LeaseClock = {
-  wall: () => Date.now(),
-  steady: () => performance.now(),
-  sleep: (ms) => sleep(ms),
-}
 
 export interface LeaseTimes {
   /** The response timeout. A command starts only if the lease outlasts it. */

@@ -32,6 +32,8 @@ export interface LockItem {
   readonly renewals: number
   /** Milliseconds since 1970, by the holder's clock. */
   readonly leaseUntil: number
+  /** The lease of a check. Its values are only compared, so any will do. */
+  readonly check: { readonly id: AttributeValue; readonly renewal: string } | null
   /** The counts by `failureKey`, and the JSON that has them. Null if no login was ever counted. */
   readonly failedLogins: {
     readonly text: string
@@ -97,5 +99,7 @@ export const parseItem = (clusterId: ClusterId, raw: RawItem): LockItem | Damage
   const { holder = null, fence = 0, renewals = 0, leaseUntil = 0, failedLogins } = data
   const counted =
     failedLogins === undefined ? null : { text: failedLogins.text, counts: failedLogins.value }
-  return { clusterId, holder, fence, renewals, leaseUntil, failedLogins: counted }
+  const { checkId: id, checkRenewal = null } = raw
+  const check = id === undefined ? null : { id, renewal: JSON.stringify(checkRenewal) }
+  return { clusterId, holder, fence, renewals, leaseUntil, check, failedLogins: counted }
 }

@@ -1,3 +1,4 @@
+import { randomUUID } from 'node:crypto'
 import {
   type AttributeValue,
   DynamoDBClient,
@@ -119,6 +120,41 @@ export class LockTable {
         values,
       })) !== null
     )
+  }
+
+  /**
+   * Gives a check its lease, if no other check has one, and no run has taken or renewed the lock
+   * since `seen`. Returns false otherwise.
+   */
+  async takeForCheck(clusterId: ClusterId, id: string, seen: LockItem | null): Promise<boolean> {
+    const left = seen?.holder && {
+      ':fence': number(seen.fence),
+      ':renewals': number(seen.renewals),
+    }
+    const noRun = left ? 'fence = :fence AND renewals = :renewals' : 'attribute_not_exists(holder)'
+    const item = await this.#update(clusterId, {
+      set: 'SET checkId = :id',
+      // The request is sent again if its response is lost.
+      condition: `(attribute_not_exists(checkId) OR checkId = :id) AND ${noRun}`,
+      values: { ':id': { S: id }, ...left },
+    })
+    return item !== null
+  }
+
+  /** Returns false if the check has lost its lease. */
+  async renewCheck(clusterId: ClusterId, id: string): Promise<boolean> {
+    const item = await this.#update(clusterId, {
+      set: 'SET checkRenewal = :renewal',
+      condition: 'checkId = :id',
+      values: { ':id': { S: id }, ':renewal': { S: randomUUID() } },
+    })
+    return item !== null
+  }
+
+  /** Removes a check's lease, unless another check has it by now. */
+  async freeCheck(clusterId: ClusterId, id: AttributeValue): Promise<void> {
+    const set = 'REMOVE checkId, checkRenewal'
+    await this.#update(clusterId, { set, condition: 'checkId = :id', values: { ':id': id } })
   }
 
   /** Works without the cluster's lock. Returns false if the text isn't `seen` anymore. */

@@ -2,21 +2,25 @@ import { randomUUID } from 'node:crypto'
 import { readlinkSync } from 'node:fs'
 import { LockstepError, tryOrNull } from '../../common/errors.js'
 import type { ClusterId } from '../../common/ids.js'
-import type { Notify } from '../../common/problems/problem.js'
 import { plainName } from '../../common/text.js'
 import { isGone, ownIdentity } from '../../host/process-identity.js'
 import { systemUser } from '../../host/system-user.js'
-import type { ClusterLocks, FoundLock, LockFinder } from '../cluster-lock.js'
-import { Lease, type LeaseClock, type LeaseTimes, systemClock } from './lease.js'
+import { queueForCheck, type Waiting, waitForChecks } from '../check-queue.js'
+import {
+  type ClusterLocks,
+  type FoundLock,
+  type LockFinder,
+  releaseOnError,
+} from '../cluster-lock.js'
+import { systemClock } from '../lease-clock.js'
+import { checksIn, takeCheckLease } from './check-lease.js'
+import { Lease, type LeaseTimes } from './lease.js'
 import type { DamagedItem, LockItem, SharedHolder } from './lock-item.js'
 import type { LockTable } from './lock-table.js'
 
-export interface SharedLocksParts {
+export interface SharedLocksParts extends Waiting {
   readonly table: LockTable
   readonly times: LeaseTimes
-  /** Called before a wait. */
-  readonly notify?: Notify
-  readonly clock?: LeaseClock
   /** By default, this process. */
   readonly self?: Self
 }
@@ -44,27 +48,37 @@ export const sharedLocks = (parts: SharedLocksParts): ClusterLocks & LockFinder 
   /** One process holds the leases of all its clusters, so one wait is enough. */
   const silentClaims = new Set<string>()
 
+  const readItem = async (clusterId: ClusterId, all: ClusterId[]): Promise<LockItem | null> => {
+    const item = await table.inspect(clusterId)
+    if (item !== null && 'damaged' in item) throw await table.damagedError(item, all)
+    return item
+  }
+
+  const readItems = (all: ClusterId[]) => Promise.all(all.map((one) => readItem(one, all)))
+
+  const lockedError = async (item: LockItem, holder: SharedHolder, all: ClusterId[]) => {
+    const { rotationId, user, host, pid, since } = holder
+    return new LockstepError({
+      code: 'LOCKED',
+      reason: 'in-table',
+      clusterId: item.clusterId,
+      holder: { rotationId, user, host, pid, since },
+      leaseUntil: new Date(item.leaseUntil).toISOString(),
+      items: await table.itemsOf(all),
+    })
+  }
+
   /** Returns the fencing token, or null if another process has changed the item meanwhile. */
   const tryToTake = async (
     clusterId: ClusterId,
     holder: SharedHolder,
     all: ClusterId[],
   ): Promise<number | null> => {
-    const item = await table.inspect(clusterId)
-    if (item !== null && 'damaged' in item) throw await table.damagedError(item, all)
+    const item = await readItem(clusterId, all)
     // This process took it, but the response was lost.
     if (item?.holder?.claim === holder.claim) return item.fence
-    if (item?.holder && !(await isDead(item, item.holder))) {
-      const { rotationId, user, host, pid, since } = item.holder
-      throw new LockstepError({
-        code: 'LOCKED',
-        reason: 'in-table',
-        clusterId,
-        holder: { rotationId, user, host, pid, since },
-        leaseUntil: new Date(item.leaseUntil).toISOString(),
-        items: await table.itemsOf(all),
-      })
-    }
+    if (item?.holder && !(await isDead(item, item.holder)))
+      throw await lockedError(item, item.holder, all)
     return table.take(clusterId, holder, clock.wall() + times.leaseMs, item?.holder ? item : null)
   }
 
@@ -117,6 +131,17 @@ export const sharedLocks = (parts: SharedLocksParts): ClusterLocks & LockFinder 
     return silentClaims.has(holder.claim)
   }
 
+  const tryForCheck = async (all: ClusterId[]) => {
+    const items = await readItems(all)
+    for (const item of items) {
+      // An expired lease isn't watched first: if its run goes on, the store has its record.
+      if (item?.holder && lockOf(item)?.process === 'runs')
+        throw await lockedError(item, item.holder, all)
+    }
+    const others = checksIn(table, items)
+    return others.length > 0 ? others : ((await takeCheckLease(table, all, items)) ?? [])
+  }
+
   return {
     async acquire(clusterIds, rotationId) {
       const since = { wall: clock.wall(), steady: clock.steady() }
@@ -128,8 +153,8 @@ export const sharedLocks = (parts: SharedLocksParts): ClusterLocks & LockFinder 
         heartbeatMs: times.heartbeatMs,
       }
       const fences = new Map<ClusterId, number>()
+      const all = [...new Set(clusterIds)].sort()
       try {
-        const all = [...new Set(clusterIds)].sort()
         for (const clusterId of all) fences.set(clusterId, await take(clusterId, holder, all))
       } catch (error) {
         await Promise.allSettled(
@@ -137,7 +162,15 @@ export const sharedLocks = (parts: SharedLocksParts): ClusterLocks & LockFinder 
         )
         throw error
       }
-      return new Lease(table, times, clock, fences, since)
+      const lease = new Lease(table, times, clock, fences, since)
+      const look = async () => checksIn(table, await readItems(all))
+      await releaseOnError(lease, () => waitForChecks(look, parts))
+      return lease
+    },
+
+    acquireForCheck(clusterIds) {
+      const all = [...new Set(clusterIds)].sort()
+      return queueForCheck(() => tryForCheck(all), all, parts)
     },
 
     async find(rotationId, clusterIds = []) {

@@ -1,0 +1,16 @@
+import { setTimeout as sleep } from 'node:timers/promises'
+
+/** In milliseconds. A lease uses both clocks, because each can miss time that has passed. */
+export interface LeaseClock {
+  /** Advances while the host sleeps, but may be set back. */
+  wall(): number
+  /** Never goes back, but stops while the host sleeps. */
+  steady(): number
+  sleep(ms: number): Promise<void>
+}
+
+export const systemClock: LeaseClock = {
+  wall: () => Date.now(),
+  steady: () => performance.now(),
+  sleep: (ms) => sleep(ms),
+}
