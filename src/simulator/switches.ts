@@ -25,6 +25,8 @@ export const SWITCHES = {
   // AWS
   posesAsAws: z.boolean().default(false),
   secretVersionsOverQuota: z.enum(['keep', 'refuse']).default('keep'),
+  replicasHaveUnlabeled: z.boolean().default(false),
+  quickLabelMoveMs: milliseconds.default(10_000),
 
   // Both utilities
   errorTexts: z.enum(['known', 'nonsense']).default('known'),

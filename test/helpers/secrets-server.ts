@@ -2,10 +2,12 @@ import { createServer, type IncomingMessage } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { json } from 'node:stream/consumers'
 import { SecretsManagerClient } from '@aws-sdk/client-secrets-manager'
+import * as z from 'zod'
 import { createAwsEndpoint } from '../../src/simulator/aws/endpoint.js'
 import { AwsFaults } from '../../src/simulator/aws/faults.js'
 import { Secrets } from '../../src/simulator/aws/secrets.js'
 import { Accounts } from '../../src/simulator/aws/sts-and-sns.js'
+import { SWITCHES } from '../../src/simulator/switches.js'
 
 /** A response body. With `__type`, it's an error. */
 export type Answer = Record<string, unknown>
@@ -22,6 +24,9 @@ export interface SecretsServer {
   /** The endpoint, and the credentials of its only account. */
   readonly env: Readonly<Record<string, string>>
   intercept: Interceptor | null
+  /** For the faults of replicas and reads. */
+  readonly secrets: Secrets
+  readonly faults: AwsFaults
   client(region?: string): SecretsManagerClient
   stop(): Promise<void>
 }
@@ -29,13 +34,16 @@ export interface SecretsServer {
 export const REGION = 'eu-west-1'
 const KEY = 'AKIATESTTESTTESTTEST'
 
-export const startSecretsServer = async (): Promise<SecretsServer> => {
+/** @param now the clock by which replicas lag and reads are stale */
+export const startSecretsServer = async (now = Date.now): Promise<SecretsServer> => {
+  const secrets = new Secrets(z.object(SWITCHES).parse({}), now)
+  const faults = new AwsFaults()
   const simulator = createAwsEndpoint({
     clusters: () => [],
     backups: () => [],
     accounts: new Accounts([{ account: '111122223333', accessKeyId: KEY }]),
-    awsFaults: new AwsFaults(),
-    secrets: new Secrets(),
+    awsFaults: faults,
+    secrets,
     messages: [],
     posesAsAws: false,
   })
@@ -76,6 +84,8 @@ export const startSecretsServer = async (): Promise<SecretsServer> => {
       AWS_SECRET_ACCESS_KEY: 'simulated',
     },
     intercept: null,
+    secrets,
+    faults,
     client: (region = REGION) =>
       new SecretsManagerClient({ region, endpoint: url, credentials, maxAttempts: 1 }),
     stop: async () => {

@@ -51,6 +51,12 @@ export const requestToken = (call: AwsCall): string => {
   return token
 }
 
-/** Each is a Region's name, or an object with the key `Region`. */
-export const regionsIn = ({ input }: AwsCall, key: string): readonly string[] =>
-  [input[key] ?? []].flat().map((item) => String((item as { Region?: unknown }).Region ?? item))
+export const regionsToRemove = ({ input }: AwsCall): readonly string[] =>
+  [input['RemoveReplicaRegions'] ?? []].flat().map(String)
+
+/** A replica gets AWS's own key unless the call names one. */
+export const replicasToAdd = ({ input }: AwsCall) =>
+  [input['AddReplicaRegions'] ?? []].flat().map((item) => {
+    const { Region, KmsKeyId = 'alias/aws/secretsmanager' } = item as Record<string, unknown>
+    return { region: String(Region), kmsKeyId: String(KmsKeyId) }
+  })

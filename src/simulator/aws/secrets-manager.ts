@@ -10,7 +10,8 @@ import {
 import type { Secret, Secrets } from './secrets.js'
 import {
   optional,
-  regionsIn,
+  regionsToRemove,
+  replicasToAdd,
   requestToken,
   required,
   validationError,
@@ -46,7 +47,7 @@ export const SECRETS_MANAGER: Readonly<Record<string, Operation>> = {
 
   DescribeSecret: (state, call) => {
     const secret = named(state, call)
-    const { labelsByVersion } = secret.versions
+    const { labelsByVersion } = state.secrets.visible(secret)
     const VersionIdsToStages = Object.keys(labelsByVersion).length > 0 ? labelsByVersion : undefined
     return { ...detailsOf(secret), VersionIdsToStages, ReplicationStatus: replicationOf(secret) }
   },
@@ -57,7 +58,7 @@ export const SECRETS_MANAGER: Readonly<Record<string, Operation>> = {
 
   ListSecretVersionIds: (state, call) => {
     const secret = named(state, call)
-    const { all, labelsByVersion } = secret.versions
+    const { all, labelsByVersion } = state.secrets.visible(secret)
     const Versions = all
       .filter(({ versionId }) => call.input['IncludeDeprecated'] || labelsByVersion[versionId])
       .map(({ versionId: id, createdAt }) => ({
@@ -70,11 +71,12 @@ export const SECRETS_MANAGER: Readonly<Record<string, Operation>> = {
 
   GetSecretValue: (state, call) => {
     const secret = readable(state, call)
-    const { value, versionId, createdAt } = secret.versions.get(
+    const versions = state.secrets.visible(secret)
+    const { value, versionId, createdAt } = versions.get(
       optional(call, 'VersionId'),
       optional(call, 'VersionStage'),
     )
-    return { ...versionOf(secret, versionId), ...value, CreatedDate: createdAt }
+    return { ...versionOf(secret, versionId, versions), ...value, CreatedDate: createdAt }
   },
 
   PutSecretValue: (state, call) => {
@@ -88,7 +90,8 @@ export const SECRETS_MANAGER: Readonly<Record<string, Operation>> = {
   UpdateSecretVersionStage: (state, call) => {
     const secret = writable(state, call)
     const [from, to] = [optional(call, 'RemoveFromVersionId'), optional(call, 'MoveToVersionId')]
-    secret.versions.move(required(call, 'VersionStage'), from, to)
+    const label = required(call, 'VersionStage')
+    state.secrets.write(secret, 'move', (versions) => versions.move(label, from, to))
     return namesOf(secret)
   },
 
@@ -138,8 +141,8 @@ export const SECRETS_MANAGER: Readonly<Record<string, Operation>> = {
 
   RemoveRegionsFromReplication: (state, call) => {
     const secret = writable(state, call)
-    for (const region of regionsIn(call, 'RemoveReplicaRegions')) {
-      state.secrets.remove(secret.replicas.get(region))
+    for (const region of regionsToRemove(call)) {
+      state.secrets.remove(secret.replicas.get(region)?.secret)
       secret.replicas.delete(region)
     }
     return { ARN: secret.arn, ReplicationStatus: replicationOf(secret) }
@@ -181,7 +184,8 @@ const put = (
   labels: readonly string[],
 ): string => {
   const versionId = requestToken(call)
-  secret.versions.put({ versionId, value, createdAt: now(state) }, labels)
+  const version = { versionId, value, createdAt: now(state) }
+  state.secrets.write(secret, 'put', (versions) => versions.put(version, labels))
   return versionId
 }
 
@@ -195,17 +199,17 @@ const update = (state: State, call: AwsCall, secret: Secret, value: Value | null
 
 const replicate = ({ secrets }: State, call: AwsCall, secret: Secret) => {
   const overwrites = call.input['ForceOverwriteReplicaSecret'] === true
-  for (const region of regionsIn(call, 'AddReplicaRegions'))
-    secrets.replicate(secret, region, overwrites)
+  for (const { region, kmsKeyId } of replicasToAdd(call))
+    secrets.replicate(secret, region, kmsKeyId, overwrites)
   return replicationOf(secret)
 }
 
 const namesOf = ({ arn, name }: Secret) => ({ ARN: arn, Name: name })
 
-const versionOf = (secret: Secret, VersionId: string) => ({
+const versionOf = (secret: Secret, VersionId: string, versions = secret.versions) => ({
   ...namesOf(secret),
   VersionId,
-  VersionStages: secret.versions.labelsByVersion[VersionId] ?? [],
+  VersionStages: versions.labelsByVersion[VersionId] ?? [],
 })
 
 const detailsOf = (secret: Secret) => ({
@@ -217,9 +221,10 @@ const detailsOf = (secret: Secret) => ({
 })
 
 const replicationOf = ({ replicas }: Secret) => {
-  const all = [...replicas].map(([Region, replica]) => ({
+  const all = [...replicas].map(([Region, { kmsKeyId, replication }]) => ({
     Region,
-    Status: replica ? 'InSync' : 'Failed',
+    KmsKeyId: kmsKeyId,
+    Status: replication.status,
   }))
   return all.length > 0 ? all : undefined
 }

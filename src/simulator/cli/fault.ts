@@ -15,6 +15,7 @@ const SCOPE_FLAGS = {
   hsm: ['hsm', 'cluster', 'region'],
   cluster: ['cluster', 'region'],
   aws: ['region'],
+  secrets: ['region'],
 }
 const SEE_HELP = 'See all faults and their flags:\n  lockstep-sim fault --help'
 

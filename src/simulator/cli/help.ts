@@ -61,6 +61,9 @@ ${formatFaults('cluster')}
 AWS FAULTS (every Region, or choose with --region)
 ${formatFaults('aws')}
 
+SECRETS MANAGER FAULTS (every Region, or choose with --region)
+${formatFaults('secrets')}
+
 FLAGS
   --hsm, --cluster, --region   Can be repeated and combined
   --nth N                      Affect only the Nth matching call to each HSM

@@ -1,7 +1,7 @@
 import type { FaultFlag, FaultOptions } from './options.js'
 
 export interface FaultDefinition {
-  readonly target: 'hsm' | 'cluster' | 'aws'
+  readonly target: 'hsm' | 'cluster' | 'aws' | 'secrets'
   /**
    * Whether `--hsm`, `--cluster` or `--region` is required or not accepted. By default, they are
    * optional.
@@ -16,6 +16,7 @@ export interface FaultDefinition {
 const hsm = { target: 'hsm' } as const
 const cluster = { target: 'cluster', scope: 'required' } as const
 const aws = { target: 'aws' } as const
+const secrets = { target: 'secrets' } as const
 const CALL_FLAGS = ['operation', 'nth', 'user'] as const
 
 export const FAULTS = {
@@ -142,6 +143,19 @@ export const FAULTS = {
     ...aws,
     scope: 'global',
     summary: "Set AWS's clock ahead, in all Regions",
+    required: ['ms'],
+  },
+
+  'replica-lag': { ...secrets, summary: 'Delay what replicas get', required: ['ms'] },
+  'replica-failed': { ...secrets, summary: 'Fail the replicas; they keep serving what they have' },
+  'replica-stuck': {
+    ...secrets,
+    summary: 'Stop the replicas; AWS reports InProgress, or --state',
+    optional: ['state'],
+  },
+  'stale-reads': {
+    ...secrets,
+    summary: 'Hide each change of a secret from reads for a while',
     required: ['ms'],
   },
 } as const satisfies Record<string, FaultDefinition>

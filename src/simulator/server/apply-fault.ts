@@ -1,3 +1,4 @@
+import type { Secrets } from '../aws/secrets.js'
 import { SimulatorError, suggestNames } from '../errors.js'
 import { FAULTS, type FaultOf, type FaultReport, type FaultRequest } from '../faults/catalog.js'
 import { numberOption, parseUser } from '../faults/options.js'
@@ -16,7 +17,12 @@ export const applyFault = async (
   request: FaultRequest,
 ): Promise<FaultReport> => {
   const { kind, off } = request
-  const apply = { hsm: applyToHsms, cluster: applyToClusters, aws: applyToAws }[FAULTS[kind].target]
+  const apply = {
+    hsm: applyToHsms,
+    cluster: applyToClusters,
+    aws: applyToAws,
+    secrets: applyToSecrets,
+  }[FAULTS[kind].target]
   const affected = await apply(simulator, request)
   return { kind, off, hsms: affected.map(({ hsmId }) => hsmId) }
 }
@@ -59,6 +65,31 @@ const applyToAws: Apply = async ({ awsFaults, fleet }, { off, options, regions, 
   }
   return []
 }
+
+const applyToSecrets: Apply = async ({ secrets, fleet }, request) => {
+  const { regions } = request
+  checkNames('Region', regions, regionsOf(fleet.clusters))
+  for (const region of regions.length === 0 ? [null] : regions) applyIn(region, secrets, request)
+  return []
+}
+
+const applyIn = (region: string | null, secrets: Secrets, request: FaultRequest): void => {
+  const { kind, off, options } = request
+  const ms = numberOption(options, 'ms', 0) ?? 0
+  const status = kind === 'replica-failed' ? 'Failed' : (options.state ?? 'InProgress')
+  if (kind === 'replica-lag' || kind === 'stale-reads') {
+    secrets.setDelay(kind, region, off ? 0 : ms)
+  } else if (off) {
+    secrets.restartReplicas(region)
+  } else if (secrets.stopReplicas(region, status) === 0) {
+    throw noReplica(region)
+  }
+}
+
+const noReplica = (region: string | null): SimulatorError =>
+  new SimulatorError('REPLICA_NOT_FOUND', `no secret has a replica in ${region ?? 'any Region'}`, [
+    'Add one with aws secretsmanager replicate-secret-to-regions.',
+  ])
 
 const isEverywhere = ({ hsms, clusters, regions }: FaultRequest): boolean =>
   hsms.length + clusters.length + regions.length === 0

@@ -34,7 +34,7 @@ export class Simulator implements AwsState {
     private readonly factory: HsmFactory,
   ) {
     this.accounts = new Accounts(fleet.accounts)
-    this.secrets = new Secrets(fleet.switches.secretVersionsOverQuota)
+    this.secrets = new Secrets(fleet.switches)
     if (fleet.awsDelayMs > 0) {
       this.awsFaults.add({
         kind: 'aws-delay',

@@ -8,7 +8,10 @@ import {
   UpdateSecretVersionStageCommand,
 } from '@aws-sdk/client-secrets-manager'
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals'
+import * as z from 'zod'
 import { SecretVersions } from '../../../src/simulator/aws/secret-versions.js'
+import { Secrets } from '../../../src/simulator/aws/secrets.js'
+import { SWITCHES } from '../../../src/simulator/switches.js'
 import { type SecretsServer, startSecretsServer } from '../../helpers/secrets-server.js'
 
 const ID = 'hsm/payments'
@@ -172,4 +175,62 @@ test('beyond 100 versions, a secret deletes those without a label that are a day
   expect(() => put(100, 86_399)).toThrow('at most 100 versions')
   put(100, 86_400)
   expect(versions.all.map(({ versionId }) => versionId).slice(0, 2)).toEqual(['v0', 'v2'])
+})
+
+describe('a secret with a replica', () => {
+  const open = (switches = {}) => {
+    const clock = { now: 0 }
+    const secrets = new Secrets(z.object(SWITCHES).parse(switches), () => clock.now)
+    const primary = secrets.create({ account: '111122223333', region: 'us-east-1' }, ID)
+    secrets.replicate(primary, 'eu-west-1', 'alias/hsm', false)
+    const put = (versionId: string, label = 'AWSCURRENT') =>
+      secrets.write(primary, 'put', (versions) =>
+        versions.put({ versionId, value: { SecretString: '' }, createdAt: 0 }, [label]),
+      )
+    const move = (label: string, from: string | null, to: string) =>
+      secrets.write(primary, 'move', (versions) => versions.move(label, from, to))
+    const seenIn = (region: string) => secrets.visible(secrets.get({ ...primary, region }, ID))
+    const replica = () =>
+      `${seenIn('eu-west-1').holderOf('AWSCURRENT')} ${primary.replicas.get('eu-west-1')?.replication.status}`
+    put('one')
+    return { clock, secrets, put, move, seenIn, replica }
+  }
+
+  test('a replica that lags is in progress until the change arrives', () => {
+    const { clock, secrets, put, replica } = open()
+    secrets.setDelay('replica-lag', 'eu-west-1', 500)
+    put('two')
+    expect(replica()).toBe('one InProgress')
+    clock.now = 500
+    expect(replica()).toBe('two InSync')
+  })
+
+  test.each([
+    [{}, 'one InProgress'],
+    [{ quickLabelMoveMs: 0 }, 'two InSync'],
+  ])('with the switches %j, two quick moves leave a replica at "%s"', (switches, result) => {
+    const { clock, secrets, put, move, replica } = open(switches)
+    put('two', 'NEW')
+    secrets.setDelay('replica-lag', null, 500)
+    move('AWSPENDING', null, 'two')
+    move('AWSCURRENT', 'one', 'two')
+    clock.now = 3_600_000
+    expect(replica()).toBe(result)
+  })
+
+  test('a replica lacks the versions without a label', () => {
+    const { put, seenIn } = open()
+    put('two')
+    put('three')
+    expect(seenIn('eu-west-1').all.map(({ versionId }) => versionId)).toEqual(['two', 'three'])
+  })
+
+  test('a stale read returns the labels from before a change, for a while', () => {
+    const { clock, secrets, put, seenIn } = open()
+    secrets.setDelay('stale-reads', 'us-east-1', 500)
+    put('two')
+    expect(seenIn('us-east-1').holderOf('AWSCURRENT')).toBe('one')
+    clock.now = 500
+    expect(seenIn('us-east-1').holderOf('AWSCURRENT')).toBe('two')
+  })
 })
