@@ -32,6 +32,10 @@ export const accountOf = (arn: string | null | undefined): string | null =>
 export const arnIn = (region: string, arn: string): string =>
   arn.split(':').with(3, region).join(':')
 
+/** Names a secret's copy in another Region as the secret itself is named: by name or by ARN. */
+export const idIn = (region: string, id: string): string =>
+  id.startsWith('arn:') ? arnIn(region, id) : id
+
 /** What a problem keeps of an access. */
 export const callerIn = ({ profile, roleArn, region, endpointUrl }: AwsAccess): AwsCaller => ({
   profile,

@@ -1,7 +1,7 @@
 import { SecretsManagerClient } from '@aws-sdk/client-secrets-manager'
 import { StandardRetryStrategy } from '@smithy/core/retry'
 import type { RetryErrorInfo, StandardRetryToken } from '@smithy/types'
-import { parseResource } from './access.js'
+import { type AwsAccess, parseResource } from './access.js'
 import { clientOptions } from './client-options.js'
 import type { AwsContext } from './context.js'
 
@@ -34,7 +34,15 @@ class SecretsManagerRetries extends StandardRetryStrategy {
  */
 export const connectToSecret = async (aws: AwsContext, name: string, env = process.env) => {
   const resource = parseResource(name)
-  const access = await aws.accessTo(resource)
+  return { id: resource.id, ...(await connectTo(aws, await aws.accessTo(resource), env)) }
+}
+
+/** A client for Secrets Manager in one Region. */
+export const connectTo = async (
+  aws: AwsContext,
+  access: AwsAccess & { readonly region: string },
+  env = process.env,
+) => {
   const options = await clientOptions(aws.signIn, 'secrets_manager', access, {
     maxAttempts: THROTTLED_ATTEMPTS,
     timeouts: TIMEOUTS,
@@ -44,5 +52,5 @@ export const connectToSecret = async (aws: AwsContext, name: string, env = proce
     ...options,
     retryStrategy: new SecretsManagerRetries(),
   })
-  return { id: resource.id, client, ...access }
+  return { ...access, client }
 }

@@ -2,7 +2,7 @@ import type { Provider } from '../aws/provider.js'
 import type { UserKey } from '../common/hsm-user.js'
 import type { ClusterId, RotationId } from '../common/ids.js'
 import type { Problem } from '../common/problems/problem.js'
-import type { StoreNotice } from '../common/problems/store.js'
+import type { ReplicaRef, StoreNotice } from '../common/problems/store.js'
 import type { Secret } from '../common/secret.js'
 
 /** In Secrets Manager: AWSPENDING, AWSCURRENT and AWSPREVIOUS. */
@@ -83,9 +83,10 @@ export type Copy = Readonly<
       password: Secret | null
       /** What the primary says about it. It's null for the primary, or if that didn't answer. */
       replication: 'in-sync' | 'in-progress' | 'failed' | null
+      ref: ReplicaRef
     }
   /** With `failed`, the primary lists a replica that AWS couldn't create. */
-  | { kind: 'none'; replication: 'failed' | null }
+  | { kind: 'none'; replication: 'failed' | null; ref: ReplicaRef }
   | { kind: 'unreadable'; problem: Problem }
 >
 

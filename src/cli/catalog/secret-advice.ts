@@ -1,6 +1,7 @@
 import { arnIn } from '../../aws/access.js'
 import type { AwsFailure } from '../../common/problems/aws-failure.js'
 import type {
+  ReplicaRef,
   SecretError,
   SecretRef,
   StoreName,
@@ -31,6 +32,26 @@ export const unlabel = (
     ? onSecret(secret, text, remove)
     : onSecret(secret, `${text}. To see the labels`, 'describe-secret')
 }
+
+/** Advice to add a replica in a Region that has none. */
+export const addReplica = ({ secret, region, kmsKeyId }: ReplicaRef, text = 'Add one'): Advice => {
+  const key = kmsKeyId === null ? '' : `,KmsKeyId=${kmsKeyId}`
+  const add = `replicate-secret-to-regions --add-replica-regions Region=${region}${key}`
+  return onSecret(secret, text, add)
+}
+
+/**
+ * AWS's cure for a replica that has failed or is stuck. It deletes the copy, so it's never for one
+ * that was promoted. The new replica gets the same KMS key.
+ */
+export const replaceReplica = (replica: ReplicaRef): readonly [Advice, Advice] => [
+  onSecret(
+    replica.secret,
+    `Remove the replica. Until it's back, applications in ${replica.region} can't read it`,
+    `remove-regions-from-replication --remove-replica-regions ${replica.region}`,
+  ),
+  addReplica(replica, 'AWS deletes it within two minutes. Then add it again'),
+]
 
 /** Advice to use the same store in another Region. */
 export const storeIn = (text: string, region: string, { arn, suffix }: StoreName): Advice => ({

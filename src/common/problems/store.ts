@@ -16,6 +16,15 @@ export interface SecretRef {
   readonly access: AwsCaller & { readonly region: string }
 }
 
+/** The place of a secret's replica, which may not exist. */
+export interface ReplicaRef {
+  /** The primary. */
+  readonly secret: SecretRef
+  readonly region: string
+  /** Null for AWS's own key, or if there is no replica. */
+  readonly kmsKeyId: string | null
+}
+
 /** The setting of a store in Secrets Manager, in parts. */
 export interface StoreName {
   /** An ARN, which may contain `{user}`. */

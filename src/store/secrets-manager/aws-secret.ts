@@ -7,9 +7,11 @@ import {
   type SecretsManagerClient,
   UpdateSecretVersionStageCommand,
 } from '@aws-sdk/client-secrets-manager'
-import { type AwsAccess, callerIn } from '../../aws/access.js'
+import { type AwsAccess, callerIn, idIn } from '../../aws/access.js'
+import type { AwsContext } from '../../aws/context.js'
 import { ApiFailure, failureOf, NoAccess } from '../../aws/failure.js'
 import { readAll } from '../../aws/pages.js'
+import { connectTo } from '../../aws/secrets-manager.js'
 import { LockstepError } from '../../common/errors.js'
 import type { SecretRef } from '../../common/problems/store.js'
 import { Secret } from '../../common/secret.js'
@@ -117,6 +119,13 @@ export class AwsSecret {
     return { id: this.id, name: this.name, access: { ...callerIn(this.aws), region: this.region } }
   }
 
+  /** The same secret in another Region, by the same identity. */
+  async copyIn(region: string, aws: AwsContext): Promise<AwsSecret> {
+    const { client, wait, ...access } = this.aws
+    const connection = await connectTo(aws, { ...access, region })
+    return new AwsSecret(idIn(region, this.id), { ...connection, wait })
+  }
+
   async holders(): Promise<Holders> {
     const isFresh = (holders: Holders) =>
       [...this.#movedFrom].every(([label, from]) => holders[label] !== from)
@@ -125,23 +134,16 @@ export class AwsSecret {
     return holders
   }
 
+  /** What an application gets that asks for a label. Null if no version has it. */
+  served(label: Label): Promise<SecretValue | null> {
+    return this.#get({ VersionStage: AWS_LABELS[label] })
+  }
+
   /** Null if there's no such version. */
   async find(versionId: string | undefined): Promise<SecretValue | null> {
     // AWS rejects other lengths with a validation error.
     if (versionId === undefined || versionId.length < 32 || versionId.length > 64) return null
-    const known = this.#values.get(versionId)
-    if (known) return known
-    const command = new GetSecretValueCommand({ SecretId: this.id, VersionId: versionId })
-    try {
-      const { SecretString: text = '', CreatedDate = new Date(0) } =
-        await this.aws.client.send(command)
-      const value = parseValue(versionId, text, CreatedDate.toISOString())
-      this.#values.set(versionId, value)
-      return value
-    } catch (error) {
-      if ((error as Error).name === 'ResourceNotFoundException') return null
-      throw this.#failure(error, 'read')
-    }
+    return this.#values.get(versionId) ?? this.#get({ VersionId: versionId })
   }
 
   /**
@@ -261,6 +263,21 @@ export class AwsSecret {
       if (error?.name === 'AccessDeniedException') throw this.#failure(error, 'write')
     }
     await this.roomAt(0)
+  }
+
+  async #get(which: { VersionId?: string; VersionStage?: string }): Promise<SecretValue | null> {
+    const command = new GetSecretValueCommand({ SecretId: this.id, ...which })
+    try {
+      const answer = await this.aws.client.send(command)
+      const { VersionId = '', SecretString: text = '', CreatedDate = new Date(0) } = answer
+      const versionId = which.VersionId ?? VersionId
+      const value = parseValue(versionId, text, CreatedDate.toISOString())
+      this.#values.set(versionId, value)
+      return value
+    } catch (error) {
+      if ((error as Error).name === 'ResourceNotFoundException') return null
+      throw this.#failure(error, 'read')
+    }
   }
 
   async #describe(): Promise<Holders> {

@@ -7,8 +7,9 @@ import { LockstepError } from '../../common/errors.js'
 import { readUserRef, type UserKey, userName } from '../../common/hsm-user.js'
 import type { Notify } from '../../common/problems/problem.js'
 import type { StoreName, StoreNotice } from '../../common/problems/store.js'
-import type { Labels, SecretState, Store, Version } from '../store.js'
+import type { Copy, Labels, SecretState, Store, Version } from '../store.js'
 import { AwsSecret, type Connection } from './aws-secret.js'
+import { readCopy } from './replicas.js'
 import {
   refuseForeignPending,
   refuseLargeState,
@@ -133,6 +134,10 @@ class SecretsManagerStore implements Store {
 
   async read(user: UserKey): Promise<Labels> {
     return (await this.#readLimit(() => this.#snapshot(user))).labels
+  }
+
+  readCopy(user: UserKey, region: string): Promise<Copy> {
+    return this.#readLimit(() => readCopy(this.connection.aws, this.#secret(user), region))
   }
 
   async find(user: UserKey, versionId: string): Promise<Version | null> {
