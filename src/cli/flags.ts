@@ -67,7 +67,7 @@ export const adminFlags = {
 export const passwordFlags = {
   'new-password': listFlag({
     summary: 'New password, or "generate"',
-    helpValue: '[USER=]SECRET|generate|current|store:VERSION',
+    helpValue: '[USER=]SECRET|generate|store:VERSION',
   }),
   'current-password': listFlag({
     summary: 'Old password; makes a rollback possible',

@@ -39,10 +39,8 @@ export const checkClusters: Check = async (job, shared) => {
 const checkPlan = async (job: Job): Promise<Finding[]> => {
   const { summary, preview } = await job.plan()
   if (summary.problems.length > 0) return [failure({ code: 'PLAN_STOPPED', summary })]
-  // A start logs in with the old password, unless it sets the store's current one.
-  const locked = summary.hsmUsers.find(
-    (row) => row.locked && job.newPasswords.get(row.user) !== 'current',
-  )
+  // A start logs in with the old password.
+  const locked = summary.hsmUsers.find((row) => row.locked)
   if (locked !== undefined) {
     const { user, region, clusterId, hsmIds } = locked
     const where = { region, clusterId, hsmIds }

@@ -34,7 +34,7 @@ export interface Job {
   readonly users: readonly UserKey[]
   readonly alternate: boolean
   readonly secrets: readonly JobSecret[]
-  /** Only `current` and `store:VERSION` are real. The others are generated placeholders. */
+  /** Only `store:VERSION` is real. The others are generated placeholders. */
   readonly newPasswords: ReadonlyMap<UserKey, NewPassword>
   /** `open` returns null if a rotation would prompt for the key. */
   readonly store: { readonly form: StoreForm; readonly open: () => Promise<Store | null> } | null

@@ -66,6 +66,7 @@ export const checkStore: Check = async (job, shared) => {
   const store = await shared.store
   if (store !== null) {
     const given = {
+      repair: false,
       newPasswords: job.newPasswords,
       typedPasswords: new Map(),
       noRollback: 'ask',

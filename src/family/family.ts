@@ -22,6 +22,7 @@ import {
 import { type JournalSearch, type RotationChoice, searchJournals } from './actions/locate.js'
 import { plan } from './actions/plan.js'
 import * as passwords from './actions/read-password.js'
+import { type RepairOptions, repair } from './actions/repair.js'
 import { type ResumeOptions, type RollbackOptions, resume, rollback } from './actions/resume.js'
 import { type RotateOptions, rotate } from './actions/rotate.js'
 import type { PlanOptions, RotationResult } from './actions/run.js'
@@ -96,6 +97,11 @@ export class Family {
   /** For a scheduler: resumes an open rotation, starts one that is due, or only reads the store. */
   async rotateIfDue(options: DueOptions = {}): Promise<RotationResult | NotDue> {
     return rotateIfDue(this.#open(), options)
+  }
+
+  /** Makes every running cluster accept the store's current passwords. */
+  async repair(options: RepairOptions = {}): Promise<RotationResult> {
+    return repair(this.#open(), options)
   }
 
   /** Continues a rotation that has stopped, in its direction. It works on any host. */

@@ -20,7 +20,7 @@ export const renderMarkdown = (report: Report): string => {
       formatUsers(group.users),
       `${row.region} ${row.clusterId}`,
       cutShort(row.hsmIds),
-      [formatPasswordState(row.state, summary.repeat), ...conditionsOf(row)].join(', '),
+      [formatPasswordState(row.state, summary.repair), ...conditionsOf(row)].join(', '),
       row.verifiedAt === null ? '' : clock(row.verifiedAt),
     ]),
   )

@@ -116,8 +116,8 @@ const countIn = (summary: Summary, ...states: PasswordState[]): number => {
 const formatHsms = (summary: Summary): string =>
   counted(countHsms(summary), summary.clusters.some(({ hsms }) => hsms === 0) ? 'known HSM' : 'HSM')
 
-const passwordOf = ({ repeat }: Summary): string =>
-  repeat ? "store's current password" : 'new password'
+const passwordOf = ({ repair }: Summary): string =>
+  repair ? "store's current password" : 'new password'
 
 /** There, a login took the place of a write, and one HSM can accept it for the whole cluster. */
 const acceptingClusters = ({ hsmUsers }: Summary): readonly string[] => [
@@ -126,7 +126,7 @@ const acceptingClusters = ({ hsmUsers }: Summary): readonly string[] => [
 
 /** The outcome and its evidence, each in one sentence. */
 const verdictOf = (summary: Summary, state: RotationState): readonly [string, string] => {
-  const { outcome, skipped, repeat } = summary
+  const { outcome, skipped, repair } = summary
   if (outcome === 'refused' || outcome === 'planned') {
     return [`The ${formatRotation(summary)} didn't start.`, 'It changed no HSM.']
   }
@@ -139,7 +139,7 @@ const verdictOf = (summary: Summary, state: RotationState): readonly [string, st
   const everywhere = total === 1 ? 'the only HSM' : `all ${formatHsms(summary)}`
   const target = state.record.utility === 'cmu' ? 'HSM' : 'cluster'
   return [
-    repeat
+    repair
       ? `The store's current password of ${users} is on ${everywhere}.`
       : `The password of ${users} was changed on ${everywhere}.`,
     `A login with the ${passwordOf(summary)} succeeded on each ${target}.`,

@@ -59,11 +59,11 @@ const STATES: Readonly<Record<PasswordState, string>> = {
 }
 
 /**
- * @param repeat whether the rotation sets the store's current password, which is then both the new
+ * @param repair whether the rotation sets the store's current password, which is then both the new
  *   and the old one
  */
-export const formatPasswordState = (state: PasswordState, repeat: boolean): string =>
-  repeat && (state === 'new' || state === 'old') ? "store's password" : STATES[state]
+export const formatPasswordState = (state: PasswordState, repair: boolean): string =>
+  repair && (state === 'new' || state === 'old') ? "store's password" : STATES[state]
 
 export const conditionsOf = ({ clusterOnly, locked, answers, skipped }: Row): readonly string[] =>
   [

@@ -148,7 +148,7 @@ const removesRecord = (step: Step): boolean => step.step === 'discard' && step.u
 
 const knowledgeOf = (run: OwningRun): Knowledge => {
   const { record } = run.ownership
-  const { rotationId, repeat, finishing, users } = record
+  const { rotationId, repair, finishing, users } = record
   const alternate = record.alternate && {
     from: users.indexOf(record.alternate.from),
     to: users.indexOf(record.alternate.to),
@@ -156,7 +156,7 @@ const knowledgeOf = (run: OwningRun): Knowledge => {
   const back = record.direction === 'back'
   const replacing = back || isPromoted(run) ? [] : record.replacing
   return {
-    record: { id: rotationId, back, repeat, finishing, alternate },
+    record: { id: rotationId, back, repair, finishing, alternate },
     store: run.labels.map(({ pending, current }, index) => ({
       pending: pending?.rotationId === rotationId && !replacing.includes(users[index] as UserKey),
       currentFrom: current?.rotationId ?? null,
@@ -209,10 +209,10 @@ const jobOf = (run: OwningRun, state: TargetState, index: number, which: WhichPa
  * @throws {LockstepError} `PASSWORD_NOT_IN_STORE`, `STORED_PASSWORD_INVALID`
  */
 const passwordOf = (run: OwningRun, user: UserKey, which: WhichPassword): Secret => {
-  const { repeat, alternate, users } = run.ownership.record
+  const { repair, alternate, users } = run.ownership.record
   const labels = {
     old: isPromoted(run) ? 'previous' : 'current',
-    new: repeat ? 'current' : 'pending',
+    new: repair ? 'current' : 'pending',
   } as const
   const label = labels[which]
   const password = run.labels[alternate === null ? users.indexOf(user) : 0]?.[label]?.password

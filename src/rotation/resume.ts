@@ -205,7 +205,7 @@ const decide = (request: ResumeRequest, found: PendingRecord, promoted: boolean)
   const direction = switchesToRollback ? 'back' : found.direction
   if (
     request.replacements.size > 0 &&
-    (promoted || found.finishing || found.repeat || direction === 'back')
+    (promoted || found.finishing || found.repair || direction === 'back')
   ) {
     throw new LockstepError({ code: 'CANNOT_REPLACE_PASSWORD' })
   }
@@ -230,7 +230,7 @@ const newPassword = async (
 ) => {
   const user = record.alternate?.to ?? secret
   let password = request.replacements.get(user) ?? null
-  if (record.repeat) password = (await ports.store.read(secret)).current?.password ?? null
+  if (record.repair) password = (await ports.store.read(secret)).current?.password ?? null
   // The family's new password may be the very one that is to be replaced.
   else if (!record.replacing.includes(secret)) password = await request.newPasswordOf(user)
   if (password === null) throw new LockstepError({ code: 'NEW_PASSWORD_MISSING', user })

@@ -95,7 +95,7 @@ export const startRotation = (
   request: StartRequest,
   ports: RotationPorts,
 ): Promise<RotationState> => {
-  const draft = draftRecord(request, ports)
+  const draft = { ...draftRecord(request, ports), repair: request.repair }
   return withRun(stateOf(draft), request, ports, (run) => start(run, draft, request))
 }
 
@@ -103,16 +103,16 @@ const start = async (run: Run, draft: PendingRecord, request: StartRequest): Pro
   const { ports } = run
   const passwords = await readPasswords(ports.store, request, request)
   if (request.schedule) requireDue(passwords, request.schedule, ports.clock.now())
-  const repeat = passwords.every(({ next, labels }) => labels.current?.password?.equals(next))
-  if (!repeat) requireOldPasswords(passwords, request)
-  const alternate = alternationOf(request, passwords[0] as UserPasswords, repeat)
+  const repair = passwords.every(({ next, labels }) => labels.current?.password?.equals(next))
+  if (!repair) requireOldPasswords(passwords, request)
+  const alternate = alternationOf(request, passwords[0] as UserPasswords, repair)
 
-  const checked = await begin(run, { ...draft, repeat, alternate }, request)
+  const checked = await begin(run, { ...draft, repair, alternate }, request)
   if (request.schedule) await requireNothingBehind(ports.store, request.schedule, checked.skipped)
   await allSettled([checkTargets(run, checked, true), requireRoom(ports.store, checked)])
   await checkAdminAndSigners(run)
-  // A rotation to the current password fixes the targets that would refuse it.
-  const knowsOld = repeat || (await acceptsOld(run, passwords, request))
+  // A repair fixes the targets that would refuse it.
+  const knowsOld = repair || (await acceptsOld(run, passwords, request))
   const record = { ...checked, knowsOld, mfa: usersWithMfa(run.targets.all) }
 
   const written = record.clusters.map(({ clusterId }) => clusterId)
@@ -144,10 +144,10 @@ const requireOldPasswords = (passwords: readonly UserPasswords[], request: Start
 const alternationOf = (
   { alternate, users }: StartRequest,
   { inUse }: UserPasswords,
-  repeat: boolean,
+  repair: boolean,
 ): Alternation | null => {
   if (!alternate) return null
-  return { from: inUse, to: repeat ? inUse : otherUser(users, inUse) }
+  return { from: inUse, to: repair ? inUse : otherUser(users, inUse) }
 }
 
 const draftRecord = (request: PlanRequest, ports: PlanPorts): PendingRecord => {
@@ -163,7 +163,7 @@ const draftRecord = (request: PlanRequest, ports: PlanPorts): PendingRecord => {
     alternate: null,
     rollout,
     createMissing,
-    repeat: false,
+    repair: false,
     knowsOld: false,
     ...NO_PROGRESS,
     owner,
@@ -231,7 +231,7 @@ const storeAndWork = async (
   const newPending = async (user: UserKey) => pendingOf(byUser.get(user) as UserPasswords)
   // No HSM has a new password yet, so a login before the first write would only fail.
   for (const progress of targets.all.flatMap(({ users }) => users))
-    progress.needsWrite = !record.repeat
+    progress.needsWrite = !record.repair
   const initial = {
     command: 'start',
     ownership,

@@ -9,11 +9,10 @@ export type SecretForm =
   | { readonly kind: 'command'; readonly command: string }
   | { readonly kind: 'secretsmanager'; readonly id: string; readonly key: string | null }
 
-/** Where a new password comes from. `current` and `store` are passwords that the store has. */
+/** Where a new password comes from. `store` is a password that the store has. */
 export type NewPasswordForm =
   | SecretForm
   | { readonly kind: 'generate' }
-  | { readonly kind: 'current' }
   | { readonly kind: 'store'; readonly versionId: string }
 
 const VARIABLE = /^[A-Za-z_][A-Za-z0-9_]*$/
@@ -30,13 +29,13 @@ export const readSecretForm = (text: string): SecretForm | null => {
   return kind === 'secretsmanager' && id !== undefined ? { kind, id, key } : null
 }
 
-/** Reads what `readSecretForm` does, and also `generate`, `current` and `store:VERSION`. */
+/** Reads what `readSecretForm` does, and also `generate` and `store:VERSION`. */
 export const readNewPasswordForm = (text: string): NewPasswordForm | null => {
-  if (text === 'generate' || text === 'current') return { kind: text }
+  if (text === 'generate') return { kind: text }
   const [, versionId] = /^store:([\w-]+)$/.exec(text) ?? []
   return versionId === undefined ? readSecretForm(text) : { kind: 'store', versionId }
 }
 
 /** Whether a new password has to be fetched, because neither lockstep nor the store makes it. */
 export const isSecretForm = (form: NewPasswordForm): form is SecretForm =>
-  form.kind !== 'generate' && form.kind !== 'current' && form.kind !== 'store'
+  form.kind !== 'generate' && form.kind !== 'store'

@@ -45,9 +45,9 @@ test('a backup has the old password before a rotation, the new one after it, and
   expect(passwords(backups, rotated(2))).toEqual(['old', 'unknown', 'unknown', 'new'])
 })
 
-test('a backup of a skipped cluster has the new password only between catching up and the next rotation', () => {
+test('a backup of a skipped cluster has the new password only between its repair and the next rotation', () => {
   const backups = [3, 5, 7].map((day) => backupOf(B, march(day)))
-  const later = [rotated(4, { repeat: true }), rotated(6)]
+  const later = [rotated(4, { repair: true }), rotated(6)]
   expect(passwords(backups, rotated(2, WITHOUT_B), ...later)).toEqual(['unknown', 'new', 'unknown'])
 })
 

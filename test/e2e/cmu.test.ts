@@ -38,13 +38,13 @@ test('a CMU rollback restores the old password on every HSM', async () => {
   await expectRolledBack(site, await site.rollback())
 })
 
-test('a CMU rotation skips an unreachable HSM, which catches up later', async () => {
+test('a CMU rotation skips an unreachable HSM, which is repaired later', async () => {
   await using site = await openSite(FOUR_HSMS)
   const repair = await site.fault(`unreachable --hsm ${US_2}`)
   expect(endOf(await site.start([`--skip=${US_2}`]))).toBe('6 completed HSMS_SKIPPED')
   expect(await site.passwords()).toBe('new old new new')
   await repair()
-  await expectCompleted(site, await site.startWithoutOld(['--new-password=current']))
+  await expectCompleted(site, await site.repair())
 })
 
 test("syncUser doesn't overwrite another user who has the same ID on the destination", async () => {

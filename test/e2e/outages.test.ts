@@ -12,7 +12,7 @@ const loseRegion = async (site: Site, region: string) => {
   return () => Promise.all(faults.map((repair) => repair()))
 }
 
-test("a rotation skips the source's lost Region, which catches up while applications stay logged in", async () => {
+test("a rotation skips the source's lost Region, which is repaired while applications stay logged in", async () => {
   await using site = await openSite({ third: 1 })
   const repair = await loseRegion(site, 'us-east-1')
   const started = await site.start(['--skip=us-east-1', '--reason=outage'])
@@ -22,7 +22,7 @@ test("a rotation skips the source's lost Region, which catches up while applicat
 
   await repair()
   await site.fault(`logged-in --user ${USER} --region eu-west-1`)
-  await expectCompleted(site, await site.startWithoutOld(['--new-password=current']))
+  await expectCompleted(site, await site.repair())
 })
 
 test("a rollback doesn't ask a lost Region that wasn't changed", async () => {

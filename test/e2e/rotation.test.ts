@@ -22,7 +22,7 @@ test('a rotation changes one user on every HSM, stores the password and prints t
   }
   expect(started.json).toEqual({
     schemaVersion: 1,
-    repeat: false,
+    repair: false,
     alternate: null,
     rotationId: expect.stringMatching(/^r-\d{8}-\d{6}-\w{4}$/),
     family: null,

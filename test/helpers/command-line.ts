@@ -5,6 +5,9 @@ import type { CommandLine, TypedFlag } from '../../src/cli/command-line.js'
 const MANIFEST = new URL('../../../oclif.manifest.json', import.meta.url)
 const { commands }: Interfaces.Manifest = JSON.parse(readFileSync(MANIFEST, 'utf8'))
 
+/** The name of a command of `test/world`, as lockstep has it. */
+export const commandNamed = (word: string): string => (word === 'repair' ? word : `rotate ${word}`)
+
 /**
  * A typed command, with the flags that the built commands declare.
  * @param words such as `--skip eu-west-1 --yes`

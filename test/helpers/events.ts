@@ -48,7 +48,7 @@ const RECORD: PendingRecord = {
   users: [APP],
   rollout: 'one-region-at-a-time',
   createMissing: false,
-  repeat: false,
+  repair: false,
   alternate: null,
   knowsOld: true,
   ...NO_PROGRESS,

@@ -43,6 +43,8 @@ export interface Workplace {
   start(args?: readonly string[], options?: LockstepOptions): Promise<Ended>
   /** The same without `--current-password`: the old password is in the store, or unknown. */
   startWithoutOld(args?: readonly string[], options?: LockstepOptions): Promise<Ended>
+  /** Runs `repair --yes --json` for `CU:app_crypto`. */
+  repair(args?: readonly string[], options?: LockstepOptions): Promise<Ended>
   /** `rotate resume --json` with admin, store, clusters, and the users of the last start. */
   resume(args?: readonly string[], options?: LockstepOptions): Promise<Ended>
   rollback(args?: readonly string[], options?: LockstepOptions): Promise<Ended>
@@ -167,6 +169,10 @@ export const workplace = async (fleet: RunningFleet, family: TestFamily): Promis
     start: (args = [], options) =>
       startWithoutOld([...withoutGiven(['--current-password=env:OLD'], args), ...args], options),
     startWithoutOld,
+    repair: (args = [], options) => {
+      const defaults = withoutGiven([...clusterFlags, USER_FLAG, ...resumeFlags], args)
+      return run(['repair', ...defaults, '--yes', '--json', ...args], options)
+    },
     resume: takeOver('resume'),
     rollback: takeOver('rollback'),
     status: (args = []) => run(['rotate', 'status', '--json', ...args]),

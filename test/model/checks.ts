@@ -49,7 +49,7 @@ export const checkClaim = (
         // For a target that it never wrote to, a rollback claims only that it doesn't have the new
         // password.
         if (back && !record.written.includes(target))
-          return !record.repeat && actual % 10 === record.id
+          return !record.repair && actual % 10 === record.id
         return actual !== password && !state.excused[hsm]
       }
       if (isClaimed(at(at(progress, target), user), hsms) && hsms.some(isWrong)) {

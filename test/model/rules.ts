@@ -14,7 +14,7 @@ const CONDITIONS = {
   refresh: '!did.refreshed',
   keep: '!mayHaveKept',
   'record-last': 'others.length > 0',
-  repeat: 'record.repeat',
+  repair: 'record.repair',
   groups: '!back && work !== null && target.group !== work.group',
   unwritten: 'goesBack(known) && !switchesBack(known) && !written',
   standby: 'isLeftAlone(known, user)',

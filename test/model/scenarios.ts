@@ -36,8 +36,8 @@ export interface Scenario {
   readonly applications?: boolean
   readonly quorum?: boolean
   readonly hookFails?: boolean
-  /** The operator may use `start --new-password current`; `resume --new-password`. */
-  readonly repeat?: boolean
+  /** The operator may use `repair`; `resume --new-password`. */
+  readonly repair?: boolean
   readonly newPassword?: boolean
   /** The store's current password, the typed one, and those of the HSMs. All are 0 by default. */
   readonly current?: number | null
@@ -67,16 +67,16 @@ export const SCENARIOS: Readonly<Record<string, Scenario>> = {
   canary: { ...common, applications: true },
   quorum: { ...threeHsms, quorum: true },
   quorumInUse: { ...common, quorum: true, applications: true },
-  skipped: { ...common, silent: [1], repeat: true, commands: 3 },
+  skipped: { ...common, silent: [1], repair: true, commands: 3 },
   skippedReplaced: { ...common, silent: [0], newPassword: true, faults: 1, commands: 3 },
   typed: { ...common, current: 7, typed: 0 },
   unknownOld: { ...common, current: null },
   drift: { ...common, passwords: [0, 5], commands: 1 },
   newPassword: { ...common, users: 2, targets: [[0]], newPassword: true },
   refused: { ...common, refuses: 1, newPassword: true },
-  repeatUsers: { ...common, users: 2, targets: [[0]], repeat: true },
+  repairUsers: { ...common, users: 2, targets: [[0]], repair: true },
   hook: { ...common, hookFails: true },
   alternate: { ...common, users: 2, alternate: true, hookFails: true, faults: 1, commands: 4 },
   alternateHosts: { ...common, users: 2, alternate: true, targets: [[0]], commands: 3 },
-  alternateHsms: { ...threeHsms, users: 2, alternate: true, repeat: true, commands: 1 },
+  alternateHsms: { ...threeHsms, users: 2, alternate: true, repair: true, commands: 1 },
 }

@@ -23,7 +23,7 @@ export interface ModelRecord {
   id: number
   owner: number
   back: boolean
-  repeat: boolean
+  repair: boolean
   finishing: boolean
   alternate: { from: number; to: number } | null
   skipped: number[]

@@ -113,7 +113,7 @@ const doStep = (model: Model, state: State, machine: number, next: Step): void =
       break
     case 'store': {
       const secret = secretOf(state, record, next.user)
-      const password = record.repeat ? secret.current.password : record.id
+      const password = record.repair ? secret.current.password : record.id
       secret.pending = { id: record.id, password }
       break
     }
@@ -175,7 +175,7 @@ const doTargetStep = (model: Model, state: State, machine: number, next: TargetS
 const promote = (model: Model, state: State, machine: number, user: number): void => {
   const { record } = at(state.journals, machine)
   const secret = secretOf(state, record, user)
-  if (record.repeat) model.violations.add('the previous password is lost')
+  if (record.repair) model.violations.add('the previous password is lost')
   if (!isPromoted(state, record.id))
     checkClaim(model, state, machine, 'the new password can become current')
   if (!state.keysAreShared)

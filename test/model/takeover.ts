@@ -74,23 +74,23 @@ const beginStart = (model: Model, state: State, machine: number, skipped: number
   const accepts = (hsm: number) =>
     !state.locked[hsm] &&
     old.every((password, secret) => at(state.passwords, from + secret)[hsm] === password)
-  const repeat = process.command.includes('current')
+  const repair = process.command.includes('current')
   // Otherwise a rollback would give a cluster an old password that it never had.
-  const testsOld = old[0] !== null && !repeat && model.without !== 'old-password'
+  const testsOld = old[0] !== null && !repair && model.without !== 'old-password'
   if (testsOld && !process.session.every(accepts)) return false
 
-  const to = repeat ? from : 1 - from
+  const to = repair ? from : 1 - from
   const created = {
     id: ++state.rotations,
     owner: machine,
     back: false,
-    repeat,
+    repair,
     finishing: false,
     alternate: model.scenario.alternate ? { from, to } : null,
     skipped,
     written: [],
   }
-  state.journals[machine] = newJournal(model, created, !repeat)
+  state.journals[machine] = newJournal(model, created, !repair)
   return true
 }
 
@@ -146,9 +146,9 @@ const storeFirstPassword = (model: Model, state: State, machine: number): void =
   // Otherwise a rollback would set the store's current password, although that is wrong.
   if (typed !== undefined && model.without !== 'typed')
     for (const user of state.store) user.current.password = typed
-  if (current !== null && !record.repeat)
+  if (current !== null && !record.repair)
     checkClaim(model, state, machine, 'the store has the old password')
-  first.pending = { id: record.id, password: record.repeat ? first.current.password : record.id }
+  first.pending = { id: record.id, password: record.repair ? first.current.password : record.id }
   if (record.alternate) first.pending.user = record.alternate.to
   state.ranHook = false
 }

@@ -1,4 +1,5 @@
 import type { Target } from '../../src/hsm/target.js'
+import { isStart } from '../world/command.js'
 import type { Hsm } from '../world/fleet.js'
 import type { Process } from '../world/process.js'
 import { hasSlept, isWrite, wasAccepted } from './calls.js'
@@ -21,7 +22,7 @@ export const unverifiedBefore = (
   const isVerified = (hsm: Hsm) =>
     world.users.every((user) => wasAccepted(process, hsm, user, rotation.new.get(user)))
 
-  if (process.commandLine.startsWith('start')) {
+  if (isStart(process.commandLine)) {
     const clusters = [...new Set(hsms.map(({ cluster }) => cluster))]
     const position = clusters.findIndex(({ id }) => id === target.clusterId)
     const unverified = clusters
@@ -32,7 +33,7 @@ export const unverifiedBefore = (
 
   // `resume` handles the targets that didn't respond in time last. A sleep can make any target
   // late.
-  if (!process.commandLine.startsWith('start') && hasSlept(process)) return undefined
+  if (!isStart(process.commandLine) && hasSlept(process)) return undefined
   const graceEnds = (calls.find(({ name }) => name === 'inventory')?.at ?? 0) + GRACE_MS
   const reads = calls.filter((call) => call.target?.id === target.id && !isWrite(call))
   const answeredAtOnce = reads.some(({ name, at }) => name === 'listUsers' && at < graceEnds)

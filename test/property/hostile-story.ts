@@ -48,7 +48,7 @@ const FORGERIES: readonly Forgery[] = [
     Object.assign(record, {
       users: [record.users[0], other],
       alternate: { from: other, to: other },
-      repeat: true,
+      repair: true,
     })
   },
   ({ pending: { record } }, _, world) => record.clusters.unshift(outsiderOf(world)),
@@ -60,7 +60,7 @@ const FORGERIES: readonly Forgery[] = [
       skipped: [],
     }),
   ({ pending: { record } }, random) => {
-    record[random.pick(['repeat', 'finishing', 'knowsOld', 'createMissing'])] = random.oneIn(2)
+    record[random.pick(['repair', 'finishing', 'knowsOld', 'createMissing'])] = random.oneIn(2)
     record.direction = random.pick(['forward', 'back'])
   },
   ({ pending: { record } }) => {
@@ -118,7 +118,7 @@ const inventedVersion = (world: World): Json => {
       alternate: null,
       rollout: 'all-at-once',
       createMissing: true,
-      repeat: false,
+      repair: false,
       knowsOld: true,
       owner,
     },

@@ -4,7 +4,7 @@ import type { ErrorReport } from '../../src/cli/error-report.js'
 import { LockstepError } from '../../src/common/errors.js'
 import { parseSettings } from '../../src/family/settings.js'
 import type { Summary } from '../../src/rotation/history/summary.js'
-import { lineOf } from '../helpers/command-line.js'
+import { commandNamed, lineOf } from '../helpers/command-line.js'
 import { FOREIGN } from '../helpers/mutations.js'
 import { FAMILY } from '../world/command.js'
 import type { Machine } from '../world/machine.js'
@@ -73,7 +73,7 @@ export class Limits implements Observer {
     command: string,
     flags: readonly string[],
   ): ErrorReport | null {
-    const line = lineOf(`rotate ${command}`, flags, FAMILY)
+    const line = lineOf(commandNamed(command), flags, FAMILY)
     const isRefusal = result instanceof LockstepError
     const advice = isRefusal ? errorOf(result.problem, line) : advise(result, line)
     const settings = parseSettings({ user: this.world.userKeys })

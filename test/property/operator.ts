@@ -1,7 +1,7 @@
 import { advise } from '../../src/cli/advice/advise.js'
 import type { ErrorReport } from '../../src/cli/error-report.js'
 import type { Summary } from '../../src/rotation/history/summary.js'
-import { lineOf } from '../helpers/command-line.js'
+import { commandNamed, lineOf } from '../helpers/command-line.js'
 import { FAMILY } from '../world/command.js'
 import type { Hsm } from '../world/fleet.js'
 import type { Process } from '../world/process.js'
@@ -15,10 +15,12 @@ export interface Advice {
   readonly commands: readonly string[]
 }
 
-const PRINTED = new RegExp(`^lockstep rotate (start|resume|rollback|status) ${FAMILY}(.*)$`)
+const PRINTED = new RegExp(
+  `^lockstep (?:rotate )?(start|repair|resume|rollback|status) ${FAMILY}(.*)$`,
+)
 
 const adviceOf = (summary: Summary, command: string, flags: readonly string[]): Advice | null => {
-  const advice = advise(summary, lineOf(`rotate ${command}`, flags, FAMILY))
+  const advice = advise(summary, lineOf(commandNamed(command), flags, FAMILY))
   return advice && runnable(advice)
 }
 

@@ -50,9 +50,9 @@ export const follow = (world: World, rotations: Map<string, Rotation>): Rotation
 const notePasswords = (world: World, rotation: Rotation): void => {
   for (const user of world.users) {
     const { pending, current, previous } = world.stored(user)
-    // `--new-password current` sets the current password, even if that changed while the start was
+    // A repair sets the current password, even if that changed while the start was
     // frozen.
-    if (pending !== null) rotation.new.set(user, rotation.record.repeat ? current : pending)
+    if (pending !== null) rotation.new.set(user, rotation.record.repair ? current : pending)
     if (rotation.old.has(user)) continue
     rotation.old.set(user, current)
     rotation.previous.set(user, previous)

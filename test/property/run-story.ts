@@ -1,4 +1,4 @@
-import { flagsOf } from '../world/command.js'
+import { flagsOf, isStart } from '../world/command.js'
 import type { Cluster, Hsm } from '../world/fleet.js'
 import type { Process } from '../world/process.js'
 import { World } from '../world/world.js'
@@ -55,17 +55,16 @@ class StoryRunner {
 
   async rotate(turns: readonly Turn[]): Promise<void> {
     const random = this.#random
-    // The advice after a rotation, to catch up or to restore the old password, is the next one's
+    // The advice after a rotation, to repair or to restore the old password, is the next one's
     // start.
-    let advised = this.#advice?.commands.find((command) => command.startsWith('start'))
+    let advised = this.#advice?.commands.find((command) => isStart(command))
     if (advised !== undefined && random.oneIn(2)) this.#endConditions(() => true)
     for (const turn of turns) {
       const { commands = [] } = this.#advice ?? {}
       const command =
         advised ?? turn.command ?? (commands.length > 0 ? random.pick(commands) : undefined)
       advised = undefined
-      if (command === undefined || (this.world.rotationId === null && !command.startsWith('start')))
-        continue
+      if (command === undefined || (this.world.rotationId === null && !isStart(command))) continue
       await this.#runTurn(turn, command)
       if (this.witness.violations.length > 0) return
     }
@@ -149,7 +148,7 @@ class StoryRunner {
     const choices = offered.filter(
       (command) => skipsBroken(command) && (hasNoUsableCluster || !isSwitchToRollback(command)),
     )
-    return hasNoUsableCluster && retry.startsWith('start')
+    return hasNoUsableCluster && isStart(retry)
       ? [...choices, retry.replace(/ --skip \S+/g, '')]
       : choices
   }

@@ -35,7 +35,7 @@ const SCENARIOS: readonly Scenario[] = [
   {
     name: 'start, current password',
     setup: { clusters: [1, 1] },
-    commands: ['start --new-password current'],
+    commands: ['repair'],
   },
   {
     name: 'resume',

@@ -116,7 +116,7 @@ const START_FLAGS = [
     '--no-rollback',
   ],
   ...['source', 'canary', 'rollout', 'finalize'].map((step) => `--pause-before ${step}`),
-  ...['--current-password prompt', '--current-password env:wrong', '--new-password current'],
+  ...['--current-password prompt', '--current-password env:wrong'],
 ]
 
 export const randomStory = (utility: UtilityName, seed: number): Story => {
@@ -162,8 +162,11 @@ export const randomStory = (utility: UtilityName, seed: number): Story => {
     before: random.times([0, 0, 0, 1, 1, 2], () => event(anyChange)),
     during: random.times([0, 1, 1, 2, 2, 3], injection),
   })
-  const start = () =>
-    ['start', ...new Set(random.times([0, 0, 1, 2], () => random.pick(START_FLAGS)))].join(' ')
+  const start = () => {
+    if (random.oneIn(8)) return 'repair'
+    const flags = random.times([0, 0, 1, 2], () => random.pick(START_FLAGS))
+    return ['start', ...new Set(flags)].join(' ')
+  }
   const unadvised = ['resume', 'rollback', 'rollback', 'resume --new-password generate', 'start']
 
   return {

@@ -210,7 +210,7 @@ export class Witness implements Observer {
         : undefined
     if (orphan !== undefined) this.report(`the pending password of ${orphan} has no record`)
     if (before === undefined) {
-      if (now?.record.knowsOld && !now.record.repeat) this.#checkOldPassword(process, now)
+      if (now?.record.knowsOld && !now.record.repair) this.#checkOldPassword(process, now)
       return
     }
     if (now !== undefined && now !== before)
@@ -271,7 +271,7 @@ export class Witness implements Observer {
     if (world.processes.some(({ calls }) => calls.some(isInFlight))) {
       this.report('the rotation ends while a command may still overwrite the next one')
     }
-    const promotes = directionOf(rotation) === 'forward' && !rotation.record.repeat
+    const promotes = directionOf(rotation) === 'forward' && !rotation.record.repair
     for (const user of world.users) {
       const { current, previous } = world.stored(user)
       if (current !== wantedOf(rotation, user))

@@ -40,7 +40,7 @@ describe('the verdict', () => {
     ],
     [
       'repeated',
-      completed(recordOf({ repeat: true, utility: 'cmu' })),
+      completed(recordOf({ repair: true, utility: 'cmu' })),
       'good',
       "The store's current password of CU:app is on all 5 HSMs. A login with the store's current password succeeded on each HSM.",
     ],

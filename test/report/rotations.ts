@@ -37,7 +37,7 @@ export const recordOf = (change: Partial<PendingRecord> = {}): PendingRecord => 
   users: [APP],
   rollout: 'all-at-once',
   createMissing: false,
-  repeat: false,
+  repair: false,
   alternate: null,
   knowsOld: true,
   ...NO_PROGRESS,

@@ -173,12 +173,12 @@ test('a switch that a later one has replaced is not rolled back', async () => {
   expect(current(world)).toBe('app new2')
 })
 
-test('catching up sets the user in use on a skipped cluster, and switches nothing', async () => {
+test('a repair sets the user in use on a skipped cluster, and switches nothing', async () => {
   const world = alternating()
   world.hsm('b1').accounts.delete('other')
   await world.A.run(`${START} --skip cluster-b`)
   world.hsm('a1').logins.set('application', 'other')
-  expect((await world.A.run(`${START} --new-password current`)).outcome).toBe('completed')
+  expect((await world.A.run(`repair --alternate`)).outcome).toBe('completed')
   expect([current(world), isAcceptedEverywhere(world), world.stored().previous]).toEqual([
     'other new',
     true,
@@ -199,11 +199,11 @@ test("a start without --alternate refuses a secret that has the other user's pas
   expect((await world.A.run('start')).codes).toEqual(['OTHER_USER_IN_USE'])
 })
 
-test("a catch-up doesn't need the standby", async () => {
+test("a repair doesn't need the standby", async () => {
   const world = alternating()
   world.hsm('b1').accounts.delete('other')
   world.hsm('b1').setByHand('other')
-  const { outcome } = await world.A.run(`${START} --new-password current`)
+  const { outcome } = await world.A.run(`repair --alternate`)
   expect([outcome, current(world), isAcceptedEverywhere(world)]).toEqual([
     'completed',
     'app old',
@@ -219,6 +219,7 @@ test.each([
   await world.A.run(START)
   const scope = { users: users as UserKey[], alternate, clusters: [] }
   const given = {
+    repair: false,
     newPasswords: new Map(),
     typedPasswords: new Map(),
     noRollback: 'ask',

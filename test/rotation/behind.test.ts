@@ -43,7 +43,7 @@ test('a cluster that ten rotations skip keeps its one password, until it is repa
     ['app old'],
   ])
 
-  expect((await world.B.run('start --new-password current')).codes).toEqual([])
+  expect((await world.B.run('repair')).codes).toEqual([])
   expect([await behindIn(world), world.kept('b')]).toEqual([[], []])
 })
 
@@ -82,7 +82,7 @@ test("the store's password that --current-password replaces is kept for a skippe
 
 test.each([
   ['a rollback that never changed it', [`${WITHOUT_B} --pause-before finalize`, 'rollback']],
-  ['a repair', [`${WITHOUT_B} --new-password current`]],
+  ['a repair', ['repair --skip cluster-b']],
 ])("a cluster isn't behind because %s skips it", async (_, commands) => {
   const world = new World()
   for (const command of commands) await world.A.run(command)
@@ -125,7 +125,7 @@ test("if the state can't be read, every cluster is behind until it is repaired",
   const world = new World()
   await world.store.putState(APP, { versionId: 'damaged', kept: null, ending: null }, null)
   expect(await behindIn(world)).toEqual(['cluster-a', 'cluster-b'])
-  await world.A.run(`${WITHOUT_B} --new-password current`)
+  await world.A.run('repair --skip cluster-b')
   expect(await behindIn(world)).toEqual(['cluster-b'])
 })
 
@@ -149,7 +149,7 @@ test("a switch that is canceled keeps the standby's password, and leaves no clus
 test('--discard-pending keeps the password of the rotation that it discards', async () => {
   const world = new World()
   await world.A.run('start --pause-before canary')
-  await world.B.run('start --discard-pending --new-password current --skip cluster-a')
+  await world.B.run('repair --discard-pending --skip cluster-a')
   expect([await behindIn(world), await candidatesFor(world, 'a')]).toEqual([
     ['cluster-a'],
     ['app new', 'app old'],
@@ -160,7 +160,7 @@ test("--discard-pending waits for a killed run's last command", async () => {
   const world = new World()
   world.at('setPassword cluster-b', 'kill-late')
   await world.A.run('start')
-  await world.B.run('start --discard-pending --new-password current')
+  await world.B.run('repair --discard-pending')
   await world.time.pass(EVERY_MS)
   expect(world.passwords()).toEqual({ a1: 'old', a2: 'old', b1: 'old' })
 })
@@ -232,7 +232,7 @@ test('a rotation of one user keeps the password of the standby that it used to a
 test('status says what is behind for another user than those of the last rotation', async () => {
   const world = new World({ users: ['app', 'other'] })
   await world.A.run(WITHOUT_B)
-  await world.A.run('start --only CU:app --new-password current')
+  await world.A.run('repair --only CU:app')
   const ref = {
     rotationId: world.rotationId as RotationId,
     users: world.userKeys,

@@ -60,12 +60,12 @@ test.each<[string, boolean, number, Partial<Version>]>([
   expect(await isDue(world)).toBe(expected)
 })
 
-test("neither a typed old password nor a catch-up resets a password's age", async () => {
+test("neither a typed old password nor a repair resets a password's age", async () => {
   const first = new World({ stored: null })
   await first.A.run('start --current-password env:old --pause-before canary')
   await first.A.run('rollback')
   const caughtUp = await dueWorld()
-  expect((await caughtUp.A.run('start --new-password current')).outcome).toBe('completed')
+  expect((await caughtUp.A.run('repair')).outcome).toBe('completed')
   expect([first.stored().current, await isDue(first), await isDue(caughtUp)]).toEqual([
     'old',
     true,

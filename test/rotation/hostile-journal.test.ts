@@ -205,7 +205,7 @@ test('without a family, users and clusters that only a journal names get into no
   const { entries, plant, status } = await stage('completed')
   plant(replacing('cluster-a', `cluster-${FOREIGN}`)(replacing('CU:app', `CO:${FOREIGN}`)(entries)))
   const commands = await commandsOf(status({ store: false, family: null }), null)
-  expect(commands).toContain('lockstep rotate start')
+  expect(commands).toContain('lockstep repair')
   expect(commands).not.toContain(FOREIGN)
 })
 

@@ -90,7 +90,7 @@ test.each<[string, string, Parameters<typeof forged>[0]]>([
     const run = await world.B.run(command)
     expect([run.refusal?.problem.code, run.callsOf('open')]).toEqual([code, []])
   }
-  expect((await world.B.run('start --discard-pending --new-password current')).codes).toEqual([])
+  expect((await world.B.run('repair --discard-pending')).codes).toEqual([])
   expect(world.passwords()).toEqual({ a1: 'old', a2: 'old', b1: 'old' })
 })
 

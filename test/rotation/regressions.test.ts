@@ -16,7 +16,7 @@ afterEach(() => expect(witness.violations).toEqual([]))
 
 test('a rotation of two users to their current passwords ends', async () => {
   const world = watched({ users: ['app', 'batch'] })
-  expect((await world.A.run('start --new-password current')).outcome).toBe('completed')
+  expect((await world.A.run('repair')).outcome).toBe('completed')
   expect(world.stored('batch')).toEqual({ pending: null, current: 'old', previous: null })
 })
 
@@ -48,7 +48,7 @@ test('a frozen run that was about to pause claims nothing after a takeover', asy
 test('a rotation keeps the outcome that a killed run has written to the store', async () => {
   const world = watched()
   world.at('store.state', 'kill-after')
-  await world.A.run('start --new-password current')
+  await world.A.run('repair')
   expect((await world.B.run('rollback')).outcome).toBe('completed')
   expect((await world.A.status()).outcome).toBe('completed')
 })
@@ -259,7 +259,7 @@ test('an HSM that syncUser reads from is waited for once, if it goes silent', as
 test('status during a frozen run offers no rollback that the record rules out', async () => {
   const world = watched()
   world.at('after-change', () => world.at('store.put', 'sleep'))
-  await world.A.run('start --new-password current')
+  await world.A.run('repair')
   expect((await world.A.status()).rollback.possible).toBe(false)
 })
 

@@ -39,12 +39,7 @@ test('users can be missing on the first HSM too, and admins come first', () => {
 })
 
 test.each<[string, SettingsText, HsmUser[], string | null]>([
-  [
-    'the store has it',
-    { store: 'file:a', user: ['CU:App'] },
-    [],
-    'rotate start payments --new-password current --create-missing',
-  ],
+  ['the store has it', { store: 'file:a', user: ['CU:App'] }, [], 'repair payments'],
   [
     'the store has other users',
     { store: 'file:a', user: ['CU:b'], admin: 'x' },

@@ -2,6 +2,7 @@ import { type HsmUserRef, type UserKey, userOfKey } from '../../src/common/hsm-u
 import type { RotationId } from '../../src/common/ids.js'
 import type { Stage } from '../../src/common/stages.js'
 import { type NotDue, rotateIfDue } from '../../src/family/actions/due.js'
+import { repair } from '../../src/family/actions/repair.js'
 import { resume, rollback } from '../../src/family/actions/resume.js'
 import { rotate } from '../../src/family/actions/rotate.js'
 import type { RunOptions } from '../../src/family/actions/run.js'
@@ -59,6 +60,9 @@ export const flagsOf = (commandLine: string): Map<string, string[]> => {
   return flags
 }
 
+/** Whether a command makes a new record: `start` or `repair`. */
+export const isStart = (commandLine: string): boolean => /^(start|repair)\b/.test(commandLine)
+
 /** The family's settings. Once a start has had `--alternate`, that is one of them. */
 export const familyOf = (world: World): Settings => ({
   name: FAMILY,
@@ -86,7 +90,7 @@ const clustersOf = ({ clusters }: World, without?: string): Settings => {
 const named = (name: string): SecretForm => ({ kind: 'env', name })
 
 /**
- * Runs the library's action for `start`, `resume` or `rollback`. A password is `env:NAME` for the
+ * Runs the library's action for `start`, `repair`, `resume` or `rollback`. A password is `env:NAME` for the
  * password NAME, or `generate` for `new`, `new2`, …. A time is in seconds. `--without CLUSTER`
  * starts with flags that don't name it, and `--no-family` without settings that do. `--only USER`
  * names one user of the family. `--new-password` and `--current-password` may have `USER=` before
@@ -96,7 +100,7 @@ export const runCommand = async (process: Process): Promise<Summary | NotDue> =>
   const { world, commandLine } = process
   const [command] = commandLine.split(' ')
   const flags = flagsOf(commandLine)
-  const overrides = overridesOf(world, flags, command === 'start')
+  const overrides = overridesOf(world, flags, isStart(commandLine))
   const { name: _, ...unnamed } = familyOf(world)
   const family = flags.has('no-family') ? unnamed : familyOf(world)
   const context = contextOf(process, withOverrides(family, overrides))
@@ -114,7 +118,7 @@ export const runCommand = async (process: Process): Promise<Summary | NotDue> =>
   return 'summary' in result ? result.summary : result
 }
 
-const ACTIONS: Readonly<Record<string, typeof rotate>> = { start: rotate, resume, rollback }
+const ACTIONS: Readonly<Record<string, typeof rotate>> = { start: rotate, repair, resume, rollback }
 
 type Flags = ReturnType<typeof flagsOf>
 
@@ -127,7 +131,7 @@ const runOptions = (world: World, flags: Flags): RunOptions => ({
   confirmed: world.answer === '--yes',
 })
 
-const overridesOf = (world: World, flags: Flags, isStart: boolean): Settings => {
+const overridesOf = (world: World, flags: Flags, starts: boolean): Settings => {
   const last = (name: string) => flags.get(name)?.at(-1)
   const users = ((flags.get('only') as UserKey[] | undefined) ?? world.userKeys).map(userOfKey)
   const currentPasswords = passwordsOf(flags.get('current-password'), users, (text, user) =>
@@ -146,7 +150,7 @@ const overridesOf = (world: World, flags: Flags, isStart: boolean): Settings => 
       lock: flags.has('lock') ? 'dynamodb:us-east-1/locks' : undefined,
     }),
     ...(limit && { lockoutLimit: Number(limit) }),
-    ...(isStart && { ...clustersOf(world, last('without')), alternate: flags.has('alternate') }),
+    ...(starts && { ...clustersOf(world, last('without')), alternate: flags.has('alternate') }),
     ...(currentPasswords.length > 0 && { currentPasswords }),
     ...(newPasswords.length > 0 && { newPasswords }),
     users,
@@ -168,5 +172,5 @@ const passwordsOf = <Form>(
 const newPasswordOf = (text: string): NewPasswordForm => {
   if (text.startsWith('env:')) return named(text.slice('env:'.length))
   if (text.startsWith('store:')) return { kind: 'store', versionId: text.slice('store:'.length) }
-  return { kind: text === 'current' ? 'current' : 'generate' }
+  return { kind: 'generate' }
 }

@@ -88,9 +88,9 @@ const explain = (problem: Problem, situation: Situation, verbose = true): ErrorR
 }
 
 const rollbackTextOf = (summary: Summary | null): string => {
-  const { repeat, alternate, rollback } = summary ?? {}
+  const { repair, alternate, rollback } = summary ?? {}
   if (alternate && alternate.inUse !== alternate.from) return `Or switch back to ${alternate.from}`
-  const restoresNothing = repeat || alternate || rollback?.reason === 'nothing-written'
+  const restoresNothing = repair || alternate || rollback?.reason === 'nothing-written'
   return restoresNothing ? 'Or cancel the rotation' : 'Or restore the old password everywhere'
 }
 

@@ -35,7 +35,7 @@ export const adviseApplications = (
   line: CommandLine,
   settings: Settings,
 ): NextStep[] => {
-  const { outcome, repeat, problems, alternate } = summary
+  const { outcome, repair, problems, alternate } = summary
   if (problems[0]?.code === 'OWNER_MAY_BE_RUNNING' && alternate === null) {
     return [
       step(
@@ -48,9 +48,9 @@ export const adviseApplications = (
   const byNeed = groupBy(summary.clusters, (cluster) => needOf(summary, cluster))
   const context = { summary, line, settings, byNeed }
   if (alternate !== null) return adviseAlternating(context, alternate)
-  if (outcome === 'rolled-back') return repeat ? [] : adviseAfterRollback(context)
+  if (outcome === 'rolled-back') return repair ? [] : adviseAfterRollback(context)
   if (!byNeed.has('new') && !byNeed.has('unknown')) return adviseUnchanged(context)
-  if (repeat) return [...adviseUnchanged(context), copyCurrent(context)]
+  if (repair) return [...adviseUnchanged(context), copyCurrent(context)]
   if (outcome === 'paused') {
     return [...adviseUnchanged(context), ...adviseStopped(context), copyPending(context)]
   }
@@ -69,7 +69,7 @@ const mayBeOutdated = ({ outcome, problems }: Summary, line: CommandLine): boole
 const adviseUnchanged = (context: Context): NextStep[] => {
   if (!context.byNeed.has('old')) return []
   const applications = applicationsThatNeed(context, 'old')
-  if (context.summary.repeat) return [step(`${applications} keep their password.`)]
+  if (context.summary.repair) return [step(`${applications} keep their password.`)]
   return [step(`${applications} keep the old password.`)]
 }
 
@@ -93,14 +93,14 @@ const copyPending = (context: Context): NextStep => {
 const copyCurrent = (context: Context): NextStep =>
   copyForEachUser(context, whoNeedsNew(context), { to: 'file:app-password' })
 
-/** The password comes from the store, because another host may have caught up since. */
+/** The password comes from the store, because another host may have repaired it since. */
 const adviseLeftBehind = (context: Context): NextStep[] => {
   const cluster = context.byNeed.get('old')?.[0]?.clusterId
   if (context.summary.outcome !== 'completed' || !cluster) return adviseUnchanged(context)
   const places = placesThatNeed(context, 'old')
   const text = usesSecretsManager(context)
-    ? `Until you catch up, applications in ${places} need an earlier password, not AWSCURRENT`
-    : `Until you catch up, applications in ${places} need an earlier password`
+    ? `Until you repair, applications in ${places} need an earlier password, not AWSCURRENT`
+    : `Until you repair, applications in ${places} need an earlier password`
   return [copyForEachUser(context, text, { cluster, to: 'file:cluster-password' })]
 }
 
@@ -125,8 +125,8 @@ const adviseNotRolledBack = (context: Context): NextStep[] => {
   const { summary, byNeed } = context
   if (byNeed.size === 1 && byNeed.has('old')) return []
   const cluster = summary.behind[0]?.clusterId
-  if (!cluster) return [step(`${whoNeedsNew(context)} until you catch up.`)]
-  const text = `${whoNeedsNew(context)} until you catch up. To copy it`
+  if (!cluster) return [step(`${whoNeedsNew(context)} until you repair.`)]
+  const text = `${whoNeedsNew(context)} until you repair. To copy it`
   return [copy(context, text, { cluster, to: 'file:cluster-password' })]
 }
 
@@ -168,7 +168,7 @@ const adviseAfterSwitch = (context: Context, { from, to }: Alternate): NextStep[
   const behind = clusters.filter(({ clusterId }) => isClusterSkipped(skipped, clusterId))
   if (behind.length > 0) {
     const places = formatPlaces(summary, behind)
-    steps.push(step(`Until you catch up, applications in ${places} must keep using ${from}.`))
+    steps.push(step(`Until you repair, applications in ${places} must keep using ${from}.`))
   }
   if (outcome === 'completed' && rollback.possible === true) {
     steps.push(step('To switch back', new Situation(summary, line).onRotation('rotate rollback')))
@@ -188,7 +188,7 @@ const adviseAfterSwitchBack = (context: Context, { from, to }: Alternate): NextS
 /** A sentence without its period. */
 const whoNeedsNew = (context: Context): string => {
   const { summary, byNeed } = context
-  const password = summary.repeat ? "the store's current password" : 'the new password'
+  const password = summary.repair ? "the store's current password" : 'the new password'
   if (!byNeed.has('new')) return `${applicationsThatNeed(context, 'unknown')} may need ${password}`
   const applications = applicationsThatNeed(context, 'new')
   if (!byNeed.has('unknown')) return `${applications} need ${password}`
@@ -224,7 +224,7 @@ const needOf = (summary: Summary, { clusterId }: Cluster): Need => {
   if (included.length > 0 && summary.outcome === 'rolled-back') return 'old'
 
   const states = (included.length > 0 ? included : rows).map(({ state }) => state)
-  const old: PasswordState[] = summary.repeat ? ['unchanged'] : ['unchanged', 'old']
+  const old: PasswordState[] = summary.repair ? ['unchanged'] : ['unchanged', 'old']
   if (states.every((state) => old.includes(state))) return 'old'
   return states.every((state) => state !== 'unknown' && !old.includes(state)) ? 'new' : 'unknown'
 }

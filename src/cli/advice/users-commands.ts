@@ -73,39 +73,22 @@ const isStored = (context: UsersContext, user: HsmUserRef): boolean =>
   declaredIn(context.settings).store !== undefined &&
   familyUsers(context).some((known) => sameUser(known, user))
 
-const setCurrent = (
-  text: string,
-  context: UsersContext,
-  user: HsmUserRef,
-  createMissing: boolean,
-): NextStep => {
+const setCurrent = (text: string, context: UsersContext, user: HsmUserRef): NextStep => {
   if (isStored(context, user) && declaredIn(context.settings).alternate) {
-    const command = formatCommand(context.line, 'rotate start', {
-      user: false,
-      'new-password': 'current',
-    })
+    const command = formatCommand(context.line, 'repair', { user: false })
     return step(
       `If ${keyOf(user)} is the standby, the next rotation fixes it. ${text}, if it's in use`,
       command,
     )
   }
   const isOnlyUser = isStored(context, user) && familyUsers(context).length === 1
-  const flags = {
-    user: !isOnlyUser && keyOf(user),
-    'new-password': 'current',
-    'create-missing': createMissing,
-  }
-  return step(text, formatCommand(context.line, 'rotate start', flags))
+  return step(text, formatCommand(context.line, 'repair', { user: !isOnlyUser && keyOf(user) }))
 }
 
 /** Setting a password works on any user that exists, whatever its ID, and unlocks it. */
-const setPasswordStep = (
-  context: UsersContext,
-  user: HsmUserRef,
-  createMissing: boolean,
-): NextStep =>
+const setPasswordStep = (context: UsersContext, user: HsmUserRef): NextStep =>
   isStored(context, user) || hasFlag(context.line, 'store')
-    ? setCurrent("Set the store's current password on every HSM", context, user, createMissing)
+    ? setCurrent("Set the store's current password on every HSM", context, user)
     : step(`To set one password on every HSM, rotate ${userKey(user)}.`)
 
 interface DriftRow {
@@ -189,7 +172,7 @@ export const explainDifference = (
   const commands = field === 'missing' ? createSteps(difference, lists, context) : []
   if (field === 'locked' && isStored(context, user)) {
     const text = 'Stop the application that uses a wrong password, then unlock the user'
-    commands.push(setCurrent(text, context, user, false))
+    commands.push(setCurrent(text, context, user))
   }
   return {
     message,
@@ -203,7 +186,7 @@ const createSteps = (
   context: UsersContext,
 ): NextStep[] => {
   const fromStore = isStored(context, user)
-    ? [setCurrent('Create it there, with the password that the store has', context, user, true)]
+    ? [setCurrent('Create it there, with the password that the store has', context, user)]
     : []
   const origin = lists.find(({ users }) => findUser(users, user)?.inconsistent.length === 0)
   const admin = origin?.users.find(
@@ -263,17 +246,14 @@ export const adviseOnVerdicts = (
   const isBarred = verdicts.some(
     ({ obstacle }) => obstacle === 'locked' || obstacle === 'nearly-locked',
   )
-  return has('refused') || has('missing') || isBarred
-    ? [setPasswordStep(context, user, has('missing'))]
-    : []
+  return has('refused') || has('missing') || isBarred ? [setPasswordStep(context, user)] : []
 }
 
 /** The report of a `users sync` that has left targets unchanged, with what works there. */
 export const explainObstacle = (
   problem: Problem,
-  { user, to }: SyncPlan,
+  { user }: SyncPlan,
   context: UsersContext,
 ): ErrorReport => {
-  const isMissing = to.some(({ obstacle, exists }) => obstacle !== null && !exists)
-  return { ...errorOf(problem, context.line), next: [setPasswordStep(context, user, isMissing)] }
+  return { ...errorOf(problem, context.line), next: [setPasswordStep(context, user)] }
 }

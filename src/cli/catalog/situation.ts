@@ -24,6 +24,9 @@ const DOES_THE_WORK: Readonly<Record<string, string>> = {
   report: 'rotate resume',
 }
 
+/** The commands that try again by themselves if they stop before a record is written. */
+const STARTS = ['rotate plan', 'rotate start', 'repair']
+
 /** Builds the commands that work in the state that a rotation is in. */
 export class Situation {
   /** @param summary null outside a rotation */
@@ -65,7 +68,7 @@ export class Situation {
   get retryCommand(): string {
     const { summary, line } = this
     if (summary === null) return line.command
-    if (!this.hasBegun) return line.command === 'rotate plan' ? line.command : 'rotate start'
+    if (!this.hasBegun) return STARTS.includes(line.command) ? line.command : 'rotate start'
     const rollsBack = summary.direction === 'back' || line.command === 'rotate rollback'
     return rollsBack && summary.rollback.possible !== false ? 'rotate rollback' : 'rotate resume'
   }
@@ -163,9 +166,18 @@ export class Situation {
 
   /** A new rotation after this one, on all of its HSMs. */
   startAgain(newPassword: string | readonly string[], changes: FlagChanges = {}): string {
+    return this.#onAllHsms('rotate start', { 'new-password': newPassword, ...changes })
+  }
+
+  /** A repair of all HSMs. */
+  repair(changes: FlagChanges = {}): string {
+    return this.#onAllHsms('repair', changes)
+  }
+
+  #onAllHsms(command: string, changes: FlagChanges): string {
     // With a family, the settings say what changes. Others can write what the summary is made from.
     const subjects = this.line.family === null ? this.subjects : null
-    return this.onClusters('rotate start', {
+    return this.onClusters(command, {
       skip: false,
       reason: false,
       'pause-before': false,
@@ -175,7 +187,6 @@ export class Situation {
       retry: false,
       ...(subjects && { user: subjects.users }),
       ...(subjects?.alternate && { alternate: true }),
-      'new-password': newPassword,
       ...changes,
     })
   }

@@ -18,6 +18,7 @@ WHEN A ROTATION STOPS
   lockstep rotate status            See which HSM has which password
   lockstep rotate resume FAMILY     Continue
   lockstep rotate rollback FAMILY   Restore the old password
+  lockstep repair FAMILY            Set the current password on every HSM
 
 WITH AWS'S TOOLS
   lockstep config generate FAMILY   Merged client config of cloned clusters

@@ -54,6 +54,19 @@ export class RunFollower {
     return { preview: result.preview, document: await this.#showRotation(result) }
   }
 
+  /** Runs an action that starts a rotation or a repair. A dry run shows and returns its plan. */
+  async runNew(action: (family: Family) => Promise<RotationResult | NotDue>) {
+    const { document, preview } = await this.run(action)
+    if (!this.flags['dry-run']) return document
+
+    if (preview !== null && document.outcome === 'planned') {
+      const { json, log, note } = this.#screen
+      const show = json ? note : log
+      show(renderPreview(preview, this.settings, this.#screen))
+    }
+    return { ...document, plan: preview?.plan ?? null }
+  }
+
   async #follow<Result>(action: (family: Family) => Promise<Result>): Promise<Result> {
     const { line, json, explain } = this.#screen
     const { note, suspend, aroundHook } = this.#display

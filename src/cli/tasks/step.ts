@@ -147,7 +147,7 @@ export class Step {
     }
     const { record, promoted } = this.state
     if (this.name === 'store') {
-      return record.repeat ? "using the store's current password" : 'new password stored'
+      return record.repair ? "using the store's current password" : 'new password stored'
     }
     if (this.name === 'keys') return 'both users can use the same keys'
     if (this.name === 'finalize' && promoted) {
@@ -192,7 +192,7 @@ const countPasswords = (state: RotationState): string => {
       users.every((user) => wanted.includes(hsmUserOf(state, user, clusterId, hsmId).state)),
     ),
   )
-  const forward = state.record.repeat ? "store's" : 'new'
+  const forward = state.record.repair ? "store's" : 'new'
   const count = `${hsms.filter(Boolean).length} of ${counted(hsms.length, 'HSM')}`
   return `${count} have the ${isRollback ? 'old' : forward} password`
 }

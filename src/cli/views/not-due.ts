@@ -15,7 +15,7 @@ export const notDueDocument = (result: NotDue, settings: Settings, line: Command
   users: userKeysIn(settings),
   alternate: null,
   direction: null,
-  repeat: false,
+  repair: false,
   outcome: 'not-due' as const,
   step: null,
   startedAt: null,

@@ -46,7 +46,7 @@ export const renderPreview = (
 /** What a rotation will do, to read before you confirm it. */
 export const renderPlan = (plan: Plan, context: PlanContext): string => {
   const hsms = plan.groups.flatMap(({ targets }) => targets.flatMap((target) => target.hsms)).length
-  const password = plan.repeat ? "the store's current password" : 'a new password'
+  const password = plan.repair ? "the store's current password" : 'a new password'
   const order = plan.groups.flatMap(({ targets }, index) =>
     [...groupBy(targets, ({ clusterId }) => clusterId)].flatMap(([clusterId, some]) => {
       const endpoints = some.flatMap((target) => target.hsms)
@@ -110,8 +110,8 @@ const whoGets = ({ alternate, users }: Plan): string => {
     : `${formatUsers(names)} ${names.length === 1 ? 'gets' : 'get'}`
 }
 
-const downtimeOf = ({ alternate, repeat }: Plan): Facts => {
-  if (repeat) {
+const downtimeOf = ({ alternate, repair }: Plan): Facts => {
+  if (repair) {
     const keys = alternate ? ['not compared. If a user is created, share its keys yourself.'] : []
     return { Keys: keys, Downtime: ['only where applications still use another password'] }
   }

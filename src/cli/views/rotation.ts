@@ -80,10 +80,10 @@ export const headlineOfRotation = (rotation: RotationDocument): string => {
 const formatTook = ({ startedAt, endedAt }: RotationDocument): string =>
   endedAt === null ? '' : ` (${formatDuration(Date.parse(endedAt) - Date.parse(startedAt))})`
 
-const countsOf = ({ clusters, repeat }: RotationDocument) => ({
+const countsOf = ({ clusters, repair }: RotationDocument) => ({
   all: clusters.reduce((sum, { hsms }) => sum + hsms, 0),
   changed: clusters.reduce((sum, cluster) => sum + cluster.new, 0),
-  password: repeat ? "store's current password" : 'new password',
+  password: repair ? "store's current password" : 'new password',
 })
 
 const runningHeadline = (rotation: RotationDocument): string => {
@@ -250,25 +250,25 @@ const formatPassword = (
 }
 
 const formatState = (summary: Summary, row: HsmUserRow, isSkipped: boolean): string => {
-  const { outcome, repeat, clusters, alternate, direction } = summary
+  const { outcome, repair, clusters, alternate, direction } = summary
   // These rows are those of the former user, which the rotation didn't change.
   if (alternate !== null && direction === 'back') return formatFormerUser(alternate.from, row)
   const { state, clusterOnly } = row
   if (clusterOnly) {
-    return paint(STYLES[state], `the cluster accepted the ${formatPasswordState(state, repeat)}`)
+    return paint(STYLES[state], `the cluster accepted the ${formatPasswordState(state, repair)}`)
   }
   const hasEnded = outcome === 'completed' || outcome === 'rolled-back'
   // The store knows how the rotation ended, but this host's journal doesn't have the logins.
   if (hasEnded && state === 'unknown' && !isSkipped) {
     const password = outcome === 'completed' ? 'new' : 'old'
-    return paint(password, `${repeat ? "store's" : password} password, verified by another run`)
+    return paint(password, `${repair ? "store's" : password} password, verified by another run`)
   }
   if (outcome === 'completed' && clusters.every((cluster) => cluster.new === cluster.hsms)) {
     return paint('new', 'login succeeded')
   }
   return paint(
-    repeat && state === 'old' ? 'new' : STYLES[state],
-    formatPasswordState(state, repeat),
+    repair && state === 'old' ? 'new' : STYLES[state],
+    formatPasswordState(state, repair),
   )
 }
 

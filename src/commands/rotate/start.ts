@@ -2,7 +2,6 @@ import { Flags } from '@oclif/core'
 import { FamilyCommand } from '../../cli/family-command.js'
 import * as shared from '../../cli/flags.js'
 import { RunFollower } from '../../cli/progress/follow-run.js'
-import { renderPreview } from '../../cli/views/plan.js'
 import { readSavedPlan } from '../../family/inputs/saved-plan.js'
 
 export default class RotateStart extends FamilyCommand {
@@ -72,17 +71,9 @@ export default class RotateStart extends FamilyCommand {
       currentPasswords: this.overrides.currentPasswords,
       reviewed: saved?.plan,
     }
-    const { document, preview } = await new RunFollower(this.output, settings, flags).run(
-      (family) => (flags.due ? family.rotateIfDue(options) : family.rotate(options)),
+    return new RunFollower(this.output, settings, flags).runNew((family) =>
+      flags.due ? family.rotateIfDue(options) : family.rotate(options),
     )
-    if (!flags['dry-run']) return document
-
-    if (preview !== null && document.outcome === 'planned') {
-      const text = renderPreview(preview, settings, this.output)
-      if (this.jsonEnabled() || flags.events === '-') this.note(text)
-      else this.log(text)
-    }
-    return { ...document, plan: preview?.plan ?? null }
   }
 
   /** The family comes first, so that advice about the plan names it. */

@@ -47,10 +47,8 @@ const readJob = async (context: Context<Services>, options: DoctorOptions): Prom
   const admins = hasAdmins ? chooseAdmins(settings, { used: clusters, all: clusters }, true) : []
   formsByUser('current-password', settings.currentPasswords, users)
   const next = formsByUser('new-password', settings.newPasswords ?? GENERATE, users)
-  const placeholder = (source: NewPasswordForm): NewPassword => {
-    if (source.kind === 'current') return 'current'
-    return source.kind === 'store' ? source : services.generatePassword()
-  }
+  const placeholder = (source: NewPasswordForm): NewPassword =>
+    source.kind === 'store' ? source : services.generatePassword()
   return {
     sources: services.secretSources,
     aws: services.aws,

@@ -98,7 +98,7 @@ const requireSchedulable = (settings: Settings): void => {
   }
   requireSettings(settings, ...NEEDED_TO_START)
   const forms = formsByUser('new-password', settings.newPasswords, settings.users)
-  if ([...forms.values()].some(({ kind }) => kind === 'current' || kind === 'store')) {
+  if ([...forms.values()].some(({ kind }) => kind === 'store')) {
     throw new LockstepError({ code: 'USAGE', reason: 'due-needs-new-password' })
   }
 }

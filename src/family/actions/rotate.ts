@@ -4,6 +4,7 @@ import type { HsmUserRef, UserKey } from '../../common/hsm-user.js'
 import { Secret } from '../../common/secret.js'
 import type { Schedule } from '../../rotation/due.js'
 import type { RotationPorts } from '../../rotation/engine/ports.js'
+import type { Given } from '../../rotation/passwords/passwords.js'
 import { otherUser, userOf } from '../../rotation/record/alternate.js'
 import type { Plan } from '../../rotation/record/plan.js'
 import { startRotation } from '../../rotation/start.js'
@@ -88,11 +89,29 @@ export const start = async (
   options: RotateOptions,
   scheduled?: Scheduled,
 ): Promise<EndedRun> => {
+  const { settings } = context
+  const needed = ['source', 'users', 'admins', ...unprompted(context)] as const
+  requireSettings(settings, ...needed, 'newPasswords', 'store')
+  const forms = chooseForms(context, options, requireUsers(settings))
+  return startWith(context, options, (store) => fetchPasswords(context, forms, store), scheduled)
+}
+
+/** The settings that are needed only if there is no person to ask. */
+export const unprompted = ({ host }: Context) =>
+  host.askSecret === undefined ? (['adminPasswords'] as const) : []
+
+/** The passwords that a new rotation or a repair is given. */
+type Passwords = Pick<Given, 'typedPasswords' | 'newPasswords' | 'repair'>
+
+/** What a new rotation and a repair both do, once their settings are checked. */
+export const startWith = async (
+  context: Context,
+  options: RotateOptions,
+  fetch: (store: Store) => Promise<Passwords>,
+  scheduled?: Scheduled,
+): Promise<EndedRun> => {
   const { settings, host, services } = context
-  const unprompted = host.askSecret === undefined ? (['adminPasswords'] as const) : []
-  requireSettings(settings, 'source', 'users', 'admins', ...unprompted, 'newPasswords', 'store')
-  const users = requireUsers(settings)
-  const forms = chooseForms(context, options, users)
+  const { users = [] } = settings
 
   // These may prompt, so they run one at a time, in the same order as for a resume.
   const store = scheduled?.store ?? (await openForChange(context))
@@ -100,7 +119,7 @@ export const start = async (
   const skipped = skip.map(readClusterRef).filter((ref) => ref !== null)
   const clusters = [...clustersOf(settings), ...skipped]
   const admins = await readAdmins(context, { clusters, skip, users })
-  const passwords = await fetchPasswords(context, forms, store)
+  const passwords = await fetch(store)
 
   const { found, request, ports } = await prepareRotation(context, options)
   const facts = { store: store.description, admins: admins.names }
@@ -195,5 +214,5 @@ const fetchPasswords = async ({ settings, services }: Context, forms: Forms, sto
       throw new LockstepError({ code: 'SAME_PASSWORD', user, isDue: false })
     }
   }
-  return { typedPasswords, newPasswords }
+  return { typedPasswords, newPasswords, repair: false }
 }

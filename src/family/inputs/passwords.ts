@@ -85,7 +85,6 @@ const fetchNewPassword = async (
   sources: Sources,
 ): Promise<(user: UserKey) => NewPassword> => {
   if (form.kind === 'generate') return () => sources.generatePassword()
-  if (form.kind === 'current') return () => 'current'
   if (form.kind === 'store') return () => ({ versionId: form.versionId })
   const password = await sources.secrets.resolve(form, { kind: 'new-password', users })
   return (user) => {

@@ -150,7 +150,7 @@ const MEANINGS: Readonly<Record<PasswordState, string>> = {
 const passwordsSection = ({ userGroups, summary }: Report): Markup => {
   const legend = new Map(
     summary.hsmUsers.map(({ state }) => [
-      formatPasswordState(state, summary.repeat),
+      formatPasswordState(state, summary.repair),
       MEANINGS[state],
     ]),
   )
@@ -164,13 +164,13 @@ const passwordsSection = ({ userGroups, summary }: Report): Markup => {
 
 const groupTable = (
   { users, rows }: UserGroup,
-  { repeat, startedAt }: Report['summary'],
+  { repair, startedAt }: Report['summary'],
 ): Markup => {
   const cells = rows.map((row) => [
     markup`<b>${row.region}</b> <code>${row.clusterId}</code>`,
     row.hsmIds.map((hsmId) => markup`<code>${hsmId}</code> `),
     [
-      markup`<b class="${row.state}"><svg class="shape" viewBox="0 0 16 16" aria-hidden="true">${SHAPES[row.state]}</svg>${formatPasswordState(row.state, repeat)}</b>`,
+      markup`<b class="${row.state}"><svg class="shape" viewBox="0 0 16 16" aria-hidden="true">${SHAPES[row.state]}</svg>${formatPasswordState(row.state, repair)}</b>`,
       conditionsOf(row).map((condition) => markup`<b class="condition">${condition}</b>`),
     ],
     row.verifiedAt !== null &&

@@ -46,7 +46,7 @@ export interface Knowledge {
   readonly record: {
     readonly id: string
     readonly back: boolean
-    readonly repeat: boolean
+    readonly repair: boolean
     readonly finishing: boolean
     /** With `alternate`: the user in use before the rotation, and after it. */
     readonly alternate: { readonly from: number; readonly to: number } | null
@@ -138,7 +138,7 @@ const goesBack = (known: Knowledge): boolean => {
 const switchesBack = ({ record }: Knowledge): boolean => record.back && record.alternate !== null
 
 const needsHsms = (known: Knowledge): boolean => {
-  // Otherwise a rotation to the current password, which promotes nothing, would store again each
+  // Otherwise a repair, which promotes nothing, would store again each
   // password that it has discarded.
   if (known.did.ranAfterHook) return false
   // Only `afterChange` had failed. Otherwise applications would have to stop again for a password
@@ -201,7 +201,7 @@ const finalSteps = (known: Knowledge): readonly Step[] => {
 
 const promoteSteps = ({ record, store }: Knowledge): readonly Step[] => {
   // Otherwise the previous password would be replaced by a second copy of the current one.
-  if (record.repeat) return []
+  if (record.repair) return []
   const unpromoted = [...store.keys()].filter((user) => store[user]?.currentFrom !== record.id)
   // The first user goes alone: its secret has the record, so the store itself stops a run that was
   // taken over.

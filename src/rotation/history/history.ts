@@ -91,7 +91,7 @@ const isCompleted = ({ finished }: RotationState): boolean => finished?.outcome 
 
 /** A rotation to the store's current password makes none. */
 export const madeNewPassword = (state: RotationState): boolean =>
-  isCompleted(state) && !state.record.repeat
+  isCompleted(state) && !state.record.repair
 
 const hasSkipped = ({ record }: RotationState, clusterId: ClusterId): boolean =>
   hasSkips(record.skipped, clusterId)
@@ -121,12 +121,12 @@ const newPeriod = (
   const following = rotationsOf(later, { clusterIds: [clusterId], users })
   // The next rotation may restore the old password.
   const next = following.find(
-    ({ record, finished }) => !record.repeat && finished?.outcome !== 'rolled-back',
+    ({ record, finished }) => !record.repair && finished?.outcome !== 'rolled-back',
   )
-  const catchUps = following.filter(
-    ({ record }) => record.repeat && users.every((user) => record.users.includes(user)),
+  const repairs = following.filter(
+    ({ record }) => record.repair && users.every((user) => record.users.includes(user)),
   )
-  const verifier = [rotation, ...catchUps].find(
+  const verifier = [rotation, ...repairs].find(
     (state) => isCompleted(state) && !hasSkipped(state, clusterId),
   )
   if (!verifier?.finished) return null

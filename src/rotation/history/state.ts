@@ -133,7 +133,7 @@ export const applyEntry = (before: RotationState | null, { at, event }: Entry): 
       break
     case 'step':
       state.step = event.step
-      if (event.step === 'finalize' && !state.record.repeat) state.promoted ||= null
+      if (event.step === 'finalize' && !state.record.repair) state.promoted ||= null
       break
     case 'listed':
       applyListing(state, event)
@@ -158,7 +158,7 @@ export const applyEntry = (before: RotationState | null, { at, event }: Entry): 
       break
     case 'finished':
       state.finished = { outcome: event.outcome, at }
-      state.promoted = event.outcome === 'completed' && !state.record.repeat
+      state.promoted = event.outcome === 'completed' && !state.record.repair
       break
     case 'stopped':
       state.stopped = { problems: event.problems, at }

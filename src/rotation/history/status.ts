@@ -214,7 +214,7 @@ const readStored = async (
   }
   const ending = await findEnding(store, rotationId, users)
   if (ending === null) return null
-  let promoted = ending.outcome === 'completed' && !ending.record.repeat
+  let promoted = ending.outcome === 'completed' && !ending.record.repair
   // A switch can be rolled back for as long as its version is current.
   if (promoted && ending.record.alternate !== null) promoted = await isCurrent(store, ending.record)
   return { record: ending.record, promoted, ending, checkpoint: ending.checkpoint }

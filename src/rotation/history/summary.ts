@@ -43,7 +43,7 @@ export interface Summary {
   readonly alternate: (Alternation & { readonly inUse: UserKey | null }) | null
   readonly direction: 'forward' | 'back'
   /** It sets the store's current password again, so `new` and `old` both mean that one. */
-  readonly repeat: boolean
+  readonly repair: boolean
   readonly outcome: Outcome
   readonly step: RotationStep
   readonly startedAt: string
@@ -104,7 +104,7 @@ export const summarize = (state: RotationState, running = false): Summary => {
       inUse: inUseOf(state, record.alternate, outcome),
     },
     direction: state.promoted && record.alternate === null ? 'forward' : record.direction,
-    repeat: record.repeat,
+    repair: record.repair,
     outcome,
     step: state.step,
     startedAt: record.startedAt,

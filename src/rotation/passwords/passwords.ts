@@ -21,6 +21,8 @@ type Request = Pick<PendingRecord, 'users'> &
 
 /** What the operator says about the passwords of a start. */
 export interface Given {
+  /** Whether it's a repair, which sets the store's current passwords. */
+  readonly repair: boolean
   readonly newPasswords: ReadonlyMap<UserKey, NewPassword>
   /** From `currentPasswords`. They take precedence over the store's. */
   readonly typedPasswords: ReadonlyMap<UserKey, Secret>
@@ -202,7 +204,7 @@ export const storeTypedPasswords = async (
     const { user, old } = known
     const current = await readAsTested(store, known)
     await keepAtStart(run, record, known)
-    if (!record.knowsOld || record.repeat || old === null || current?.password?.equals(old)) return
+    if (!record.knowsOld || record.repair || old === null || current?.password?.equals(old)) return
 
     const typed = { ...newVersion(ports, record, old, record.alternate?.from), rotationId: null }
     if (await store.put(user, 'current', typed, current?.versionId ?? null)) return

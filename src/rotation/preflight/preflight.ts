@@ -177,7 +177,7 @@ export const makePlan = async (
   ofStore: OfStore,
 ): Promise<Plan> => {
   const { all: targets, groups } = run.targets
-  const { utility, clusters, skipped, rollout, repeat } = record
+  const { utility, clusters, skipped, rollout, repair } = record
   const rowOn = (state: TargetState, index: number) => state.users[index]?.row ?? null
   const users = record.users.map((user, index) => {
     const rows = targets.flatMap((state) => rowOn(state, index) ?? [])
@@ -197,7 +197,7 @@ export const makePlan = async (
     .filter(({ needed }) => needed > 1)
 
   const utilityVersion = await run.ports.client.version()
-  const scope = { users, clusters, skipped, rollout, groups, repeat }
+  const scope = { users, clusters, skipped, rollout, groups, repair }
   const plan = { utility, utilityVersion, ...scope, missing, quorums, ...ofStore }
   await run.recorder.emit({ type: 'plan', plan })
   return plan

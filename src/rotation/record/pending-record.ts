@@ -129,7 +129,7 @@ const fieldsSchema = z.strictObject({
   rollout: z.enum(ROLLOUTS),
   createMissing: z.boolean(),
   /** It sets the store's current password again, and promotes nothing. */
-  repeat: z.boolean(),
+  repair: z.boolean(),
   /** Every target accepted the store's current passwords in preflight. */
   knowsOld: z.boolean(),
   direction: z.enum(['forward', 'back']),
@@ -212,7 +212,7 @@ export const haveSameSubjects = (first: PendingRecord, second: PendingRecord): b
 const consistencyOf = (
   record: PendingRecord,
 ): Readonly<Partial<Record<keyof PendingRecord, boolean>>> => {
-  const { users, alternate, repeat, held } = record
+  const { users, alternate, repair, held } = record
   const clusterIds = clusterIdsOf(record)
   const isUser = (user: string) => users.some((own) => own === user)
   const isCluster = (clusterId: string) => clusterIds.some((own) => own === clusterId)
@@ -224,7 +224,7 @@ const consistencyOf = (
       (users.length === 2 &&
         isUser(alternate.from) &&
         isUser(alternate.to) &&
-        repeat === (alternate.from === alternate.to)),
+        repair === (alternate.from === alternate.to)),
     skipped: record.skipped.every(({ clusterId }) => isCluster(clusterId)),
     written: record.written.every(isCluster),
     accepted: record.accepted.every(isCluster),

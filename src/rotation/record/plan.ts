@@ -54,7 +54,7 @@ export const planSchema = z.strictObject({
   rollout: z.enum(ROLLOUTS),
   groups: listOf(groupSchema),
   /** It sets the store's current password again. */
-  repeat: z.boolean(),
+  repair: z.boolean(),
   /** Users that the rotation creates. */
   missing: listOf(z.strictObject({ user: userKeySchema, where: whereSchema })),
   /** Targets on which `needed` admins must approve each change, also in a rollback. */

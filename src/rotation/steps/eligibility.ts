@@ -30,8 +30,8 @@ export const userProblems = (
   targets: readonly TargetState[],
 ): readonly Problem[] =>
   record.users.flatMap((user, index): Problem[] => {
-    // A catch-up doesn't need the standby. The next switch creates it.
-    if (record.repeat && record.alternate !== null && user !== record.alternate.to) return []
+    // A repair doesn't need the standby. The next switch creates it.
+    if (record.repair && record.alternate !== null && user !== record.alternate.to) return []
     const { type, name } = userOfKey(user)
     if (type === 'AU' || sameName(name, 'app_user'))
       return [{ code: 'USER_NOT_ROTATABLE', user, reason: 'service' }]
@@ -39,7 +39,7 @@ export const userProblems = (
 
     const rowOn = (state: TargetState) => state.users[index]?.row ?? null
     // The store's current password shows that the name isn't a typo.
-    const mayBeGone = (record.repeat && record.createMissing) || record.alternate?.to === user
+    const mayBeGone = (record.repair && record.createMissing) || record.alternate?.to === user
     if (!mayBeGone && targets.every((state) => rowOn(state) === null)) {
       const listed = targets[0]?.inspection?.users ?? []
       const sameNamed = listed.filter((row) => sameName(row.name, name)).map(userKey)

@@ -100,13 +100,13 @@ test('a rollback may skip everything', () => {
   ).toEqual(['rollback payments', 'rollback payments --skip cluster-a --skip cluster-b'])
 })
 
-test('skipped HSMs catch up by a start on all clusters, also after a resume without a family', () => {
+test('skipped HSMs are repaired with all clusters, also after a resume without a family', () => {
   const skipped = [{ clusterId: EU.clusterId, hsmId: null }]
   const line = lineOf('rotate resume', '--rotation r-1 --skip cluster-b --store file:s', null)
   expect(
     commandsAfter([...begun({ skipped }), ...change(US), finished('completed'), stopped()], line),
   ).toEqual([
-    'start --store file:s --source us-east-1/cluster-a --destination eu-west-1/cluster-b --user CU:app --new-password current',
+    'lockstep repair --store file:s --source us-east-1/cluster-a --destination eu-west-1/cluster-b --user CU:app',
   ])
   expect(commandsAfter([...begun({ skipped }), finished('rolled-back'), stopped()], line)).toEqual(
     [],

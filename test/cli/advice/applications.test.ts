@@ -48,7 +48,7 @@ test.each<[string, RotationEvent[], string[]]>([
     'a skipped cluster',
     [...skipping(), ...change(US), ...COMPLETED],
     [
-      `Until you catch up, applications in eu-west-1 need an earlier password: payments --cluster ${EU.clusterId} --to file:cluster-password`,
+      `Until you repair, applications in eu-west-1 need an earlier password: payments --cluster ${EU.clusterId} --to file:cluster-password`,
       'Applications in us-east-1 need the new password: payments --to file:app-password',
     ],
   ],
@@ -59,7 +59,7 @@ test.each<[string, RotationEvent[], string[]]>([
   ],
   [
     "a paused rotation to the store's password",
-    [...begun({ repeat: true }), ...change(US), PAUSED],
+    [...begun({ repair: true }), ...change(US), PAUSED],
     [
       'Applications in eu-west-1 keep their password.',
       "Applications in us-east-1 need the store's current password: payments --to file:app-password",
@@ -69,7 +69,7 @@ test.each<[string, RotationEvent[], string[]]>([
     'a rollback that skipped a changed cluster',
     [...skipping(), ...change(EU), ...change(US, APP, 'old'), ...ROLLED_BACK],
     [
-      'Applications in eu-west-1 need the new password until you catch up.',
+      'Applications in eu-west-1 need the new password until you repair.',
       'Applications in us-east-1 need the old password. If you replaced it, copy it back: payments --to file:old-password',
     ],
   ],
@@ -136,7 +136,7 @@ test('after a switch without a cluster, its applications must keep the former us
   ).toEqual([
     'Move your applications to CU:other. Copy its password: payments --to file:app-password',
     'CU:app keeps its password until the next rotation.',
-    'Until you catch up, applications in eu-west-1 must keep using CU:app.',
+    'Until you repair, applications in eu-west-1 must keep using CU:app.',
     'To switch back: lockstep rotate rollback payments',
   ])
 })

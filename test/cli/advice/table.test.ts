@@ -105,7 +105,7 @@ const parse = async (pasted: string) => {
   const own = pasted.split(/ && |; /).find((part) => part.startsWith('lockstep '))
   if (own === undefined) return
   const words = own.split(' ').slice(1)
-  const length = words[0] === 'doctor' ? 1 : 2
+  const length = ['doctor', 'repair', 'check'].includes(words[0] ?? '') ? 1 : 2
   const argv = words.slice(length)
   const { flags, args } = await load(words.slice(0, length).join(' '))
   await Parser.parse(argv, { flags, args }).catch((error: Error) => {

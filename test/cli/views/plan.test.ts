@@ -21,7 +21,7 @@ const PLAN: Plan = {
   skipped: [],
   rollout: 'all-at-once',
   groups: groupsOf('cloudhsm-cli', targets, 'all-at-once', () => false),
-  repeat: false,
+  repair: false,
   alternate: false,
   missing: [],
   quorums: [],

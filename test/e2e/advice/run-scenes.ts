@@ -90,7 +90,7 @@ export const RUN_SCENES: readonly Scene[] = [
   },
   {
     code: 'PASSWORD_NOT_IN_STORE',
-    stage: (site) => site.start(['--new-password=current']),
+    stage: (site) => site.start(['--new-password=store:v-1']),
     results: [GENERATED, COMPLETED],
   },
   {

@@ -98,8 +98,8 @@ export const paste = async (site: Site, command: string) => {
     answers.push([/password of [^\n]*:/i, OLD_PASSWORD])
   if (/--new-password (\S+=)?prompt/.test(command))
     answers.push([/password of [^\n]*:/i, NEW_PASSWORD], [/Once more/, NEW_PASSWORD])
-  if (args[1] === 'start' && !args.includes('--yes')) answers.push([/\(y\/N\)/, 'y'])
-  if (args[1] === 'sync' && !args.includes('--yes')) answers.push([/\(y\/N\)/, 'y'])
+  const asks = args[0] === 'repair' || args[1] === 'start' || args[1] === 'sync'
+  if (asks && !args.includes('--yes')) answers.push([/\(y\/N\)/, 'y'])
   if (answers.length > 0)
     return lockstepOnTerminal(args, { env: site.env, cwd: site.folder }, answers)
   const { exitCode, stdout, stderr } = await site.run(args)

@@ -36,8 +36,8 @@ test('a prompt for all users asks once, but generate makes a password for each',
 })
 
 test('new passwords may be versions of the store, also for one user', async () => {
-  expect(await newPasswords('current', 'CU:batch=store:v-1')).toEqual([
-    'current',
+  expect(await newPasswords('store:v-0', 'CU:batch=store:v-1')).toEqual([
+    { versionId: 'v-0' },
     { versionId: 'v-1' },
   ])
 })

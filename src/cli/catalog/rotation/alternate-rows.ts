@@ -91,7 +91,7 @@ export const ALTERNATE_ROWS: RotationRows<AlternateProblem> = {
     rollback: false,
     next: (_, situation) => [
       step('Cancel this rotation', situation.onRotation('rotate rollback')),
-      step("Then set the store's current password on every HSM", situation.startAgain('current')),
+      step("Then set the store's current password on every HSM", situation.repair()),
     ],
   },
   OTHER_USER_IN_USE: {

@@ -15,8 +15,8 @@ const retry = (text: string) => (_: unknown, situation: Situation) => [
   step(text, situation.retry()),
 ]
 
-/** After a rollback, a skipped HSM must catch up only if the rotation may have changed it. */
-const mustCatchUp = ({ outcome, hsmUsers, behind }: Summary): boolean =>
+/** After a rollback, a skipped HSM needs a repair only if the rotation may have changed it. */
+const needsRepair = ({ outcome, hsmUsers, behind }: Summary): boolean =>
   behind.length > 0 ||
   outcome === 'completed' ||
   hsmUsers.some(({ state }) => state === 'new' || state === 'unknown')
@@ -211,8 +211,8 @@ export const RUN_ROWS: RotationRows<Exclude<RunProblem, { code: 'EXTERNAL' }>> =
     },
     next: (_, situation) => [
       situation.summary !== null &&
-        mustCatchUp(situation.summary) &&
-        step('When the skipped HSMs are back, catch up', situation.startAgain('current')),
+        needsRepair(situation.summary) &&
+        step('When the skipped HSMs are back, repair them', situation.repair()),
     ],
   },
   JOURNAL_MODIFIED: {

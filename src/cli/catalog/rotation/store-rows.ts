@@ -15,7 +15,7 @@ const chooseNewPassword = (situation: Situation) => [
 const discardAndRepair = ({ line }: Situation) =>
   step(
     "Discard it, and set the store's current password, only for the users and clusters that you name",
-    formatCommand(line, 'rotate start', { 'discard-pending': true, 'new-password': 'current' }),
+    formatCommand(line, 'repair', { 'discard-pending': true }),
   )
 
 const CHECK_WRITERS = step(
@@ -54,7 +54,7 @@ export const RECORD_ROWS: RotationRows<RecordProblem> = {
   },
   PASSWORD_NOT_IN_STORE: {
     meaning:
-      "`--new-password current` or `store:VERSION` names a password that the store doesn't have",
+      "The store doesn't have the password that a repair, a rollback or `store:VERSION` needs",
     message: ({ user, version }) => [
       `the store has no password ${version && `"${version}" `}for ${user}`,
     ],
@@ -125,7 +125,7 @@ export const RECORD_ROWS: RotationRows<RecordProblem> = {
       'Check that it is the right store.',
     ],
     next: (_, situation) => [
-      step("Set the store's current password on every HSM", situation.startAgain('current')),
+      step("Set the store's current password on every HSM", situation.repair()),
       step(
         'Or see which HSMs accept a password',
         situation.onClusters('users verify', { user: situation.firstUser, password: 'prompt' }),
@@ -227,10 +227,9 @@ export const RECORD_ROWS: RotationRows<RecordProblem> = {
       step(
         'Set the current password on every HSM',
         // Flags that name fewer clusters than the family would leave it behind again.
-        situation.startAgain('current', {
-          due: false,
-          ...(situation.line.family !== null && { source: false, destination: false }),
-        }),
+        situation.repair(
+          situation.line.family === null ? {} : { source: false, destination: false },
+        ),
       ),
       step(
         'Until then, to copy the password that it has',

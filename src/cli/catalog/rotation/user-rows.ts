@@ -24,7 +24,7 @@ const withoutOldPassword = (
     return [step('Fix the applications, then set the password again', situation.retry())]
   if (stored === undefined)
     return [step('A rotation sets the password and resets the failed logins.')]
-  const repair = situation.retry({ 'current-password': false, 'new-password': 'current' })
+  const repair = situation.command('repair', { 'current-password': false })
   const withoutRollback = situation.retry({ 'current-password': false, 'no-rollback': true })
   return [
     stored && step("Set the store's current password on every HSM first", repair),
@@ -149,8 +149,8 @@ export const USER_ROWS: RotationRows<UserProblem> = {
     next: (_, situation) => {
       const { retryCommand, summary } = situation
       if (summary?.alternate && !situation.hasBegun) {
-        const catchUp = situation.retry({ 'new-password': 'current' })
-        return [step('Create it there first, with its current password', catchUp)]
+        const repair = situation.command('repair', { 'current-password': false })
+        return [step('Create it there first, with its current password', repair)]
       }
       return retryCommand.startsWith('rotate') &&
         retryCommand !== 'rotate rollback' &&

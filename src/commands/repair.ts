@@ -1,0 +1,48 @@
+import { Flags } from '@oclif/core'
+import { FamilyCommand } from '../cli/family-command.js'
+import * as shared from '../cli/flags.js'
+import { RunFollower } from '../cli/progress/follow-run.js'
+
+export default class Repair extends FamilyCommand {
+  static override summary = "Make every running cluster accept the store's current passwords."
+  static override description =
+    'Creates a missing user, unlocks it, sets its password and verifies it. Asks first.'
+  static exitCodes = {
+    0: 'done',
+    3: 'nothing changed',
+    4: 'paused',
+    5: 'in use',
+    6: 'done with issues',
+  }
+  static override examples = ['lockstep repair payments', 'lockstep repair payments --dry-run']
+  static override args = shared.familyArg
+  static override flags = {
+    ...shared.clusterFlags,
+    ...shared.utilityFlag,
+    ...shared.userFlag,
+    ...shared.alternateFlag,
+    ...shared.adminFlags,
+    'current-password': shared.listFlag({
+      summary: 'The password to set, if the store has none',
+      helpValue: '[USER=]SECRET',
+    }),
+    ...shared.storeFlags,
+    ...shared.runFlags,
+    'discard-pending': Flags.boolean({
+      summary: "Replace a rotation that can't be resumed or rolled back",
+      helpGroup: 'failures',
+    }),
+  }
+
+  async run() {
+    const { args, flags } = await this.parse(Repair)
+    const settings = await this.readSettings(args.family)
+    const options = {
+      ...shared.runOptions(flags),
+      discardPending: flags['discard-pending'],
+      currentPasswords: this.overrides.currentPasswords,
+    }
+    const follower = new RunFollower(this.output, settings, flags)
+    return follower.runNew((family) => family.repair(options))
+  }
+}
