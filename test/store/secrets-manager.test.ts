@@ -95,6 +95,7 @@ test('after a rotation, applications and secretsmanager:ID#password read the new
   expect(await currentJson()).toEqual({
     username: 'app',
     password: 'TEST-SECRET-new',
+    pin: 'app:TEST-SECRET-new',
     lockstep: expect.not.stringContaining('TEST-SECRET'),
   })
   expect(await stages()).toEqual(['AWSCURRENT', 'AWSPREVIOUS', 'LOCKSTEP_CURRENT'])
@@ -164,6 +165,44 @@ test("lockstep's version keeps a label under any number of other versions, and c
   await open().restoreCurrent?.(APP)
   expect(await passwordsOf(open())).toEqual({ current: 'new', previous: 'old' })
   expect(await labelsOf('old')).toEqual(['AWSPREVIOUS'])
+})
+
+test.each([
+  [{}, { pin: 'app:TEST-SECRET-new' }],
+  [
+    { host: 'edited', HSM_PASSWORD: 'TEST-SECRET-theirs' },
+    { host: 'edited', HSM_PASSWORD: 'TEST-SECRET-new' },
+  ],
+])('undoing a claim with the keys %j leaves %j', async (keys, left) => {
+  await rotate()
+  const before = await open().read(APP)
+  await otherToolPuts({ username: 'app', password: 'TEST-SECRET-theirs', ...keys })
+  await open().restoreCurrent?.(APP)
+  expect(await currentJson()).toMatchObject({ password: 'TEST-SECRET-new', ...left })
+  expect(await open().read(APP)).toEqual(before)
+})
+
+test('a plan warns of keys that will keep the old password, or have another one', async () => {
+  const keys = { url: 'hsm://app:TEST-SECRET-old@hsm', pin: 'app:TEST-SECRET-stale' }
+  await otherToolPuts({ username: 'app', password: 'TEST-SECRET-old', ...keys })
+  expect(await open().warnings?.([APP], ['us-east-1'])).toMatchObject([
+    { code: 'KEYS_KEEP_PASSWORD', keys: ['url'] },
+    { code: 'KEYS_DISAGREE', keys: ['pin'] },
+  ])
+})
+
+test.each([
+  [{ SecretString: 'TEST-SECRET-old\n' }, "isn't a JSON object", true],
+  [{ SecretString: 'app:TEST-SECRET-old' }, "It's a PIN", true],
+  [{ SecretBinary: Buffer.from('{"username":"app","password":"TEST-SECRET"}') }, 'binary', true],
+  [{ SecretString: '{"password":"TEST-SECRET",}' }, "isn't a JSON object", false],
+  [{ SecretString: '{"password":"TEST-SECRET"}' }, 'HSM_USER', false],
+])('a secret without a login is refused in true words (%#)', async (value, words, converts) => {
+  await aws.send(new PutSecretValueCommand({ SecretId, ...value }))
+  const shown = shownParts(await operatorErrorOf(() => open().read(APP)))
+  expect(shown).toContain(words)
+  expect(shown.includes('put-secret-value')).toBe(converts)
+  expect(shown).not.toContain('TEST-SECRET')
 })
 
 test("a claim that was undone by hand doesn't count as the previous password", async () => {

@@ -1,7 +1,6 @@
 import { type AwsAccess, accountOf, type Identity } from '../../aws/access.js'
 import { type ClusterLocation, refOf, showClusterRef } from '../../clusters/cluster.js'
 import { shellWord } from '../../common/text.js'
-import type { Advice } from '../error-report.js'
 
 /** Names an identity in a sentence. */
 export const formatIdentity = ({ profile, roleArn }: Identity): string =>
@@ -15,7 +14,7 @@ export const awsCliAdvice = (
   text: string,
   command: string,
   { region, profile, roleArn }: AwsAccess,
-): Advice => ({
+): { text: string; command: string } => ({
   text:
     roleArn === undefined ? text : `${text}, with credentials for account ${accountOf(roleArn)}`,
   command:

@@ -1,5 +1,5 @@
 import { dirname } from 'node:path'
-import { type UserKey, userName } from '../../common/hsm-user.js'
+import type { UserKey } from '../../common/hsm-user.js'
 import type { StoreNotice, StoreProblem } from '../../common/problems/store.js'
 import { isPlainId } from '../../common/schemas.js'
 import { counted, cutShort, shellWord } from '../../common/text.js'
@@ -8,6 +8,7 @@ import { formatIdentity } from './command-words.js'
 import { formatFault, formatWriteFault, isErrno } from './file-faults.js'
 import { locked, type Notices, type Rows, refused, usage, type Words, warning } from './row.js'
 import { callFailed, formatSecret, noAccess, onSecret, storeIn, unlabel } from './secret-advice.js'
+import { formatKeys, wordsOfNoLogin } from './secret-shapes.js'
 import { formatPasswordFault } from './secrets.js'
 
 const USE_ONE_KEY = 'Use --store-passphrase (or LOCKSTEP_STORE_PASSPHRASE), or --store-identity.'
@@ -170,15 +171,7 @@ export const STORE_ROWS: Rows<StoreProblem> = {
       "lockstep didn't write that, so find out who can write the store.",
       'Restore it from a backup, correct its JSON, or rotate with another --store and --no-rollback.',
     ],
-    'no-username': ({ secret, user }) => [
-      `the secret ${secret.id} has no "username"`,
-      `Check --store. The secret must be empty, or JSON such as {"username": "${userName(user)}"}.`,
-      onSecret(
-        secret,
-        'If it was overwritten, find its last good version',
-        'list-secret-version-ids --include-deprecated',
-      ),
-    ],
+    'no-login': wordsOfNoLogin,
   }),
   STORE_MALFORMED_NAME: usage("`--store` doesn't name a store for these users", {
     form: (_, situation) => [
@@ -357,6 +350,14 @@ export const STORE_NOTICES: Notices<StoreNotice> = {
       onSecret(secret, "If the HSMs don't have that one, restore lockstep's", action),
     )
   },
+  KEYS_KEEP_PASSWORD: ({ secret, keys }) =>
+    warning(
+      `the secret ${secret.name} has the password inside ${formatKeys(keys)}\nlockstep replaces only a whole password or PIN, so the old one stays there.\nAn application that logs in with it locks the user.`,
+    ),
+  KEYS_DISAGREE: ({ secret, keys }) =>
+    warning(
+      `the secret ${secret.name} has another login in ${formatKeys(keys)} than in "password"\nA rotation doesn't change that. An application that logs in with it locks the user.`,
+    ),
   SECRET_RESTORED: ({ secret }) =>
     warning(`another tool had overwritten the secret ${secret.name}. lockstep restored it.`),
   CHANGES_USER_IN_USE: ({ user, standby }) =>

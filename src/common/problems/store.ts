@@ -73,7 +73,14 @@ type KeysProblem = { code: 'STORE_KEYS' } & (
 /** The state of a secret allows no rotation. */
 type SecretProblem = { secret: SecretRef } & (
   | { code: 'STORE_MISSING'; reason: 'no-secret' | 'deleted' }
-  | { code: 'STORE_MALFORMED'; reason: 'no-username'; user: UserKey }
+  | {
+      code: 'STORE_MALFORMED'
+      reason: 'no-login'
+      user: UserKey
+      /** It's a `SecretBinary`. */
+      isBinary: boolean
+      content: 'json' | 'password' | 'pin' | 'other'
+    }
   | { code: 'STORE_NOT_READ_BACK'; reason: 'secret' }
   | { code: 'STORE_OTHER_USER'; user: UserKey }
   | { code: 'STORE_OUTDATED'; promoted: SecretRef; storeName: StoreName }
@@ -167,6 +174,9 @@ export type StoreNotice =
       isListed: boolean
     }
   | { code: 'SECRET_OVERWRITTEN'; secret: SecretRef; versionId: string; overwrites: string }
+  /** The keys are those of other tools, and may be any text. */
+  | { code: 'KEYS_KEEP_PASSWORD'; secret: SecretRef; keys: readonly string[] }
+  | { code: 'KEYS_DISAGREE'; secret: SecretRef; keys: readonly string[] }
   | { code: 'SECRET_RESTORED'; secret: SecretRef }
   | { code: 'CHANGES_USER_IN_USE'; user: string; standby: string }
   | { code: 'RECENT_SWITCH'; standby: string }

@@ -269,9 +269,8 @@ export class AwsSecret {
     const command = new GetSecretValueCommand({ SecretId: this.id, ...which })
     try {
       const answer = await this.aws.client.send(command)
-      const { VersionId = '', SecretString: text = '', CreatedDate = new Date(0) } = answer
-      const versionId = which.VersionId ?? VersionId
-      const value = parseValue(versionId, text, CreatedDate.toISOString())
+      const versionId = which.VersionId ?? answer.VersionId ?? ''
+      const value = parseValue(versionId, answer)
       this.#values.set(versionId, value)
       return value
     } catch (error) {

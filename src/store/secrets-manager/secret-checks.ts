@@ -2,8 +2,10 @@ import { arnIn } from '../../aws/access.js'
 import type { AwsContext } from '../../aws/context.js'
 import { connectToSecret } from '../../aws/secrets-manager.js'
 import { LockstepError } from '../../common/errors.js'
+import { userName } from '../../common/hsm-user.js'
 import type { StoreName, StoreNotice } from '../../common/problems/store.js'
 import { AwsSecret, OWN_LABELS } from './aws-secret.js'
+import { alignKeys, keysThatKeep } from './secret-text.js'
 import type { Snapshot } from './snapshot.js'
 
 // What prevents a rotation, or makes one risky. Each secret has been described.
@@ -133,4 +135,22 @@ export const replicaWarning = (
   const other = others.find((region) => region !== source) ?? null
   const isListed = secret.details.ReplicationStatus?.some(({ Region }) => Region === other) ?? false
   return { code: 'SECRET_NOT_REPLICATED', secret: secret.ref, source, other, isListed }
+}
+
+/** The keys of AWSCURRENT that give applications another login than `password`, and the cure. */
+export const alignedCurrent = ({ current, users }: Snapshot) =>
+  alignKeys(current?.login ? current.text.reveal() : '{}', users.map(userName))
+
+/** About the keys that won't have the new password after a rotation. */
+export const keyWarnings = (snapshot: Snapshot): readonly StoreNotice[] => {
+  const { template, labels } = snapshot
+  const secret = snapshot.secret.ref
+  const keeping = keysThatKeep(template.text.reveal(), template.logins)
+  // Those that still have lockstep's password follow, although they disagree with a claim.
+  const disagreeing = labels.claim === undefined ? alignedCurrent(snapshot).keys : []
+  const warnings = [
+    { code: 'KEYS_KEEP_PASSWORD', secret, keys: keeping },
+    { code: 'KEYS_DISAGREE', secret, keys: disagreeing },
+  ] as const
+  return warnings.filter(({ keys }) => keys.length > 0)
 }

@@ -1,3 +1,4 @@
+import type { GetSecretValueResponse } from '@aws-sdk/client-secrets-manager'
 import * as z from 'zod'
 import { parseJson } from '../../common/errors.js'
 import { type UserKey, userName } from '../../common/hsm-user.js'
@@ -6,6 +7,7 @@ import { Secret } from '../../common/secret.js'
 import { metadataSchema } from '../document.js'
 import { parseState, revealState } from '../state.js'
 import type { SecretState, Version } from '../store.js'
+import { type Login, readLogin, replaceLogin } from './secret-text.js'
 
 /** What lockstep notes about the secret when it writes a version. */
 interface Context {
@@ -20,45 +22,74 @@ export interface SecretValue extends Context {
   readonly text: Secret
   /** By AWS's clock. */
   readonly storedAt: string
-  readonly isEmpty?: boolean
-  /** Null if the value has no `username`. It's taken for a crypto user unless lockstep wrote it. */
+  readonly isEmpty: boolean
+  /** It's a `SecretBinary`, and `text` is what that contains. */
+  readonly isBinary: boolean
+  /** Null unless it's a JSON object that names a user. */
+  readonly login: Login | null
+  /** The user of the login. It's taken for a crypto user unless lockstep wrote it. */
   readonly user: UserKey | null
-  /** Null if another tool wrote it without a username and a password. */
+  /** Null if another tool wrote it without a user and a password. */
   readonly version: Version | null
   readonly isOurs: boolean
-  /** Keys of other tools, which new versions keep. */
-  readonly otherKeys: object
 }
 
-const valueSchema = z.looseObject({ username: z.string() })
+/** The text that new versions are made from, so that they keep the keys of other tools. */
+export interface Template {
+  readonly text: Secret
+  /** The logins whose passwords follow. */
+  readonly logins: readonly Login[]
+}
+
+const objectSchema = z.looseObject({})
 const ownFieldsSchema = metadataSchema.extend({
   user: userKeySchema,
   base: z.string().max(64).optional(),
   replicas: listOf(regionSchema).optional(),
 })
 
+/** Whether a text is a JSON object. */
+export const isJsonObject = (text: Secret): boolean =>
+  objectSchema.safeParse(parseJson(text.reveal())).success
+
+/** The login that a version of this user's secret has. */
+export const loginOf = (user: UserKey, version: Version): Login => ({
+  name: userName(version.user ?? user),
+  password: version.password,
+})
+
 /** The key `lockstep` is a string, because some consumers accept no nested JSON. */
 export const formatValue = (
   user: UserKey,
-  { password, ...metadata }: Version,
-  otherKeys: object = {},
-  context: Context = {},
-): string =>
-  JSON.stringify({
-    username: userName(metadata.user ?? user),
-    password: password?.reveal(),
-    ...otherKeys,
-    lockstep: JSON.stringify({ user, ...metadata, ...context }),
-  })
+  version: Version,
+  { text, logins }: Template,
+  context: Context,
+): string => {
+  const { password: _, ...metadata } = version
+  const ownFields = JSON.stringify({ user, ...metadata, ...context })
+  return replaceLogin(text.reveal(), logins, loginOf(user, version), ownFields)
+}
 
-/** @param createdAt UTC, ISO 8601 */
-export const parseValue = (versionId: string, text: string, createdAt: string): SecretValue => {
-  const { data } = valueSchema.safeParse(parseJson(text))
-  const common = { versionId, text: new Secret(text), storedAt: createdAt, isOurs: false }
-  if (data === undefined)
-    return { ...common, user: null, version: null, otherKeys: {}, isEmpty: text.trim() === '{}' }
-  const { username, password: plain, lockstep, ...otherKeys } = data
-  const password = typeof plain === 'string' && plain !== '' ? new Secret(plain) : null
+/** Reads a version as AWS returns it, whoever wrote it. */
+export const parseValue = (versionId: string, answer: GetSecretValueResponse): SecretValue => {
+  const { SecretString, SecretBinary, CreatedDate = new Date(0) } = answer
+  const text = SecretString ?? new TextDecoder().decode(SecretBinary)
+  const createdAt = CreatedDate.toISOString()
+  const json = objectSchema.safeParse(parseJson(SecretString ?? '')).data
+  const login = json === undefined ? null : readLogin(text)
+  const common = {
+    versionId,
+    text: new Secret(text),
+    storedAt: createdAt,
+    isEmpty: json !== undefined && Object.keys(json).length === 0,
+    isBinary: SecretString === undefined,
+    login,
+    isOurs: false,
+  }
+  if (login === null) return { ...common, user: null, version: null }
+
+  const { name, password } = login
+  const lockstep = json?.['lockstep']
   const ownFields = ownFieldsSchema.safeParse(
     typeof lockstep === 'string' ? parseJson(lockstep) : null,
   ).data
@@ -67,10 +98,10 @@ export const parseValue = (versionId: string, text: string, createdAt: string): 
     const { user, base, replicas, ...others } = ownFields
     const metadata = others.standby === undefined ? others : { ...others, user }
     const version = { ...metadata, password } as Version
-    return { ...common, user, version, isOurs: true, otherKeys, base, replicas }
+    return { ...common, user, version, isOurs: true, base, replicas }
   }
   const version = password && { versionId, password, rotationId: null, clusters: [], createdAt }
-  return { ...common, user: `CU:${username}` as UserKey, version, otherKeys }
+  return { ...common, user: `CU:${name}` as UserKey, version }
 }
 
 /**

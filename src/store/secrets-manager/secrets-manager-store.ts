@@ -1,6 +1,5 @@
 import { randomUUID } from 'node:crypto'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { isDeepStrictEqual } from 'node:util'
 import pLimit from 'p-limit'
 import type { AwsContext } from '../../aws/context.js'
 import { LockstepError } from '../../common/errors.js'
@@ -11,6 +10,7 @@ import type { Copy, Labels, SecretState, Store, Version } from '../store.js'
 import { AwsSecret, type Connection } from './aws-secret.js'
 import { readCopy } from './replicas.js'
 import {
+  keyWarnings,
   refuseForeignPending,
   refuseLargeState,
   refuseLargeValue,
@@ -19,7 +19,15 @@ import {
   refuseReplicas,
   replicaWarning,
 } from './secret-checks.js'
-import { formatState, formatValue, stateIn } from './secret-value.js'
+import { type Login, replaceLogin } from './secret-text.js'
+import {
+  formatState,
+  formatValue,
+  loginOf,
+  type SecretValue,
+  stateIn,
+  type Template,
+} from './secret-value.js'
 import { isOtherUser, type Snapshot, snapshotOf, usersOf, valuesOf } from './snapshot.js'
 
 export interface SecretsOptions extends Omit<Connection, 'wait'> {
@@ -114,9 +122,10 @@ class SecretsManagerStore implements Store {
     regions: readonly string[],
   ): Promise<readonly StoreNotice[]> {
     const snapshots = await this.#readAll(users)
-    return snapshots
-      .map(({ secret }) => replicaWarning(secret, regions))
-      .filter((warning) => warning !== null)
+    const aboutReplicas = snapshots.map(({ secret }) => replicaWarning(secret, regions))
+    return [...snapshots.flatMap(keyWarnings), ...aboutReplicas].filter(
+      (warning) => warning !== null,
+    )
   }
 
   guardWrites(guard: () => Promise<void>): void {
@@ -174,7 +183,7 @@ class SecretsManagerStore implements Store {
       if (current?.versionId === versionId) return true
       if ((current?.versionId ?? null) !== replaces) return false
       // Another tool may have edited its own keys since the pending version was written.
-      const isEdited = !isDeepStrictEqual(snapshot.pending?.otherKeys, snapshot.otherKeys)
+      const isEdited = !hasPresentKeys(snapshot, snapshot.pending)
       const version = isEdited ? { ...pending, versionId: randomUUID() } : pending
       if (isEdited && !(await addPending(snapshot, version))) return false
       const { promoted } = snapshot.holders
@@ -189,13 +198,13 @@ class SecretsManagerStore implements Store {
       const { current, previous } = snapshot.labels
       if (current?.versionId === versionId) return true
       if (previous?.versionId !== versionId || current?.versionId !== replaces) return false
-      const { otherKeys } = (await snapshot.secret.find(versionId)) ?? {}
+      const value = await snapshot.secret.find(versionId)
       const moveBackTo = async (target: string) => {
         // First, because AWSCURRENT on any other version would be a claim.
         await markAsOurs(snapshot, target)
         return makeCurrent(snapshot, target)
       }
-      if (isDeepStrictEqual(otherKeys, snapshot.otherKeys)) return moveBackTo(versionId)
+      if (hasPresentKeys(snapshot, value)) return moveBackTo(versionId)
       // Another tool has edited its own keys since then.
       const copy = { ...previous, versionId: randomUUID() }
       return add(snapshot, copy, () => moveBackTo(copy.versionId))
@@ -206,7 +215,10 @@ class SecretsManagerStore implements Store {
     return this.#with(user, async (snapshot) => {
       const { current, claim } = snapshot.labels
       if (claim === undefined || !current?.password) return
-      if (!(await makeCurrent(snapshot, current.versionId))) return
+      const won = hasPresentKeys(snapshot, await snapshot.secret.find(current.versionId))
+        ? await makeCurrent(snapshot, current.versionId)
+        : await addEdit(snapshot, withLogin(snapshot.template, loginOf(user, current)))
+      if (!won) return
       this.connection.notify?.({ code: 'SECRET_RESTORED', secret: snapshot.secret.ref })
     })
   }
@@ -314,11 +326,31 @@ const fillIfEmpty = async ({ secret, user, holders }: Snapshot): Promise<void> =
   )
 }
 
-const textOf = ({ secret, user, labels, otherKeys }: Snapshot, version: Version): string =>
-  formatValue(user, version, otherKeys, {
+const textOf = ({ secret, user, labels, template }: Snapshot, version: Version): string =>
+  formatValue(user, version, template, {
     base: labels.current?.versionId,
     replicas: secret.replicas,
   })
+
+const withLogin = ({ text, logins }: Template, login: Login, metadata?: string): string =>
+  replaceLogin(text.reveal(), logins, login, metadata)
+
+/** Whether a version has the keys of other tools as they are now. */
+const hasPresentKeys = ({ template }: Snapshot, value: SecretValue | null): boolean => {
+  if (!value?.login) return false
+  const { text, login } = value
+  return withLogin({ text, logins: [] }, login, '') === withLogin(template, login, '')
+}
+
+/**
+ * Adds a version with the current login, as a tool does that edits its own keys. So the version
+ * that counts as current stays the same.
+ */
+const addEdit = (snapshot: Snapshot, text: string): Promise<boolean> => {
+  const versionId = randomUUID()
+  refuseLargeValue(snapshot, text)
+  return snapshot.secret.add(versionId, text, () => makeCurrent(snapshot, versionId))
+}
 
 /** Before the first pending version of a rotation, when no HSM has changed yet. */
 const requireFitToBegin = async (snapshot: Snapshot, version: Version): Promise<void> => {

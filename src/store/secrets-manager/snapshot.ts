@@ -1,8 +1,11 @@
 import { LockstepError } from '../../common/errors.js'
 import { sameName, type UserKey, userName } from '../../common/hsm-user.js'
+import { Secret } from '../../common/secret.js'
+import { isPossiblePassword } from '../../secrets/password.js'
 import type { Labels, Version } from '../store.js'
 import type { AwsSecret, Holders } from './aws-secret.js'
-import type { SecretValue } from './secret-value.js'
+import { addsTo, replaceLogin } from './secret-text.js'
+import { isJsonObject, type SecretValue, type Template } from './secret-value.js'
 
 /**
  * One reading of a user's secret. `labels` is what callers see, and `holders` what AWS has. They
@@ -16,7 +19,9 @@ export interface Snapshot {
   /** The versions that AWSPENDING and AWSCURRENT name. */
   readonly pending: SecretValue | null
   readonly current: SecretValue | null
-  readonly otherKeys: object
+  readonly template: Template
+  /** The users whose passwords it may have. */
+  readonly users: readonly UserKey[]
   /** The Regions that had a replica when lockstep last wrote. */
   readonly replicas: readonly string[]
 }
@@ -135,6 +140,39 @@ const claimOf = (value: SecretValue, user: UserKey, users: readonly UserKey[]): 
   }
 }
 
+/**
+ * New versions start from AWSCURRENT, since other tools edit their keys there. A claim that adds
+ * nothing has only lost keys, such as `pin`.
+ */
+const templateOf = (
+  current: SecretValue | null,
+  lastGood: SecretValue | null,
+  users: readonly UserKey[],
+): Template => {
+  const logins = [current, lastGood].flatMap((value) =>
+    value?.login && !isOtherUser(value, users) ? [value.login] : [],
+  )
+  if (!lastGood?.login) return { text: new Secret('{}'), logins }
+  if (!current?.login || isOtherUser(current, users)) return { text: lastGood.text, logins }
+  if (current === lastGood || isSameLogin(current, lastGood)) return { text: current.text, logins }
+  const { login } = lastGood
+  const comparable = ({ text }: SecretValue) => replaceLogin(text.reveal(), logins, login, '')
+  const { text } = addsTo(comparable(current), comparable(lastGood)) ? current : lastGood
+  return { text, logins }
+}
+
+/** What a version without a login contains, as far as that decides how to convert it. */
+const contentOf = ({ text }: SecretValue, user: UserKey) => {
+  if (isJsonObject(text)) return 'json'
+  const line = text.reveal().replace(/\n$/, '')
+  const [name = '', ...rest] = line.split(':')
+  const isPin = rest.length > 0 && isSameUser(name, user)
+  const password = new Secret(isPin ? rest.join(':') : line)
+  // JSON with a mistake in it can be as short as a password.
+  if (/^\s*[{["]/.test(line) || !isPossiblePassword(password)) return 'other'
+  return isPin ? 'pin' : 'password'
+}
+
 /** @throws {LockstepError} `STORE_OTHER_USER`, `STORE_MALFORMED` */
 export const snapshotOf = async (
   secret: AwsSecret,
@@ -154,9 +192,11 @@ export const snapshotOf = async (
   if (current !== null && !current.isEmpty && !named) {
     throw new LockstepError({
       code: 'STORE_MALFORMED',
-      reason: 'no-username',
+      reason: 'no-login',
       secret: secret.ref,
       user,
+      isBinary: current.isBinary,
+      content: contentOf(current, user),
     })
   }
   const ofUser = (value: SecretValue | null) =>
@@ -178,7 +218,8 @@ export const snapshotOf = async (
     },
     pending,
     current,
-    otherKeys: (current?.user ? current : lastGood)?.otherKeys ?? {},
+    template: templateOf(current, lastGood, users),
+    users,
     replicas: [pending, lastGood, older].find((value) => value?.isOurs)?.replicas ?? [],
   }
 }

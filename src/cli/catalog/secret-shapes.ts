@@ -1,0 +1,73 @@
+import { userName } from '../../common/hsm-user.js'
+import type { Problem } from '../../common/problems/problem.js'
+import { isPlainId } from '../../common/schemas.js'
+import { shellWord } from '../../common/text.js'
+import type { Advice } from '../error-report.js'
+import { awsCliAdvice } from './command-words.js'
+import type { Words } from './row.js'
+import { onSecret } from './secret-advice.js'
+
+type NoLogin = Extract<Problem, { code: 'STORE_MALFORMED'; reason: 'no-login' }>
+
+const MAX_KEYS = 5
+
+/** Names keys of a secret. Other tools choose them, so only plain ones are shown. */
+export const formatKeys = (keys: readonly string[]): string => {
+  const shown = keys.filter(isPlainId).slice(0, MAX_KEYS)
+  const names = shown.map((key) => `"${key}"`).join(', ')
+  if (shown.length === keys.length) return names
+  return shown.length === 0 ? 'a key of another tool' : `${names} and more`
+}
+
+/** For a secret that isn't JSON with a user's name. */
+export const wordsOfNoLogin = (problem: NoLogin): Words => {
+  const { secret, user, isBinary, content } = problem
+  const fault = isBinary ? 'is binary (SecretBinary), not text' : "isn't a JSON object"
+  if (content === 'other' || (content === 'json' && !isBinary)) {
+    const noUser = 'has neither "username" nor "HSM_USER"'
+    return [
+      `the secret ${secret.id} ${content === 'json' ? noUser : fault}`,
+      `Check --store. The secret must be empty, or JSON such as {"username": "${userName(user)}"}.`,
+      onSecret(
+        secret,
+        'If it was overwritten, find its last good version',
+        'list-secret-version-ids --include-deprecated',
+      ),
+    ]
+  }
+  const contains = {
+    json: 'It contains JSON.',
+    password: 'It may be a bare password.',
+    pin: `It's a PIN of ${user}.`,
+  }
+  return [
+    `the secret ${secret.id} ${fault}\n${contains[content]} lockstep needs JSON as text, with "username" and "password".`,
+    'Applications that read the secret as it is must be changed to read that JSON.',
+    convert(
+      problem,
+      content === 'password' ? `If it's the password of ${user}, convert it` : 'Convert it',
+    ),
+  ]
+}
+
+/**
+ * The password only passes through pipes. If the read fails, nothing comes out of jq, and AWS
+ * refuses an empty value.
+ */
+const convert = ({ secret, user, isBinary, content }: NoLogin, text: string): Advice => {
+  const source = isBinary ? '.SecretBinary | @base64d' : '.SecretString'
+  const line = content === 'pin' ? 'rtrimstr("\\n") | sub("^[^:]*:"; "")' : 'rtrimstr("\\n")'
+  const jq =
+    content === 'json'
+      ? `jq -j '${source}'`
+      : `jq -cj --arg user ${shellWord(userName(user))} '${source} | ${line} | {username: $user, password: ., pin: ($user + ":" + .)}'`
+  const onIt = (action: string) =>
+    awsCliAdvice(
+      text,
+      `secretsmanager ${action} --secret-id ${shellWord(secret.id)}`,
+      secret.access,
+    )
+  const get = onIt('get-secret-value --output json')
+  const put = onIt('put-secret-value --secret-string file:///dev/stdin')
+  return { text: put.text, command: `${get.command} | ${jq} | ${put.command}` }
+}
