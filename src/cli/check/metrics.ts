@@ -1,0 +1,162 @@
+import { formatJson } from '../../common/printable.js'
+import type { CheckDocument, CheckedFamily } from './document.js'
+
+// The formats that feed alarms. The rules and alarms in deploy/ use these names.
+
+/** One number about a family, under its name in Prometheus and in CloudWatch. */
+interface FamilyMetric {
+  readonly prometheus: string
+  readonly cloudWatch: string
+  readonly unit: 'Count' | 'Seconds'
+  readonly help: string
+  /** It returns null if the check didn't see it. The metric is then left out, since 0 is green. */
+  readonly read: (family: CheckedFamily) => number | null
+}
+
+const FAMILY_METRICS: readonly FamilyMetric[] = [
+  {
+    prometheus: 'lockstep_ready',
+    cloudWatch: 'Ready',
+    unit: 'Count',
+    help: "1 if the family is ready, 0 if it isn't or couldn't be checked.",
+    read: ({ state }) => Number(state === 'ready'),
+  },
+  {
+    prometheus: 'lockstep_password_age_seconds',
+    cloudWatch: 'PasswordAge',
+    unit: 'Seconds',
+    help: "The age of the family's oldest password.",
+    read: ({ password }) => {
+      const ageMs = password?.ageMs ?? null
+      return ageMs === null ? null : Math.floor(ageMs / 1000)
+    },
+  },
+  {
+    prometheus: 'lockstep_password_overdue',
+    cloudWatch: 'Overdue',
+    unit: 'Count',
+    help: '1 if the schedule should have replaced a password by now.',
+    read: ({ password }) => (password === null ? null : Number(password.isOverdue)),
+  },
+  {
+    prometheus: 'lockstep_rotation_open',
+    cloudWatch: 'RotationOpen',
+    unit: 'Count',
+    help: '1 if a rotation is running, paused or stopped.',
+    read: ({ password, rotation }) => {
+      if (rotation !== null) return 1
+      return password === null ? null : 0
+    },
+  },
+]
+
+/** Without a family, the source's ID tells one check from another. */
+const nameOf = ({ family, regions }: CheckedFamily): string =>
+  family ?? regions[0]?.clusters[0] ?? 'unnamed'
+
+interface Sample {
+  readonly labels?: Readonly<Record<string, string>>
+  readonly value: number | null
+}
+
+/**
+ * Returns Prometheus's text format, without a final newline. Samples have no timestamps, because
+ * node_exporter and the Pushgateway refuse those.
+ */
+export const renderPrometheus = ({ checkedAt, families }: CheckDocument): string => {
+  const ofFamilies = FAMILY_METRICS.flatMap(({ prometheus, help, read }) =>
+    gauge(
+      prometheus,
+      help,
+      families.map((family) => ({ labels: { family: nameOf(family) }, value: read(family) })),
+    ),
+  )
+  const regions = families.flatMap((family) =>
+    family.regions.map(({ region, state }) => ({
+      labels: { family: nameOf(family), region },
+      value: Number(state === 'ready'),
+    })),
+  )
+  return [
+    ...gauge('lockstep_check_timestamp_seconds', 'When the check began.', [
+      { value: Math.floor(Date.parse(checkedAt) / 1000) },
+    ]),
+    ...gauge(
+      'lockstep_check_families',
+      "How many families it reports, or 0 if it couldn't start.",
+      [{ value: families.length }],
+    ),
+    ...ofFamilies,
+    ...gauge(
+      'lockstep_region_ready',
+      "1 if the Region is ready, 0 if it isn't or couldn't be checked.",
+      regions,
+    ),
+  ].join('\n')
+}
+
+const gauge = (name: string, help: string, samples: readonly Sample[]): string[] => {
+  const lines = samples
+    .filter(({ value }) => value !== null)
+    .map(({ labels = {}, value }) => `${name}${formatLabels(labels)} ${value}`)
+  return lines.length === 0 ? [] : [`# HELP ${name} ${help}`, `# TYPE ${name} gauge`, ...lines]
+}
+
+/** One odd name in lockstep.yaml must not make the metrics of all families unreadable. */
+const formatLabels = (labels: Readonly<Record<string, string>>): string => {
+  const pairs = Object.entries(labels).map(
+    ([name, value]) => `${name}="${value.replace(/[^\w-]/g, '_')}"`,
+  )
+  return pairs.length === 0 ? '' : `{${pairs.join(',')}}`
+}
+
+interface Measured {
+  readonly name: string
+  readonly unit: FamilyMetric['unit']
+  readonly value: number | null
+}
+
+/**
+ * Returns CloudWatch's embedded metric format, without a final newline: a line for each family and
+ * each of its Regions, and a last one that counts the families.
+ */
+export const renderEmf = ({ checkedAt, families }: CheckDocument): string => {
+  const at = Date.parse(checkedAt)
+  const events = families.flatMap((family) => {
+    const Family = nameOf(family)
+    const metrics = FAMILY_METRICS.map(({ cloudWatch, unit, read }) => ({
+      name: cloudWatch,
+      unit,
+      value: read(family),
+    }))
+    const regions = family.regions.map(({ region, state }) =>
+      logEvent(at, { Family, Region: region }, [
+        { name: 'RegionReady', unit: 'Count', value: Number(state === 'ready') },
+      ]),
+    )
+    // `State` and `Why` are no metrics. They are for the person who searches the log.
+    const ofFamily = { ...logEvent(at, { Family }, metrics), State: family.state, Why: family.why }
+    return [ofFamily, ...regions]
+  })
+  const total = logEvent(at, {}, [{ name: 'Families', unit: 'Count', value: families.length }])
+  return [...events, total].map((event) => formatJson(event).replace(/\n */g, '')).join('\n')
+}
+
+/** Source: Amazon CloudWatch User Guide, "Specification: Embedded metric format". */
+const logEvent = (
+  at: number,
+  dimensions: Readonly<Record<string, string>>,
+  metrics: readonly Measured[],
+) => {
+  const seen = metrics.filter(({ value }) => value !== null)
+  const directive = {
+    Namespace: 'Lockstep',
+    Dimensions: [Object.keys(dimensions)],
+    Metrics: seen.map(({ name, unit }) => ({ Name: name, Unit: unit })),
+  }
+  return {
+    ...dimensions,
+    ...Object.fromEntries(seen.map(({ name, value }) => [name, value])),
+    _aws: { Timestamp: at, CloudWatchMetrics: [directive] },
+  }
+}
