@@ -1,10 +1,13 @@
 AWSTemplateFormatVersion: '2010-09-09'
-Description: The role that lockstep assumes in an account with CloudHSM clusters. Create it in one Region only.
+Description: The two roles that lockstep assumes in an account with CloudHSM clusters. Create them in one Region only.
 
 Parameters:
   CallerRoleArns:
     Type: CommaDelimitedList
-    Description: The roles that run lockstep, such as the task's and your operators'
+    Description: The roles that rotate and repair, such as the rotation task's and your operators'
+  CheckerRoleArns:
+    Type: CommaDelimitedList
+    Description: The roles that only check, such as the check task's
   ClusterIds:
     Type: CommaDelimitedList
     Description: The clusters of this account's families, with all clones
@@ -36,14 +39,14 @@ Resources:
                 Effect: Allow
                 Action: [account:ListRegions]
                 Resource: '*'
-              - Sid: StorePasswords
+              # In every Region, because lockstep reads the replicas too.
+              - Sid: ReadStore
                 Effect: Allow
-                Action:
-                  - secretsmanager:DescribeSecret
-                  - secretsmanager:ListSecretVersionIds
-                  - secretsmanager:GetSecretValue
-                  - secretsmanager:PutSecretValue
-                  - secretsmanager:UpdateSecretVersionStage
+                Action: [secretsmanager:DescribeSecret, secretsmanager:ListSecretVersionIds, secretsmanager:GetSecretValue]
+                Resource: !Sub arn:${AWS::Partition}:secretsmanager:*:${AWS::AccountId}:secret:hsm/*
+              - Sid: WriteStore
+                Effect: Allow
+                Action: [secretsmanager:PutSecretValue, secretsmanager:UpdateSecretVersionStage]
                 Resource: !Sub arn:${AWS::Partition}:secretsmanager:*:${AWS::AccountId}:secret:hsm/*
               - Sid: ReadPasswords
                 Effect: Allow
@@ -76,3 +79,47 @@ Resources:
                 Effect: Allow
                 Action: [sns:Publish]
                 Resource: !Ref TopicArn
+
+  # It can't read the admin's password, or write the store.
+  CheckRole:
+    Type: AWS::IAM::Role
+    Properties:
+      RoleName: lockstep-check
+      AssumeRolePolicyDocument:
+        Version: '2012-10-17'
+        Statement:
+          - { Effect: Allow, Action: sts:AssumeRole, Principal: { AWS: !Ref CheckerRoleArns } }
+      Policies:
+        - PolicyName: check
+          # What `lockstep doctor FAMILY --print-policy --read-only` prints, for all families of the account.
+          PolicyDocument:
+            Version: '2012-10-17'
+            Statement:
+              - Sid: FindClusters
+                Effect: Allow
+                Action: [cloudhsm:DescribeClusters, cloudhsm:DescribeBackups]
+                Resource: '*'
+              - Sid: FindRegions
+                Effect: Allow
+                Action: [account:ListRegions]
+                Resource: '*'
+              # In every Region, because lockstep reads the replicas too.
+              - Sid: ReadStore
+                Effect: Allow
+                Action: [secretsmanager:DescribeSecret, secretsmanager:ListSecretVersionIds, secretsmanager:GetSecretValue]
+                Resource: !Sub arn:${AWS::Partition}:secretsmanager:*:${AWS::AccountId}:secret:hsm/*
+              - Sid: DecryptSecrets
+                Effect: Allow
+                Action: [kms:Decrypt]
+                Resource: !Sub arn:${AWS::Partition}:kms:*:${AWS::AccountId}:key/*
+                Condition:
+                  StringLike:
+                    kms:ViaService: secretsmanager.*
+                    kms:EncryptionContext:SecretARN: ['arn:*:secret:hsm/*']
+              # A check locks a cluster for its login, and remembers a failed one.
+              - Sid: ShareLocks
+                Effect: Allow
+                Action: [dynamodb:GetItem, dynamodb:UpdateItem]
+                Resource: !Ref LockTableArn
+                Condition:
+                  ForAllValues:StringEquals: { dynamodb:LeadingKeys: !Ref ClusterIds }

@@ -27,7 +27,7 @@ export type {
   ConfigOptions,
   MergedConfig,
 } from './family/actions/clusters.js'
-export type { DoctorOptions } from './family/actions/doctor.js'
+export type { DoctorOptions, PolicyOptions } from './family/actions/doctor.js'
 export type { DueOptions, DueStatus, NotDue } from './family/actions/due.js'
 export type { JournalSearch, RotationChoice } from './family/actions/locate.js'
 export type { ClusterPasswordOptions, PasswordOptions } from './family/actions/read-password.js'

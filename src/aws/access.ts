@@ -47,6 +47,10 @@ export const callerIn = ({ profile, roleArn, region, endpointUrl }: AwsAccess): 
 export const isRoleArn = (text: string): boolean =>
   /^arn:aws[a-z-]*:iam::\d{12}:role\/\S+$/.test(text)
 
+/** Returns the ARN of the role of this name, in the account of another role. */
+export const roleBeside = (roleArn: string, name: string): string =>
+  `${roleArn.slice(0, roleArn.indexOf('/'))}/${name}`
+
 /**
  * Reads a name or an ARN. It may end in `?profile=NAME`, since AWS allows no `?` in these names.
  */

@@ -83,6 +83,13 @@ export abstract class FamilyCommand extends BaseCommand {
   #readOverrides(family: FamilyEntry | undefined): void {
     this.overrides = parseSettings(this.givenText, { region: family?.settings?.source?.region })
     this.hideVariables(secretVariablesOf(this.overrides))
+    // This one is no key of lockstep.yaml.
+    const roleName = this.given['role-name']
+    if (typeof roleName !== 'string') return
+    this.overrides = {
+      ...this.overrides,
+      roleName: parse.roleName(roleName, { setting: 'role-name' }),
+    }
   }
 
   /** Without names, it finds all. */

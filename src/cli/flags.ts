@@ -234,6 +234,15 @@ export const identityFlags = {
   }),
 }
 
+/** Only for commands that change nothing, so that no printed command that writes repeats it. */
+export const roleNameFlag = {
+  'role-name': Flags.string({
+    summary: "Assume this role instead, in the account of each family's role",
+    helpValue: 'NAME',
+    helpGroup: 'client',
+  }),
+}
+
 export const awsFlags = {
   region: listFlag({
     summary: 'Region to search, instead of all',

@@ -22,6 +22,10 @@ Without FAMILY, it checks only this host and your AWS credentials.`
     ...shared.passwordFlags,
     ...shared.storeFlags,
     'print-policy': Flags.boolean({ summary: 'Print the least IAM policy needed, and stop' }),
+    'read-only': Flags.boolean({
+      summary: 'With --print-policy: the policy for lockstep check',
+      dependsOn: ['print-policy'],
+    }),
     ...shared.createMissingFlag,
     ...shared.lockoutFlag,
     ...shared.approvalFlags,
@@ -29,12 +33,13 @@ Without FAMILY, it checks only this host and your AWS credentials.`
     ...shared.notifyFlags,
     ...shared.hsmFlags,
     ...shared.lockFlag,
+    ...shared.roleNameFlag,
   }
 
   async run() {
     const { args, flags } = await this.parse(Doctor)
     const family = await this.open(args.family)
-    if (flags['print-policy']) return this.#printPolicy(family)
+    if (flags['print-policy']) return this.#printPolicy(family, flags['read-only'])
 
     const diagnosis = await family.doctor({ currentPasswords: this.overrides.currentPasswords })
     const checks = wordChecks(diagnosis.checks, this.line)
@@ -44,8 +49,8 @@ Without FAMILY, it checks only this host and your AWS credentials.`
     return { ok, locations: diagnosis.locations, checks }
   }
 
-  async #printPolicy(family: Family) {
-    const policy = await family.accessPolicy()
+  async #printPolicy(family: Family, readOnly: boolean) {
+    const policy = await family.accessPolicy({ readOnly })
     if (policy.Statement.some(({ Sid }) => Sid === 'AssumeRoles')) {
       this.note('Give AssumeRoles to your own identity, and the other statements to each role.')
     }

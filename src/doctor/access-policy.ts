@@ -2,7 +2,9 @@ import { type AwsResource, accountOf, arnIn, parseResource } from '../aws/access
 import { partitionOf } from '../aws/regions.js'
 import { allRegionsFor, placesOf, scopeForClusters } from '../clusters/discovery/scope.js'
 import { userName } from '../common/hsm-user.js'
+import type { SecretPurpose } from '../common/problems/secrets.js'
 import { secretsOf } from '../rotation/record/alternate.js'
+import type { SecretForm } from '../secrets/secret-form.js'
 import type { Job } from './job.js'
 
 /** An IAM policy document. */
@@ -11,13 +13,17 @@ export interface AccessPolicy {
   readonly Statement: readonly { readonly Sid: string }[]
 }
 
-const STORE_ACTIONS = [
-  'DescribeSecret',
-  'ListSecretVersionIds',
-  'GetSecretValue',
-  'PutSecretValue',
-  'UpdateSecretVersionStage',
-]
+/** What a policy depends on, besides the job. */
+export interface PolicyScope {
+  readonly family: string | null
+  /** Where the key of a file store comes from. */
+  readonly storeKeys: readonly SecretForm[]
+  /** Whether it's only for checks. They still write the lock table. */
+  readonly readOnly: boolean
+}
+
+const READ_STORE = ['DescribeSecret', 'ListSecretVersionIds', 'GetSecretValue']
+const WRITE_STORE = ['PutSecretValue', 'UpdateSecretVersionStage']
 
 /**
  * The least that a job needs. Sources: AWS Service Authorization Reference (the CloudHSM calls have
@@ -25,7 +31,10 @@ const STORE_ACTIONS = [
  * secrets".
  * @throws {LockstepError} `REGION_UNKNOWN`, `IDENTITY_UNKNOWN`
  */
-export const leastPolicy = async (job: Job, family: string | null): Promise<AccessPolicy> => {
+export const leastPolicy = async (
+  job: Job,
+  { family, storeKeys, readOnly }: PolicyScope,
+): Promise<AccessPolicy> => {
   const scope = scopeForClusters(job.scope, job.clusters)
   const places = placesOf(scope, await allRegionsFor(scope))
   const regions = [...new Set(places.map(({ region }) => region))].sort()
@@ -34,13 +43,9 @@ export const leastPolicy = async (job: Job, family: string | null): Promise<Acce
     Condition: { StringEquals: { 'aws:RequestedRegion': regions } },
   }
   const roles = places.flatMap(({ roleArn }) => roleArn ?? [])
-  const passwords = job.secrets.flatMap(({ form }) =>
-    form.kind === 'secretsmanager' ? form.id : [],
-  )
-  const [stored, read] = [
-    await secretArns(storeSecrets(job, family), job),
-    await secretArns(passwords, job),
-  ]
+  const stored = await secretArns(storeSecrets(job, family), job)
+  const written = readOnly ? [] : stored
+  const read = await secretArns(passwordSecrets(job, storeKeys, readOnly), job)
   const tables = job.lock === null ? [] : [await arnOf(job, 'dynamodb', 'table/', job.lock)]
   const clusterIds = job.clusters.map(({ clusterId }) => clusterId)
   const ownItems = clusterIds.length > 0 && {
@@ -56,12 +61,13 @@ export const leastPolicy = async (job: Job, family: string | null): Promise<Acce
       ...inRegions,
     },
     allow('FindRegions', 'account', ['ListRegions'], inRegions ? [] : ['*']),
-    allow('StorePasswords', 'secretsmanager', STORE_ACTIONS, stored),
+    allow('ReadStore', 'secretsmanager', READ_STORE, stored),
+    allow('WriteStore', 'secretsmanager', WRITE_STORE, written),
     allow('ReadPasswords', 'secretsmanager', ['GetSecretValue'], read),
     allowKeys('DecryptSecrets', 'Decrypt', [...stored, ...read]),
-    allowKeys('EncryptSecrets', 'GenerateDataKey', stored),
+    allowKeys('EncryptSecrets', 'GenerateDataKey', written),
     { ...allow('ShareLocks', 'dynamodb', ['GetItem', 'UpdateItem'], tables), ...ownItems },
-    allow('Notify', 'sns', ['Publish'], topics),
+    allow('Notify', 'sns', ['Publish'], readOnly ? [] : topics),
   ]
   return {
     Version: '2012-10-17',
@@ -94,6 +100,26 @@ const allowKeys = (Sid: string, action: string, secrets: readonly string[]) => {
   return { ...allow(Sid, 'kms', [action], keys), Condition: { StringLike } }
 }
 
+/**
+ * The secrets that are only read. A check needs the current passwords only if there is no store,
+ * and it gets no secret that also has an admin's password.
+ */
+const passwordSecrets = (
+  job: Job,
+  storeKeys: readonly SecretForm[],
+  readOnly: boolean,
+): readonly string[] => {
+  const formsFor = (kind: SecretPurpose['kind']) =>
+    job.secrets.filter(({ purpose }) => purpose.kind === kind).map(({ form }) => form)
+  if (!readOnly) return secretIds([...job.secrets.map(({ form }) => form), ...storeKeys])
+  const ofAdmins = secretIds(formsFor('admin-password'))
+  const needed = job.store === null ? formsFor('current-password') : storeKeys
+  return secretIds(needed).filter((id) => !ofAdmins.includes(id))
+}
+
+const secretIds = (forms: readonly SecretForm[]): readonly string[] =>
+  forms.flatMap((form) => (form.kind === 'secretsmanager' ? form.id : []))
+
 const storeSecrets = (job: Job, family: string | null): readonly string[] => {
   const [store, users] = [job.store, secretsOf(job)]
   if (store?.form.kind !== 'secretsmanager') return []
@@ -104,8 +130,8 @@ const storeSecrets = (job: Job, family: string | null): readonly string[] => {
 
 /**
  * AWS adds a hyphen and six characters to a secret's name. An ARN that ends like that may or may
- * not have them. It includes replicas in the clusters' Regions, because IAM may be unavailable on
- * the day that one is needed.
+ * not have them. It includes the replicas in the clusters' Regions: lockstep reads the store's back,
+ * and reads any secret there if its primary doesn't answer.
  */
 const secretArns = async (ids: readonly string[], job: Job): Promise<readonly string[]> => {
   const arns = ids.map(async (id) => {

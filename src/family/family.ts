@@ -11,7 +11,13 @@ import type { ClusterPassword } from '../rotation/passwords/cluster-passwords.js
 import type { SecretForm } from '../secrets/secret-form.js'
 import type { StoredPassword } from '../store/copy-password.js'
 import * as clusters from './actions/clusters.js'
-import { accessPolicy, DOCTOR_TIMEOUT_MS, type DoctorOptions, doctor } from './actions/doctor.js'
+import {
+  accessPolicy,
+  DOCTOR_TIMEOUT_MS,
+  type DoctorOptions,
+  doctor,
+  type PolicyOptions,
+} from './actions/doctor.js'
 import {
   type DueOptions,
   type DueStatus,
@@ -202,9 +208,9 @@ export class Family {
     return doctor(this.#open(settings), options)
   }
 
-  /** Returns the least IAM policy that the family's rotations need. */
-  async accessPolicy(): Promise<AccessPolicy> {
-    return accessPolicy(this.#open())
+  /** Returns the least IAM policy that the family's rotations need, or its checks. */
+  async accessPolicy(options: PolicyOptions = {}): Promise<AccessPolicy> {
+    return accessPolicy(this.#open(), options)
   }
 
   /** Fetches a secret that is no setting, such as the passphrase of a signer's key. */

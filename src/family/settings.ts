@@ -94,6 +94,11 @@ export interface Settings {
   readonly profiles?: readonly string[]
   /** A role to assume from each profile. */
   readonly roleArn?: string
+  /**
+   * Replaces the name in `roleArn` and in the roles of `accountsFile`, for a run that needs fewer
+   * permissions. `lockstep.yaml` can't have it.
+   */
+  readonly roleName?: string
   /** A YAML file with several accounts and roles. */
   readonly accountsFile?: string
   /** An endpoint instead of AWS's; null for AWS's. */
@@ -170,7 +175,7 @@ const plain = <const Key extends string, Value>(
   },
 })
 
-type Field = Exclude<keyof Settings, 'name' | 'declared'>
+type Field = Exclude<keyof Settings, 'name' | 'declared' | 'roleName'>
 
 /** Every setting, by its field in `Settings`. */
 export const SETTINGS = {

@@ -198,6 +198,12 @@ export const roleArn: Parser<string> = (text, { setting }) => {
   return text
 }
 
+/** Reads the name of an IAM role, which may begin with its path. */
+export const roleName: Parser<string> = (text, { setting }) => {
+  if (/^[\w+=,.@-]+(\/[\w+=,.@-]+)*$/.test(text)) return text
+  throw new LockstepError({ code: 'BAD_ROLE_NAME', setting })
+}
+
 /** Reads the ID of a rotation. */
 export const rotationId: Parser<RotationId> = (text, { setting }) => {
   if (!isRotationId(text)) throw new LockstepError({ code: 'ROTATION_MALFORMED', setting })

@@ -416,10 +416,10 @@ test('--print-policy allows only what the flags need, and calls no AWS service',
     await statements('--region=eu-west-1', ...flags, `--notify=sns:${topic}?profile=ops`),
   ).toMatchObject([
     { Resource: ['*'], Condition: { StringEquals: { 'aws:RequestedRegion': ['eu-west-1'] } } },
-    {
-      Sid: 'StorePasswords',
+    ...['ReadStore', 'WriteStore'].map((Sid) => ({
+      Sid,
       Resource: ['arn:aws:secretsmanager:eu-west-1:*:secret:hsm/app-??????'],
-    },
+    })),
     ...['kms:Decrypt', 'kms:GenerateDataKey'].map((action) => ({
       Action: [action],
       Resource: ['arn:aws:kms:eu-west-1:*:key/*'],
@@ -450,11 +450,42 @@ test("--print-policy in GovCloud uses that partition, the source's Region and th
     { Sid: 'FindClusters' },
     { Action: ['account:ListRegions'], Resource: ['*'] },
     {
-      Sid: 'StorePasswords',
+      Sid: 'ReadStore',
       Resource: ['arn:aws-us-gov:secretsmanager:us-gov-west-1:111122223333:secret:hsm-??????'],
     },
+    { Sid: 'WriteStore' },
     { Sid: 'ReadPasswords', Resource: [secret, replica, `${secret}-??????`, `${replica}-??????`] },
     { Sid: 'DecryptSecrets' },
     { Sid: 'EncryptSecrets', Resource: ['arn:aws-us-gov:kms:us-gov-west-1:111122223333:key/*'] },
+  ])
+})
+
+test("--print-policy --read-only without a store allows the users' passwords, but not the admin's secret", async () => {
+  const flags = [
+    '--read-only',
+    '--region=eu-west-1',
+    '--user=CU:a',
+    '--user=CU:b',
+    '--admin-password=secretsmanager:shared#admin',
+    '--current-password=CU:a=secretsmanager:own',
+    '--current-password=CU:b=secretsmanager:shared#b',
+  ]
+  expect(await statements(...flags)).toMatchObject([
+    { Sid: 'FindClusters' },
+    { Sid: 'ReadPasswords', Resource: ['arn:aws:secretsmanager:eu-west-1:*:secret:own-??????'] },
+    { Sid: 'DecryptSecrets' },
+  ])
+})
+
+test('--role-name replaces the name of every role, and keeps its account', async () => {
+  const accounts = await place.write(
+    'accounts.yaml',
+    'accounts: [{ roleArn: "arn:aws:iam::444455556666:role/a/Hsm" }]',
+  )
+  const flags = ['--role-arn=arn:aws:iam::111122223333:role/Hsm', `--accounts=${accounts}`]
+  const [{ Resource }] = await statements(...flags, '--role-name=Reader')
+  expect(Resource).toEqual([
+    'arn:aws:iam::111122223333:role/Reader',
+    'arn:aws:iam::444455556666:role/Reader',
   ])
 })

@@ -1,9 +1,11 @@
 import { readFileSync } from 'node:fs'
 import { expect, test } from '@jest/globals'
 
+type Values = string | readonly string[]
+
 interface Statement {
   readonly Action: readonly string[]
-  readonly Condition: Readonly<Record<string, Readonly<Record<string, string>>>>
+  readonly Condition: Readonly<Record<string, Readonly<Record<string, Values>>>>
 }
 
 const page = readFileSync(new URL('../../../docs/stores.md', import.meta.url), 'utf8')
@@ -15,9 +17,9 @@ const statements: Statement[] = JSON.parse(
  * A negated operator is also true if the request lacks the key. Source: IAM User Guide, condition
  * operators.
  */
-const OPERATORS: Readonly<Record<string, (actual: string | undefined, value: string) => boolean>> =
+const OPERATORS: Readonly<Record<string, (actual: string | undefined, value: Values) => boolean>> =
   {
-    ArnNotEquals: (actual, value) => actual !== value,
+    ArnNotEquals: (actual, values) => [values].flat().every((value) => actual !== value),
     StringNotEquals: (actual, value) => actual !== value,
     Null: (actual, value) => String(actual === undefined) === value,
   }
@@ -31,7 +33,7 @@ const isDenied = (
     'aws:PrincipalArn': `arn:aws:iam::111122223333:role/${role}`,
   }
   for (const [key, value] of Object.entries(keys)) request[`secretsmanager:${key}`] = value
-  const holds = ([operator, values]: [string, Readonly<Record<string, string>>]) =>
+  const holds = ([operator, values]: [string, Readonly<Record<string, Values>>]) =>
     Object.entries(values).every(([key, value]) => OPERATORS[operator]?.(request[key], value))
   return statements.some(
     ({ Action, Condition }) =>
@@ -52,4 +54,5 @@ test.each<[string, Record<string, string>, boolean]>([
     false,
     denied,
   ])
+  expect(isDenied('lockstep-check', action, keys)).toBe(action !== 'GetSecretValue')
 })

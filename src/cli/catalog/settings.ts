@@ -87,6 +87,10 @@ export const SETTINGS_ROWS: Rows<SettingsProblem> = {
     `${situation.setting(setting)} isn't the ARN of a role`,
     'Use an ARN such as arn:aws:iam::111122223333:role/NAME.',
   ]),
+  BAD_ROLE_NAME: usage("A role's name isn't valid", ({ setting }, situation) => [
+    `${situation.setting(setting)} isn't the name of a role`,
+    'Give the part of its ARN that follows role/, such as lockstep-check.',
+  ]),
   ROTATION_MALFORMED: usage("A rotation's ID isn't valid", ({ setting }, situation) => [
     `${situation.setting(setting)} isn't a rotation ID`,
     { text: 'See the rotations of this host', command: 'lockstep rotate list' },

@@ -14,6 +14,7 @@ export type ValueProblem = { setting: string } & (
         | 'KEY_MALFORMED'
         | 'BAD_PROFILE'
         | 'BAD_ROLE_ARN'
+        | 'BAD_ROLE_NAME'
         | 'ROTATION_MALFORMED'
     }
   /** `id` is what follows `cluster-`, if the text has that. */

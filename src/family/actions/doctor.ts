@@ -34,9 +34,21 @@ export const doctor = async (
   options: DoctorOptions,
 ): Promise<Diagnosis> => runChecks(await readJob(context, options))
 
-/** Returns the least IAM policy that the family's rotations need. */
-export const accessPolicy = async (context: Context<Services>): Promise<AccessPolicy> =>
-  leastPolicy(await readJob(context, {}), context.settings.name ?? null)
+/** Which policy `accessPolicy` returns. */
+export interface PolicyOptions {
+  /** The policy for checks: it can't write the store, or read the admin's password. */
+  readonly readOnly?: boolean
+}
+
+/** Returns the least IAM policy that the family's rotations need, or its checks. */
+export const accessPolicy = async (
+  context: Context<Services>,
+  { readOnly = false }: PolicyOptions,
+): Promise<AccessPolicy> => {
+  const { name = null, storePassphrase, storeIdentity } = context.settings
+  const storeKeys = [storePassphrase, storeIdentity].filter((form) => form !== undefined)
+  return leastPolicy(await readJob(context, {}), { family: name, storeKeys, readOnly })
+}
 
 /** It refuses the settings that a start would refuse. */
 const readJob = async (context: Context<Services>, options: DoctorOptions): Promise<Job> => {

@@ -1,6 +1,7 @@
 import { randomUUID } from 'node:crypto'
 import { hostname } from 'node:os'
 import { join } from 'node:path'
+import { roleBeside } from '../../aws/access.js'
 import { readAccounts } from '../../aws/accounts-file.js'
 import { AwsContext } from '../../aws/context.js'
 import { usesSimulator } from '../../aws/provider.js'
@@ -222,12 +223,17 @@ export class OpenServices implements Services {
 }
 
 const readScope = async (settings: Settings): Promise<DiscoveryScope> => {
-  const { regions = [], profiles = [], accountsFile, roleArn, endpointUrl } = settings
+  const { regions = [], profiles = [], accountsFile, roleArn, roleName, endpointUrl } = settings
+  const accounts = accountsFile === undefined ? [] : await readAccounts(accountsFile)
+  const role = (arn: string | undefined) => {
+    if (arn === undefined) return {}
+    return { roleArn: roleName === undefined ? arn : roleBeside(arn, roleName) }
+  }
   return {
     regions: [...new Set(regions)],
     profiles: [...new Set(profiles)],
-    targets: accountsFile === undefined ? [] : await readAccounts(accountsFile),
-    ...(roleArn !== undefined && { roleArn }),
+    targets: accounts.map((account) => ({ ...account, ...role(account.roleArn) })),
+    ...role(roleArn),
     ...(endpointUrl && { endpointUrl }),
   }
 }
