@@ -1,6 +1,9 @@
 // The library. docs/library.md introduces it; the command line is its first caller.
 
 export type { SignerForm } from './approvals/signers.js'
+export type { Finding } from './check/findings.js'
+export type { OpenRotation, PasswordAge, Readiness, RegionCheck } from './check/result.js'
+export type { FamilyCheck } from './check/verdict.js'
 export type { ClientConfig } from './client-config/config-file.js'
 export type { Cluster, ClusterRef } from './clusters/cluster.js'
 export type { Discovery } from './clusters/discovery/discovery.js'
@@ -21,6 +24,7 @@ export { Secret } from './common/secret.js'
 export type { Stage } from './common/stages.js'
 export type { AccessPolicy } from './doctor/access-policy.js'
 export type { Diagnosis } from './doctor/run-checks.js'
+export type { CheckOptions } from './family/actions/check.js'
 export type {
   BackupList,
   CloneCheck,

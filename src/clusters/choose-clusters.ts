@@ -3,6 +3,7 @@ import { checkClones, otherClones } from './clone-verdict.js'
 import { type Cluster, type ClusterRef, type KnownCluster, readClusterRef } from './cluster.js'
 import { discoverClusters } from './discovery/discover-clusters.js'
 import { type Discovery, findCluster, lookForCluster } from './discovery/discovery.js'
+import type { DiscoveryScope } from './discovery/ports.js'
 import { gapNotices, unansweredIn } from './discovery/region-problems.js'
 import { scopeForClusters } from './discovery/scope.js'
 import { type Aws, findAccount } from './open-aws.js'
@@ -33,6 +34,12 @@ export const isSkipped = (
  */
 const GRACE_MS = 3_000
 
+/** Keeps a search from waiting long for other Regions, if those of these clusters are known. */
+export const urgencyFor = (clusters: readonly ClusterRef[]): Pick<DiscoveryScope, 'needed'> => {
+  const regions = clusters.flatMap(({ region }) => region ?? [])
+  return regions.length === clusters.length ? { needed: { regions, graceMs: GRACE_MS } } : {}
+}
+
 /**
  * Asks AWS for the clusters of a new rotation. It doesn't ask a Region whose named clusters are all
  * skipped.
@@ -48,10 +55,7 @@ export const discoverFamily = async (
   const without = named
     .flatMap(({ region }) => region ?? [])
     .filter((region) => !needed.includes(region))
-  const urgency = needed.length === wanted.length && {
-    needed: { regions: needed, graceMs: GRACE_MS },
-  }
-  const scope = { ...scopeForClusters(aws.scope, named), without, ...urgency }
+  const scope = { ...scopeForClusters(aws.scope, named), without, ...urgencyFor(wanted) }
 
   const discovery = await discoverClusters(aws.api, scope)
   const chosen = chooseClusters(discovery, named, skip)

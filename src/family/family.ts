@@ -1,4 +1,5 @@
 import { SignIn } from '../aws/sign-in/credentials.js'
+import type { FamilyCheck } from '../check/verdict.js'
 import type { Discovery } from '../clusters/discovery/discovery.js'
 import type { ClusterId, RotationId } from '../common/ids.js'
 import type { SecretPurpose } from '../common/problems/secrets.js'
@@ -10,6 +11,7 @@ import { Outbox } from '../notifications/outbox.js'
 import type { ClusterPassword } from '../rotation/passwords/cluster-passwords.js'
 import type { SecretForm } from '../secrets/secret-form.js'
 import type { StoredPassword } from '../store/copy-password.js'
+import { type CheckOptions, check } from './actions/check.js'
 import * as clusters from './actions/clusters.js'
 import {
   accessPolicy,
@@ -88,6 +90,11 @@ export class Family {
   #open(settings = this.settings) {
     checkSettings(settings)
     return openContext(settings, this.#host, this.#signIn)
+  }
+
+  /** Finds out whether the applications of each Region would work right now. It changes nothing. */
+  async check(options: CheckOptions = {}): Promise<FamilyCheck> {
+    return check(this.#open({ responseTimeoutMs: DOCTOR_TIMEOUT_MS, ...this.settings }), options)
   }
 
   /** Finds out what a rotation would do. It needs no password. */

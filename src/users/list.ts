@@ -1,3 +1,4 @@
+import type { HsmEndpoint } from '../clusters/cluster.js'
 import { groupBy } from '../common/group-by.js'
 import { type HsmUser, indexByName } from '../common/hsm-user.js'
 import type { TargetProblem } from '../common/problems/rotation.js'
@@ -37,8 +38,64 @@ export interface Visited<T> extends Omit<ListedHsms, 'client'> {
   readonly results: readonly T[]
 }
 
-export const listUsers = (hsms: ListedHsms): Promise<Visited<UserList>> =>
-  visitTargets(hsms, (list) => list)
+/** One cluster's open session, and what it has listed. */
+export interface Connection {
+  /** It's null if no target answered. The caller closes it. */
+  readonly session: HsmSession | null
+  readonly lists: readonly UserList[]
+  /** Why other HSMs didn't answer. */
+  readonly problems: readonly TargetProblem[]
+}
+
+/** Lists the users of every target. A silent one doesn't hide the others. */
+export const listUsers = async (hsms: ListedHsms): Promise<Visited<UserList>> => {
+  const { client, targets } = hsms
+  const listCluster = async (cluster: readonly Target[]) => {
+    const connection = await connect(client, cluster, new AbortController().signal)
+    await connection.session?.close()
+    return connection
+  }
+  const byCluster = groupBy(targets, ({ clusterId }) => clusterId)
+  const clusters = await Promise.all([...byCluster.values()].map(listCluster))
+  const problems = [...hsms.problems, ...clusters.flatMap((cluster) => cluster.problems)]
+  return { targets, results: clusters.flatMap(({ lists }) => lists), problems }
+}
+
+/** Opens a session with as many of one cluster's targets as answer, and lists their users. */
+export const connect = async (
+  client: HsmClient,
+  targets: readonly Target[],
+  signal: AbortSignal,
+): Promise<Connection> => {
+  if (targets.length === 0) return { session: null, lists: [], problems: [] }
+  let session: HsmSession | undefined
+  try {
+    session = await client.open(targets, signal)
+    const users = await session.listUsers()
+    const lists = targets.map((target) => userList(target, users.get(target.id) ?? []))
+    return { session, lists, problems: [] }
+  } catch (error) {
+    await session?.close()
+    if (!(error instanceof HsmFailure)) throw error
+    const rest = await connect(client, withoutFaulty(targets, error), signal)
+    return { ...rest, problems: [problemOfFailure(error), ...rest.problems] }
+  }
+}
+
+/**
+ * Another session is worth trying only without the HSMs at fault. CloudHSM CLI finds a cluster's
+ * HSMs by itself, and would wait for a silent one again.
+ */
+const withoutFaulty = (targets: readonly Target[], { kind, where }: HsmFailure) => {
+  const isFaulty = ({ hsmId }: HsmEndpoint) => where.hsmIds.includes(hsmId)
+  if (!targets.some(({ hsms }) => hsms.some(isFaulty))) return []
+  return targets.flatMap((target): Target[] => {
+    const hsms = target.hsms.filter((hsm) => !isFaulty(hsm))
+    if (hsms.length === target.hsms.length) return [target]
+    if (hsms.length === 0 || kind !== 'unreachable') return []
+    return [{ ...target, hsms, ignored: [...target.ignored, ...where.hsmIds] }]
+  })
+}
 
 /**
  * Visits each target at most once, with one session for each cluster. A silent target doesn't hide

@@ -46,6 +46,21 @@ export const contextOf = (process: Process, settings: Settings): Context => {
       })
       return { ...reach, clusters, skip, utility: world.utility, warnings: [] }
     },
+    survey: async () => {
+      const known = clusterIdsIn(settings).map((clusterId) => {
+        const { region } = world.cluster(clusterId)
+        return { clusterId, region, profile: null, account: null, hsmIds: [] }
+      })
+      const listings = await ports.inventory.list(known)
+      const clusters = known.map(({ clusterId, region }) => {
+        return {
+          clusterId,
+          region,
+          listing: listings.get(clusterId) ?? { kind: 'not-found' as const },
+        }
+      })
+      return { utility: world.utility, clusters, backups: [], findings: [] }
+    },
     adopt: async ({ clusters }) => {
       recorded = clusters
     },

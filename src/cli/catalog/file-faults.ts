@@ -39,6 +39,7 @@ const CONTENTS: Readonly<Record<FileContentKind, string>> = {
   runbook: 'a runbook',
   configuration: 'a client config',
   report: 'a report',
+  check: 'the result of a check',
   secret: 'a password',
 }
 

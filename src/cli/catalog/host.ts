@@ -33,10 +33,10 @@ export const HOST_ROWS: Rows<HostProblem> = {
     ],
   }),
   STATE_NOT_PREPARED: refused(
-    '`--due` has no place that remembers failed logins',
+    'A job has no place that remembers failed logins',
     ({ folder }, situation) => [
-      '--due needs --lock, or a state folder that doctor has prepared',
-      'It must remember failed logins between runs, or a wrong password would lock the admin.',
+      `${situation.line.command === 'check' ? 'a login without a terminal' : '--due'} needs --lock, or a state folder that doctor has prepared`,
+      'It must remember failed logins between runs, or a wrong password would lock a user.',
       'In a container without a volume, add --lock dynamodb:REGION/TABLE.',
       {
         text: `If ${folder} is kept between runs, prepare it once, outside the job`,

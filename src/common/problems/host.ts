@@ -7,6 +7,7 @@ export type FileContentKind =
   | 'runbook'
   | 'configuration'
   | 'report'
+  | 'check'
   | 'secret'
 
 /** What is wrong with a file or a folder. `faultOf` makes it from what was thrown. */

@@ -6,6 +6,8 @@ import { readAccounts } from '../../aws/accounts-file.js'
 import { AwsContext } from '../../aws/context.js'
 import { usesSimulator } from '../../aws/provider.js'
 import type { SignIn } from '../../aws/sign-in/credentials.js'
+import { surveyOf } from '../../check/clusters.js'
+import { urgencyFor } from '../../clusters/choose-clusters.js'
 import type { UtilityName } from '../../clusters/choose-utility.js'
 import { AwsCloudHsmApi } from '../../clusters/cloudhsm-api/aws-cloudhsm-api.js'
 import { type ClusterRef, type KnownCluster, refOf } from '../../clusters/cluster.js'
@@ -41,7 +43,7 @@ import { keepApart } from '../../store/keep-apart.js'
 import type { Store } from '../../store/store.js'
 import { type Host, unlessAborted } from '../host.js'
 import { clusterIdsIn, clustersOf, requireClusters } from '../members.js'
-import type { Settings } from '../settings.js'
+import { DEFAULTS, type Settings } from '../settings.js'
 import { findClusters, reachClusters } from './clusters.js'
 import { hookCommands } from './hooks.js'
 import { openStore } from './open-store.js'
@@ -120,6 +122,15 @@ export class OpenServices implements Services {
   async findClusters(skip: readonly string[]) {
     const aws = await this.openAws(requireClusters(this.settings))
     return findClusters(aws, this.settings, skip, this.clock.now())
+  }
+
+  async survey() {
+    const clusters = requireClusters(this.settings)
+    const utility = this.settings.utility ?? DEFAULTS.utility
+    const scope = scopeForClusters(await this.readScope(), clusters)
+    const needed = urgencyFor(clusters)
+    const discovery = await this.discoverIn({ ...scope, ...needed, withEveryBackup: true })
+    return surveyOf(discovery, clusters, utility, this.clock.now())
   }
 
   async adopt({ clusters }: PendingRecord, scope: Scope) {

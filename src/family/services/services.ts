@@ -1,6 +1,7 @@
 import type { OpenApprovals } from '../../approvals/approvals.js'
 import type { AwsContext } from '../../aws/context.js'
 import type { AwsLocations } from '../../aws/location.js'
+import type { Survey } from '../../check/clusters.js'
 import type { UtilityName } from '../../clusters/choose-utility.js'
 import type { ClusterRef, Inventory, KnownCluster } from '../../clusters/cluster.js'
 import type { Discovery } from '../../clusters/discovery/discovery.js'
@@ -57,6 +58,12 @@ export interface RotationServices
   adopt(record: PendingRecord, scope: Scope): Promise<void>
   /** Prepares AWS for the clusters of the adopted rotation. It lists none of them yet. */
   reachClusters(skip: readonly string[]): Promise<ReachedClusters>
+  /**
+   * Asks AWS about the family's clusters, their clones and their backups.
+   * @throws {LockstepError} as `surveyOf`, and those of the discovery
+   */
+  survey(): Promise<Survey>
+
   openClient(utility: UtilityName): Promise<HsmClient>
   /**
    * The locks of the clusters, and the counts of failed logins.

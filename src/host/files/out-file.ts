@@ -17,6 +17,7 @@ const EXTENSIONS: Partial<Record<Written, string>> = {
   plan: '.json',
   bundle: '.tar',
   report: '.html',
+  check: '.html',
 }
 
 /**

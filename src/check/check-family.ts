@@ -1,0 +1,303 @@
+import type { ClusterRef } from '../clusters/cluster.js'
+import type { Clock } from '../common/clock.js'
+import { hasCode } from '../common/errors.js'
+import { type HsmUserRef, type UserKey, userKey, userOfKey } from '../common/hsm-user.js'
+import type { ClusterId, RegionName, RotationId } from '../common/ids.js'
+import type { Secret } from '../common/secret.js'
+import { plainName } from '../common/text.js'
+import type { HsmClient } from '../hsm/hsm-client.js'
+import { type Target, whereOf } from '../hsm/target.js'
+import type { HeldLock } from '../locks/cluster-lock.js'
+import { type LoginGate, labelOf } from '../locks/failed-logins/login-gate.js'
+import type { Schedule } from '../rotation/due.js'
+import type { PendingRecord } from '../rotation/record/pending-record.js'
+import { requireFit, type Scope } from '../rotation/record/scope.js'
+import { hasSkips } from '../rotation/record/skips.js'
+import type { Store } from '../store/store.js'
+import { type Connection, connect } from '../users/list.js'
+import { type Survey, targetsIn } from './clusters.js'
+import { error, type Finding, Findings, findingOf, unknown } from './findings.js'
+import { logInOn, type Outcome, type Trial } from './logins.js'
+import type { OpenRotation } from './result.js'
+import { readStore, type StoreReading, servesCurrent, storeFindings } from './store.js'
+import { userFindings } from './users.js'
+import { type FamilyCheck, judge, type Seen } from './verdict.js'
+
+/** What to check. */
+export interface CheckRequest {
+  readonly scope: Scope
+  readonly schedule: Schedule
+  /** The source comes first. */
+  readonly clusters: readonly ClusterRef[]
+  readonly lockoutLimit: number
+  readonly hasStore: boolean
+  readonly login: boolean
+  readonly adminLogin: boolean
+  adminOf(clusterId: ClusterId): HsmUserRef | undefined
+}
+
+/** The passwords that don't come from the store. */
+export interface GivenPasswords {
+  readonly users: ReadonlyMap<UserKey, Secret>
+  /** It's null if the admins aren't to log in, or their passwords couldn't be fetched. */
+  readonly adminOf: ((clusterId: ClusterId) => Pick<Trial, 'user' | 'password'>) | null
+}
+
+/** Everything outside that a check uses. What a method throws becomes a finding. */
+export interface CheckPorts {
+  readonly clock: Clock
+  readonly signal: AbortSignal
+  /** This host's name, or null if a lock table shows the processes of all hosts. */
+  readonly host: string | null
+  survey(): Promise<Survey>
+  openClient(utility: Survey['utility']): Promise<HsmClient>
+  /** Returns null if the family has no store. */
+  openStore(): Promise<Store | null>
+  /** It may prompt, so it's called before anything is locked. */
+  fetchPasswords(store: Store | null, findings: Findings): Promise<GivenPasswords>
+  /** Locks the clusters for their logins. It throws unless failed logins will be remembered. */
+  lock(utility: Survey['utility']): Promise<{ lock: HeldLock; gate: LoginGate }>
+  isRunning(rotationId: RotationId): Promise<boolean>
+}
+
+/** One check while it runs. */
+interface Run {
+  readonly request: CheckRequest
+  readonly ports: CheckPorts
+  readonly findings: Findings
+  readonly survey: Survey | null
+  readonly regions: readonly RegionName[]
+  readonly store: Store | null
+  readonly given: GivenPasswords
+}
+
+/**
+ * Finds out whether the applications of each Region would work. It changes nothing, and costs a
+ * user at most one failed login for each password that a cluster refuses.
+ */
+export const checkFamily = async (
+  request: CheckRequest,
+  ports: CheckPorts,
+): Promise<FamilyCheck> => {
+  const checkedAt = ports.clock.now().toISOString()
+  const findings = new Findings()
+  const [survey, { store, given }] = await Promise.all([
+    findings.from(() => ports.survey()),
+    findings
+      .from(() => ports.openStore())
+      .then(async (store) => {
+        return { store, given: await ports.fetchPasswords(store, findings) }
+      }),
+  ])
+  findings.add(survey?.findings ?? [])
+  const clusters = survey?.clusters ?? request.clusters
+  const regions = [...new Set(clusters.flatMap(({ region }) => region ?? []))]
+  const run = { request, ports, findings, survey, regions, store, given }
+
+  const connections = await connectToClusters(run)
+  const seen = await logInAndRead(run, connections).finally(() =>
+    Promise.all(connections.map(({ session }) => session?.close())),
+  )
+  const lists = connections.flatMap((connection) => connection.lists)
+  compareUsers(run, lists, seen.reading)
+  return judge({ ...seen, checkedAt, request, survey, regions, lists }, findings)
+}
+
+const connectToClusters = async ({ survey, ports, findings }: Run): Promise<Connection[]> => {
+  if (survey === null) return []
+  const listed = survey.clusters.map((cluster) => targetsIn(cluster, survey.utility))
+  findings.add(listed.flatMap(({ problems }) => problems.map((problem) => findingOf(problem))))
+  const client = await findings.from(() => ports.openClient(survey.utility))
+  if (client === null) return []
+  const opened = await Promise.all(
+    listed.map(({ targets }) => findings.from(() => connect(client, targets, ports.signal))),
+  )
+  const connections = opened.filter((connection) => connection !== null)
+  findings.add(connections.flatMap(({ problems }) => problems.map((one) => findingOf(one))))
+  return connections
+}
+
+/**
+ * The store is read under the lock. Otherwise a rotation could come between, and the login would
+ * be with the password that it has just replaced.
+ */
+const logInAndRead = async (
+  run: Run,
+  connections: readonly Connection[],
+): Promise<Pick<Seen, 'reading' | 'rotation' | 'outcomes'>> => {
+  const locked = await lockForLogins(run, connections)
+  const held = locked === 'in-use' ? null : locked
+  try {
+    const reading = await readAndReport(run)
+    const rotation = reading?.open ? await reportOpenRotation(run, reading.open) : null
+    if (locked === 'in-use' && !reading?.open)
+      run.findings.add(unknown(null, { code: 'ROTATION_RUNNING', rotationId: null }))
+    if (held === null || reading?.open) return { reading, rotation, outcomes: [] }
+
+    const trialsOn = (target: Target) => trialsFor(run, reading, target)
+    const { lockoutLimit } = run.request
+    const parts = { gate: held.gate, findings: run.findings, lockoutLimit, trialsOn }
+    const all = await Promise.all(connections.map((connection) => logInOn(connection, parts)))
+    return { reading, rotation, outcomes: await reportLogins(run, reading, all.flat()) }
+  } finally {
+    await held?.lock.release()
+  }
+}
+
+/** Returns null if no login is wanted, or none may be made. */
+const lockForLogins = async (
+  { request, ports, survey, findings }: Run,
+  connections: readonly Connection[],
+) => {
+  const isWanted = request.login || request.adminLogin
+  if (!isWanted || survey === null || connections.every(({ session }) => session === null))
+    return null
+  return findings.from(() =>
+    ports.lock(survey.utility).catch((thrown: unknown) => {
+      if (hasCode(thrown, 'LOCKED')) return 'in-use' as const
+      throw thrown
+    }),
+  )
+}
+
+const readAndReport = async (run: Run): Promise<StoreReading | null> => {
+  const { store, request, regions, ports, findings, survey } = run
+  if (store === null) return null
+  const read = () => readStore(store, request.schedule, regions, ports.clock.now())
+  const reading = await findings.from(read)
+  const regionOf = (id: ClusterId) =>
+    (survey?.clusters ?? request.clusters).find(({ clusterId }) => clusterId === id)?.region ?? null
+  if (reading !== null) findings.add(storeFindings(reading, regionOf))
+  return reading
+}
+
+const reportOpenRotation = async (run: Run, record: PendingRecord): Promise<OpenRotation> => {
+  const { request, ports, findings } = run
+  const { rotationId, owner, held } = record
+  const { since } = owner
+  // It may have ended or paused since its record was read.
+  const isRunning = (await ports.isRunning(rotationId)) || (await hasMoved(run, { open: record }))
+  if (isRunning) {
+    findings.add(unknown(null, { code: 'ROTATION_RUNNING', rotationId }))
+    return { rotationId, state: 'running', since }
+  }
+  // The advice to resume is only for a record that may be resumed.
+  await findings.from(() => {
+    requireFit(record, request.scope, ports.clock.now())
+    findings.add(findingOfStop(record, ports.host))
+  })
+  return { rotationId, state: held === null ? 'stopped' : 'paused', since }
+}
+
+const findingOfStop = (
+  { rotationId, owner, held }: PendingRecord,
+  host: string | null,
+): Finding => {
+  if (held !== null) {
+    const problem = held.problems[0] ?? null
+    return error(null, { code: 'ROTATION_PAUSED', rotationId, since: owner.since, problem })
+  }
+  const mayRun = host !== null && plainName(host) !== owner.host
+  return (mayRun ? unknown : error)(null, { code: 'ROTATION_STOPPED', rotationId, owner, mayRun })
+}
+
+/** Whether a rotation has written to the store since an earlier reading. */
+const hasMoved = async (
+  { store, request, ports, findings }: Run,
+  before: Pick<StoreReading, 'open'> & Partial<StoreReading>,
+): Promise<boolean> => {
+  if (store === null) return false
+  const now = await findings.from(() => readStore(store, request.schedule, [], ports.clock.now()))
+  if (now === null) return false
+  if (JSON.stringify(now.open) !== JSON.stringify(before.open)) return true
+  return 'lastEnding' in before && now.lastEnding?.endedAt !== before.lastEnding?.endedAt
+}
+
+const trialsFor = (run: Run, reading: StoreReading | null, target: Target): readonly Trial[] => {
+  const { request, given } = run
+  const ofUsers = request.login ? userTrialsFor(run, reading, target) : []
+  const ofAdmin = given.adminOf && { ...given.adminOf(target.clusterId), isAdmin: true }
+  return ofAdmin === null ? ofUsers : [...ofUsers, ofAdmin]
+}
+
+/** No login is made whose result the store already gives, or that wouldn't answer the question. */
+const userTrialsFor = (
+  { given }: Run,
+  reading: StoreReading | null,
+  { clusterId, region }: Target,
+): readonly Trial[] => {
+  const ending = reading?.lastEnding
+  const wasSet = ending?.record.written.includes(clusterId)
+  const setAt =
+    wasSet && !hasSkips(ending?.record.skipped ?? [], clusterId) ? ending?.endedAt : undefined
+  const trial = (user: UserKey, password: Secret, label: string): Trial[] => [
+    { user: userOfKey(user), password, label, setAt, isAdmin: false },
+  ]
+  if (reading === null)
+    return [...given.users].flatMap(([user, password]) => trial(user, password, labelOf(null)))
+  return reading.secrets.flatMap((secret) => {
+    const { user, labels } = secret
+    const stored = labels.current?.password
+    const typed = given.users.get(user)
+    if (typed !== undefined && !stored?.equals(typed)) return trial(user, typed, labelOf(null))
+    const isBehind = reading.behind.some((row) => row.clusterId === clusterId && row.user === user)
+    if (!stored || isBehind || !servesCurrent(secret, region)) return []
+    return trial(user, stored, labelOf(labels.current))
+  })
+}
+
+const reportLogins = async (
+  run: Run,
+  reading: StoreReading | null,
+  outcomes: readonly Outcome[],
+): Promise<readonly Outcome[]> => {
+  const isNewRefusal = (outcome: Outcome) => !outcome.isAccepted && outcome.at === null
+  // Without a lock table, nothing keeps another host from rotating meanwhile.
+  if (reading !== null && outcomes.some(isNewRefusal) && (await hasMoved(run, reading))) {
+    run.findings.add(unknown(null, { code: 'ROTATION_RUNNING', rotationId: null }))
+    return []
+  }
+  run.findings.add(outcomes.flatMap((outcome) => findingOfLogin(outcome, outcomes, reading) ?? []))
+  return outcomes
+}
+
+const findingOfLogin = (
+  outcome: Outcome,
+  all: readonly Outcome[],
+  reading: StoreReading | null,
+): Finding | null => {
+  const { target, trial } = outcome
+  const user = userKey(trial.user)
+  const current = reading?.secrets.find((secret) => secret.user === user)?.labels.current
+  const isStored = current?.password?.equals(trial.password) ?? false
+  if (outcome.isAccepted) {
+    const hasOther = current?.password && !isStored && !trial.isAdmin
+    return hasOther ? error(null, { code: 'STORE_HAS_OTHER_PASSWORD', user }) : null
+  }
+  const { at } = outcome
+  const where = whereOf(target)
+  if (trial.isAdmin)
+    return findingOf({ code: 'ADMIN_LOGIN_FAILED', where, admin: trial.user.name, at })
+  const isInDoubt = !all.some((other) => other.isAccepted && userKey(other.trial.user) === user)
+  return error(target.region, { code: 'LOGIN_REFUSED', user, where, at, isStored, isInDoubt })
+}
+
+const compareUsers = (
+  { request, survey, findings }: Run,
+  lists: Seen['lists'],
+  reading: StoreReading | null,
+): void => {
+  if (survey === null) return
+  const { users, alternate } = request.schedule
+  // Only the store says which of two alternating users is in use.
+  const inUse = reading?.secrets.map(({ user }) => user) ?? (alternate ? [] : users)
+  const listings = {
+    ...request,
+    utility: survey.utility,
+    sourceId: request.clusters[0]?.clusterId as ClusterId,
+    lists,
+    inUse: inUse.map(userOfKey),
+    standby: users.filter((user) => !inUse.includes(user)).map(userOfKey),
+  }
+  findings.add(userFindings(listings))
+}

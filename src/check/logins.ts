@@ -1,0 +1,114 @@
+import { LockstepError } from '../common/errors.js'
+import { findUser, type HsmUser, type HsmUserRef, userKey } from '../common/hsm-user.js'
+import type { Problem } from '../common/problems/problem.js'
+import type { Secret } from '../common/secret.js'
+import { HsmFailure, type HsmSession } from '../hsm/hsm-client.js'
+import { problemOfFailure } from '../hsm/session-pool.js'
+import { type Target, whereOf } from '../hsm/target.js'
+import { isLocked, type LoginGate } from '../locks/failed-logins/login-gate.js'
+import { loginResult, requireClear } from '../rotation/steps/admin-login.js'
+import { hasMfa } from '../rotation/steps/eligibility.js'
+import { isMissing } from '../rotation/steps/inspect.js'
+import type { Connection, UserList } from '../users/list.js'
+import { type Finding, type Findings, findingOf, unknown } from './findings.js'
+
+/** One login that a check wants to make. */
+export interface Trial {
+  readonly user: HsmUserRef
+  readonly password: Secret
+  readonly isAdmin: boolean
+  /** Names the password in the memory of failed logins. */
+  readonly label?: string
+  /** When lockstep last set a password on that cluster. An earlier refusal no longer counts. */
+  readonly setAt?: string | undefined
+}
+
+/** What a target answered to a trial, now or in an earlier check. */
+export interface Outcome {
+  readonly target: Target
+  readonly trial: Trial
+  readonly isAccepted: boolean
+  /** The time of an earlier failed login, or null if this check made the login. */
+  readonly at: string | null
+}
+
+interface Parts {
+  readonly gate: LoginGate
+  readonly findings: Findings
+  readonly lockoutLimit: number
+  readonly trialsOn: (target: Target) => readonly Trial[]
+}
+
+/** Makes the logins on one cluster, one after the other. None is repeated. */
+export const logInOn = async (
+  { session, lists }: Connection,
+  parts: Parts,
+): Promise<readonly Outcome[]> => {
+  if (session === null) return []
+  const outcomes: (Outcome | null)[] = []
+  try {
+    for (const list of lists) {
+      for (const trial of parts.trialsOn(list.target))
+        outcomes.push(await tryIfSafe(session, list, trial, parts))
+    }
+  } catch (thrown) {
+    if (!(thrown instanceof HsmFailure)) throw thrown
+    parts.findings.add(findingOf(problemOfFailure(thrown)))
+  }
+  return outcomes.filter((outcome) => outcome !== null)
+}
+
+/**
+ * Returns null if no login is made. Then the listing or a finding says why.
+ * @throws {HsmFailure}
+ */
+const tryIfSafe = async (
+  session: HsmSession,
+  { target, users }: UserList,
+  trial: Trial,
+  { gate, lockoutLimit, findings }: Parts,
+): Promise<Outcome | null> => {
+  const row = findUser(users, trial.user) ?? null
+  if (row === null || isMissing(row) || isLocked(row, lockoutLimit)) return null
+  if (hasMfa(row)) {
+    const facts = { user: userKey(row), where: whereOf(target) }
+    findings.add(unknown(target.region, { code: 'LOGIN_NEEDS_MFA', ...facts }))
+    return null
+  }
+  return tryOnce(session, target, row, trial, gate).catch((thrown: unknown) => {
+    if (!(thrown instanceof LockstepError)) throw thrown
+    findings.add(findingOfGate(thrown.problem))
+    return null
+  })
+}
+
+/** @throws {HsmFailure} and what the gate throws */
+const tryOnce = async (
+  session: HsmSession,
+  target: Target,
+  user: HsmUser,
+  trial: Trial,
+  gate: LoginGate,
+): Promise<Outcome | null> => {
+  const { password, label, isAdmin, setAt } = trial
+  const at = label === undefined ? null : await gate.refusedAt(user, target, label)
+  const wasSetSince = at !== null && setAt !== undefined && Date.parse(setAt) > Date.parse(at)
+  if (at !== null && !wasSetSince) return { target, trial, isAccepted: false, at }
+
+  const login = { target, user, password, label, isAdmin }
+  // A user's password is tried in every Region, because that is the question. A wrong password of
+  // the admin would block the rotations of each cluster that it's tried on.
+  const answer = await (isAdmin ? gate.loginOneFirst(session, login) : gate.login(session, login))
+  if (answer.kind === 'refused-by') return null
+  const isAccepted = loginResult(answer, target) === 'accepted'
+  requireClear(answer, target)
+  // An HSM refuses to change a user that is logged in.
+  if (isAccepted) await session.logout()
+  return { target, trial, isAccepted, at: null }
+}
+
+const findingOfGate = (problem: Problem): Finding => {
+  if (problem.code !== 'LOCKOUT_RISK' || problem.isAdmin) return findingOf(problem)
+  const { user, where, failures } = problem
+  return unknown(where.region, { code: 'LOGIN_TOO_RISKY', user, where, failures })
+}

@@ -1,0 +1,180 @@
+import { stopAt } from '../common/errors.js'
+import type { UserKey } from '../common/hsm-user.js'
+import type { ClusterId, RegionName } from '../common/ids.js'
+import type { Problem } from '../common/problems/problem.js'
+import { readDue, type Schedule } from '../rotation/due.js'
+import { secretsOf, userOf } from '../rotation/record/alternate.js'
+import { type Behind, usersIn } from '../rotation/record/behind.js'
+import type { Ending, PendingRecord } from '../rotation/record/pending-record.js'
+import { readLastEnding } from '../rotation/record/record-store.js'
+import { isPossiblePassword } from '../secrets/password.js'
+import type { Copy, Labels, Store } from '../store/store.js'
+import { error, type Finding, findingOf, warning } from './findings.js'
+import type { PasswordAge, RegionCheck } from './result.js'
+
+/** One secret of a family. */
+export interface StoredSecret {
+  /** Whose secret it is. */
+  readonly secret: UserKey
+  /** Whom applications log in as. It differs from `secret` only if two users alternate. */
+  readonly user: UserKey
+  readonly labels: Labels
+  /** It's empty for a store that has no Regions. */
+  readonly copies: ReadonlyMap<RegionName, Copy>
+}
+
+/** What the store says about a family. */
+export interface StoreReading {
+  readonly secrets: readonly StoredSecret[]
+  /** The rotation that hasn't ended. */
+  readonly open: PendingRecord | null
+  readonly lastEnding: Ending | null
+  readonly behind: readonly Behind[]
+  readonly age: PasswordAge
+  readonly isDue: boolean
+}
+
+/**
+ * A password is due when `every` has passed, and a daily job comes up to a day later. Only then is
+ * it overdue.
+ */
+const GRACE_MS = 25 * 3_600_000
+
+/** @throws {LockstepError} if the store can't be read, or doesn't fit the family */
+export const readStore = async (
+  store: Store,
+  schedule: Schedule,
+  regions: readonly RegionName[],
+  now: Date,
+): Promise<StoreReading> => {
+  // First, because it reads the record first. What is read later is no older than that.
+  const { open, behind, changedAt, isDue } = await readDue(store, schedule, now)
+  const [lastEnding, ...secrets] = await Promise.all([
+    readLastEnding(store, schedule.users[0] as UserKey),
+    ...secretsOf(schedule).map((secret) => readSecret(store, secret, schedule, regions)),
+  ])
+  const { everyMs } = schedule
+  const ageMs = changedAt === null ? null : Math.max(0, now.getTime() - Date.parse(changedAt))
+  const isOverdue =
+    everyMs !== null && (ageMs === null || ageMs > everyMs + Math.min(GRACE_MS, everyMs / 2))
+  return {
+    secrets,
+    open: open === null || awaitsRemoval(open, lastEnding) ? null : open,
+    lastEnding,
+    behind,
+    age: { changedAt, ageMs, everyMs, isOverdue },
+    isDue,
+  }
+}
+
+/** The ending is written after all the work, and only the record's removal comes later. */
+const awaitsRemoval = (record: PendingRecord, ending: Ending | null): boolean =>
+  ending?.record.rotationId === record.rotationId && ending.record.direction === record.direction
+
+const readSecret = async (
+  store: Store,
+  secret: UserKey,
+  schedule: Schedule,
+  regions: readonly RegionName[],
+): Promise<StoredSecret> => {
+  const readCopy = async (region: RegionName) => {
+    const copy = await store.readCopy?.(secret, region)
+    return copy === undefined ? [] : [[region, copy] as const]
+  }
+  const [labels, ...copies] = await Promise.all([store.read(secret), ...regions.map(readCopy)])
+  const user = userOf(usersIn(schedule, secret), labels.current)
+  stopAt(misfitsOf(secret, user, labels, schedule))
+  return { secret, user, labels, copies: new Map(copies.flat()) }
+}
+
+/** A secret is input. It chooses no user, and nothing is typed that can't be a password. */
+const misfitsOf = (
+  secret: UserKey,
+  user: UserKey,
+  { current }: Labels,
+  schedule: Schedule,
+): readonly Problem[] => {
+  if (!usersIn(schedule, secret).includes(user))
+    return [{ code: 'OTHER_USER_IN_USE', user: secret, inUse: user }]
+  const clusters = current?.clusters ?? []
+  if (clusters.length > 0 && !clusters.some((id) => schedule.clusterIds.includes(id)))
+    return [{ code: 'STORE_OF_OTHER_CLUSTERS', user, clusters }]
+  if (current?.password && !isPossiblePassword(current.password))
+    return [{ code: 'STORED_PASSWORD_INVALID', user, label: 'current' }]
+  return []
+}
+
+/** What the store knows to be wrong, apart from an open rotation. It takes no login. */
+export const storeFindings = (
+  { secrets, behind, age, isDue, open }: StoreReading,
+  regionOf: (clusterId: ClusterId) => RegionName | null,
+): readonly Finding[] => {
+  const isEmpty = secrets.some(({ labels }) => !labels.current?.password)
+  return [
+    ...secrets.flatMap(secretFindings),
+    ...behind.map((row) => error(regionOf(row.clusterId), { code: 'CLUSTER_BEHIND', ...row })),
+    // An open rotation may be moving the labels, and may have changed the password since.
+    ...secrets.flatMap((secret) => copyFindings(secret, open === null)),
+    ...(isDue && !isEmpty && open === null ? [dueFinding(age)] : []),
+  ]
+}
+
+const dueFinding = ({ ageMs, everyMs, isOverdue }: PasswordAge): Finding => {
+  const facts = { ageMs, everyMs: everyMs ?? 0 }
+  if (isOverdue) return error(null, { code: 'PASSWORD_OVERDUE', ...facts })
+  return warning(null, { code: 'PASSWORD_DUE', ...facts })
+}
+
+const secretFindings = ({ user, labels: { current, claim } }: StoredSecret): Finding[] => {
+  if (claim) return [error(null, { code: 'SECRET_CHANGED', user, at: claim.createdAt })]
+  return current?.password ? [] : [error(null, { code: 'PASSWORD_NOT_STORED', user })]
+}
+
+const copyFindings = (secret: StoredSecret, comparesPasswords: boolean): Finding[] =>
+  [...secret.copies].flatMap(([region, copy]) => {
+    const { user } = secret
+    if (copy.kind === 'unreadable') return [findingOf(copy.problem, region)]
+    if (copy.replication === 'failed') return [error(region, { code: 'REPLICA_FAILED', user })]
+    if (copy.kind === 'none') return [warning(region, { code: 'NO_REPLICA', user })]
+    const isSeparate = copy.kind === 'separate'
+    if (comparesPasswords && !servesPrimarys(secret, copy))
+      return [error(region, { code: 'COPY_DIFFERS', user, isSeparate })]
+    return isSeparate ? [error(region, { code: 'COPY_SEPARATE', user })] : []
+  })
+
+type ServedCopy = Extract<Copy, { password: unknown }>
+
+const servesPrimarys = ({ labels, secret }: StoredSecret, copy: ServedCopy): boolean => {
+  const version = labels.claim ?? labels.current
+  if (!version?.password || copy.password === null) return !version?.password && !copy.password
+  const isSameUser = (version.user ?? secret).toLowerCase() === copy.user?.toLowerCase()
+  return isSameUser && copy.password.equals(version.password)
+}
+
+/**
+ * Whether a login with the current password shows what a Region's applications would get. Without
+ * a replica, they can only read the primary.
+ */
+export const servesCurrent = (secret: StoredSecret, region: RegionName): boolean => {
+  const copy = secret.copies.get(region)
+  if (secret.labels.claim) return false
+  return copy === undefined || !('password' in copy) || servesPrimarys(secret, copy)
+}
+
+/** From the worst to the best. */
+const COPY_STATES = ['outdated', null, 'none', 'replica', 'primary'] as const
+
+/** The worst of a Region's copies. */
+export const copyStateIn = (
+  { secrets, open }: StoreReading,
+  region: RegionName,
+): RegionCheck['secret'] => {
+  const states = secrets.map((secret): RegionCheck['secret'] => {
+    const copy = secret.copies.get(region)
+    if (copy === undefined || copy.kind === 'unreadable') return null
+    if (copy.replication === 'failed' || copy.kind === 'separate') return 'outdated'
+    if (copy.kind === 'none') return 'none'
+    return open !== null || servesPrimarys(secret, copy) ? copy.kind : 'outdated'
+  })
+  return COPY_STATES.find((state) => states.includes(state)) ?? null
+}

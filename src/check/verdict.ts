@@ -1,0 +1,166 @@
+import type { ClusterRef } from '../clusters/cluster.js'
+import type { RegionName } from '../common/ids.js'
+import type { Schedule } from '../rotation/due.js'
+import { secretsOf } from '../rotation/record/alternate.js'
+import type { UserList } from '../users/list.js'
+import { countHsms, type Survey } from './clusters.js'
+import { type Finding, type Findings, info } from './findings.js'
+import type { Outcome } from './logins.js'
+import type { OpenRotation, PasswordAge, Readiness, RegionCheck } from './result.js'
+import { copyStateIn, type StoreReading } from './store.js'
+
+/** What a check says about a family. */
+export interface FamilyCheck {
+  /** When it began: UTC, ISO 8601. */
+  readonly checkedAt: string
+  readonly state: Readiness
+  /** The source's comes first. */
+  readonly regions: readonly RegionCheck[]
+  /** It's null without a store, or if that can't be read. Then `rotation` isn't known either. */
+  readonly password: PasswordAge | null
+  readonly rotation: OpenRotation | null
+  /** The most severe come first. */
+  readonly findings: readonly Finding[]
+}
+
+/** All that a check has seen. */
+export interface Seen {
+  readonly checkedAt: string
+  readonly request: {
+    readonly clusters: readonly ClusterRef[]
+    readonly schedule: Schedule
+    readonly hasStore: boolean
+    readonly login: boolean
+    readonly adminLogin: boolean
+  }
+  readonly survey: Survey | null
+  readonly regions: readonly RegionName[]
+  /** Of the targets that answered. */
+  readonly lists: readonly UserList[]
+  readonly reading: StoreReading | null
+  readonly rotation: OpenRotation | null
+  readonly outcomes: readonly Outcome[]
+}
+
+/**
+ * A Region is ready only if all that was asked for was seen there. So a part that failed without a
+ * finding of that Region can't leave it green.
+ */
+export const judge = (seen: Seen, findings: Findings): FamilyCheck => {
+  const { checkedAt, reading, rotation } = seen
+  const regions = seen.regions.map((region) => judgeRegion(seen, region, findings.all))
+  for (const { region, backup } of regions) {
+    if (backup?.hasOlderPasswords)
+      findings.add(info(region, { code: 'BACKUP_OUTDATED', createdAt: backup.createdAt }))
+  }
+  const isComplete = regions.length > 0 && regions.every(({ state }) => state === 'ready')
+  const state = readinessOf(findings.all, isComplete)
+  return {
+    checkedAt,
+    state,
+    regions,
+    password: reading?.age ?? null,
+    rotation,
+    findings: findings.all,
+  }
+}
+
+const readinessOf = (findings: readonly Finding[], isComplete: boolean): Readiness => {
+  if (findings.some(({ severity }) => severity === 'error')) return 'not-ready'
+  const isKnown = isComplete && findings.every(({ severity }) => severity !== 'unknown')
+  return isKnown ? 'ready' : 'unknown'
+}
+
+const judgeRegion = (seen: Seen, region: RegionName, all: readonly Finding[]): RegionCheck => {
+  const { request, survey, reading } = seen
+  const isHere = (place: { readonly region?: RegionName | null }) => place.region === region
+  const findings = all.filter(isHere)
+  const lists = seen.lists.filter(({ target }) => isHere(target))
+  const outcomes = seen.outcomes.filter(({ target }) => isHere(target))
+
+  const hsms = hsmsOf(survey?.clusters.filter(isHere).map(countHsms), lists)
+  const login = loginOf(seen, lists, outcomes, findings)
+  const hasAdmins = acceptAll(lists, 1, outcomes, true)
+  const isComplete =
+    hsms !== null &&
+    hsms.answered === hsms.listed &&
+    (!request.login || login === 'accepted') &&
+    (!request.adminLogin || hasAdmins) &&
+    (!request.hasStore || isSettled(reading))
+  return {
+    region,
+    state: readinessOf(findings, isComplete),
+    clusters: (survey?.clusters ?? request.clusters)
+      .filter(isHere)
+      .map(({ clusterId }) => clusterId),
+    hsms,
+    login,
+    users: usersOf(lists, findings),
+    keys: null,
+    secret: reading && copyStateIn(reading, region),
+    backup: backupOf(survey?.backups.filter(isHere) ?? [], reading?.age.changedAt ?? null),
+  }
+}
+
+/** Whether the store says which password every Region's applications get, and HSMs should have. */
+const isSettled = (reading: StoreReading | null): boolean =>
+  reading?.open === null &&
+  reading.secrets.every(({ labels }) => labels.current?.password && !labels.claim)
+
+const hsmsOf = (
+  counts: readonly (number | null)[] | undefined,
+  lists: readonly UserList[],
+): RegionCheck['hsms'] => {
+  if (counts === undefined || counts.includes(null)) return null
+  return {
+    listed: counts.reduce((sum: number, count) => sum + (count ?? 0), 0),
+    answered: lists.reduce((sum, { target }) => sum + target.hsms.length, 0),
+  }
+}
+
+/** Whether each target has accepted this many logins. */
+const acceptAll = (
+  lists: readonly UserList[],
+  count: number,
+  outcomes: readonly Outcome[],
+  isAdmin: boolean,
+): boolean => {
+  const accepted = outcomes.filter(
+    ({ isAccepted, trial }) => isAccepted && trial.isAdmin === isAdmin,
+  )
+  return accepted.length > 0 && accepted.length === lists.length * count
+}
+
+const loginOf = (
+  { request }: Seen,
+  lists: readonly UserList[],
+  outcomes: readonly Outcome[],
+  findings: readonly Finding[],
+): RegionCheck['login'] => {
+  if (findings.some(({ code }) => code === 'LOGIN_REFUSED')) return 'refused'
+  if (findings.some(({ code }) => code === 'CLUSTER_BEHIND')) return 'behind'
+  return acceptAll(lists, secretsOf(request.schedule).length, outcomes, false) ? 'accepted' : null
+}
+
+const isAboutUser = (finding: Finding): boolean => {
+  const { code } = finding.code === 'PROBLEM' ? finding.problem : finding
+  return code.startsWith('USER_') || code === 'ADMIN_NOT_FOUND'
+}
+
+const usersOf = (
+  lists: readonly UserList[],
+  findings: readonly Finding[],
+): RegionCheck['users'] => {
+  if (lists.length === 0) return null
+  return findings.some(isAboutUser) ? 'different' : 'same'
+}
+
+const backupOf = (backups: Survey['backups'], changedAt: string | null): RegionCheck['backup'] => {
+  const dated = backups.flatMap(({ backupId, createdAt }) =>
+    createdAt === null ? [] : [{ backupId, createdAt }],
+  )
+  const newest = dated.sort((a, b) => Date.parse(a.createdAt) - Date.parse(b.createdAt)).at(-1)
+  if (newest === undefined) return null
+  const isOlder = changedAt === null ? null : Date.parse(newest.createdAt) < Date.parse(changedAt)
+  return { ...newest, hasOlderPasswords: isOlder }
+}

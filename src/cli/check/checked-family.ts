@@ -1,0 +1,49 @@
+import type { FamilyCheck } from '../../check/verdict.js'
+import type { CheckOptions } from '../../family/actions/check.js'
+import { explainError } from '../advice/advise.js'
+import type { CommandLine } from '../command-line.js'
+import type { CheckedFamily } from './document.js'
+import { type Called, whyOf, wordFinding } from './words.js'
+
+/** Words the check of one family. */
+export const checkedFamily = (
+  { state, regions, password, rotation, findings }: FamilyCheck,
+  options: CheckOptions,
+  called: Called,
+): CheckedFamily => {
+  const [worst] = findings
+  return {
+    family: called.line.family,
+    state,
+    why: state === 'ready' || worst === undefined ? null : whyOf(worst, called),
+    regions,
+    password,
+    rotation,
+    findings: findings.map((finding) => wordFinding(finding, called)),
+    notChecked: notAskedFor(options, called),
+  }
+}
+
+const notAskedFor = (options: CheckOptions, { settings }: Called): readonly string[] =>
+  [
+    options.login === false && 'logins (without --no-login)',
+    options.login !== false && settings.users === undefined && 'logins (--user)',
+    settings.store === undefined && 'the secret (--store)',
+    'keys (--keys)',
+    !options.adminLogin && "the admin's password (--admin-login)",
+  ].filter((what) => what !== false)
+
+/** A family whose check couldn't begin, or ended in a bug. */
+export const uncheckedFamily = (error: Error, line: CommandLine): CheckedFamily => {
+  const { report } = explainError(error, line)
+  return {
+    family: line.family,
+    state: 'unknown',
+    why: report.message.split('\n')[0] ?? null,
+    regions: [],
+    password: null,
+    rotation: null,
+    findings: [{ ...report, severity: 'unknown', region: null }],
+    notChecked: [],
+  }
+}

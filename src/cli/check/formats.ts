@@ -1,0 +1,48 @@
+import { hostname } from 'node:os'
+import { extname } from 'node:path'
+import { formatJson } from '../../common/printable.js'
+import { VERSION } from '../../common/version.js'
+import { operatorName } from '../../host/system-user.js'
+import type { CommandLine } from '../command-line.js'
+import { formatFor } from '../terminal/wrap.js'
+import type { CheckDocument } from './document.js'
+import { renderCheckPage } from './html.js'
+import { renderCheck } from './table.js'
+
+/** The values of `--format`. */
+export const FORMATS = ['table', 'json', 'html'] as const
+
+export type Format = (typeof FORMATS)[number]
+
+const EXTENSIONS: Readonly<Record<string, Format>> = {
+  '.json': 'json',
+  '.html': 'html',
+  '.htm': 'html',
+}
+
+/** The format of a file that `--format` doesn't name. */
+export const formatOfFile = (path: string): Format =>
+  EXTENSIONS[extname(path).toLowerCase()] ?? 'table'
+
+/** What the formats need besides the document. */
+interface Circumstances {
+  readonly line: CommandLine
+  readonly verbose: boolean
+  /** Whether any family's settings lead to the simulator. */
+  readonly isSimulator: boolean
+}
+
+/** The whole content of a file in this format. */
+export const renderAs = (format: Format, document: CheckDocument, how: Circumstances): string => {
+  switch (format) {
+    case 'table':
+      // A stream that is no terminal has no colors, and no width.
+      return `${formatFor({}, renderCheck(document, how))}\n`
+    case 'json':
+      return formatJson(document)
+    case 'html': {
+      const origin = { user: operatorName(), host: hostname(), version: VERSION }
+      return renderCheckPage(document, { ...origin, isSimulator: how.isSimulator })
+    }
+  }
+}

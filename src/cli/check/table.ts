@@ -1,0 +1,160 @@
+import type { Readiness, RegionCheck } from '../../check/result.js'
+import { groupBy } from '../../common/group-by.js'
+import { counted, formatList } from '../../common/text.js'
+import { type CommandLine, formatCommand } from '../command-line.js'
+import { renderNext } from '../error-report.js'
+import { columns, marks, paint } from '../terminal/style.js'
+import { renderTable } from '../terminal/table.js'
+import type { CheckDocument, CheckedFamily, WordedFinding } from './document.js'
+import { formatDay, formatDays, formatMinute } from './times.js'
+
+/** How the screen of a check was asked for. */
+interface Screen {
+  readonly line: CommandLine
+  readonly verbose: boolean
+}
+
+/** Findings of one family on the screen without `--verbose`. */
+const SHOWN = 10
+
+/** One family in detail, or a line for each of several. */
+export const renderCheck = ({ checkedAt, families }: CheckDocument, screen: Screen): string => {
+  const details = (family: CheckedFamily) => renderFamily(family, checkedAt, screen)
+  const [only] = families
+  if (only !== undefined && families.length === 1) return details(only)
+  const overview = renderOverview(families, checkedAt, screen)
+  return [...(screen.verbose ? families.map(details) : []), overview].join('\n\n')
+}
+
+const markOf = (severity: WordedFinding['severity']): string =>
+  ({
+    error: marks().failed,
+    unknown: paint('unknown', '?'),
+    warning: paint('warning', '!'),
+    info: paint('detail', 'i'),
+  })[severity]
+
+const renderFamily = (family: CheckedFamily, checkedAt: string, screen: Screen): string => {
+  const { regions, password, notChecked } = family
+  const isDated = password !== null && password.changedAt !== null && password.ageMs !== null
+  const summary = [
+    `${verdictOf(family)} (checked ${formatMinute(checkedAt)})`,
+    ...(regions.length > 0 ? regionLines(regions) : []),
+    ...(isDated
+      ? [
+          `  Password age: ${formatDays(password.ageMs, password.everyMs)}, changed on ${formatDay(password.changedAt)}`,
+        ]
+      : []),
+  ]
+  const details = [
+    ...findingLines(family, screen),
+    ...(notChecked.length > 0 ? [`Not checked: ${notChecked.join(', ')}`] : []),
+  ]
+  return [...summary, ...(details.length > 0 ? ['', ...details] : [])].join('\n')
+}
+
+const verdictOf = ({ family, state, regions }: CheckedFamily): string => {
+  const name = family ?? 'this family'
+  const having = regions.filter((region) => region.state === state).map(({ region }) => region)
+  const where =
+    having.length > 0 && having.length < regions.length ? ` in ${formatList(having)}` : ''
+  if (state === 'not-ready') return `${markOf('error')} ${name} isn't ready${where}`
+  if (state === 'unknown') return `${markOf('unknown')} can't tell whether ${name} is ready${where}`
+  if (regions.every(({ login }) => login === 'accepted')) return `${marks().ok} ${name} is ready`
+  return `${marks().ok} nothing wrong with ${name}, but no login was tried`
+}
+
+const regionLines = (regions: readonly RegionCheck[]): readonly string[] => {
+  const hasKeys = regions.some(({ keys }) => keys !== null)
+  const hasCopies = regions.some(({ secret }) => secret !== null)
+  const head = [
+    'REGION',
+    'HSMS',
+    'LOGIN',
+    'USERS',
+    hasKeys && 'KEYS',
+    hasCopies && 'SECRET',
+    'BACKUP',
+  ]
+  const rows = regions.map(({ region, hsms, login, users, keys, secret, backup }) => [
+    region,
+    formatHsms(hsms),
+    formatCell(login),
+    formatCell(users),
+    hasKeys && formatCell(keys),
+    hasCopies && formatCell(secret),
+    backup === null ? '-' : formatDay(backup.createdAt),
+  ])
+  const shown = (row: readonly (string | false)[]) => row.filter((cell) => cell !== false)
+  return columns([shown(head).map((title) => paint('heading', title)), ...rows.map(shown)])
+}
+
+const formatHsms = (hsms: RegionCheck['hsms']): string => {
+  if (hsms === null) return '-'
+  const { listed, answered } = hsms
+  return listed > 0 && answered === listed
+    ? String(listed)
+    : paint('failed', `${answered} of ${listed}`)
+}
+
+const formatCell = (value: RegionCheck['login' | 'users' | 'secret']): string => {
+  if (value === null) return '-'
+  if (value === 'accepted' || value === 'same') return marks().ok
+  if (value === 'primary' || value === 'replica') return value
+  return paint(value === 'none' ? 'warning' : 'failed', value)
+}
+
+/** Findings that have the same advice share it. */
+const findingLines = ({ family, findings }: CheckedFamily, screen: Screen): readonly string[] => {
+  const shown = screen.verbose ? findings : findings.slice(0, SHOWN)
+  const groups = groupBy(shown, ({ code, message, next }) =>
+    JSON.stringify([code, detailsOf(message), next]),
+  )
+  const lines = [...groups.values()].flatMap((alike) => [
+    ...alike.map(({ severity, message }) => `${markOf(severity)} ${message.split('\n')[0]}`),
+    ...[...detailsOf(alike[0].message), ...renderNext(alike[0].next)].map((text) => `  ${text}`),
+  ])
+  if (shown.length === findings.length) return lines
+  const command = formatCommand({ ...screen.line, family }, 'check', { verbose: true })
+  return [...lines, `See ${findings.length - SHOWN} more:`, `  ${command}`]
+}
+
+const detailsOf = (message: string): readonly string[] => message.split('\n').slice(1)
+
+const STATES = {
+  ready: ['ok', 'ready'],
+  'not-ready': ['failed', 'not ready'],
+  unknown: ['unknown', 'unknown'],
+} as const satisfies Record<Readiness, unknown>
+
+const renderOverview = (
+  families: readonly CheckedFamily[],
+  checkedAt: string,
+  { line, verbose }: Screen,
+): string => {
+  const rows = families.map((family) => {
+    const [style, words] = STATES[family.state]
+    const { ageMs = null, everyMs = null } = family.password ?? {}
+    const age = ageMs === null ? '-' : formatDays(ageMs, everyMs)
+    return [family.family ?? '', paint(style, words), age, family.why ?? warningsOf(family)]
+  })
+  const ready = families.filter(({ state }) => state === 'ready').length
+  const notChecked = new Set(families.flatMap((family) => family.notChecked))
+  const worst =
+    families.find(({ state }) => state === 'not-ready') ??
+    families.find(({ state }) => state === 'unknown') ??
+    families.find((family) => warningsOf(family) !== '')
+  const next = worst && !verbose && formatCommand({ ...line, family: worst.family }, 'check')
+  return [
+    renderTable(['FAMILY', 'STATE', 'PASSWORD AGE', 'WHY'], rows),
+    '',
+    `${ready} of ${families.length} families ready (checked ${formatMinute(checkedAt)})`,
+    ...(notChecked.size > 0 ? [`Not checked: ${[...notChecked].join(', ')}`] : []),
+    ...(next ? ['For the findings and what to do, check one family:', `  ${next}`] : []),
+  ].join('\n')
+}
+
+const warningsOf = ({ findings }: CheckedFamily): string => {
+  const count = findings.filter(({ severity }) => severity === 'warning').length
+  return count === 0 ? '' : counted(count, 'warning')
+}

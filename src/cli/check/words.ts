@@ -1,0 +1,373 @@
+import type { Fact, Finding, UserDifference } from '../../check/findings.js'
+import { showCluster } from '../../clusters/cluster.js'
+import { userKey } from '../../common/hsm-user.js'
+import { codeOf, type Problem } from '../../common/problems/problem.js'
+import { counted } from '../../common/text.js'
+import type { Settings } from '../../family/settings.js'
+import { formatWhere } from '../../hsm/target.js'
+import type { DriftField } from '../../users/drift.js'
+import { errorOf } from '../advice/advise.js'
+import { formatWarning, headlineOf } from '../catalog/catalog.js'
+import { formatProblems, problemAdvice } from '../catalog/regions.js'
+import { step } from '../catalog/row.js'
+import { formatTargets } from '../catalog/users.js'
+import { type CommandLine, type FlagChanges, formatCommand, typedValues } from '../command-line.js'
+import { type NextStep, resolveAdvice } from '../error-report.js'
+import type { WordedFinding } from './document.js'
+import { formatDay, formatDays, formatMinute } from './times.js'
+
+/** How the check of one family was called. */
+export interface Called {
+  readonly line: CommandLine
+  readonly settings: Settings
+}
+
+/** A message, whose first line is a fragment, and what to do. A step that is false is dropped. */
+type Words = readonly [message: string, ...next: (NextStep | false)[]]
+
+interface Row<F> {
+  /** For the list of findings in the docs. */
+  readonly meaning: string
+  /** A few words for a list of families. By default, it's the message's first line. */
+  why?(finding: F): string
+  say(finding: F, called: Called): Words
+}
+
+type OwnCode = Exclude<Fact['code'], 'PROBLEM' | 'NOTICE'>
+
+/** These say how to check, and mean something else to the commands that change passwords. */
+const CHECK_ONLY = { 'current-password': false, retry: false }
+
+const command = ({ line }: Called, name: string, changes: FlagChanges = {}): string =>
+  formatCommand(line, name, name === 'check' ? changes : { ...CHECK_ONLY, ...changes })
+
+/** Without a store, only a new rotation can give every HSM one password. */
+const setPassword = (text: string, called: Called, changes: FlagChanges = {}): NextStep =>
+  called.settings.store === undefined
+    ? step('To give every HSM one password, rotate it. That needs a store: see docs/repair.md.')
+    : step(text, command(called, 'repair', changes))
+
+const rotateFromPrompt = (called: Called): string =>
+  command(called, 'rotate start', { 'current-password': 'prompt' })
+
+const formatPlaces = ({ targets, partly }: UserDifference): string => {
+  const whole = formatTargets(targets.filter((target) => !partly.includes(target)))
+  const some = partly.map(
+    (target) => `${target.hsms.length === 2 ? 'an HSM' : 'some HSMs'} of ${showCluster(target)}`,
+  )
+  return [whole, ...some].filter(Boolean).join(', ')
+}
+
+/**
+ * How a user differs, and what AWS's utility does about it. Source: AWS CloudHSM User Guide,
+ * `troubleshoot-sdk5-inconsistent-value`, `manage-2fa`, `quorum-authentication`.
+ */
+const DIFFERENCES: Readonly<Record<DriftField, readonly [words: string, byHand: string]>> = {
+  role: [
+    'has another role',
+    "Delete it under both roles, then create it with the right one. You can't delete a user that owns keys.",
+  ],
+  missing: [
+    'is missing',
+    'Create it there with the password that it has elsewhere (user create, or createUser).',
+  ],
+  locked: [
+    'is locked',
+    'Stop the application that uses a wrong password. Then set the password to unlock the user (user change-password, or changePswd).',
+  ],
+  mfa: [
+    'differs in MFA',
+    'Deregister MFA, change the password, then register MFA again (user change-mfa, or changePswd -2fa).',
+  ],
+  quorumKey: [
+    'differs in its quorum key',
+    'Register the key on every HSM (user change-quorum, or registerQuorumPubKey).',
+  ],
+  userId: ['has another ID', "You can rotate it, but you can't replicate it there."],
+  failedLogins: [
+    'has failed logins',
+    'Stop the application that uses a wrong password before it locks the user.',
+  ],
+}
+
+const formatDifference = (difference: UserDifference): string =>
+  `${userKey(difference.user)} ${DIFFERENCES[difference.field][0]} on ${formatPlaces(difference)}`
+
+const STOP_APPLICATION = 'Stop the application that uses a wrong password'
+
+/** The words of each finding that isn't a problem or a warning of other commands too. */
+export const FINDING_ROWS: { readonly [Code in OwnCode]: Row<Finding & { code: Code }> } = {
+  CLONE_NOT_LISTED: {
+    meaning: "AWS lists a clone that the family doesn't have, so rotations refuse to start",
+    why: ({ region }) => `${region} has a clone that isn't listed`,
+    say: ({ region, clusterId }, called) => {
+      const destination = [...typedValues(called.line, 'destination'), `${region}/${clusterId}`]
+      return [
+        `${region}/${clusterId} is also a clone\nIt may have an older password.`,
+        called.line.family === null
+          ? step('Check it too', command(called, 'check', { destination }))
+          : step('Add it to the destinations in lockstep.yaml, then run', command(called, 'check')),
+      ]
+    },
+  },
+  BACKUPS_NOT_LISTED: {
+    meaning: "AWS didn't list the backups of a Region",
+    say: ({ region, problem }, called) => [
+      `can't list the backups in ${region}\n${formatProblems([problem]).join('\n')}`,
+      ...resolveAdvice(problemAdvice([problem])),
+      step(
+        'To see the permissions that it needs',
+        command(called, 'doctor', { 'print-policy': true }),
+      ),
+    ],
+  },
+  BACKUP_OUTDATED: {
+    meaning: "A Region's newest backup is from before the last rotation",
+    say: ({ region, createdAt }) => [
+      `the newest backup in ${region}, of ${formatDay(createdAt)}, has older passwords\nA cluster that is restored from it will need a repair.`,
+    ],
+  },
+
+  USER_MISSING: {
+    meaning: "HSMs don't have the user that the applications log in as",
+    why: ({ user, region }) => `${userKey(user)} is missing in ${region}`,
+    say: (finding, called) => [
+      formatDifference(finding),
+      setPassword('Create it there', called),
+      called.settings.store !== undefined &&
+        step('A new user has no keys. Afterward, compare them with --keys.'),
+    ],
+  },
+  USER_LOCKED: {
+    meaning: 'Failed logins have locked the user that the applications log in as',
+    why: ({ user, region }) => `${userKey(user)} is locked in ${region}`,
+    say: (finding, called) => [
+      formatDifference(finding),
+      setPassword(`${STOP_APPLICATION}, then unlock the user`, called),
+    ],
+  },
+  USER_DIFFERS: {
+    meaning: 'A user is missing or locked on some HSMs, or has other attributes there',
+    why: ({ user, field, region }) => `${userKey(user)} ${DIFFERENCES[field][0]} in ${region}`,
+    say: (finding, called) => {
+      const { user, field, targets, origin } = finding
+      if (origin === null) return [formatDifference(finding), step(DIFFERENCES[field][1])]
+      const sync = command(called, 'users sync', {
+        user: userKey(user),
+        from: origin.id,
+        to: targets.map(({ id }) => id),
+        ...(called.settings.admins === undefined && { admin: origin.admin }),
+      })
+      return [formatDifference(finding), step('Replicate it there, with its password', sync)]
+    },
+  },
+  USER_ONLY_HERE: {
+    meaning: "A clone has a user that the source doesn't have",
+    say: ({ user, targets }, called) => [
+      `${userKey(user)} exists on ${formatTargets(targets)}, but not on the source\nIt may have been deleted there on purpose. Deleting it here would delete its keys.`,
+      step('Compare the users', command(called, 'users list')),
+    ],
+  },
+
+  LOGIN_REFUSED: {
+    meaning: 'A cluster refused the password, in this check or an earlier one',
+    why: ({ region }) => `${region} refuses the password`,
+    say: ({ user, where, at, isStored, isInDoubt }, called) => {
+      const password = isStored ? 'the current password' : 'the password that you gave'
+      const message = `${formatWhere(where)} refused ${password} of ${user}`
+      const earlier = `That was at ${formatMinute(at ?? '')}. It wasn't tried again, because failed logins lock the user.`
+      const retry = command(called, 'check', { retry: true })
+      return [
+        at === null ? message : `${message}\n${earlier}`,
+        ...stepsAfterRefusal(isStored, isInDoubt, called),
+        (at !== null || !isStored) && step('If you have corrected it since, try once more', retry),
+      ]
+    },
+  },
+  LOGIN_NEEDS_MFA: {
+    meaning: "The user has MFA, and a check doesn't ask for signatures",
+    why: ({ user }) => `${user} has MFA`,
+    say: ({ user, where }, called) => [
+      `can't log in as ${user} on ${formatWhere(where)}, because it has MFA`,
+      step('Check all else', command(called, 'check', { 'no-login': true, 'admin-login': false })),
+    ],
+  },
+  LOGIN_TOO_RISKY: {
+    meaning: 'Another failed login would bring the user too close to being locked',
+    why: ({ user, region }) => `${user} is close to being locked in ${region}`,
+    say: ({ user, where, failures }, called) => [
+      `${user} is close to being locked on ${formatWhere(where)}\nIt has ${counted(failures, 'failed login')}, so lockstep didn't try another.`,
+      setPassword(`${STOP_APPLICATION}, then reset the count`, called),
+    ],
+  },
+  PASSWORD_NOT_GIVEN: {
+    meaning: 'There is neither a store nor `--current-password`',
+    why: () => 'no password to log in with',
+    say: ({ user }, called) => [
+      `can't log in as ${user}, because no store has its password`,
+      step('Enter it', command(called, 'check', { 'current-password': 'prompt' })),
+      step('Or check all else', command(called, 'check', { 'no-login': true })),
+    ],
+  },
+  STORE_HAS_OTHER_PASSWORD: {
+    meaning: "`--current-password` logs in, and isn't the store's",
+    why: () => 'the store has another password',
+    say: ({ user }, called) => [
+      `the password that you gave logs in as ${user}, but the store has another`,
+      step('See where the one in the store logs in', command(called, 'check', CHECK_ONLY)),
+      step('Or rotate from the one that you gave', rotateFromPrompt(called)),
+    ],
+  },
+
+  PASSWORD_NOT_STORED: {
+    meaning: 'The store has no password of the user',
+    why: () => 'the store has no password',
+    say: ({ user }, called) => [`the store has no password of ${user}`, ...firstSteps(called)],
+  },
+  CLUSTER_BEHIND: {
+    meaning: 'The store says that a cluster missed a change, and may have an older password',
+    why: ({ region, clusterId }) => `${region ?? clusterId} is behind`,
+    say: ({ user, region, clusterId, since }, called) => {
+      const cause =
+        since === null
+          ? "The store's list of skipped clusters can't be read."
+          : `It was skipped on ${formatDay(since)}.`
+      return [
+        `${clusterId}${region === null ? '' : ` (${region})`} may not have the current password of ${user}\n${cause}`,
+        setPassword('Set the password there', called),
+      ]
+    },
+  },
+  SECRET_CHANGED: {
+    meaning: "Another tool has replaced lockstep's password in the secret",
+    why: () => 'another tool changed the secret',
+    say: ({ user, at }, called) => [
+      `another tool changed the password of ${user} in the secret\nThat was at ${formatMinute(at)}. Applications get it, and no HSM is known to have it.`,
+      setPassword("Test it, and restore lockstep's if the HSMs refuse it", called),
+    ],
+  },
+  COPY_DIFFERS: {
+    meaning: "A Region's copy of the secret serves another password than the primary",
+    why: ({ region }) => `${region} serves another password`,
+    say: ({ user, region }, called) => [
+      `the secret in ${region} serves another password of ${user} than the primary`,
+      step('If it was changed a moment ago, check again', command(called, 'check')),
+    ],
+  },
+  COPY_SEPARATE: {
+    meaning: "A Region's copy of the secret no longer follows the primary",
+    why: ({ region }) => `the secret in ${region} isn't a replica`,
+    say: ({ user, region }) => [`the secret of ${user} in ${region} doesn't follow the primary`],
+  },
+  REPLICA_FAILED: {
+    meaning: 'AWS has stopped replicating the secret to a Region',
+    why: ({ region }) => `replication to ${region} failed`,
+    say: ({ user, region }) => [`replicating the secret of ${user} to ${region} has failed`],
+  },
+  NO_REPLICA: {
+    meaning: 'A Region of the family has no replica of the secret',
+    say: ({ user, region }) => [
+      `the secret of ${user} has no replica in ${region}\nIf the primary's Region is lost, applications there can't read the password.`,
+    ],
+  },
+  PASSWORD_DUE: {
+    meaning: 'The password is as old as `every`, and the next scheduled run changes it',
+    say: ({ ageMs, everyMs }, called) => [
+      `the password is due: ${formatDays(ageMs ?? 0, everyMs)}`,
+      step('If no job does it, rotate it', command(called, 'rotate start')),
+    ],
+  },
+  PASSWORD_OVERDUE: {
+    meaning: 'The password is more than a day older than `every`, or was never rotated',
+    why: ({ ageMs }) => (ageMs === null ? 'never rotated' : 'overdue'),
+    say: ({ ageMs, everyMs }, called) => [
+      ageMs === null
+        ? "the store doesn't show that the password was ever rotated"
+        : `the password is overdue: ${formatDays(ageMs, everyMs)}\nIf a job should have rotated it, find out why it didn't.`,
+      step('Rotate it', command(called, 'rotate start')),
+    ],
+  },
+
+  ROTATION_RUNNING: {
+    meaning: 'lockstep is changing these clusters right now, so no login was made',
+    why: () => 'a rotation is running',
+    say: ({ rotationId }, called) => [
+      `${rotationId === null ? 'another lockstep command is using the clusters' : `rotation ${rotationId} is running`}, so the logins weren't checked`,
+      step('When it has ended, check again', command(called, 'check')),
+    ],
+  },
+  ROTATION_PAUSED: {
+    meaning: 'A rotation has paused, so the HSMs may have different passwords',
+    why: ({ since, problem }) => `paused since ${formatMinute(since)}${causeOf(problem, ': ')}`,
+    say: ({ rotationId, since, problem }, called) => [
+      `rotation ${rotationId} is paused\nIts last run began at ${formatMinute(since)}${causeOf(problem, ', and stopped: ')}.`,
+      ...continueSteps(called),
+    ],
+  },
+  ROTATION_STOPPED: {
+    meaning: "A rotation is open and didn't pause: its process was killed, or is on another host",
+    why: ({ owner, mayRun }) =>
+      `${mayRun ? 'unfinished rotation' : 'killed rotation'} of ${formatMinute(owner.since)}`,
+    say: ({ rotationId, owner, mayRun }, called) => [
+      `rotation ${rotationId} ${mayRun ? "isn't finished" : 'was killed'}\nProcess ${owner.pid} on ${owner.host} has had it since ${formatMinute(owner.since)}, and ${mayRun ? 'may still be running' : 'no longer has its locks'}.`,
+      ...continueSteps(called),
+    ],
+  },
+}
+
+const causeOf = (problem: Problem | null, before: string): string =>
+  problem === null ? '' : `${before}${headlineOf(problem)}`
+
+const continueSteps = (called: Called): NextStep[] => [
+  step('See how far it got', command(called, 'rotate status')),
+  step('Continue it', command(called, 'rotate resume')),
+]
+
+const firstSteps = (called: Called): NextStep[] => [
+  step('Rotate it for the first time', rotateFromPrompt(called)),
+  step(
+    'Or store the one that the HSMs have',
+    command(called, 'repair', { 'current-password': 'prompt' }),
+  ),
+]
+
+/** If no cluster accepts a password, it may be a typo, which a repair would set on every HSM. */
+const stepsAfterRefusal = (isStored: boolean, isInDoubt: boolean, called: Called): NextStep[] => {
+  if (!isStored) return isInDoubt ? [] : [setPassword("Set the store's password there", called)]
+  if (!isInDoubt) return [setPassword('Set the password there', called)]
+  return [
+    setPassword('No cluster has accepted it. If the store is right, set its password', called),
+    step('If the store is wrong, rotate from the one that the HSMs have', rotateFromPrompt(called)),
+  ]
+}
+
+const wordsOfProblem = (problem: Problem, called: Called): Words => {
+  const { message, next } = errorOf(problem, called.line)
+  if (problem.code === 'STORE_MISSING' && problem.reason === 'file')
+    return [message, ...next, ...firstSteps(called)]
+  const mayBeThisHost = problem.code === 'HSM_UNREACHABLE' || problem.code === 'HSM_NOT_RESPONDING'
+  const doctor = step("If others can reach it, check this host's route", command(called, 'doctor'))
+  return [message, ...next, mayBeThisHost && doctor]
+}
+
+const rowOf = (code: OwnCode) => FINDING_ROWS[code] as Row<Finding>
+
+/** Words a finding, with commands that can be pasted. */
+export const wordFinding = (finding: Finding, called: Called): WordedFinding => {
+  const { severity, region } = finding
+  const worded = (code: string, [message, ...steps]: Words): WordedFinding => {
+    return { code, severity, region, message, next: steps.filter((next) => next !== false) }
+  }
+  if (finding.code === 'NOTICE')
+    return worded(finding.notice.code, [formatWarning(finding.notice, called.line)])
+  if (finding.code === 'PROBLEM')
+    return worded(codeOf(finding.problem), wordsOfProblem(finding.problem, called))
+  return worded(finding.code, rowOf(finding.code).say(finding, called))
+}
+
+/** A finding in a few words, for a list of families. */
+export const whyOf = (finding: Finding, called: Called): string => {
+  const isOwn = finding.code !== 'PROBLEM' && finding.code !== 'NOTICE'
+  const why = isOwn ? rowOf(finding.code).why?.(finding) : undefined
+  return why ?? (wordFinding(finding, called).message.split('\n')[0] as string)
+}

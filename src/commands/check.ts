@@ -1,0 +1,139 @@
+import { Args, Flags } from '@oclif/core'
+import pLimit from 'p-limit'
+import { checkedFamily, uncheckedFamily } from '../cli/check/checked-family.js'
+import type { CheckDocument, CheckedFamily } from '../cli/check/document.js'
+import { FORMATS, formatOfFile, renderAs } from '../cli/check/formats.js'
+import { renderCheck } from '../cli/check/table.js'
+import type { CommandLine } from '../cli/command-line.js'
+import { EXIT } from '../cli/exit-codes.js'
+import { FamilyCommand } from '../cli/family-command.js'
+import * as shared from '../cli/flags.js'
+import { terminalHost } from '../cli/terminal-host.js'
+import { hasCode, LockstepError } from '../common/errors.js'
+import type { CheckOptions } from '../family/actions/check.js'
+import { type Family, openFamilies } from '../family/family.js'
+import { requireOut, writeOut } from '../host/files/out-file.js'
+
+/** Each has a session of AWS's utility for each of its clusters. */
+const FAMILIES_AT_ONCE = 8
+
+export default class Check extends FamilyCommand {
+  static override summary = "Find out whether each Region's applications would work right now."
+  static override description =
+    `Looks at clusters, users, the secret's replicas and backups, and logs in.
+It changes nothing, and locks no user. Without FAMILY, it checks all families.`
+  static exitCodes = { 0: 'ready', 3: "couldn't check", 6: 'not ready' }
+  static override examples = ['lockstep check payments', 'lockstep check --out readiness.html']
+  static override args = {
+    family: Args.string({
+      description: 'Families in lockstep.yaml',
+      multiple: true,
+      ignoreStdin: true,
+    }),
+  }
+  static override flags = {
+    ...shared.clusterFlags,
+    ...shared.utilityFlag,
+    user: shared.listFlag({ summary: 'User that applications log in as', helpValue: 'CU:NAME' }),
+    ...shared.alternateFlag,
+    ...shared.storeFlags,
+    'current-password': shared.listFlag({
+      summary: "Password to try instead of the store's",
+      helpValue: '[USER=]SECRET',
+    }),
+    'no-login': Flags.boolean({
+      summary: "Don't log in as the users",
+      exclusive: ['current-password'],
+    }),
+    'admin-login': Flags.boolean({ summary: "Try the admin's password too" }),
+    admin: shared.listFlag({
+      summary: 'HSM admin',
+      helpValue: '[CLUSTER=]NAME',
+      helpGroup: 'client',
+    }),
+    'admin-password': shared.listFlag({
+      summary: "That admin's password, for --admin-login",
+      helpValue: '[CLUSTER=]SECRET',
+      helpGroup: 'client',
+    }),
+    format: Flags.option({
+      summary: 'By default, the extension of --out decides',
+      options: FORMATS,
+    })(),
+    ...shared.outFlag,
+    ...shared.retryFlag,
+    ...shared.lockoutFlag,
+    ...shared.hsmFlags,
+    'response-timeout': Flags.string({
+      summary: 'How long to wait for an HSM (default: 20s)',
+      helpValue: 'TIME',
+      helpGroup: 'client',
+    }),
+    ...shared.lockFlag,
+  }
+
+  async run() {
+    const { args, flags } = await this.parse(Check)
+    const out = flags.out === '-' ? undefined : flags.out
+    if (out !== undefined) await requireOut(out, 'check')
+    const checkedAt = new Date().toISOString()
+    const chosen = await this.#open(args.family ?? [], flags.source !== undefined)
+    const options = {
+      login: !flags['no-login'],
+      adminLogin: flags['admin-login'],
+      retry: flags.retry,
+      currentPasswords: this.overrides.currentPasswords,
+    }
+    const families = await pLimit(FAMILIES_AT_ONCE).map(chosen, (one) => checkOne(one, options))
+    const document: CheckDocument = { schemaVersion: 1, checkedAt, families }
+    if (families.some(({ state }) => state === 'unknown')) process.exitCode = EXIT.refused
+    if (families.some(({ state }) => state === 'not-ready')) process.exitCode = EXIT.issues
+
+    const format = flags.format ?? (out === undefined ? 'table' : formatOfFile(out))
+    const screen = { line: this.line, verbose: flags.verbose }
+    const simulated = await Promise.all(chosen.map(({ family }) => usesSimulator(family)))
+    const content = renderAs(format, document, { ...screen, isSimulator: simulated.includes(true) })
+    // Nothing in it is secret, so the umask decides who may read it.
+    if (out !== undefined) await writeOut(out, content, { mode: 0o666, written: 'check' })
+    if (out !== undefined || format === 'table') this.log(renderCheck(document, screen))
+    else if (!this.jsonEnabled()) process.stdout.write(content)
+    if (out !== undefined) this.log(`Wrote ${out}`)
+    return document
+  }
+
+  /** Opens the named families, the one that the flags describe, or all. */
+  async #open(names: readonly string[], hasSource: boolean): Promise<readonly Chosen[]> {
+    if (names.length === 0 && hasSource) return [{ family: await this.open(), line: this.line }]
+    const chosen = await this.chooseFamilies(names)
+    const settings = chosen.flatMap((entry) => (entry.problem === null ? entry.settings : []))
+    // Only one question fits on the screen.
+    const opened = openFamilies(settings, terminalHost({ ...this.output, suspend: pLimit(1) }))
+    return chosen.map(({ name, problem, line }) => {
+      const family = opened.find(({ settings }) => settings.name === name) as Family
+      return { family: problem === null ? family : new LockstepError(problem), line }
+    })
+  }
+}
+
+/** A family, or its mistakes in `lockstep.yaml`. */
+interface Chosen {
+  readonly family: Family | LockstepError
+  readonly line: CommandLine
+}
+
+const usesSimulator = (family: Chosen['family']) =>
+  !(family instanceof LockstepError) && family.usesSimulator()
+
+/** What stops one family of a file stops no other. */
+const checkOne = async (
+  { family, line }: Chosen,
+  options: CheckOptions,
+): Promise<CheckedFamily> => {
+  if (family instanceof LockstepError) return uncheckedFamily(family, line)
+  try {
+    return checkedFamily(await family.check(options), options, { line, settings: family.settings })
+  } catch (error) {
+    if (line.family === null || hasCode(error, 'INTERRUPTED')) throw error
+    return uncheckedFamily(error as Error, line)
+  }
+}
