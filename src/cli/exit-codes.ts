@@ -11,3 +11,21 @@ export const EXIT = {
 } as const
 
 export type ExitCode = (typeof EXIT)[keyof typeof EXIT]
+
+/**
+ * By how much they need a person. Applications may be down after a pause or a bug. Issues and
+ * mistakes stay until they're fixed, whereas the rest may pass with the next run.
+ */
+const WORST_FIRST: readonly ExitCode[] = [
+  EXIT.paused,
+  EXIT.unexpected,
+  EXIT.issues,
+  EXIT.usage,
+  EXIT.refused,
+  EXIT.locked,
+  EXIT.interrupted,
+]
+
+/** The exit code of a command that has rotated several families. */
+export const worstExitCode = (codes: readonly ExitCode[]): ExitCode =>
+  WORST_FIRST.find((code) => codes.includes(code)) ?? EXIT.done

@@ -30,6 +30,9 @@ import { terminalHost } from './terminal-host.js'
 /** One of the families that a command works on. `line` is the command for this family alone. */
 export type ChosenFamily = FamilyEntry & { readonly line: CommandLine }
 
+/** A command for one family doesn't repeat these. */
+const CHOOSING_FLAGS = ['all', 'parallel']
+
 /** A command whose settings come from its flags, then the environment, then a family. */
 export abstract class FamilyCommand extends BaseCommand {
   /** The settings that the flags and the environment give. `readSettings` reads them. */
@@ -71,13 +74,25 @@ export abstract class FamilyCommand extends BaseCommand {
   protected async chooseFamilies(names: readonly string[]): Promise<readonly ChosenFamily[]> {
     const families = await this.#findFamilies([...new Set(names)])
     this.#readOverrides(families[0])
+    const flags = this.line.flags.filter(({ name }) => !CHOOSING_FLAGS.includes(name))
     return families.map((family) => {
       const { name } = family
-      const line = { ...this.line, family: name }
-      if (family.problem !== null) return { ...family, line }
+      const line = { ...this.line, family: name, flags }
+      if (family.problem !== null) {
+        return { ...family, readable: withOverrides(family.readable, this.overrides), line }
+      }
       const settings = { ...withOverrides(family.settings, this.overrides), name }
       return { ...family, settings, line }
     })
+  }
+
+  /**
+   * For a command that works on several families.
+   * @throws {LockstepError} `USAGE` if a flag was given that can be right for only one
+   */
+  protected refuseForSeveral(flags: readonly string[]): void {
+    const flag = flags.find((name) => name in this.given)
+    if (flag !== undefined) throw new LockstepError({ code: 'USAGE', reason: 'one-family', flag })
   }
 
   #readOverrides(family: FamilyEntry | undefined): void {

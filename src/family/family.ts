@@ -57,10 +57,18 @@ import type { Settings } from './settings.js'
 export const openFamily = (settings: Settings, host: Host = {}): Family =>
   new Family(settings, host, signInFor(host))
 
-/** Opens several families that sign in to AWS together, so that an MFA code is entered once. */
-export const openFamilies = (all: readonly Settings[], host: Host = {}): readonly Family[] => {
+/**
+ * Opens several families that sign in to AWS together, so that an MFA code is entered once.
+ * @param host is asked for that code
+ * @param hostOf gives each family a host of its own, so that you can tell their events apart
+ */
+export const openFamilies = (
+  all: readonly Settings[],
+  host: Host = {},
+  hostOf: (settings: Settings, index: number) => Host = () => host,
+): readonly Family[] => {
   const signIn = signInFor(host)
-  return all.map((settings) => new Family(settings, host, signIn))
+  return all.map((settings, index) => new Family(settings, hostOf(settings, index), signIn))
 }
 
 const signInFor = (host: Host): SignIn => {

@@ -20,6 +20,8 @@ export interface Host {
   askSecret?(purpose: SecretPurpose): Promise<string>
   /** Wraps each hook, which writes to this process's stderr and may prompt on its terminal. */
   aroundHook?<T>(run: () => Promise<T>, hook: 'before-change' | 'after-change'): Promise<T>
+  /** Receives the hooks' output in pieces, instead of stderr. Then they don't get the terminal. */
+  onHookOutput?(output: Uint8Array): void
   /** Words a problem for the journal, which otherwise keeps only its code. */
   describe?(problem: Problem): string
   /**

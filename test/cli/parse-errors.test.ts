@@ -17,7 +17,11 @@ test.each([
   ['--yes --frobnicate', 'rotate start has no such flag', 'Check flag number 2.'],
   ['--store --yes', '--store needs a value', 'It takes STORE.'],
   ['--yes=false', '--yes takes no value', 'leave it out'],
-  ['more', 'rotate start takes only one argument, FAMILY', 'Give each value its own flag'],
+  [
+    'more',
+    'rotate start takes only one argument, FAMILY, unless it has --due',
+    'Give each value its own flag',
+  ],
   ['--ticket a --ticket b', '--ticket can be used only once', 'rotate start --help'],
   ['--plan p.json --user CU:app', "--user can't be used with --plan", 'rotate start --help'],
   ['--rollout all', "--rollout doesn't accept that value", 'one-region-at-a-time or all-at-once'],

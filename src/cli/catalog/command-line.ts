@@ -105,6 +105,21 @@ export const COMMAND_LINE_ROWS: Rows<CommandLineProblem> = {
       '--due needs a new password, not one that the store has',
       { text: 'To set that password once', flags: { due: false } },
     ],
+    'several-need-due': (_, { line }) => [
+      `${line.command} takes only one argument, FAMILY, unless it has --due`,
+      'Give each value its own flag, and put quotes around one with spaces.',
+      seeHelp(line.command),
+    ],
+    'all-and-names': (_, situation) => [
+      '--all takes no FAMILY',
+      'Either name the families, or use --all.',
+      { text: 'See your families', command: situation.command('families list') },
+    ],
+    'one-family': ({ flag }, situation) => [
+      `--${flag} is for one family, not for several`,
+      `Name one family, or leave out --${flag}.`,
+      { text: 'See your families', command: situation.command('families list') },
+    ],
     'check-needs-file': () => [
       '--check needs a file',
       { text: 'Name the file', flags: { out: 'merged.cfg' } },

@@ -190,7 +190,8 @@ export const SETTINGS_ROWS: Rows<SettingsProblem> = {
         ]
       }
       const command = situation.command('families list')
-      return ['--due needs a family', { text: 'Name one that has "every". To see them', command }]
+      const text = 'Add --all, or name those that have "every". To see them'
+      return ['--due needs a family', { text, command }]
     },
     'bundle-file': () => [
       '--format bundle needs --out',

@@ -146,19 +146,22 @@ export class RunFollower {
       screen.logError(error)
       return process.exit(EXIT.interrupted)
     }
-    const at = new Date().toISOString()
-    const summary = summarize({
-      ...state,
-      // The write of the pending record may be in progress.
-      begun: state.begun || state.step !== 'preflight' || state.runs.at(-1)?.command !== 'start',
-      stopped: state.stopped ?? { problems: [{ code: 'INTERRUPTED' }], at },
-    })
+    const summary = summarizeInterrupted(state)
     this.#listeners.endNow(documentOf(summary, screen.line), exitCodeOfRotation(summary))
     const document = showRotation(screen, summary, this.settings)
     if (screen.json) screen.logJson(document)
     return process.exit()
   }
 }
+
+/** How a rotation is left if the program exits now. */
+export const summarizeInterrupted = (state: RotationState): Summary =>
+  summarize({
+    ...state,
+    // The write of the pending record may be in progress.
+    begun: state.begun || state.step !== 'preflight' || state.runs.at(-1)?.command !== 'start',
+    stopped: state.stopped ?? { problems: [{ code: 'INTERRUPTED' }], at: new Date().toISOString() },
+  })
 
 /** The list is redrawn only if nothing else writes to the terminal. */
 const displayFor = ({ json, note }: Output, hasEvents = false): Display => {

@@ -16,25 +16,47 @@ export interface ListenerFlags {
   readonly 'dry-run'?: boolean | undefined
 }
 
+/**
+ * Opens `--events`, if it was given.
+ * @throws {LockstepError} `EVENTS_AND_JSON`, `EVENTS_UNWRITABLE`
+ */
+export const openEvents = (
+  path: string | undefined,
+  json: boolean,
+  note: (text: string) => void,
+): EventLog | null => {
+  if (path === undefined) return null
+  if (path === '-' && json) throw new LockstepError({ code: 'EVENTS_AND_JSON' })
+  return openEventLog(path, (reason) =>
+    note(`Can't write --events ${path} any more: ${reason}. The run continues.`),
+  )
+}
+
 /** Feeds `--events` and `--notify`. Neither throws or delays a run. */
 export class Listeners {
-  #log: EventLog | null = null
+  #log: EventLog | null
   #outboxes: readonly Outbox[] = []
   #notifier: Notifier | null = null
   #isQuiet = false
 
-  /** @param note prints a line on stderr */
+  /**
+   * @param note prints a line on stderr
+   * @param log is used instead of opening `--events`
+   */
   constructor(
     private readonly flags: ListenerFlags,
     private readonly note: (text: string) => void,
-  ) {}
+    log: EventLog | null = null,
+  ) {
+    this.#log = log
+  }
 
   /**
    * The receivers come first, so that they hear of a file that can't be written.
    * @throws {LockstepError} `EVENTS_AND_JSON`, `EVENTS_UNWRITABLE`
    */
   async open(family: Family, line: CommandLine, json: boolean): Promise<void> {
-    const { events: path, due: isDue = false } = this.flags
+    const { due: isDue = false } = this.flags
     if (!this.flags['dry-run']) this.#outboxes = await family.openNotifications()
     if (this.#outboxes.length > 0) {
       const sender = { isDue, isSimulator: await family.usesSimulator() }
@@ -43,11 +65,7 @@ export class Listeners {
       }
       this.#notifier = new Notifier(line, send, sender)
     }
-    if (path === undefined) return
-    if (path === '-' && json) throw new LockstepError({ code: 'EVENTS_AND_JSON' })
-    this.#log = openEventLog(path, (reason) =>
-      this.note(`Can't write --events ${path} any more: ${reason}. The run continues.`),
-    )
+    this.#log ??= openEvents(this.flags.events, json, this.note)
   }
 
   onEvent(entry: Entry, state: RotationState): void {
@@ -71,7 +89,7 @@ export class Listeners {
   }
 
   /** For a program that is about to exit. It sends no notification. */
-  endNow(document: FinalDocument, exitCode: number): void {
+  endNow(document: FinalDocument | NotDueDocument, exitCode: number): void {
     void this.#endLog(document, exitCode)
     for (const outbox of this.#outboxes) outbox.close()
   }

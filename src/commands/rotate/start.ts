@@ -1,8 +1,29 @@
-import { Flags } from '@oclif/core'
+import { Args, Flags } from '@oclif/core'
 import { FamilyCommand } from '../../cli/family-command.js'
 import * as shared from '../../cli/flags.js'
+import { rotateFleet } from '../../cli/fleet/rotate-fleet.js'
 import { RunFollower } from '../../cli/progress/follow-run.js'
+import { LockstepError } from '../../common/errors.js'
 import { readSavedPlan } from '../../family/inputs/saved-plan.js'
+
+/**
+ * Each of these names a family's own clusters, users or passwords, or decides about one rotation.
+ */
+const FOR_ONE_FAMILY = [
+  'source',
+  'destination',
+  'user',
+  'alternate',
+  'user-mfa',
+  'store',
+  'new-password',
+  'current-password',
+  'skip',
+  'pause-before',
+  'no-rollback',
+]
+
+const USUAL_PARALLEL = 4
 
 export default class RotateStart extends FamilyCommand {
   static override summary = 'Change the password of HSM users on every HSM of cloned clusters.'
@@ -16,7 +37,13 @@ export default class RotateStart extends FamilyCommand {
     6: 'done with issues',
   }
   static override examples = ['lockstep rotate start payments --current-password prompt']
-  static override args = shared.familyArg
+  static override args = {
+    family: Args.string({
+      description: 'Family in lockstep.yaml; with --due, several',
+      multiple: true,
+      ignoreStdin: true,
+    }),
+  }
   static override flags = {
     source: Flags.string({
       summary: 'Cluster to change first, as REGION/CLUSTER-ID',
@@ -44,6 +71,19 @@ export default class RotateStart extends FamilyCommand {
       // A job that repeated these would lock a user, or discard every paused rotation.
       exclusive: ['retry', 'discard-pending'],
     }),
+    all: Flags.boolean({
+      summary: 'With --due: take every family in lockstep.yaml',
+      helpGroup: 'pace',
+      dependsOn: ['due'],
+    }),
+    parallel: Flags.integer({
+      summary: 'With --due: how many families run at once',
+      helpValue: 'N',
+      helpGroup: 'pace',
+      min: 1,
+      max: 32,
+      default: USUAL_PARALLEL,
+    }),
     ...shared.rolloutFlag,
     ...shared.paceFlags,
     ...shared.runFlags,
@@ -60,9 +100,15 @@ export default class RotateStart extends FamilyCommand {
 
   async run() {
     const { args, flags } = await this.parse(RotateStart)
-    const saved =
-      flags.plan === undefined ? undefined : await this.#readPlan(flags.plan, args.family)
-    const settings = await this.readSettings(args.family, saved?.settings)
+    const names = args.family ?? []
+    if (flags.all || names.length > 1) {
+      const families = await this.#chooseSeveral(names, flags)
+      return rotateFleet(this.output, families, shared.runOptions(flags), flags)
+    }
+
+    const [name] = names
+    const saved = flags.plan === undefined ? undefined : await this.#readPlan(flags.plan, name)
+    const settings = await this.readSettings(name, saved?.settings)
     const options = {
       ...shared.runOptions(flags),
       skip: [...(saved?.skip ?? []), ...(flags.skip ?? [])],
@@ -74,6 +120,15 @@ export default class RotateStart extends FamilyCommand {
     return new RunFollower(this.output, settings, flags).runNew((family) =>
       flags.due ? family.rotateIfDue(options) : family.rotate(options),
     )
+  }
+
+  async #chooseSeveral(names: readonly string[], flags: { due: boolean; all: boolean }) {
+    if (!flags.due) throw new LockstepError({ code: 'USAGE', reason: 'several-need-due' })
+    if (flags.all && names.length > 0) {
+      throw new LockstepError({ code: 'USAGE', reason: 'all-and-names' })
+    }
+    this.refuseForSeveral(FOR_ONE_FAMILY)
+    return this.chooseFamilies(names)
   }
 
   /** The family comes first, so that advice about the plan names it. */

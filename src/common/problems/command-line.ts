@@ -16,6 +16,8 @@ export type CommandLineProblem =
 export type Mistake =
   | { reason: 'flag-first' | 'aws-command' | 'not-a-family' }
   | { reason: 'due-needs-new-password' | 'check-needs-file' }
+  | { reason: 'several-need-due' | 'all-and-names' }
+  | { reason: 'one-family'; flag: string }
   | { reason: 'unknown-command'; similar: string | null; topic: string | null }
   | { reason: 'unknown-group'; command: string; groups: readonly string[] }
   | { reason: 'unknown-flag'; command: string; similar: string | null; place: number }

@@ -1,12 +1,12 @@
 import { dirname, resolve } from 'node:path'
 import { hasEndpointVariable } from '../../aws/endpoint.js'
-import { LockstepError } from '../../common/errors.js'
+import { LockstepError, tryOrNull } from '../../common/errors.js'
 import type { Problem } from '../../common/problems/problem.js'
 import { readText } from '../../host/files/decode-text.js'
 import { faultOf } from '../../host/files/file-error.js'
 import { readSettingsFile } from '../../host/files/settings-file.js'
 import { clusterIdsIn, PASSPHRASE_VARIABLE, secretVariablesOf } from '../members.js'
-import { parseSettings, type Settings, type SettingsText } from '../settings.js'
+import { parseSettings, SETTINGS, type Settings, type SettingsText } from '../settings.js'
 import { type FamilyText, parseFamiliesFile } from './parse-file.js'
 
 /** The file that is read unless another one is named. */
@@ -40,7 +40,13 @@ export interface FamiliesFile {
  */
 export type FamilyEntry =
   | { readonly name: string; readonly settings: NamedSettings; readonly problem: null }
-  | { readonly name: string; readonly settings: null; readonly problem: BadFamilies }
+  | {
+      readonly name: string
+      readonly settings: null
+      readonly problem: BadFamilies
+      /** The settings that have no mistake. They're good for nothing but to report the problem. */
+      readonly readable: Settings
+    }
 
 type BadFamilies = Extract<Problem, { code: 'BAD_FAMILIES' }>
 
@@ -58,22 +64,28 @@ export const readFamilies = async (options: FileOptions = {}): Promise<FamiliesF
   const folder = dirname(resolve(path))
   const written = parseFamiliesFile(path, await readFile(file))
   const families: FamilyEntry[] = []
-  for (const { name, line, text, mistakes } of written) {
-    if (mistakes.length > 0) {
-      families.push({ name, settings: null, problem: { code: 'BAD_FAMILIES', path, mistakes } })
-      continue
-    }
-    const settings = { ...parseSettings(belowEnvironment(text, env), { folder }), name }
-    const overlap = findOverlap(settings, families)
-    if (overlap === null) {
-      families.push({ name, settings, problem: null })
-      continue
-    }
-    const mistake = { kind: 'overlap', line, family: name, ...overlap } as const
-    const problem = { code: 'BAD_FAMILIES', path, mistakes: [mistake] } as const
-    families.push({ name, settings: null, problem })
+  for (const family of written) {
+    const { name, line } = family
+    const readable = parseSettings(belowEnvironment(readableText(family), env), { folder })
+    const overlap = findOverlap(readable, families)
+    const mistakes = [...family.mistakes]
+    if (overlap !== null) mistakes.push({ kind: 'overlap', line, family: name, ...overlap })
+    const problem = { code: 'BAD_FAMILIES', path, mistakes } as const
+    if (mistakes.length > 0) families.push({ name, settings: null, problem, readable })
+    else families.push({ name, settings: { ...readable, name }, problem: null })
   }
   return { path, families, secretVariables: [...new Set(written.flatMap(variablesIn))] }
+}
+
+/** Where a family's own value is wrong, that of the defaults is left. */
+const readableText = ({ text, defaults, mistakes }: FamilyText): SettingsText => {
+  if (mistakes.length === 0) return text
+  const values: Readonly<Record<string, unknown>> = text
+  const entries = Object.values(SETTINGS)
+    .filter(({ key, schema }) => schema.safeParse(values[key]).success)
+    .map(({ key }) => [key, values[key]] as const)
+    .filter(([key, value]) => tryOrNull(() => parseSettings({ [key]: value })) !== null)
+  return { ...defaults, ...Object.fromEntries(entries) }
 }
 
 const variablesIn = ({ text, defaults, mistakes }: FamilyText): readonly string[] => [

@@ -15,11 +15,13 @@ export const hookCommands = (
   scope?: Scope,
 ): RotationPorts['hooks'] => {
   const hidden = Object.fromEntries(secretVariablesOf(settings).map((name) => [name, undefined]))
+  const show = host.onHookOutput?.bind(host)
+  const output = show === undefined ? { mayPrompt: true } : { show }
   const hook =
     (name: keyof RotationPorts['hooks'], command: string) =>
     async (record: PendingRecord, outcome?: HookOutcome) => {
       const variables = { ...hidden, ...variablesOf(record, outcome, scope), LOCKSTEP_HOOK: name }
-      const run = () => runShell(command, { variables, showOutput: true, mayPrompt: true })
+      const run = () => runShell(command, { variables, showOutput: true, ...output })
       return (await (host.aroundHook?.(run, name) ?? run())).error
     }
   const { beforeChange, afterChange } = settings

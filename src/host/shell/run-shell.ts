@@ -17,6 +17,8 @@ export interface ShellOptions {
   readonly maxBytes?: number
   /** Shows the output on stderr. Without this or `maxBytes`, it's discarded. */
   readonly showOutput?: boolean
+  /** Shows that output in another place. Don't combine it with `mayPrompt`. */
+  readonly show?: (output: Uint8Array) => void
   /** If lockstep has a terminal, the command can prompt on it and gets its Ctrl-C. */
   readonly mayPrompt?: boolean
   readonly timeoutMs?: number
@@ -46,7 +48,7 @@ const SHELL_EXITS: Readonly<Record<number, string>> = {
  * starts in the background keeps running, also after lockstep has ended.
  */
 export const runShell = async (command: string, options: ShellOptions): Promise<ShellResult> => {
-  const { input = '', maxBytes = 0, showOutput, timeoutMs, signal } = options
+  const { input = '', maxBytes = 0, showOutput, show = showOnStderr, timeoutMs, signal } = options
   const child = start(command, options)
   const chunks: Buffer[] = []
   let bytes = 0
@@ -90,7 +92,7 @@ export const runShell = async (command: string, options: ShellOptions): Promise<
   signal?.removeEventListener('abort', cancel)
   cancelCleanup?.()
   await Promise.all([child.stdout, child.stderr].map((pipe) => pipe && release(pipe)))
-  if (isLineOpen) show('\n')
+  if (isLineOpen) show(Buffer.from('\n'))
   if (showOutput && child.stdout === null) endLineOnTerminal()
   return { error: killedFor ?? error, stdout: Buffer.concat(chunks), stderr }
 }
@@ -101,7 +103,7 @@ const ignore = (): void => undefined
  * Ignores a closed terminal or pipe, as `console` does. Its error would otherwise end a program
  * that uses the library in the middle of a rotation.
  */
-const show = (output: string | Buffer): void => {
+const showOnStderr = (output: string | Uint8Array): void => {
   const { stderr } = process
   stderr.write(output, (error) => {
     // Another listener may not be enough: that of `pipe` throws unless one is left.
@@ -114,7 +116,7 @@ const show = (output: string | Buffer): void => {
  * wraps only in that case, so the cursor ends at the start of an empty line either way.
  */
 const endLineOnTerminal = (): void => {
-  show(`${' '.repeat(process.stderr.columns)}\r`)
+  showOnStderr(`${' '.repeat(process.stderr.columns)}\r`)
 }
 
 const start = (

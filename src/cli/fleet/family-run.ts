@@ -1,0 +1,122 @@
+import { LockstepError } from '../../common/errors.js'
+import { formatTime } from '../../common/text.js'
+import type { DueOptions } from '../../family/actions/due.js'
+import type { Family } from '../../family/family.js'
+import type { Host, HostEvent } from '../../family/host.js'
+import type { Settings } from '../../family/settings.js'
+import type { RotationState } from '../../rotation/history/state.js'
+import type { ChosenFamily } from '../family-command.js'
+import type { Output } from '../output.js'
+import type { EventLog } from '../progress/event-log.js'
+import { summarizeInterrupted } from '../progress/follow-run.js'
+import { Listeners } from '../progress/listeners.js'
+import { type Display, openDisplay } from '../tasks/display.js'
+import { terminalHost } from '../terminal-host.js'
+import { renderPreview } from '../views/plan.js'
+import { type FamilyResult, resultOfError, resultOfRun } from './results.js'
+import type { SharedScreen } from './shared-screen.js'
+
+/** What the families of one command have in common. */
+export interface Shared {
+  readonly output: Output
+  readonly options: DueOptions
+  readonly screen: SharedScreen
+  readonly events: EventLog | null
+  readonly signal: AbortSignal
+}
+
+/** The part of one family in a `rotate start --due` for several. */
+export class FamilyRun {
+  /** What to open the family with. One that has a mistake is opened only to report that. */
+  readonly settings: Settings
+  readonly host: Host
+  readonly #output: Output
+  readonly #display: Display
+  readonly #listeners: Listeners
+  #state: RotationState | null = null
+  #result: FamilyResult | null = null
+
+  constructor(
+    private readonly chosen: ChosenFamily,
+    private readonly shared: Shared,
+  ) {
+    const { name, line } = chosen
+    const { screen, events, options, signal } = shared
+    this.settings = chosen.problem === null ? chosen.settings : chosen.readable
+    this.#display = openDisplay({ live: false, write: (text) => screen.print(name, text) })
+    const { note, aroundHook } = this.#display
+    this.#output = { ...shared.output, line, note }
+
+    const log: EventLog | null = events && {
+      write: (entry) => events.write({ ...entry, family: name }),
+      close: async () => undefined,
+    }
+    this.#listeners = new Listeners({ due: true, 'dry-run': options.dryRun }, note, log)
+
+    const suspend: Display['suspend'] = (work) =>
+      this.#display.suspend(() => screen.ask(name, work))
+    const emit = (event: HostEvent) => this.#onEvent(event)
+    const host = terminalHost({ ...this.#output, suspend }, { emit, signal })
+    this.host = { ...host, aroundHook, onHookOutput: screen.outputOf(name) }
+  }
+
+  /** How the family has ended, or how it's left if the program exits now. */
+  get result(): FamilyResult {
+    if (this.#result !== null) return this.#result
+    if (this.#state === null) return resultOfError(new LockstepError(INTERRUPTED), this.chosen)
+    const summary = summarizeInterrupted(this.#state)
+    return resultOfRun({ summary, preview: null }, this.settings, this.#output, false)
+  }
+
+  /** Rotates the family if it's due, and reports how that has ended. It never throws. */
+  async run(family: Family): Promise<void> {
+    const result = await this.#rotate(family).catch((error: unknown) => this.#explain(error))
+    this.#result = result
+    await Promise.all([this.#display.end(), this.#listeners.end(result.document, result.exitCode)])
+    const ending = `Exit code ${result.exitCode}, ${result.outcome}: ${result.detail}`
+    this.#output.note(`${formatTime(new Date().toISOString())} ${ending}`)
+    await this.#display.end()
+  }
+
+  /** For a program that is about to exit. */
+  endNow(): void {
+    const { document, exitCode } = this.result
+    this.#listeners.endNow(document, exitCode)
+  }
+
+  async #rotate(family: Family): Promise<FamilyResult> {
+    const { options, signal } = this.shared
+    const { problem, line } = this.chosen
+    if (signal.aborted) throw new LockstepError(INTERRUPTED)
+    const opened = this.#listeners.open(family, line, false)
+    if (problem !== null) {
+      // The mistake may be why it can't notify, so that is what to report.
+      await opened.catch(() => undefined)
+      throw new LockstepError(problem)
+    }
+    await opened
+    const result = await family.rotateIfDue(options)
+    return resultOfRun(result, this.settings, this.#output, options.dryRun === true)
+  }
+
+  #explain(thrown: unknown): FamilyResult {
+    const error = thrown instanceof Error ? thrown : new Error(String(thrown))
+    const isBug = !(error instanceof LockstepError)
+    if (isBug && process.env['DEBUG']) this.#output.note(error.stack ?? '')
+    return resultOfError(error, this.chosen)
+  }
+
+  #onEvent(event: HostEvent): void {
+    if (event.type === 'progress') {
+      this.#state = event.state
+      this.#display.onEvent(event.entry, event.state)
+      this.#listeners.onEvent(event.entry, event.state)
+    } else if (event.type === 'plan') {
+      this.#output.note(renderPreview(event.preview, this.settings, this.#output))
+    } else if (event.type === 'notice' && event.notice.code === 'LEFT_PAUSED') {
+      this.#listeners.notifyOnlyAtEnd()
+    }
+  }
+}
+
+const INTERRUPTED = { code: 'INTERRUPTED', reason: 'before-changes' } as const

@@ -1,0 +1,110 @@
+import { formatTime } from '../../common/text.js'
+import type { NotDue } from '../../family/actions/due.js'
+import type { RotationResult } from '../../family/actions/run.js'
+import type { Settings } from '../../family/settings.js'
+import { documentOf, explainError } from '../advice/advise.js'
+import { exitCodeOfRotation } from '../advice/exit-code.js'
+import type { CommandLine } from '../command-line.js'
+import { type ErrorReport, renderError } from '../error-report.js'
+import { EXIT, type ExitCode, worstExitCode } from '../exit-codes.js'
+import type { Output } from '../output.js'
+import type { FinalDocument } from '../progress/notifier.js'
+import { paint } from '../terminal/style.js'
+import { renderTable } from '../terminal/table.js'
+import { type NotDueDocument, notDueDocument } from '../views/not-due.js'
+import { renderPreview } from '../views/plan.js'
+import { headlineOfRotation, renderRotation } from '../views/rotation.js'
+
+/** How one of several families has ended. */
+export interface FamilyResult {
+  readonly family: string
+  /** That of its rotation, `not-due`, or `failed` for a bug. */
+  readonly outcome: string
+  /** What a command for this family alone exits with, and what it prints with `--json`. */
+  readonly exitCode: ExitCode
+  readonly document: FinalDocument | NotDueDocument
+  /** One line about it. */
+  readonly detail: string
+  /** What that command prints for people. It's null unless it needs a person, or was asked for. */
+  readonly screen: string | null
+}
+
+const firstLineOf = ({ message }: ErrorReport): string => message.split('\n')[0] ?? ''
+
+/** The result of a family whose action has thrown. */
+export const resultOfError = (
+  error: Error,
+  { name, line }: { readonly name: string; readonly line: CommandLine },
+): FamilyResult => {
+  const { report, exitCode } = explainError(error, line)
+  return {
+    family: name,
+    outcome: exitCode === EXIT.unexpected ? 'failed' : 'refused',
+    exitCode,
+    document: { error: report },
+    detail: firstLineOf(report),
+    screen: exitCode === EXIT.interrupted ? null : renderError(report),
+  }
+}
+
+/** The result of a family whose action has returned. */
+export const resultOfRun = (
+  result: RotationResult | NotDue,
+  settings: Settings,
+  output: Output,
+  isDryRun: boolean,
+): FamilyResult => {
+  const { line, verbose } = output
+  if (!('summary' in result)) return resultOfNotDue(notDueDocument(result, settings, line))
+  const { summary, preview } = result
+  const document = documentOf(summary, line)
+  const { outcome, error } = document
+  const common = { family: line.family ?? '', outcome, document }
+  if (isDryRun && error === null) {
+    const detail = outcome === 'planned' ? 'would rotate' : 'would continue'
+    const screen = preview && renderPreview(preview, settings, output)
+    return { ...common, exitCode: EXIT.done, detail, screen }
+  }
+  return {
+    ...common,
+    exitCode: exitCodeOfRotation(summary),
+    detail: error === null ? headlineOfRotation(document) : firstLineOf(error),
+    screen: error !== null || verbose ? renderRotation(summary, { settings, line, verbose }) : null,
+  }
+}
+
+const resultOfNotDue = (document: NotDueDocument): FamilyResult => {
+  const { family, outcome, dueAt, error } = document
+  const common = { family: family ?? '', outcome, document }
+  if (error === null) {
+    const detail = `due on ${formatTime(dueAt ?? '').slice(0, 10)}`
+    return { ...common, exitCode: EXIT.done, detail, screen: null }
+  }
+  const detail = firstLineOf(error)
+  return { ...common, exitCode: EXIT.issues, detail, screen: renderError(error) }
+}
+
+/** The JSON of `rotate start --due` for several families. */
+export const fleetDocument = (results: readonly FamilyResult[]) => ({
+  schemaVersion: 1,
+  exitCode: worstExitCode(results.map(({ exitCode }) => exitCode)),
+  families: results.map(({ family, outcome, exitCode, document }) => ({
+    ...document,
+    family,
+    outcome,
+    exitCode,
+  })),
+})
+
+/** A row for each family, then the screen of each that has one. */
+export const renderFleet = (results: readonly FamilyResult[]): string => {
+  const rows = results.map(({ family, outcome, exitCode, detail }) => {
+    const words = outcome.replace('-', ' ')
+    const result = exitCode === EXIT.done ? words : paint('failed', words)
+    return [family, result, String(exitCode), detail]
+  })
+  const screens = results
+    .filter(({ screen }) => screen !== null)
+    .map(({ family, screen }) => `${paint('heading', `Family ${family}`)}\n${screen}`)
+  return [renderTable(['FAMILY', 'RESULT', 'EXIT', 'DETAIL'], rows), ...screens].join('\n\n')
+}

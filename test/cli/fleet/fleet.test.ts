@@ -1,0 +1,81 @@
+import { afterEach, expect, jest, test } from '@jest/globals'
+import { worstExitCode } from '../../../src/cli/exit-codes.js'
+import { FamilyRun } from '../../../src/cli/fleet/family-run.js'
+import { SharedScreen } from '../../../src/cli/fleet/shared-screen.js'
+import type { Output } from '../../../src/cli/output.js'
+import { LockstepError } from '../../../src/common/errors.js'
+import { openFamily } from '../../../src/family/family.js'
+import { lineOf } from '../../helpers/command-line.js'
+
+afterEach(() => {
+  jest.restoreAllMocks()
+})
+
+const openScreen = () => {
+  const write = jest.spyOn(process.stderr, 'write').mockReturnValue(true)
+  const stop = new AbortController()
+  const shown = () => write.mock.calls.map(([text]) => text).join('')
+  return { screen: new SharedScreen(stop), signal: stop.signal, shown }
+}
+
+test.each([
+  [[0, 0], 0],
+  [[0, 130], 130],
+  [[130, 5], 5],
+  [[5, 3], 3],
+  [[3, 2], 2],
+  [[2, 6], 6],
+  [[6, 1], 1],
+  [[1, 4], 4],
+] as const)('of the exit codes %j, the worst is %d', (codes, worst) => {
+  expect(worstExitCode(codes)).toBe(worst)
+})
+
+test("a bug in one family is that family's result, and isn't thrown", async () => {
+  const { screen, signal } = openScreen()
+  const settings = { name: 'payments' }
+  const line = lineOf('rotate start', [], 'payments')
+  const run = new FamilyRun(
+    { name: 'payments', settings, problem: null, line },
+    { output: { env: {} } as Output, options: {}, screen, events: null, signal },
+  )
+  const family = openFamily(settings, run.host)
+  jest.spyOn(family, 'rotateIfDue').mockRejectedValue(new TypeError('oops'))
+
+  await run.run(family)
+
+  expect(run.result).toMatchObject({ outcome: 'failed', exitCode: 1, detail: 'oops' })
+})
+
+test("a hook's lines stay whole, whatever the pieces of its output", () => {
+  const { screen, shown } = openScreen()
+  const output = screen.outputOf('a')
+  const bytes = Buffer.from('één\ntwo\n')
+  output(bytes.subarray(0, 1))
+  screen.print('b', 'between')
+  output(bytes.subarray(1))
+  expect(shown()).toBe('b: between\na: één\na: two\n')
+})
+
+test('questions come one at a time, and other lines wait for the answer', async () => {
+  const { screen, shown } = openScreen()
+  const question = (name: string) => async () => {
+    screen.print('c', `during ${name}`)
+    await Promise.resolve()
+    process.stderr.write('answered\n')
+  }
+  await Promise.all([screen.ask('a', question('a')), screen.ask('b', question('b'))])
+  expect(shown()).toBe('For a:\nanswered\nc: during a\nFor b:\nanswered\nc: during b\n')
+})
+
+test('Ctrl-C at a question stops all families, and none asks any more', async () => {
+  const { screen, signal } = openScreen()
+  const interrupted = new LockstepError({ code: 'INTERRUPTED', reason: 'at-prompt' })
+  const next = jest.fn(async () => 'answer')
+  await Promise.allSettled([
+    screen.ask('a', () => Promise.reject(interrupted)),
+    screen.ask('b', next),
+  ])
+  expect(signal.reason).toBe('SIGINT')
+  expect(next).not.toHaveBeenCalled()
+})
