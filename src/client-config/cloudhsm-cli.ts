@@ -50,6 +50,15 @@ export const clusterElement = (
 }
 
 /**
+ * Otherwise the program refuses to list or replicate the keys of a cluster with one HSM. Source: AWS
+ * CloudHSM User Guide, `troubleshoot-key-availability-check`.
+ */
+export const withoutKeyAvailabilityCheck = (element: CliCluster): CliCluster => {
+  const options = { ...element.cluster.options, disable_key_availability_check: true }
+  return { ...element, cluster: { ...element.cluster, options } }
+}
+
+/**
  * The client config with the current HSMs of these clusters. Its other clusters stay, because other
  * programs may use them.
  * @param existing without it, AWS's defaults apply

@@ -15,7 +15,7 @@ import { groupBy } from '../common/group-by.js'
 import type { ClusterId } from '../common/ids.js'
 import type { InactiveHsm } from '../common/problems/client-config.js'
 import type { Notice } from '../common/problems/problem.js'
-import { updatedCliConfig } from './cloudhsm-cli.js'
+import { updatedCliConfig, withoutKeyAvailabilityCheck } from './cloudhsm-cli.js'
 import { updatedCmuConfig } from './cmu.js'
 import type { ClientConfig } from './config-file.js'
 
@@ -25,6 +25,7 @@ interface GenerateRequest {
   readonly existing: ClientConfig | null
   readonly utility: UtilityChoice
   readonly skipInactive: boolean
+  readonly allowOneHsm?: boolean | undefined
 }
 
 /** An HSM of a merged config. Its `serverId` is its place in the file, counted from 0. */
@@ -85,7 +86,8 @@ export const generateConfig = (
     )
     .map((server, serverId) => ({ serverId, ...server }))
   const byCluster = groupBy(servers, ({ clusterId }) => clusterId)
-  const config = updatedConfig(existing ?? { utility }, byCluster)
+  const updated = updatedConfig(existing ?? { utility }, byCluster)
+  const config = request.allowOneHsm ? allowingOneHsm(updated, clusters) : updated
   const allWarnings: Notice[] = [
     ...gapNotices(discovery),
     ...otherClones(discovery, clusters).map(
@@ -108,6 +110,16 @@ const updatedConfig = (
   base.utility === 'cmu'
     ? { utility: 'cmu', document: updatedCmuConfig(hsms, base.document) }
     : { utility: 'cloudhsm-cli', document: updatedCliConfig(hsms, base.document) }
+
+/** CMU has no such check. Other clusters of the file keep theirs. */
+const allowingOneHsm = (config: ClientConfig, named: readonly Cluster[]): ClientConfig => {
+  if (config.utility === 'cmu') return config
+  const clusters = config.document.clusters.map((element) => {
+    const isNamed = named.some(({ clusterId }) => clusterId === element.cluster.cluster_id)
+    return isNamed ? withoutKeyAvailabilityCheck(element) : element
+  })
+  return { ...config, document: { ...config.document, clusters } }
+}
 
 const requireActive = (cluster: Cluster): void => {
   const { clusterId, region, state } = cluster

@@ -130,6 +130,15 @@ export interface TokenKey {
   readonly reference: string
   /** Without characters that a terminal would act on or hide. */
   readonly label: string
+  /**
+   * Its class, type, check value, label and ID. Unlike the reference, it tells whether two clones
+   * have the same key.
+   */
+  readonly identity: string
+  /** Without one, as for HMAC keys, the identity says nothing about the key's value. */
+  readonly hasCheckValue: boolean
+  /** False if the listing shows that only some HSMs of the cluster have it. */
+  readonly isOnEveryHsm: boolean
   /** Null if the listing doesn't show it. */
   readonly owner: string | null
   /**

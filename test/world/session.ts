@@ -95,7 +95,8 @@ export class Session implements HsmSession {
     await this.#command('listKeys', { target, user }, () => DONE)
     return [...cluster.keys].flatMap(([label, names]) => {
       const users = names.map((name) => ({ name, isEverywhere: true }))
-      return names.includes(user) ? { reference: label, label, owner: names[0] ?? null, users } : []
+      const key = { reference: label, label, identity: label, owner: names[0] ?? null, users }
+      return names.includes(user) ? { ...key, hasCheckValue: true, isOnEveryHsm: true } : []
     })
   }
 

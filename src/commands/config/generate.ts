@@ -29,6 +29,7 @@ export default class ConfigGenerate extends FamilyCommand {
     ...shared.outFlag,
     check: Flags.boolean({ summary: 'Only compare the file with what AWS reports' }),
     'skip-inactive': Flags.boolean({ summary: "Skip HSMs that aren't ACTIVE" }),
+    'allow-one-hsm': Flags.boolean({ summary: "Turn off CloudHSM CLI's key availability check" }),
     ...shared.awsFlags,
     ...shared.fileFlag,
   }
@@ -42,7 +43,11 @@ export default class ConfigGenerate extends FamilyCommand {
     if (path === '-' && check)
       throw new LockstepError({ code: 'USAGE', reason: 'check-needs-file' })
     const file = path === '-' ? null : await openConfigFile(path)
-    const options = { existing: file?.config, skipInactive: flags['skip-inactive'] }
+    const options = {
+      existing: file?.config,
+      skipInactive: flags['skip-inactive'],
+      allowOneHsm: flags['allow-one-hsm'],
+    }
     const { config, discovery, ...found } = await family.generateConfig(options)
     const warnings = found.warnings.map((notice) => formatWarning(notice, this.line))
     for (const warning of warnings) this.note(`Warning: ${warning}`)

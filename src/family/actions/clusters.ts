@@ -92,6 +92,8 @@ export interface ConfigOptions {
   readonly existing?: ClientConfig | null | undefined
   /** Leaves out HSMs that aren't ACTIVE, instead of refusing. */
   readonly skipInactive?: boolean | undefined
+  /** Lets CloudHSM CLI use the keys of a cluster that has only one HSM. */
+  readonly allowOneHsm?: boolean | undefined
 }
 
 /** The client config of all clones, and the search that it's made from. */
@@ -102,10 +104,11 @@ export interface MergedConfig extends GeneratedConfig {
 /** Builds the client config that lists the HSMs of all clones. It writes nothing. */
 export const generateConfig = async (
   { settings, services }: Context<Services>,
-  { existing = null, skipInactive = false }: ConfigOptions,
+  { existing = null, skipInactive = false, allowOneHsm }: ConfigOptions,
 ): Promise<MergedConfig> => {
   const named = requireClusters(settings)
   const discovery = await services.discover(named)
   const utility = settings.utility ?? DEFAULTS.utility
-  return { ...mergeConfig(discovery, { named, existing, utility, skipInactive }), discovery }
+  const request = { named, existing, utility, skipInactive, allowOneHsm }
+  return { ...mergeConfig(discovery, request), discovery }
 }

@@ -1,4 +1,8 @@
-import { CLI_PORT, clusterElement } from '../../client-config/cloudhsm-cli.js'
+import {
+  CLI_PORT,
+  clusterElement,
+  withoutKeyAvailabilityCheck,
+} from '../../client-config/cloudhsm-cli.js'
 import type { CliConfigDocument } from '../../client-config/schemas.js'
 import { retryBusyFailure } from '../busy.js'
 import { Dialog, type Timeouts } from '../dialog.js'
@@ -94,7 +98,10 @@ const sessionConfig = (
   folder: SessionFolder,
 ): CliConfigDocument => ({
   ...installed,
-  clusters: targets.map(({ clusterId, hsms }) => clusterElement(clusterId, hsms, installed)),
+  // That check protects new keys, and a session creates none.
+  clusters: targets.map(({ clusterId, hsms }) =>
+    withoutKeyAvailabilityCheck(clusterElement(clusterId, hsms, installed)),
+  ),
   logging: {
     log_type: 'file',
     log_file: sessionLog(folder.path),

@@ -14,14 +14,33 @@ const keyUsers = z
   .array(z.object({ username: z.string().regex(/^[\w.-]+$/), 'key-coverage': z.string() }))
   .default([])
 
+/** No bytes are `""` in AWS's examples, and `"0x"` on real HSMs. */
+const bytes = z
+  .string()
+  .nullish()
+  .transform((text) => (text ?? '').toLowerCase().replace(/^0x/, ''))
+
 /**
  * Source: AWS CloudHSM User Guide, `cloudhsm_cli-key-list`. It doesn't show the `key-info` of a
  * shared user.
  */
 const KEY = z.object({
   'key-reference': z.string().regex(/^0x[\da-f]+$/i),
-  'key-info': z.object({ 'key-owners': keyUsers, 'shared-users': keyUsers }).prefault({}),
-  attributes: z.object({ label: z.string().default(''), class: z.string(), token: z.boolean() }),
+  'key-info': z
+    .object({
+      'key-owners': keyUsers,
+      'shared-users': keyUsers,
+      'cluster-coverage': z.string().default('full'),
+    })
+    .prefault({}),
+  attributes: z.object({
+    label: z.string().default(''),
+    class: z.string(),
+    token: z.boolean(),
+    'key-type': z.string().default(''),
+    'check-value': bytes,
+    id: bytes,
+  }),
 })
 type ListedKey = z.infer<typeof KEY>
 
@@ -72,6 +91,8 @@ export const listKeys = async (dialog: CliDialog, target: Target): Promise<reado
     .map(tokenKey)
 }
 
+const IDENTITY = ['class', 'key-type', 'check-value', 'label', 'id'] as const
+
 const tokenKey = ({
   'key-reference': reference,
   'key-info': info,
@@ -79,6 +100,9 @@ const tokenKey = ({
 }: ListedKey): TokenKey => ({
   reference,
   label: attributes.label.replace(/[\p{Cc}\p{Cf}\p{Zl}\p{Zp}]/gu, '?'),
+  identity: JSON.stringify(IDENTITY.map((name) => attributes[name])),
+  hasCheckValue: /[^0]/.test(attributes['check-value']),
+  isOnEveryHsm: info['cluster-coverage'] === 'full',
   owner: info['key-owners'][0]?.username ?? null,
   users: [...info['key-owners'], ...info['shared-users']].map((user) => ({
     name: user.username,

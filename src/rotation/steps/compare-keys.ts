@@ -17,7 +17,7 @@ const UNKNOWN_OWNER = 'OWNER'
 
 interface Listing {
   readonly user: UserKey
-  readonly keys: readonly TokenKey[]
+  readonly keys: readonly Pick<TokenKey, 'reference' | 'label' | 'owner' | 'users'>[]
 }
 
 /**

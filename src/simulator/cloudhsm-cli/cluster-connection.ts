@@ -34,12 +34,13 @@ export class ClusterConnection {
   private constructor(
     private readonly hsms: readonly HsmConnection[],
     private readonly settings: Settings,
+    private readonly allowsOneHsm: boolean,
   ) {}
 
   /** Connects to the configured HSMs, and then to those that they report. @throws {PlainOutput} */
   static async open(
     host: Host,
-    { servers }: ConfiguredCluster,
+    { servers, allowsOneHsm }: ConfiguredCluster,
     settings: Settings,
   ): Promise<ClusterConnection> {
     const connect = async (address: HsmAddress): Promise<HsmConnection[]> => {
@@ -60,12 +61,21 @@ export class ClusterConnection {
       [...peers].map((hostname) => connect({ hostname, port: CLIENT_PORT })),
     )
     if (configured.length === 0) throw fatal(TEXTS.cannotConnect)
-    return new ClusterConnection([...configured, ...discovered.flat()], settings)
+    return new ClusterConnection([...configured, ...discovered.flat()], settings, allowsOneHsm)
   }
 
   get hellos(): readonly Hello[] {
     const includesLost = this.settings.cliLostInHsmInfo === 'listed'
     return this.hsms.filter((hsm) => includesLost || !this.#lost.has(hsm)).map(({ hello }) => hello)
+  }
+
+  /**
+   * The key availability check. Source: AWS CloudHSM User Guide,
+   * `troubleshoot-key-availability-check`.
+   * @throws {CommandFailed}
+   */
+  checkKeyAvailability(): void {
+    if (this.hsms.length < 2 && !this.allowsOneHsm) throw new CommandFailed(TEXTS.keyNotAvailable)
   }
 
   /** Sends to every HSM at once. A lost connection or a timeout becomes a refusal. */

@@ -39,6 +39,8 @@ export interface ConfiguredCluster {
   readonly clusterId: string | null
   /** Only the enabled ones. */
   readonly servers: readonly HsmAddress[]
+  /** The option `disable_key_availability_check`. */
+  readonly allowsOneHsm: boolean
 }
 
 /**
@@ -46,9 +48,10 @@ export interface ConfiguredCluster {
  * finds any cluster of the fleet, so that a printed command works as on a host that is set up.
  */
 export const clustersFor = (
-  { config, 'cluster-id': clusterId }: { readonly config?: string; readonly 'cluster-id'?: string },
+  values: Readonly<Record<string, string | undefined>>,
   settings: Settings,
 ): readonly ConfiguredCluster[] => {
+  const { config, 'cluster-id': clusterId = values['source-cluster-id'] } = values
   const path = config ?? settings.cliConfigPath
   const mayUseFleet = config === undefined && clusterId !== undefined && existsSync(path)
   if (mayUseFleet && readFileSync(path, 'utf8').includes(UNCONFIGURED_HOSTNAME))
@@ -57,7 +60,7 @@ export const clustersFor = (
 }
 
 /**
- * Reads `clusters[].cluster.{cluster_id,hsm_ca_file,servers[]}` and ignores unknown keys.
+ * Reads `clusters[].cluster.{cluster_id,hsm_ca_file,options,servers[]}` and ignores unknown keys.
  * @throws {PlainOutput} if the file is unreadable or invalid, or has no address yet
  */
 const readConfig = (path: string, settings: Settings): readonly ConfiguredCluster[] => {
@@ -78,7 +81,7 @@ const readConfig = (path: string, settings: Settings): readonly ConfiguredCluste
 const readCluster = (entry: unknown, path: string, settings: Settings): ConfiguredCluster => {
   const { cluster, type } = (entry ?? {}) as { cluster?: Record<string, unknown>; type?: unknown }
   if (type !== 'hsm1' && type !== 'hsm2m') throw malformed(`${path}.type`)
-  const { cluster_id: id, hsm_ca_file: caFile, servers } = cluster ?? {}
+  const { cluster_id: id, hsm_ca_file: caFile, servers, options } = cluster ?? {}
   if (id !== undefined && typeof id !== 'string') throw malformed(`${path}.cluster.cluster_id`)
   if (!Array.isArray(servers) || servers.length === 0) throw malformed(`${path}.cluster.servers`)
   if (settings.ownerCertificateChecked && !(typeof caFile === 'string' && existsSync(caFile))) {
@@ -86,6 +89,7 @@ const readCluster = (entry: unknown, path: string, settings: Settings): Configur
   }
   return {
     clusterId: id ?? null,
+    allowsOneHsm: Object(options).disable_key_availability_check === true,
     servers: servers.flatMap((server: Record<string, unknown> | null) => {
       const { enable, hostname, port = CLIENT_PORT } = server ?? {}
       if (typeof hostname !== 'string' || hostname === '' || hostname === UNCONFIGURED_HOSTNAME) {

@@ -18,6 +18,12 @@ export const TEXTS = {
   keyShared: 'Key shared successfully',
   keyUnshared: 'Key unshared successfully',
   keyDeleted: 'Key deleted successfully',
+  keyReplicated: 'Successfully replicated key',
+  keyInconsistent: 'The selected key is not synchronized throughout the cluster',
+  keyReplicateFailed: (failures: number, connections: number): string =>
+    `Key replicate failed on ${failures} of ${connections} connections`,
+  keyNotAvailable:
+    'Cannot perform the requested key operation as the key must be available on at least 2 HSMs',
   noSuchUser: 'Specified user does not exist',
   userExists: 'User already exists',
   userInconsistent: 'Specified user is inconsistent across the cluster',

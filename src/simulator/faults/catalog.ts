@@ -86,6 +86,12 @@ export const FAULTS = {
     required: ['user'],
   },
   'other-key': { ...hsm, summary: "Reject a user's signatures", required: ['user'] },
+  'extra-key': {
+    ...hsm,
+    scope: 'required',
+    summary: "Give a user a key that the other HSMs don't get",
+    required: ['user'],
+  },
   degraded: {
     ...hsm,
     summary: 'Make AWS report the HSM as DEGRADED, or as --state',

@@ -1,12 +1,23 @@
 import { sign } from 'node:crypto'
+import { isDeepStrictEqual } from 'node:util'
 import type { Hsm } from './hsm.js'
 import type { KeyRequest } from './protocol.js'
 import { type HsmReply, OK, refused, STATUS } from './status.js'
 import { type ListedKey, MAX_SHARED_USERS, type TokenKey } from './token-key.js'
-import type { Session } from './user.js'
+import { isAdmin, type Session } from './user.js'
 
 /** A shared user can use a key. Only its owner can share, unshare or delete it. */
-export const handleKeyRequest = (hsm: Hsm, { user }: Session, request: KeyRequest): HsmReply => {
+export const handleKeyRequest = (hsm: Hsm, session: Session, request: KeyRequest): HsmReply => {
+  if (request.op === 'extract-keys') return extractKeys(hsm, session, request.filter)
+  if (request.op === 'insert-key') return insertKey(hsm, session, request.key)
+  return handleAsCryptoUser(hsm, session, request)
+}
+
+const handleAsCryptoUser = (
+  hsm: Hsm,
+  { user }: Session,
+  request: Exclude<KeyRequest, { op: 'extract-keys' | 'insert-key' }>,
+): HsmReply => {
   if (user?.type !== 'CU') return refused(STATUS.cryptoUserNeeded)
   const name = user.name.toLowerCase()
   if (request.op === 'list-keys') return listKeys(hsm, name, request.filter)
@@ -50,16 +61,40 @@ const toMatcher = (condition: string): ((key: TokenKey) => boolean) => {
   return ({ reference }) => BigInt(reference) === BigInt(condition.replace('key-reference=', ''))
 }
 
+const keysMatching = ({ keys }: Hsm, filter: readonly string[]): TokenKey[] => {
+  const matchers = filter.map(toMatcher)
+  return [...keys.values()].filter((key) => matchers.every((matches) => matches(key)))
+}
+
 const listKeys = (
   hsm: Hsm,
   name: string,
   filter: readonly string[],
 ): HsmReply<{ references: string[] }> => {
-  const matchers = filter.map(toMatcher)
-  const keys = [...hsm.keys.values()].filter(
-    (key) => isVisible(key, name) && matchers.every((matches) => matches(key)),
-  )
+  const keys = keysMatching(hsm, filter).filter((key) => isVisible(key, name))
   return { ok: true, references: keys.map(({ reference }) => reference) }
+}
+
+/** The source's half of `key replicate`, which an admin may run for any key. */
+const extractKeys = (
+  hsm: Hsm,
+  { user }: Session,
+  filter: readonly string[],
+): HsmReply<{ keys: TokenKey[] }> => {
+  if (user === null) return refused(STATUS.cryptoUserNeeded)
+  const name = user.name.toLowerCase()
+  const keys = keysMatching(hsm, filter).filter((key) => isAdmin(user) || isVisible(key, name))
+  const mayExtract = isAdmin(user) || keys.every(({ owner }) => owner === name)
+  return mayExtract ? { ok: true, keys } : refused(STATUS.notOwner)
+}
+
+/** The destination's half. A key that is there already keeps its shares. */
+const insertKey = (hsm: Hsm, { user }: Session, key: TokenKey): HsmReply => {
+  if (user?.name.toLowerCase() !== key.owner && !isAdmin(user)) return refused(STATUS.notOwner)
+  if (!hsm.find({ type: 'CU', name: key.owner ?? '' })) return refused(STATUS.noSuchUser)
+  const existing = hsm.keys.get(key.reference)
+  if (existing === undefined) return putKeys(hsm, [key])
+  return isDeepStrictEqual(existing.attributes, key.attributes) ? OK : refused(STATUS.invalidInput)
 }
 
 const describeKeys = (

@@ -49,8 +49,10 @@ export interface PasswordRequest extends UserName {
 /** A filter has CloudHSM CLI's form. `data` is in base64. */
 export type KeyRequest =
   | { readonly op: 'list-keys'; readonly filter: readonly string[] }
+  | { readonly op: 'extract-keys'; readonly filter: readonly string[] }
   | { readonly op: 'describe-keys'; readonly references: readonly string[] }
   | { readonly op: 'create-keys'; readonly keys: readonly TokenKey[] }
+  | { readonly op: 'insert-key'; readonly key: TokenKey }
   | { readonly op: 'delete-key'; readonly reference: string }
   | { readonly op: 'share' | 'unshare'; readonly reference: string; readonly name: string }
   | ({ readonly op: 'sign' } & Readonly<
@@ -93,6 +95,8 @@ export const OPERATIONS = [
   'list-keys',
   'describe-keys',
   'create-keys',
+  'extract-keys',
+  'insert-key',
   'delete-key',
   'share',
   'unshare',

@@ -9,6 +9,7 @@ import {
 } from '../faults/options.js'
 import { deriveId } from '../fleet/ids.js'
 import { SERVICE } from '../hsm/protocol.js'
+import { aesKey } from '../hsm/token-key.js'
 import { hashPassword, keyOf, type User } from '../hsm/user.js'
 import type { ConnectionFault } from './connection-faults.js'
 import type { HsmServer } from './hsm-server.js'
@@ -101,6 +102,13 @@ export const HSM_FAULTS: Record<FaultOf<'hsm'>, Toggle> = {
     if (on) savedAt(server).set(key, { ...user })
     const { quorumKey, mfaKey }: Partial<User> = on ? {} : (savedAt(server).get(key) ?? user)
     Object.assign(user, { quorumKey, mfaKey })
+  }),
+  'extra-key': userFault(({ hsm, cluster }, { name }, _options, on) => {
+    const label = `made-in-${cluster.region}`
+    const [seed, owner] = [`${cluster.clusterId} ${name}`, name.toLowerCase()]
+    const key = aesKey({ seed, owner, sharedWith: [], attributes: { label } })
+    if (on) hsm.keys.set(key.reference, key)
+    else hsm.keys.delete(key.reference)
   }),
   'set-password': userFault((server, user, { password = '' }, on) => {
     const key = `set-password ${keyOf(user)}`

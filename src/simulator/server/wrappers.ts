@@ -20,6 +20,7 @@ export const writeWrappers = (dir: string, simulator: Simulator) => {
   const cloudhsmCli = join(dir, 'cloudhsm-cli')
   const fleetClusters = simulator.fleet.clusters.map((cluster) => ({
     clusterId: cluster.clusterId,
+    allowsOneHsm: true,
     servers: simulator
       .serversOf(cluster)
       .map(({ address }) => ({ hostname: address, port: CLIENT_PORT })),

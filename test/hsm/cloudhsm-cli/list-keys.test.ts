@@ -10,10 +10,10 @@ afterAll(runUtilitiesInProcess())
 
 describe('with the simulator', () => {
   const OTHER = { type: 'CU', name: 'other', password: 'TEST-other-1' }
-  const loggedIn = async (keys: readonly object[], behaviour = {}) => {
+  const loggedIn = async (keys: readonly object[], behaviour = {}, hsms = 2) => {
     const { sim, b, open } = await startFleet('cloudhsm-cli', {
       users: [OTHER],
-      cluster: { keys },
+      cluster: { keys, hsms },
       behaviour,
     })
     const session = await open([b])
@@ -30,7 +30,7 @@ describe('with the simulator', () => {
     const { list } = await loggedIn(keys, { cliLogNoise: 2 })
     const [app, other] = ['app', 'other'].map((name) => ({ name, isEverywhere: true }))
     const reference = expect.stringMatching(/^0x[\da-f]{16}$/)
-    expect(await list()).toEqual([
+    expect(await list()).toMatchObject([
       { reference, label: 'a "b" \\ {?}?[2J??? é', owner: 'app', users: [app] },
       { reference, label: 'shared', owner: 'other', users: [other, app] },
     ])
@@ -41,6 +41,11 @@ describe('with the simulator', () => {
     expect((await list()).map(({ label }) => label)).toEqual(
       Array.from({ length: 401 }, (_, at) => `key-${at + 1}`),
     )
+  })
+
+  test('listKeys works in a cluster with one HSM', async () => {
+    const { list } = await loggedIn([{ label: 'key', owner: 'app' }], {}, 1)
+    expect(await list()).toMatchObject([{ hasCheckValue: true, isOnEveryHsm: true }])
   })
 
   test("a list of keys doesn't count if an HSM was lost in it", async () => {
@@ -84,7 +89,7 @@ describe('with pages of three', () => {
 
   test('listKeys continues without a next_token, and finds a key that is added meanwhile', async () => {
     const keys = await read([SIX, [...SIX, 7]])
-    expect(keys).toEqual(
+    expect(keys).toMatchObject(
       [...SIX, 7].map((id) => ({ reference: `0x${id}`, label: '', owner: null, users: [] })),
     )
   })
@@ -108,6 +113,23 @@ describe('with pages of three', () => {
     ['only labels', { matched_keys: [keyOf(1, { attributes: { label: 'a' } })] }],
   ])("listKeys doesn't accept a list with %s", async (_, changes) => {
     await expect(read([SIX], changes)).rejects.toThrow(NotUnderstood)
+  })
+
+  test("a key's identity has its class, type, check value, label and ID, but not its reference", async () => {
+    const changes = [
+      ...[{}, { id: '0x', 'check-value': '' }],
+      ...[{ class: 'private-key' }, { 'key-type': 'aes' }, { 'check-value': '0x01' }],
+      ...[{ label: 'a' }, { id: '0x01' }],
+    ]
+    const keys = await read([[1, 2, 3, 4, 5, 6, 7]], {
+      matched_keys: changes.map((more, id) =>
+        keyOf(id, { attributes: { ...ATTRIBUTES, ...more } }),
+      ),
+      returned_key_count: changes.length,
+    })
+    const identities = keys.map(({ identity }) => identity)
+    expect(identities.map((one) => identities.indexOf(one))).toEqual([0, 0, 2, 3, 4, 5, 6])
+    expect(keys.filter(({ hasCheckValue }) => hasCheckValue)).toMatchObject([{ reference: '0x4' }])
   })
 
   test('listKeys leaves out a session key, and reads the coverage of an answer without quorum values', async () => {

@@ -2,7 +2,7 @@ import { createPublicKey, verify } from 'node:crypto'
 import { afterEach, expect, test } from '@jest/globals'
 import { parseFleet } from '../../../src/simulator/fleet/read-fleet.js'
 import { type RunningFleet, simulate } from '../../helpers/simulator.js'
-import { A, B, cliFleet, runProgram } from '../support/cloudhsm-cli.js'
+import { A, ADMIN, B, cliFleet, runProgram, writeCliConfig } from '../support/cloudhsm-cli.js'
 
 const PASSWORDS = { app_crypto: 'TEST-old-1', app_batch: 'TEST-old-2' }
 const SIGNING = { label: 'signing', owner: 'app_crypto' }
@@ -74,6 +74,30 @@ test('only the owner shares or deletes, one key at a time, and only with a crypt
   expect(await as('app_crypto', `key share ${TO_BATCH.replace('app_batch', 'admin')}`)).toMatch(
     /does not exist/,
   )
+})
+
+test('the owner or an admin replicates a key that all HSMs of the source have', async () => {
+  sim = await simulate(fleetWith([]))
+  const replicate = async (login: object) => {
+    const line = `key replicate --filter attr.label=made-in-us-east-1 --source-cluster-id ${A} --destination-cluster-id ${B}`
+    const env = { ...ADMIN, ...login }
+    return (await runProgram(sim?.ready.cloudhsmCli ?? '', line.split(' '), env)).answer?.data
+  }
+  const [{ hsmId = '' } = {}] = (await sim.state()).hsms
+  await sim.fault('extra-key', '--hsm', hsmId, '--user', 'CU:app_crypto')
+  expect(await replicate({})).toMatch(/not synchronized/)
+  await sim.fault('extra-key', '--cluster', A, '--user', 'CU:app_crypto')
+  const other = { CLOUDHSM_ROLE: 'crypto-user', CLOUDHSM_PIN: 'app_batch:TEST-old-2' }
+  expect(await replicate(other)).toBe('No key matches the filter')
+  expect(await labelsOf('app_crypto', B)).toEqual([])
+  expect(await replicate({})).toMatchObject({ message: 'Successfully replicated key' })
+  expect(await labelsOf('app_crypto', B)).toEqual(['made-in-us-east-1'])
+})
+
+test('with one HSM and the key availability check, key list is refused', async () => {
+  sim = await simulate(fleetWith([SIGNING], { cliDiscovery: false }))
+  const config = await writeCliConfig(sim, [A], 1)
+  expect(await as('app_crypto', `key list --config ${config}`)).toMatch(/at least 2 HSMs/)
 })
 
 test('key list has pages of ten', async () => {

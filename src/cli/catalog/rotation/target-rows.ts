@@ -8,6 +8,10 @@ import type { Situation } from '../situation.js'
 const formatHsms = ({ region, clusterId, hsmIds }: Where): string =>
   `${hsmIds.length === 0 ? `an HSM of ${clusterId}` : cutShort(hsmIds, ', ', 1)} (${region})`
 
+/** lockstep sets that option itself, unless the program takes no `--config`. */
+const KEY_AVAILABILITY =
+  "With one HSM, CloudHSM CLI lists keys only if its client config has disable_key_availability_check. Set it with AWS's configure-cli --disable-key-availability-check."
+
 const retryWhen = (condition: string) => (_: unknown, situation: Situation) => [
   step(`${situation.hasBegun ? 'Continue' : 'Try again'} ${condition}`, situation.retry()),
 ]
@@ -90,6 +94,7 @@ export const TARGET_ROWS: RotationRows<TargetProblem> = {
     message: ({ where, detail }) => [
       `AWS's utility failed on ${formatWhere(where)}`,
       reason(detail),
+      /availab.*2 HSMs/i.test(detail) ? KEY_AVAILABILITY : '',
     ],
     details: ({ transcript }) => transcript.split('\n').map((line) => line && `  | ${line}`),
     next: retryWhen("when that is fixed (--verbose shows the utility's output)"),

@@ -3,7 +3,15 @@ import type { Command } from '../program.js'
 import { ASSUMED } from '../texts.js'
 import { changeMfa, changePassword, createUser, deleteUser } from './change-users.js'
 import { generateAes, generateEcPair, generateRsaPair } from './generate-keys.js'
-import { deleteKey, listKeys, shareKey, signEcdsa, signRsa, unshareKey } from './keys.js'
+import {
+  deleteKey,
+  listKeys,
+  replicateKey,
+  shareKey,
+  signEcdsa,
+  signRsa,
+  unshareKey,
+} from './keys.js'
 import { listUsers, replicateUser } from './list-and-replicate.js'
 import { CLUSTER_ID } from './options.js'
 import { deleteTokens, generateToken, listQuorumValues, listTokens } from './quorum.js'
@@ -37,7 +45,7 @@ const COMMANDS: readonly Command[] = [
   notSimulated('quorum token-sign list-timeouts'),
   notSimulated('quorum token-sign set-quorum-value'),
   notSimulated('quorum token-sign set-timeout'),
-  { ...notSimulated('key replicate'), feature: 'multiCluster' },
+  replicateKey,
   listKeys,
   shareKey,
   unshareKey,

@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs'
 import { resolve } from 'node:path'
 import type { KeyRequest } from '../../hsm/protocol.js'
-import type { ListedKey } from '../../hsm/token-key.js'
+import type { ListedKey, TokenKey } from '../../hsm/token-key.js'
 import type { ClusterConnection } from '../cluster-connection.js'
 import { listOf, type Option } from '../command-line.js'
 import { CommandFailed, fatal } from '../errors.js'
@@ -12,6 +12,7 @@ import {
   commonRefusal,
   failureFor,
   LOST,
+  refusalsIn,
   successesIn,
 } from '../replies.js'
 import { ASSUMED, TEXTS } from '../texts.js'
@@ -30,6 +31,7 @@ interface FoundKey extends ListedKey {
 
 /** Omits HSMs whose connection is lost. */
 const read = async <T>(cluster: ClusterConnection, request: KeyRequest): Promise<T[]> => {
+  cluster.checkKeyAvailability()
   const replies = await cluster.send<T>(request)
   checkNotBusy(replies)
   const status = commonRefusal(replies)
@@ -37,15 +39,19 @@ const read = async <T>(cluster: ClusterConnection, request: KeyRequest): Promise
   return successesIn(replies)
 }
 
+const checkFilter = (filter: readonly string[]): void => {
+  const invalid = filter.find(
+    (condition) => !/^key-reference=0x[\da-fA-F]+$|^attr\.[\w-]+=/.test(condition),
+  )
+  if (invalid !== undefined) throw new CommandFailed(ASSUMED.invalidFilter(invalid))
+}
+
 /** @returns the references of the keys that any HSM shows */
 const findKeys = async (
   cluster: ClusterConnection,
   filter: readonly string[],
 ): Promise<string[]> => {
-  const invalid = filter.find(
-    (condition) => !/^key-reference=0x[\da-fA-F]+$|^attr\.[\w-]+=/.test(condition),
-  )
-  if (invalid !== undefined) throw new CommandFailed(ASSUMED.invalidFilter(invalid))
+  checkFilter(filter)
   const lists = await read<{ references: readonly string[] }>(cluster, { op: 'list-keys', filter })
   return [...new Set(lists.flatMap(({ references }) => references))]
 }
@@ -165,6 +171,44 @@ export const deleteKey: Command = {
     checkAllSucceeded(replies, (...counts) => ASSUMED.changeFailed('Key delete', ...counts))
     return { message: TEXTS.keyDeleted }
   },
+}
+
+/** Copies one key, with its reference, owner and shares, to every HSM of a clone. */
+export const replicateKey: Command = {
+  name: 'key replicate',
+  about: 'Replicate a key from a source to a destination cluster',
+  feature: 'multiCluster',
+  options: [
+    ONE_KEY,
+    required('source-cluster-id', 'Source cluster ID'),
+    required('destination-cluster-id', 'Destination cluster ID'),
+  ],
+  run: async (program, values) => {
+    const { 'source-cluster-id': sourceId, 'destination-cluster-id': destinationId } = values
+    if (sourceId === destinationId) throw new CommandFailed(ASSUMED.sameCluster)
+    const source = await program.connectLoggedIn(sourceId)
+    const destination = await program.connectLoggedIn(destinationId, 'destination')
+    const key = await extractOne(source, listOf(values['filter']))
+    destination.checkKeyAvailability()
+    const replies = await destination.send({ op: 'insert-key', key })
+    const failures = refusalsIn(replies).length
+    if (failures > 0) throw new CommandFailed(TEXTS.keyReplicateFailed(failures, replies.length))
+    return { key: describeKey({ ...key, copies: [key], hsms: 1 }), message: TEXTS.keyReplicated }
+  },
+}
+
+const extractOne = async (
+  source: ClusterConnection,
+  filter: readonly string[],
+): Promise<TokenKey> => {
+  checkFilter(filter)
+  const lists = await read<{ keys: TokenKey[] }>(source, { op: 'extract-keys', filter })
+  const copies = lists.flatMap(({ keys }) => keys)
+  const count = new Set(copies.map(({ reference }) => reference)).size
+  if (copies[0] === undefined) throw new CommandFailed(ASSUMED.noSuchKey)
+  if (count > 1) throw new CommandFailed(ASSUMED.severalKeys(count))
+  if (copies.length < lists.length) throw new CommandFailed(TEXTS.keyInconsistent)
+  return copies[0]
 }
 
 const readData = (path: string): string => {
