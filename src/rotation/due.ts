@@ -59,10 +59,11 @@ const ageOf = (versions: readonly (Version | null)[], schedule: Schedule, now: D
 /** NaN if the version doesn't show how old the family's password is. */
 const dateOf = (version: Version | null, { clusterIds }: Schedule, now: Date): number => {
   if (!version?.password) return Number.NaN
-  const { clusters, rotationId, createdAt } = version
+  const { clusters, rotationId, rotatedAt } = version
+  const createdAt = rotatedAt ?? version.createdAt
   const isOurs = clusters.length > 0
   // Without a rotation, it's what `currentPasswords` gave: an old password in a new version.
-  const isTyped = rotationId === null
+  const isTyped = rotationId === null && rotatedAt === undefined
   if (isOurs && (isTyped || !clusters.some((id) => clusterIds.includes(id)))) return Number.NaN
   // A host with a wrong clock must not stop rotations for years.
   return Date.parse(createdAt) > now.getTime() + 24 * HOUR_MS ? Number.NaN : Date.parse(createdAt)

@@ -27,6 +27,7 @@ import {
   storeTypedPasswords,
 } from './passwords/passwords.js'
 import type { UserPasswords } from './passwords/user-passwords.js'
+import { testClaims } from './preflight/claims.js'
 import { discardPending } from './preflight/discard-pending.js'
 import {
   checkAdminAndSigners,
@@ -101,19 +102,22 @@ export const startRotation = (
 
 const start = async (run: Run, draft: PendingRecord, request: StartRequest): Promise<void> => {
   const { ports } = run
-  const passwords = await readPasswords(ports.store, request, request)
-  if (request.schedule) requireDue(passwords, request.schedule, ports.clock.now())
-  const repair = passwords.every(({ next, labels }) => labels.current?.password?.equals(next))
-  if (!repair) requireOldPasswords(passwords, request)
-  const alternate = alternationOf(request, passwords[0] as UserPasswords, repair)
+  const stored = await readPasswords(ports.store, request, request)
+  if (request.schedule) requireDue(stored, request.schedule, ports.clock.now())
+  const repair = stored.every(({ next, labels }) => labels.current?.password?.equals(next))
+  if (!repair) requireOldPasswords(stored, request)
+  const planned = alternationOf(request, stored[0] as UserPasswords, repair)
 
-  const checked = await begin(run, { ...draft, repair, alternate }, request)
+  const checked = await begin(run, { ...draft, repair, alternate: planned }, request)
   if (request.schedule) await requireNothingBehind(ports.store, request.schedule, checked.skipped)
   await allSettled([checkTargets(run, checked, true), requireRoom(ports.store, checked)])
   await checkAdminAndSigners(run)
+  const passwords = await testClaims(run, checked, stored, request.noRollback === 'accepted')
+  // A claim may have changed which user is in use.
+  const alternate = alternationOf(request, passwords[0] as UserPasswords, repair)
   // A repair fixes the targets that would refuse it.
   const knowsOld = repair || (await acceptsOld(run, passwords, request))
-  const record = { ...checked, knowsOld, mfa: usersWithMfa(run.targets.all) }
+  const record = { ...checked, alternate, knowsOld, mfa: usersWithMfa(run.targets.all) }
 
   const written = record.clusters.map(({ clusterId }) => clusterId)
   const rollback = rollbackVerdict({ ...record, written }, false)
@@ -195,7 +199,10 @@ const acceptsOld = async (
   request: StartRequest,
 ): Promise<boolean> => {
   if (passwords.some(({ old }) => old === null)) return false
-  const problems = await checkOldPasswords(run, passwords)
+  const problems = await checkOldPasswords(
+    run,
+    passwords.filter(({ claim }) => claim !== 'accepted'),
+  )
   if (request.noRollback !== 'accepted' || request.alternate) stopAt(problems)
   return problems.length === 0
 }

@@ -138,6 +138,7 @@ export const metadataSchema = z.strictObject({
   clusters: listOf(clusterIdSchema),
   provider: z.enum(['aws', 'simulator']).optional(),
   createdAt: timeSchema,
+  rotatedAt: timeSchema.optional(),
   /** It may be the ID of another tool's version. */
   restores: z.string().max(64).optional(),
   record: z.unknown().optional(),

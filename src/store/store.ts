@@ -35,6 +35,10 @@ export interface Version {
   readonly provider?: Provider
   /** UTC, ISO 8601. */
   readonly createdAt: string
+  /**
+   * For a claim that became the password: when lockstep last rotated. The age counts from then.
+   */
+  readonly rotatedAt?: string
   /** The version whose password this one restores. */
   readonly restores?: string
   /** JSON that belongs to the rotation engine, which checks it. It has no secrets. */
@@ -116,6 +120,13 @@ interface SecretsManagerOnly {
    * If there is a claim, gives applications the current version again.
    */
   restoreCurrent(user: UserKey): Promise<void>
+  /**
+   * The keys that applications read, such as `pin`, whose login isn't the current one. There are
+   * none while there is a claim. Other tools choose their names.
+   */
+  readDisagreeingKeys(user: UserKey): Promise<readonly string[]>
+  /** Gives those keys the current login. */
+  alignKeys(user: UserKey): Promise<void>
 }
 
 /**

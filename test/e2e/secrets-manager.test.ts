@@ -81,24 +81,6 @@ test('a rollback restores the old password on the HSMs and in AWSCURRENT, althou
   expect((await site.application()).password).toBe(OLD_PASSWORD)
 })
 
-/** After a first rotation, a person replaces the password in the secret. */
-const rotateAndOverwrite = async (
-  site: Awaited<ReturnType<typeof openSecretSite>>,
-): Promise<void> => {
-  await site.client().send(new CreateSecretCommand({ Name: SecretId }))
-  await site.rotate('start', OLD, NEW)
-  const SecretString = JSON.stringify({ username: 'app_crypto', password: 'TEST-theirs-1' })
-  await site.client().send(new PutSecretValueCommand({ SecretId, SecretString }))
-}
-
-test("lockstep's password is kept for a skipped cluster, although a person has replaced it", async () => {
-  await using site = await openSecretSite()
-  await rotateAndOverwrite(site)
-  await site.rotate('start', '--new-password=generate', '--no-rollback', `--skip=${REPLICA}`)
-  const command = new GetSecretValueCommand({ SecretId, VersionStage: 'LOCKSTEP_STATE' })
-  expect((await site.client().send(command)).SecretString?.includes(NEW_PASSWORD)).toBe(true)
-})
-
 test('a record chooses neither an AWS profile nor the clusters that a hook is told of', async () => {
   await using site = await openSecretSite()
   await site.client().send(new CreateSecretCommand({ Name: SecretId }))

@@ -66,6 +66,17 @@ export class MemoryStore implements Store {
   readonly description = 'file:test'
   /** `document.get(user)` shows a user's secret synchronously. */
   readonly document = new StoreDocument()
+  /** By the ID of the current version that each has replaced. */
+  readonly #claims = new Map<string | undefined, Version>()
+
+  /** Writes over the current version, as another tool can in Secrets Manager. */
+  claim(user: UserKey, version: Version): void {
+    this.#claims.set(this.document.get(user).current?.versionId, version)
+  }
+
+  async restoreCurrent(user: UserKey): Promise<void> {
+    this.#claims.delete(this.document.get(user).current?.versionId)
+  }
 
   async checkWritable(_users: readonly UserKey[]): Promise<void> {}
 
@@ -74,7 +85,9 @@ export class MemoryStore implements Store {
   }
 
   async read(user: UserKey): Promise<Labels> {
-    return labelsOf(this.document.get(user))
+    const labels = labelsOf(this.document.get(user))
+    const claim = this.#claims.get(labels.current?.versionId)
+    return claim === undefined ? labels : { ...labels, claim }
   }
 
   async find(user: UserKey, versionId: string): Promise<Version | null> {

@@ -191,6 +191,17 @@ test('a plan warns of keys that will keep the old password, or have another one'
   ])
 })
 
+test('aligning a key that disagrees changes neither the current version nor the previous one', async () => {
+  await open().put(APP, 'current', versionOf('old'), null)
+  await rotate()
+  const before = await open().read(APP)
+  await otherToolPuts({ ...(await currentJson()), HSM_PASSWORD: 'TEST-SECRET-stale' })
+  expect(await open().readDisagreeingKeys?.(APP)).toEqual(['HSM_PASSWORD'])
+  await open().alignKeys?.(APP)
+  expect(await currentJson()).toMatchObject({ HSM_PASSWORD: 'TEST-SECRET-new' })
+  expect(await open().read(APP)).toEqual(before)
+})
+
 test.each([
   [{ SecretString: 'TEST-SECRET-old\n' }, "isn't a JSON object", true],
   [{ SecretString: 'app:TEST-SECRET-old' }, "It's a PIN", true],

@@ -73,6 +73,7 @@ const storeOf = (process: Process, store: Store): Store => {
       process.call('store.check', {}, () => process.world.fullUntil(user, versions)),
     checkWritable: (users) => process.call('store.check', {}, () => store.checkWritable(users)),
     users: () => store.users(),
+    restoreCurrent: async (user) => store.restoreCurrent?.(user),
     read: (user) => process.call('store.read', of(user), () => store.read(user)),
     find: (user, id) => process.call('store.find', of(user), () => store.find(user, id)),
     put: (user, label, version, replaces) => {

@@ -1,11 +1,12 @@
 import { userName } from '../../common/hsm-user.js'
-import type { Problem } from '../../common/problems/problem.js'
+import type { Notice, Problem } from '../../common/problems/problem.js'
 import { isPlainId } from '../../common/schemas.js'
 import { shellWord } from '../../common/text.js'
 import type { Advice } from '../error-report.js'
 import { awsCliAdvice } from './command-words.js'
-import type { Words } from './row.js'
+import { type SayNotice, type Words, warning } from './row.js'
 import { onSecret } from './secret-advice.js'
+import type { Situation } from './situation.js'
 
 type NoLogin = Extract<Problem, { code: 'STORE_MALFORMED'; reason: 'no-login' }>
 
@@ -17,6 +18,33 @@ export const formatKeys = (keys: readonly string[]): string => {
   const names = shown.map((key) => `"${key}"`).join(', ')
   if (shown.length === keys.length) return names
   return shown.length === 0 ? 'a key of another tool' : `${names} and more`
+}
+
+/** Advice to repair, unless that is running. Without a family, only the operator knows its flags. */
+export const toRepair = (text: string, situation: Situation): Advice | false => {
+  const { command, family } = situation.line
+  if (command === 'repair') return false
+  if (family === null) return `${text}, run lockstep repair with the flags of your rotations.`
+  return { text, command: situation.repair() }
+}
+
+/** The warning of every command that reads a secret with a claim. */
+export const wordsOfClaim: SayNotice<Extract<Notice, { code: 'SECRET_OVERWRITTEN' }>> = (
+  { secret, hasPassword, isRotating },
+  situation,
+) => {
+  const message = [
+    `another tool has changed the secret ${secret.name}`,
+    hasPassword
+      ? 'Applications read a password there that the HSMs may not have.'
+      : "Applications don't find the user's password there.",
+  ].join('\n')
+  if (isRotating) return warning(message, 'The open rotation undoes that when it ends.')
+  if (['repair', 'rotate start'].includes(situation.line.command)) return warning(message)
+  return warning(
+    `${message}\nThis command uses the last password that lockstep stored.`,
+    toRepair('To keep the change if the clusters accept it, and else undo it', situation),
+  )
 }
 
 /** For a secret that isn't JSON with a user's name. */

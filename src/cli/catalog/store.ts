@@ -1,14 +1,13 @@
 import { dirname } from 'node:path'
 import type { UserKey } from '../../common/hsm-user.js'
 import type { StoreNotice, StoreProblem } from '../../common/problems/store.js'
-import { isPlainId } from '../../common/schemas.js'
 import { counted, cutShort, shellWord } from '../../common/text.js'
 import type { Advice } from '../error-report.js'
 import { formatIdentity } from './command-words.js'
 import { formatFault, formatWriteFault, isErrno } from './file-faults.js'
 import { locked, type Notices, type Rows, refused, usage, type Words, warning } from './row.js'
 import { callFailed, formatSecret, noAccess, onSecret, storeIn, unlabel } from './secret-advice.js'
-import { formatKeys, wordsOfNoLogin } from './secret-shapes.js'
+import { formatKeys, toRepair, wordsOfClaim, wordsOfNoLogin } from './secret-shapes.js'
 import { formatPasswordFault } from './secrets.js'
 
 const USE_ONE_KEY = 'Use --store-passphrase (or LOCKSTEP_STORE_PASSPHRASE), or --store-identity.'
@@ -342,24 +341,22 @@ export const STORE_NOTICES: Notices<StoreNotice> = {
       other !== null && advice,
     )
   },
-  SECRET_OVERWRITTEN: ({ secret, versionId, overwrites }) => {
-    const move = `--version-stage AWSCURRENT --remove-from-version-id ${versionId} --move-to-version-id ${overwrites}`
-    const action = isPlainId(versionId) ? `update-secret-version-stage ${move}` : 'describe-secret'
-    return warning(
-      `another tool has changed the login in the secret ${secret.name}\nApplications read a password that the HSMs may not have. lockstep uses its own last one.`,
-      onSecret(secret, "If the HSMs don't have that one, restore lockstep's", action),
-    )
-  },
+  SECRET_OVERWRITTEN: wordsOfClaim,
   KEYS_KEEP_PASSWORD: ({ secret, keys }) =>
     warning(
       `the secret ${secret.name} has the password inside ${formatKeys(keys)}\nlockstep replaces only a whole password or PIN, so the old one stays there.\nAn application that logs in with it locks the user.`,
     ),
-  KEYS_DISAGREE: ({ secret, keys }) =>
+  KEYS_DISAGREE: ({ secret, keys }, situation) =>
     warning(
-      `the secret ${secret.name} has another login in ${formatKeys(keys)} than in "password"\nA rotation doesn't change that. An application that logs in with it locks the user.`,
+      `the secret ${secret.name} has an outdated login in ${formatKeys(keys)}\nAn application that uses it locks the user. Only a repair corrects it.`,
+      toRepair('To correct it', situation),
     ),
+  KEYS_ALIGNED: ({ secret, keys }) =>
+    `Corrected the login in ${formatKeys(keys)} of the secret ${secret.name}. Restart the applications that read it.`,
   SECRET_RESTORED: ({ secret }) =>
-    warning(`another tool had overwritten the secret ${secret.name}. lockstep restored it.`),
+    warning(
+      `another tool had overwritten the secret ${secret.name}. lockstep restored it.\nRestart the applications that have read it since.`,
+    ),
   CHANGES_USER_IN_USE: ({ user, standby }) =>
     warning(`${user} alternates with ${standby}, and this changes the one in use`),
   RECENT_SWITCH: ({ standby }) =>

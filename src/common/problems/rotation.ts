@@ -96,14 +96,13 @@ const USER_PROBLEMS = [
   at(['USER_INCONSISTENT'], { user, attributes: listOf(text) }),
   at(['USER_LOCKED'], { user, isAdmin: z.boolean(), stored }),
   /**
-   * `typed`: it isn't the store's. `overwritten`: another tool wrote the store's.
+   * `typed`: it isn't the store's.
    * `at` is the time of an earlier run's failed login, or null if this run made it.
    */
   at(['OLD_PASSWORD_REFUSED'], {
     user,
     typed: z.boolean(),
     stored,
-    overwritten: z.boolean(),
     at: timeSchema.nullable(),
   }),
   at(['CHANGE_FAILED'], { user, detail: text }),
@@ -121,6 +120,15 @@ const RECORD_PROBLEMS = [
   of(['PASSWORD_NOT_IN_STORE'], { user, version: text }),
   /** No HSM can have it as a password, so it's never typed. */
   of(['STORED_PASSWORD_INVALID'], { user, label: z.enum(['pending', 'current', 'previous']) }),
+  /** Another tool has written a password to the store, and only some targets accept it. */
+  of(['CLAIM_PARTLY_ACCEPTED'], {
+    user,
+    accepted: listOf(whereSchema),
+    refused: listOf(whereSchema),
+    alternate: z.boolean(),
+  }),
+  /** Another tool has moved applications to the user that a switch would change. */
+  of(['CLAIM_NAMES_STANDBY'], { user }),
   of(['STORE_OF_OTHER_CLUSTERS'], { user, clusters: listOf(clusterIdSchema) }),
   /** The secret has no room for a rotation and its rollback before `until`. */
   of(['STORE_FULL'], { user, until: timeSchema }),

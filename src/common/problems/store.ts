@@ -173,10 +173,11 @@ export type StoreNotice =
       other: string | null
       isListed: boolean
     }
-  | { code: 'SECRET_OVERWRITTEN'; secret: SecretRef; versionId: string; overwrites: string }
+  | { code: 'SECRET_OVERWRITTEN'; secret: SecretRef; hasPassword: boolean; isRotating: boolean }
   /** The keys are those of other tools, and may be any text. */
   | { code: 'KEYS_KEEP_PASSWORD'; secret: SecretRef; keys: readonly string[] }
   | { code: 'KEYS_DISAGREE'; secret: SecretRef; keys: readonly string[] }
+  | { code: 'KEYS_ALIGNED'; secret: SecretRef; keys: readonly string[] }
   | { code: 'SECRET_RESTORED'; secret: SecretRef }
   | { code: 'CHANGES_USER_IN_USE'; user: string; standby: string }
   | { code: 'RECENT_SWITCH'; standby: string }

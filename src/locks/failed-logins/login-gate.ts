@@ -31,6 +31,15 @@ export const isLocked = (user: HsmUser, limit: number): boolean =>
 export const labelOf = (version: { readonly versionId: string } | null): string =>
   version?.versionId.replace(/[^\w-]/g, '_') ?? 'typed'
 
+/**
+ * The names under which a refused claim is remembered. Only the last refusal is kept, so
+ * that of lockstep's own password stands for the claim's, which came before it.
+ */
+export const claimLabels = (claim: { readonly versionId: string }) => ({
+  claim: labelOf(claim),
+  both: `${labelOf(claim)} and ours`,
+})
+
 /** Makes every login of one command, so that lockstep never locks a user or an admin. */
 export class LoginGate {
   /** For each user and password: the result on the first target that gave a clear answer. */

@@ -146,15 +146,12 @@ export const keepAtStart = (
   const { user: secret, inUse, labels, old, typed } = passwords
   const { current, previous } = labels
   const sharing = usersIn(record, secret)
-  const isTested = record.knowsOld && !record.repair
+  const isTested = isOldTested(record, passwords)
   const storesTyped = isTested && typed
   const labeled = labeledPasswords(labels, sharing, inUse)
   const first = storesTyped ? [old] : []
   const last = record.alternate === null ? orphanIn(labels) : []
-  const losesLabel =
-    Boolean(labels.claim?.password) ||
-    (storesTyped && Boolean(current?.password)) ||
-    last.length > 0
+  const losesLabel = (storesTyped && Boolean(current?.password)) || last.length > 0
   const standby = userOf(sharing, previous)
   // A switch replaces the password of its own standby on the HSMs. Flags may name another one, or
   // none.
@@ -172,8 +169,34 @@ export const keepAtStart = (
     if (keepsStandby) rows.keep(clusterId, standby, [previous.password])
   }
   return changeRowsAtStart(run, record, secret, (rows) => {
-    for (const clusterId of clustersAtStake(record, run.leftOut, labels)) keepOn(rows, clusterId)
+    for (const clusterId of clustersAtStake(record, run.leftOut, labels)) {
+      keepOn(rows, clusterId)
+      keepClaim(rows, record, passwords, clusterId)
+    }
   })
+}
+
+/** Whether every target has accepted the old password in preflight. */
+export const isOldTested = (record: PendingRecord, { claim }: UserPasswords): boolean =>
+  claim === 'accepted' || (record.knowsOld && !record.repair)
+
+/** A claim loses its label at the end of every run, so it's kept wherever no login ruled it out. */
+const keepClaim = (
+  rows: KeptRows,
+  record: PendingRecord,
+  passwords: UserPasswords,
+  clusterId: ClusterId,
+): void => {
+  const { user: secret, labels, claim: verdict } = passwords
+  if (!labels.claim?.password) return
+  const wasAsked = clusterIdsOf(record).includes(clusterId) && !hasSkips(record.skipped, clusterId)
+  const isClear =
+    verdict === undefined ? isOldTested(record, passwords) : verdict !== 'partly-accepted'
+  if (wasAsked && isClear) return
+  const sharing = usersIn(record, secret)
+  const user = userOf(sharing, labels.claim)
+  const last = [labels.claim.password]
+  rows.keep(clusterId, user, labeledPasswords(labels, sharing, user), { last })
 }
 
 /**

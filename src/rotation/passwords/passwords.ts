@@ -10,7 +10,7 @@ import type { RotationPorts } from '../engine/ports.js'
 import { otherUser, secretsOf, userOf } from '../record/alternate.js'
 import { clusterIdsOf, type PendingRecord } from '../record/pending-record.js'
 import { findRecords, readRecordFor } from '../record/record-store.js'
-import { keepAtStart, type Starting } from './keep-passwords.js'
+import { isOldTested, keepAtStart, type Starting } from './keep-passwords.js'
 import type { UserPasswords } from './user-passwords.js'
 
 /** A password, the store's current one, or a version that the store still keeps. */
@@ -187,6 +187,10 @@ export const readAsTested = async (
   throw new LockstepError({ code: 'TAKEN_OVER', owner: null })
 }
 
+/** When lockstep last rotated a password: UTC, ISO 8601. Undefined if it never has. */
+const lastRotationOf = (current: Version | null): string | undefined =>
+  current?.rotationId ? current.createdAt : current?.rotatedAt
+
 /**
  * Makes sure that the store's current passwords are the ones that preflight tested, because a
  * rollback sets those.
@@ -204,9 +208,16 @@ export const storeTypedPasswords = async (
     const { user, old } = known
     const current = await readAsTested(store, known)
     await keepAtStart(run, record, known)
-    if (!record.knowsOld || record.repair || old === null || current?.password?.equals(old)) return
+    if (!known.typed || old === null || !isOldTested(record, known)) return
+    // Another start has stored the same one.
+    if (current?.versionId !== known.labels.current?.versionId) return
 
-    const typed = { ...newVersion(ports, record, old, record.alternate?.from), rotationId: null }
+    const rotatedAt = known.claim === 'accepted' ? lastRotationOf(current) : undefined
+    const typed = {
+      ...newVersion(ports, record, old, record.alternate?.from),
+      rotationId: null,
+      ...(rotatedAt !== undefined && { rotatedAt }),
+    }
     if (await store.put(user, 'current', typed, current?.versionId ?? null)) return
     // Two starts could each store one user's password, and both give up. Only the record decides
     // between them.

@@ -13,6 +13,8 @@ export interface UserPasswords {
   readonly old: Secret | null
   /** Whether `old` comes from `currentPasswords`, and isn't what the store has. */
   readonly typed: boolean
+  /** What the targets said to `labels.claim`, if it was tested. If all accept it, it's `old`. */
+  readonly claim?: 'accepted' | 'partly-accepted' | 'refused'
   readonly next: Secret
   /** The version that `next` comes from. */
   readonly restores: string | null

@@ -6,7 +6,7 @@ import { isRotationError } from '../../common/recorded-problems.js'
 import { HsmFailure } from '../../hsm/hsm-client.js'
 import { problemOfFailure } from '../../hsm/session-pool.js'
 import { type Target, whereOf } from '../../hsm/target.js'
-import { labelOf } from '../../locks/failed-logins/login-gate.js'
+import { claimLabels, labelOf } from '../../locks/failed-logins/login-gate.js'
 import { attemptWithRetries } from '../engine/attempt.js'
 import type { EngineOptions } from '../engine/ports.js'
 import { type ReadingRun, type Run, stopIfInterrupted } from '../engine/run.js'
@@ -77,6 +77,12 @@ export const checkAdminAndSigners = async (run: Run): Promise<void> => {
   stopIfFailed(run)
 }
 
+const labelFor = ({ typed, labels, claim }: UserPasswords): string => {
+  if (typed) return labelOf(null)
+  if (labels.claim && claim === 'refused') return claimLabels(labels.claim).both
+  return labelOf(labels.current)
+}
+
 /**
  * Logs in with each old password on every target, so that a rollback never sets a password that a
  * target didn't have. A password that a target has refused in an earlier run isn't tried anywhere.
@@ -88,11 +94,9 @@ export const checkOldPasswords = async (
 ): Promise<readonly Problem[]> => {
   const problems: Problem[] = []
   const indexes = new Map(run.recorder.state.record.users.map((user, index) => [user, index]))
-  const labelFor = ({ typed, labels }: UserPasswords) => labelOf(typed ? null : labels.current)
   const isStored = ({ labels }: UserPasswords) => Boolean(labels.current?.password)
   const noteRefusal = (target: Target, ofUser: UserPasswords, at: string | null) => {
-    const { inUse: user, typed, labels } = ofUser
-    const overwritten = labels.claim !== undefined
+    const { inUse: user, typed } = ofUser
     const where = whereOf(target)
     problems.push({
       code: 'OLD_PASSWORD_REFUSED',
@@ -100,7 +104,6 @@ export const checkOldPasswords = async (
       user,
       typed,
       stored: isStored(ofUser),
-      overwritten,
       at,
     })
   }
@@ -151,7 +154,7 @@ export const checkOldPasswords = async (
  * @param stored whether the store has a current password for the user
  * @throws any other error
  */
-const problemOfLogin = (error: unknown, sent: boolean, stored: boolean): Problem => {
+export const problemOfLogin = (error: unknown, sent: boolean, stored: boolean): Problem => {
   if (isRotationError(error)) {
     const { problem } = error
     const isOfGate = problem.code === 'USER_LOCKED' || problem.code === 'LOCKOUT_RISK'
@@ -162,7 +165,8 @@ const problemOfLogin = (error: unknown, sent: boolean, stored: boolean): Problem
   throw error
 }
 
-const stopIfFailed = (run: ReadingRun): void => {
+/** Throws if the run was interrupted, or a target has an error. */
+export const stopIfFailed = (run: ReadingRun): void => {
   stopIfInterrupted(run)
   stopAt(run.targets.problems)
 }

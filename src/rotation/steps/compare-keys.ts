@@ -1,11 +1,13 @@
-import { LockstepError } from '../../common/errors.js'
+import { hasCode, LockstepError } from '../../common/errors.js'
 import { groupBy } from '../../common/group-by.js'
-import { sameName, type UserKey, userName } from '../../common/hsm-user.js'
+import { sameName, type UserKey, userName, userOfKey } from '../../common/hsm-user.js'
 import type { UnsharedKey } from '../../common/problems/rotation.js'
 import type { HsmSession, TokenKey } from '../../hsm/hsm-client.js'
 import { whereOf } from '../../hsm/target.js'
-import { labelOf } from '../../locks/failed-logins/login-gate.js'
+import { claimLabels, labelOf } from '../../locks/failed-logins/login-gate.js'
+import { isPossiblePassword } from '../../secrets/password.js'
 import type { OwningRun } from '../engine/run.js'
+import { userOf } from '../record/alternate.js'
 import { isMissing } from './inspect.js'
 import { type Job, logIn } from './verify.js'
 
@@ -27,7 +29,7 @@ interface Listing {
  */
 export const compareKeys = async (run: OwningRun, inUse: Job, standby: Job): Promise<void> => {
   if (run.recorder.state.step !== 'keys') await run.recorder.emit({ type: 'step', step: 'keys' })
-  const listings = [await listKeys(run, inUse), await listKeys(run, standby)]
+  const listings = [await listKeysInUse(run, inUse), await listKeys(run, standby)]
   const where = whereOf(inUse.state.target)
   const keys = unsharedKeys(listings)
   if (keys.length > 0)
@@ -36,14 +38,33 @@ export const compareKeys = async (run: OwningRun, inUse: Job, standby: Job): Pro
   inUse.state.hasSameKeys = true
 }
 
-const listKeys = async (run: OwningRun, job: Job): Promise<Listing> => {
+/** If only some clusters accept a claim, the user in use has that password there. */
+const listKeysInUse = async (run: OwningRun, job: Job): Promise<Listing> => {
+  const { current = null, claim } = run.labels[0] ?? {}
+  const { knowsOld, users } = run.ownership.record
+  if (knowsOld || !claim?.password || userOf(users, claim) !== job.user)
+    return listKeys(run, job, labelOf(current))
+
+  const labels = claimLabels(claim)
+  const password = claim.password
+  const bothRefusedAt = await run.gate.refusedAt(userOfKey(job.user), job.state.target, labels.both)
+  try {
+    if (bothRefusedAt === null && isPossiblePassword(password))
+      return await listKeys(run, { ...job, password }, labels.claim)
+  } catch (error) {
+    if (!hasCode(error, 'USER_IN_USE_REFUSED')) throw error
+  }
+  return listKeys(run, job, labels.both)
+}
+
+/** @param label under which a refusal is remembered */
+const listKeys = async (run: OwningRun, job: Job, label?: string): Promise<Listing> => {
   const { user, which, state, progress } = job
   const where = whereOf(state.target)
   if (progress.row === null || isMissing(progress.row))
     throw new LockstepError({ code: 'USER_MISSING', where, user })
 
   // Each `resume` would add another failed login, to the user that applications depend on.
-  const label = which === 'old' ? labelOf(run.labels[0]?.current ?? null) : undefined
   const wasRefused =
     label !== undefined && (await run.gate.refusedAt(progress.row, state.target, label)) !== null
   let keys: readonly TokenKey[] | undefined

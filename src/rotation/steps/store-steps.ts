@@ -112,15 +112,18 @@ export const revert = async (run: OwningRun): Promise<void> => {
 export const isPromoted = ({ labels, ownership }: OwningRun): boolean =>
   labels.some(({ current }) => current?.rotationId === ownership.record.rotationId)
 
+const undoOtherTools = async ({ ports, ownership }: OwningRun, user: UserKey): Promise<void> => {
+  await ports.store.restoreCurrent?.(user)
+  if (ownership.record.repair) await ports.store.alignKeys?.(user)
+}
+
 /** If the hook fails, the record stays, so that `resume` runs it again. */
 export const runAfterHook = async (run: OwningRun): Promise<void> => {
   const { ownership, recorder } = run
   const hook = run.ports.hooks['after-change']
   run.did.ranAfterHook = true
   // First, because the hook may restart applications.
-  await allSettled(
-    run.labels.map(async (_, index) => run.ports.store.restoreCurrent?.(userAt(run, index))),
-  )
+  await allSettled(run.labels.map((_, index) => undoOtherTools(run, userAt(run, index))))
   if (hook === undefined) return
 
   await ownership.check()

@@ -137,20 +137,23 @@ export const replicaWarning = (
   return { code: 'SECRET_NOT_REPLICATED', secret: secret.ref, source, other, isListed }
 }
 
-/** The keys of AWSCURRENT that give applications another login than `password`, and the cure. */
-export const alignedCurrent = ({ current, users }: Snapshot) =>
-  alignKeys(current?.login ? current.text.reveal() : '{}', users.map(userName))
+/**
+ * The keys of AWSCURRENT that give applications another login than the current one, and the text in
+ * which they agree. With a claim, it isn't known yet which login is right.
+ */
+export const alignedCurrent = ({ current, users, labels }: Snapshot) => {
+  const text = current?.login && labels.claim === undefined ? current.text.reveal() : '{}'
+  return alignKeys(text, users.map(userName))
+}
 
 /** About the keys that won't have the new password after a rotation. */
 export const keyWarnings = (snapshot: Snapshot): readonly StoreNotice[] => {
-  const { template, labels } = snapshot
+  const { template } = snapshot
   const secret = snapshot.secret.ref
   const keeping = keysThatKeep(template.text.reveal(), template.logins)
-  // Those that still have lockstep's password follow, although they disagree with a claim.
-  const disagreeing = labels.claim === undefined ? alignedCurrent(snapshot).keys : []
   const warnings = [
     { code: 'KEYS_KEEP_PASSWORD', secret, keys: keeping },
-    { code: 'KEYS_DISAGREE', secret, keys: disagreeing },
+    { code: 'KEYS_DISAGREE', secret, keys: alignedCurrent(snapshot).keys },
   ] as const
   return warnings.filter(({ keys }) => keys.length > 0)
 }

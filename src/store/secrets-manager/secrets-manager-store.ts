@@ -10,6 +10,7 @@ import type { Copy, Labels, SecretState, Store, Version } from '../store.js'
 import { AwsSecret, type Connection } from './aws-secret.js'
 import { readCopy } from './replicas.js'
 import {
+  alignedCurrent,
   keyWarnings,
   refuseForeignPending,
   refuseLargeState,
@@ -223,6 +224,18 @@ class SecretsManagerStore implements Store {
     })
   }
 
+  readDisagreeingKeys(user: UserKey): Promise<readonly string[]> {
+    return this.#with(user, async (snapshot) => alignedCurrent(snapshot).keys)
+  }
+
+  alignKeys(user: UserKey): Promise<void> {
+    return this.#with(user, async (snapshot) => {
+      const { keys, text } = alignedCurrent(snapshot)
+      if (keys.length === 0 || !(await addEdit(snapshot, text))) return
+      this.connection.notify?.({ code: 'KEYS_ALIGNED', secret: snapshot.secret.ref, keys })
+    })
+  }
+
   discard(user: UserKey, versionId: string): Promise<boolean> {
     return this.#with(user, async (snapshot) => {
       const { secret, holders } = snapshot
@@ -281,14 +294,14 @@ class SecretsManagerStore implements Store {
   }
 
   /** It's here so that no command can read a secret with a claim and say nothing. */
-  #warnOfClaim({ secret, labels: { claim, current } }: Snapshot): void {
-    if (claim === undefined || current === null || this.#warnedOf.has(claim.versionId)) return
+  #warnOfClaim({ secret, labels: { claim, pending } }: Snapshot): void {
+    if (claim === undefined || this.#warnedOf.has(claim.versionId)) return
     this.#warnedOf.add(claim.versionId)
     this.connection.notify?.({
       code: 'SECRET_OVERWRITTEN',
       secret: secret.ref,
-      versionId: claim.versionId,
-      overwrites: current.versionId,
+      hasPassword: claim.password !== null,
+      isRotating: pending !== null,
     })
   }
 

@@ -36,6 +36,8 @@ const FACTS = {
   similar: [],
   attributes: ['mfa'],
   clones: [EU],
+  accepted: [EU],
+  refused: [EU],
   value: 'x',
   known: ['y'],
   version: 'v',
@@ -64,7 +66,8 @@ const problemsOf = (code: string) => {
 }
 
 /** Codes that occur only before a rotation has begun, and only after. */
-const BEFORE_ONLY = /^(CLONE_NOT|OLD_PASSWORD|CONFIRMATION|STORE_OF|STORE_FULL|USER_NOT_FOUND)/
+const BEFORE_ONLY =
+  /^(CLAIM|CLONE_NOT|OLD_PASSWORD|CONFIRMATION|STORE_OF|STORE_FULL|USER_NOT_FOUND)/
 const AFTER_ONLY = /^(NEW_PASSWORD_MISSING|ROLLBACK_TOO_LATE|HSMS_SKIPPED|RECORD_MISSING)/
 
 const summariesOf = (problem: Problem, command: string) => {

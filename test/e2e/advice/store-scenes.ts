@@ -6,7 +6,8 @@ import {
 import type { UserKey } from '../../../src/common/hsm-user.js'
 import { Secret } from '../../../src/common/secret.js'
 import type { Version } from '../../../src/store/store.js'
-import { EU, USER } from '../../helpers/site.js'
+import { OLD_BATCH_PASSWORD, OLD_PASSWORD } from '../../helpers/families.js'
+import { BATCH_USER, EU, USER } from '../../helpers/site.js'
 import { GENERATED, ROLLED_BACK, type Scene, type Stage } from './scene.js'
 
 const FAMILY = ['payments', '--json']
@@ -25,6 +26,28 @@ const writeFamily = (site: Stage, more: object = {}) => {
     ...more,
   }
   return site.write('lockstep.yaml', JSON.stringify({ version: 1, families: { payments } }))
+}
+
+const secretsManagerOf = ({ fleet, env }: Stage) => {
+  const credentials = { accessKeyId: env['AWS_ACCESS_KEY_ID'] ?? '', secretAccessKey: 'unused' }
+  const { endpoint } = fleet.ready
+  return new SecretsManagerClient({ endpoint, region: 'us-east-1', credentials })
+}
+
+/** Makes a secret with the old password the family's store, and then writes this over it. */
+const claim = async (site: Stage, login: object, settings: object = {}) => {
+  const SecretId = 'hsm/claimed'
+  const aws = secretsManagerOf(site)
+  await aws.send(new CreateSecretCommand({ Name: SecretId }))
+  const put = (value: object, ...VersionStages: string[]) =>
+    aws.send(
+      new PutSecretValueCommand({ SecretId, SecretString: JSON.stringify(value), VersionStages }),
+    )
+  await put({ username: 'app_crypto', password: OLD_PASSWORD }, 'AWSCURRENT', 'LOCKSTEP_CURRENT')
+  await put(login, 'AWSCURRENT')
+  aws.destroy()
+  const store = { store: `secretsmanager:${SecretId}`, 'store-identity': undefined }
+  await writeFamily(site, { ...store, ...settings })
 }
 
 /**
@@ -103,12 +126,7 @@ export const STORE_SCENES: readonly Scene[] = [
   {
     code: 'STORE_FULL',
     stage: async (site) => {
-      const { endpoint } = site.fleet.ready
-      const credentials = {
-        accessKeyId: site.env['AWS_ACCESS_KEY_ID'] ?? '',
-        secretAccessKey: 'unused',
-      }
-      const aws = new SecretsManagerClient({ endpoint, region: 'us-east-1', credentials })
+      const aws = secretsManagerOf(site)
       await aws.send(new CreateSecretCommand({ Name: 'hsm/full' }))
       const put = new PutSecretValueCommand({
         SecretId: 'hsm/full',
@@ -121,6 +139,27 @@ export const STORE_SCENES: readonly Scene[] = [
     },
     // It's for the next day.
     results: ['3 old old'],
+  },
+  {
+    code: 'CLAIM_PARTLY_ACCEPTED',
+    stage: async (site) => {
+      const password = 'TEST-theirs-1'
+      await claim(site, { username: 'app_crypto', password })
+      const source = `file:${await site.write('password', password)}`
+      await site.fleet.fault('set-password', '--cluster', EU, '--user', USER, '--password', source)
+      return site.run(['repair', ...FAMILY, '--yes'])
+    },
+    results: [GENERATED],
+  },
+  {
+    code: 'CLAIM_NAMES_STANDBY',
+    stage: async (site) => {
+      const pair = { user: [USER, BATCH_USER], alternate: true }
+      await claim(site, { username: 'app_batch', password: OLD_BATCH_PASSWORD }, pair)
+      return site.run(['rotate', 'start', ...FAMILY, '--yes'])
+    },
+    steps: 2,
+    results: [GENERATED],
   },
   {
     code: 'CLUSTERS_BEHIND',

@@ -1,6 +1,7 @@
 import { sameName } from '../../../common/hsm-user.js'
 import type { RecordProblem } from '../../../common/problems/rotation.js'
 import { cutShort, formatTime, truncate } from '../../../common/text.js'
+import { formatWhere } from '../../../hsm/target.js'
 import { formatCommand } from '../../command-line.js'
 import { EXIT } from '../../exit-codes.js'
 import { type RotationRows, step } from '../row.js'
@@ -72,6 +73,34 @@ export const RECORD_ROWS: RotationRows<RecordProblem> = {
             ),
           ]
         : chooseNewPassword(situation),
+  },
+  CLAIM_PARTLY_ACCEPTED: {
+    meaning: 'Another tool changed the password in the secret, and only some clusters accept it',
+    message: ({ user, accepted, refused }) => [
+      `only some clusters accept the password of ${user} in the secret`,
+      "Another tool wrote it, so lockstep doesn't set it on the others.",
+      `Accepted: ${accepted.map(formatWhere).join(', ')}`,
+      `Rejected, or the user is locked: ${refused.map(formatWhere).join(', ')}`,
+    ],
+    next: ({ alternate }, situation) => {
+      const changes = { 'no-rollback': !alternate }
+      const rotation =
+        situation.line.command === 'repair'
+          ? situation.startAgain('generate', changes)
+          : situation.retry(changes)
+      return [step('Give all of them a new password', rotation)]
+    },
+  },
+  CLAIM_NAMES_STANDBY: {
+    meaning: 'Another tool changed the secret to the standby, whose password a switch would change',
+    message: ({ user }) => [
+      `another tool has changed the secret to ${user}, the standby`,
+      'Every cluster accepts that login. A switch would change it while applications use it.',
+    ],
+    next: (_, situation) => [
+      step('Make it the user in use', situation.repair()),
+      step('Then rotate', situation.retry()),
+    ],
   },
   STORE_OF_OTHER_CLUSTERS: {
     meaning: "The store's password is for other clusters",

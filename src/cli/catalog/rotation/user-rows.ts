@@ -223,18 +223,10 @@ export const USER_ROWS: RotationRows<UserProblem> = {
           : `That was at ${formatTime(at)}. This run didn't try ${password}, because failed logins lock the user.`,
       ]
     },
-    next: ({ typed, stored, overwritten }, situation) => {
+    next: ({ typed, stored }, situation) => {
       const tryAgain = situation.retry(
         typed ? { retry: true } : { 'current-password': false, retry: true },
       )
-      // Setting that password would stop the applications, for a value that may be a mistake.
-      if (overwritten && !typed) {
-        const doctor = situation.onClusters('doctor')
-        return [
-          step("Another tool wrote that password. To see how to restore lockstep's, run", doctor),
-          step('Or, if the HSMs have it by now', tryAgain),
-        ]
-      }
       if (!typed)
         return [
           ...withoutOldPassword(situation, stored),
