@@ -128,6 +128,9 @@ const textsOf = (event: RotationEvent, describe: DescribeProblem): readonly stri
       return event.locked.map((user) => `${user} was locked on ${formatWhere(event.where)}.`)
     case 'signature-rejected':
       return [`The signature of ${event.by} was rejected: ${event.detail}`]
+    case 'copy':
+      if (event.hasPassword) return []
+      return [`The secret of ${event.user} in ${event.region} didn't return the password.`]
     case 'store':
       return event.action === 'replaced' ? [`The new password of ${event.user} was replaced.`] : []
     default:

@@ -23,6 +23,7 @@ import { requireSomethingLeft } from './record/skips.js'
 import { logInAdmins } from './steps/admin-login.js'
 import { compareKeys } from './steps/compare-keys.js'
 import { inspect } from './steps/inspect.js'
+import { readBackBeforeChange } from './steps/read-back.js'
 import { setPassword } from './steps/set-password.js'
 import {
   checkpointOf,
@@ -61,9 +62,11 @@ export const runToEnd = async (
     ...initial,
     labels: [],
     changedEarlier: written,
+    lagging: [],
     drainUntil: null,
     did: {
       waited: false,
+      readBack: false,
       entered: -1,
       loggedInAdmins: initial.loggedInAdmins,
       ranBeforeHook: false,
@@ -228,6 +231,8 @@ const doStep = async (run: OwningRun, step: Step): Promise<void> => {
       return waitForPreviousOwner(run)
     case 'store':
       return storePending(run, step.user)
+    case 'readBack':
+      return readBackBeforeChange(run)
     case 'enter':
       return enterGroup(run, step.group)
     case 'logInAdmins':

@@ -94,10 +94,33 @@ export type Copy = Readonly<
   | { kind: 'unreadable'; problem: Problem }
 >
 
+/** A version that every Region should return, and under which label. */
+export interface Wanted {
+  readonly version: Version
+  readonly label: 'pending' | 'current' | 'any'
+}
+
+/** What one Region answered when it was asked for a password. */
+export interface ReadBack {
+  readonly ref: ReplicaRef
+  readonly hasPassword: boolean
+  /** AWS has given up replicating there. */
+  readonly hasFailed: boolean
+  /** Why it couldn't be read, if so. */
+  readonly problem: Problem | null
+  /** Whether asking again may give another answer. */
+  readonly mayChange: boolean
+}
+
 /** Other tools write to Secrets Manager too, it has quotas, and a change takes several requests. */
 interface SecretsManagerOnly {
   /** Reads AWSCURRENT in one Region, as an application there does. It never falls back. */
   readCopy(user: UserKey, region: string): Promise<Copy>
+  /**
+   * Asks each of these Regions that has a replica for a password, once. For `current`, it also asks
+   * the primary, whose reads may be stale.
+   */
+  readBack(user: UserKey, wanted: Wanted, regions: readonly string[]): Promise<readonly ReadBack[]>
   /**
    * When a secret will have room for this many more versions: UTC, ISO 8601. Null if it has now.
    */

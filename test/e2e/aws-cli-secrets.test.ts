@@ -64,7 +64,22 @@ test('an empty secret gets the old password first, and the replica that the plan
   const labels = await site.aws(
     'list-secret-version-ids --query "sort(Versions[].VersionStages[])" --output text',
   )
-  expect(labels).toBe('AWSCURRENT\tAWSPREVIOUS\tLOCKSTEP_STATE\n')
+  expect(labels).toBe('AWSCURRENT\tAWSPREVIOUS\tLOCKSTEP_CURRENT\tLOCKSTEP_NEW\tLOCKSTEP_STATE\n')
+})
+
+test('a failed replica stops a rotation until the printed commands have replaced it', async () => {
+  await using site = await open()
+  const AddReplicaRegions = [{ Region: REPLICA }]
+  await site
+    .client()
+    .send(new CreateSecretCommand({ Name: SecretId, SecretString: OLD_VALUE, AddReplicaRegions }))
+  await site.fault(`replica-failed --region ${REPLICA}`)
+  const stopped = await site.rotate('start', NEW)
+  expect([endOf(stopped), await site.passwords()]).toEqual(['4 paused REPLICA_BEHIND', 'old old'])
+  for (const { command } of stopped.json.error.next)
+    if (/^aws secretsmanager re/.test(command)) await site.shell(command)
+  expect(endOf(await site.rotate('resume'))).toBe('0 completed')
+  expect((await site.application(REPLICA)).password).toBe(NEW_PASSWORD)
 })
 
 test('a replica can be read, and written once the printed command has promoted it', async () => {

@@ -68,9 +68,7 @@ test('a rollback restores the old password on the HSMs and in AWSCURRENT, althou
     .client()
     .send(new CreateSecretCommand({ Name: SecretId, SecretString: value(OLD_PASSWORD) }))
   const started = await site.rotate('start', NEW, '--pause-before=canary')
-  expect(started.stderr).toContain(
-    `Warning: the secret ${SecretId} has no replica outside ${PRIMARY}`,
-  )
+  expect(started.stderr).toContain(`Warning: the secret ${SecretId} has no replica in ${REPLICA}`)
   await site
     .client()
     .send(new PutSecretValueCommand({ SecretId, SecretString: value('TEST-theirs-1') }))

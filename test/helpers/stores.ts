@@ -1,3 +1,4 @@
+import type { Clock } from '../../src/common/clock.js'
 import type { UserKey } from '../../src/common/hsm-user.js'
 import type { ClusterId, RotationId } from '../../src/common/ids.js'
 import { Secret } from '../../src/common/secret.js'
@@ -21,6 +22,9 @@ export const STORE_IDENTITY =
 export const STORE_RECIPIENT = 'age1mhqdq0dj9leltzdnlrsujhg9e39rayyd2ysz239mk29kgh9fc4rs9mw6nx'
 
 export const APP = 'CU:app' as UserKey
+
+/** For a store whose pauses don't matter. */
+export const NO_WAITS: Clock = { now: () => new Date(), wait: async () => {} }
 
 export const idOf = (name: string): string => name.padEnd(32, '-')
 

@@ -41,6 +41,7 @@ const FAILING: Readonly<Record<Rule, Scenario>> = {
   'same-current': small('typed'),
   typed: small('typed'),
   standby: small('alternate'),
+  'read-back': small('replica'),
   keys: small('alternate'),
   'only-discard': small('alternate'),
   'login-before-revert': small('alternate'),

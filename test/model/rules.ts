@@ -10,6 +10,7 @@ const CONDITIONS = {
   'only-hook': 'known.record.finishing',
   'verify-former': 'goesBack(known) && promoted',
   'only-discard': 'switchesBack(known) && !promoted',
+  'read-back': '!did.readBack',
   keys: 'comparisons.length > 0',
   refresh: '!did.refreshed',
   keep: '!mayHaveKept',

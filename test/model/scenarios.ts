@@ -36,6 +36,8 @@ export interface Scenario {
   readonly applications?: boolean
   readonly quorum?: boolean
   readonly hookFails?: boolean
+  /** The store has a replica. At worst, it gets a password only when a run waits for it. */
+  readonly replica?: boolean
   /** The operator may use `repair`; `resume --new-password`. */
   readonly repair?: boolean
   readonly newPassword?: boolean
@@ -75,6 +77,7 @@ export const SCENARIOS: Readonly<Record<string, Scenario>> = {
   newPassword: { ...common, users: 2, targets: [[0]], newPassword: true },
   refused: { ...common, refuses: 1, newPassword: true },
   repairUsers: { ...common, users: 2, targets: [[0]], repair: true },
+  replica: { ...common, users: 2, targets: [[0]], newPassword: true, replica: true },
   hook: { ...common, hookFails: true },
   alternate: { ...common, users: 2, alternate: true, hookFails: true, faults: 1, commands: 4 },
   alternateHosts: { ...common, users: 2, alternate: true, targets: [[0]], commands: 3 },

@@ -42,6 +42,7 @@ export interface Process {
   version: string
   current: number
   waited: boolean
+  readBack: boolean
   refreshed: boolean
   keptPasswords: boolean
   ranAfterHook: boolean
@@ -81,6 +82,8 @@ export interface State {
   store: { pending: Version | null; current: Version; previous?: Version }[]
   /** By user, then by target: the rows of the store's state. An empty one doesn't exist. */
   kept: (Password | null)[][][]
+  /** The pending passwords that the replica has returned. */
+  replicated: (Password | null)[]
   record: ModelRecord | null
   ranHook: boolean
   processes: (Process | null)[]
@@ -167,6 +170,7 @@ export const newProcess = (command: string): Process => ({
   version: '',
   current: 0,
   waited: false,
+  readBack: false,
   refreshed: false,
   keptPasswords: false,
   ranAfterHook: false,
@@ -189,6 +193,7 @@ export const initialState = (scenario: Scenario): State => {
       .slice(0, scenario.alternate ? 1 : undefined)
       .map(() => ({ pending: null, current: { id: 0, password: current } })),
     kept: users.map(() => targets.map(() => [])),
+    replicated: [],
     record: null,
     ranHook: true,
     processes: [newProcess('start'), null],

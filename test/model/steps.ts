@@ -52,7 +52,7 @@ const neededOn = (model: Model, state: State, machine: number, target: number) =
  */
 export const nextStep = (model: Model, state: State, machine: number): Step => {
   const { record, progress, compared } = at(state.journals, machine)
-  const { waited, refreshed, keptPasswords, ranAfterHook } = at(state.processes, machine)
+  const { waited, readBack, refreshed, keptPasswords, ranAfterHook } = at(state.processes, machine)
   const known: Knowledge = {
     record: { ...record, id: String(record.id) },
     store: state.store.map(({ pending, current }) => ({
@@ -72,6 +72,7 @@ export const nextStep = (model: Model, state: State, machine: number): Step => {
     did: {
       loggedInAdmins: true,
       waited,
+      readBack: readBack || !model.scenario.replica,
       refreshed,
       keptPasswords,
       ranAfterHook,
@@ -84,7 +85,13 @@ export const nextStep = (model: Model, state: State, machine: number): Step => {
 }
 
 /** The steps that change nothing, so the program doesn't read the record before them. */
-const READING_STEPS: readonly Step['step'][] = ['wait', 'login', 'compareKeys', 'refresh']
+const READING_STEPS: readonly Step['step'][] = [
+  'wait',
+  'readBack',
+  'login',
+  'compareKeys',
+  'refresh',
+]
 
 const work = (model: Model, state: State, machine: number, hookFails: boolean): string => {
   const next = nextStep(model, state, machine)
@@ -117,6 +124,10 @@ const doStep = (model: Model, state: State, machine: number, next: Step): void =
       secret.pending = { id: record.id, password }
       break
     }
+    case 'readBack':
+      state.replicated = state.store.map(({ pending }) => pending?.password ?? null)
+      process.readBack = true
+      break
     case 'setPassword':
     case 'login':
     case 'drain':
@@ -298,6 +309,9 @@ const send = (
   if (!record.back && progress.slice(0, target).some(isOpen)) {
     model.violations.add('a group is written before the one before it is verified')
   }
+
+  if (model.scenario.replica && !record.back && !state.replicated.includes(password))
+    model.violations.add("an HSM gets a new password that the replica doesn't have")
 
   // The journal entry and the target in the record are both written before the command is sent.
   markUnknown(at(at(progress, target), user))

@@ -14,6 +14,7 @@ import {
   APP,
   idOf,
   MemoryStore,
+  NO_WAITS,
   passwordsOf,
   STORE_IDENTITY,
   STORE_RECIPIENT,
@@ -59,7 +60,7 @@ const KINDS: Record<string, () => Promise<() => Store>> = {
         profile: null,
         family,
         users: [APP, OTHER],
-        wait: async () => {},
+        clock: NO_WAITS,
       })
   },
   memory: async () => {

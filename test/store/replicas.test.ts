@@ -4,6 +4,7 @@ import {
   StopReplicationToReplicaCommand,
 } from '@aws-sdk/client-secrets-manager'
 import { afterAll, beforeEach, expect, test } from '@jest/globals'
+import { formatNotice } from '../../src/cli/catalog/catalog.js'
 import {
   type SecretsOptions,
   secretsManagerStore,
@@ -48,8 +49,11 @@ const open = (options: Partial<SecretsOptions> = {}) =>
     profile: null,
     family: null,
     users: [APP],
-    wait: async (ms) => {
-      now += ms
+    clock: {
+      now: () => new Date(now),
+      wait: async (ms) => {
+        now += ms
+      },
     },
     ...options,
   }) as Required<Store>
@@ -90,4 +94,53 @@ test('a promoted replica is a separate secret', async () => {
 test("a Region that fails is unreadable, and doesn't fall back", async () => {
   server.faults.add({ kind: 'aws-error', region: REPLICA, action: null, times: null, ms: 0 })
   expect(await copyIn(REPLICA)).toBe('unreadable STORE_UNREADABLE')
+})
+
+const rotate = async (store = open()) => {
+  await store.put(APP, 'pending', versionOf('new'), null)
+  await store.promote(APP, idOf('new'), idOf('old'))
+  await store.discard(APP, idOf('new'))
+}
+
+test("a rotation's labels move slowly enough for a replica that lags", async () => {
+  server.secrets.setDelay('replica-lag', REPLICA, 3_000)
+  const notices: string[] = []
+  await rotate(open({ notify: ({ code }) => notices.push(code) }))
+  now += 3_000
+  expect(await copyIn(REPLICA)).toBe('replica new in-sync')
+  expect(notices).toEqual(['REPLICA_SLOW'])
+})
+
+test.each([
+  ['in sync', null, 0],
+  ['failed', 'Failed', 0],
+  ['stuck', 'InProgress', 10_000],
+])('a move waits for a replica that is %s (%s) for %d ms', async (_, status, ms) => {
+  if (status) server.secrets.stopReplicas(REPLICA, status)
+  const startedAt = now
+  await open().put(APP, 'pending', versionOf('new'), null)
+  expect(now - startedAt).toBe(ms)
+})
+
+test('reading back asks only replicas for a pending password, and the primary too for the current one', async () => {
+  const store = open()
+  const ask = async (label: 'pending' | 'current') => {
+    const wanted = { label, version: versionOf('new') }
+    const answers = await store.readBack(APP, wanted, [PRIMARY, REPLICA, 'ap-south-1'])
+    return answers.map(({ ref, hasPassword }) => `${ref.region} ${hasPassword}`)
+  }
+  await store.put(APP, 'pending', versionOf('new'), null)
+  expect(await ask('pending')).toEqual([`${REPLICA} true`])
+  server.secrets.stopReplicas(REPLICA, 'InSync')
+  await store.promote(APP, idOf('new'), idOf('old'))
+  expect(await ask('current')).toEqual([`${REPLICA} false`, `${PRIMARY} true`])
+})
+
+test('each Region without a replica is a warning, and so is a failed one, with its KMS key', async () => {
+  const warnings = async (...regions: string[]) =>
+    (await open().warnings([APP], regions)).map((notice) => formatNotice(notice)).join()
+  expect(await warnings(PRIMARY, REPLICA)).toBe('')
+  expect(await warnings(PRIMARY, REPLICA, 'ap-south-1')).toContain('Region=ap-south-1 ')
+  server.secrets.stopReplicas(REPLICA, 'Failed')
+  expect(await warnings(PRIMARY)).toContain(`Region=${REPLICA},KmsKeyId=alias/hsm `)
 })

@@ -23,7 +23,7 @@ import {
 import { awsContext, secretSources } from '../helpers/aws-context.js'
 import { messageFrom, operatorErrorOf, shownParts } from '../helpers/errors.js'
 import { type Answer, startSecretsServer } from '../helpers/secrets-server.js'
-import { APP, idOf, passwordsOf, stateOf, versionOf } from '../helpers/stores.js'
+import { APP, idOf, NO_WAITS, passwordsOf, stateOf, versionOf } from '../helpers/stores.js'
 
 const server = await startSecretsServer()
 const aws = server.client()
@@ -46,7 +46,7 @@ const open = (options: Partial<SecretsOptions> = {}, id = SecretId) =>
     profile: null,
     family: null,
     users: [APP],
-    wait: async () => {},
+    clock: NO_WAITS,
     ...options,
   })
 
@@ -98,7 +98,7 @@ test('after a rotation, applications and secretsmanager:ID#password read the new
     pin: 'app:TEST-SECRET-new',
     lockstep: expect.not.stringContaining('TEST-SECRET'),
   })
-  expect(await stages()).toEqual(['AWSCURRENT', 'AWSPREVIOUS', 'LOCKSTEP_CURRENT'])
+  expect(await stages()).toEqual(['AWSCURRENT', 'AWSPREVIOUS', 'LOCKSTEP_CURRENT', 'LOCKSTEP_NEW'])
   const form = parse.secret(
     `secretsmanager:${(await aws.send(new GetSecretValueCommand({ SecretId }))).ARN}#password`,
     { setting: 'password' },
@@ -116,7 +116,7 @@ test('neither a pending version nor the state becomes AWSCURRENT of an empty sec
   await open().putState(APP, stateOf('end'), null)
   expect([await currentJson(), await stages()]).toEqual([
     { username: 'app' },
-    ['AWSCURRENT', 'LOCKSTEP_STATE'],
+    ['AWSCURRENT', 'LOCKSTEP_NEW', 'LOCKSTEP_STATE'],
   ])
 })
 
@@ -161,7 +161,7 @@ test("lockstep's version keeps a label under any number of other versions, and c
   for (const name of ['one', 'two', 'three'])
     await otherToolPuts({ username: 'app', password: `TEST-SECRET-${name}` })
   expect(await passwordsOf(open())).toEqual({ current: 'new', previous: 'old', claim: 'three' })
-  expect(await labelsOf('new')).toEqual(['LOCKSTEP_CURRENT'])
+  expect(await labelsOf('new')).toContain('LOCKSTEP_CURRENT')
   await open().restoreCurrent?.(APP)
   expect(await passwordsOf(open())).toEqual({ current: 'new', previous: 'old' })
   expect(await labelsOf('old')).toEqual(['AWSPREVIOUS'])
@@ -185,7 +185,7 @@ test.each([
 test('a plan warns of keys that will keep the old password, or have another one', async () => {
   const keys = { url: 'hsm://app:TEST-SECRET-old@hsm', pin: 'app:TEST-SECRET-stale' }
   await otherToolPuts({ username: 'app', password: 'TEST-SECRET-old', ...keys })
-  expect(await open().warnings?.([APP], ['us-east-1'])).toMatchObject([
+  expect(await open().warnings?.([APP], [])).toMatchObject([
     { code: 'KEYS_KEEP_PASSWORD', keys: ['url'] },
     { code: 'KEYS_DISAGREE', keys: ['pin'] },
   ])
@@ -260,7 +260,7 @@ test.each([
   await open().restoreCurrent?.(APP)
   expect(await open().discard(APP, idOf('new'))).toBe(true)
   expect(await currentJson()).toMatchObject({ password: `TEST-SECRET-${labels.current}` })
-  expect(await stages()).toEqual(['AWSCURRENT', 'AWSPREVIOUS', 'LOCKSTEP_CURRENT'])
+  expect(await stages()).toEqual(['AWSCURRENT', 'AWSPREVIOUS', 'LOCKSTEP_CURRENT', 'LOCKSTEP_NEW'])
 })
 
 test("another tool's version to which a run has reverted isn't undone", async () => {
@@ -289,19 +289,6 @@ test("a rotation has room next to 13 other labels, and doesn't begin with 14", a
 
 const replicate = (Region: string) =>
   aws.send(new ReplicateSecretToRegionsCommand({ SecretId, AddReplicaRegions: [{ Region }] }))
-
-test("only a secret without a working replica outside the source's Region has a warning", async () => {
-  const warnings = async (...regions: string[]) => (await open().warnings?.([APP], regions))?.length
-  expect([
-    await warnings('eu-west-1', 'us-east-1'),
-    await warnings('us-east-1', 'eu-west-1'),
-  ]).toEqual([1, 0])
-  await server.client('us-east-1').send(new CreateSecretCommand({ Name: SecretId }))
-  await replicate('us-east-1')
-  expect(await warnings('eu-west-1', 'us-east-1')).toBe(1)
-  await replicate('ap-south-1')
-  expect(await warnings('eu-west-1', 'us-east-1')).toBe(0)
-})
 
 test('a primary is outdated if its replica was promoted, but not if it was removed', async () => {
   for (const region of ['us-east-1', 'ap-south-1']) await replicate(region)
@@ -411,7 +398,7 @@ test('a rotation succeeds if every write takes a few reads to show, and outdated
     if (call === 'GetSecretValue' && requested.size < requested.add(input['VersionId']).size) {
       return { __type: 'ResourceNotFoundException' }
     }
-    if (call === 'UpdateSecretVersionStage' && input['VersionStage'] !== 'LOCKSTEP_NEW') {
+    if (call === 'UpdateSecretVersionStage') {
       script = [labels, labels, null, labels]
     }
     if (call !== 'DescribeSecret') return pass()
@@ -421,7 +408,7 @@ test('a rotation succeeds if every write takes a few reads to show, and outdated
   await rotate()
 })
 
-test('runs that end before they move a label leave one temporary label, which the next run removes', async () => {
+test('runs that end before they move a label leave one temporary label, which the next run takes', async () => {
   intercept('UpdateSecretVersionStage', async () => ({ __type: 'AccessDeniedException' }))
   for (const name of ['a', 'b', 'c']) {
     expect(await messageFrom(open().put(APP, 'pending', versionOf(name), null))).toContain(
@@ -431,7 +418,7 @@ test('runs that end before they move a label leave one temporary label, which th
   expect(await stages()).toEqual(['AWSCURRENT', 'LOCKSTEP_NEW'])
   server.intercept = null
   await rotate()
-  expect(await stages()).toEqual(['AWSCURRENT', 'AWSPREVIOUS', 'LOCKSTEP_CURRENT'])
+  expect(await stages()).toEqual(['AWSCURRENT', 'AWSPREVIOUS', 'LOCKSTEP_CURRENT', 'LOCKSTEP_NEW'])
 })
 
 test.each([
@@ -463,7 +450,7 @@ test.each([
 })
 
 test('a command of the AWS CLI is advised with the profile, so that it reaches the same account', () => {
-  const connection = { client: aws, region: 'eu-west-1', profile: 'prod', wait: async () => {} }
+  const connection = { client: aws, region: 'eu-west-1', profile: 'prod', clock: NO_WAITS }
   expect(
     onSecret(new AwsSecret('hsm', connection).ref, 'Create it', 'create-secret', '--name'),
   ).toMatchObject({
@@ -555,6 +542,7 @@ test('the kept passwords have a label of their own, and are in no version that a
     'AWSCURRENT',
     'AWSPREVIOUS',
     'LOCKSTEP_CURRENT',
+    'LOCKSTEP_NEW',
     'LOCKSTEP_STATE',
   ])
   expect(JSON.stringify(await currentJson())).not.toContain('TEST-SECRET-kept')

@@ -3,7 +3,7 @@ import type { UserKey } from '../../src/common/hsm-user.js'
 import type { Answer } from '../../src/hsm/hsm-client.js'
 import type { PendingRecord } from '../../src/rotation/record/pending-record.js'
 import { labelsOf } from '../../src/store/document.js'
-import type { Label, Labels } from '../../src/store/store.js'
+import type { Label, Labels, Store } from '../../src/store/store.js'
 import { FOREIGN } from '../helpers/mutations.js'
 import { MemoryStore } from '../helpers/stores.js'
 import { type Cluster, type Hsm, makeClusters } from './fleet.js'
@@ -92,6 +92,8 @@ export class World {
   /** How many milliseconds the next command to an HSM takes. */
   latency = (): number => 100
   observer: Observer | null = null
+  /** What the store's replicas answer. By default, it has none. */
+  readBack: NonNullable<Store['readBack']> = async () => []
 
   readonly log: (Call | { readonly at: number; readonly text: string })[] = []
   #triggers: Trigger[] = []

@@ -53,6 +53,13 @@ export const replaceReplica = (replica: ReplicaRef): readonly [Advice, Advice] =
   addReplica(replica, 'AWS deletes it within two minutes. Then add it again'),
 ]
 
+/** For a replica that AWS reports as failed. A new one fails too unless the cause is gone. */
+export const replicationFailed = (replica: ReplicaRef): Words => [
+  `replication of the secret ${replica.secret.name} to ${replica.region} has failed`,
+  onSecret(replica.secret, "Read AWS's StatusMessage, and fix the cause", 'describe-secret'),
+  ...replaceReplica(replica),
+]
+
 /** Advice to use the same store in another Region. */
 export const storeIn = (text: string, region: string, { arn, suffix }: StoreName): Advice => ({
   text,

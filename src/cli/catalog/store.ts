@@ -1,12 +1,22 @@
 import { dirname } from 'node:path'
 import type { UserKey } from '../../common/hsm-user.js'
-import type { StoreNotice, StoreProblem } from '../../common/problems/store.js'
+import type { ReplicaRef, StoreNotice, StoreProblem } from '../../common/problems/store.js'
 import { counted, cutShort, shellWord } from '../../common/text.js'
 import type { Advice } from '../error-report.js'
 import { formatIdentity } from './command-words.js'
 import { formatFault, formatWriteFault, isErrno } from './file-faults.js'
 import { locked, type Notices, type Rows, refused, usage, type Words, warning } from './row.js'
-import { callFailed, formatSecret, noAccess, onSecret, storeIn, unlabel } from './secret-advice.js'
+import {
+  addReplica,
+  callFailed,
+  formatSecret,
+  noAccess,
+  onSecret,
+  replaceReplica,
+  replicationFailed,
+  storeIn,
+  unlabel,
+} from './secret-advice.js'
 import { formatKeys, toRepair, wordsOfClaim, wordsOfNoLogin } from './secret-shapes.js'
 import { formatPasswordFault } from './secrets.js'
 
@@ -203,6 +213,24 @@ export const STORE_ROWS: Rows<StoreProblem> = {
       onSecret(secret, 'See its versions', 'describe-secret'),
     ],
   }),
+  REPLICA_BEHIND: refused("A replica of the store's secret doesn't get the new password", {
+    failed: ({ replica }) => replicationFailed(replica),
+    unreadable: ({ replica, cause }, situation, nested) => {
+      const [message, ...advice] = nested(cause)
+      const isDenied = cause.reason === 'aws' && cause.error.isClients
+      const skip = [...situation.typed('skip'), replica.region]
+      return [
+        `can't read the new password back in ${replica.region}\n${message}`,
+        ...(isDenied ? advice : []),
+        { text: 'To continue without that Region and its clusters', flags: { skip } },
+      ]
+    },
+    late: ({ replica }) => [
+      `the replica of the secret in ${replica.region} didn't get the new password`,
+      `Applications there would keep the old one. If replication of ${replica.secret.name} stays stuck, replace the replica.`,
+      ...replaceReplica(replica),
+    ],
+  }),
   STORE_CHANGED: refused("Another program changed the store's file during a write", ({ store }) => [
     `another program changed ${store} during a write`,
     'Write to this file from only one host at a time.',
@@ -331,16 +359,17 @@ export const STORE_NOTICES: Notices<StoreNotice> = {
     warning(`--store-recipient omits ${count} of the store's recipients, which lose access`),
   COPY_READABLE: ({ path }) =>
     warning(`other accounts can read ${path}, because its file system ignores modes`),
-  SECRET_NOT_REPLICATED: ({ secret, source, other, isListed }) => {
-    const add = `replicate-secret-to-regions --add-replica-regions Region=${other}`
-    const advice = isListed
-      ? onSecret(secret, 'See why replication fails', 'describe-secret')
-      : onSecret(secret, 'Add one', add)
+  SECRET_NOT_REPLICATED: ({ replicas }) => {
+    const regions = replicas.map(({ region }) => region).join(', ')
+    const { name, access } = (replicas[0] as ReplicaRef).secret
     return warning(
-      `the secret ${secret.name} has no replica outside ${source}\nWithout that Region, you can't resume.`,
-      other !== null && advice,
+      `the secret ${name} has no replica in ${regions}\nIf ${access.region} is lost, applications there can't read the password.`,
+      ...replicas.map((replica) => addReplica(replica, `Add one in ${replica.region}`)),
     )
   },
+  REPLICATION_FAILED: ({ replica }) => warning(...replicationFailed(replica)),
+  REPLICA_SLOW: ({ secret, region }) =>
+    `Waiting up to 10 s between changes of the secret ${secret.name}: its replica in ${region} is slow`,
   SECRET_OVERWRITTEN: wordsOfClaim,
   KEYS_KEEP_PASSWORD: ({ secret, keys }) =>
     warning(

@@ -91,6 +91,7 @@ export class Step {
     if (event.type === 'problem') this.#hasProblems = true
     if (event.type === 'targets') this.#count = null
     if (event.type === 'wait') this.wait = event
+    if (event.type === 'copy') this.wait = null
     if (event.type !== 'write' && event.type !== 'answer' && event.type !== 'login') return false
     if (event.type === 'login' && event.password === 'admin') {
       if (event.result === 'accepted') this.#adminLoggedIn = true

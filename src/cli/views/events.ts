@@ -7,6 +7,7 @@ export const WAITS = {
   'unanswered-command': 'an earlier command may still reach an HSM',
   'bake-time': 'bake time',
   drain: 'an application is still logged in',
+  replica: "a Region doesn't have the password yet",
 }
 
 /** The line for an HSM that is slow to answer. */
@@ -20,6 +21,8 @@ export const noticeOf = (at: string, event: RotationEvent): string | null => {
       const duration = formatDuration(Date.parse(event.until) - Date.parse(at))
       return `Waiting ${duration} (until ${formatTime(event.until)}): ${WAITS[event.reason]}`
     }
+    case 'copy':
+      return copyWarning(event)
     case 'hook':
       return event.error === null ? `--${event.hook} succeeded` : `--${event.hook} failed`
     case 'signing-requested':
@@ -36,6 +39,14 @@ export const noticeOf = (at: string, event: RotationEvent): string | null => {
     default:
       return null
   }
+}
+
+const copyWarning = (event: Extract<RotationEvent, { type: 'copy' }>): string | null => {
+  const { user, region, label, hasPassword, hasFailed } = event
+  if (hasFailed && (label === 'stored' || !hasPassword))
+    return `Warning: replication of the secret of ${user} to ${region} has failed`
+  if (hasPassword) return null
+  return `Warning: the secret of ${user} in ${region} didn't return the password`
 }
 
 const OPERATIONS = {

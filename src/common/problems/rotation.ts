@@ -179,6 +179,8 @@ const RUN_PROBLEMS = [
   }),
   /** The rotation has ended, and `skipped` HSMs may have another password. */
   of(['HSMS_SKIPPED'], {}),
+  /** The rotation has ended, and the secret in these Regions didn't serve the current password. */
+  of(['COPY_OUTDATED'], { regions: listOf(regionSchema) }),
   of(['JOURNAL_MODIFIED'], {}),
 ] as const
 

@@ -157,6 +157,14 @@ export type StoreProblem =
   | { code: 'STORE_MALFORMED_NAME'; reason: 'key'; id: string }
   | { code: 'STORE_MALFORMED_NAME'; reason: 'no-user'; id: string; userCount: number }
   | { code: 'STORE_NOT_READ_BACK'; reason: 'file' | 'command'; store: string }
+  /** `failed`: AWS has given up. `late`: it still lacks the pending password after the wait. */
+  | { code: 'REPLICA_BEHIND'; reason: 'failed' | 'late'; replica: ReplicaRef }
+  | {
+      code: 'REPLICA_BEHIND'
+      reason: 'unreadable'
+      replica: ReplicaRef
+      cause: AccessProblem<'STORE_UNREADABLE'>
+    }
   | { code: 'STORE_CHANGED'; store: string }
   | { code: 'STORE_BUSY'; store: string }
   | { code: 'STORE_TOO_SLOW'; store: string; limitMs: number }
@@ -165,14 +173,11 @@ export type StoreProblem =
 export type StoreNotice =
   | { code: 'RECIPIENTS_DROPPED'; count: number }
   | { code: 'COPY_READABLE'; path: string }
-  /** `other` is a Region of the clusters. `isListed`: the secret has a replica there that fails. */
-  | {
-      code: 'SECRET_NOT_REPLICATED'
-      secret: SecretRef
-      source: string
-      other: string | null
-      isListed: boolean
-    }
+  /** The Regions have clusters of the family. */
+  | { code: 'SECRET_NOT_REPLICATED'; replicas: readonly ReplicaRef[] }
+  | { code: 'REPLICATION_FAILED'; replica: ReplicaRef }
+  /** A move of a label waits for this replica. */
+  | { code: 'REPLICA_SLOW'; secret: SecretRef; region: string }
   | { code: 'SECRET_OVERWRITTEN'; secret: SecretRef; hasPassword: boolean; isRotating: boolean }
   /** The keys are those of other tools, and may be any text. */
   | { code: 'KEYS_KEEP_PASSWORD'; secret: SecretRef; keys: readonly string[] }

@@ -63,6 +63,8 @@ export interface Knowledge {
   /** What this run has done. `entered` is the last group that it has begun, or -1. */
   readonly did: {
     readonly waited: boolean
+    /** It has asked the store's replicas for the password that it sets. */
+    readonly readBack: boolean
     readonly entered: number
     readonly loggedInAdmins: boolean
     readonly ranBeforeHook: boolean
@@ -91,6 +93,7 @@ export type Step =
   | {
       readonly step:
         | 'wait'
+        | 'readBack'
         | 'logInAdmins'
         | 'runBeforeHook'
         | 'refresh'
@@ -265,6 +268,8 @@ const isLeftAlone = ({ record: { alternate, back } }: Knowledge, user: number): 
 /** The steps of a group, or what has to come before them. */
 const groupSteps = (known: Knowledge, { group, steps }: Work): readonly Step[] => {
   const { did } = known
+  // Otherwise an HSM could get a password that is lost with the primary's Region.
+  if (!did.readBack) return [{ step: 'readBack' }]
   if (!goesBack(known) && did.entered < group) return [{ step: 'enter', group }]
   const writes = steps.some(({ step }) => step === 'setPassword')
   if (!writes || did.ranBeforeHook) return steps

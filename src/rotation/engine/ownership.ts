@@ -119,10 +119,7 @@ export class Ownership {
     for (let attempts = 1; attempts <= MAX_ATTEMPTS; attempts++) {
       const startedAt = clock.now().getTime()
       await writeIntent()
-      await this.#inTurn(async () => {
-        const { written } = this.record
-        if (!written.includes(clusterId)) await this.#change({ written: [...written, clusterId] })
-      })
+      await this.#noteWritten(clusterId)
       await this.check()
       if (clock.now().getTime() - startedAt < SEND_WITHIN_MS) return
     }
@@ -155,6 +152,15 @@ export class Ownership {
     return this.#inTurn(() =>
       this.#change(typeof change === 'function' ? change(this.record) : change, pending),
     )
+  }
+
+  /** It waits for no other cluster's turn in vain, since each may wait for the store's replicas. */
+  async #noteWritten(clusterId: ClusterId): Promise<void> {
+    if (this.record.written.includes(clusterId)) return
+    await this.#inTurn(async () => {
+      const { written } = this.record
+      if (!written.includes(clusterId)) await this.#change({ written: [...written, clusterId] })
+    })
   }
 
   #inTurn(update: () => Promise<void>): Promise<void> {

@@ -145,6 +145,8 @@ export interface OwningRun extends Run {
   /** The clusters that earlier runs may have changed. */
   readonly changedEarlier: readonly ClusterId[]
   readonly did: { -readonly [Key in keyof Knowledge['did']]: Knowledge['did'][Key] }
+  /** The Regions whose replica of a secret this run has waited for in vain. */
+  lagging: readonly string[]
   /** When this group stops waiting for users to log out, in milliseconds since 1970. */
   drainUntil: number | null
 }

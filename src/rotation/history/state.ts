@@ -1,6 +1,6 @@
 import type { KnownCluster } from '../../clusters/cluster.js'
 import type { UserKey } from '../../common/hsm-user.js'
-import type { ClusterId, HsmId } from '../../common/ids.js'
+import type { ClusterId, HsmId, RegionName } from '../../common/ids.js'
 import { codeOf, type Problem } from '../../common/problems/problem.js'
 import type { Where } from '../../hsm/target.js'
 import type { Entry, RotationEvent, RotationStep } from '../journal/events.js'
@@ -47,6 +47,8 @@ export interface RotationState {
   promoted: boolean | null
   /** What the store had as behind at the end. */
   behind: readonly Behind[]
+  /** The Regions whose copy of a secret didn't serve the current password at the end. */
+  outdated: readonly RegionName[]
   finished: { readonly outcome: 'completed' | 'rolled-back'; readonly at: string } | null
   /** How the last run ended; null while it runs, or if it was killed. */
   stopped: { readonly problems: readonly Problem[]; readonly at: string } | null
@@ -81,6 +83,7 @@ export const stateOf = (record: PendingRecord): RotationState => ({
   begun: false,
   promoted: false,
   behind: [],
+  outdated: [],
   finished: null,
   stopped: null,
 })
@@ -153,6 +156,9 @@ export const applyEntry = (before: RotationState | null, { at, event }: Entry): 
     case 'store':
       applyStoreAction(state, event)
       break
+    case 'copy':
+      applyCopy(state, event)
+      break
     case 'behind':
       state.behind = event.behind
       break
@@ -175,6 +181,7 @@ const applyRun = (state: RotationState, event: EventOf<'run'>): void => {
   state.runs.push(event)
   state.answers.clear()
   state.behind = []
+  state.outdated = []
   state.finished = null
   state.stopped = null
 }
@@ -196,6 +203,11 @@ const applyStoreAction = (state: RotationState, { action, user }: EventOf<'store
   if (action === 'reverting') state.promoted = null
   if (action === 'reverted') state.promoted = false
   if (action === 'replaced') forget(state, 'new', UNKNOWN, `${state.record.alternate?.to ?? user} `)
+}
+
+const applyCopy = (state: RotationState, event: EventOf<'copy'>): void => {
+  if (event.label !== 'current' || event.hasPassword) return
+  state.outdated = [...new Set([...state.outdated, event.region])]
 }
 
 const updateHsmUser = (

@@ -153,7 +153,10 @@ const problemsOf = (state: RotationState, running: boolean): readonly Problem[] 
     record.skipped.length > 0
       ? ({ code: 'HSMS_SKIPPED' } as const)
       : behindProblem(state.behind, record)
-  return issue === null ? stopped.problems : [...stopped.problems, issue]
+  const problems = [...stopped.problems]
+  if (state.outdated.length > 0) problems.push({ code: 'COPY_OUTDATED', regions: state.outdated })
+  if (issue !== null) problems.push(issue)
+  return problems
 }
 
 const rollbackOf = (state: RotationState, outcome: Outcome): RollbackVerdict => {

@@ -3,7 +3,13 @@ import { ownerSchema } from '../../common/owner.js'
 import type { Problem } from '../../common/problems/problem.js'
 import { HOOKS, problemSchema, whereSchema } from '../../common/problems/rotation.js'
 import { type Describe, withoutCommands } from '../../common/recorded-problems.js'
-import { clusterIdSchema, listOf, timeSchema, userKeySchema } from '../../common/schemas.js'
+import {
+  clusterIdSchema,
+  listOf,
+  regionSchema,
+  timeSchema,
+  userKeySchema,
+} from '../../common/schemas.js'
 import { STAGES } from '../../common/stages.js'
 import { writeCommandSchema } from '../../hsm/write-command.js'
 import { knownClusterSchema, OUTCOMES, recordSchema } from '../record/pending-record.js'
@@ -124,10 +130,21 @@ const eventSchema = z.discriminatedUnion('type', [
     user,
     action: z.enum(['stored', 'replaced', 'promoted', 'reverting', 'reverted']),
   }),
+  /**
+   * A Region's copy of the secret of `user` was asked for a password. `stored`: before the first
+   * change. `current`: for AWSCURRENT at the end.
+   */
+  event('copy', {
+    user,
+    region: regionSchema,
+    label: z.enum(['stored', 'current']),
+    hasPassword: z.boolean(),
+    hasFailed: z.boolean(),
+  }),
   event('hook', { hook: z.enum(HOOKS), error: text.nullable() }),
   /** The run waits. */
   event('wait', {
-    reason: z.enum(['unanswered-command', 'bake-time', 'drain']),
+    reason: z.enum(['unanswered-command', 'bake-time', 'drain', 'replica']),
     until: timeSchema,
   }),
   /** This and the next two are the `ApprovalEvent`s. */

@@ -9,6 +9,7 @@ import { switchesUser, userOf } from '../record/alternate.js'
 import { changeState, readBehind, subjectsOf } from '../record/behind.js'
 import type { Ending, PendingRecord, RunCheckpoint } from '../record/pending-record.js'
 import { endingId, type RecordPointer, readRecordFor } from '../record/record-store.js'
+import { readBackCurrent } from './read-back.js'
 import { announceAndWait } from './waits.js'
 
 const userAt = ({ ownership }: OwningRun, index: number) => ownership.record.users[index] as UserKey
@@ -124,11 +125,12 @@ export const runAfterHook = async (run: OwningRun): Promise<void> => {
   run.did.ranAfterHook = true
   // First, because the hook may restart applications.
   await allSettled(run.labels.map((_, index) => undoOtherTools(run, userAt(run, index))))
+  const isServed = await readBackCurrent(run)
   if (hook === undefined) return
 
   await ownership.check()
   const outcome = endingOf(ownership.record, isPromoted(run))
-  const hasIssues = outcome === 'completed' && ownership.record.skipped.length > 0
+  const hasIssues = outcome === 'completed' && (ownership.record.skipped.length > 0 || !isServed)
   const error = await hook(ownership.record, hasIssues ? 'completed-with-issues' : outcome)
   await recorder.emit({ type: 'hook', hook: 'after-change', error })
   if (error === null) return

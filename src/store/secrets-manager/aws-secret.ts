@@ -8,11 +8,11 @@ import {
   UpdateSecretVersionStageCommand,
 } from '@aws-sdk/client-secrets-manager'
 import { type AwsAccess, callerIn, idIn } from '../../aws/access.js'
-import type { AwsContext } from '../../aws/context.js'
 import { ApiFailure, failureOf, NoAccess } from '../../aws/failure.js'
 import { readAll } from '../../aws/pages.js'
-import { connectTo } from '../../aws/secrets-manager.js'
+import type { Clock } from '../../common/clock.js'
 import { LockstepError } from '../../common/errors.js'
+import type { Notify } from '../../common/problems/problem.js'
 import type { SecretRef } from '../../common/problems/store.js'
 import { Secret } from '../../common/secret.js'
 import { parseValue, type SecretValue } from './secret-value.js'
@@ -34,11 +34,12 @@ const AWS_LABELS = {
   state: 'LOCKSTEP_STATE',
 } as const
 
-type Label = keyof typeof AWS_LABELS
+export type Label = keyof typeof AWS_LABELS
 
 /**
  * A new version needs a label, and `PutSecretValue` takes it from whichever version has it. So one
- * label serves all runs, and those that are killed can't use up the 20 labels of a secret.
+ * label serves all runs, and those that are killed can't use up the 20 labels of a secret. It's never
+ * removed, since that would be one more move.
  */
 const TEMPORARY_LABEL = 'LOCKSTEP_NEW'
 
@@ -55,10 +56,18 @@ const KEPT_MS = 24 * 3_600_000
 /** The pauses before further attempts if AWS doesn't show a write yet. */
 const RETRY_MS = [50, 200, 800, 2000]
 
+/** The longest wait for replicas between two moves of a label, and the pauses in it. */
+const SYNC_MS = 10_000
+const SYNC_POLL_MS = 200
+const SYNC_NOTICE_MS = 2_000
+
 export interface Connection extends AwsAccess {
   readonly client: SecretsManagerClient
   readonly region: string
-  readonly wait: (ms: number) => Promise<unknown>
+  readonly clock: Clock
+  /** Ends the reads that are under way. */
+  readonly signal?: AbortSignal
+  readonly notify?: Notify | undefined
 }
 
 /** The ID of the version that has each label. */
@@ -84,6 +93,10 @@ export class AwsSecret {
    * outdated.
    */
   readonly #movedFrom = new Map<Label, string | null>()
+
+  /** When this process last moved a label, in milliseconds since 1970. */
+  #movedAt: number | null = null
+  #saidItWaits = false
 
   constructor(
     readonly id: string,
@@ -114,16 +127,26 @@ export class AwsSecret {
     )
   }
 
+  /** The identity that reaches it, and its Region. */
+  get access(): AwsAccess {
+    const { profile, roleArn, externalId, endpointUrl, region } = this.aws
+    return {
+      profile,
+      endpointUrl,
+      region,
+      ...(roleArn && { roleArn }),
+      ...(externalId && { externalId }),
+    }
+  }
+
   /** The secret as a fact of a problem. */
   get ref(): SecretRef {
     return { id: this.id, name: this.name, access: { ...callerIn(this.aws), region: this.region } }
   }
 
-  /** The same secret in another Region, by the same identity. */
-  async copyIn(region: string, aws: AwsContext): Promise<AwsSecret> {
-    const { client, wait, ...access } = this.aws
-    const connection = await connectTo(aws, { ...access, region })
-    return new AwsSecret(idIn(region, this.id), { ...connection, wait })
+  /** The same secret in the Region of another client. */
+  copyIn({ client, region }: Pick<Connection, 'client' | 'region'>, signal: AbortSignal) {
+    return new AwsSecret(idIn(region, this.id), { ...this.aws, client, region, signal })
   }
 
   async holders(): Promise<Holders> {
@@ -185,10 +208,10 @@ export class AwsSecret {
   }
 
   /**
-   * Adds a version, reads it back, and runs `then` while it has the temporary label. The first
+   * Adds a version, and reads it back. It has LOCKSTEP_NEW until the next one is added. The first
    * version of a secret becomes AWSCURRENT in any case.
    */
-  async add<T>(versionId: string, text: string, then: () => Promise<T>): Promise<T> {
+  async add(versionId: string, text: string): Promise<void> {
     const SecretId = this.id
     const put = {
       SecretId,
@@ -199,11 +222,6 @@ export class AwsSecret {
     const failure = await this.#write(new PutSecretValueCommand(put))
     if (failure !== null) throw failure
     if (!(await this.value(versionId))?.text.equals(new Secret(text))) throw this.#notReadBack()
-    const result = await then()
-    const remove = { SecretId, VersionStage: TEMPORARY_LABEL, RemoveFromVersionId: versionId }
-    // If this fails, the next version takes the label.
-    await this.#write(new UpdateSecretVersionStageCommand(remove)).catch(() => undefined)
-    return result
   }
 
   /**
@@ -216,7 +234,9 @@ export class AwsSecret {
       RemoveFromVersionId: from ?? undefined,
       MoveToVersionId: to ?? undefined,
     })
+    await this.#awaitSync()
     const failure = (await this.#write(command)) ?? this.#notReadBack()
+    this.#movedAt = this.aws.clock.now().getTime()
     // Only the labels show the outcome: if an answer is lost, the SDK repeats the call and AWS
     // refuses the repetition.
     this.#movedFrom.set(label, from)
@@ -265,10 +285,38 @@ export class AwsSecret {
     await this.roomAt(0)
   }
 
+  /**
+   * Two moves in quick succession have stopped replication for good. Each move is read back, and
+   * that answer has the status, so replicas that keep up cost no request.
+   * Source: square/password-rotation-lambda, pull request 12 (2023).
+   */
+  async #awaitSync(): Promise<void> {
+    const { clock, notify } = this.aws
+    const startedAt = clock.now().getTime()
+    // Another process may have moved a label just now.
+    const until = (this.#movedAt ?? startedAt) + SYNC_MS
+    for (;;) {
+      const now = clock.now().getTime()
+      const slow = this.details.ReplicationStatus?.find(({ Status }) => Status === 'InProgress')
+      if (slow === undefined || now >= until) return
+      if (now - startedAt >= SYNC_NOTICE_MS && !this.#saidItWaits) {
+        this.#saidItWaits = true
+        notify?.({ code: 'REPLICA_SLOW', secret: this.ref, region: slow.Region ?? '' })
+      }
+      await clock.wait(Math.min(SYNC_POLL_MS, until - now))
+      await this.holders()
+    }
+  }
+
+  get #options() {
+    const { signal } = this.aws
+    return signal ? { abortSignal: signal } : {}
+  }
+
   async #get(which: { VersionId?: string; VersionStage?: string }): Promise<SecretValue | null> {
     const command = new GetSecretValueCommand({ SecretId: this.id, ...which })
     try {
-      const answer = await this.aws.client.send(command)
+      const answer = await this.aws.client.send(command, this.#options)
       const versionId = which.VersionId ?? answer.VersionId ?? ''
       const value = parseValue(versionId, answer)
       this.#values.set(versionId, value)
@@ -281,7 +329,7 @@ export class AwsSecret {
 
   async #describe(): Promise<Holders> {
     const command = new DescribeSecretCommand({ SecretId: this.id })
-    this.details = await this.aws.client.send(command).catch((error) => {
+    this.details = await this.aws.client.send(command, this.#options).catch((error) => {
       throw this.#failure(error, 'read')
     })
     if (this.details.DeletedDate !== undefined) {
@@ -326,7 +374,7 @@ export class AwsSecret {
     for (const ms of RETRY_MS) {
       const result = await attempt()
       if (accept(result)) return result
-      await this.aws.wait(ms)
+      await this.aws.clock.wait(ms)
     }
     return attempt()
   }

@@ -1,10 +1,14 @@
 import type { AwsContext } from '../../aws/context.js'
+import { failureOf } from '../../aws/failure.js'
+import { connectTo } from '../../aws/secrets-manager.js'
+import { TimedOut, within } from '../../aws/timeout.js'
 import { hasCode, LockstepError } from '../../common/errors.js'
-import type { ReplicaRef } from '../../common/problems/store.js'
-import type { Copy } from '../store.js'
-import type { AwsSecret } from './aws-secret.js'
-
-// The copies of a secret in other Regions.
+import { sameName, type UserKey, userName } from '../../common/hsm-user.js'
+import type { Problem } from '../../common/problems/problem.js'
+import type { ReplicaRef, StoreNotice } from '../../common/problems/store.js'
+import type { Copy, ReadBack, Wanted } from '../store.js'
+import type { AwsSecret, Label } from './aws-secret.js'
+import type { SecretValue } from './secret-value.js'
 
 const REPLICATION = { InSync: 'in-sync', InProgress: 'in-progress', Failed: 'failed' } as const
 
@@ -12,37 +16,121 @@ const REPLICATION = { InSync: 'in-sync', InProgress: 'in-progress', Failed: 'fai
 const KMS_KEY = /^[\w:/-]{1,2048}$/
 const AWS_KEY = /alias\/aws\/secretsmanager$/
 
+/** The SDK would try for half a minute. */
+const SILENT_MS = 8_000
+
+/** Where a password may be, the likeliest first. A replica may lack a version without a label. */
+const LABELS: Readonly<Record<Wanted['label'], readonly Label[]>> = {
+  pending: ['pending'],
+  current: ['current'],
+  any: ['current', 'pending', 'previous', 'ours'],
+}
+
+/** Reads the copies that a store's secrets have in each Region. */
+export class Copies {
+  readonly #connections = new Map<string, ReturnType<typeof connectTo>>()
+
+  constructor(private readonly aws: AwsContext) {}
+
+  /** Implements `Store.readCopy`. The primary was described by an earlier read, if it answers. */
+  async read(primary: AwsSecret, region: string): Promise<Copy> {
+    const ref = replicaRef(primary, region)
+    const status = listedIn(primary, region)?.Status
+    const replication = (status && REPLICATION[status]) ?? null
+    try {
+      return await this.#in(region, primary, async (copy) => {
+        const [current] = await Promise.all([copy.served('current'), copy.holders()])
+        const password = current?.version?.password ?? null
+        const user = password && (current?.user ?? null)
+        return { kind: kindOf(copy, primary), user, password, replication, ref }
+      })
+    } catch (error) {
+      if (!hasCode(error, 'STORE_MISSING')) return { kind: 'unreadable', problem: problemOf(error) }
+      return { kind: 'none', replication: replication === 'failed' ? replication : null, ref }
+    }
+  }
+
+  /** Implements `Store.readBack`. */
+  async readBack(
+    primary: AwsSecret,
+    user: UserKey,
+    { version, label }: Wanted,
+    regions: readonly string[],
+  ): Promise<readonly ReadBack[]> {
+    const isWanted = (value: SecretValue | null) =>
+      sameName(userName(value?.user ?? ''), userName(version.user ?? user)) &&
+      Boolean(version.password && value?.version?.password?.equals(version.password))
+    const hasPassword = async (copy: AwsSecret) => {
+      for (const name of LABELS[label]) if (isWanted(await copy.served(name))) return true
+      return false
+    }
+    const ask = async (region: string) => {
+      const answer = this.#in(region, primary, hasPassword)
+      const problem = await answer.then(() => null, problemOf)
+      return { region, problem, hasPassword: problem === null && (await answer) }
+    }
+
+    const asked = regions.filter((region) => listedIn(primary, region) !== undefined)
+    if (label === 'current') asked.push(primary.region)
+    const answers = await Promise.all(asked.map(ask))
+    // A replica may have failed since, or a person may have removed it.
+    if (answers.some((answer) => !answer.hasPassword)) await primary.holders()
+    return answers
+      .filter(({ region }) => region === primary.region || listedIn(primary, region) !== undefined)
+      .map(({ region, ...answer }) => {
+        const hasFailed = listedIn(primary, region)?.Status === 'Failed'
+        const mayChange = !hasFailed && !isDenied(answer.problem)
+        return { ...answer, ref: replicaRef(primary, region), hasFailed, mayChange }
+      })
+  }
+
+  /** @throws {LockstepError} `STORE_UNREADABLE` if the Region is silent */
+  async #in<T>(region: string, primary: AwsSecret, read: (copy: AwsSecret) => Promise<T>) {
+    const connecting =
+      this.#connections.get(region) ?? connectTo(this.aws, { ...primary.access, region })
+    this.#connections.set(region, connecting)
+    const connection = await connecting
+    const done = new AbortController()
+    const copy = primary.copyIn(connection, done.signal)
+    try {
+      return await within(SILENT_MS, () => read(copy))
+    } catch (error) {
+      if (!(error instanceof TimedOut)) throw error
+      const facts = { reason: 'no-access', secret: copy.ref, failure: failureOf(error) } as const
+      throw new LockstepError({ code: 'STORE_UNREADABLE', ...facts })
+    } finally {
+      done.abort()
+    }
+  }
+}
+
+/** @param regions of the family's clusters */
+export const replicaWarnings = (
+  primary: AwsSecret,
+  regions: readonly string[],
+): readonly StoreNotice[] => {
+  // A replica lists no others.
+  if (primary.primaryRegion !== null) return []
+  const warnings = (primary.details.ReplicationStatus ?? [])
+    .filter(({ Status }) => Status === 'Failed')
+    .map(({ Region = '' }): StoreNotice => {
+      return { code: 'REPLICATION_FAILED', replica: replicaRef(primary, Region) }
+    })
+  const replicas = [...new Set(regions)]
+    .filter((region) => region !== primary.region && listedIn(primary, region) === undefined)
+    .map((region) => replicaRef(primary, region))
+  if (replicas.length > 0) warnings.push({ code: 'SECRET_NOT_REPLICATED', replicas })
+  return warnings
+}
+
 /** What the primary said about its replica in a Region, when it was last described. */
 const listedIn = (primary: AwsSecret, region: string) =>
   primary.details.ReplicationStatus?.find(({ Region }) => Region === region)
 
-/** A replica as a fact of a problem. */
-export const replicaRef = (primary: AwsSecret, region: string): ReplicaRef => {
+const replicaRef = (primary: AwsSecret, region: string): ReplicaRef => {
   const key = listedIn(primary, region)?.KmsKeyId ?? ''
   const isOwnKey = KMS_KEY.test(key) && !AWS_KEY.test(key)
   return { secret: primary.ref, region, kmsKeyId: isOwnKey ? key : null }
-}
-
-/** Implements `Store.readCopy`. The primary was described by an earlier read, if it answers. */
-export const readCopy = async (
-  aws: AwsContext,
-  primary: AwsSecret,
-  region: string,
-): Promise<Copy> => {
-  const ref = replicaRef(primary, region)
-  const status = listedIn(primary, region)?.Status
-  const replication = (status && REPLICATION[status]) ?? null
-  try {
-    const copy = region === primary.region ? primary : await primary.copyIn(region, aws)
-    const [current] = await Promise.all([copy.served('current'), copy.holders()])
-    const password = current?.version?.password ?? null
-    const user = password && (current?.user ?? null)
-    return { kind: kindOf(copy, primary), user, password, replication, ref }
-  } catch (error) {
-    if (!(error instanceof LockstepError)) throw error
-    if (!hasCode(error, 'STORE_MISSING')) return { kind: 'unreadable', problem: error.problem }
-    return { kind: 'none', replication: replication === 'failed' ? replication : null, ref }
-  }
 }
 
 const kindOf = (copy: AwsSecret, primary: AwsSecret): 'primary' | 'replica' | 'separate' => {
@@ -51,3 +139,14 @@ const kindOf = (copy: AwsSecret, primary: AwsSecret): 'primary' | 'replica' | 's
   if (copy.region === home) return 'primary'
   return copy.primaryRegion === home ? 'replica' : 'separate'
 }
+
+/** @throws the error itself if it's a bug */
+const problemOf = (error: unknown): Problem => {
+  if (error instanceof LockstepError) return error.problem
+  throw error
+}
+
+const isDenied = (problem: Problem | null): boolean =>
+  problem?.code === 'STORE_UNREADABLE' &&
+  problem.reason === 'aws' &&
+  problem.error.name === 'AccessDeniedException'

@@ -1,6 +1,7 @@
 import { arnIn } from '../../aws/access.js'
 import type { AwsContext } from '../../aws/context.js'
 import { connectToSecret } from '../../aws/secrets-manager.js'
+import { systemClock } from '../../common/clock.js'
 import { LockstepError } from '../../common/errors.js'
 import { userName } from '../../common/hsm-user.js'
 import type { StoreName, StoreNotice } from '../../common/problems/store.js'
@@ -45,7 +46,7 @@ export const refuseOutdated = async (
       aws,
       `${arnIn(region, secret.details.ARN ?? '')}${storeName.suffix}`,
     )
-    const former = new AwsSecret(id, { ...connection, wait: async () => {} })
+    const former = new AwsSecret(id, { ...connection, clock: systemClock })
     const exists = (await former.holders().catch(() => null)) !== null
     if (!exists || former.primaryRegion !== null) {
       secret.notPromoted.add(region)
@@ -123,18 +124,6 @@ export const refuseLargeState = (
     secret: secret.ref,
     versionId: holders.state,
   })
-}
-
-/** @param regions of the clusters, the source's first */
-export const replicaWarning = (
-  secret: AwsSecret,
-  [source = '', ...others]: readonly string[],
-): StoreNotice | null => {
-  const regions = [secret.primaryRegion ?? secret.region, ...secret.replicas]
-  if (regions.some((region) => region !== source)) return null
-  const other = others.find((region) => region !== source) ?? null
-  const isListed = secret.details.ReplicationStatus?.some(({ Region }) => Region === other) ?? false
-  return { code: 'SECRET_NOT_REPLICATED', secret: secret.ref, source, other, isListed }
 }
 
 /**

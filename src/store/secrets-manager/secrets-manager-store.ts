@@ -1,14 +1,13 @@
 import { randomUUID } from 'node:crypto'
-import { setTimeout as sleep } from 'node:timers/promises'
 import pLimit from 'p-limit'
 import type { AwsContext } from '../../aws/context.js'
+import { type Clock, systemClock } from '../../common/clock.js'
 import { LockstepError } from '../../common/errors.js'
 import { readUserRef, type UserKey, userName } from '../../common/hsm-user.js'
-import type { Notify } from '../../common/problems/problem.js'
 import type { StoreName, StoreNotice } from '../../common/problems/store.js'
-import type { Copy, Labels, SecretState, Store, Version } from '../store.js'
+import type { Copy, Labels, SecretState, Store, Version, Wanted } from '../store.js'
 import { AwsSecret, type Connection } from './aws-secret.js'
-import { readCopy } from './replicas.js'
+import { Copies, replicaWarnings } from './replicas.js'
 import {
   alignedCurrent,
   keyWarnings,
@@ -18,7 +17,6 @@ import {
   refuseOtherTools,
   refuseOutdated,
   refuseReplicas,
-  replicaWarning,
 } from './secret-checks.js'
 import { type Login, replaceLogin } from './secret-text.js'
 import {
@@ -31,7 +29,7 @@ import {
 } from './secret-value.js'
 import { isOtherUser, type Snapshot, snapshotOf, usersOf, valuesOf } from './snapshot.js'
 
-export interface SecretsOptions extends Omit<Connection, 'wait'> {
+export interface SecretsOptions extends Omit<Connection, 'clock'> {
   /** Reaches the secret's replicas. */
   readonly aws: AwsContext
   readonly family: string | null
@@ -40,8 +38,7 @@ export interface SecretsOptions extends Omit<Connection, 'wait'> {
   readonly alternate?: boolean | undefined
   /** What follows the ID in the store's setting. */
   readonly suffix?: string
-  readonly notify?: Notify
-  readonly wait?: Connection['wait']
+  readonly clock?: Clock
 }
 
 const USERS_AT_ONCE = 12
@@ -58,7 +55,7 @@ const FILLER_ID = '00000000-0000-4000-8000-000000000000'
  * @throws {LockstepError} `STORE_MALFORMED_NAME`
  */
 export const secretsManagerStore = (id: string, options: SecretsOptions): Store => {
-  const { family, users, wait = sleep } = options
+  const { family, users, clock = systemClock } = options
   if (family === null && id.includes('{family}')) {
     throw new LockstepError({ code: 'STORE_MALFORMED_NAME', reason: 'no-family' })
   }
@@ -73,7 +70,7 @@ export const secretsManagerStore = (id: string, options: SecretsOptions): Store 
   }
   const ofFamily = id.replaceAll('{family}', family ?? '')
   const name = sharing[0] === undefined ? ofFamily : idFor(ofFamily, sharing[0])
-  return new SecretsManagerStore(name, sharing, { ...options, wait })
+  return new SecretsManagerStore(name, sharing, { ...options, clock })
 }
 
 class SecretsManagerStore implements Store {
@@ -83,13 +80,16 @@ class SecretsManagerStore implements Store {
   readonly #readLimit = pLimit(USERS_AT_ONCE)
   /** The IDs of the claims that the caller was warned of. */
   readonly #warnedOf = new Set<string>()
+  readonly #copies: Copies
   #guard = async () => {}
 
   constructor(
     private readonly id: string,
     private readonly sharing: readonly UserKey[],
     private readonly connection: Connection & SecretsOptions,
-  ) {}
+  ) {
+    this.#copies = new Copies(connection.aws)
+  }
 
   /** Names Region and account once AWS has answered. */
   get description(): string {
@@ -123,10 +123,8 @@ class SecretsManagerStore implements Store {
     regions: readonly string[],
   ): Promise<readonly StoreNotice[]> {
     const snapshots = await this.#readAll(users)
-    const aboutReplicas = snapshots.map(({ secret }) => replicaWarning(secret, regions))
-    return [...snapshots.flatMap(keyWarnings), ...aboutReplicas].filter(
-      (warning) => warning !== null,
-    )
+    const aboutReplicas = snapshots.flatMap(({ secret }) => replicaWarnings(secret, regions))
+    return [...snapshots.flatMap(keyWarnings), ...aboutReplicas]
   }
 
   guardWrites(guard: () => Promise<void>): void {
@@ -147,7 +145,11 @@ class SecretsManagerStore implements Store {
   }
 
   readCopy(user: UserKey, region: string): Promise<Copy> {
-    return this.#readLimit(() => readCopy(this.connection.aws, this.#secret(user), region))
+    return this.#readLimit(() => this.#copies.read(this.#secret(user), region))
+  }
+
+  readBack(user: UserKey, wanted: Wanted, regions: readonly string[]) {
+    return this.#readLimit(() => this.#copies.readBack(this.#secret(user), user, wanted, regions))
   }
 
   async find(user: UserKey, versionId: string): Promise<Version | null> {
@@ -208,7 +210,8 @@ class SecretsManagerStore implements Store {
       if (hasPresentKeys(snapshot, value)) return moveBackTo(versionId)
       // Another tool has edited its own keys since then.
       const copy = { ...previous, versionId: randomUUID() }
-      return add(snapshot, copy, () => moveBackTo(copy.versionId))
+      await add(snapshot, copy)
+      return moveBackTo(copy.versionId)
     })
   }
 
@@ -269,7 +272,8 @@ class SecretsManagerStore implements Store {
       const text = formatState(state)
       refuseLargeState(snapshot, text)
       await fillIfEmpty(snapshot)
-      return secret.add(versionId, text, () => secret.move('state', replaces, versionId))
+      await secret.add(versionId, text)
+      return secret.move('state', replaces, versionId)
     })
   }
 
@@ -332,11 +336,7 @@ const idFor = (id: string, user: string): string =>
  */
 const fillIfEmpty = async ({ secret, user, holders }: Snapshot): Promise<void> => {
   if (holders.current !== null) return
-  await secret.add(
-    FILLER_ID,
-    JSON.stringify({ username: userName(user).toLowerCase() }),
-    async () => {},
-  )
+  await secret.add(FILLER_ID, JSON.stringify({ username: userName(user).toLowerCase() }))
 }
 
 const textOf = ({ secret, user, labels, template }: Snapshot, version: Version): string =>
@@ -359,10 +359,11 @@ const hasPresentKeys = ({ template }: Snapshot, value: SecretValue | null): bool
  * Adds a version with the current login, as a tool does that edits its own keys. So the version
  * that counts as current stays the same.
  */
-const addEdit = (snapshot: Snapshot, text: string): Promise<boolean> => {
+const addEdit = async (snapshot: Snapshot, text: string): Promise<boolean> => {
   const versionId = randomUUID()
   refuseLargeValue(snapshot, text)
-  return snapshot.secret.add(versionId, text, () => makeCurrent(snapshot, versionId))
+  await snapshot.secret.add(versionId, text)
+  return makeCurrent(snapshot, versionId)
 }
 
 /** Before the first pending version of a rotation, when no HSM has changed yet. */
@@ -375,23 +376,23 @@ const requireFitToBegin = async (snapshot: Snapshot, version: Version): Promise<
     refuseLargeState(snapshot, formatState(stateIn(state.versionId, state)), SPARE_BYTES)
 }
 
-const add = (snapshot: Snapshot, version: Version, then: () => Promise<boolean>) => {
+const add = (snapshot: Snapshot, version: Version): Promise<void> => {
   const text = textOf(snapshot, version)
   refuseLargeValue(snapshot, text)
-  return snapshot.secret.add(version.versionId, text, then)
+  return snapshot.secret.add(version.versionId, text)
 }
 
-const addPending = (snapshot: Snapshot, version: Version): Promise<boolean> =>
-  add(snapshot, version, () =>
-    snapshot.secret.move('pending', snapshot.holders.pending, version.versionId),
-  )
+const addPending = async (snapshot: Snapshot, version: Version): Promise<boolean> => {
+  await add(snapshot, version)
+  return snapshot.secret.move('pending', snapshot.holders.pending, version.versionId)
+}
 
-const addCurrent = (snapshot: Snapshot, version: Version): Promise<boolean> =>
-  add(snapshot, version, async () => {
-    if (!(await makeCurrent(snapshot, version.versionId))) return false
-    await markAsOurs(snapshot, version.versionId)
-    return true
-  })
+const addCurrent = async (snapshot: Snapshot, version: Version): Promise<boolean> => {
+  await add(snapshot, version)
+  if (!(await makeCurrent(snapshot, version.versionId))) return false
+  await markAsOurs(snapshot, version.versionId)
+  return true
+}
 
 /** Notes which version is current, so that it keeps a label whatever other tools write. */
 const markCurrent = async (snapshot: Snapshot): Promise<void> => {

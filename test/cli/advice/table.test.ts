@@ -48,6 +48,7 @@ const FACTS = {
   rotationId: 'r-2',
   inUse: 'CU:other',
   count: 1,
+  regions: ['eu-west-1'],
   label: 'current',
   field: 'owner',
   extra: ['x'],
@@ -68,7 +69,8 @@ const problemsOf = (code: string) => {
 /** Codes that occur only before a rotation has begun, and only after. */
 const BEFORE_ONLY =
   /^(CLAIM|CLONE_NOT|OLD_PASSWORD|CONFIRMATION|STORE_OF|STORE_FULL|USER_NOT_FOUND)/
-const AFTER_ONLY = /^(NEW_PASSWORD_MISSING|ROLLBACK_TOO_LATE|HSMS_SKIPPED|RECORD_MISSING)/
+const AFTER_ONLY =
+  /^(NEW_PASSWORD_MISSING|ROLLBACK_TOO_LATE|HSMS_SKIPPED|COPY_OUTDATED|RECORD_MISSING)/
 
 const summariesOf = (problem: Problem, command: string) => {
   const refused = AFTER_ONLY.test(problem.code) ? [] : [[run()]]

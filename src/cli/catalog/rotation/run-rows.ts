@@ -215,6 +215,19 @@ export const RUN_ROWS: RotationRows<Exclude<RunProblem, { code: 'EXTERNAL' }>> =
         step('When the skipped HSMs are back, repair them', situation.repair()),
     ],
   },
+  COPY_OUTDATED: {
+    meaning: "The rotation has ended, and a Region's copy of the secret lacks the current password",
+    message: ({ regions }) => [
+      `the secret in ${cutShort(regions, ', ', 1)} didn't serve the current password`,
+      'Applications that read it there would lock the user. Keep them stopped until it does.',
+    ],
+    next: (_, situation) => [
+      step(
+        'See whether it has caught up, and how to replace a stuck replica',
+        situation.onClusters('check', { 'no-login': true, 'current-password': false }),
+      ),
+    ],
+  },
   JOURNAL_MODIFIED: {
     meaning: "The journal doesn't match the checkpoint in the store",
     message: () => [

@@ -1,0 +1,127 @@
+import { stopAt } from '../../common/errors.js'
+import type { UserKey } from '../../common/hsm-user.js'
+import type { RegionName } from '../../common/ids.js'
+import type { Problem } from '../../common/problems/problem.js'
+import type { Labels, ReadBack, Version, Wanted } from '../../store/store.js'
+import { type OwningRun, stopIfInterrupted } from '../engine/run.js'
+import type { PendingRecord } from '../record/pending-record.js'
+import { isClusterSkipped } from '../record/skips.js'
+import { announceWait } from './waits.js'
+
+// A password is stored only once each Region returns it. AWS promises no time for that.
+
+const LIMIT_MS = 60_000
+/** A shorter wait isn't worth a line on the screen. */
+const QUIET_MS = 1_000
+const FIRST_PAUSE_MS = 50
+const MAX_PAUSE_MS = 1_000
+
+/** One secret, and what its copies should return. */
+interface Question extends Wanted {
+  readonly user: UserKey
+}
+
+interface Answer extends ReadBack {
+  readonly user: UserKey
+}
+
+/**
+ * Waits until each replica has the password that the run is about to set. Only a new password is
+ * worth a stop: a rollback and a repair set one that applications need already.
+ * @throws {LockstepError} `REPLICA_BEHIND`, `INTERRUPTED`
+ */
+export const readBackBeforeChange = async (run: OwningRun): Promise<void> => {
+  const { direction, repair, rotationId } = run.ownership.record
+  const isNew = direction === 'forward' && !repair
+  const questions = questionsOf(run, isNew ? 'pending' : 'any', (labels) => {
+    if (isNew) return labels.pending
+    const isPromoted = labels.current?.rotationId === rotationId
+    return direction === 'back' && isPromoted ? labels.previous : labels.current
+  })
+  const answers = await awaitCopies(run, questions, [])
+  stopIfInterrupted(run)
+  const lacking = answers.filter(({ hasPassword }) => !hasPassword)
+  if (isNew) stopAt(lacking.map(problemOf))
+  await report(run, 'stored', answers)
+  run.lagging = lacking.map(({ ref }) => ref.region)
+  run.did.readBack = true
+}
+
+/**
+ * Waits until each Region serves the current password. The rotation ends in any case.
+ * @returns whether all do
+ */
+export const readBackCurrent = async (run: OwningRun): Promise<boolean> => {
+  const questions = questionsOf(run, 'current', ({ current }) => current)
+  const answers = await awaitCopies(run, questions, run.lagging)
+  await report(run, 'current', answers)
+  return answers.every(({ hasPassword }) => hasPassword)
+}
+
+const questionsOf = (
+  { labels, ownership }: OwningRun,
+  label: Wanted['label'],
+  choose: (labels: Labels) => Version | null,
+): readonly Question[] =>
+  labels.flatMap((ofSecret, index) => {
+    const version = choose(ofSecret)
+    const user = ownership.record.users[index] as UserKey
+    return version?.password ? [{ user, version, label }] : []
+  })
+
+const regionsOf = ({ clusters, skipped }: PendingRecord): readonly string[] => {
+  const included = clusters.filter(({ clusterId }) => !isClusterSkipped(skipped, clusterId))
+  return [...new Set(included.map(({ region }) => region))]
+}
+
+/** @param lagging the Regions that have had their time already, and are asked only once */
+const awaitCopies = async (
+  run: OwningRun,
+  questions: readonly Question[],
+  lagging: readonly string[],
+): Promise<readonly Answer[]> => {
+  const { clock, signal, store } = run.ports
+  const regions = regionsOf(run.ownership.record)
+  const ask = async ({ user, ...wanted }: Question): Promise<readonly Answer[]> => {
+    const answers = (await store.readBack?.(user, wanted, regions)) ?? []
+    return answers.map((answer) => ({ ...answer, user }))
+  }
+  const isAwaited = ({ hasPassword, mayChange, ref }: Answer) =>
+    !hasPassword && mayChange && !lagging.includes(ref.region)
+
+  const startedAt = clock.now().getTime()
+  const bySecret = new Map<Question, readonly Answer[]>()
+  let open = questions
+  let isAnnounced = false
+  for (let pauseMs = FIRST_PAUSE_MS; ; pauseMs = Math.min(2 * pauseMs, MAX_PAUSE_MS)) {
+    await Promise.all(open.map(async (question) => bySecret.set(question, await ask(question))))
+    open = open.filter((question) => bySecret.get(question)?.some(isAwaited))
+    const waitedMs = clock.now().getTime() - startedAt
+    if (open.length === 0 || waitedMs >= LIMIT_MS || signal.aborted)
+      return questions.flatMap((question) => bySecret.get(question) ?? [])
+    if (waitedMs >= QUIET_MS && !isAnnounced) {
+      isAnnounced = true
+      await announceWait(run, 'replica', startedAt + LIMIT_MS)
+    }
+    await clock.wait(pauseMs, signal)
+  }
+}
+
+const problemOf = ({ ref, hasFailed, problem }: Answer): Problem => {
+  if (hasFailed) return { code: 'REPLICA_BEHIND', reason: 'failed', replica: ref }
+  if (problem?.code === 'STORE_UNREADABLE')
+    return { code: 'REPLICA_BEHIND', reason: 'unreadable', replica: ref, cause: problem }
+  return { code: 'REPLICA_BEHIND', reason: 'late', replica: ref }
+}
+
+const report = async (
+  { recorder }: OwningRun,
+  label: 'stored' | 'current',
+  answers: readonly Answer[],
+): Promise<void> => {
+  const emit = ({ user, ref, hasPassword, hasFailed }: Answer) => {
+    const region = ref.region as RegionName
+    return recorder.emit({ type: 'copy', user, region, label, hasPassword, hasFailed })
+  }
+  await Promise.all(answers.map(emit))
+}
