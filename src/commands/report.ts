@@ -2,6 +2,7 @@ import { Flags } from '@oclif/core'
 import { documentOf } from '../cli/advice/advise.js'
 import { forOthers } from '../cli/advice/for-others.js'
 import { headlineOf } from '../cli/catalog/catalog.js'
+import { Situation } from '../cli/catalog/situation.js'
 import { formatCommand } from '../cli/command-line.js'
 import { FamilyCommand } from '../cli/family-command.js'
 import { existingRotationFlags, familyArg, outFlag } from '../cli/flags.js'
@@ -46,10 +47,17 @@ export default class Report extends FamilyCommand {
 
     const locations = status.state.runs.at(-1)?.invocation.locations ?? null
     const { schemaVersion, ...facts } = forOthers(documentOf(status.summary, this.line))
-    const document = { schemaVersion, ...journalFieldsOf(status.evidence), ...facts, locations }
+    const document = {
+      schemaVersion,
+      ...journalFieldsOf(status.evidence),
+      ...facts,
+      holdsLocks: status.holdsLocks,
+      locations,
+    }
     const next = document.error?.next ?? []
     const isSimulator = await family.usesSimulator()
-    const report = reportOf(status, { describe: headlineOf, next, isSimulator })
+    const checkCommand = new Situation(status.summary, this.line).check()
+    const report = reportOf(status, { describe: headlineOf, next, checkCommand, isSimulator })
     const content = await renderReport(report, document, format)
     if (out === undefined) {
       if (!this.jsonEnabled()) process.stdout.write(content)

@@ -65,3 +65,9 @@ export const plainName = (name: string): string =>
 
 /** An ISO 8601 time without its milliseconds. */
 export const formatTime = (at: string): string => at.replace(/\.\d+/, '')
+
+/** `2026-12-02`, from a time in UTC, ISO 8601. */
+export const formatDay = (at: string): string => at.slice(0, 10)
+
+/** `2026-12-02 03:15 UTC`, from a time in UTC, ISO 8601. */
+export const formatMinute = (at: string): string => `${formatDay(at)} ${at.slice(11, 16)} UTC`

@@ -3,8 +3,8 @@ import { cutShort } from '../common/text.js'
 import { describeJournal } from './journal-text.js'
 import { code, codeBlock, table, text } from './markdown-text.js'
 import { type Report, SIMULATOR_NOTICE } from './report.js'
-import { formatClock } from './runs.js'
-import { conditionsOf, formatPasswordState } from './user-groups.js'
+import { formatClock, formatTime } from './runs.js'
+import { conditionsOf, formatPasswordState, type Row } from './user-groups.js'
 
 /** The length of a list that still fits in a ticket. */
 const MAX_ITEMS = 20
@@ -21,7 +21,7 @@ export const renderMarkdown = (report: Report): string => {
       `${row.region} ${row.clusterId}`,
       cutShort(row.hsmIds),
       [formatPasswordState(row.state, summary.repair), ...conditionsOf(row)].join(', '),
-      row.verifiedAt === null ? '' : clock(row.verifiedAt),
+      formatVerified(row),
     ]),
   )
   const incidents = report.incidents.map(({ at, text: what, resolution }) => {
@@ -34,7 +34,7 @@ export const renderMarkdown = (report: Report): string => {
     list(report.remarks),
     table(['Users', 'Cluster', 'HSMs', 'State', 'Verified (UTC)'], rows.slice(0, MAX_ITEMS)),
     omitted(rows),
-    ...report.next.flatMap((step) =>
+    ...[...report.next, report.present].flatMap((step) =>
       step.command === null
         ? text(step.text)
         : [`${text(step.text)}:`, codeBlock([step.command], 'sh')],
@@ -48,6 +48,11 @@ export const renderMarkdown = (report: Report): string => {
       : `SHA-256 of line ${evidence.entries.length}: ${code(evidence.sha256)}`,
   ]
   return `${paragraphs.filter((paragraph) => paragraph !== '').join('\n\n')}\n`
+}
+
+const formatVerified = ({ verifiedAt, isFromEnding }: Row): string => {
+  if (verifiedAt === null) return ''
+  return isFromEnding ? `by ${formatTime(verifiedAt)}` : formatTime(verifiedAt)
 }
 
 const list = (items: readonly string[]): string =>

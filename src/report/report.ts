@@ -1,7 +1,7 @@
 import { type AwsLocation, formatAccount } from '../aws/location.js'
 import { groupBy } from '../common/group-by.js'
 import { formatUsers } from '../common/hsm-user.js'
-import { counted, cutShort, formatDuration } from '../common/text.js'
+import { counted, cutShort, formatDuration, formatMinute } from '../common/text.js'
 import type { Evidence } from '../rotation/history/evidence.js'
 import { hasRun, type PasswordState, type RotationState } from '../rotation/history/state.js'
 import type { Status } from '../rotation/history/status.js'
@@ -29,6 +29,8 @@ export interface Report {
   /** What the logins showed, and what stopped or was skipped. */
   readonly remarks: readonly string[]
   readonly next: readonly { readonly text: string; readonly command: string | null }[]
+  /** Says that the report is about the past, and how to see the present. */
+  readonly present: Report['next'][number]
   readonly facts: readonly Fact[]
   /** Where the clusters, the store and the lock table are. */
   readonly locations: readonly Fact[]
@@ -44,6 +46,8 @@ export const SIMULATOR_NOTICE = 'SIMULATOR: this rotation used a local endpoint 
 interface ReportContext {
   readonly describe: DescribeProblem
   readonly next: Report['next']
+  /** The command that checks the rotation's family. */
+  readonly checkCommand: string
   /** Whether this command is pointed at a simulator. It counts only if there is no journal. */
   readonly isSimulator: boolean
 }
@@ -68,6 +72,10 @@ export const reportOf = ({ state, summary, evidence }: Status, context: ReportCo
     headline,
     remarks: [logins, ...problems, ...skipsOf(summary)],
     next: context.next,
+    present: {
+      text: `This report shows what was known on ${formatMinute(knownAt(summary, state, runs))}. To see how things are now`,
+      command: context.checkCommand,
+    },
     facts: factsOf(summary, runs, evidence.entries),
     locations: locationsOf(state),
     userGroups: userGroupsOf(summary),
@@ -78,6 +86,17 @@ export const reportOf = ({ state, summary, evidence }: Status, context: ReportCo
     ),
     evidence,
   }
+}
+
+/** Of another host's run, the store has only the beginning. */
+const knownAt = (
+  { endedAt }: Summary,
+  state: RotationState,
+  runs: readonly RecordedRun[],
+): string => {
+  const { owner } = state.record
+  if (endedAt !== null) return endedAt
+  return hasRun(state, owner) ? (runs.at(-1)?.until ?? owner.since) : owner.since
 }
 
 /**
@@ -140,7 +159,7 @@ const verdictOf = (summary: Summary, state: RotationState): readonly [string, st
   const target = state.record.utility === 'cmu' ? 'HSM' : 'cluster'
   return [
     repair
-      ? `The store's current password of ${users} is on ${everywhere}.`
+      ? `The store's current password of ${users} was set on ${everywhere}.`
       : `The password of ${users} was changed on ${everywhere}.`,
     `A login with the ${passwordOf(summary)} succeeded on each ${target}.`,
   ]
@@ -162,9 +181,7 @@ const describeOutcome = (summary: Summary): string => {
 
 const describeLogins = (summary: Summary, state: RotationState): string => {
   const { owner } = state.record
-  if (!hasRun(state, owner)) {
-    return `${owner.user} on ${owner.host} ran it last. For the logins, write a report on that host.`
-  }
+  if (!hasRun(state, owner)) return describeOtherHost(summary, state)
   const isForward = summary.direction === 'forward'
   const password = isForward ? passwordOf(summary) : 'old password'
   const accepting = acceptingClusters(summary)
@@ -172,10 +189,23 @@ const describeLogins = (summary: Summary, state: RotationState): string => {
     return `${cutShort(accepting)} accepted a login with the ${password}. That speaks for the cluster, not for each of its HSMs.`
   }
   const hsms = formatHsms(summary)
-  if (isForward) return `The ${password} is verified on ${countIn(summary, 'new')} of ${hsms}.`
+  if (isForward) return `The ${password} was verified on ${countIn(summary, 'new')} of ${hsms}.`
   const restored = countIn(summary, 'old', 'unchanged')
-  const check = restored === countIn(summary, 'old') ? 'verified' : 'verified or was never changed'
-  return `The old password is ${check} on ${restored} of ${hsms}.`
+  const check = restored === countIn(summary, 'old') ? 'verified' : 'verified or never changed'
+  return `The old password was ${check} on ${restored} of ${hsms}.`
+}
+
+/** Without the journal of the last run, only the ending tells of logins. */
+const describeOtherHost = (summary: Summary, { record }: RotationState): string => {
+  const { outcome, endedAt, skipped } = summary
+  const ranIt = `${record.owner.user} on ${record.owner.host} ran it last`
+  if (endedAt === null) return `${ranIt}. For the logins, write a report on that host.`
+  const logins =
+    outcome === 'completed'
+      ? `each cluster had accepted a login with the ${passwordOf(summary)}`
+      : 'each changed cluster had accepted a login with the old password'
+  const except = skipped.length > 0 ? ', apart from what was skipped' : ''
+  return `By ${formatMinute(endedAt)}, ${logins}${except}. ${ranIt}.`
 }
 
 const skipsOf = ({ skipped }: Summary): readonly string[] =>
@@ -213,6 +243,7 @@ const factsOf = (
       eventsOf(entries, 'keys').map(({ count, where }) => `${count} on ${where.clusterId}`),
     ),
     Started: `${formatTime(startedAt)} UTC`,
+    Ended: endedAt === null ? '' : `${formatTime(endedAt)} UTC`,
     Duration: endedAt === null ? '' : formatDuration(millisecondsBetween(startedAt, endedAt)),
     HSMs: `${countHsms(summary)} in ${counted(clusters.filter(({ hsms }) => hsms > 0).length, 'cluster')}`,
     "AWS's commands": commandsOf(entries),

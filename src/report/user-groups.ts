@@ -6,6 +6,8 @@ import type { HsmUserRow, Summary } from '../rotation/history/summary.js'
 /** The HSMs of one cluster that have the same state. `verifiedAt` is the time of the last login. */
 export interface Row extends Omit<HsmUserRow, 'user'> {
   readonly skipped: boolean
+  /** Whether only the ending tells the state. Then `verifiedAt` is the time of the end. */
+  readonly isFromEnding: boolean
 }
 
 /** Users that have the same state on every HSM. */
@@ -30,18 +32,36 @@ export const userGroupsOf = (summary: Summary): readonly UserGroup[] => {
   }))
 }
 
-const splitSkipped = (row: HsmUserRow, { skipped }: Summary): readonly Row[] => {
-  const inCluster = skipped
+const splitSkipped = (row: HsmUserRow, summary: Summary): readonly Row[] => {
+  const inCluster = summary.skipped
     .filter(({ clusterId }) => clusterId === row.clusterId)
     .map(({ hsmId }) => hsmId)
   const parts = groupBy(
     row.hsmIds,
     (hsmId) => inCluster.includes(null) || inCluster.includes(hsmId),
   )
-  return [...parts].map(([isSkipped, hsmIds]) => ({ ...row, hsmIds, skipped: isSkipped }))
+  return [...parts].map(([skipped, hsmIds]) => {
+    const state = skipped ? null : stateByEnding(summary, row)
+    if (state === null) return { ...row, hsmIds, skipped, isFromEnding: false }
+    return { ...row, hsmIds, skipped, isFromEnding: true, state, verifiedAt: summary.endedAt }
+  })
 }
 
-const keyOf = (row: Row): string => [row.clusterId, row.state, ...conditionsOf(row)].join()
+/**
+ * What the end of a rotation tells about HSMs that weren't skipped, if this host's journal lacks
+ * their logins: a rotation ends only after those have succeeded. It returns null if the end adds
+ * nothing.
+ */
+export const stateByEnding = (
+  { outcome }: Summary,
+  { state }: HsmUserRow,
+): 'new' | 'old' | null => {
+  if (outcome === 'completed' && (state === 'unknown' || state === 'unchanged')) return 'new'
+  return outcome === 'rolled-back' && state === 'unknown' ? 'old' : null
+}
+
+const keyOf = (row: Row): string =>
+  [row.clusterId, row.state, row.isFromEnding, ...conditionsOf(row)].join()
 
 const merge = (rows: readonly Row[]): readonly Row[] =>
   [...groupBy(rows, keyOf).values()].map((same) => {
@@ -69,6 +89,6 @@ export const conditionsOf = ({ clusterOnly, locked, answers, skipped }: Row): re
   [
     clusterOnly && 'the cluster accepted it',
     locked === true && 'locked',
-    answers === false && "doesn't answer",
+    answers === false && "didn't answer",
     skipped && 'skipped',
   ].filter((condition) => condition !== false)

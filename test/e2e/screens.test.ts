@@ -46,7 +46,7 @@ test('the operator and a watcher see the running step on a terminal, and only fi
   expect(await Promise.all([run.ended, watch.ended])).toEqual([0, 0])
   for (const screen of [run.text(), watch.text()]) {
     expect(screen).toMatch(
-      /✔ Canary .*\n {2}✔ .*login succeeded\n✔ Finish +new password is current\n[^✔]*✔ CU:app_crypto has/,
+      /✔ Canary .*\n {2}✔ .*login succeeded\n✔ Finish +new password is current\n[^✔]*✔ .*CU:app_crypto (has|completed)/,
     )
     expect(screen).not.toMatch(/[❯◼›]/)
   }
@@ -72,7 +72,12 @@ test('a step with many HSMs shows only some of them, and counts them all', async
 
 test('the list follows the size of the window, and a watcher sees a wait that has begun', async () => {
   const place = await fleet.at('resized')
-  const terminal = { env: { ...place.env, LANG: 'C.UTF-8' }, cwd: place.folder, columns: 50 }
+  const terminal = {
+    env: { ...place.env, LANG: 'C.UTF-8' },
+    cwd: place.folder,
+    columns: 50,
+    rows: 40,
+  }
   const run = lockstepOnScreen(
     [
       ...['rotate', 'start', ...place.clusterFlags, ...place.resumeFlags, '--user=CU:app_crypto'],

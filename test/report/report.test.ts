@@ -42,7 +42,7 @@ describe('the verdict', () => {
       'repeated',
       completed(recordOf({ repair: true, utility: 'cmu' })),
       'good',
-      "The store's current password of CU:app is on all 5 HSMs. A login with the store's current password succeeded on each HSM.",
+      "The store's current password of CU:app was set on all 5 HSMs. A login with the store's current password succeeded on each HSM.",
     ],
     [
       'completed without a Region that never answered',
@@ -50,7 +50,7 @@ describe('the verdict', () => {
         recordOf({ clusters: [A, { ...B, hsmIds: [] }], skipped: [{ ...B, hsmId: null }] }),
       ),
       'issues',
-      'The rotation of CU:app completed with skipped HSMs. The new password is verified on 3 of 3 known HSMs.',
+      'The rotation of CU:app completed with skipped HSMs. The new password was verified on 3 of 3 known HSMs.',
     ],
     [
       'cluster-only',
@@ -73,7 +73,7 @@ describe('the verdict', () => {
         PAUSED,
       ],
       'open',
-      'The rotation of CU:app and CU:batch is paused. The new password is verified on 3 of 5 HSMs.',
+      'The rotation of CU:app and CU:batch is paused. The new password was verified on 3 of 5 HSMs.',
     ],
     [
       'rolled-back',
@@ -83,7 +83,7 @@ describe('the verdict', () => {
         ...finish('rolled-back'),
       ],
       'rolled-back',
-      'The rotation of CU:app was rolled back. The old password is verified or was never changed on 5 of 5 HSMs.',
+      'The rotation of CU:app was rolled back. The old password was verified or never changed on 5 of 5 HSMs.',
     ],
     [
       'refused',
@@ -107,6 +107,21 @@ describe('the verdict', () => {
       "The rotation of CU:app isn't finished.",
       'bob on standby ran it last. For the logins, write a report on that host.',
     ])
+  })
+
+  test('without the logins of another host, the ending tells what was verified by then', () => {
+    const record = { ...OTHER_HOST, written: [A.clusterId, B.clusterId] }
+    const report = reportAfter([...begin('start'), { type: 'record', record }, ...finish()])
+    expect(report.remarks[0]).toMatch(
+      /^By 2026-.* UTC, each cluster had accepted a login with the new/,
+    )
+    expect(renderMarkdown(report)).toMatch(/\| new password \| by 2026-/)
+  })
+
+  test('a report says of when it speaks, and how to see the present', () => {
+    expect(renderMarkdown(reportAfter(completed()))).toMatch(
+      /what was known on 2026-.* UTC.*lockstep check payments/s,
+    )
   })
 
   test("the verdict of a modified journal doesn't repeat what the journal claims", () => {

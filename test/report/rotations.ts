@@ -149,6 +149,7 @@ export const reportAfter = (events: readonly RotationEvent[], finding: Finding =
     {
       describe: headlineOf,
       next: error?.next ?? [],
+      checkCommand: 'lockstep check payments',
       isSimulator: false,
     },
   )

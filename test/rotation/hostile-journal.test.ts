@@ -98,7 +98,12 @@ const stage = async (scene: Scene) => {
 }
 
 const report = (status: Status) =>
-  reportOf(status, { describe: headlineOf, next: [], isSimulator: false })
+  reportOf(status, {
+    describe: headlineOf,
+    next: [],
+    checkCommand: 'lockstep check',
+    isSimulator: false,
+  })
 
 interface Forgery {
   readonly name: string

@@ -84,7 +84,7 @@ test('a write that one HSM refuses counts as written, so that the rollback resto
   const rollback = await world.B.run('rollback')
   expect([rollback.outcome, rollback.codes]).toEqual(['rolled-back', []])
   expect(world.passwords()).toEqual({ a1: 'old', a2: 'old', b1: 'old' })
-  expect(clusterPasswords(rollback.summary, false, 100)[0]).toContain(
+  expect(clusterPasswords(rollback.summary, { verbose: false, isPast: false }, 100)[0]).toContain(
     'the cluster accepted the old password',
   )
 })

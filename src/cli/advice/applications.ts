@@ -47,6 +47,7 @@ export const adviseApplications = (
 
   const byNeed = groupBy(summary.clusters, (cluster) => needOf(summary, cluster))
   const context = { summary, line, settings, byNeed }
+  if (line.command === 'rotate status' && outcome !== 'paused') return adviseLater(context)
   if (alternate !== null) return adviseAlternating(context, alternate)
   if (outcome === 'rolled-back') return repair ? [] : adviseAfterRollback(context)
   if (!byNeed.has('new') && !byNeed.has('unknown')) return adviseUnchanged(context)
@@ -64,6 +65,24 @@ const mayBeOutdated = ({ outcome, problems }: Summary, line: CommandLine): boole
   // Later rotations may have replaced the passwords of one that is named by its ID.
   const isNamedById = line.command === 'rotate status' && typedValues(line, 'rotation').length > 0
   return isNamedById && outcome !== 'paused'
+}
+
+/**
+ * Long after the end, only a check knows which password applications have. What is behind comes
+ * from the store, and so it's still true.
+ */
+const adviseLater = (context: Context): NextStep[] => {
+  const { summary, line } = context
+  if (summary.alternate !== null) {
+    if (summary.outcome !== 'completed' || summary.rollback.possible !== true) return []
+    const command = new Situation(summary, line).onRotation('rotate rollback')
+    return [step(`It switched to ${summary.alternate.to}. To switch back`, command)]
+  }
+  if (summary.outcome === 'rolled-back') return adviseNotRolledBack(context)
+  const copying = copyForEachUser(context, "To copy the store's current password", {
+    to: 'file:app-password',
+  })
+  return context.byNeed.has('old') ? [...adviseLeftBehind(context), copying] : [copying]
 }
 
 const adviseUnchanged = (context: Context): NextStep[] => {

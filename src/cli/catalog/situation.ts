@@ -164,6 +164,17 @@ export class Situation {
     return formatCommand(this.line, command, { ...clusters, ...changes })
   }
 
+  /** The command that says how the clusters and users of this rotation are now. */
+  check(changes: FlagChanges = {}): string {
+    // With a family, the settings say what to check. Others can write what the summary is made from.
+    const subjects = this.line.family === null ? this.subjects : null
+    return this.onClusters('check', {
+      ...(subjects && { user: subjects.users }),
+      ...(subjects?.alternate && { alternate: true }),
+      ...changes,
+    })
+  }
+
   /** A new rotation after this one, on all of its HSMs. */
   startAgain(newPassword: string | readonly string[], changes: FlagChanges = {}): string {
     return this.#onAllHsms('rotate start', { 'new-password': newPassword, ...changes })

@@ -21,7 +21,7 @@ import { noteWorkDone } from '../terminal/output.js'
 import { terminalHost } from '../terminal-host.js'
 import { type NotDueDocument, notDueDocument } from '../views/not-due.js'
 import { renderPreview } from '../views/plan.js'
-import { renderRotation } from '../views/rotation.js'
+import { type Past, renderRotation } from '../views/rotation.js'
 import { type ListenerFlags, Listeners } from './listeners.js'
 import type { FinalDocument } from './notifier.js'
 
@@ -174,6 +174,7 @@ export const showRotation = (
   output: Output,
   summary: Summary,
   settings: Settings,
+  past?: Past,
 ): RotationDocument => {
   const { line, verbose } = output
   process.exitCode = exitCodeOfRotation(summary)
@@ -181,7 +182,7 @@ export const showRotation = (
     const path = journalPath(summary.rotationId)
     const journal = existsSync(path) ? path : undefined
     const show = summary.outcome === 'refused' ? output.note : output.log
-    show(renderRotation(summary, { settings, line, verbose, journal }))
+    show(renderRotation(summary, { settings, line, verbose, journal, past }))
   }
   return documentOf(summary, line)
 }

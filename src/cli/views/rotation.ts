@@ -2,9 +2,16 @@ import stringWidth from 'fast-string-width'
 import { groupBy } from '../../common/group-by.js'
 import { formatUsers } from '../../common/hsm-user.js'
 import type { HsmId } from '../../common/ids.js'
-import { counted, cutShort, formatDuration, formatTime } from '../../common/text.js'
+import {
+  counted,
+  cutShort,
+  formatDay,
+  formatDuration,
+  formatMinute,
+  formatTime,
+} from '../../common/text.js'
 import type { Settings } from '../../family/settings.js'
-import { formatPasswordState } from '../../report/user-groups.js'
+import { formatPasswordState, stateByEnding } from '../../report/user-groups.js'
 import type { HsmUserRow, Summary } from '../../rotation/history/summary.js'
 import { changingUsers, formatRotation } from '../../rotation/record/alternate.js'
 import { skippedIn } from '../../rotation/record/skips.js'
@@ -16,17 +23,24 @@ import type { CommandLine } from '../command-line.js'
 import { type ErrorReport, type NextStep, renderError, renderNext } from '../error-report.js'
 import { columns, marks, paint, widthOf } from '../terminal/style.js'
 
+/** For a command that didn't run the rotation, and so must date what it says. */
+export interface Past {
+  /** Sentences about the last run of an open rotation. */
+  readonly lastRun: readonly string[]
+}
+
 interface RotationContext {
   readonly settings: Settings
   readonly line: CommandLine
   readonly verbose?: boolean
   /** The path of this host's journal, if it has one. */
   readonly journal?: string | undefined
+  readonly past?: Past | undefined
 }
 
 /** How a rotation ended, or how far it got, and what to do next. */
 export const renderRotation = (summary: Summary, context: RotationContext): string => {
-  const { line, verbose = false } = context
+  const { line, verbose = false, past } = context
   const advice = advise(summary, line, verbose)
   if (summary.outcome === 'refused' && advice !== null) return renderRefusal(summary, advice)
 
@@ -40,14 +54,16 @@ export const renderRotation = (summary: Summary, context: RotationContext): stri
   const mayBeStopped =
     summary.outcome === 'paused' && applications.length > 0 && context.settings.beforeChange
   return [
-    ...headingOf(summary, advice),
-    ...clusterPasswords(summary, verbose, widthOf(process.stdout)),
+    ...headingOf(summary, advice, past !== undefined),
+    ...(past?.lastRun ?? []),
+    ...clusterPasswords(summary, { verbose, isPast: past !== undefined }, widthOf(process.stdout)),
     ...(next.length > 0 ? ['', ...next] : []),
     ...(next.length > 0 && applications.length > 0 ? [''] : []),
     ...applications,
     ...(mayBeStopped
       ? ['If --before-change stopped them, they stay stopped until the rotation ends.']
       : []),
+    ...(past === undefined ? [] : renderPresent(summary, line)),
     paint(
       'detail',
       `Rotation ${summary.rotationId}${advice === null ? '' : `, code ${advice.code}`}`,
@@ -55,6 +71,12 @@ export const renderRotation = (summary: Summary, context: RotationContext): stri
     ...(verbose ? detailsOf(summary, context) : []),
   ].join('\n')
 }
+
+/** While a rotation is open, a check doesn't log in, and so it would add little. */
+const renderPresent = (summary: Summary, line: CommandLine): readonly string[] =>
+  summary.endedAt === null
+    ? []
+    : renderNext([step('To see how things are now', new Situation(summary, line).check())])
 
 /** A rotation in one line, without color. */
 export const headlineOfRotation = (rotation: RotationDocument): string => {
@@ -125,9 +147,22 @@ const renderRefusal = (summary: Summary, advice: ErrorReport): string => {
   return renderError({ ...advice, message: `${advice.message}\n${unchanged}` })
 }
 
-const headingOf = (summary: Summary, advice: ErrorReport | null): readonly string[] => {
+const datedHeadline = (rotation: RotationDocument): string => {
+  const { outcome, endedAt } = rotation
+  if (endedAt === null) return headlineOfRotation(rotation)
+  const ended = outcome === 'completed' ? 'completed' : 'was rolled back'
+  return `The ${formatRotation(rotation)} ${ended} on ${formatMinute(endedAt)}${formatTook(rotation)}`
+}
+
+const headingOf = (
+  summary: Summary,
+  advice: ErrorReport | null,
+  isPast: boolean,
+): readonly string[] => {
   const { outcome } = summary
-  const headline = headlineOfRotation({ ...summary, error: advice })
+  const rotation = { ...summary, error: advice }
+  const headline =
+    isPast && outcome !== 'refused' ? datedHeadline(rotation) : headlineOfRotation(rotation)
   const [problem, ...sentences] = advice?.message.split('\n') ?? []
   if (outcome !== 'completed' && outcome !== 'rolled-back')
     return [withColoredLabel(headline), ...sentences]
@@ -173,13 +208,20 @@ const STYLES = {
   unknown: 'unknown',
 } as const
 
+/** How the lines of the clusters read. */
+interface Wording {
+  readonly verbose: boolean
+  /** Whether they have dates, and the past tense. */
+  readonly isPast: boolean
+}
+
 /** One line for each cluster. Its HSMs follow if their passwords differ, or with `--verbose`. */
 export const clusterPasswords = (
   summary: Summary,
-  verbose: boolean,
+  wording: Wording,
   width: number,
 ): readonly string[] => {
-  const rows = summary.clusters.flatMap((cluster) => rowsOfCluster(summary, cluster, verbose))
+  const rows = summary.clusters.flatMap((cluster) => rowsOfCluster(summary, cluster, wording))
   const fits = (line: string) => stringWidth(line) <= width
   if (columns(rows).every(fits)) return columns(rows)
   // The number of HSMs is dropped first. Then the last column moves down in one piece.
@@ -190,18 +232,22 @@ export const clusterPasswords = (
 const rowsOfCluster = (
   summary: Summary,
   { region, clusterId, hsms }: Cluster,
-  verbose: boolean,
+  { verbose, isPast }: Wording,
 ) => {
   const rows = summary.hsmUsers.filter((row) => row.clusterId === clusterId)
   const skipped = skippedIn(summary.skipped, clusterId)
   const rowsOf = (hsmId: HsmId) => rows.filter(({ hsmIds }) => hsmIds.includes(hsmId))
   const passwordOf = (hsmId: HsmId) =>
-    formatPassword(summary, rowsOf(hsmId), skipped.includes(null) || skipped.includes(hsmId))
+    formatPassword(summary, rowsOf(hsmId), {
+      isSkipped: skipped.includes(null) || skipped.includes(hsmId),
+      isPast,
+    })
   const describe = (hsmIds: readonly HsmId[]) => {
     const silent = hsmIds.filter((hsmId) => rowsOf(hsmId).some(({ answers }) => answers === false))
-    return [passwordOf(hsmIds[0] as HsmId), ...formatSilent(silent.length, hsmIds.length)].join(
-      ', ',
-    )
+    return [
+      passwordOf(hsmIds[0] as HsmId),
+      ...formatSilent(silent.length, hsmIds.length, isPast),
+    ].join(', ')
   }
 
   const all = [...new Set(rows.flatMap(({ hsmIds }) => hsmIds))]
@@ -229,13 +275,18 @@ const rowsOfCluster = (
   ]
 }
 
+interface HsmWording {
+  readonly isSkipped: boolean
+  readonly isPast: boolean
+}
+
 /** @param rows one for each user of an HSM */
 const formatPassword = (
   summary: Summary,
   rows: readonly HsmUserRow[],
-  isSkipped: boolean,
+  wording: HsmWording,
 ): string => {
-  const byState = groupBy(rows, (row) => formatState(summary, row, isSkipped))
+  const byState = groupBy(rows, (row) => formatState(summary, row, wording))
   const usersOf = (some: readonly HsmUserRow[]) => formatUsers(some.map(({ user }) => user))
   const locked = rows.filter((row) => row.locked === true)
   return [
@@ -245,31 +296,28 @@ const formatPassword = (
     ...(locked.length > 0
       ? [paint('failed', rows.length > 1 ? `${usersOf(locked)} locked` : 'locked')]
       : []),
-    ...(isSkipped ? ['skipped'] : []),
+    ...(wording.isSkipped ? ['skipped'] : []),
   ].join(', ')
 }
 
-const formatState = (summary: Summary, row: HsmUserRow, isSkipped: boolean): string => {
-  const { outcome, repair, clusters, alternate, direction } = summary
+const formatState = (summary: Summary, row: HsmUserRow, wording: HsmWording): string => {
+  const { outcome, repair, clusters, alternate, direction, endedAt } = summary
   // These rows are those of the former user, which the rotation didn't change.
   if (alternate !== null && direction === 'back') return formatFormerUser(alternate.from, row)
-  const { state, clusterOnly } = row
-  if (clusterOnly) {
-    return paint(STYLES[state], `the cluster accepted the ${formatPasswordState(state, repair)}`)
-  }
-  const hasEnded = outcome === 'completed' || outcome === 'rolled-back'
-  // The store knows how the rotation ended, but this host's journal doesn't have the logins.
-  if (hasEnded && state === 'unknown' && !isSkipped) {
-    const password = outcome === 'completed' ? 'new' : 'old'
-    return paint(password, `${repair ? "store's" : password} password, verified by another run`)
+  const { state, clusterOnly, verifiedAt } = row
+  const day = wording.isPast && verifiedAt !== null ? ` on ${formatDay(verifiedAt)}` : ''
+  const password = formatPasswordState(state, repair)
+  if (clusterOnly) return paint(STYLES[state], `the cluster accepted the ${password}${day}`)
+
+  const byEnding = wording.isSkipped ? null : stateByEnding(summary, row)
+  if (byEnding !== null && endedAt !== null) {
+    const text = `${formatPasswordState(byEnding, repair)} verified by ${formatDay(endedAt)}`
+    return paint(byEnding, text)
   }
   if (outcome === 'completed' && clusters.every((cluster) => cluster.new === cluster.hsms)) {
-    return paint('new', 'login succeeded')
+    return paint('new', wording.isPast ? `accepted a login${day}` : 'login succeeded')
   }
-  return paint(
-    repair && state === 'old' ? 'new' : STYLES[state],
-    formatPasswordState(state, repair),
-  )
+  return paint(repair && state === 'old' ? 'new' : STYLES[state], `${password}${day}`)
 }
 
 const formatFormerUser = (user: string, { state, clusterOnly }: HsmUserRow): string => {
@@ -278,10 +326,11 @@ const formatFormerUser = (user: string, { state, clusterOnly }: HsmUserRow): str
   return paint(STYLES[state], `${user}: ${text}`)
 }
 
-const formatSilent = (silent: number, hsms: number): readonly string[] => {
+const formatSilent = (silent: number, hsms: number, isPast: boolean): readonly string[] => {
   if (silent === 0) return []
-  const words = `${silent === hsms ? '' : `${silent} `}${silent === 1 || silent === hsms ? "doesn't" : "don't"} answer`
-  return [paint('unreachable', words)]
+  const count = silent === hsms ? '' : `${silent} `
+  const present = silent === 1 || silent === hsms ? "doesn't" : "don't"
+  return [paint('unreachable', `${count}${isPast ? "didn't" : present} answer`)]
 }
 
 const lastLogin = (rows: readonly HsmUserRow[]): string => {

@@ -1,3 +1,4 @@
+import { formatMinute } from '../../common/text.js'
 import { type RotationStatus, unverifiedNotice } from '../../family/actions/status.js'
 import type { Settings } from '../../family/settings.js'
 import { journalFieldsOf } from '../../report/journal-text.js'
@@ -25,4 +26,19 @@ export const renderOtherHost = ({ state, summary }: RotationStatus): readonly st
   const hasUnknown = summary.hsmUsers.some((row) => row.state === 'unknown')
   if (hasRun(state, owner) || summary.endedAt !== null || !hasUnknown) return []
   return [`The journal on ${owner.host} has the logins. If that host is up, run status there.`]
+}
+
+/** Who ran an open rotation last and when, and what its locks say about that process. */
+export const describeLastRun = (status: RotationStatus, settings: Settings): readonly string[] => {
+  const { summary, state, holdsLocks } = status
+  if (summary.endedAt !== null) return []
+  const { user, host, since } = state.record.owner
+  if (summary.problems[0]?.code !== 'OWNER_MAY_BE_RUNNING') {
+    return [`Its last run began on ${formatMinute(since)}, by ${user} on ${host}.`]
+  }
+  if (holdsLocks) return ["It didn't pause, and it still holds its locks."]
+  if (!settings.lock) {
+    return ["It didn't pause. Without --lock, this host can't see whether it was killed."]
+  }
+  return ["It didn't pause, and no lock of it was found. It was most likely killed."]
 }

@@ -24,6 +24,8 @@ export interface StatusOptions extends RotationChoice {
 export interface RotationStatus extends Status {
   /** If it's false, only this host's journal says this. */
   readonly storeCompared: boolean
+  /** Whether a process was seen to have its locks. Only a lock table shows those of other hosts. */
+  readonly holdsLocks: boolean
 }
 
 /** Reads the journal and the locks, and the store if it can be opened. It changes nothing. */
@@ -33,14 +35,11 @@ export const status = async (context: Context, options: StatusOptions): Promise<
   const { journal } = lead
   const read = async (store: Store | null) => {
     const { journals, process } = services
-    const ports = {
-      journals,
-      store,
-      host: process.host,
-      isRunning: services.isRunning.bind(services),
-    }
-    const found = await readStatus(await locate(context, lead, store), ports)
-    return { ...found, storeCompared: store !== null }
+    const located = await locate(context, lead, store)
+    // The locks come first, because a run writes its last entry before it releases them.
+    const holdsLocks = await services.isRunning(located.rotationId)
+    const ports = { journals, store, host: process.host, isRunning: async () => holdsLocks }
+    return { ...(await readStatus(located, ports)), storeCompared: store !== null, holdsLocks }
   }
   if (settings.store === undefined) return read(null)
   try {

@@ -14,10 +14,11 @@ import { timeline } from './timeline.js'
 
 /** The report of a rotation as one HTML file. */
 export const renderHtml = (report: Report): string => {
-  const { isSimulator, summary, next, runs } = report
+  const { isSimulator, summary, next, present, runs } = report
   return renderPage(`${isSimulator ? 'SIMULATOR ' : ''}${summary.rotationId}: ${summary.outcome}`, [
     header(report),
     passwordsSection(report),
+    nextSteps([present]),
     next.length > 0 && section('next', 'What to do next', nextSteps(next)),
     runs.length > 0 && [incidentsSection(report), runsSection(report)],
     journalSection(report),
@@ -143,18 +144,17 @@ const MEANINGS: Readonly<Record<PasswordState, string>> = {
   new: 'A login with this password succeeded after the last change.',
   old: 'A login with this password succeeded, and lockstep changed nothing after it.',
   unchanged: "This rotation didn't change the password, and didn't verify it.",
-  missing: "The user doesn't exist on these HSMs.",
+  missing: "The user didn't exist on these HSMs.",
   unknown: 'The password may have changed. This journal shows no successful login since then.',
 }
 
 const passwordsSection = ({ userGroups, summary }: Report): Markup => {
   const legend = new Map(
-    summary.hsmUsers.map(({ state }) => [
-      formatPasswordState(state, summary.repair),
-      MEANINGS[state],
-    ]),
+    userGroups
+      .flatMap(({ rows }) => rows)
+      .map(({ state }) => [formatPasswordState(state, summary.repair), MEANINGS[state]]),
   )
-  return section('passwords', 'Which HSM has which password', [
+  return section('passwords', 'Which password each HSM had', [
     limited(userGroups, 'the JSON report', (shown) =>
       shown.map((group) => groupTable(group, summary)),
     ),
@@ -162,10 +162,7 @@ const passwordsSection = ({ userGroups, summary }: Report): Markup => {
   ])
 }
 
-const groupTable = (
-  { users, rows }: UserGroup,
-  { repair, startedAt }: Report['summary'],
-): Markup => {
+const groupTable = ({ users, rows }: UserGroup, { repair }: Report['summary']): Markup => {
   const cells = rows.map((row) => [
     markup`<b>${row.region}</b> <code>${row.clusterId}</code>`,
     row.hsmIds.map((hsmId) => markup`<code>${hsmId}</code> `),
@@ -174,7 +171,7 @@ const groupTable = (
       conditionsOf(row).map((condition) => markup`<b class="condition">${condition}</b>`),
     ],
     row.verifiedAt !== null &&
-      markup`<small>verified</small> ${formatClock(row.verifiedAt, startedAt)}`,
+      markup`${row.isFromEnding && markup`<small>by</small> `}${formatTime(row.verifiedAt)}`,
   ])
   return markup`<div class="passwords"><h3>${formatUsers(users)}</h3>
 ${table(['Cluster', 'HSMs', 'State', 'Last login (UTC)'], cells)}

@@ -46,6 +46,7 @@ header .facts { padding: .8rem 0; border-top: 1px solid var(--line); }
 dt { color: var(--soft); font-size: .8rem; }
 
 section { margin-top: 2.5rem; }
+section + p { margin-top: 1.25rem; }
 h2 { margin: 0 0 .9rem; font-size: 1.16rem; line-height: 1.3; font-weight: 600; letter-spacing: -.005em; }
 h3 { margin: 1.6rem 0 .5rem; font-size: 1rem; font-weight: 600; }
 .note { margin-top: .5rem; }
@@ -60,7 +61,7 @@ pre { margin: .3rem 0 .9rem; padding: .5rem .8rem; background: var(--faint); whi
 .passwords { margin-bottom: 1.25rem; }
 .passwords table { table-layout: fixed; }
 .passwords th:nth-child(1) { width: 21%; }
-.passwords th:nth-child(2) { width: 45%; }
+.passwords th:nth-child(2) { width: 38%; }
 .passwords th:nth-child(3) { width: 19%; }
 .passwords td code { display: inline-block; margin-right: .6em; }
 b { font-weight: 600; }
@@ -145,7 +146,7 @@ table + .findings { margin-top: .5rem; }
   body { font-size: 9pt; }
   main { max-width: none; padding: 0; }
   h1 { font-size: 16pt; }
-  .passwords th:nth-child(2) { width: 41%; }
+  .passwords th:nth-child(2) { width: 34%; }
   .passwords th:nth-child(3) { width: 21%; }
   section { margin-top: 1.9rem; }
   a { text-decoration: none; }

@@ -42,6 +42,21 @@ test('a completed rotation shows each cluster, and how to get the password', () 
   ])
 })
 
+test('the status of a completed rotation has dates, and leaves the present to a check', () => {
+  const events = [...begun(), ...change(US), ...change(EU), finished('completed'), stopped()]
+  const context = { ...CONTEXT, line: lineOf('rotate status'), past: { lastRun: [] } }
+  expect(renderRotation(summaryAfter(events), context).split('\n')).toEqual([
+    `${marks().ok} The rotation of CU:app completed on 2026-12-23 08:00 UTC (9 s)`,
+    '  us-east-1  cluster-a  2 HSMs  accepted a login on 2026-12-23',
+    '  eu-west-1  cluster-b  2 HSMs  accepted a login on 2026-12-23',
+    "To copy the store's current password:",
+    '  lockstep store get payments --to file:app-password',
+    'To see how things are now:',
+    '  lockstep check payments',
+    'Rotation r-1',
+  ])
+})
+
 test('a rotation that skipped a Region with unknown HSMs never says "all"', () => {
   const clusters = [US, { ...EU, hsmIds: [] }].map((where) => ({
     ...where,

@@ -91,6 +91,9 @@ export const RUN_ROWS: RotationRows<Exclude<RunProblem, { code: 'EXTERNAL' }>> =
       situation.line.family === null &&
         situation.typed('store').length === 0 &&
         step('If it ran on another host, add the name of its family, or its --store.'),
+      situation.line.family !== null &&
+        !situation.has('rotation') &&
+        step('If lockstep has never rotated it, see whether it is ready', situation.check()),
       step("List this host's rotations", 'lockstep rotate list'),
     ],
   },
