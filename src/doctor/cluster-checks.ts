@@ -10,7 +10,6 @@ import {
   notChecked,
   ok,
   type PlanObstacle,
-  warning,
 } from './finding.js'
 import { type Check, type Job, orNull, type Shared } from './job.js'
 
@@ -19,7 +18,7 @@ export const checkUtility: Check = async (_job, shared) => {
   return [ok({ code: 'UTILITY_INSTALLED', utility })]
 }
 
-/** Connects to each HSM's port. If that works, it runs the checks of a plan. */
+/** Connects to each HSM's port. If that works, a plan tries the utility, the admin and the signers. */
 export const checkClusters: Check = async (job, shared) => {
   if (job.clusters.length === 0) return []
   const utility = await orNull(shared.utility)
@@ -39,21 +38,11 @@ export const checkClusters: Check = async (job, shared) => {
 const checkPlan = async (job: Job): Promise<Finding[]> => {
   const { summary, preview } = await job.plan()
   if (summary.problems.length > 0) return [failure({ code: 'PLAN_STOPPED', summary })]
-  // A start logs in with the old password.
-  const locked = summary.hsmUsers.find((row) => row.locked)
-  if (locked !== undefined) {
-    const { user, region, clusterId, hsmIds } = locked
-    const where = { region, clusterId, hsmIds }
-    return [
-      failure({ code: 'PROBLEM', problem: { code: 'USER_LOCKED', user, where, isAdmin: false } }),
-    ]
-  }
 
   const needed = Math.max(0, ...(preview?.plan.quorums.map((quorum) => quorum.needed) ?? []))
   return [
     ok({ code: 'PLAN_PASSED' }),
     ...(needed > 0 ? [notChecked({ code: 'KEYS_NOT_TRIED', needed })] : []),
-    ...(preview?.warnings ?? []).map((notice) => warning({ code: 'NOTICE', notice })),
   ]
 }
 

@@ -16,6 +16,8 @@ export type Caught =
   | { code: 'PROBLEM'; problem: Problem }
   /** A rotation would show this warning. */
   | { code: 'NOTICE'; notice: Notice }
+  /** A rotation would stop on any host. A check of the family says more. */
+  | { code: 'FAMILY_IN_THE_WAY'; cause: Problem['code'] }
   | { code: 'AWS_FAILED'; failure: AwsFailure; identity?: Identity }
   | { code: 'TIMED_OUT'; limitMs: number }
   | { code: 'BUG'; error: string }
@@ -99,7 +101,7 @@ export type ClusterFact =
 /** What a check saw: a code with its facts. */
 export type Fact = Readonly<Caught | HostFact | SecretFact | UtilityFact | AwsFact | ClusterFact>
 
-/** One result of a check. A `failure` would stop a rotation. */
+/** One result of a check. A `failure` would stop a rotation on this host. */
 export type Finding = Fact & { readonly status: 'ok' | 'warning' | 'failure' | 'not-checked' }
 
 const withStatus =
@@ -116,4 +118,35 @@ export const caught = (error: unknown): Caught => {
   if (error instanceof LockstepError) return { code: 'PROBLEM', problem: error.problem }
   if (error instanceof ApiFailure) return { code: 'AWS_FAILED', failure: failureOf(error) }
   return { code: 'BUG', error: String(error) }
+}
+
+/** These are about the clusters, their users or what the store contains, and not about a host. */
+const OF_THE_FAMILY: readonly Problem['code'][] = [
+  'CLONE_NOT_LISTED',
+  'CLUSTER_NOT_ACTIVE',
+  'HSM_NOT_ACTIVE',
+  'NOT_A_CLONE',
+  'OTHER_USER_IN_USE',
+  'ROTATION_IN_PROGRESS',
+  'STORE_OUTDATED',
+  'STORED_PASSWORD_INVALID',
+  'USER_INCONSISTENT',
+  'USER_LOCKED',
+  'USER_MISSING',
+  'USER_NOT_FOUND',
+]
+
+const problemOf = (finding: Finding): Problem | undefined => {
+  if (finding.code === 'PLAN_STOPPED') return finding.summary.problems[0]
+  return finding.code === 'PROBLEM' ? finding.problem : undefined
+}
+
+/**
+ * Leaves what is wrong with the family to `check`. It still gets a line, because the checks that it
+ * has stopped didn't pass.
+ */
+export const aboutThisHost = (finding: Finding): Finding => {
+  const cause = problemOf(finding)?.code
+  if (cause === undefined || !OF_THE_FAMILY.includes(cause)) return finding
+  return warning({ code: 'FAMILY_IN_THE_WAY', cause })
 }

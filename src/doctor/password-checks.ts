@@ -3,8 +3,7 @@ import { LockstepError } from '../common/errors.js'
 import type { UserKey } from '../common/hsm-user.js'
 import type { Notify } from '../common/problems/problem.js'
 import { absolutePath } from '../host/folders.js'
-import { matchesFilter, readRotations } from '../rotation/history/history.js'
-import { summarize } from '../rotation/history/summary.js'
+import { readRotations } from '../rotation/history/history.js'
 import { journalDirectory } from '../rotation/journal/journal-directory.js'
 import { readPasswords } from '../rotation/passwords/passwords.js'
 import { secretSource } from '../secrets/secret-source.js'
@@ -60,7 +59,7 @@ const checkSecret = async (
   }
 }
 
-/** Reads the store as a start does, which also finds open rotations. */
+/** Reads the store as a start does. */
 export const checkStore: Check = async (job, shared) => {
   if (job.store === null) return []
   const store = await shared.store
@@ -97,26 +96,11 @@ const checkRollback = (job: Job, user: UserKey | undefined): readonly Finding[] 
   return [finding({ code: 'PROBLEM', problem })]
 }
 
-/**
- * Another host may have ended a paused rotation, so its journal counts only if the store can't be
- * read.
- */
-export const checkJournals: Check = async (job, shared) => {
+/** Warns about the journals of this host that can't be read. */
+export const checkJournals: Check = async () => {
   const findings: Finding[] = []
-  const rotations = await readRotations(journalDirectory(), (notice) => {
+  await readRotations(journalDirectory(), (notice) => {
     findings.push(warning({ code: 'NOTICE', notice }))
   })
-  if ((await orNull(shared.store)) !== null) return findings
-  const criteria = {
-    rotationId: null,
-    clusterIds: job.clusters.map(({ clusterId }) => clusterId),
-    users: [],
-  }
-  for (const state of rotations.filter(({ record }) => matchesFilter(criteria, record))) {
-    const { outcome, rotationId, users } = summarize(state)
-    if (outcome !== 'paused' || users[0] === undefined) continue
-    const problem = { code: 'ROTATION_IN_PROGRESS', rotationId, user: users[0] } as const
-    findings.push(warning({ code: 'PROBLEM', problem }))
-  }
   return findings
 }

@@ -14,7 +14,7 @@ import {
 } from './aws-checks.js'
 import { checkCertificates } from './certificate-check.js'
 import { checkClusters, checkUtility } from './cluster-checks.js'
-import { caught, type Finding, failure, type InstalledUtility } from './finding.js'
+import { aboutThisHost, caught, type Finding, failure, type InstalledUtility } from './finding.js'
 import {
   checkEnvironment,
   checkState,
@@ -81,7 +81,7 @@ export const runChecks = async (job: Job): Promise<Diagnosis> => {
   const results = (Object.keys(CHECKS) as CheckGroup[]).flatMap((group) =>
     Object.entries(CHECKS[group]).map(async ([id, check]) => {
       const findings = await settle(check(job, shared), LIMIT_MS)
-      return findings.map((finding): Checked => ({ group, id, ...finding }))
+      return findings.map((finding): Checked => ({ group, id, ...aboutThisHost(finding) }))
     }),
   )
   return {

@@ -12,7 +12,6 @@ import type { Workplace } from '../helpers/workplace.js'
 
 const FAMILIES = {
   well: testFamily('well', { source: 2 }),
-  late: testFamily('late'),
   strict: testFamily('strict'),
 }
 const { source: SOURCE, destination: DESTINATION } = FAMILIES.well
@@ -104,33 +103,30 @@ test('a host that is ready passes every check, and doctor leaves nothing behind'
   expect(await place.kept()).toEqual({ rotations: [], store: false, locks: [] })
 })
 
-test('if doctor says ready, it shows no single check, and the command that it prints starts', async () => {
+test('without problems, doctor shows no single check, and leaves the family to a check that works', async () => {
   const { stdout } = await place.run(['doctor', ...startFlags()], { env: { LC_ALL: 'C' } })
   expect(stdout).toMatch(
-    /^ok this host {2}ok secrets {2}ok CloudHSM CLI 5.17.1 {2}ok AWS {2}ok clusters\nAccount +SIMULATOR/,
+    /^ok this host {2}ok secrets {2}ok CloudHSM CLI 5.17.1 {2}ok AWS {2}ok connections\nAccount +SIMULATOR/,
   )
-  const [, command = ''] = /\n\n.*\nReady to rotate.*\n {2}lockstep (.*)\n$/.exec(stdout) ?? []
-  expect((await place.run([...command.split(' '), '--dry-run'])).exitCode).toBe(0)
+  const [, command = ''] = /\n\nNo problems found on this host.\n.*\n {2}lockstep (check .*)\n$/.exec(stdout) ?? []
+  const { json } = await place.run([...command.split(' '), '--json'])
+  expect(json.families[0].regions).toMatchObject([{ login: 'accepted' }, { login: 'accepted' }])
 })
 
-test("without the flags that a start needs, doctor names them and doesn't say ready", async () => {
+test('without the flags that a start needs, doctor names them', async () => {
   const { stdout } = await place.run(['doctor', ...place.clusterFlags, '--user=CU:app_crypto'])
-  expect(stdout).toMatch(
-    /No problems found. A rotation also needs --admin, --new-password,? and --store.\n$/,
-  )
+  expect(stdout).toMatch(/A rotation also needs --admin, --new-password,? and --store.\n/)
+})
+
+test.each([
+  ['CLONE_NOT_LISTED', () => startFlags().filter((flag) => !flag.startsWith('--destination'))],
+  ['USER_NOT_FOUND', () => startFlags().map((flag) => flag.replace('app_crypto', 'app_cripto'))],
+])("%s is no problem of this host, but doctor doesn't hide that a rotation would stop", async (code, flags) => {
+  const { checks } = await doctor(flags())
+  expect(checks.filter(({ status }) => status !== 'ok')).toMatchObject([findingWith('warning', code)])
 })
 
 test.each<[string, () => readonly string[], Record<string, string>]>([
-  [
-    'a clone that is not listed',
-    () => startFlags().filter((flag) => !flag.startsWith('--destination')),
-    {},
-  ],
-  [
-    'a user that no HSM has',
-    () => startFlags().map((flag) => flag.replace('CU:app_crypto', 'CU:app_cripto')),
-    {},
-  ],
   ['an unknown old password', () => startFlags().slice(0, -1), {}],
   [
     'a new password that is too short',
@@ -160,7 +156,7 @@ test('on a terminal, SSH without tmux and a missing password are warnings', asyn
   expect(screen).toMatch(
     /! a rotation pauses .*\s+Work in tmux:\s+tmux new.*\s+! .*variable .* isn't set/,
   )
-  expect(screen).toContain('No problems found.')
+  expect(screen).toContain('No problems found on this host.')
   expect(exitCode).toBe(0)
 })
 
@@ -242,21 +238,6 @@ test("a journal that can't be read is a warning", async () => {
   expect((await doctor([], {}, at)).of('journals')).toMatchObject([
     findingWith('warning', 'r-20260301-031500-k7q2'),
   ])
-})
-
-test('an open rotation is found in the journal or the store, with a command that completes it', async () => {
-  const at = await fleet.at('late')
-  await at.start(['--pause-before=canary'])
-  expect((await doctor(at.clusterFlags, {}, at)).brief('journals')).toEqual([
-    'warning ROTATION_IN_PROGRESS',
-  ])
-  expect((await doctor(place.clusterFlags, {}, at)).brief('journals')).toEqual([])
-  const flags = [...at.clusterFlags, '--user=CU:app_crypto', ...at.resumeFlags]
-  const otherHost = await doctor(flags, { LOCKSTEP_STATE_DIR: join(at.folder, 'other') }, at)
-  expect(otherHost.brief('store')).toEqual(['failure ROTATION_IN_PROGRESS'])
-  const resume = otherHost.of('store')[0]?.next[0]?.command ?? ''
-  expect((await at.run(resume.split(' ').slice(1))).exitCode).toBe(0)
-  expect((await doctor(flags, {}, at)).brief('store')).toEqual(['ok'])
 })
 
 test.each([
@@ -355,21 +336,9 @@ test('denied calls are named, the cluster that AWS shows is still reached, and t
   expect(of('clusters')).toMatchObject([findingWith('ok', DESTINATION), { status: 'not-checked' }])
 })
 
-test("an HSM that isn't ACTIVE is a failure", async () => {
-  const [hsmId = ''] = (await place.hsmIds()).source
-  await fault('degraded', '--hsm', hsmId)
-  expect((await doctor(place.clusterFlags)).of('clusters').at(-1)).toMatchObject(
-    findingWith('failure', hsmId),
-  )
-})
-
-test('a locked user and missing approvers are failures', async () => {
+test('missing approvers are a failure', async () => {
   const at = await fleet.at('strict')
   const cluster = ['--cluster', FAMILIES.strict.source.split('/')[1] ?? '']
-  await fleet.fault('failures', ...cluster, '--user', 'CU:app_crypto', '--count', '5')
-  expect((await doctor(startFlags(at), {}, at)).brief('clusters').at(-1)).toBe(
-    'failure USER_LOCKED',
-  )
   await fleet.fault('quorum', ...cluster)
   expect((await doctor(startFlags(at), {}, at)).brief('clusters').at(-1)).toBe(
     'failure QUORUM_REQUIRED',
@@ -397,7 +366,7 @@ test('an HSM that refuses connections is named, with a command that tests its po
       `1 of 2 HSMs on port 2223\\n {2}${hsmId} \\((.*)\\).*\\n.*\\n {4}nc -vz \\1 2223\\n`,
     ),
   )
-  expect(stdout).toMatch(/\nNot ready: 1 problem. All \d+ checks: lockstep doctor .* --verbose\n$/)
+  expect(stdout).toMatch(/\nFound 1 problem on this host. .*\n {2}lockstep doctor .* --verbose\n$/)
 })
 
 const statements = async (...flags: string[]) => {

@@ -42,6 +42,7 @@ const SUBJECTS: Readonly<Record<string, string>> = { clock: 'AWS', clusters: 'th
 const CAUGHT: Table<Caught> = {
   PROBLEM: ({ problem }, { start }) => wordsFor(problem, new Situation(null, start, [problem])),
   NOTICE: ({ notice }, { start }) => [formatWarning(notice, start)],
+  FAMILY_IN_THE_WAY: ({ cause }) => [`a rotation would stop on any host, with ${cause}`],
   AWS_FAILED: ({ failure, identity }, { id }) => {
     const [message, ...next] = wordsOfFailure(failure)
     const subject = identity === undefined ? (SUBJECTS[id] ?? id) : nameOf(identity)
@@ -184,9 +185,9 @@ const CLUSTERS: Table<Exclude<ClusterFact, { code: 'PLAN_STOPPED' }>> = {
       command: `nc -vz ${unreachable[0]?.eniIp} ${port}`,
     },
   ],
-  PLAN_PASSED: () => ['every HSM answers, and lockstep found no other clones'],
+  PLAN_PASSED: () => ["the utility can use every HSM from here"],
   PLAN_NOT_RUN: ({ obstacle }) => [
-    `the HSMs' users and the clones, because ${PLAN_OBSTACLES[obstacle]}`,
+    `the utility's connection to the HSMs, because ${PLAN_OBSTACLES[obstacle]}`,
   ],
   KEYS_NOT_TRIED: ({ needed }) => [`the approvers' keys; ${needed} admins must sign each change`],
 }

@@ -90,6 +90,7 @@ export const renderDoctor = (diagnosis: WordedDiagnosis, context: DoctorContext)
 const groupLines = ({ checks, utility }: WordedDiagnosis): readonly string[] => {
   const names: Partial<Record<CheckGroup, string>> = {
     host: 'this host',
+    clusters: 'connections',
     aws: 'AWS',
     utility: formatUtility(utility),
   }
@@ -113,6 +114,7 @@ const checkLines = (check: WordedCheck): readonly string[] => {
   ]
 }
 
+/** It's a verdict on this host, and must not pass for one on the family. */
 const verdictOf = (
   checks: readonly WordedCheck[],
   { line, settings, verbose }: DoctorContext,
@@ -120,23 +122,22 @@ const verdictOf = (
   const missing = missingKeys(settings, NEEDED_TO_START)
   const problems = checks.filter(({ status }) => status === 'failure').length
   if (problems > 0) {
-    const all = ` All ${checks.length} checks: ${formatCommand(line, 'doctor', { verbose: true })}`
-    return [`Not ready: ${counted(problems, 'problem')}.${verbose ? '' : all}`]
+    const verdict = `Found ${counted(problems, 'problem')} on this host.`
+    if (verbose) return [verdict]
+    const command = formatCommand(line, 'doctor', { verbose: true })
+    return [`${verdict} To see all ${checks.length} checks:`, `  ${command}`]
   }
   if (missing.includes('source')) {
     return [
-      'No problems found. To check clusters too, name a family. To list yours:',
+      'No problems found on this host. To try its way to the HSMs too, name a family:',
       '  lockstep families list',
     ]
   }
-  if (missing.length > 0)
-    return [
-      `No problems found. A rotation also needs ${formatList(missing.map((flag) => `--${flag}`))}.`,
-    ]
-  const isFirst = checks.some(({ code }) => code === 'OLD_PASSWORD_UNKNOWN')
+  const flags = formatList(missing.map((flag) => `--${flag}`))
   return [
-    "doctor doesn't log in. A rotation checks the passwords before it changes any.",
-    'Ready to rotate:',
-    `  ${formatCommand(line, 'rotate start', isFirst ? { 'current-password': 'prompt' } : {})}`,
+    'No problems found on this host.',
+    ...(missing.length > 0 ? [`A rotation also needs ${flags}.`] : []),
+    "That isn't a verdict on the family. To see whether its Regions would work:",
+    `  ${formatCommand(line, 'check')}`,
   ]
 }
