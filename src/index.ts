@@ -26,8 +26,6 @@ export type { AccessPolicy } from './doctor/access-policy.js'
 export type { Diagnosis } from './doctor/run-checks.js'
 export type { CheckOptions } from './family/actions/check.js'
 export type {
-  BackupList,
-  CloneCheck,
   ConfigOptions,
   MergedConfig,
 } from './family/actions/clusters.js'
@@ -41,7 +39,7 @@ export type { RotateOptions } from './family/actions/rotate.js'
 export type { PlanOptions, RotationResult, RunOptions } from './family/actions/run.js'
 export type { RotationList, RotationStatus, StatusOptions } from './family/actions/status.js'
 export type { UnlockOptions } from './family/actions/unlock.js'
-export type { PasswordCheck, SyncOptions, SyncResult, UserListing } from './family/actions/users.js'
+export type { SyncOptions, SyncResult, UserListing } from './family/actions/users.js'
 export { type Family, openFamilies, openFamily } from './family/family.js'
 export {
   type FamiliesFile,

@@ -1,35 +1,19 @@
 import { LockstepError } from '../common/errors.js'
 import type { ClusterId } from '../common/ids.js'
 import type { CloneDoubt, ClustersNotice } from '../common/problems/clusters.js'
-import { type Cluster, inRegion, isDeleted, refOf, showClusterRef } from './cluster.js'
+import { type Cluster, inRegion, isDeleted } from './cluster.js'
 import type { Discovery } from './discovery/discovery.js'
 import { groupByCause, isGap } from './discovery/region-problems.js'
 import { backupLookup, originOf } from './lineage/backup.js'
-import {
-  type Certainty,
-  type CloneEvidence,
-  contradiction,
-  familyOf,
-  pairsOf,
-} from './lineage/group.js'
+import { type Certainty, type CloneEvidence, contradiction, familyOf } from './lineage/group.js'
 
-/** From the worst to the best. */
-const VERDICTS = ['not-a-clone', 'unknown', 'probably-clone', 'clone'] as const
-
+/** Whether two clusters are clones, and why. */
 export interface CloneVerdict {
-  readonly verdict: (typeof VERDICTS)[number]
+  readonly verdict: 'not-a-clone' | 'unknown' | 'probably-clone' | 'clone'
   readonly certainty: Certainty
   readonly evidence: readonly CloneEvidence[]
   /** Why the verdict isn't certain. */
   readonly doubts: readonly CloneDoubt[]
-}
-
-/** The worst verdict of any pair of two or more clusters, with the evidence of all pairs. */
-export const judgeClones = (discovery: Discovery, clusters: readonly Cluster[]): CloneVerdict => {
-  const verdicts = pairsOf(clusters).map(([a, b]) => judgePair(discovery, a, b))
-  const rank = ({ verdict, certainty }: CloneVerdict) => VERDICTS.indexOf(verdict) * 10 + certainty
-  const worst = verdicts.reduce((first, second) => (rank(second) < rank(first) ? second : first))
-  return { ...worst, evidence: [...new Set(verdicts.flatMap(({ evidence }) => evidence))] }
 }
 
 /**
@@ -97,14 +81,14 @@ export const checkClones = (
 ): readonly ClustersNotice[] =>
   others.flatMap((other): ClustersNotice[] => {
     if (source === undefined) return []
-    const { verdict, certainty, doubts } = judgePair(discovery, source, other)
+    const { verdict, certainty, evidence, doubts } = judgePair(discovery, source, other)
     if (verdict === 'clone' || verdict === 'probably-clone') return []
     const pair = [source, other]
     const clusterIds = [source.clusterId, other.clusterId] as const
-    const refs = pair.map(refOf).map(showClusterRef)
-    if (certainty === 4) throw new LockstepError({ code: 'NOT_A_CLONE', clusterIds, refs })
+    const facts = evidence.map(({ fact }) => fact)
+    if (certainty === 4) throw new LockstepError({ code: 'NOT_A_CLONE', clusterIds, facts, doubts })
     if (unverified === 'refuse')
-      throw new LockstepError({ code: 'CLONE_NOT_VERIFIED', clusterIds, refs })
+      throw new LockstepError({ code: 'CLONE_NOT_VERIFIED', clusterIds, facts, doubts })
     return [{ code: 'CLONES_UNVERIFIED', clusters: pair.map(inRegion), doubts }]
   })
 

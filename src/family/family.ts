@@ -187,11 +187,6 @@ export class Family {
     return users.listUsers(this.#open())
   }
 
-  /** Logs in as the family's one user. A wrong password costs one failed login on each HSM. */
-  async verifyPassword(password: SecretForm): Promise<users.PasswordCheck> {
-    return users.verifyPassword(this.#open(), password)
-  }
-
   /** Replicates the family's one user, with its password, by `syncUser` or `user replicate`. */
   async syncUser(options: users.SyncOptions): Promise<users.SyncResult> {
     return users.syncUser(this.#open(), options)
@@ -200,16 +195,6 @@ export class Family {
   /** Lists the clusters of every Region that the settings search, and groups the clones. */
   async discover(): Promise<Discovery> {
     return clusters.discover(this.#open())
-  }
-
-  /** Says whether the family's clusters are clones, and why. */
-  async verifyClones(): Promise<clusters.CloneCheck> {
-    return clusters.verifyClones(this.#open())
-  }
-
-  /** Says which backups have a password from before a rotation that completed on this host. */
-  async listBackups(rotationId?: RotationId): Promise<clusters.BackupList> {
-    return clusters.listBackups(this.#open(), rotationId)
   }
 
   /** Builds the client config that lists the HSMs of all clones. It writes nothing. */

@@ -19,7 +19,7 @@ test.each([
   'cluster-paymentsprod',
 ])("a family named %s isn't taken for a cluster", async (name) => {
   const place = await withFile({ families: { [name]: { ...CLUSTERS, user: 'CU:app_crypto' } } })
-  for (const command of ['clusters verify', 'users list', 'rotate plan']) {
+  for (const command of ['users list', 'rotate plan']) {
     const { exitCode, stderr } = await place.run([...command.split(' '), name])
     expect({ command, exitCode, stderr }).toMatchObject({ exitCode: 0 })
   }

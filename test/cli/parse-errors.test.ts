@@ -81,7 +81,7 @@ test.each([
   'rotate start --lockout-limit PW',
   'rotate start --plan plan.json --user PW',
   'rotate start --new-password correct PW',
-  'users verify --password PW',
+  'check --current-password PW',
   'approve folder --key-passphrase PW',
   'autocomplete PW',
   'autocomplete bash PW',

@@ -1,5 +1,4 @@
 import { expect, test } from '@jest/globals'
-import { verdictJson } from '../../src/cli/views/clusters-json.js'
 import { judgePair } from '../../src/clusters/clone-verdict.js'
 import { type Discovery, findCluster } from '../../src/clusters/discovery/discovery.js'
 import { discovered, ref } from '../helpers/aws-fixtures.js'
@@ -9,22 +8,20 @@ const B = 'cluster-bbbbbbbbbbb'
 const C = 'cluster-ccccccccccc'
 
 const judge = (discovery: Discovery, first = A, second = B) =>
-  verdictJson(
-    judgePair(discovery, findCluster(discovery, ref(first)), findCluster(discovery, ref(second))),
-  )
+  judgePair(discovery, findCluster(discovery, ref(first)), findCluster(discovery, ref(second)))
 
 test.each([
-  ['two-regions-one-family', 'clone', 4, 'equal-cluster-certificate', B],
-  ['copied-backup-no-certificates', 'clone', 4, 'backup-lineage', B],
-  ['same-source-backup', 'clone', 4, 'same-source-backup', B],
-  ['parent-deleted', 'clone', 3, 'backup-lineage', B],
-  ['siblings-of-different-backups', 'probably-clone', 2, 'backup-lineage', B],
-  ['copy-of-a-copy', 'clone', 4, 'backup-lineage', C],
-])('the clusters of %s are one family, with verdict %s', async (name, verdict, certainty, kind, other) => {
+  ['two-regions-one-family', 'clone', 4, 'same-certificate', B],
+  ['copied-backup-no-certificates', 'clone', 4, 'parent-and-child', B],
+  ['same-source-backup', 'clone', 4, 'same-backup', B],
+  ['parent-deleted', 'clone', 3, 'same-original', B],
+  ['siblings-of-different-backups', 'probably-clone', 2, 'same-parent', B],
+  ['copy-of-a-copy', 'clone', 4, 'parent-and-child', C],
+])('the clusters of %s are one family, with verdict %s', async (name, verdict, certainty, reason, other) => {
   const discovery = await discovered(name)
   const { evidence, ...answer } = judge(discovery, A, other)
   expect(discovery.families).toMatchObject([{ clusterIds: [A, other] }])
-  expect([answer, evidence[0]]).toMatchObject([{ verdict, certainty }, { kind }])
+  expect([answer, evidence[0]]).toMatchObject([{ verdict, certainty }, { fact: { reason } }])
 })
 
 test('a clone of an expired backup is unknown, never "not a clone", and the backup is named', async () => {
@@ -32,11 +29,15 @@ test('a clone of an expired backup is unknown, never "not a clone", and the back
   const { doubts, ...answer } = judge(discovery)
   expect(discovery.families).toHaveLength(2)
   expect(answer).toEqual({ verdict: 'unknown', certainty: 0, evidence: [] })
-  expect(doubts).toContain(`${B} was created from backup-bbbbbbbbbb2, which AWS didn't list`)
+  expect(doubts).toContainEqual({
+    reason: 'backup-not-listed',
+    clusterId: B,
+    backup: 'backup-bbbbbbbbbb2',
+  })
 })
 
 test("clusters with different certificates aren't clones", async () => {
-  const evidence = [{ kind: 'different-cluster-certificates' }]
+  const evidence = [{ fact: { reason: 'different-certificates' } }]
   expect(judge(await discovered('unrelated'))).toMatchObject({
     verdict: 'not-a-clone',
     evidence,
@@ -49,7 +50,7 @@ test('different certificates outweigh backup records, and the conflict is report
   expect([discovery.families.length, discovery.conflicts.length]).toEqual([2, 1])
   expect(judge(discovery)).toMatchObject({
     verdict: 'not-a-clone',
-    doubts: [expect.stringContaining('conflict')],
+    doubts: [{ reason: 'conflict' }],
   })
 })
 

@@ -19,8 +19,8 @@ const aws = (
 })
 const list = (source: ClusterSource, ...flags: string[]) =>
   run(['clusters', 'list', ...flags], source)
-const verify = (source: ClusterSource, ...words: string[]) =>
-  run(['clusters', 'verify', ...words], source)
+const generate = (aws: ClusterSource, source: string, destination: string) =>
+  run(['config', 'generate', '--source', source, '--destination', destination, '--out', '-'], aws)
 
 delete process.env['AWS_ENDPOINT_URL']
 delete process.env['LOCKSTEP_REGIONS']
@@ -172,54 +172,26 @@ test('clusters list refuses a malformed Region without asking AWS', async () => 
 })
 
 test.each([
-  ['two-regions-one-family', [A, B], 'clone', 4, 0],
-  ['siblings-of-different-backups', [A, B], 'probably-clone', 2, 0],
-  ['purged-backup', [A, B], 'unknown', 0, 3],
-  ['unrelated', [A, B], 'not-a-clone', 4, 6],
-  ['three-regions-mixed', [A, B, C], 'not-a-clone', 4, 6],
-])('clusters verify in %s calls %j %s', async (name, clusterIds, verdict, certainty, expectedCode) => {
-  const { stdout, exitCode } = await verify(aws(name), ...clusterIds, '--json')
-  expect([exitCode, JSON.parse(stdout)]).toMatchObject([
-    expectedCode,
-    { verdict, certainty, clusterIds },
-  ])
+  ['unrelated', /aren't clones\nWhy: different cluster certificates/],
+  ['purged-backup', /are clones\nWhy: .*backup-bbbbbbbbbb2, which AWS didn't list/s],
+])("the error about the clusters of %s says why they don't count as clones", async (name, why) => {
+  const { stderr } = await run(
+    ['rotate', 'plan', '--source', A, '--destination', B, '--user', 'CU:app'],
+    aws(name),
+  )
+  expect(stderr).toMatch(why)
 })
 
-test('clusters verify shows its evidence and its doubts', async () => {
-  const lines = (await verify(aws('siblings-of-different-backups'), A, B)).stdout.split('\n')
-  expect(lines[0]).toMatch(/These 2 clusters are probably clones$/)
-  expect(lines.slice(3, 6)).toEqual([
-    'Why',
-    '  they were created from different backups of cluster-ppppppppppp',
-    `  ${A} has no readable cluster certificate`,
-  ])
-})
-
-test("clusters verify names one pair that aren't clones", async () => {
-  const { stdout } = await verify(aws('three-regions-mixed'), A, B, C)
-  expect(stdout.match(/cluster-\w+, cluster-\w+(?=: different)/g)).toEqual([`${A}, ${C}`])
-})
-
-test.each([
-  [[A], 'TOO_FEW_CLUSTERS'],
-  [[A, A], 'DUPLICATE_CLUSTER'],
-  [[A, 'cluster-1'], 'BAD_CLUSTER_REFERENCE'],
-])('clusters verify refuses %j without asking AWS', async (refs, code) => {
-  const source = new MemoryClusterSource([a])
-  const { stdout, exitCode } = await verify(source, ...refs, '--json')
-  expect([exitCode, JSON.parse(stdout).error.code, source.scopes]).toEqual([2, code, []])
-})
-
-test('clusters verify suggests the cluster that a misspelled ID may mean', async () => {
-  const { stderr, exitCode } = await verify(aws('unrelated'), A, 'cluster-bbbbbbbbbbz')
+test('a command suggests the cluster that a misspelled ID may mean', async () => {
+  const { stderr, exitCode } = await generate(aws('unrelated'), A, 'cluster-bbbbbbbbbbz')
   expect([exitCode, stderr]).toEqual([3, expect.stringContaining(`Did you mean eu-west-1/${B}?`)])
 })
 
 test.each([
   B,
   `eu-west-1/${B}`,
-])("clusters verify doesn't call %s missing if its Region didn't answer", async (ref) => {
-  const { stderr } = await verify(
+])("a command doesn't call %s missing if its Region didn't answer", async (ref) => {
+  const { stderr } = await generate(
     aws('two-regions-one-family', { 'eu-west-1': 'unreachable' }),
     A,
     ref,
@@ -228,7 +200,7 @@ test.each([
   expect(stderr).toContain("eu-west-1 didn't answer")
 })
 
-test('clusters verify uses the profile in a cluster reference', async () => {
-  const refs = [`prod:us-east-1/${A}`, `prod:eu-west-1/${B}`]
-  expect((await verify(aws('two-regions-one-family'), ...refs)).exitCode).toBe(0)
+test('a command uses the profile in a cluster reference', async () => {
+  const refs = [`prod:us-east-1/${A}`, `prod:eu-west-1/${B}`] as const
+  expect((await generate(aws('two-regions-one-family'), ...refs)).exitCode).toBe(0)
 })

@@ -93,13 +93,3 @@ test('report refuses to replace another kind of file, or to guess a format', asy
     expect((await report(...flags, '--json')).json.error.code).toBe(code)
   }
 })
-
-test('clusters backups exits with 6, and advises deleting a backup once it has a successor', async () => {
-  const source = place.clusterFlags[0]?.split('/')[1]
-  await fleet.fault('backed-up', `--cluster=${source}`, '--ms=3600000')
-  const { exitCode, stdout } = await place.run(['clusters', 'backups', '--region=us-east-1'])
-  expect(exitCode).toBe(6)
-  expect(stdout.match(/aws cloudhsmv2 .*/g)).toEqual([
-    expect.stringMatching(/--region us-east-1 --backup-id backup-\w+$/),
-  ])
-})

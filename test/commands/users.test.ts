@@ -1,4 +1,5 @@
 import { expect, test } from '@jest/globals'
+import type { WordedFinding } from '../../src/cli/check/document.js'
 import { cmuFamily, OLD_PASSWORD, testFamily } from '../helpers/families.js'
 import { sharedFleet } from '../helpers/shared-fleet.js'
 import { APPROVERS, signingFlags } from '../helpers/signers.js'
@@ -35,16 +36,20 @@ const usersAt =
   (command: string, ...flags: readonly string[]) =>
     place.run(['users', command, ...place.clusterFlags, '--json', ...flags])
 
-test('with CloudHSM CLI, the command that drift prints creates a missing user once', async () => {
-  const place = await fleet.at('missing')
-  const users = usersAt(place)
-  const drift = await users('drift')
-  expect([drift.exitCode, drift.json.differences]).toMatchObject([
-    6,
-    [{ user: USER, field: 'missing' }],
-  ])
+const checkAt = async (place: Workplace, ...flags: readonly string[]) => {
+  const { exitCode, json } = await place.run(['check', ...place.clusterFlags, '--json', ...flags])
+  const findings = json.families[0].findings as readonly WordedFinding[]
+  return { exitCode, errors: findings.filter(({ severity }) => severity === 'error') }
+}
 
-  const [, ...advised] = drift.json.differences[0].next[0].command.split(' ')
+const LOGIN = [`--user=${USER}`, '--current-password=env:OLD']
+
+test('with CloudHSM CLI, the command that check prints creates a missing user once', async () => {
+  const place = await fleet.at('missing')
+  const { exitCode, errors } = await checkAt(place)
+  expect([exitCode, errors]).toMatchObject([6, [{ code: 'USER_DIFFERS', region: 'eu-west-1' }]])
+
+  const [, ...advised] = errors[0]?.next[0]?.command?.split(' ') ?? []
   const sync = () => place.run([...advised, ...ADMIN.slice(1), '--json'])
   expect(await sync()).toMatchObject({
     exitCode: 0,
@@ -53,8 +58,8 @@ test('with CloudHSM CLI, the command that drift prints creates a missing user on
   expect(await place.holds(USER, OLD_PASSWORD)).toEqual([true, true, true])
   expect(await sync()).toMatchObject({ exitCode: 3, json: { error: { code: 'USER_EXISTS' } } })
 
-  expect((await users('drift')).exitCode).toBe(0)
-  expect((await users('verify', `--user=${USER}`, '--password=env:OLD')).exitCode).toBe(0)
+  await place.run(['doctor'])
+  expect((await checkAt(place, ...LOGIN)).exitCode).toBe(0)
 })
 
 test("users list shows the clusters that answer, and names the HSM that doesn't", async () => {
@@ -74,7 +79,7 @@ test("users list shows the clusters that answer, and names the HSM that doesn't"
   ])
 })
 
-test('with CMU, list, drift and verify find single HSMs, and sync fixes them', async () => {
+test('with CMU, users list and check find single HSMs, and sync fixes them', async () => {
   const place = await fleet.at('drifted')
   const users = usersAt(place)
   const [right = '', changed = '', missing = ''] = (await place.hsmStates()).map(
@@ -94,13 +99,11 @@ test('with CMU, list, drift and verify find single HSMs, and sync fixes them', a
   expect((await place.run(['users', 'list', ...place.clusterFlags])).stdout).toMatch(
     /CU:app_crypto +ID \d+ +missing/,
   )
-  expect((await users('drift')).json.differences).toMatchObject([
-    { field: 'missing', where: [{ hsmIds: [missing] }] },
-  ])
-  const { exitCode, json } = await users('verify', `--user=${USER}`, '--password=env:OLD')
-  expect([exitCode, json.logins]).toMatchObject([
-    6,
-    [{ result: 'accepted' }, { result: 'refused' }, { result: 'missing' }],
+  await place.run(['doctor'])
+  const { errors } = await checkAt(place, ...LOGIN)
+  expect(errors.map(({ message }) => message).sort()).toEqual([
+    expect.stringContaining(`is missing on ${missing}`),
+    expect.stringMatching(`^${changed} .* refused the password`),
   ])
 
   expect(await users('sync', `--user=${USER}`, `--from=${right}`, ...ADMIN)).toMatchObject({

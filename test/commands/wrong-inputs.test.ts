@@ -4,11 +4,7 @@ import { afterAll, beforeAll, expect, test } from '@jest/globals'
 import { run } from '../helpers/run-command.js'
 import { tempFolders } from '../helpers/temp-folder.js'
 
-const [A, B, C] = [
-  'us-east-1/cluster-aaaaaaaaaaa',
-  'eu-west-1/cluster-bbbbbbbbbbb',
-  'cluster-ccccccccccc',
-]
+const [A, B] = ['us-east-1/cluster-aaaaaaaaaaa', 'eu-west-1/cluster-bbbbbbbbbbb']
 const WHAT = `--source ${A} --destination ${B} --user CU:app`
 const STORE = '--store file:HERE/new.age --store-passphrase env:PHRASE'
 const START = `rotate start ${WHAT} --admin admin --admin-password env:ADMIN`
@@ -34,8 +30,7 @@ const WRONG: Readonly<Record<string, readonly string[]>> = {
   'FLAG_TWICE 2': [`${ALL} --user crypto-user:APP`, `${ALL} --new-password generate`],
   'USER_MALFORMED 2': [`${ALL} --user app_crypto`, `${ALL} --user XX:app`],
   'BAD_CLUSTER_REFERENCE 2': ['rotate plan --source us-east-1/cluster_1 --user CU:app'],
-  'DUPLICATE_CLUSTER 2': [`${ALL} --destination ${A}`, `clusters verify ${C} ${C}`],
-  'TOO_FEW_CLUSTERS 2': [`clusters verify ${A}`],
+  'DUPLICATE_CLUSTER 2': [`${ALL} --destination ${A}`],
   'BAD_TIME 2': [
     `${ALL} --wait-for-drain soon`,
     `${ALL} --bake-time 5min`,

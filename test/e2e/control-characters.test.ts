@@ -70,7 +70,8 @@ test('an error of CloudHSM CLI reaches the terminal escaped', async () => {
     { waitFor: '.', echo: false },
     ...failedLogin(hsm, HOSTILE),
   ])
-  const verify = ['users', 'verify', ...site.clusterFlags, `--user=${USER}`, '--password=env:OLD']
+  const verify = ['check', ...site.clusterFlags, `--user=${USER}`, '--current-password=env:OLD']
+  await site.run(['doctor'])
   expect(await screenOf(site, verify, env)).toContain('\\u202ey')
 })
 

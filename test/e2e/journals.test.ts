@@ -6,16 +6,7 @@ import { chained, forge, replacing } from '../helpers/journals.js'
 import { sharedFleet } from '../helpers/shared-fleet.js'
 import { STORE_RECIPIENT } from '../helpers/stores.js'
 
-const NAMES = [
-  'stray',
-  'settings',
-  'misfit',
-  'backups',
-  'tokens',
-  'newer',
-  'subset',
-  'reason',
-] as const
+const NAMES = ['stray', 'settings', 'misfit', 'tokens', 'newer', 'subset', 'reason'] as const
 const families = Object.fromEntries(NAMES.map((name) => [name, testFamily(name)]))
 const fleet = sharedFleet(families)
 
@@ -160,19 +151,6 @@ test("with a family, a journal doesn't choose whose secrets are read", async () 
   )
   const { json } = await run(`rotate status payments --rotation ${rotationId}`)
   expect(json).toMatchObject({ users: ['CU:app_crypto'], journalCheck: 'modified' })
-})
-
-test("clusters backups lists no backups of a cluster that only the family's journal names", async () => {
-  const { run, journalOf } = await withFamily('backups')
-  const { rotationId } = (await run('rotate start payments --yes')).json
-  await forge(
-    journalOf(rotationId),
-    replacing(clusterOf('backups', 'destination'), clusterOf('stray', 'destination')),
-  )
-  const { stdout, stderr } = await run('clusters backups payments')
-  expect(stderr).toContain('journal, which nothing verifies')
-  expect(stdout).toContain(clusterOf('backups', 'source'))
-  expect(stdout).not.toContain(clusterOf('stray', 'source'))
 })
 
 test('the commands of hooks and command: values reach no journal, event, notification, report or store', async () => {

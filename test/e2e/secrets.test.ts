@@ -120,13 +120,13 @@ test.each<[string, (hsm: ScriptedHsm) => ScriptStep[]]>([
 
   const env = { OLD, LOCKSTEP_CLOUDHSM_CLI: await scriptedUtility(site.folder, 'cloudhsm-cli') }
   const verify = [
-    'users',
-    'verify',
+    'check',
     ...site.clusterFlags,
     `--user=${USER}`,
-    '--password=env:OLD',
+    '--current-password=env:OLD',
     '--json',
   ]
+  await site.run(['doctor'])
   const { stdout, stderr } = await site.run(verify, { env, ownProcess: true })
   expect(stdout).toContain('[secret]')
   expect(secretFinder(SECRETS)(stdout + stderr)).toEqual([])
@@ -135,7 +135,7 @@ test.each<[string, (hsm: ScriptedHsm) => ScriptStep[]]>([
 test("a password that is typed at a prompt doesn't reach the screen", async () => {
   await using site = await openSite({ users })
   const { exitCode, screen } = await lockstepOnTerminal(
-    ['users', 'verify', ...site.clusterFlags, `--user=${USER}`, '--password=prompt'],
+    ['check', ...site.clusterFlags, `--user=${USER}`, '--current-password=prompt'],
     { env: { ...site.env, DEBUG: '*' }, cwd: site.folder },
     [[/app_crypto:/, OLD]],
   )

@@ -99,7 +99,7 @@ export const SCRIPTS: Readonly<Record<UtilityName, UtilityScript>> = {
   },
 }
 
-/** CloudHSM CLI up to the password prompt of `users verify`. */
+/** CloudHSM CLI up to the password prompt of a check's login. */
 export const untilPasswordPrompt = (server: ScriptedHsm): ScriptStep[] => [
   ...SCRIPTS['cloudhsm-cli'].listing(server, ['app_crypto']),
   { waitFor: '^login --username app_crypto --role crypto-user' },

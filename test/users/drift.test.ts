@@ -1,12 +1,9 @@
 import { expect, test } from '@jest/globals'
-import { explainDifference } from '../../src/cli/advice/users-commands.js'
 import { renderUsers } from '../../src/cli/views/users.js'
 import type { HsmUser } from '../../src/common/hsm-user.js'
 import type { ClusterId } from '../../src/common/ids.js'
-import { parseSettings, type SettingsText } from '../../src/family/settings.js'
 import { findDrift } from '../../src/users/drift.js'
 import { userList } from '../../src/users/list.js'
-import { lineOf } from '../helpers/command-line.js'
 import { ADMIN, app, listsOf } from './lists.js'
 
 const driftOf = (...lists: HsmUser[][]) =>
@@ -36,35 +33,6 @@ test('users can be missing on the first HSM too, and admins come first', () => {
     'boss missing hsm-1,hsm-2',
     'app missing hsm-2,hsm-3',
   ])
-})
-
-test.each<[string, SettingsText, HsmUser[], string | null]>([
-  ['the store has it', { store: 'file:a', user: ['CU:App'] }, [], 'repair payments'],
-  [
-    'the store has other users',
-    { store: 'file:a', user: ['CU:b'], admin: 'x' },
-    [],
-    'users sync payments --user CU:app --from hsm-1 --to hsm-2',
-  ],
-  [
-    'the family has no admin',
-    {},
-    [],
-    'users sync payments --user CU:app --from hsm-1 --to hsm-2 --admin boss',
-  ],
-  ['its ID is taken there', {}, [app({ name: 'other' })], null],
-])('a missing user gets a command that works if %s', (_, family, others, command) => {
-  const lists = listsOf([ADMIN, app()], [ADMIN, ...others])
-  const context = {
-    line: lineOf('users drift'),
-    settings: parseSettings(family, { name: 'payments' }),
-    utility: 'cmu',
-  } as const
-  const [advice] = findDrift(lists, 5).map((difference) =>
-    explainDifference(difference, lists, context),
-  )
-  expect(advice?.message).toBe('CU:app is missing on hsm-2 (eu-west-1)')
-  expect(advice?.next[0]?.command).toBe(command && `lockstep ${command}`)
 })
 
 test('the table of users names only the HSMs that differ', () => {

@@ -1,16 +1,21 @@
 import { showCluster } from '../../clusters/cluster.js'
-import type { ClustersNotice, ClustersProblem } from '../../common/problems/clusters.js'
+import type {
+  CloneDoubt,
+  CloneFact,
+  ClustersNotice,
+  ClustersProblem,
+} from '../../common/problems/clusters.js'
 import { counted, cutShort } from '../../common/text.js'
 import type { Advice } from '../error-report.js'
 import { formatFailure, wordsOfFailure } from './aws-failures.js'
-import { formatDoubt } from './lineage.js'
+import { formatCloneFact, formatDoubt } from './lineage.js'
 import { formatProblems, problemAdvice } from './regions.js'
 import { type Notices, type Rows, refused, warning } from './row.js'
 
-const seeWhy = (refs: readonly string[]): Advice => ({
-  text: 'See why',
-  command: `lockstep clusters verify ${refs.join(' ')}`,
-})
+const explainLineage = (facts: readonly CloneFact[], doubts: readonly CloneDoubt[]): Advice[] => [
+  `Why: ${[...facts.map(formatCloneFact), ...doubts.map(formatDoubt)].join('; ')}.`,
+  { text: 'See which clusters are clones', command: 'lockstep clusters list' },
+]
 
 export const CLUSTERS_ROWS: Rows<ClustersProblem> = {
   NO_CREDENTIALS: refused('There are no usable AWS credentials', ({ problems }) => [
@@ -55,13 +60,16 @@ export const CLUSTERS_ROWS: Rows<ClustersProblem> = {
   ]),
   NOT_A_CLONE: refused(
     'Two clusters have different certificates or modes',
-    ({ clusterIds, refs }) => [`${clusterIds.join(' and ')} aren't clones`, seeWhy(refs)],
+    ({ clusterIds, facts, doubts }) => [
+      `${clusterIds.join(' and ')} aren't clones`,
+      ...explainLineage(facts, doubts),
+    ],
   ),
   CLONE_NOT_VERIFIED: refused(
     "AWS doesn't show that two clusters are clones",
-    ({ clusterIds, refs }) => [
+    ({ clusterIds, facts, doubts }) => [
       `can't verify that ${clusterIds.join(' and ')} are clones`,
-      seeWhy(refs),
+      ...explainLineage(facts, doubts),
     ],
   ),
   DUPLICATE_ADDRESS: refused(

@@ -145,20 +145,6 @@ export const FAMILY_ROWS: Rows<FamilyProblem<{ problem: Problem }>> = {
       { text: 'See what AWS lists', command: situation.command('clusters list') },
     ],
   ),
-  TOO_FEW_CLUSTERS: usage('`clusters verify` has only one cluster', ({ clusterId }, { line }) => [
-    `no cluster to compare ${clusterId} with`,
-    {
-      text: 'Name a second cluster. To find its clones',
-      command: formatCommand({ ...line, family: null }, 'clusters list'),
-    },
-  ]),
-  NO_COMPLETED_ROTATION: refused(
-    'No such rotation has completed on this host',
-    ({ rotationId }) => [
-      `this host has no completed rotation ${rotationId ?? 'to a new password'}`,
-      { text: 'See its rotations', command: 'lockstep rotate list' },
-    ],
-  ),
   SEVERAL_ROTATIONS: usage('Several rotations are open, and none is named', ({ rotations }) => [
     `${rotations.length} rotations are open`,
     ...rotations.map(({ rotationId, family, users }) => ({

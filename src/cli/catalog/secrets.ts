@@ -19,7 +19,6 @@ export const formatPurpose = (purpose: SecretPurpose): string => {
       const where = clusters.length === 0 ? '' : ` on ${clusters.join(', ')}`
       return `password of admin "${admins.join(', ')}"${where}`
     }
-    case 'password':
     case 'current-password':
     case 'new-password': {
       const { kind, users } = purpose

@@ -1,12 +1,9 @@
-import type { CloneVerdict } from '../../clusters/clone-verdict.js'
 import type { CloneEvidence, CloneGroups } from '../../clusters/lineage/group.js'
-import type { ListedBackup } from '../../clusters/old-backups.js'
 import type { CloneFact, DiscoveryProblem } from '../../common/problems/clusters.js'
 import { wordsOfFailure } from '../catalog/aws-failures.js'
-import { formatFlags } from '../catalog/command-words.js'
-import { formatCloneFact, formatDoubt } from '../catalog/lineage.js'
+import { formatCloneFact } from '../catalog/lineage.js'
 
-// The JSON of the `clusters` commands has sentences where the results have facts.
+// The JSON of `clusters list` has sentences where the results have facts.
 
 const EVIDENCE_KINDS: Readonly<Record<CloneFact['reason'], string>> = {
   'same-certificate': 'equal-cluster-certificate',
@@ -35,35 +32,9 @@ export const groupsJson = ({ families, conflicts }: CloneGroups) => ({
   })),
 })
 
-/** Returns the verdict of `clusters verify`. */
-export const verdictJson = (verdict: CloneVerdict) => ({
-  ...verdict,
-  evidence: verdict.evidence.map(evidenceJson),
-  doubts: verdict.doubts.map(formatDoubt),
-})
-
 /** Returns the `problems` of a discovery. */
 export const problemsJson = (problems: readonly DiscoveryProblem[]) =>
   problems.map(({ failure, ...request }) => {
     const [error, ...advice] = wordsOfFailure(failure)
     return { ...request, kind: failure.kind, error, ...(advice.length > 0 && { advice }) }
   })
-
-/** Returns one entry of `clusters backups`. */
-export const backupJson = (backup: ListedBackup) => {
-  const { profile, roleArn, isSpare, ...shown } = backup
-  return { ...shown, deleteCommand: isSpare ? formatDeleteCommand(backup) : null }
-}
-
-/** Returns the command of the AWS CLI that deletes a backup. */
-export const formatDeleteCommand = ({
-  backupId,
-  region,
-  account,
-  profile,
-  roleArn,
-}: ListedBackup): string => {
-  const command = `aws cloudhsmv2 delete-backup ${formatFlags({ region, 'backup-id': backupId, profile })}`
-  // The AWS CLI has no flag that assumes a role.
-  return roleArn === null ? command : `${command}   # in account ${account}`
-}

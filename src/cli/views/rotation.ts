@@ -151,7 +151,10 @@ const datedHeadline = (rotation: RotationDocument): string => {
   const { outcome, endedAt } = rotation
   if (endedAt === null) return headlineOfRotation(rotation)
   const ended = outcome === 'completed' ? 'completed' : 'was rolled back'
-  return `The ${formatRotation(rotation)} ${ended} on ${formatMinute(endedAt)}${formatTook(rotation)}`
+  const name = rotation.repair
+    ? `repair of ${formatUsers(changingUsers(rotation))}`
+    : formatRotation(rotation)
+  return `The ${name} ${ended} on ${formatMinute(endedAt)}${formatTook(rotation)}`
 }
 
 const headingOf = (

@@ -1,6 +1,6 @@
 import stringWidth from 'fast-string-width'
 import { groupBy } from '../../common/group-by.js'
-import { adminType, type HsmUser, type HsmUserRef, userKey } from '../../common/hsm-user.js'
+import { adminType, type HsmUser, userKey } from '../../common/hsm-user.js'
 import type { TargetProblem } from '../../common/problems/rotation.js'
 import { counted, cutShort } from '../../common/text.js'
 import { formatWhere, type Target, type TargetId, whereOf } from '../../hsm/target.js'
@@ -8,7 +8,6 @@ import { distinctUsers, isPartial } from '../../users/drift.js'
 import type { UserList, Visited } from '../../users/list.js'
 import type { SyncOutcome } from '../../users/sync.js'
 import type { SyncPlan } from '../../users/sync-plan.js'
-import type { Verdict } from '../../users/verify.js'
 import { columns, marks, paint, widthOf } from '../terminal/style.js'
 import { renderTable } from '../terminal/table.js'
 
@@ -127,59 +126,6 @@ const formatUser = (row: HsmUser | undefined, user: HsmUser): string => {
     row.mofnPubKey && `quorum key${where('quorum')}`,
   ]
   return words.filter(Boolean).join(', ') || 'exists'
-}
-
-/** What `users drift` says if it found no difference. */
-export const renderNoDrift = ({ results, problems }: Visited<UserList>): string => {
-  const hsms = counted(countHsms(results), 'HSM')
-  return problems.length === 0
-    ? `${marks().ok} No differences on ${hsms}`
-    : `No differences on the ${hsms} that answered`
-}
-
-/** The screen of `users verify`. */
-export const renderVerdicts = (
-  user: HsmUserRef,
-  visited: Visited<Verdict>,
-  verbose: boolean,
-): readonly string[] => {
-  const verified = countHsms(visited.results.filter(({ result }) => result === 'accepted'))
-  const all = countHsms(visited.targets.map((target) => ({ target })))
-  const isVerified = verified === all && visited.problems.length === 0
-  // The HSMs of a Region that doesn't answer aren't in the total.
-  const some = verified === all ? counted(all, 'HSM') : `${verified} of ${counted(all, 'HSM')}`
-  const headline = isVerified
-    ? `${marks().ok} This password of ${userKey(user)} is verified on ${all > 1 ? 'all ' : ''}${some}`
-    : `${marks().failed} This password of ${userKey(user)} is verified on ${verified > 0 ? `only ${some}` : 'no HSM'}`
-  return [headline, ...renderVisited(visited, formatVerdict, verbose)]
-}
-
-const OBSTACLES = {
-  mfa: 'the user has MFA',
-  locked: 'the user is locked',
-  'nearly-locked': 'the user is close to being locked',
-}
-
-const formatObstacle = (obstacle: Verdict['obstacle']): string | null => {
-  if (obstacle === null) return null
-  return typeof obstacle === 'string' ? OBSTACLES[obstacle] : obstacle.answer
-}
-
-/** A verdict as the JSON of `users verify` has it. */
-export const loginOf = ({ target, result, obstacle }: Verdict) => ({
-  ...whereOf(target),
-  result,
-  reason: formatObstacle(obstacle),
-})
-
-const formatVerdict = ({ target, result, obstacle }: Verdict): string => {
-  const some = target.hsms.length > 1 ? ' on one or more' : ''
-  return {
-    accepted: paint('new', 'login succeeded'),
-    refused: paint('failed', `login failed${some}`),
-    missing: paint('failed', `user missing${some}`),
-    'not-checked': `${paint('unknown', 'not checked')}: ${formatObstacle(obstacle)}`,
-  }[result]
 }
 
 /** @param formatTarget the text for a destination without an obstacle */

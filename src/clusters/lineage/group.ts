@@ -19,7 +19,7 @@ export interface CloneEvidence {
 
 type Link = Omit<CloneEvidence, 'clusterIds'>
 
-export const pairsOf = <Item>(items: readonly Item[]): [Item, Item][] =>
+const pairsOf = <Item>(items: readonly Item[]): [Item, Item][] =>
   items.flatMap((a, index) => items.slice(index + 1).map((b): [Item, Item] => [a, b]))
 
 /**

@@ -25,7 +25,9 @@ export default class UsersList extends FamilyCommand {
       const clusters = renderVisited(listing, formatUserCount, flags.verbose)
       this.log([...clusters, '', renderUsers(lists)].join('\n'))
       if (findDrift(lists, Number.POSITIVE_INFINITY).length > 0) {
-        this.log(`\nSee how to fix the differences:\n  ${formatCommand(this.line, 'users drift')}`)
+        this.log(
+          `\nSee how to fix the differences:\n  ${formatCommand(this.line, 'check', { 'no-login': true })}`,
+        )
       }
     }
     const error = reportProblems(listing.problems, this.output)

@@ -64,8 +64,8 @@ It doesn't verify the password or update the store.`
     const options = { ...shared.runOptions(flags), from: needed.from, to: flags.to }
     const outcome = await openFamily(settings, this.#stoppableHost()).syncUser(options)
 
-    const { plan, written, utility } = outcome
-    const context = { line: this.line, settings, utility }
+    const { plan, written } = outcome
+    const context = { line: this.line, settings }
     const hasWork = plan.to.some(({ obstacle }) => obstacle === null)
     const blocked = outcome.obstacle && explainObstacle(outcome.obstacle, plan, context)
     const error = outcome.error === null ? blocked : (await this.explain(outcome.error)).report
@@ -74,8 +74,7 @@ It doesn't verify the password or update the store.`
     if (written.size > 0) {
       noteWorkDone()
       this.log(renderSyncOutcome(outcome, error === null, flags.verbose).join('\n'))
-      const text = "The password wasn't verified. If you know it, log in with it"
-      if (error === null) this.log(renderNext([verifyStep(text, plan.user, context)]).join('\n'))
+      if (error === null) this.log(renderNext([verifyStep(plan.user, context)]).join('\n'))
     } else if (hasWork) {
       this.log(renderSyncPlan(plan, outcome.accounts, flags.verbose).join('\n'))
       const command = formatCommand(this.line, 'users sync', { 'dry-run': false })

@@ -67,7 +67,9 @@ export type ClustersProblem =
   | {
       code: 'NOT_A_CLONE' | 'CLONE_NOT_VERIFIED'
       clusterIds: readonly [string, string]
-      refs: readonly string[]
+      /** What speaks against it. */
+      facts: readonly CloneFact[]
+      doubts: readonly CloneDoubt[]
     }
   | {
       code: 'DUPLICATE_ADDRESS'

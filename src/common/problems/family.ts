@@ -28,8 +28,6 @@ export type FamilyProblem<Nested> =
   | { code: 'BAD_FAMILY_NAME' }
   | { code: 'FAMILIES_EXIST'; path: string }
   | { code: 'NO_CLUSTERS'; searched: string }
-  | { code: 'TOO_FEW_CLUSTERS'; clusterId: string }
-  | { code: 'NO_COMPLETED_ROTATION'; rotationId: RotationId | null }
   | {
       code: 'SEVERAL_ROTATIONS'
       rotations: readonly {

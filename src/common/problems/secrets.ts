@@ -8,7 +8,7 @@ import type { FileFault } from './host.js'
 export type SecretPurpose = Readonly<
   /** `clusters` is empty if the password is for all of them. */
   | { kind: 'admin-password'; admins: readonly string[]; clusters: readonly string[] }
-  | { kind: 'current-password' | 'new-password' | 'password'; users: readonly UserKey[] }
+  | { kind: 'current-password' | 'new-password'; users: readonly UserKey[] }
   | { kind: 'store-passphrase'; isNew: boolean }
   | { kind: 'key-passphrase'; signer: string }
   | { kind: 'store-identity' | 'notify' | 'notify-secret' }

@@ -6,14 +6,11 @@ import { type Discovery, findCluster } from '../../clusters/discovery/discovery.
 import { unansweredIn } from '../../clusters/discovery/region-problems.js'
 import { findAccount, findLocations } from '../../clusters/open-aws.js'
 import { hasCode, LockstepError } from '../../common/errors.js'
-import { type HsmUserRef, userKey } from '../../common/hsm-user.js'
 import type { Problem } from '../../common/problems/problem.js'
 import type { TargetProblem } from '../../common/problems/rotation.js'
 import type { Target } from '../../hsm/target.js'
 import { LoginGate } from '../../locks/failed-logins/login-gate.js'
 import { readListing } from '../../rotation/record/targets.js'
-import { requireTypable } from '../../secrets/password.js'
-import type { SecretForm } from '../../secrets/secret-form.js'
 import {
   type ListedHsms,
   listUsers as readUsers,
@@ -27,7 +24,6 @@ import {
   type SyncPorts,
 } from '../../users/sync.js'
 import { chooseTargets, obstacleProblem } from '../../users/sync-plan.js'
-import { verifyPassword as logIn, type Verdict } from '../../users/verify.js'
 import { chooseAdmins, fetchAdminPasswords } from '../inputs/admins.js'
 import { declaredIn, requireClusters, requireOneUser, userKeysIn } from '../members.js'
 import type { Context, Services } from '../services/services.js'
@@ -45,31 +41,6 @@ export const listUsers = async (context: Context<Services>): Promise<UserListing
   return { ...(await readUsers(hsms)), utility: hsms.client.utility }
 }
 
-/** Which clusters or, with CMU, which HSMs accept a user's password. */
-export interface PasswordCheck extends Visited<Verdict> {
-  readonly user: HsmUserRef
-  readonly utility: UtilityName
-}
-
-/** Logs in as the family's one user. A wrong password costs one failed login on each HSM. */
-export const verifyPassword = async (
-  context: Context<Services>,
-  form: SecretForm,
-): Promise<PasswordCheck> => {
-  const { settings, services } = context
-  requireSettings(settings, 'source', 'users')
-  const user = requireOneUser(settings)
-  const hsms = await listHsms(context)
-  const { utility } = hsms.client
-  const { gate } = await openGate(context, utility)
-  const password = await services.secrets.resolve(form, {
-    kind: 'password',
-    users: [userKey(user)],
-  })
-  requireTypable(password, userKey(user))
-  return { ...(await logIn(hsms, { user, password }, gate)), user, utility }
-}
-
 /** What holds for one replication. */
 export interface SyncOptions extends Pick<RunOptions, 'confirmed' | 'dryRun' | 'retry'> {
   /** The HSM, cluster or server ID that has the user. */
@@ -84,7 +55,6 @@ export interface SyncResult extends SyncOutcome {
   readonly obstacle: Problem | null
   /** The AWS accounts of the clusters. It's empty if anything was written. */
   readonly accounts: readonly string[]
-  readonly utility: UtilityName
 }
 
 /** Replicates the family's one user, with its password, by `syncUser` or `user replicate`. */
@@ -105,7 +75,7 @@ export const syncUser = async (
   // Only a plan that wasn't carried out shows them.
   const accounts = outcome.written.size === 0 ? await findAccounts(context, hsms.clusters) : []
   const obstacle = obstacleProblem(outcome.plan, options.to !== undefined)
-  return { ...outcome, obstacle, accounts, utility: hsms.client.utility }
+  return { ...outcome, obstacle, accounts }
 }
 
 const openSyncPorts = async (

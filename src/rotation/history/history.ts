@@ -6,10 +6,8 @@ import type { Store } from '../../store/store.js'
 import type { Journals } from '../journal/journal.js'
 import type { PendingRecord } from '../record/pending-record.js'
 import { findEnding, findLastRotation } from '../record/record-store.js'
-import { hasSkips } from '../record/skips.js'
 import type { RotationState } from './state.js'
 import { readJournalState } from './status.js'
-import { summarize } from './summary.js'
 
 /** This host's rotations, oldest first, without those whose journal can't be read. */
 export const readRotations = async (
@@ -76,67 +74,4 @@ export const lastRotation = async (
   // If a run was killed before it wrote its record, another host may have rotated since.
   if (!journal.begun) return isOpen(journal) && own > last ? own : last
   return (await findEnding(store, own, users)) === null ? own : last
-}
-
-/** The rotations that wrote a pending record for any of these users on any of these clusters. */
-const rotationsOf = (
-  rotations: readonly RotationState[],
-  filter: Omit<RotationFilter, 'rotationId'>,
-) =>
-  rotations.filter(
-    ({ begun, record }) => begun && matchesFilter({ rotationId: null, ...filter }, record),
-  )
-
-const isCompleted = ({ finished }: RotationState): boolean => finished?.outcome === 'completed'
-
-/** A rotation to the store's current password makes none. */
-export const madeNewPassword = (state: RotationState): boolean =>
-  isCompleted(state) && !state.record.repair
-
-const hasSkipped = ({ record }: RotationState, clusterId: ClusterId): boolean =>
-  hasSkips(record.skipped, clusterId)
-
-/**
- * When a completed rotation started, and when each of its clusters had the new password, in
- * milliseconds since 1970.
- * @param later the rotations after it, oldest first
- */
-export const passwordChangeOf = (rotation: RotationState, later: readonly RotationState[]) => ({
-  // Not this journal's first write: another host may have written earlier.
-  startedAt: Date.parse(rotation.record.startedAt),
-  periods: new Map(
-    rotation.record.clusters.map(({ clusterId }) => [
-      clusterId,
-      newPeriod(clusterId, rotation, later),
-    ]),
-  ),
-})
-
-const newPeriod = (
-  clusterId: ClusterId,
-  rotation: RotationState,
-  later: readonly RotationState[],
-) => {
-  const { users } = rotation.record
-  const following = rotationsOf(later, { clusterIds: [clusterId], users })
-  // The next rotation may restore the old password.
-  const next = following.find(
-    ({ record, finished }) => !record.repair && finished?.outcome !== 'rolled-back',
-  )
-  const repairs = following.filter(
-    ({ record }) => record.repair && users.every((user) => record.users.includes(user)),
-  )
-  const verifier = [rotation, ...repairs].find(
-    (state) => isCompleted(state) && !hasSkipped(state, clusterId),
-  )
-  if (!verifier?.finished) return null
-  const rows = summarize(verifier).hsmUsers.filter((row) => row.clusterId === clusterId)
-  const { at: finishedAt } = verifier.finished
-  const times = rows
-    .map(({ state, verifiedAt }) => (state === 'new' && verifiedAt) || finishedAt)
-    .sort()
-  return {
-    from: Date.parse(times.at(-1) ?? finishedAt),
-    until: next === undefined ? Number.POSITIVE_INFINITY : Date.parse(next.record.startedAt),
-  }
 }

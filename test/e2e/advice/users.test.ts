@@ -20,31 +20,6 @@ const OTHER_PASSWORD = `set-password --user ${USER} --region eu-west-1 --passwor
 const SCENES: readonly UsersScene[] = [
   { name: 'a missing user', fault: MISSING, command: 'list', results: ['6 old missing'] },
   {
-    name: 'a missing user',
-    fault: MISSING,
-    command: 'drift',
-    results: ['0 old old', '0 old old', '6 old missing'],
-  },
-  {
-    name: 'a user that one HSM lacks',
-    site: { destination: 2 },
-    fault: `missing-user --user ${USER} --hsm ${EU_1}`,
-    command: 'drift',
-    results: ['0 old old old', '6 old missing old'],
-  },
-  {
-    name: 'a locked user',
-    fault: `failures --user ${USER} --count 5 --region eu-west-1`,
-    command: 'drift',
-    results: ['0 old old', '6 old old'],
-  },
-  {
-    name: 'another password',
-    fault: OTHER_PASSWORD,
-    command: 'verify --password env:OLD',
-    results: ['0 old old'],
-  },
-  {
     name: 'another password',
     fault: OTHER_PASSWORD,
     command: `sync --from ${US} --yes`,
@@ -99,7 +74,7 @@ test.concurrent.each(
   await createFamily(site)
   await site.fault(fault.replace('OTHER', await site.write('other', 'TEST-other-1')))
   const [name = '', ...flags] = command.split(' ')
-  const user = name === 'verify' || name === 'sync' ? ['--user', USER] : []
+  const user = name === 'sync' ? ['--user', USER] : []
   const { stdout, stderr } = await site.run(['users', name, 'payments', ...user, ...flags])
   const commands = `${stdout}${stderr}`.match(/(?<=^ {2})lockstep .*/gm) ?? []
   expect(commands).toHaveLength(results.length)

@@ -156,8 +156,8 @@ export const RECORD_ROWS: RotationRows<RecordProblem> = {
     next: (_, situation) => [
       step("Set the store's current password on every HSM", situation.repair()),
       step(
-        'Or see which HSMs accept a password',
-        situation.onClusters('users verify', { user: situation.firstUser, password: 'prompt' }),
+        'Or see which clusters accept a password',
+        situation.check({ 'current-password': 'prompt' }),
       ),
     ],
   },

@@ -4,8 +4,6 @@ import type { Target } from '../../src/hsm/target.js'
 import { LoginGate } from '../../src/locks/failed-logins/login-gate.js'
 import { readListing } from '../../src/rotation/record/targets.js'
 import { refuseOpenRotation, type SyncPorts, syncUser } from '../../src/users/sync.js'
-import { verifyPassword } from '../../src/users/verify.js'
-import { secretOf } from '../world/passwords.js'
 import { portsOf } from '../world/ports.js'
 import { Process } from '../world/process.js'
 import { World } from '../world/world.js'
@@ -56,50 +54,6 @@ const run = async <T>(
   await world.time.passUntil(() => hasEnded)
   return result
 }
-
-describe('users verify', () => {
-  const verify = async (world: World, password: string) => {
-    const { results, problems } = await run(world, (ports, targets) =>
-      verifyPassword(
-        { client: ports.client, targets, problems: [] },
-        { user, password: secretOf(password) },
-        ports.gate,
-      ),
-    )
-    return [
-      ...results.map(({ target, result }) => `${target.id} ${result}`),
-      ...problems.map(({ code }) => code),
-    ]
-  }
-
-  test('users verify checks the other HSMs after a refusal or a silent HSM', async () => {
-    const world = new World({ utility: 'cmu', clusters: [4] })
-    world.hsm('a1').setByHand('other')
-    world.hsm('a2').network = 'silent'
-    world.hsm('a4').accounts.delete('app')
-    expect(await verify(world, 'old')).toEqual([
-      'hsm-a1 refused',
-      'hsm-a3 accepted',
-      'hsm-a4 missing',
-      'HSM_NOT_RESPONDING',
-    ])
-  })
-
-  test('users verify with a wrong password stops two failed logins before the lockout', async () => {
-    const world = new World({ clusters: [2] })
-    for (let attempt = 1; attempt <= 3; attempt += 1) await verify(world, 'wrong')
-    expect(await verify(world, 'wrong')).toEqual(['cluster-a not-checked'])
-    expect(world.hsm('a1').account().failures).toBe(3)
-  })
-
-  test("users verify doesn't log in as a user with MFA", async () => {
-    const world = new World({ clusters: [1], mfa: ['app'] })
-    expect([await verify(world, 'old'), world.hsm('a1').account().failures]).toEqual([
-      ['cluster-a not-checked'],
-      0,
-    ])
-  })
-})
 
 describe('users sync', () => {
   const drifted = () => {
