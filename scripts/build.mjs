@@ -95,6 +95,12 @@ const writeErrors = async () => {
   write('docs/errors.md', errorReference())
 }
 
+/** The rest of that page is written by hand. */
+const writeFindings = async () => {
+  const { withFindings } = await importSource('cli/check/reference')
+  write('docs/check.md', withFindings(readFileSync(join(root, 'docs/check.md'), 'utf8')))
+}
+
 /** For editors. `families init` copies it next to lockstep.yaml. */
 const writeSchema = async ({ commands }) => {
   const { formatJsonSchema } = await importSource('cli/families/json-schema')
@@ -103,6 +109,6 @@ const writeSchema = async ({ commands }) => {
 
 // Otherwise a command or test whose source was deleted would still run.
 rmSync(join(root, 'dist'), { recursive: true, force: true })
-await Promise.all([bundlePrograms(), writeErrors()])
+await Promise.all([bundlePrograms(), writeErrors(), writeFindings()])
 const manifest = await writeManifest()
 await Promise.all([writeReference(manifest), writeSchema(manifest)])

@@ -1,5 +1,5 @@
 // npm start: rotates a password across three simulated Regions, loses one halfway, and resumes.
-// Then it rotates one on older HSMs, with cloudhsm_mgmt_util's syncUser.
+// Then it rotates one on older HSMs, with cloudhsm_mgmt_util's syncUser, and checks them.
 import { spawn, spawnSync } from 'node:child_process'
 import { randomBytes } from 'node:crypto'
 import { once } from 'node:events'
@@ -63,6 +63,10 @@ const stageSyncUser = (run) => {
 
   chapter('8. Rotate in stages: changePswd on one HSM, syncUser to a canary, then to the rest')
   run('lockstep rotate start payments --yes')
+
+  chapter("9. Check that each Region's applications would work")
+  run('lockstep doctor payments')
+  run('lockstep check payments --out readiness.html')
 }
 
 /**
@@ -117,7 +121,10 @@ try {
   await tell(loseARegion, 'three-regions', [EU, AP])
   copyFileSync(join(folder, 'three-regions/report.html'), join(root, 'dist/report.html'))
   await tell(stageSyncUser, 'cmu-two-regions', [EU])
-  console.log('\nDone. Open dist/report.html to see the report. README.md has the next steps.')
+  copyFileSync(join(folder, 'cmu-two-regions/readiness.html'), join(root, 'dist/readiness.html'))
+  console.log(
+    '\nDone. Open dist/report.html and dist/readiness.html. README.md has the next steps.',
+  )
 } catch (error) {
   console.error(`Error: ${error.message}`)
   process.exitCode = 1

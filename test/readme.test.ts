@@ -24,6 +24,7 @@ const ANSWERS: readonly (readonly [RegExp, string])[] = [
   [/\(y\/N\)/, 'y'],
   [/Passphrase of the store:/, 'TEST-passphrase-1'],
   [/Passphrase of the store:/, 'TEST-passphrase-1'],
+  [/Passphrase of the store:/, 'TEST-passphrase-1'],
 ]
 
 const blocks = async (

@@ -6,22 +6,24 @@ import { unknownCommand } from '../unknown-command.js'
 import { commandPage } from './command-page.js'
 import { rows } from './rows.js'
 
-const OVERVIEW = `Change the password of AWS CloudHSM users on every HSM of cloned clusters.
+const OVERVIEW = `Change the password of AWS CloudHSM users on every HSM of cloned clusters,
+and know whether each Region would work.
 
 START HERE
   lockstep clusters list            Find your clusters and their clones
   lockstep families init            Write lockstep.yaml from them
-  lockstep doctor FAMILY            Check this host, AWS access and every HSM
+  lockstep doctor FAMILY            See whether this host has what it needs
+
+THE THREE JOBS
   lockstep rotate start FAMILY      Change the password
-
-WHEN A ROTATION STOPS
-  lockstep rotate status            See which HSM has which password
-  lockstep rotate resume FAMILY     Continue
-  lockstep rotate rollback FAMILY   Restore the old password
-  lockstep repair FAMILY            Set the current password on every HSM
-
-WITH AWS'S TOOLS
+  lockstep check FAMILY             See whether each Region would work now
   lockstep config generate FAMILY   Merged client config of cloned clusters
+
+WHEN SOMETHING IS WRONG
+  lockstep rotate status            See how far a rotation got
+  lockstep rotate resume FAMILY     Continue it
+  lockstep rotate rollback FAMILY   Restore the old password instead
+  lockstep repair FAMILY            Set the current password on every HSM
   lockstep users sync FAMILY        Run syncUser or user replicate for a user`
 
 /** Shows short pages, made from what the commands declare. `--help all` shows every flag. */
