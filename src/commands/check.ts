@@ -10,8 +10,11 @@ import { FamilyCommand } from '../cli/family-command.js'
 import * as shared from '../cli/flags.js'
 import { terminalHost } from '../cli/terminal-host.js'
 import { hasCode, LockstepError } from '../common/errors.js'
+import { sameUser } from '../common/hsm-user.js'
 import type { CheckOptions } from '../family/actions/check.js'
 import { type Family, openFamilies } from '../family/family.js'
+import { declaredIn } from '../family/members.js'
+import type { Settings } from '../family/settings.js'
 import { requireOut, writeOut } from '../host/files/out-file.js'
 
 /** Each has a session of AWS's utility for each of its clusters. */
@@ -105,7 +108,9 @@ It changes nothing, and locks no user. Without FAMILY, it checks all families.`
   async #open(names: readonly string[], hasSource: boolean): Promise<readonly Chosen[]> {
     if (names.length === 0 && hasSource) return [{ family: await this.open(), line: this.line }]
     const chosen = await this.chooseFamilies(names)
-    const settings = chosen.flatMap((entry) => (entry.problem === null ? entry.settings : []))
+    const settings = chosen.flatMap((entry) =>
+      entry.problem === null ? forGivenUsers(entry.settings, this.overrides) : [],
+    )
     // Only one question fits on the screen.
     const opened = openFamilies(settings, terminalHost({ ...this.output, suspend: pLimit(1) }))
     return chosen.map(({ name, problem, line }) => {
@@ -119,6 +124,16 @@ It changes nothing, and locks no user. Without FAMILY, it checks all families.`
 interface Chosen {
   readonly family: Family | LockstepError
   readonly line: CommandLine
+}
+
+/** The family's store has nothing to say about a password that is tried for another user. */
+const forGivenUsers = (settings: Settings, overrides: Settings): Settings => {
+  const { store: _store, ...withoutStore } = settings
+  const { users, currentPasswords, store } = overrides
+  if (users === undefined || currentPasswords === undefined || store !== undefined) return settings
+  const own = declaredIn(settings).users ?? users
+  const isOwn = users.some((user) => own.some((other) => sameUser(user, other)))
+  return isOwn ? settings : { ...withoutStore, alternate: false }
 }
 
 const usesSimulator = (family: Chosen['family']) =>

@@ -1,8 +1,8 @@
 import { expect, test } from '@jest/globals'
 import { repeatableFlags } from '../../src/cli/repeatable-flags.js'
+import Approve from '../../src/commands/approve.js'
 import RotateStart from '../../src/commands/rotate/start.js'
 import StoreGet from '../../src/commands/store/get.js'
-import UsersVerify from '../../src/commands/users/verify.js'
 import { parseSettings } from '../../src/family/settings.js'
 import { parseDestination } from '../../src/store/copy-password.js'
 import { operatorErrorOf, shownParts } from '../helpers/errors.js'
@@ -30,8 +30,8 @@ test.each([
 })
 
 test('a flag that is no setting is repeated only if it says where a secret comes from', () => {
-  const typed = ['hunter2', 'prompt'].map((value) => ({ name: 'password', value }))
-  expect(repeatableFlags(typed, UsersVerify.flags, {})).toEqual([typed[1]])
+  const typed = ['hunter2', 'prompt'].map((value) => ({ name: 'key-passphrase', value }))
+  expect(repeatableFlags(typed, Approve.flags, {})).toEqual([typed[1]])
 })
 
 test.each([

@@ -164,3 +164,26 @@ test("users sync doesn't call a cluster of several HSMs unchanged after a refusa
   expect(exitCode).toBe(6)
   expect(json.to).toMatchObject([{ clusterId: EU, result: 'unknown' }])
 })
+
+test("a check doesn't log in as a user with MFA", async () => {
+  const place = await fleet.at('quorum')
+  await place.run(['doctor'])
+  const flags = ['--user=CO:admin', '--current-password=env:ADMIN', '--json']
+  const { json } = await place.run(['check', ...place.clusterFlags, ...flags])
+  const codes = json.families[0].findings.map(({ code }: WordedFinding) => code)
+  expect(codes).toContain('LOGIN_NEEDS_MFA')
+  expect(codes).not.toContain('LOGIN_REFUSED')
+})
+
+test("a check tries the password of a user that isn't the family's without the family's store", async () => {
+  const place = await fleet.at('numbered')
+  const clusters = Object.fromEntries(place.clusterFlags.map((flag) => flag.slice(2).split('=')))
+  const payments = { ...clusters, user: 'CU:other', store: 'file:none.age' }
+  await place.write('lockstep.yaml', JSON.stringify({ version: 1, families: { payments } }))
+  await place.run(['doctor'])
+  const { json } = await place.run(['check', 'payments', ...LOGIN, '--json'])
+  expect(json.families[0]).toMatchObject({
+    state: 'ready',
+    notChecked: expect.arrayContaining(['the secret (--store)']),
+  })
+})

@@ -104,7 +104,9 @@ test('after a rotation, applications and secretsmanager:ID#password read the new
     { setting: 'password' },
   )
   expect(
-    (await secretSource(secretSources()).resolve(form, { kind: 'password', users: [] })).reveal(),
+    (
+      await secretSource(secretSources()).resolve(form, { kind: 'current-password', users: [] })
+    ).reveal(),
   ).toBe('TEST-SECRET-new')
 })
 

@@ -169,6 +169,7 @@ export class Situation {
     // With a family, the settings say what to check. Others can write what the summary is made from.
     const subjects = this.line.family === null ? this.subjects : null
     return this.onClusters('check', {
+      retry: false,
       ...(subjects && { user: subjects.users }),
       ...(subjects?.alternate && { alternate: true }),
       ...changes,

@@ -87,7 +87,7 @@ describe('a proxy with its own CA', () => {
   })
 
   test('Secrets Manager and DynamoDB calls use the proxy', async () => {
-    const use = { kind: 'password', users: [] } as const
+    const use = { kind: 'current-password', users: [] } as const
     const secret = await secretSource(secretSources()).resolve(
       {
         kind: 'secretsmanager',
