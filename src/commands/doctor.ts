@@ -7,9 +7,9 @@ import type { Family } from '../family/family.js'
 
 export default class Doctor extends FamilyCommand {
   static override summary = 'Check that this host has what a rotation needs.'
-  static override description = `Checks tools, folders, AWS access and, with FAMILY, the way to each HSM.
-It prepares the state folder for scheduled runs, and changes nothing else.
-For whether the family's Regions would work, run lockstep check.`
+  static override description =
+    `Checks tools, folders, AWS access and, with FAMILY, the way to each HSM.
+It prepares the state folder for jobs. For the Regions, run lockstep check.`
   static exitCodes = { 0: 'no problems', 6: 'a check failed' }
   static override examples = ['lockstep doctor payments', 'lockstep doctor payments --print-policy']
   static override args = shared.familyArg

@@ -3,14 +3,7 @@ import { CMU_PORT } from '../client-config/cmu.js'
 import { activeHsms, type Cluster } from '../clusters/cluster.js'
 import { unansweredIn } from '../clusters/discovery/region-problems.js'
 import { whyNoConnection } from '../hsm/reachability.js'
-import {
-  caught,
-  type Finding,
-  failure,
-  notChecked,
-  ok,
-  type PlanObstacle,
-} from './finding.js'
+import { caught, type Finding, failure, notChecked, ok, type PlanObstacle } from './finding.js'
 import { type Check, type Job, orNull, type Shared } from './job.js'
 
 export const checkUtility: Check = async (_job, shared) => {

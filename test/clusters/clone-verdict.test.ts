@@ -1,7 +1,8 @@
 import { expect, test } from '@jest/globals'
-import { judgePair } from '../../src/clusters/clone-verdict.js'
+import { checkClones, judgePair } from '../../src/clusters/clone-verdict.js'
 import { type Discovery, findCluster } from '../../src/clusters/discovery/discovery.js'
 import { discovered, ref } from '../helpers/aws-fixtures.js'
+import { operatorErrorOf, shownParts } from '../helpers/errors.js'
 
 const A = 'cluster-aaaaaaaaaaa'
 const B = 'cluster-bbbbbbbbbbb'
@@ -76,4 +77,14 @@ test("a family keeps its key if AWS doesn't list one of its clusters", async () 
   const [whole] = (await discovered('two-regions-one-family')).families
   const part = await discovered('two-regions-one-family', (answers) => delete answers['us-east-1'])
   expect(part.families).toEqual([{ family: whole?.family, clusterIds: [B], evidence: [] }])
+})
+
+test.each([
+  ['unrelated', /aren't clones.*Why: different cluster certificates/s],
+  ['purged-backup', /are clones.*Why: .*backup-bbbbbbbbbb2, which AWS didn't list/s],
+])("the error about the clusters of %s says why they don't count as clones", async (name, why) => {
+  const discovery = await discovered(name)
+  const clusters = [A, B].map((clusterId) => findCluster(discovery, ref(clusterId)))
+  const error = await operatorErrorOf(() => checkClones(discovery, clusters, 'refuse'))
+  expect(String(shownParts(error))).toMatch(why)
 })

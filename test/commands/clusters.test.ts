@@ -171,17 +171,6 @@ test('clusters list refuses a malformed Region without asking AWS', async () => 
   expect([exitCode, stderr, source.scopes]).toEqual([2, expect.stringContaining('us-east-1'), []])
 })
 
-test.each([
-  ['unrelated', /aren't clones\nWhy: different cluster certificates/],
-  ['purged-backup', /are clones\nWhy: .*backup-bbbbbbbbbb2, which AWS didn't list/s],
-])("the error about the clusters of %s says why they don't count as clones", async (name, why) => {
-  const { stderr } = await run(
-    ['rotate', 'plan', '--source', A, '--destination', B, '--user', 'CU:app'],
-    aws(name),
-  )
-  expect(stderr).toMatch(why)
-})
-
 test('a command suggests the cluster that a misspelled ID may mean', async () => {
   const { stderr, exitCode } = await generate(aws('unrelated'), A, 'cluster-bbbbbbbbbbz')
   expect([exitCode, stderr]).toEqual([3, expect.stringContaining(`Did you mean eu-west-1/${B}?`)])

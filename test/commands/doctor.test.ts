@@ -108,7 +108,8 @@ test('without problems, doctor shows no single check, and leaves the family to a
   expect(stdout).toMatch(
     /^ok this host {2}ok secrets {2}ok CloudHSM CLI 5.17.1 {2}ok AWS {2}ok connections\nAccount +SIMULATOR/,
   )
-  const [, command = ''] = /\n\nNo problems found on this host.\n.*\n {2}lockstep (check .*)\n$/.exec(stdout) ?? []
+  const [, command = ''] =
+    /\n\nNo problems found on this host.\n.*\n {2}lockstep (check .*)\n$/.exec(stdout) ?? []
   const { json } = await place.run([...command.split(' '), '--json'])
   expect(json.families[0].regions).toMatchObject([{ login: 'accepted' }, { login: 'accepted' }])
 })
@@ -123,7 +124,9 @@ test.each([
   ['USER_NOT_FOUND', () => startFlags().map((flag) => flag.replace('app_crypto', 'app_cripto'))],
 ])("%s is no problem of this host, but doctor doesn't hide that a rotation would stop", async (code, flags) => {
   const { checks } = await doctor(flags())
-  expect(checks.filter(({ status }) => status !== 'ok')).toMatchObject([findingWith('warning', code)])
+  expect(checks.filter(({ status }) => status !== 'ok')).toMatchObject([
+    findingWith('warning', code),
+  ])
 })
 
 test.each<[string, () => readonly string[], Record<string, string>]>([

@@ -185,7 +185,7 @@ const CLUSTERS: Table<Exclude<ClusterFact, { code: 'PLAN_STOPPED' }>> = {
       command: `nc -vz ${unreachable[0]?.eniIp} ${port}`,
     },
   ],
-  PLAN_PASSED: () => ["the utility can use every HSM from here"],
+  PLAN_PASSED: () => ['the utility can use every HSM from here'],
   PLAN_NOT_RUN: ({ obstacle }) => [
     `the utility's connection to the HSMs, because ${PLAN_OBSTACLES[obstacle]}`,
   ],

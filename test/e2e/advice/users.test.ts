@@ -58,6 +58,8 @@ const createFamily = async (site: Site): Promise<void> => {
   await site.write('lockstep.yaml', JSON.stringify({ version: 1, families: { payments } }))
   await site.start(['--pause-before=source'])
   await site.rollback()
+  // Without a terminal, a check logs in only on a prepared host.
+  await site.run(['doctor'])
 }
 
 test.concurrent.each(
