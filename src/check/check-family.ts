@@ -100,7 +100,7 @@ export const checkFamily = async (
   )
   const lists = connections.flatMap((connection) => connection.lists)
   compareUsers(run, lists, seen.reading)
-  return judge({ ...seen, checkedAt, request, survey, regions, lists }, findings)
+  return judge({ ...seen, checkedAt, request, survey, regions, lists }, findings.all)
 }
 
 const connectToClusters = async ({ survey, ports, findings }: Run): Promise<Connection[]> => {

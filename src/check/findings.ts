@@ -4,6 +4,7 @@ import type { ClusterId, RegionName, RotationId } from '../common/ids.js'
 import type { Owner } from '../common/owner.js'
 import type { DiscoveryProblem } from '../common/problems/clusters.js'
 import type { Notice, Problem } from '../common/problems/problem.js'
+import type { ReplicaRef } from '../common/problems/store.js'
 import type { Target, TargetId, Where } from '../hsm/target.js'
 import type { DriftField } from '../users/drift.js'
 
@@ -15,7 +16,6 @@ type ClusterFact =
   | { code: 'NOTICE'; notice: Notice }
   | { code: 'CLONE_NOT_LISTED'; clusterId: ClusterId }
   | { code: 'BACKUPS_NOT_LISTED'; problem: DiscoveryProblem }
-  | { code: 'BACKUP_OUTDATED'; createdAt: string }
 
 /** How a user differs from the source's. `partly` are clusters in which only some HSMs differ. */
 export interface UserDifference {
@@ -58,9 +58,7 @@ type StoreFact =
   /** `since` is null if the store's state can't be read. */
   | { code: 'CLUSTER_BEHIND'; user: UserKey; clusterId: ClusterId; since: string | null }
   | { code: 'SECRET_CHANGED'; user: UserKey; at: string }
-  /** `isSeparate`: it doesn't follow the primary. */
-  | { code: 'COPY_DIFFERS'; user: UserKey; isSeparate: boolean }
-  | { code: 'COPY_SEPARATE' | 'REPLICA_FAILED' | 'NO_REPLICA'; user: UserKey }
+  | { code: 'COPY_DIFFERS' | 'COPY_SEPARATE' | 'REPLICA_FAILED' | 'NO_REPLICA'; copy: ReplicaRef }
   /** `ageMs` is null if the store doesn't show that lockstep has ever rotated it. */
   | { code: 'PASSWORD_OVERDUE' | 'PASSWORD_DUE'; ageMs: number | null; everyMs: number }
 
@@ -75,10 +73,10 @@ type RotationFact =
 export type Fact = Readonly<ClusterFact | UserFact | LoginFact | StoreFact | RotationFact>
 
 /** From the most severe to the least. */
-export const SEVERITIES = ['error', 'unknown', 'warning', 'info'] as const
+export const SEVERITIES = ['error', 'unknown', 'warning'] as const
 
 /**
- * An `error` makes a family not ready, and `unknown` is what couldn't be checked. The others don't
+ * An `error` makes a family not ready, and `unknown` is what couldn't be checked. A `warning` doesn't
  * change its state.
  */
 export type Severity = (typeof SEVERITIES)[number]
@@ -93,7 +91,6 @@ const withSeverity =
 export const error = withSeverity('error')
 export const unknown = withSeverity('unknown')
 export const warning = withSeverity('warning')
-export const info = withSeverity('info')
 
 /** These say that something is wrong. Any other problem only keeps a check from looking. */
 const WRONG: readonly Problem['code'][] = [

@@ -132,14 +132,13 @@ const secretFindings = ({ user, labels: { current, claim } }: StoredSecret): Fin
 
 const copyFindings = (secret: StoredSecret, comparesPasswords: boolean): Finding[] =>
   [...secret.copies].flatMap(([region, copy]) => {
-    const { user } = secret
     if (copy.kind === 'unreadable') return [findingOf(copy.problem, region)]
-    if (copy.replication === 'failed') return [error(region, { code: 'REPLICA_FAILED', user })]
-    if (copy.kind === 'none') return [warning(region, { code: 'NO_REPLICA', user })]
-    const isSeparate = copy.kind === 'separate'
-    if (comparesPasswords && !servesPrimarys(secret, copy))
-      return [error(region, { code: 'COPY_DIFFERS', user, isSeparate })]
-    return isSeparate ? [error(region, { code: 'COPY_SEPARATE', user })] : []
+    const facts = { copy: copy.ref }
+    if (copy.kind === 'separate') return [error(region, { code: 'COPY_SEPARATE', ...facts })]
+    if (copy.replication === 'failed') return [error(region, { code: 'REPLICA_FAILED', ...facts })]
+    if (copy.kind === 'none') return [warning(region, { code: 'NO_REPLICA', ...facts })]
+    if (!comparesPasswords || servesPrimarys(secret, copy)) return []
+    return [error(region, { code: 'COPY_DIFFERS', ...facts })]
   })
 
 type ServedCopy = Extract<Copy, { password: unknown }>

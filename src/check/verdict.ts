@@ -4,7 +4,7 @@ import type { Schedule } from '../rotation/due.js'
 import { secretsOf } from '../rotation/record/alternate.js'
 import type { UserList } from '../users/list.js'
 import { countHsms, type Survey } from './clusters.js'
-import { type Finding, type Findings, info } from './findings.js'
+import type { Finding } from './findings.js'
 import type { Outcome } from './logins.js'
 import type { OpenRotation, PasswordAge, Readiness, RegionCheck } from './result.js'
 import { copyStateIn, type StoreReading } from './store.js'
@@ -46,22 +46,18 @@ export interface Seen {
  * A Region is ready only if all that was asked for was seen there. So a part that failed without a
  * finding of that Region can't leave it green.
  */
-export const judge = (seen: Seen, findings: Findings): FamilyCheck => {
+export const judge = (seen: Seen, findings: readonly Finding[]): FamilyCheck => {
   const { checkedAt, reading, rotation } = seen
-  const regions = seen.regions.map((region) => judgeRegion(seen, region, findings.all))
-  for (const { region, backup } of regions) {
-    if (backup?.hasOlderPasswords)
-      findings.add(info(region, { code: 'BACKUP_OUTDATED', createdAt: backup.createdAt }))
-  }
+  const regions = seen.regions.map((region) => judgeRegion(seen, region, findings))
   const isComplete = regions.length > 0 && regions.every(({ state }) => state === 'ready')
-  const state = readinessOf(findings.all, isComplete)
+  const state = readinessOf(findings, isComplete)
   return {
     checkedAt,
     state,
     regions,
     password: reading?.age ?? null,
     rotation,
-    findings: findings.all,
+    findings,
   }
 }
 

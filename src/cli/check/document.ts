@@ -1,3 +1,4 @@
+import type { Severity } from '../../check/findings.js'
 import type { OpenRotation, PasswordAge, Readiness, RegionCheck } from '../../check/result.js'
 import type { RegionName } from '../../common/ids.js'
 import type { ErrorReport } from '../error-report.js'
@@ -30,11 +31,7 @@ export interface CheckedFamily {
 
 /** A finding with its sentences and next commands. */
 export interface WordedFinding extends ErrorReport {
-  /**
-   * An `error` makes a family not ready, and `unknown` is what couldn't be checked. The others
-   * don't change the state.
-   */
-  readonly severity: 'error' | 'unknown' | 'warning' | 'info'
+  readonly severity: Severity
   /** It's null if it concerns the whole family. */
   readonly region: RegionName | null
 }

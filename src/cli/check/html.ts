@@ -222,7 +222,6 @@ const SEVERITIES: Readonly<Record<WordedFinding['severity'], Label>> = {
   error: { sign: 'bad', text: 'Error' },
   unknown: { sign: 'unsure', text: 'Not checked' },
   warning: { sign: 'issues', text: 'Warning' },
-  info: { sign: 'info', text: 'Note' },
 }
 
 const findingList = (findings: readonly WordedFinding[]): Markup =>

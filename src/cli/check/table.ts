@@ -31,7 +31,6 @@ const markOf = (severity: WordedFinding['severity']): string =>
     error: marks().failed,
     unknown: paint('unknown', '?'),
     warning: paint('warning', '!'),
-    info: paint('detail', 'i'),
   })[severity]
 
 const renderFamily = (family: CheckedFamily, checkedAt: string, screen: Screen): string => {
@@ -83,7 +82,7 @@ const regionLines = (regions: readonly RegionCheck[]): readonly string[] => {
     formatCell(users),
     hasKeys && formatCell(keys),
     hasCopies && formatCell(secret),
-    backup === null ? '-' : formatDay(backup.createdAt),
+    formatBackup(backup),
   ])
   const shown = (row: readonly (string | false)[]) => row.filter((cell) => cell !== false)
   return columns([shown(head).map((title) => paint('heading', title)), ...rows.map(shown)])
@@ -95,6 +94,11 @@ const formatHsms = (hsms: RegionCheck['hsms']): string => {
   return listed > 0 && answered === listed
     ? String(listed)
     : paint('failed', `${answered} of ${listed}`)
+}
+
+const formatBackup = (backup: RegionCheck['backup']): string => {
+  if (backup === null) return '-'
+  return `${formatDay(backup.createdAt)}${backup.hasOlderPasswords ? ' (old password)' : ''}`
 }
 
 const formatCell = (value: RegionCheck['login' | 'users' | 'secret']): string => {

@@ -1,3 +1,4 @@
+import { idIn } from '../../aws/access.js'
 import type { Fact, Finding, UserDifference } from '../../check/findings.js'
 import { showCluster } from '../../clusters/cluster.js'
 import { userKey } from '../../common/hsm-user.js'
@@ -10,6 +11,7 @@ import { errorOf } from '../advice/advise.js'
 import { formatWarning, headlineOf } from '../catalog/catalog.js'
 import { formatProblems, problemAdvice } from '../catalog/regions.js'
 import { step } from '../catalog/row.js'
+import { addReplica, onSecret, replaceReplica } from '../catalog/secret-advice.js'
 import { formatTargets } from '../catalog/users.js'
 import { type CommandLine, type FlagChanges, formatCommand, typedValues } from '../command-line.js'
 import { type NextStep, resolveAdvice } from '../error-report.js'
@@ -119,12 +121,6 @@ export const FINDING_ROWS: { readonly [Code in OwnCode]: Row<Finding & { code: C
         'To see the permissions that it needs',
         command(called, 'doctor', { 'print-policy': true }),
       ),
-    ],
-  },
-  BACKUP_OUTDATED: {
-    meaning: "A Region's newest backup is from before the last rotation",
-    say: ({ region, createdAt }) => [
-      `the newest backup in ${region}, of ${formatDay(createdAt)}, has older passwords\nA cluster that is restored from it will need a repair.`,
     ],
   },
 
@@ -249,25 +245,40 @@ export const FINDING_ROWS: { readonly [Code in OwnCode]: Row<Finding & { code: C
   COPY_DIFFERS: {
     meaning: "A Region's copy of the secret serves another password than the primary",
     why: ({ region }) => `${region} serves another password`,
-    say: ({ user, region }, called) => [
-      `the secret in ${region} serves another password of ${user} than the primary`,
-      step('If it was changed a moment ago, check again', command(called, 'check')),
+    say: ({ copy }, called) => [
+      `${copy.secret.name} serves another password in ${copy.region} than the primary`,
+      step('AWS usually replicates within seconds, so check again', command(called, 'check')),
+      step('If it stays that way, replace the replica.'),
+      ...resolveAdvice(replaceReplica(copy)),
     ],
   },
   COPY_SEPARATE: {
-    meaning: "A Region's copy of the secret no longer follows the primary",
+    meaning: "A Region's copy of the secret doesn't follow the primary, as after a promotion",
     why: ({ region }) => `the secret in ${region} isn't a replica`,
-    say: ({ user, region }) => [`the secret of ${user} in ${region} doesn't follow the primary`],
+    say: ({ copy: { secret, region } }) => {
+      const there = { ...secret, id: idIn(region, secret.id), access: { ...secret.access, region } }
+      return [
+        `${secret.name} in ${region} isn't a replica\nIt won't get the next password, and may have a newer one. See docs/lost-region.md.`,
+        ...resolveAdvice([onSecret(there, 'See when it was changed', 'describe-secret')]),
+      ]
+    },
   },
   REPLICA_FAILED: {
     meaning: 'AWS has stopped replicating the secret to a Region',
     why: ({ region }) => `replication to ${region} failed`,
-    say: ({ user, region }) => [`replicating the secret of ${user} to ${region} has failed`],
+    say: ({ copy }) => [
+      `replicating ${copy.secret.name} to ${copy.region} has failed`,
+      ...resolveAdvice([
+        onSecret(copy.secret, 'See why, and fix that first', 'describe-secret'),
+        ...replaceReplica(copy),
+      ]),
+    ],
   },
   NO_REPLICA: {
     meaning: 'A Region of the family has no replica of the secret',
-    say: ({ user, region }) => [
-      `the secret of ${user} has no replica in ${region}\nIf the primary's Region is lost, applications there can't read the password.`,
+    say: ({ copy }) => [
+      `${copy.secret.name} has no replica in ${copy.region}`,
+      ...resolveAdvice([addReplica(copy, "Add one, or it can't be read without the primary")]),
     ],
   },
   PASSWORD_DUE: {

@@ -98,9 +98,10 @@ const page = (command: Command.Cached, width: number, sections: readonly string[
 
 const usage = (command: Command.Cached, width: number): string => {
   const args = Object.values(command.args)
-  const words = args.map(({ name, multiple }) =>
-    multiple || command.strict === false ? `${name.toUpperCase()}...` : name.toUpperCase(),
-  )
+  const words = args.map(({ name, multiple, required }) => {
+    if (!multiple && command.strict !== false) return name.toUpperCase()
+    return required ? `${name.toUpperCase()}...` : `[${name.toUpperCase()}...]`
+  })
   const meanings = args
     .filter(({ name }) => name !== 'family')
     .map(({ name, description = '' }) => [name.toUpperCase(), description] as const)

@@ -38,7 +38,6 @@ h1 .sign { width: 2.15rem; height: 2.15rem; margin: .02rem 0 0; }
 .issues, .rolled-back { color: var(--issues); }
 .open, .bad { color: var(--bad); }
 .unsure { color: var(--unknown); }
-.info { color: var(--soft); }
 .remarks { margin: .5rem 0 1.5rem 3.15rem; font-size: 1.07rem; }
 .facts { display: flex; flex-wrap: wrap; gap: .9rem 2.25rem; }
 p + .facts { margin-top: .6rem; }
