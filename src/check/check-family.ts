@@ -17,6 +17,7 @@ import type { Store } from '../store/store.js'
 import { type Connection, connect } from '../users/list.js'
 import { type Survey, targetsIn } from './clusters.js'
 import { error, type Finding, Findings, findingOf, unknown } from './findings.js'
+import { keyFindings } from './keys.js'
 import { logInOn, type Outcome, type Trial } from './logins.js'
 import type { OpenRotation } from './result.js'
 import { readStore, type StoreReading, servesCurrent, storeFindings } from './store.js'
@@ -33,6 +34,7 @@ export interface CheckRequest {
   readonly hasStore: boolean
   readonly login: boolean
   readonly adminLogin: boolean
+  readonly keys: boolean
   adminOf(clusterId: ClusterId): HsmUserRef | undefined
 }
 
@@ -100,6 +102,7 @@ export const checkFamily = async (
   )
   const lists = connections.flatMap((connection) => connection.lists)
   compareUsers(run, lists, seen.reading)
+  if (request.keys) compareKeys(run, seen.outcomes)
   return judge({ ...seen, checkedAt, request, survey, regions, lists }, findings.all)
 }
 
@@ -135,8 +138,8 @@ const logInAndRead = async (
     if (held === null || reading?.open) return { reading, rotation, outcomes: [] }
 
     const trialsOn = (target: Target) => trialsFor(run, reading, target)
-    const { lockoutLimit } = run.request
-    const parts = { gate: held.gate, findings: run.findings, lockoutLimit, trialsOn }
+    const { lockoutLimit, keys: listsKeys } = run.request
+    const parts = { ...held, findings: run.findings, lockoutLimit, listsKeys, trialsOn }
     const all = await Promise.all(connections.map((connection) => logInOn(connection, parts)))
     return { reading, rotation, outcomes: await reportLogins(run, reading, all.flat()) }
   } finally {
@@ -280,6 +283,14 @@ const findingOfLogin = (
     return findingOf({ code: 'ADMIN_LOGIN_FAILED', where, admin: trial.user.name, at })
   const isInDoubt = !all.some((other) => other.isAccepted && userKey(other.trial.user) === user)
   return error(target.region, { code: 'LOGIN_REFUSED', user, where, at, isStored, isInDoubt })
+}
+
+const compareKeys = ({ survey, findings }: Run, outcomes: readonly Outcome[]): void => {
+  if (survey?.utility === 'cmu') findings.add(unknown(null, { code: 'KEYS_NEED_CLI' }))
+  const listings = outcomes.flatMap(({ target, trial, keys }) =>
+    keys === undefined ? [] : { user: userKey(trial.user), target, keys },
+  )
+  findings.add(keyFindings(listings))
 }
 
 const compareUsers = (

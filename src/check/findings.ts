@@ -5,6 +5,7 @@ import type { Owner } from '../common/owner.js'
 import type { DiscoveryProblem } from '../common/problems/clusters.js'
 import type { Notice, Problem } from '../common/problems/problem.js'
 import type { ReplicaRef } from '../common/problems/store.js'
+import type { TokenKey } from '../hsm/hsm-client.js'
 import type { Target, TargetId, Where } from '../hsm/target.js'
 import type { DriftField } from '../users/drift.js'
 
@@ -53,6 +54,29 @@ type LoginFact =
   /** The password that was given logs in, and the store has another. */
   | { code: 'STORE_HAS_OTHER_PASSWORD'; user: UserKey }
 
+/** A key in the cluster that has it. Its label may be empty. */
+export type NamedKey = Pick<TokenKey, 'reference' | 'label'>
+
+/** A key that the cluster `from` has. */
+export interface MissingKey extends NamedKey, Pick<TokenKey, 'owner'> {
+  readonly from: ClusterId
+}
+
+/** What a comparison of keys can find. */
+export type KeyFact =
+  /** `hasOneHsm`: one of the clusters has, so CloudHSM CLI needs an option to use its keys. */
+  | {
+      code: 'KEYS_MISSING'
+      user: UserKey
+      clusterId: ClusterId
+      keys: readonly MissingKey[]
+      hasOneHsm: boolean
+    }
+  | { code: 'KEYS_CONFLICT'; user: UserKey; clusterId: ClusterId; keys: readonly MissingKey[] }
+  | { code: 'KEYS_ON_SOME_HSMS'; user: UserKey; clusterId: ClusterId; keys: readonly NamedKey[] }
+  | { code: 'KEYS_MATCHED_BY_NAME'; user: UserKey; keys: readonly NamedKey[] }
+  | { code: 'KEYS_NEED_CLI' }
+
 type StoreFact =
   | { code: 'PASSWORD_NOT_STORED'; user: UserKey }
   /** `since` is null if the store's state can't be read. */
@@ -70,7 +94,7 @@ type RotationFact =
   | { code: 'ROTATION_STOPPED'; rotationId: RotationId; owner: Owner; mayRun: boolean }
 
 /** What a check saw. */
-export type Fact = Readonly<ClusterFact | UserFact | LoginFact | StoreFact | RotationFact>
+export type Fact = Readonly<ClusterFact | UserFact | LoginFact | KeyFact | StoreFact | RotationFact>
 
 /** From the most severe to the least. */
 export const SEVERITIES = ['error', 'unknown', 'warning'] as const

@@ -2,9 +2,10 @@ import { LockstepError } from '../common/errors.js'
 import { findUser, type HsmUser, type HsmUserRef, userKey } from '../common/hsm-user.js'
 import type { Problem } from '../common/problems/problem.js'
 import type { Secret } from '../common/secret.js'
-import { HsmFailure, type HsmSession } from '../hsm/hsm-client.js'
+import { HsmFailure, type HsmSession, type TokenKey } from '../hsm/hsm-client.js'
 import { problemOfFailure } from '../hsm/session-pool.js'
 import { type Target, whereOf } from '../hsm/target.js'
+import type { HeldLock } from '../locks/cluster-lock.js'
 import { isLocked, type LoginGate } from '../locks/failed-logins/login-gate.js'
 import { loginResult, requireClear } from '../rotation/steps/admin-login.js'
 import { hasMfa } from '../rotation/steps/eligibility.js'
@@ -30,10 +31,14 @@ export interface Outcome {
   readonly isAccepted: boolean
   /** The time of an earlier failed login, or null if this check made the login. */
   readonly at: string | null
+  /** What the user saw, if that was asked for and the utility lists keys. */
+  readonly keys?: readonly TokenKey[] | undefined
 }
 
 interface Parts {
   readonly gate: LoginGate
+  readonly lock: HeldLock
+  readonly listsKeys: boolean
   readonly findings: Findings
   readonly lockoutLimit: number
   readonly trialsOn: (target: Target) => readonly Trial[]
@@ -66,8 +71,9 @@ const tryIfSafe = async (
   session: HsmSession,
   { target, users }: UserList,
   trial: Trial,
-  { gate, lockoutLimit, findings }: Parts,
+  parts: Parts,
 ): Promise<Outcome | null> => {
+  const { lockoutLimit, findings } = parts
   const row = findUser(users, trial.user) ?? null
   if (row === null || isMissing(row) || isLocked(row, lockoutLimit)) return null
   if (hasMfa(row)) {
@@ -75,7 +81,7 @@ const tryIfSafe = async (
     findings.add(unknown(target.region, { code: 'LOGIN_NEEDS_MFA', ...facts }))
     return null
   }
-  return tryOnce(session, target, row, trial, gate).catch((thrown: unknown) => {
+  return tryOnce(session, target, row, trial, parts).catch((thrown: unknown) => {
     if (!(thrown instanceof LockstepError)) throw thrown
     findings.add(findingOfGate(thrown.problem))
     return null
@@ -88,13 +94,15 @@ const tryOnce = async (
   target: Target,
   user: HsmUser,
   trial: Trial,
-  gate: LoginGate,
+  { gate, lock, listsKeys }: Parts,
 ): Promise<Outcome | null> => {
   const { password, label, isAdmin, setAt } = trial
   const at = label === undefined ? null : await gate.refusedAt(user, target, label)
   const wasSetSince = at !== null && setAt !== undefined && Date.parse(setAt) > Date.parse(at)
   if (at !== null && !wasSetSince) return { target, trial, isAccepted: false, at }
 
+  // A rotation that has waited long enough may have changed the password by now.
+  await lock.assertHeld()
   const login = { target, user, password, label, isAdmin }
   // A user's password is tried in every Region, because that is the question. A wrong password of
   // the admin would block the rotations of each cluster that it's tried on.
@@ -102,12 +110,16 @@ const tryOnce = async (
   if (answer.kind === 'refused-by') return null
   const isAccepted = loginResult(answer, target) === 'accepted'
   requireClear(answer, target)
+  if (!isAccepted) return { target, trial, isAccepted, at: null }
+  const keys = listsKeys && !isAdmin ? await session.listKeys?.(target) : undefined
   // An HSM refuses to change a user that is logged in.
-  if (isAccepted) await session.logout()
-  return { target, trial, isAccepted, at: null }
+  await session.logout()
+  return { target, trial, isAccepted, at: null, keys }
 }
 
 const findingOfGate = (problem: Problem): Finding => {
+  if (problem.code === 'LOCK_LOST' && problem.reason !== 'not-renewed')
+    return unknown(null, { code: 'ROTATION_RUNNING', rotationId: null })
   if (problem.code !== 'LOCKOUT_RISK' || problem.isAdmin) return findingOf(problem)
   const { user, where, failures } = problem
   return unknown(where.region, { code: 'LOGIN_TOO_RISKY', user, where, failures })

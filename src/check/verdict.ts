@@ -32,6 +32,7 @@ export interface Seen {
     readonly hasStore: boolean
     readonly login: boolean
     readonly adminLogin: boolean
+    readonly keys: boolean
   }
   readonly survey: Survey | null
   readonly regions: readonly RegionName[]
@@ -77,10 +78,12 @@ const judgeRegion = (seen: Seen, region: RegionName, all: readonly Finding[]): R
   const hsms = hsmsOf(survey?.clusters.filter(isHere).map(countHsms), lists)
   const login = loginOf(seen, lists, outcomes, findings)
   const hasAdmins = acceptAll(lists, 1, outcomes, true)
+  const keys = keysOf(seen, findings)
   const isComplete =
     hsms !== null &&
     hsms.answered === hsms.listed &&
     (!request.login || login === 'accepted') &&
+    (!request.keys || keys === 'same') &&
     (!request.adminLogin || hasAdmins) &&
     (!request.hasStore || isSettled(reading))
   return {
@@ -92,7 +95,7 @@ const judgeRegion = (seen: Seen, region: RegionName, all: readonly Finding[]): R
     hsms,
     login,
     users: usersOf(lists, findings),
-    keys: null,
+    keys,
     secret: reading && copyStateIn(reading, region),
     backup: backupOf(survey?.backups.filter(isHere) ?? [], reading?.age.changedAt ?? null),
   }
@@ -136,6 +139,14 @@ const loginOf = (
   if (findings.some(({ code }) => code === 'LOGIN_REFUSED')) return 'refused'
   if (findings.some(({ code }) => code === 'CLUSTER_BEHIND')) return 'behind'
   return acceptAll(lists, secretsOf(request.schedule).length, outcomes, false) ? 'accepted' : null
+}
+
+/** A cluster whose keys weren't listed may have some that all others lack. */
+const keysOf = ({ request, outcomes }: Seen, findings: readonly Finding[]): RegionCheck['keys'] => {
+  if (findings.some(({ code }) => code.startsWith('KEYS_'))) return 'different'
+  const listed = outcomes.filter(({ keys }) => keys !== undefined).length
+  const wanted = request.clusters.length * secretsOf(request.schedule).length
+  return listed > 0 && listed === wanted ? 'same' : null
 }
 
 const isAboutUser = (finding: Finding): boolean => {

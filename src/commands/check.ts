@@ -46,8 +46,9 @@ It changes nothing, and locks no user. Without FAMILY, it checks all families.`
     }),
     'no-login': Flags.boolean({
       summary: "Don't log in as the users",
-      exclusive: ['current-password'],
+      exclusive: ['current-password', 'keys'],
     }),
+    keys: Flags.boolean({ summary: 'Compare the keys that the users see in each cluster' }),
     'admin-login': Flags.boolean({ summary: "Try the admin's password too" }),
     admin: shared.listFlag({
       summary: 'HSM admin',
@@ -84,6 +85,7 @@ It changes nothing, and locks no user. Without FAMILY, it checks all families.`
     const options = {
       login: !flags['no-login'],
       adminLogin: flags['admin-login'],
+      keys: flags.keys,
       retry: flags.retry,
       currentPasswords: this.overrides.currentPasswords,
     }

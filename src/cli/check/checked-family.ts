@@ -3,7 +3,8 @@ import type { CheckOptions } from '../../family/actions/check.js'
 import { explainError } from '../advice/advise.js'
 import type { CommandLine } from '../command-line.js'
 import type { CheckedFamily } from './document.js'
-import { type Called, whyOf, wordFinding } from './words.js'
+import type { Called } from './row.js'
+import { whyOf, wordFinding } from './words.js'
 
 /** Words the check of one family. */
 export const checkedFamily = (
@@ -29,7 +30,7 @@ const notAskedFor = (options: CheckOptions, { settings }: Called): readonly stri
     options.login === false && 'logins (without --no-login)',
     options.login !== false && settings.users === undefined && 'logins (--user)',
     settings.store === undefined && 'the secret (--store)',
-    'keys (--keys)',
+    !options.keys && 'keys (--keys)',
     !options.adminLogin && "the admin's password (--admin-login)",
   ].filter((what) => what !== false)
 

@@ -4,7 +4,6 @@ import { showCluster } from '../../clusters/cluster.js'
 import { userKey } from '../../common/hsm-user.js'
 import { codeOf, type Problem } from '../../common/problems/problem.js'
 import { counted } from '../../common/text.js'
-import type { Settings } from '../../family/settings.js'
 import { formatWhere } from '../../hsm/target.js'
 import type { DriftField } from '../../users/drift.js'
 import { errorOf } from '../advice/advise.js'
@@ -13,35 +12,14 @@ import { formatProblems, problemAdvice } from '../catalog/regions.js'
 import { step } from '../catalog/row.js'
 import { addReplica, onSecret, replaceReplica } from '../catalog/secret-advice.js'
 import { formatTargets } from '../catalog/users.js'
-import { type CommandLine, type FlagChanges, formatCommand, typedValues } from '../command-line.js'
+import { type FlagChanges, typedValues } from '../command-line.js'
 import { type NextStep, resolveAdvice } from '../error-report.js'
 import type { WordedFinding } from './document.js'
+import { KEY_ROWS } from './key-words.js'
+import { type Called, CHECK_ONLY, command, type Row, type Rows, type Words } from './row.js'
 import { formatDay, formatDays, formatMinute } from './times.js'
 
-/** How the check of one family was called. */
-export interface Called {
-  readonly line: CommandLine
-  readonly settings: Settings
-}
-
-/** A message, whose first line is a fragment, and what to do. A step that is false is dropped. */
-type Words = readonly [message: string, ...next: (NextStep | false)[]]
-
-interface Row<F> {
-  /** For the list of findings in the docs. */
-  readonly meaning: string
-  /** A few words for a list of families. By default, it's the message's first line. */
-  why?(finding: F): string
-  say(finding: F, called: Called): Words
-}
-
 type OwnCode = Exclude<Fact['code'], 'PROBLEM' | 'NOTICE'>
-
-/** These say how to check, and mean something else to the commands that change passwords. */
-const CHECK_ONLY = { 'current-password': false, retry: false }
-
-const command = ({ line }: Called, name: string, changes: FlagChanges = {}): string =>
-  formatCommand(line, name, name === 'check' ? changes : { ...CHECK_ONLY, ...changes })
 
 /** Without a store, only a new rotation can give every HSM one password. */
 const setPassword = (text: string, called: Called, changes: FlagChanges = {}): NextStep =>
@@ -98,7 +76,7 @@ const formatDifference = (difference: UserDifference): string =>
 const STOP_APPLICATION = 'Stop the application that uses a wrong password'
 
 /** The words of each finding that isn't a problem or a warning of other commands too. */
-export const FINDING_ROWS: { readonly [Code in OwnCode]: Row<Finding & { code: Code }> } = {
+export const FINDING_ROWS: Rows<OwnCode> = {
   CLONE_NOT_LISTED: {
     meaning: "AWS lists a clone that the family doesn't have, so rotations refuse to start",
     why: ({ region }) => `${region} has a clone that isn't listed`,
@@ -131,7 +109,10 @@ export const FINDING_ROWS: { readonly [Code in OwnCode]: Row<Finding & { code: C
       formatDifference(finding),
       setPassword('Create it there', called),
       called.settings.store !== undefined &&
-        step('A new user has no keys. Afterward, compare them with --keys.'),
+        step(
+          'A new user has no keys, so compare them',
+          command(called, 'check', { keys: true, 'no-login': false }),
+        ),
     ],
   },
   USER_LOCKED: {
@@ -214,6 +195,8 @@ export const FINDING_ROWS: { readonly [Code in OwnCode]: Row<Finding & { code: C
       step('Or rotate from the one that you gave', rotateFromPrompt(called)),
     ],
   },
+
+  ...KEY_ROWS,
 
   PASSWORD_NOT_STORED: {
     meaning: 'The store has no password of the user',

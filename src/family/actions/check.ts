@@ -21,6 +21,8 @@ export interface CheckOptions {
   readonly login?: boolean | undefined
   /** Whether the admins log in too. Otherwise a check doesn't read their passwords. */
   readonly adminLogin?: boolean | undefined
+  /** Whether the keys that the users see are compared. That takes their logins. */
+  readonly keys?: boolean | undefined
   /** Tries a password again that a cluster has refused earlier. */
   readonly retry?: boolean | undefined
   /** Unlike those of the settings, these are tried instead of the store's. */
@@ -34,7 +36,7 @@ export interface CheckOptions {
 export const check = async (context: Context, options: CheckOptions): Promise<FamilyCheck> => {
   const { settings, host, services } = context
   const clusters = requireClusters(settings)
-  if (settings.store !== undefined || options.currentPasswords !== undefined)
+  if (settings.store !== undefined || options.currentPasswords !== undefined || options.keys)
     requireSettings(settings, 'users')
   if (settings.users !== undefined) requireUsers(settings)
   const { lockoutLimit = DEFAULTS.lockoutLimit } = settings
@@ -46,6 +48,7 @@ export const check = async (context: Context, options: CheckOptions): Promise<Fa
     hasStore: settings.store !== undefined,
     login: options.login !== false && settings.users !== undefined,
     adminLogin: options.adminLogin === true,
+    keys: options.keys === true,
     adminOf: (clusterId: ClusterId) => adminOf(settings, clusterId),
   }
   const forms = chooseForms(context, options, request.login)

@@ -1,0 +1,32 @@
+import type { Finding } from '../../check/findings.js'
+import type { Settings } from '../../family/settings.js'
+import { type CommandLine, type FlagChanges, formatCommand } from '../command-line.js'
+import type { NextStep } from '../error-report.js'
+
+/** How the check of one family was called. */
+export interface Called {
+  readonly line: CommandLine
+  readonly settings: Settings
+}
+
+/** A message, whose first line is a fragment, and what to do. A step that is false is dropped. */
+export type Words = readonly [message: string, ...next: (NextStep | false)[]]
+
+/** The words of one finding. */
+export interface Row<F> {
+  /** For the list of findings in the docs. */
+  readonly meaning: string
+  /** A few words for a list of families. By default, it's the message's first line. */
+  why?(finding: F): string
+  say(finding: F, called: Called): Words
+}
+
+/** A row for each of these findings. */
+export type Rows<Codes> = { readonly [Code in Codes & string]: Row<Finding & { code: Code }> }
+
+/** These say how to check, and mean something else to the commands that change passwords. */
+export const CHECK_ONLY = { 'current-password': false, retry: false }
+
+/** A command to paste, with those flags of the check that it takes too. */
+export const command = ({ line }: Called, name: string, changes: FlagChanges = {}): string =>
+  formatCommand(line, name, name === 'check' ? changes : { ...CHECK_ONLY, ...changes })
