@@ -1,7 +1,7 @@
 import { type AwsResource, accountOf, arnIn, parseResource } from '../aws/access.js'
 import { partitionOf } from '../aws/regions.js'
 import { allRegionsFor, placesOf, scopeForClusters } from '../clusters/discovery/scope.js'
-import { userName } from '../common/hsm-user.js'
+import { type UserKey, userName } from '../common/hsm-user.js'
 import type { SecretPurpose } from '../common/problems/secrets.js'
 import { secretsOf } from '../rotation/record/alternate.js'
 import type { SecretForm } from '../secrets/secret-form.js'
@@ -43,8 +43,10 @@ export const leastPolicy = async (
     Condition: { StringEquals: { 'aws:RequestedRegion': regions } },
   }
   const roles = places.flatMap(({ roleArn }) => roleArn ?? [])
-  const stored = await secretArns(storeSecrets(job, family), job)
-  const written = readOnly ? [] : stored
+  // Users that alternate share the first one's secret. lockstep reads the second one's too, to
+  // notice if their order has changed.
+  const stored = await secretArns(storeSecrets(job, family, job.users), job)
+  const written = readOnly ? [] : await secretArns(storeSecrets(job, family, secretsOf(job)), job)
   const read = await secretArns(passwordSecrets(job, storeKeys, readOnly), job)
   const tables = job.lock === null ? [] : [await arnOf(job, 'dynamodb', 'table/', job.lock)]
   const clusterIds = job.clusters.map(({ clusterId }) => clusterId)
@@ -120,8 +122,11 @@ const passwordSecrets = (
 const secretIds = (forms: readonly SecretForm[]): readonly string[] =>
   forms.flatMap((form) => (form.kind === 'secretsmanager' ? form.id : []))
 
-const storeSecrets = (job: Job, family: string | null): readonly string[] => {
-  const [store, users] = [job.store, secretsOf(job)]
+const storeSecrets = (
+  { store }: Job,
+  family: string | null,
+  users: readonly UserKey[],
+): readonly string[] => {
   if (store?.form.kind !== 'secretsmanager') return []
   const id = store.form.id.replaceAll('{family}', family ?? '*')
   const names = users.length === 0 ? ['*'] : users.map((user) => userName(user).toLowerCase())
