@@ -2,7 +2,14 @@ import { Args, Flags } from '@oclif/core'
 import pLimit from 'p-limit'
 import { checkedFamily, uncheckedFamily } from '../cli/check/checked-family.js'
 import type { CheckDocument, CheckedFamily } from '../cli/check/document.js'
-import { FORMATS, formatOfFile, renderAs } from '../cli/check/formats.js'
+import {
+  FORMATS,
+  type Format,
+  formatOfFile,
+  isMetrics,
+  renderAs,
+  renderMetrics,
+} from '../cli/check/formats.js'
 import { renderCheck } from '../cli/check/table.js'
 import type { CommandLine } from '../cli/command-line.js'
 import { EXIT } from '../cli/exit-codes.js'
@@ -19,6 +26,9 @@ import { requireOut, writeOut } from '../host/files/out-file.js'
 
 /** Each has a session of AWS's utility for each of its clusters. */
 const FAMILIES_AT_ONCE = 8
+
+/** Nothing in it is secret, so the umask decides who may read it. */
+const OUT_FILE = { mode: 0o666, written: 'check' } as const
 
 export default class Check extends FamilyCommand {
   static override summary = "Find out whether each Region's applications would work right now."
@@ -74,11 +84,12 @@ It changes nothing, and locks no user. Without FAMILY, it checks all families.`
       helpGroup: 'client',
     }),
     ...shared.lockFlag,
+    ...shared.roleNameFlag,
   }
 
   async run() {
     const { args, flags } = await this.parse(Check)
-    const out = flags.out === '-' ? undefined : flags.out
+    const { format, out } = destinationOf(flags)
     if (out !== undefined) await requireOut(out, 'check')
     const checkedAt = new Date().toISOString()
     const chosen = await this.#open(args.family ?? [], flags.source !== undefined)
@@ -94,16 +105,28 @@ It changes nothing, and locks no user. Without FAMILY, it checks all families.`
     if (families.some(({ state }) => state === 'unknown')) process.exitCode = EXIT.refused
     if (families.some(({ state }) => state === 'not-ready')) process.exitCode = EXIT.issues
 
-    const format = flags.format ?? (out === undefined ? 'table' : formatOfFile(out))
     const screen = { line: this.line, verbose: flags.verbose }
     const simulated = await Promise.all(chosen.map(({ family }) => usesSimulator(family)))
     const content = renderAs(format, document, { ...screen, isSimulator: simulated.includes(true) })
-    // Nothing in it is secret, so the umask decides who may read it.
-    if (out !== undefined) await writeOut(out, content, { mode: 0o666, written: 'check' })
+    if (out !== undefined) await writeOut(out, content, OUT_FILE)
     if (out !== undefined || format === 'table') this.log(renderCheck(document, screen))
     else if (!this.jsonEnabled()) process.stdout.write(content)
+    // A job's log must say why an alarm rings.
+    if (out === undefined && isMetrics(format)) this.note(renderCheck(document, screen))
     if (out !== undefined) this.log(`Wrote ${out}`)
     return document
+  }
+
+  /** The metrics of a check that failed as a whole have no family, and replace the last ones. */
+  protected override async catch(thrown: Error): Promise<void> {
+    await super.catch(thrown)
+    const { format, out } = destinationOf(this.given)
+    if (!isMetrics(format)) return
+    const checkedAt = new Date().toISOString()
+    const content = renderMetrics(format, { schemaVersion: 1, checkedAt, families: [] })
+    // If the file can't be written, its time is what rings the alarm.
+    if (out !== undefined) await writeOut(out, content, OUT_FILE).catch(() => undefined)
+    else if (!this.jsonEnabled()) process.stdout.write(content)
   }
 
   /** Opens the named families, the one that the flags describe, or all. */
@@ -120,6 +143,12 @@ It changes nothing, and locks no user. Without FAMILY, it checks all families.`
       return { family: problem === null ? family : new LockstepError(problem), line }
     })
   }
+}
+
+/** Without `out`, the result goes to stdout. */
+const destinationOf = (flags: { format?: Format | undefined; out?: string | undefined }) => {
+  const out = flags.out === '-' ? undefined : flags.out
+  return { out, format: flags.format ?? (out === undefined ? 'table' : formatOfFile(out)) }
 }
 
 /** A family, or its mistakes in `lockstep.yaml`. */

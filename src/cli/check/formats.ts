@@ -7,10 +7,11 @@ import type { CommandLine } from '../command-line.js'
 import { formatFor } from '../terminal/wrap.js'
 import type { CheckDocument } from './document.js'
 import { renderCheckPage } from './html.js'
+import { renderEmf, renderPrometheus } from './metrics.js'
 import { renderCheck } from './table.js'
 
 /** The values of `--format`. */
-export const FORMATS = ['table', 'json', 'html'] as const
+export const FORMATS = ['table', 'json', 'html', 'prometheus', 'emf'] as const
 
 export type Format = (typeof FORMATS)[number]
 
@@ -18,6 +19,7 @@ const EXTENSIONS: Readonly<Record<string, Format>> = {
   '.json': 'json',
   '.html': 'html',
   '.htm': 'html',
+  '.prom': 'prometheus',
 }
 
 /** The format of a file that `--format` doesn't name. */
@@ -44,5 +46,18 @@ export const renderAs = (format: Format, document: CheckDocument, how: Circumsta
       const origin = { user: operatorName(), host: hostname(), version: VERSION }
       return renderCheckPage(document, { ...origin, isSimulator: how.isSimulator })
     }
+    case 'prometheus':
+    case 'emf':
+      return renderMetrics(format, document)
   }
 }
+
+type MetricsFormat = 'prometheus' | 'emf'
+
+/** Whether a format feeds alarms. */
+export const isMetrics = (format: Format): format is MetricsFormat =>
+  format === 'prometheus' || format === 'emf'
+
+/** The whole content of a file in one of those formats. */
+export const renderMetrics = (format: MetricsFormat, document: CheckDocument): string =>
+  `${format === 'emf' ? renderEmf(document) : renderPrometheus(document)}\n`

@@ -26,10 +26,14 @@ const FAMILY_METRICS: readonly FamilyMetric[] = [
     cloudWatch: 'PasswordAge',
     unit: 'Seconds',
     help: "The age of the family's oldest password.",
-    read: ({ password }) => {
-      const ageMs = password?.ageMs ?? null
-      return ageMs === null ? null : Math.floor(ageMs / 1000)
-    },
+    read: ({ password }) => secondsOf(password?.ageMs ?? null),
+  },
+  {
+    prometheus: 'lockstep_rotation_interval_seconds',
+    cloudWatch: 'RotationInterval',
+    unit: 'Seconds',
+    help: 'The setting "every". Without it, no schedule rotates the family.',
+    read: ({ password }) => secondsOf(password?.everyMs ?? null),
   },
   {
     prometheus: 'lockstep_password_overdue',
@@ -49,6 +53,8 @@ const FAMILY_METRICS: readonly FamilyMetric[] = [
     },
   },
 ]
+
+const secondsOf = (ms: number | null): number | null => (ms === null ? null : Math.floor(ms / 1000))
 
 /** Without a family, the source's ID tells one check from another. */
 const nameOf = ({ family, regions }: CheckedFamily): string =>
@@ -79,7 +85,7 @@ export const renderPrometheus = ({ checkedAt, families }: CheckDocument): string
   )
   return [
     ...gauge('lockstep_check_timestamp_seconds', 'When the check began.', [
-      { value: Math.floor(Date.parse(checkedAt) / 1000) },
+      { value: secondsOf(Date.parse(checkedAt)) },
     ]),
     ...gauge(
       'lockstep_check_families',

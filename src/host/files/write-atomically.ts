@@ -137,7 +137,8 @@ const KINDS: Readonly<Record<Exclude<FileContentKind, 'secret'>, RegExp>> = {
   // Even if its JSON is damaged. lockstep's own lists of servers have HSM IDs.
   configuration: /^(?!.*"hsmId").*"servers"\s*:/s,
   // In any format. It comes before a report, because it may name a rotation too.
-  check: /^(\{\s*"schemaVersion": 1,\s*"checkedAt"|.{0,400}\(checked \d{4}-|FAMILY +STATE )/s,
+  check:
+    /^(\{\s*"schemaVersion": 1,\s*"checkedAt"|.{0,400}\(checked \d{4}-|FAMILY +STATE |# HELP lockstep_|\{"Famil(y|ies)":)/s,
   // HTML, Markdown or JSON. A journal also names its rotation, but begins differently.
   report: /^(<|\*\*|\{\n).*\br-\d{8}-\d{6}-[a-z0-9]{4}\b/s,
 }

@@ -72,3 +72,16 @@ export const checkOf = (...families: readonly CheckedFamily[]): CheckDocument =>
   checkedAt: '2026-12-26T09:14:07.000Z',
   families,
 })
+
+/** A family whose password should have been rotated ten days ago. */
+export const overdueFamily = (family: string): CheckedFamily => ({
+  ...readyFamily(family),
+  state: 'not-ready',
+  why: 'the password is overdue',
+  password: {
+    changedAt: '2026-09-17T03:00:00Z',
+    ageMs: 100 * DAY_MS,
+    everyMs: 90 * DAY_MS,
+    isOverdue: true,
+  },
+})
