@@ -6,8 +6,9 @@ RUN npm install --global --offline --prefix /opt/lockstep /tmp/lockstep.tgz
 # AWS builds CloudHSM CLI for Ubuntu, but not for Debian.
 FROM ubuntu:24.04
 COPY cloudhsm-cli*.deb /tmp/cloudhsm-cli.deb
+# curl is for Kubernetes, where it sends the check's metrics to a Pushgateway.
 RUN apt-get update \
- && DEBIAN_FRONTEND=noninteractive apt-get install --yes --no-install-recommends tini /tmp/cloudhsm-cli.deb \
+ && DEBIAN_FRONTEND=noninteractive apt-get install --yes --no-install-recommends tini curl /tmp/cloudhsm-cli.deb \
  && rm -rf /var/lib/apt/lists/* /tmp/cloudhsm-cli.deb \
  && install --directory --mode 700 --owner 10001 --group 10001 /var/lib/lockstep
 COPY --from=lockstep /usr/local/bin/node /usr/local/bin/node

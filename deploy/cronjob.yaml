@@ -1,16 +1,16 @@
-# One CronJob for each family. It needs Kubernetes 1.29 or newer.
+# One CronJob rotates all families, and one checks them. They need Kubernetes 1.29 or newer.
 apiVersion: v1
 kind: ServiceAccount
 metadata:
   name: lockstep
   annotations:
-    # This role needs only sts:AssumeRole on each member role. With EKS Pod Identity, remove the annotation.
+    # This role needs only sts:AssumeRole on each account's role/lockstep. With EKS Pod Identity, remove the annotation.
     eks.amazonaws.com/role-arn: arn:aws:iam::111122223333:role/lockstep-pod
 ---
 apiVersion: batch/v1
 kind: CronJob
 metadata:
-  name: lockstep-payments
+  name: lockstep-rotate
 spec:
   # Every day. `every` in lockstep.yaml decides which run rotates.
   schedule: '0 3 * * *'
@@ -21,8 +21,9 @@ spec:
   jobTemplate:
     spec:
       # Any exit code but 0 fails the Job, and the next run resumes.
-      # Don't add activeDeadlineSeconds: it would stop a rotation halfway.
       backoffLimit: 0
+      # A run that hangs would block all later ones. After this time it pauses.
+      activeDeadlineSeconds: 21600
       podReplacementPolicy: Failed
       template:
         spec:
@@ -38,16 +39,70 @@ spec:
           containers:
             - name: lockstep
               image: 111122223333.dkr.ecr.us-east-1.amazonaws.com/lockstep:1
-              args: [rotate, start, payments, --due, --yes, --json]
+              args: [rotate, start, --all, --due, --yes, --json]
               securityContext:
                 readOnlyRootFilesystem: true
                 allowPrivilegeEscalation: false
                 capabilities: { drop: [ALL] }
-              # No memory limit: lockstep starts up to 24 of AWS's utilities, and a limit would kill them.
+              # No memory limit: lockstep starts up to 24 of AWS's utilities for a family, and a limit would kill them.
               resources:
-                requests: { cpu: 250m, memory: 512Mi }
+                requests: { cpu: 500m, memory: 1Gi }
               volumeMounts:
                 - { name: state, mountPath: /var/lib/lockstep }
           volumes:
             # To keep the journals for `lockstep report`, use a persistentVolumeClaim.
+            - { name: state, emptyDir: {} }
+---
+apiVersion: v1
+kind: ServiceAccount
+metadata:
+  name: lockstep-check
+  annotations:
+    # This role needs only sts:AssumeRole on each account's role/lockstep-check.
+    eks.amazonaws.com/role-arn: arn:aws:iam::111122223333:role/lockstep-check-pod
+---
+apiVersion: batch/v1
+kind: CronJob
+metadata:
+  name: lockstep-check
+spec:
+  # The times in prometheus-rules.yaml depend on this interval.
+  schedule: '20,50 * * * *'
+  timeZone: Etc/UTC
+  concurrencyPolicy: Forbid
+  startingDeadlineSeconds: 600
+  jobTemplate:
+    spec:
+      backoffLimit: 0
+      activeDeadlineSeconds: 1200
+      template:
+        spec:
+          serviceAccountName: lockstep-check
+          automountServiceAccountToken: false
+          restartPolicy: Never
+          securityContext:
+            runAsNonRoot: true
+            fsGroup: 10001
+            seccompProfile: { type: RuntimeDefault }
+          containers:
+            - name: lockstep
+              image: 111122223333.dkr.ecr.us-east-1.amazonaws.com/lockstep:1
+              command: [tini, --, sh, -c]
+              # The Job fails only if curl does. PUT replaces all earlier metrics, also if lockstep prints none.
+              args:
+                - >-
+                  lockstep check --role-name lockstep-check --format prometheus |
+                  curl --fail --silent --show-error --retry 3 --request PUT --data-binary @-
+                  "$PUSHGATEWAY/metrics/job/lockstep"
+              env:
+                - { name: PUSHGATEWAY, value: 'http://prometheus-pushgateway.monitoring:9091' }
+              securityContext:
+                readOnlyRootFilesystem: true
+                allowPrivilegeEscalation: false
+                capabilities: { drop: [ALL] }
+              resources:
+                requests: { cpu: 500m, memory: 1Gi }
+              volumeMounts:
+                - { name: state, mountPath: /var/lib/lockstep }
+          volumes:
             - { name: state, emptyDir: {} }

@@ -2,6 +2,7 @@
 version: 1
 families:
   payments:
+    # The scheduled check assumes role/lockstep-check in the same account.
     role-arn: arn:aws:iam::444455556666:role/lockstep
     source: us-east-1/cluster-aaaaaaaaaaa
     destination: [eu-west-1/cluster-bbbbbbbbbbb]

@@ -1,13 +1,10 @@
 AWSTemplateFormatVersion: '2010-09-09'
-Description: Runs lockstep every day, in one Fargate task for each family.
+Description: Rotates all families of lockstep.yaml when they are due, checks them twice an hour, and has their alarms.
 
 Parameters:
   Image:
     Type: String
     Description: The image built from lockstep's Dockerfile, in ECR
-  Families:
-    Type: CommaDelimitedList
-    Description: Names in the image's lockstep.yaml
   Subnets:
     Type: List<AWS::EC2::Subnet::Id>
     Description: Private subnets with a route to every HSM and to AWS's APIs
@@ -19,112 +16,60 @@ Parameters:
     AllowedPattern: o-[a-z0-9]{10,32}
 
 Resources:
-  Schedule:
+  RotateSchedule:
     Type: AWS::Scheduler::Schedule
     Properties:
       # `every` in lockstep.yaml decides which run rotates. A second start does no harm.
       ScheduleExpression: cron(0 3 * * ? *)
       FlexibleTimeWindow: { Mode: 'OFF' }
       Target:
-        Arn: !Ref StateMachine
+        Arn: !Ref RotateMachine
         RoleArn: !GetAtt ScheduleRole.Arn
-        Input: !Sub ['{"families": ["${Names}"]}', { Names: !Join ['", "', !Ref Families] }]
         RetryPolicy: { MaximumEventAgeInSeconds: 3600, MaximumRetryAttempts: 10 }
 
-  # If one iteration of a Map fails, AWS stops the tasks of all others. So every iteration ends with a result,
-  # no state has a timeout, and only the last state can fail.
-  StateMachine:
+  RotateMachine:
     Type: AWS::StepFunctions::StateMachine
     Properties:
       RoleArn: !GetAtt StateMachineRole.Arn
       Definition:
-        StartAt: EachFamily
+        StartAt: Rotate
         States:
-          EachFamily:
-            Type: Map
-            ItemsPath: $.families
-            ItemSelector: { family.$: $$.Map.Item.Value, attempt: 1 }
-            # 10 tasks need 5 of the 6 vCPUs that Fargate allows by default.
-            MaxConcurrency: 10
-            ItemProcessor:
-              StartAt: Rotate
-              States:
-                Rotate:
-                  Type: Task
-                  Resource: !Sub arn:${AWS::Partition}:states:::ecs:runTask.sync
-                  Parameters:
-                    Cluster: !GetAtt Cluster.Arn
-                    TaskDefinition: !Ref Task
-                    # Not Spot, which would stop tasks.
-                    LaunchType: FARGATE
-                    NetworkConfiguration:
-                      AwsvpcConfiguration: { Subnets: !Ref Subnets, SecurityGroups: [!Ref SecurityGroup] }
-                    Overrides:
-                      ContainerOverrides:
-                        - Name: lockstep
-                          Command.$: States.Array('rotate', 'start', $.family, '--due', '--yes', '--json')
-                  ResultPath: $.task
-                  # ECS didn't start the task: it was throttled, or had no capacity.
-                  Retry:
-                    - { ErrorEquals: [AmazonECS.Unknown, ECS.AmazonECSException], IntervalSeconds: 30, MaxAttempts: 3 }
-                  Catch:
-                    - { ErrorEquals: [States.ALL], ResultPath: $.error, Next: ExitCode }
-                  Next: Done
-                # Cause is the task as JSON, or any other text. Parsing it could fail the iteration; matching can't.
-                ExitCode:
-                  Type: Choice
-                  Choices:
-                    - { Variable: $.error.Cause, IsPresent: false, Next: Failed }
-                    - { Variable: $.error.Cause, StringMatches: '*"ExitCode":4,*', Next: Paused }
-                    - { Variable: $.error.Cause, StringMatches: '*"ExitCode":5,*', Next: TryAgain }
-                    - { Variable: $.error.Cause, StringMatches: '*"ExitCode":6,*', Next: DoneWithIssues }
-                  Default: Failed
-                TryAgain:
-                  Type: Choice
-                  Choices: [{ Variable: $.attempt, NumericLessThan: 3, Next: WaitForLock }]
-                  Default: InUse
-                # The lock of a lost task expires after five minutes.
-                WaitForLock: { Type: Wait, Seconds: 360, Next: CountAttempt }
-                CountAttempt:
-                  Type: Pass
-                  Parameters: { family.$: $.family, attempt.$: 'States.MathAdd($.attempt, 1)' }
-                  Next: Rotate
-                Done: { Type: Pass, Parameters: { family.$: $.family }, End: true }
-                Paused: { Type: Pass, Parameters: { family.$: $.family, problem: paused }, End: true }
-                InUse: { Type: Pass, Parameters: { family.$: $.family, problem: in-use }, End: true }
-                DoneWithIssues: { Type: Pass, Parameters: { family.$: $.family, problem: done-with-issues }, End: true }
-                Failed: { Type: Pass, Parameters: { family.$: $.family, problem: failed }, End: true }
-            ResultSelector: { results.$: $, text.$: States.JsonToString($) }
-            Next: AnyProblems
-          AnyProblems:
-            Type: Choice
-            Choices: [{ Variable: $.text, StringMatches: '*"problem":*', Next: ListProblems }]
-            Default: AllDone
-          AllDone: { Type: Succeed }
-          ListProblems:
-            Type: Pass
-            InputPath: $.results[?(@.problem)]
-            Parameters: { cause.$: States.JsonToString($) }
-            Next: OperatorNeeded
-          OperatorNeeded: { Type: Fail, Error: OperatorNeeded, CausePath: $.cause }
+          Rotate:
+            Type: Task
+            Resource: !Sub arn:${AWS::Partition}:states:::ecs:runTask.sync
+            Parameters:
+              Cluster: !GetAtt Cluster.Arn
+              TaskDefinition: !Ref RotateTask
+              # Not Spot, which would stop tasks.
+              LaunchType: FARGATE
+              NetworkConfiguration:
+                AwsvpcConfiguration: { Subnets: !Ref Subnets, SecurityGroups: [!Ref SecurityGroup] }
+            # Six hours. Raise it if your bake times and approvals can take longer. lockstep pauses when it's stopped.
+            TimeoutSeconds: 21600
+            Retry:
+              - { ErrorEquals: [States.Timeout], MaxAttempts: 0 }
+              # Any exit code but 0, or the task didn't start. The locks of a lost task expire within five minutes.
+              - { ErrorEquals: [States.ALL], IntervalSeconds: 360, MaxAttempts: 1 }
+            Catch:
+              - { ErrorEquals: [States.Timeout], Next: Hung }
+            End: true
+          Hung: { Type: Fail, Error: Hung, Cause: The task didn't end within its time limit. }
 
-  Cluster:
-    Type: AWS::ECS::Cluster
-
-  Task:
+  RotateTask:
     Type: AWS::ECS::TaskDefinition
     Properties:
       RequiresCompatibilities: [FARGATE]
       NetworkMode: awsvpc
-      Cpu: '512'
-      Memory: '1024'
-      TaskRoleArn: !GetAtt TaskRole.Arn
+      Cpu: '1024'
+      Memory: '4096'
+      TaskRoleArn: !GetAtt RotateRole.Arn
       ExecutionRoleArn: !GetAtt ExecutionRole.Arn
       # To keep the journals for `lockstep report`, make this an EFS volume.
       Volumes: [{ Name: state }]
       ContainerDefinitions:
         - Name: lockstep
           Image: !Ref Image
+          Command: [rotate, start, --all, --due, --yes, --json]
           ReadonlyRootFilesystem: true
           LinuxParameters: { Capabilities: { Drop: [ALL] } }
           MountPoints: [{ SourceVolume: state, ContainerPath: /var/lib/lockstep }]
@@ -132,7 +77,65 @@ Resources:
           StopTimeout: 120
           LogConfiguration:
             LogDriver: awslogs
-            Options: { awslogs-group: !Ref Logs, awslogs-region: !Ref AWS::Region, awslogs-stream-prefix: lockstep }
+            Options: { awslogs-group: !Ref Logs, awslogs-region: !Ref AWS::Region, awslogs-stream-prefix: rotate }
+
+  CheckSchedule:
+    Type: AWS::Scheduler::Schedule
+    Properties:
+      # The periods of the alarms depend on this interval.
+      ScheduleExpression: cron(20,50 * * * ? *)
+      FlexibleTimeWindow: { Mode: 'OFF' }
+      Target:
+        Arn: !Ref CheckMachine
+        RoleArn: !GetAtt ScheduleRole.Arn
+        RetryPolicy: { MaximumEventAgeInSeconds: 600, MaximumRetryAttempts: 10 }
+
+  # An execution fails if a family isn't ready. The alarms don't rely on that, but on the task's metrics.
+  CheckMachine:
+    Type: AWS::StepFunctions::StateMachine
+    Properties:
+      RoleArn: !GetAtt StateMachineRole.Arn
+      Definition:
+        StartAt: Check
+        States:
+          Check:
+            Type: Task
+            Resource: !Sub arn:${AWS::Partition}:states:::ecs:runTask.sync
+            Parameters:
+              Cluster: !GetAtt Cluster.Arn
+              TaskDefinition: !Ref CheckTask
+              # Not Spot, which would stop tasks.
+              LaunchType: FARGATE
+              NetworkConfiguration:
+                AwsvpcConfiguration: { Subnets: !Ref Subnets, SecurityGroups: [!Ref SecurityGroup] }
+            # Otherwise tasks that hang would pile up.
+            TimeoutSeconds: 1200
+            End: true
+
+  CheckTask:
+    Type: AWS::ECS::TaskDefinition
+    Properties:
+      RequiresCompatibilities: [FARGATE]
+      NetworkMode: awsvpc
+      Cpu: '1024'
+      Memory: '4096'
+      TaskRoleArn: !GetAtt CheckRole.Arn
+      ExecutionRoleArn: !GetAtt ExecutionRole.Arn
+      Volumes: [{ Name: state }]
+      ContainerDefinitions:
+        - Name: lockstep
+          Image: !Ref Image
+          # CloudWatch Logs turns these lines into metrics, so the task needs no permission for that.
+          Command: [check, --role-name, lockstep-check, --format, emf]
+          ReadonlyRootFilesystem: true
+          LinuxParameters: { Capabilities: { Drop: [ALL] } }
+          MountPoints: [{ SourceVolume: state, ContainerPath: /var/lib/lockstep }]
+          LogConfiguration:
+            LogDriver: awslogs
+            Options: { awslogs-group: !Ref Logs, awslogs-region: !Ref AWS::Region, awslogs-stream-prefix: check }
+
+  Cluster:
+    Type: AWS::ECS::Cluster
 
   Logs:
     Type: AWS::Logs::LogGroup
@@ -163,7 +166,10 @@ Resources:
               Resource: !Sub arn:${AWS::Partition}:dynamodb:${AWS::Region}:${AWS::AccountId}:table/lockstep
               Condition:
                 StringEquals: { aws:PrincipalOrgID: !Ref OrganizationId }
-                ArnLike: { aws:PrincipalArn: !Sub 'arn:${AWS::Partition}:iam::444455556666:role/lockstep' }
+                ArnLike:
+                  aws:PrincipalArn:
+                    - !Sub arn:${AWS::Partition}:iam::444455556666:role/lockstep
+                    - !Sub arn:${AWS::Partition}:iam::444455556666:role/lockstep-check
                 ForAllValues:StringEquals: { dynamodb:LeadingKeys: [cluster-aaaaaaaaaaa, cluster-bbbbbbbbbbb] }
 
   Topic:
@@ -192,13 +198,64 @@ Resources:
             Resource: !Ref Topic
             Condition: { StringEquals: { aws:SourceAccount: !Ref AWS::AccountId } }
 
-  Alarm:
+  # The next two alarms cover every family that the check reports, and notify for each one by name. A family rings when
+  # all its checks of the last 90 minutes were bad. If there were none, CheckMissingAlarm rings.
+  NotReadyAlarm:
     Type: AWS::CloudWatch::Alarm
     Properties:
-      AlarmDescription: A family needs an operator. The cause of the failed execution names it.
+      AlarmName: lockstep-not-ready
+      AlarmDescription: "A family isn't ready, or couldn't be checked. To see why, run: lockstep check"
+      Metrics:
+        - Id: families
+          Expression: SELECT MAX(Ready) FROM SCHEMA(Lockstep, Family) GROUP BY Family ORDER BY MAX() ASC
+          Period: 5400
+      EvaluationPeriods: 1
+      ComparisonOperator: LessThanThreshold
+      Threshold: 1
+      TreatMissingData: notBreaching
+      AlarmActions: [!Ref Topic]
+      OKActions: [!Ref Topic]
+
+  OverdueAlarm:
+    Type: AWS::CloudWatch::Alarm
+    Properties:
+      AlarmName: lockstep-overdue
+      AlarmDescription: "The schedule hasn't rotated a family's password. Read the log streams rotate/*, and run: lockstep check"
+      Metrics:
+        - Id: families
+          Expression: SELECT MIN(Overdue) FROM SCHEMA(Lockstep, Family) GROUP BY Family ORDER BY MIN() DESC
+          Period: 5400
+      EvaluationPeriods: 1
+      ComparisonOperator: GreaterThanThreshold
+      Threshold: 0
+      TreatMissingData: notBreaching
+      AlarmActions: [!Ref Topic]
+      OKActions: [!Ref Topic]
+
+  CheckMissingAlarm:
+    Type: AWS::CloudWatch::Alarm
+    Properties:
+      AlarmName: lockstep-check-missing
+      AlarmDescription: "No family was checked for 90 minutes. See whether the schedule is enabled, and read the log streams check/*."
+      Namespace: Lockstep
+      MetricName: Families
+      Statistic: Sum
+      Period: 300
+      EvaluationPeriods: 18
+      ComparisonOperator: LessThanThreshold
+      Threshold: 1
+      TreatMissingData: breaching
+      AlarmActions: [!Ref Topic]
+      OKActions: [!Ref Topic]
+
+  RotateFailedAlarm:
+    Type: AWS::CloudWatch::Alarm
+    Properties:
+      AlarmName: lockstep-rotate-failed
+      AlarmDescription: "The daily task failed twice, or hung. Read the log streams rotate/*, and run: lockstep check"
       Namespace: AWS/States
       MetricName: ExecutionsFailed
-      Dimensions: [{ Name: StateMachineArn, Value: !Ref StateMachine }]
+      Dimensions: [{ Name: StateMachineArn, Value: !Ref RotateMachine }]
       Statistic: Sum
       Period: 300
       EvaluationPeriods: 1
@@ -207,7 +264,24 @@ Resources:
       TreatMissingData: notBreaching
       AlarmActions: [!Ref Topic]
 
-  TaskRole:
+  RotateMissingAlarm:
+    Type: AWS::CloudWatch::Alarm
+    Properties:
+      AlarmName: lockstep-rotate-missing
+      AlarmDescription: "The daily task wasn't started for 26 hours. See whether the schedule is enabled."
+      Namespace: AWS/States
+      MetricName: ExecutionsStarted
+      Dimensions: [{ Name: StateMachineArn, Value: !Ref RotateMachine }]
+      Statistic: Sum
+      Period: 3600
+      EvaluationPeriods: 26
+      ComparisonOperator: LessThanThreshold
+      Threshold: 1
+      TreatMissingData: breaching
+      AlarmActions: [!Ref Topic]
+      OKActions: [!Ref Topic]
+
+  RotateRole:
     Type: AWS::IAM::Role
     Properties:
       AssumeRolePolicyDocument:
@@ -222,6 +296,23 @@ Resources:
                 Effect: Allow
                 Action: [sts:AssumeRole]
                 Resource: !Sub arn:${AWS::Partition}:iam::*:role/lockstep
+                Condition: { StringEquals: { aws:ResourceOrgID: !Ref OrganizationId } }
+
+  CheckRole:
+    Type: AWS::IAM::Role
+    Properties:
+      AssumeRolePolicyDocument:
+        Version: '2012-10-17'
+        Statement: [{ Effect: Allow, Action: sts:AssumeRole, Principal: { Service: ecs-tasks.amazonaws.com } }]
+      Policies:
+        - PolicyName: assume-member-roles
+          PolicyDocument:
+            Version: '2012-10-17'
+            Statement:
+              - Sid: AssumeRoles
+                Effect: Allow
+                Action: [sts:AssumeRole]
+                Resource: !Sub arn:${AWS::Partition}:iam::*:role/lockstep-check
                 Condition: { StringEquals: { aws:ResourceOrgID: !Ref OrganizationId } }
 
   ExecutionRole:
@@ -243,8 +334,10 @@ Resources:
           PolicyDocument:
             Version: '2012-10-17'
             Statement:
-              - { Effect: Allow, Action: ecs:RunTask, Resource: !Ref Task }
-              - { Effect: Allow, Action: iam:PassRole, Resource: [!GetAtt TaskRole.Arn, !GetAtt ExecutionRole.Arn] }
+              - { Effect: Allow, Action: ecs:RunTask, Resource: [!Ref RotateTask, !Ref CheckTask] }
+              - Effect: Allow
+                Action: iam:PassRole
+                Resource: [!GetAtt RotateRole.Arn, !GetAtt CheckRole.Arn, !GetAtt ExecutionRole.Arn]
               - Effect: Allow
                 Action: [ecs:DescribeTasks, ecs:StopTask]
                 Resource: !Sub arn:${AWS::Partition}:ecs:${AWS::Region}:${AWS::AccountId}:task/${Cluster}/*
@@ -267,10 +360,11 @@ Resources:
         - PolicyName: start
           PolicyDocument:
             Version: '2012-10-17'
-            Statement: [{ Effect: Allow, Action: states:StartExecution, Resource: !Ref StateMachine }]
+            Statement: [{ Effect: Allow, Action: states:StartExecution, Resource: [!Ref RotateMachine, !Ref CheckMachine] }]
 
 # The parameters of member-role.yaml.
 Outputs:
-  CallerRoleArn: { Value: !GetAtt TaskRole.Arn }
+  CallerRoleArn: { Value: !GetAtt RotateRole.Arn }
+  CheckerRoleArn: { Value: !GetAtt CheckRole.Arn }
   LockTableArn: { Value: !GetAtt LockTable.Arn }
   TopicArn: { Value: !Ref Topic }

@@ -50,11 +50,10 @@ const watchReads = (value, path, unread) => {
 }
 
 /** Runs the state machine without its waits. `runTask` takes the place of ECS. */
-export const execute = (definition, input, runTask) => {
+export const execute = (definition, runTask) => {
   const overrides = {
-    taskResourceLocalHandlers: { Rotate: runTask },
-    retryIntervalOverrides: { Rotate: 0 },
-    waitTimeOverrides: { WaitForLock: 0 },
+    taskResourceLocalHandlers: { [definition.StartAt]: runTask },
+    retryIntervalOverrides: { [definition.StartAt]: 0 },
   }
-  return new StateMachine(definition).run(input, { overrides }).result
+  return new StateMachine(definition).run({}, { overrides }).result
 }

@@ -1,7 +1,4 @@
-import { createServer } from 'node:http'
-import type { AddressInfo } from 'node:net'
-import { text } from 'node:stream/consumers'
-import { CreateTableCommand, DynamoDBClient } from '@aws-sdk/client-dynamodb'
+import { CreateTableCommand } from '@aws-sdk/client-dynamodb'
 import {
   CreateSecretCommand,
   GetSecretValueCommand,
@@ -9,7 +6,9 @@ import {
 } from '@aws-sdk/client-secrets-manager'
 import { startLockTables } from '../helpers/dynamodb.js'
 import { simulate } from '../helpers/simulator.js'
-import { type Document, deployFile, stackOf } from './files.js'
+import { deployFile, stackOf } from './files.js'
+import { allows, type Call, startIam } from './iam.js'
+import { readPolicies } from './policies.js'
 
 // What deploy/lockstep.yaml describes: one account that runs lockstep, and one with the family.
 
@@ -50,19 +49,23 @@ export const startAccounts = async () => {
     credentials,
   })
   const passwords = JSON.stringify({ admin: 'TEST-admin-1', app_a: 'TEST-old-1' })
+  const AddReplicaRegions = [{ Region: 'eu-west-1' }]
   await secrets.send(
-    new CreateSecretCommand({ Name: 'hsm-admin/payments', SecretString: passwords }),
+    new CreateSecretCommand({
+      Name: 'hsm-admin/payments',
+      SecretString: passwords,
+      AddReplicaRegions,
+    }),
   )
-  await secrets.send(new CreateSecretCommand({ Name: STORE }))
+  await secrets.send(new CreateSecretCommand({ Name: STORE, AddReplicaRegions }))
+  const iam = await startPolicies(fleet.ready.endpoint, table.endpoint)
   return {
     fleet,
-    /** The calls that the lock table's policy has denied. */
-    denied: table.denied,
+    /** The calls to AWS so far, and those of them that a policy has denied. */
+    calls: iam.calls,
+    denied: iam.denied,
     /** All that a job gets beyond its own file, except for AWS credentials. */
-    endpoints: {
-      AWS_ENDPOINT_URL: fleet.ready.endpoint,
-      AWS_ENDPOINT_URL_DYNAMODB: table.endpoint,
-    },
+    endpoints: { AWS_ENDPOINT_URL: iam.endpoint },
     credentials: {
       AWS_ACCESS_KEY_ID: fleet.env['AWS_ACCESS_KEY_ID'] ?? '',
       AWS_SECRET_ACCESS_KEY: 'simulated',
@@ -78,67 +81,30 @@ export const startAccounts = async () => {
     },
     stop: async () => {
       secrets.destroy()
-      await Promise.all([fleet.stop(), table.stop()])
+      await Promise.all([iam.stop(), fleet.stop(), table.stop()])
     },
   }
 }
 
-/** Whether a policy's statement allows a call to DynamoDB, by its action and its key. */
-export const allowsCall = (
-  { Action, Condition }: Document,
-  action: string,
-  clusterId: string | undefined,
-): boolean => {
-  const keys: string[] | undefined =
-    Condition?.['ForAllValues:StringEquals']?.['dynamodb:LeadingKeys']
-  // As in IAM, ForAllValues holds for a call that has no key.
-  return (
-    Action.includes(`dynamodb:${action}`) &&
-    (clusterId === undefined || (keys?.includes(clusterId) ?? true))
-  )
+/** A call must pass the templates' policies, the one that doctor prints, and the table's. */
+const startPolicies = async (aws: string, dynamodb: string) => {
+  const { rotate, check, ofTable } = await readPolicies()
+  const isAllowed = (call: Call) => {
+    const role = call.role ?? call.resource
+    const job = [rotate, check].find((policies) => policies.role === role)
+    if (job === undefined) return false
+    const policies = [call.role === null ? job.ofTask : job.ofMember, job.printed]
+    if (call.action.startsWith('dynamodb:')) policies.push(ofTable)
+    return policies.every((statements) => allows(statements, call))
+  }
+  return startIam({ aws, dynamodb, isAllowed })
 }
 
-/**
- * The table of scheduler.yaml. A proxy applies its policy, and shortens the ARN to the name that
- * dynalite knows.
- */
+/** The table of scheduler.yaml. */
 const startLockTable = async () => {
   const dynalite = await startLockTables()
   const endpoint = dynalite.env['AWS_ENDPOINT_URL_DYNAMODB'] ?? ''
-  const credentials = { accessKeyId: 'TESTKEY', secretAccessKey: 'TESTKEY' }
-  const client = new DynamoDBClient({ region: 'us-east-1', endpoint, credentials })
-  const { ResourcePolicy, ...table } = stackOf(deployFile('scheduler.yaml')).LockTable
-  await client.send(new CreateTableCommand(table)).finally(() => client.destroy())
-
-  const denied: string[] = []
-  const proxy = createServer(async (request, response) => {
-    const body = (await text(request)).replace('arn:aws:dynamodb:us-east-1:111122223333:table/', '')
-    const [, action = ''] = String(request.headers['x-amz-target']).split('.')
-    if (
-      !allowsCall(
-        ResourcePolicy.PolicyDocument.Statement[0],
-        action,
-        JSON.parse(body).Key?.clusterId.S,
-      )
-    ) {
-      denied.push(action)
-      return void response
-        .writeHead(400)
-        .end(JSON.stringify({ __type: 'AccessDeniedException', message: 'denied' }))
-    }
-    const names = ['authorization', 'content-type', 'x-amz-date', 'x-amz-target']
-    const headers = Object.fromEntries(names.map((name) => [name, String(request.headers[name])]))
-    const answer = await fetch(endpoint, { method: 'POST', headers, body })
-    response.writeHead(answer.status).end(await answer.text())
-  })
-  await new Promise<void>((resolve) => proxy.listen(0, '127.0.0.1', resolve))
-  return {
-    endpoint: `http://127.0.0.1:${(proxy.address() as AddressInfo).port}`,
-    denied,
-    stop: async () => {
-      proxy.closeAllConnections()
-      await new Promise((resolve) => proxy.close(resolve))
-      await dynalite.stop()
-    },
-  }
+  const { ResourcePolicy: _, ...table } = stackOf(deployFile('scheduler.yaml')).LockTable
+  await dynalite.client.send(new CreateTableCommand(table))
+  return { endpoint, stop: dynalite.stop }
 }

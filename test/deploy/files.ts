@@ -27,30 +27,18 @@ export const stackOf = (
   text: string,
   values: Readonly<Record<string, string | string[]>> = {},
 ): Document => {
-  const known = { 'AWS::Partition': 'aws', 'AWS::Region': 'us-east-1', ...values }
-  const lookUp = (name: string, local = {}) => ({ ...known, ...local })[name] ?? name
-  const substitute = (pattern: string, local = {}) =>
-    pattern.replace(/\$\{(.+?)\}/g, (_, name) => String(lookUp(name, local)))
+  const known: typeof values = { 'AWS::Partition': 'aws', 'AWS::Region': 'us-east-1', ...values }
+  const lookUp = (name: string) => known[name] ?? name
+  const substitute = (pattern: string) =>
+    pattern.replace(/\$\{(.+?)\}/g, (_, name) => String(lookUp(name)))
   const [template] = documentsIn(text, [
     { tag: '!Ref', resolve: (name: string) => lookUp(name) },
     { tag: '!GetAtt', resolve: (name: string) => lookUp(name) },
     { tag: '!Sub', resolve: (pattern: string) => substitute(pattern) },
-    {
-      tag: '!Sub',
-      collection: 'seq',
-      resolve: (list) => substitute(...(list.toJSON() as [string, object])),
-    },
-    {
-      tag: '!Join',
-      collection: 'seq',
-      resolve: (list) => join(...(list.toJSON() as [string, string[]])),
-    },
   ])
   const resources = Object.entries<Document>(template.Resources)
   return Object.fromEntries(resources.map(([name, { Properties }]) => [name, Properties]))
 }
-
-const join = (separator: string, parts: string | string[]): string => [parts].flat().join(separator)
 
 /** The values of a Dockerfile's instruction, or of a unit's setting. */
 export const valuesOf = (text: string, prefix: string): string[] =>
@@ -66,7 +54,6 @@ interface Validators {
   checkManifest(manifest: Document): Promise<string[]>
   execute(
     definition: Document,
-    input: Document,
     runTask: (parameters: Document) => Promise<unknown>,
   ): Promise<unknown>
 }

@@ -1,41 +1,31 @@
 import { expect, test } from '@jest/globals'
 import { lockstep, projectPath } from '../helpers/lockstep.js'
 import { tempFolders } from '../helpers/temp-folder.js'
-import { allowsCall, startAccounts } from './accounts.js'
-import { type Document, deployFile, stackOf } from './files.js'
+import { startAccounts } from './accounts.js'
+import type { Document } from './files.js'
+import { allows, matches } from './iam.js'
+import { CHECK_ROLE, CLUSTER_IDS, LOCK_TABLE, ROTATE_ROLE, readPolicies } from './policies.js'
 
 const newFolder = tempFolders()
 
-const LOCK_TABLE = 'arn:aws:dynamodb:us-east-1:111122223333:table/lockstep'
-const TOPIC = 'arn:aws:sns:us-east-1:111122223333:lockstep'
-
-const statementsOf = (role: Document): Document[] => role.Policies[0].PolicyDocument.Statement
-
-const actionsOf = (statements: Document[]) =>
+const actionsOf = (statements: readonly Document[]) =>
   Object.fromEntries(statements.map(({ Sid, Action }) => [Sid, Action]))
 
-type Patterns = string | string[]
-
 /** The values that match none of the patterns. */
-const outside = (patterns: Patterns, values: Patterns): string[] => {
-  const allowed = new RegExp(`^(${[patterns].flat().join('|').replaceAll('*', '.*')})$`)
-  return [values].flat().filter((value) => !allowed.test(value))
-}
+const outside = (patterns: string | string[], values: string | string[]): string[] =>
+  [values].flat().filter((value) => !matches(patterns, value))
 
-test('the templates allow the actions that doctor prints for the sample family, and no others', async () => {
-  const file = projectPath('deploy/lockstep.yaml')
-  const printed: Document[] = (
-    await lockstep(['doctor', 'payments', '--print-policy', '--file', file])
-  ).json.Statement
-  const member = { 'AWS::AccountId': '444455556666', LockTableArn: LOCK_TABLE, TopicArn: TOPIC }
-  const { Role } = stackOf(deployFile('member-role.yaml'), member)
-  const { TaskRole, LockTable, TopicPolicy } = stackOf(deployFile('scheduler.yaml'))
-  const allowed = [...statementsOf(TaskRole), ...statementsOf(Role)]
+test.each([
+  'rotate',
+  'check',
+] as const)('the roles that %s allow the actions that doctor prints, and no others', async (job) => {
+  const { ofTask, ofMember, printed } = (await readPolicies())[job]
+  const allowed = [...ofTask, ...ofMember]
 
   expect(actionsOf(allowed)).toEqual(actionsOf(printed))
   const uncovered = printed.flatMap(({ Sid, Resource, Condition }) => {
     const statement = allowed.find((other) => other.Sid === Sid)
-    const conditions = Object.entries<Patterns>(Condition?.StringLike ?? {})
+    const conditions = Object.entries<string | string[]>(Condition?.StringLike ?? {})
     return [
       ...outside(statement.Resource, Resource),
       ...conditions.flatMap(([key, values]) =>
@@ -44,38 +34,57 @@ test('the templates allow the actions that doctor prints for the sample family, 
     ]
   })
   expect(uncovered).toEqual([])
+})
 
-  // The table and the topic are in another account than the role, so their own policies must agree.
-  expect(actionsOf(printed)).toMatchObject({
-    ShareLocks: LockTable.ResourcePolicy.PolicyDocument.Statement[0].Action,
-    Notify: TopicPolicy.PolicyDocument.Statement[0].Action,
+test("the table and the topic, in another account, allow what the member's role needs", async () => {
+  const { rotate, ofTable, ofTopic } = await readPolicies()
+  expect(actionsOf(rotate.printed)).toMatchObject({
+    ShareLocks: ofTable[0].Action,
+    Notify: ofTopic[0].Action,
   })
 })
 
-test("the member role, the table's policy and doctor's allow only the items of the account's own clusters", async () => {
-  const own = ['cluster-aaaaaaaaaaa', 'cluster-bbbbbbbbbbb']
-  const file = projectPath('deploy/lockstep.yaml')
-  const printed: Document[] = (
-    await lockstep(['doctor', 'payments', '--print-policy', '--file', file])
-  ).json.Statement
-  const { Role } = stackOf(deployFile('member-role.yaml'), { ClusterIds: own })
-  const [ofTable] = stackOf(deployFile('scheduler.yaml')).LockTable.ResourcePolicy.PolicyDocument
-    .Statement
-  expect(ofTable.Condition.ArnLike['aws:PrincipalArn']).toBe(
-    'arn:aws:iam::444455556666:role/lockstep',
-  )
-  for (const statement of [
-    ofTable,
-    ...[...printed, ...statementsOf(Role)].filter(({ Sid }) => Sid === 'ShareLocks'),
-  ]) {
-    expect(
-      [...own, 'cluster-ccccccccccc'].filter((id) => allowsCall(statement, 'UpdateItem', id)),
-    ).toEqual(own)
-    expect(allowsCall(statement, 'Scan', undefined)).toBe(false)
+test("every policy allows only the items of the account's own clusters in the lock table", async () => {
+  const { rotate, check, ofTable } = await readPolicies()
+  const update = { role: ROTATE_ROLE, action: 'dynamodb:UpdateItem', resource: LOCK_TABLE }
+  const keys = [...CLUSTER_IDS, 'cluster-ccccccccccc']
+  for (const policy of [ofTable, rotate.ofMember, rotate.printed, check.ofMember, check.printed]) {
+    expect(keys.filter((key) => allows(policy, { ...update, key }))).toEqual(CLUSTER_IDS)
+    expect(allows(policy, { ...update, action: 'dynamodb:Scan' })).toBe(false)
   }
+  expect(allows(ofTable, { ...update, role: 'arn:aws:iam::777788889999:role/lockstep' })).toBe(
+    false,
+  )
 })
 
-test("a rotation, its status, force-unlock and doctor make no call that the table's policy denies", async () => {
+test.each([
+  'us-east-1',
+  'eu-west-1',
+])("in %s, only the role that rotates reads the admin's secret and writes the store", async (region) => {
+  const { rotate, check } = await readPolicies()
+  const secret = `arn:aws:secretsmanager:${region}:444455556666:secret`
+  const calls = [
+    ['GetSecretValue', 'hsm-admin/payments'],
+    ['PutSecretValue', 'hsm/payments/app_a'],
+    ['UpdateSecretVersionStage', 'hsm/payments/app_a'],
+  ].map(([action, name]) => ({
+    role: null,
+    action: `secretsmanager:${action}`,
+    resource: `${secret}:${name}-AbCdEf`,
+  }))
+  const allowedBy = (policy: readonly Document[]) => calls.filter((call) => allows(policy, call))
+  expect([rotate.ofMember, rotate.printed].map(allowedBy)).toEqual([calls, calls])
+  expect([check.ofMember, check.printed].map(allowedBy)).toEqual([[], []])
+})
+
+test("the check's task can't assume the role that rotates", async () => {
+  const { ofTask } = (await readPolicies()).check
+  const mayAssume = (resource: string) =>
+    allows(ofTask, { role: null, action: 'sts:AssumeRole', resource })
+  expect([ROTATE_ROLE, CHECK_ROLE].filter(mayAssume)).toEqual([CHECK_ROLE])
+})
+
+test("an operator's commands make no call that is denied, but the check's role gets no admin's password", async () => {
   const accounts = await startAccounts()
   const env = {
     ...accounts.fleet.env,
@@ -91,7 +100,14 @@ test("a rotation, its status, force-unlock and doctor make no call that the tabl
     expect((await run('doctor payments --verbose')).stdout).toContain(
       'can read and write the lock table',
     )
-    expect(accounts.denied).toEqual([])
+    // doctor only tries this one, and accepts a denial.
+    expect(accounts.denied.splice(0)).toMatchObject([{ action: 'sns:GetTopicAttributes' }])
+
+    expect((await run('check payments --role-name lockstep-check --admin-login')).exitCode).toBe(3)
+    expect(accounts.denied[0]).toMatchObject({
+      role: CHECK_ROLE,
+      resource: expect.stringContaining('hsm-admin/payments'),
+    })
   } finally {
     await accounts.stop()
   }

@@ -18,6 +18,8 @@ export interface Job {
   readonly writable: readonly string[]
   /** This host's files by their path in the sandbox. */
   readonly files: Readonly<Record<string, string>>
+  /** This host's folders by their path in the sandbox. The job can write them too. */
+  readonly shared?: Readonly<Record<string, string>>
   /** The path of the command `lockstep`. */
   readonly program: string
 }
@@ -59,6 +61,7 @@ export const runJob = async (
     ...Object.entries(files).map(([inside, outside]) => ['--ro-bind', outside, inside]),
     ['--symlink', projectPath('bin/run.js'), job.program],
     ...job.writable.map((path) => ['--tmpfs', path]),
+    ...Object.entries(job.shared ?? {}).map(([inside, outside]) => ['--bind', outside, inside]),
     ['--remount-ro', '/', '--chdir', job.workingFolder, '--clearenv'],
     ...Object.entries({ ...job.env, ...endpoints }).map((variable) => ['--setenv', ...variable]),
   ]

@@ -45,14 +45,19 @@ testNeeding('cfn-lint')('cfn-lint accepts both templates, but not a misspelled k
 })
 
 testNeeding('validators')(
-  'asl-validator accepts the state machine, but not a missing state',
+  'asl-validator accepts the state machines, but not a missing state',
   async () => {
     const { checkStateMachine } = await validators()
-    const check = (text: string) => checkStateMachine(stackOf(text).StateMachine.Definition)
+    const check = (text: string) => {
+      const { RotateMachine, CheckMachine } = stackOf(text)
+      return [RotateMachine, CheckMachine].flatMap(({ Definition }) =>
+        checkStateMachine(Definition),
+      )
+    }
     const template = deployFile('scheduler.yaml')
     expect(check(template)).toEqual([])
-    expect(check(withMistake(template, 'Next: Paused', 'Next: Pause'))).toContainEqual(
-      expect.stringMatching(/Pause\b/),
+    expect(check(withMistake(template, 'Next: Hung', 'Next: Hang'))).toContainEqual(
+      expect.stringMatching(/Hang\b/),
     )
   },
 )
@@ -87,34 +92,33 @@ testNeeding('validators')(
 )
 
 testNeeding('systemd-analyze')(
-  'systemd accepts the service and its timer, but not a misspelled key',
+  'systemd accepts the services and their timers, but not a misspelled key',
   async () => {
-    const [service, timer] = [deployFile('lockstep@.service'), deployFile('lockstep@.timer')]
-    const verify = (text: string) =>
-      outputOf(
-        'systemd-analyze',
-        ['verify', '--recursive-errors=no', './lockstep@.service', './lockstep@.timer'],
-        {
-          'lockstep@.service': text,
-          'lockstep@.timer': timer,
-        },
-      )
-    expect(await verify(service)).toBe('')
-    expect(await verify(withMistake(service, 'KillMode', 'Killmode'))).toMatch(
-      /Unknown key.*Killmode/,
-    )
+    const names = ['rotate.service', 'rotate.timer', 'check.service', 'check.timer']
+    const units = {
+      ...Object.fromEntries(
+        names.map((name) => [`lockstep-${name}`, deployFile(`lockstep-${name}`)]),
+      ),
+      'wrong.service': withMistake(deployFile('lockstep-check.service'), 'KillMode', 'Killmode'),
+    }
+    const paths = Object.keys(units).map((name) => `./${name}`)
+    const args = ['verify', '--recursive-errors=no', ...paths]
+    const output = await outputOf('systemd-analyze', args, units)
+    expect(output.trim().split('\n')).toEqual([
+      expect.stringMatching(/wrong\.service.*Unknown key.*Killmode/),
+    ])
   },
 )
 
-testNeeding('systemd-analyze')('the timer elapses once a day', async () => {
+testNeeding('systemd-analyze').each([
+  ['lockstep-rotate.timer', ['2030-01-02 03:00:00 UTC', '2030-01-03 03:00:00 UTC']],
+  ['lockstep-check.timer', ['2030-01-01 12:20:00 UTC', '2030-01-01 12:50:00 UTC']],
+])('%s elapses at %j', async (timer, times) => {
   const args = ['calendar', '--iterations=2', '--base-time=2030-01-01 12:00 UTC']
   const output = await outputOf(
     'systemd-analyze',
-    [...args, ...valuesOf(deployFile('lockstep@.timer'), 'OnCalendar=')],
+    [...args, ...valuesOf(deployFile(timer), 'OnCalendar=')],
     {},
   )
-  expect(output.match(/2030-\S+ \S+ UTC/g)).toEqual([
-    '2030-01-02 03:00:00 UTC',
-    '2030-01-03 03:00:00 UTC',
-  ])
+  expect(output.match(/2030-\S+ \S+ UTC/g)).toEqual(times)
 })

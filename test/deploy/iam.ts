@@ -1,0 +1,107 @@
+import { createServer, type IncomingHttpHeaders } from 'node:http'
+import type { AddressInfo } from 'node:net'
+import { text } from 'node:stream/consumers'
+import type { Document } from './files.js'
+
+// As much of IAM as the policies of deploy/ use. The simulator itself allows every call.
+
+/** One call to AWS, in IAM's terms. */
+export interface Call {
+  /** The ARN of the role that signed it, or null for the job's own credentials. */
+  readonly role: string | null
+  readonly action: string
+  readonly resource: string
+  /** The key of a DynamoDB item. */
+  readonly key?: string | undefined
+}
+
+type Patterns = string | readonly string[]
+
+/** Whether a value fits one of the patterns, which may have IAM's `*` and `?`. */
+export const matches = (patterns: Patterns, value: string): boolean => {
+  const anyOf = [patterns].flat().join('|').replaceAll('*', '.*').replaceAll('?', '.')
+  return new RegExp(`^(${anyOf})$`).test(value)
+}
+
+/** Whether one of the statements allows a call. It knows two conditions, and ignores others. */
+export const allows = (statements: readonly Document[], call: Call): boolean =>
+  statements.some(({ Action, Resource, Condition }) => {
+    const keys = Condition?.['ForAllValues:StringEquals']?.['dynamodb:LeadingKeys'] ?? '*'
+    const roles = Condition?.ArnLike?.['aws:PrincipalArn'] ?? '*'
+    return (
+      matches(Action, call.action) &&
+      matches(Resource, call.resource) &&
+      matches(roles, call.role ?? '') &&
+      // As in IAM, ForAllValues holds for a call that has no key.
+      (call.key === undefined || matches(keys, call.key))
+    )
+  })
+
+interface Proxied {
+  readonly aws: string
+  readonly dynamodb: string
+  readonly isAllowed: (call: Call) => boolean
+}
+
+const FORWARDED = /^(authorization|content-type|date|x-amz-|x-lockstep-)/
+
+/** Starts an endpoint that passes on only the calls that are allowed, and lists the others. */
+export const startIam = async ({ aws, dynamodb, isAllowed }: Proxied) => {
+  const rolesByToken = new Map<unknown, string>()
+  const calls: Call[] = []
+  const denied: Call[] = []
+  const proxy = createServer(async (request, response) => {
+    const { method = 'GET', url = '/', headers } = request
+    const body = await text(request)
+    const role = rolesByToken.get(headers['x-amz-security-token']) ?? null
+    const call = readCall(role, headers, body)
+    if (call !== null) calls.push(call)
+    if (call !== null && !isAllowed(call)) {
+      denied.push(call)
+      const error = { __type: 'AccessDeniedException', message: `${call.action} is denied` }
+      return void response.writeHead(400).end(JSON.stringify(error))
+    }
+    const answer = await fetch(new URL(url, call?.action.startsWith('dynamodb') ? dynamodb : aws), {
+      method,
+      headers: forwarded(Object.entries(headers)),
+      // dynalite knows a table only by its name.
+      body: body.replace(/arn:aws:dynamodb:[^/"]*\//, '') || null,
+    })
+    const answered = await answer.text()
+    const token = /<SessionToken>(.*?)</.exec(answered)?.[1]
+    if (token !== undefined && call !== null) rolesByToken.set(token, call.resource)
+    response.writeHead(answer.status, forwarded([...answer.headers])).end(answered)
+  })
+  await new Promise<void>((resolve) => proxy.listen(0, '127.0.0.1', resolve))
+  return {
+    endpoint: `http://127.0.0.1:${(proxy.address() as AddressInfo).port}`,
+    calls,
+    denied,
+    stop: async () => {
+      proxy.closeAllConnections()
+      await new Promise((resolve) => proxy.close(resolve))
+    },
+  }
+}
+
+const forwarded = (headers: readonly [string, unknown][]): Record<string, string> =>
+  Object.fromEntries(
+    headers.filter(([name]) => FORWARDED.test(name)).map(([name, value]) => [name, String(value)]),
+  )
+
+/** It returns null for a call that needs no permission. */
+const readCall = (role: string | null, headers: IncomingHttpHeaders, body: string): Call | null => {
+  const [, region, service] = /\/\d{8}\/(.*?)\/(.*?)\//.exec(headers.authorization ?? '') ?? []
+  if (service === undefined) return null
+  if (service === 'account') return { role, action: 'account:ListRegions', resource: '*' }
+  if (service === 'sts' || service === 'sns') {
+    const { Action, RoleArn, TopicArn = '' } = Object.fromEntries(new URLSearchParams(body))
+    if (Action === 'GetCallerIdentity') return null
+    return { role, action: `${service}:${Action}`, resource: RoleArn ?? TopicArn }
+  }
+  const action = `${service}:${String(headers['x-amz-target']).split('.')[1]}`
+  const { SecretId, TableName = '*', Key } = JSON.parse(body)
+  if (SecretId === undefined) return { role, action, resource: TableName, key: Key?.clusterId.S }
+  const named = `arn:aws:secretsmanager:${region}:${role?.split(':')[4]}:secret:${SecretId}-AbCdEf`
+  return { role, action, resource: SecretId.startsWith('arn:') ? SecretId : named }
+}
