@@ -81,7 +81,9 @@ type StoreFact =
   | { code: 'PASSWORD_NOT_STORED'; user: UserKey }
   /** `since` is null if the store's state can't be read. */
   | { code: 'CLUSTER_BEHIND'; user: UserKey; clusterId: ClusterId; since: string | null }
-  | { code: 'SECRET_CHANGED'; user: UserKey; at: string }
+  | { code: 'SECRET_CHANGED'; user: UserKey; at: string; hasPassword: boolean; isRotating: boolean }
+  /** Other tools choose the names of the keys, so they may be any text. */
+  | { code: 'SECRET_KEYS_DISAGREE'; user: UserKey; names: readonly string[] }
   | { code: 'COPY_DIFFERS' | 'COPY_SEPARATE' | 'REPLICA_FAILED' | 'NO_REPLICA'; copy: ReplicaRef }
   /** `ageMs` is null if the store doesn't show that lockstep has ever rotated it. */
   | { code: 'PASSWORD_OVERDUE' | 'PASSWORD_DUE'; ageMs: number | null; everyMs: number }

@@ -19,6 +19,8 @@ export interface StoredSecret {
   /** Whom applications log in as. It differs from `secret` only if two users alternate. */
   readonly user: UserKey
   readonly labels: Labels
+  /** Keys such as `pin` that give applications another login than the current one. */
+  readonly disagreeingKeys: readonly string[]
   /** It's empty for a store that has no Regions. */
   readonly copies: ReadonlyMap<RegionName, Copy>
 }
@@ -81,10 +83,14 @@ const readSecret = async (
     const copy = await store.readCopy?.(secret, region)
     return copy === undefined ? [] : [[region, copy] as const]
   }
-  const [labels, ...copies] = await Promise.all([store.read(secret), ...regions.map(readCopy)])
+  const [labels, disagreeingKeys = [], ...copies] = await Promise.all([
+    store.read(secret),
+    store.readDisagreeingKeys?.(secret),
+    ...regions.map(readCopy),
+  ])
   const user = userOf(usersIn(schedule, secret), labels.current)
   stopAt(misfitsOf(secret, user, labels, schedule))
-  return { secret, user, labels, copies: new Map(copies.flat()) }
+  return { secret, user, labels, disagreeingKeys, copies: new Map(copies.flat()) }
 }
 
 /** A secret is input. It chooses no user, and nothing is typed that can't be a password. */
@@ -125,8 +131,13 @@ const dueFinding = ({ ageMs, everyMs, isOverdue }: PasswordAge): Finding => {
   return warning(null, { code: 'PASSWORD_DUE', ...facts })
 }
 
-const secretFindings = ({ user, labels: { current, claim } }: StoredSecret): Finding[] => {
-  if (claim) return [error(null, { code: 'SECRET_CHANGED', user, at: claim.createdAt })]
+const secretFindings = ({ user, labels, disagreeingKeys: names }: StoredSecret): Finding[] => {
+  const { current, claim, pending } = labels
+  if (claim) {
+    const facts = { hasPassword: claim.password !== null, isRotating: pending !== null }
+    return [error(null, { code: 'SECRET_CHANGED', user, at: claim.createdAt, ...facts })]
+  }
+  if (names.length > 0) return [error(null, { code: 'SECRET_KEYS_DISAGREE', user, names })]
   return current?.password ? [] : [error(null, { code: 'PASSWORD_NOT_STORED', user })]
 }
 

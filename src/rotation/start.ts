@@ -121,7 +121,9 @@ const start = async (run: Run, draft: PendingRecord, request: StartRequest): Pro
 
   const written = record.clusters.map(({ clusterId }) => clusterId)
   const rollback = rollbackVerdict({ ...record, written }, false)
-  const plan = await makePlan(run, record, { alternate: alternate ?? false, rollback })
+  const claims = passwords.flatMap(({ claim }) => claim ?? [])
+  const ofStore = { alternate: alternate ?? false, rollback, ...(claims.length > 0 && { claims }) }
+  const plan = await makePlan(run, record, ofStore)
   if (request.dryRun) return
   const answer = await ports.confirm({ about: 'start', plan })
   if (answer !== true)

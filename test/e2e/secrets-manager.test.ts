@@ -79,6 +79,19 @@ test('a rollback restores the old password on the HSMs and in AWSCURRENT, althou
   expect((await site.application()).password).toBe(OLD_PASSWORD)
 })
 
+test("a check finds a PIN that is outdated, and a repair gives it the store's password", async () => {
+  await using site = await openSecretSite()
+  const value = { username: 'app_crypto', password: OLD_PASSWORD, pin: 'app_crypto:TEST-stale-1' }
+  const SecretString = JSON.stringify(value)
+  await site.client().send(new CreateSecretCommand({ Name: SecretId, SecretString }))
+  const checked = await site.run(['check', 'payments', '--no-login', '--json'])
+  expect(checked.exitCode).toBe(6)
+  expect(checked.json.families[0].findings[0].code).toBe('SECRET_KEYS_DISAGREE')
+
+  expect((await site.run(['repair', 'payments', '--yes'])).exitCode).toBe(0)
+  expect(await site.application()).toEqual({ ...value, pin: `app_crypto:${OLD_PASSWORD}` })
+})
+
 test('a record chooses neither an AWS profile nor the clusters that a hook is told of', async () => {
   await using site = await openSecretSite()
   await site.client().send(new CreateSecretCommand({ Name: SecretId }))

@@ -173,7 +173,7 @@ test.each([
   [{}, { pin: 'app:TEST-SECRET-new' }],
   [
     { host: 'edited', HSM_PASSWORD: 'TEST-SECRET-theirs' },
-    { host: 'edited', HSM_PASSWORD: 'TEST-SECRET-new' },
+    { host: 'edited', HSM_PASSWORD: 'TEST-SECRET-new', pin: 'app:TEST-SECRET-new' },
   ],
 ])('undoing a claim with the keys %j leaves %j', async (keys, left) => {
   await rotate()

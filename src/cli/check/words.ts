@@ -11,6 +11,7 @@ import { formatWarning, headlineOf } from '../catalog/catalog.js'
 import { formatProblems, problemAdvice } from '../catalog/regions.js'
 import { step } from '../catalog/row.js'
 import { addReplica, onSecret, replaceReplica } from '../catalog/secret-advice.js'
+import { formatKeys } from '../catalog/secret-shapes.js'
 import { formatTargets } from '../catalog/users.js'
 import { type FlagChanges, typedValues } from '../command-line.js'
 import { type NextStep, resolveAdvice } from '../error-report.js'
@@ -220,9 +221,27 @@ export const FINDING_ROWS: Rows<OwnCode> = {
   SECRET_CHANGED: {
     meaning: "Another tool has replaced lockstep's password in the secret",
     why: () => 'another tool changed the secret',
-    say: ({ user, at }, called) => [
-      `another tool changed the password of ${user} in the secret\nThat was at ${formatMinute(at)}. Applications get it, and no HSM is known to have it.`,
-      setPassword("Test it, and restore lockstep's if the HSMs refuse it", called),
+    say: ({ user, at, hasPassword, isRotating }, called) => {
+      const effect = hasPassword
+        ? 'Applications read a password that the HSMs may not have.'
+        : "Applications don't find the user's password there."
+      const cure = hasPassword
+        ? 'Keep the change if the clusters accept it, and else undo it'
+        : 'Undo the change'
+      return [
+        `another tool changed the secret of ${user}\nAWSCURRENT is a version of ${formatMinute(at)}.\n${effect}`,
+        isRotating
+          ? step('The open rotation undoes that when it ends.')
+          : setPassword(cure, called),
+      ]
+    },
+  },
+  SECRET_KEYS_DISAGREE: {
+    meaning: 'A key that applications read, such as `pin`, has another login than the password',
+    why: () => 'the secret has an outdated login',
+    say: ({ user, names }, called) => [
+      `the secret of ${user} has an outdated login in ${formatKeys(names)}\nAn application that uses it can't log in, and locks the user.`,
+      setPassword('Correct it', called),
     ],
   },
   COPY_DIFFERS: {

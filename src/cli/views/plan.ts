@@ -32,6 +32,12 @@ const ROLLBACK: Readonly<Record<RollbackVerdict['reason'], string>> = {
   'not-checked': 'not checked: that takes a login with the old password',
 }
 
+const CLAIMS = {
+  accepted: "every cluster accepts another tool's password: it becomes current",
+  'partly-accepted': "only some clusters accept another tool's password: it's replaced",
+  refused: "no cluster accepts another tool's password: it's replaced",
+} as const
+
 /** The plan with its warnings. */
 export const renderPreview = (
   { plan, invocation, warnings }: Preview,
@@ -149,6 +155,7 @@ const exceptionsOf = (plan: Plan, { bakeMs = 0, verbose }: PlanContext): Facts =
   const rollback = ROLLBACK[plan.rollback.reason]
   const replicates = plan.groups.some(({ targets }) => targets.some(({ origin }) => origin))
   return {
+    Secret: (plan.claims ?? []).map((verdict) => CLAIMS[verdict]),
     syncUser: replicates ? SYNC_USER : [],
     Users:
       users.length > 2 || plan.alternate === true

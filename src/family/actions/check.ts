@@ -82,7 +82,8 @@ const adminOf = ({ admins = [] }: Settings, clusterId: ClusterId) => {
 const openStore = async ({ settings, services }: Context): Promise<Store | null> => {
   if (settings.store === undefined) return null
   const users = userKeysIn(settings)
-  return services.storeForChange(await services.openStore({ users, mayCreate: false }), users)
+  const store = await services.openStore({ users, mayCreate: false, reportsClaims: true })
+  return services.storeForChange(store, users)
 }
 
 /** Where the passwords come from that the store doesn't give. */

@@ -86,10 +86,16 @@ const readJob = async (context: Context<Services>, options: DoctorOptions): Prom
 
 const ALL_AT_ONCE = 'all-at-once' as const
 
-/** It returns null if a rotation would ask for the key. */
+/** It returns null if a rotation would ask for the key. The plan warns of a claim. */
 const openWithoutPrompt = ({ settings, services }: Context): Promise<Store | null> =>
   services
-    .openStore({ users: userKeysIn(settings), mayCreate: true, mayPrompt: false, isOptional: true })
+    .openStore({
+      users: userKeysIn(settings),
+      mayCreate: true,
+      mayPrompt: false,
+      isOptional: true,
+      reportsClaims: true,
+    })
     .catch((error: unknown) => {
       const problem = error instanceof LockstepError ? error.problem : null
       if (problem?.code === 'STORE_KEYS' && problem.reason === 'no-key' && problem.wouldAsk)

@@ -52,7 +52,7 @@ export const openStore = async (
 const openSecrets = async (
   name: string,
   settings: Settings,
-  { users, alternate = settings.alternate ?? false }: StoreUse,
+  { users, alternate = settings.alternate ?? false, reportsClaims = false }: StoreUse,
   { aws, notify }: SecretSources,
 ): Promise<Store> => {
   const { id, ...connection } = await connectToSecret(aws, name)
@@ -61,7 +61,7 @@ const openSecrets = async (
   if (users.length === 2 && id.includes('{user}')) {
     await requireSameOrder(secretsManagerStore(id, options), users, alternate)
   }
-  return secretsManagerStore(id, { ...options, alternate, notify })
+  return secretsManagerStore(id, { ...options, alternate, notify, reportsClaims })
 }
 
 /**

@@ -116,6 +116,8 @@ export interface StoreUse {
   readonly mayPrompt?: boolean
   /** If it's true, the action can do without the store: it doesn't wait long for a key. */
   readonly isOptional?: boolean
+  /** If it's true, the action reports a claim itself, so the store doesn't warn of one. */
+  readonly reportsClaims?: boolean
 }
 
 /** The clusters of a rotation, with the way to AWS's list of their HSMs. */

@@ -1,6 +1,7 @@
 import type { UserKey } from '../../common/hsm-user.js'
 import type { Secret } from '../../common/secret.js'
 import type { Labels } from '../../store/store.js'
+import type { CLAIM_VERDICTS } from '../record/plan.js'
 
 /** What a start knows about the passwords in one secret. */
 export interface UserPasswords {
@@ -14,7 +15,7 @@ export interface UserPasswords {
   /** Whether `old` comes from `currentPasswords`, and isn't what the store has. */
   readonly typed: boolean
   /** What the targets said to `labels.claim`, if it was tested. If all accept it, it's `old`. */
-  readonly claim?: 'accepted' | 'partly-accepted' | 'refused'
+  readonly claim?: (typeof CLAIM_VERDICTS)[number]
   readonly next: Secret
   /** The version that `next` comes from. */
   readonly restores: string | null

@@ -39,6 +39,9 @@ export const groupSchema: z.ZodType<Group> = z.strictObject({
   targets: listOf(targetSchema.extend({ origin: targetSchema.exactOptional() })),
 })
 
+/** Whether all targets accept a claim, some of them, or none. */
+export const CLAIM_VERDICTS = ['accepted', 'partly-accepted', 'refused'] as const
+
 export const planSchema = z.strictObject({
   utility: z.enum(UTILITIES),
   utilityVersion: z.string().nullable(),
@@ -60,6 +63,8 @@ export const planSchema = z.strictObject({
   /** Targets on which `needed` admins must approve each change, also in a rollback. */
   quorums: listOf(z.strictObject({ where: whereSchema, needed: z.number() })),
   rollback: rollbackVerdictSchema,
+  /** What the targets said to the passwords that other tools have written into the store. */
+  claims: listOf(z.enum(CLAIM_VERDICTS)).optional(),
 })
 
 /** What a rotation would do, as far as AWS and the HSMs show it. */

@@ -67,7 +67,7 @@ export const replaceLogin = (
   }
   const missing = [keys.name, keys.password, 'pin', METADATA_KEY]
     .filter((key) => required.has(key) && memberOf(root, key) === undefined)
-    .map((key) => `${JSON.stringify(key)}:${JSON.stringify(required.get(key))}`)
+    .map((key) => formatMember(key, required.get(key)))
   return applyEdits(text, [...editsOf(changes), appending(root, missing)])
 }
 
@@ -122,6 +122,20 @@ export const addsTo = (text: string, other: string): boolean => {
     ([key, node]) => sourceOf(text, node) !== sourceOf(other, memberOf(ofOther, key)),
   )
 }
+
+/** Gives a text the keys that the other one has for logins, if it lacks them. */
+export const withLoginKeysOf = (text: string, other: string): string => {
+  const root = parse(text)
+  const isForLogins = (key: string) =>
+    PIN_KEY.test(key) || LOGIN_KEYS.some((keys) => [keys.name, keys.password].includes(key))
+  const lost = membersOf(parse(other))
+    .filter(([key, { type }]) => type === 'string' && isForLogins(key) && !memberOf(root, key))
+    .map(([key, { value }]) => formatMember(key, value))
+  return applyEdits(text, [appending(root, lost)])
+}
+
+const formatMember = (key: string, value: string | undefined): string =>
+  `${JSON.stringify(key)}:${JSON.stringify(value)}`
 
 const parse = (text: string): Node => parseTree(text) as Node
 

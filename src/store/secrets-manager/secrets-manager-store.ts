@@ -39,6 +39,8 @@ export interface SecretsOptions extends Omit<Connection, 'clock'> {
   /** What follows the ID in the store's setting. */
   readonly suffix?: string
   readonly clock?: Clock
+  /** The caller reports a claim itself, and needs no warning. */
+  readonly reportsClaims?: boolean
 }
 
 const USERS_AT_ONCE = 12
@@ -293,7 +295,7 @@ class SecretsManagerStore implements Store {
   async #snapshot(user: UserKey): Promise<Snapshot> {
     const snapshot = await snapshotOf(this.#secret(user), user, this.sharing)
     await refuseOutdated(this.connection.aws, snapshot, this.#nameOf(snapshot.secret))
-    this.#warnOfClaim(snapshot)
+    if (!this.connection.reportsClaims) this.#warnOfClaim(snapshot)
     return snapshot
   }
 

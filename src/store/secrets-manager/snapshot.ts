@@ -4,7 +4,7 @@ import { Secret } from '../../common/secret.js'
 import { isPossiblePassword } from '../../secrets/password.js'
 import type { Labels, Version } from '../store.js'
 import type { AwsSecret, Holders } from './aws-secret.js'
-import { addsTo, replaceLogin } from './secret-text.js'
+import { addsTo, replaceLogin, withLoginKeysOf } from './secret-text.js'
 import { isJsonObject, type SecretValue, type Template } from './secret-value.js'
 
 /**
@@ -141,8 +141,8 @@ const claimOf = (value: SecretValue, user: UserKey, users: readonly UserKey[]): 
 }
 
 /**
- * New versions start from AWSCURRENT, since other tools edit their keys there. A claim that adds
- * nothing has only lost keys, such as `pin`.
+ * New versions start from AWSCURRENT, since other tools edit their keys there. But a claim may
+ * have lost keys that applications log in with, such as `pin`.
  */
 const templateOf = (
   current: SecretValue | null,
@@ -157,8 +157,9 @@ const templateOf = (
   if (current === lastGood || isSameLogin(current, lastGood)) return { text: current.text, logins }
   const { login } = lastGood
   const comparable = ({ text }: SecretValue) => replaceLogin(text.reveal(), logins, login, '')
-  const { text } = addsTo(comparable(current), comparable(lastGood)) ? current : lastGood
-  return { text, logins }
+  if (!addsTo(comparable(current), comparable(lastGood))) return { text: lastGood.text, logins }
+  const text = withLoginKeysOf(current.text.reveal(), lastGood.text.reveal())
+  return { text: new Secret(text), logins }
 }
 
 /** What a version without a login contains, as far as that decides how to convert it. */
