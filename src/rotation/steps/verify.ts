@@ -32,6 +32,7 @@ export const verify = async (run: OwningRun, job: Job): Promise<void> => {
   if (!wasSet) await readUsers(run, state)
   const { row } = progress
   if (row === null || isMissing(row)) return markNotSet(progress)
+  if (!wasSet && needsMfa(run, job, row)) return markNotSet(progress)
   if (!wasSet && (await wasRefusedEarlier(run, job, row))) return markNotSet(progress)
 
   const result = await tryPassword(run, job, row, wasSet)
@@ -47,6 +48,10 @@ export const verify = async (run: OwningRun, job: Job): Promise<void> => {
   if (progress.sync === 'replicated') progress.sync = 'failed'
   else if (wasSet) await markRefusedAfterWrite(run, job)
 }
+
+/** A user that was just created has the password, but only a write registers its MFA. */
+const needsMfa = ({ ownership: { record } }: OwningRun, { user }: Job, row: HsmUser): boolean =>
+  record.direction === 'forward' && !row.mfa && record.mfa.some((known) => known.user === user)
 
 const markNotSet = (progress: UserProgress): void => {
   progress.reached = []
