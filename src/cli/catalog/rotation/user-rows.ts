@@ -26,12 +26,25 @@ const withoutOldPassword = (
     return [step('A rotation sets the password and resets the failed logins.')]
   const repair = situation.command('repair', { 'current-password': false })
   const withoutRollback = situation.retry({ 'current-password': false, 'no-rollback': true })
+  if (!stored && situation.summary?.alternate) return [withEmptyStore(situation)]
   return [
     stored && step("Set the store's current password on every HSM first", repair),
     !situation.summary?.alternate &&
       step(`${stored ? 'Or rotate' : 'Rotate'} without a rollback`, withoutRollback),
   ]
 }
+
+/** A switch has to log in as the user in use, so it can't do without the old password. */
+const withEmptyStore = (situation: Situation): NextStep =>
+  situation.summary?.alternate
+    ? step(
+        'If the HSMs differ, first give all of them the password that your applications use',
+        situation.command('repair', { 'current-password': 'prompt' }),
+      )
+    : step(
+        'Or rotate without a rollback',
+        situation.retry({ 'current-password': false, 'no-rollback': true }),
+      )
 
 /** For flags whose values only the operator knows. */
 const addFlags = (flags: string, name: string, situation: Situation) => [
@@ -236,11 +249,7 @@ export const USER_ROWS: RotationRows<UserProblem> = {
         step('Correct --current-password, then run', tryAgain),
         stored
           ? step("Or use the store's password", situation.retry({ 'current-password': false }))
-          : !situation.summary?.alternate &&
-            step(
-              'Or rotate without a rollback',
-              situation.retry({ 'current-password': false, 'no-rollback': true }),
-            ),
+          : withEmptyStore(situation),
       ]
     },
   },
