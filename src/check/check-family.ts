@@ -12,7 +12,7 @@ import { type LoginGate, labelOf } from '../locks/failed-logins/login-gate.js'
 import type { Schedule } from '../rotation/due.js'
 import type { PendingRecord } from '../rotation/record/pending-record.js'
 import { requireFit, type Scope } from '../rotation/record/scope.js'
-import { hasSkips } from '../rotation/record/skips.js'
+import { lastSetAt } from '../rotation/record/skips.js'
 import type { Store } from '../store/store.js'
 import { type Connection, connect } from '../users/list.js'
 import { type Survey, targetsIn } from './clusters.js'
@@ -229,10 +229,7 @@ const userTrialsFor = (
   reading: StoreReading | null,
   { clusterId, region }: Target,
 ): readonly Trial[] => {
-  const ending = reading?.lastEnding
-  const wasSet = ending?.record.written.includes(clusterId)
-  const setAt =
-    wasSet && !hasSkips(ending?.record.skipped ?? [], clusterId) ? ending?.endedAt : undefined
+  const setAt = lastSetAt(reading?.lastEnding ?? null, clusterId)
   const trial = (user: UserKey, password: Secret, label: string): Trial[] => [
     { user: userOfKey(user), password, label, setAt, isAdmin: false },
   ]

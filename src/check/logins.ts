@@ -97,9 +97,8 @@ const tryOnce = async (
   { gate, lock, listsKeys }: Parts,
 ): Promise<Outcome | null> => {
   const { password, label, isAdmin, setAt } = trial
-  const at = label === undefined ? null : await gate.refusedAt(user, target, label)
-  const wasSetSince = at !== null && setAt !== undefined && Date.parse(setAt) > Date.parse(at)
-  if (at !== null && !wasSetSince) return { target, trial, isAccepted: false, at }
+  const at = label === undefined ? null : await gate.refusedAt(user, target, label, setAt)
+  if (at !== null) return { target, trial, isAccepted: false, at }
 
   // A rotation that has waited long enough may have changed the password by now.
   await lock.assertHeld()

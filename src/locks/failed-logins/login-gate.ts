@@ -139,11 +139,19 @@ export class LoginGate {
   /**
    * When the target refused the password with this label: UTC, ISO 8601. Null if it hasn't, if
    * lockstep has set one there since, and with `retry`.
+   * @param setAt when any host last set a password there; this memory may be only one host's
    */
-  async refusedAt(user: HsmUserRef, target: Target, label: string): Promise<string | null> {
+  async refusedAt(
+    user: HsmUserRef,
+    target: Target,
+    label: string,
+    setAt?: string,
+  ): Promise<string | null> {
     if (this.options.retry) return null
     const failures = await this.memory.read(user, target)
-    return failures.label === label ? failures.refusedAt : null
+    const { refusedAt } = failures
+    if (failures.label !== label || refusedAt === null) return null
+    return setAt !== undefined && Date.parse(setAt) > Date.parse(refusedAt) ? null : refusedAt
   }
 
   /** A successful login or a password change resets the HSM's count. */

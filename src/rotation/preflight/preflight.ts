@@ -1,6 +1,6 @@
 import { allSettled } from '../../common/all-settled.js'
 import { LockstepError, stopAt } from '../../common/errors.js'
-import { userOfKey } from '../../common/hsm-user.js'
+import { type UserKey, userOfKey } from '../../common/hsm-user.js'
 import type { Problem } from '../../common/problems/problem.js'
 import { isRotationError } from '../../common/recorded-problems.js'
 import { HsmFailure } from '../../hsm/hsm-client.js'
@@ -14,7 +14,8 @@ import type { TargetState } from '../engine/target-states.js'
 import type { UserPasswords } from '../passwords/user-passwords.js'
 import type { PendingRecord } from '../record/pending-record.js'
 import type { Plan } from '../record/plan.js'
-import { namesCluster, resolveSkips } from '../record/skips.js'
+import { readLastEnding } from '../record/record-store.js'
+import { lastSetAt, namesCluster, resolveSkips } from '../record/skips.js'
 import { adminTargetsOf, logInAdmins } from '../steps/admin-login.js'
 import {
   type AdminAndSigners,
@@ -83,6 +84,15 @@ const labelFor = ({ typed, labels, claim }: UserPasswords): string => {
   return labelOf(labels.current)
 }
 
+/** Another host may have repaired the cluster since, which only the store shows. */
+const refusedEarlier = async (run: Run, target: Target, ofUser: UserPasswords) => {
+  const [user, label] = [userOfKey(ofUser.inUse), labelFor(ofUser)]
+  if ((await run.gate.refusedAt(user, target, label)) === null) return null
+  const firstUser = run.recorder.state.record.users[0] as UserKey
+  const ending = await readLastEnding(run.ports.store, firstUser)
+  return run.gate.refusedAt(user, target, label, lastSetAt(ending, target.clusterId))
+}
+
 /**
  * Logs in with each old password on every target, so that a rollback never sets a password that a
  * target didn't have. A password that a target has refused in an earlier run isn't tried anywhere.
@@ -110,7 +120,7 @@ export const checkOldPasswords = async (
 
   const recall = async ({ target }: TargetState) => {
     for (const ofUser of passwords) {
-      const at = await run.gate.refusedAt(userOfKey(ofUser.inUse), target, labelFor(ofUser))
+      const at = await refusedEarlier(run, target, ofUser)
       if (at !== null) return noteRefusal(target, ofUser, at)
     }
   }

@@ -1,7 +1,7 @@
 import type { KnownCluster } from '../../clusters/cluster.js'
 import { LockstepError } from '../../common/errors.js'
 import { type ClusterId, type HsmId, looksLikePlace } from '../../common/ids.js'
-import type { PendingRecord, Skipped } from './pending-record.js'
+import type { Ending, PendingRecord, Skipped } from './pending-record.js'
 import { rollbackVerdict } from './rollback-verdict.js'
 
 /**
@@ -76,4 +76,14 @@ export const requireSomethingLeft = (record: PendingRecord): void => {
   ) {
     throw new LockstepError({ code: 'EVERYTHING_SKIPPED' })
   }
+}
+
+/** When a rotation ended, if it has verified every HSM of a cluster: UTC, ISO 8601. */
+export const lastSetAt = (ending: Ending | null, clusterId: ClusterId): string | undefined => {
+  if (ending === null || hasSkips(ending.record.skipped, clusterId)) return undefined
+  const { outcome, record, endedAt } = ending
+  // A rollback leaves a cluster alone that was never changed.
+  const verified =
+    outcome === 'completed' ? record.clusters.map((one) => one.clusterId) : record.written
+  return verified.includes(clusterId) ? endedAt : undefined
 }
