@@ -89,6 +89,11 @@ export class MemoryStore implements Store {
   }
 
   async read(user: UserKey): Promise<Labels> {
+    return this.labels(user)
+  }
+
+  /** The same as `read`, but synchronously. */
+  labels(user: UserKey): Labels {
     const labels = labelsOf(this.document.get(user))
     const claim = this.#claims.get(labels.current?.versionId)
     return claim === undefined ? labels : { ...labels, claim }

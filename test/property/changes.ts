@@ -8,6 +8,9 @@ import type { World } from '../world/world.js'
  */
 type Change = (hsm: Hsm, world: World, user: string) => unknown
 
+/** The password that another tool writes into the store. */
+export const CLAIMED = 'claimed'
+
 const network =
   (state: Hsm['network']): Change =>
   (hsm) => {
@@ -33,6 +36,13 @@ const failures =
     const account = hsm.accounts.get(user)
     if (account !== undefined) account.failures = Math.max(account.failures, count)
   }
+
+/** A person changes the password of a user in use on these HSMs, and in the store. */
+const rotateByHand = (world: World, hsms: readonly Hsm[], chosen: string): void => {
+  const user = world.inUse.find((name) => name === chosen) ?? (world.inUse[0] as string)
+  for (const hsm of hsms) if (hsm.accounts.has(user)) hsm.setByHand(CLAIMED, user)
+  world.overwrite(CLAIMED, user)
+}
 
 /** Conditions that can be permanent. The operator then has to skip the HSM. */
 export const OUTAGES = {
@@ -103,6 +113,15 @@ export const CHANGES = {
     )?.[1] ?? { id: 9 }
     if (account !== undefined) [account.id, other.id] = [other.id, account.id]
   },
+  'replica-lags': ({ cluster }, world) =>
+    world.replicas?.stop(cluster.region, world.secrets, false),
+  'replica-fails': ({ cluster }, world) =>
+    world.replicas?.stop(cluster.region, world.secrets, true),
+  overwritten: (_, world, user) => world.overwrite(CLAIMED, user),
+  'rotated-by-hand': (_, world, user) => rotateByHand(world, world.hsms, user),
+  'half-rotated-by-hand': ({ cluster }, world, user) => rotateByHand(world, cluster.hsms, user),
+  'key-created': ({ cluster }, _, user) =>
+    void cluster.keys.set(`key-${cluster.keys.size}`, [user]),
   'journals-lost': (_, world) => {
     for (const machine of [world.A, world.B])
       if (machine.lockHolder === null) machine.loseJournals()
@@ -121,5 +140,8 @@ export type ChangeName = keyof typeof CHANGES
 export const ONLY_BETWEEN_RUNS: readonly ChangeName[] = [
   'nearly-locked',
   'other-user-id',
+  'rotated-by-hand',
+  'half-rotated-by-hand',
+  'key-created',
   'journals-lost',
 ]

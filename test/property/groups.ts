@@ -1,9 +1,9 @@
 import type { Target } from '../../src/hsm/target.js'
-import { isStart } from '../world/command.js'
+import { isJob } from '../world/command.js'
 import type { Hsm } from '../world/fleet.js'
 import type { Process } from '../world/process.js'
 import { hasSlept, isWrite, wasAccepted } from './calls.js'
-import { isSkipped, type Rotation } from './rotations.js'
+import { isSkipped, type Rotation, usersOf } from './rotations.js'
 
 /** In a `resume`, a target that responds within this time keeps its position. */
 const GRACE_MS = 5000
@@ -20,9 +20,10 @@ export const unverifiedBefore = (
   const { world, calls } = process
   const hsms = world.hsms.filter((hsm) => !isSkipped(rotation.record, hsm))
   const isVerified = (hsm: Hsm) =>
-    world.users.every((user) => wasAccepted(process, hsm, user, rotation.new.get(user)))
+    usersOf(rotation).every((user) => wasAccepted(process, hsm, user, rotation.new.get(user)))
 
-  if (isStart(process.commandLine)) {
+  const isStarter = rotation.starter === process.pid
+  if (isStarter) {
     const clusters = [...new Set(hsms.map(({ cluster }) => cluster))]
     const position = clusters.findIndex(({ id }) => id === target.clusterId)
     const unverified = clusters
@@ -31,9 +32,12 @@ export const unverifiedBefore = (
     if (unverified !== undefined) return unverified.id
   }
 
+  // A job has little time, so it sets at once what earlier runs have begun.
+  if (isJob(process.commandLine) && rotation.writtenEarlier.includes(target.clusterId))
+    return undefined
   // `resume` handles the targets that didn't respond in time last. A sleep can make any target
   // late.
-  if (!isStart(process.commandLine) && hasSlept(process)) return undefined
+  if (!isStarter && hasSlept(process)) return undefined
   const graceEnds = (calls.find(({ name }) => name === 'inventory')?.at ?? 0) + GRACE_MS
   const reads = calls.filter((call) => call.target?.id === target.id && !isWrite(call))
   const answeredAtOnce = reads.some(({ name, at }) => name === 'listUsers' && at < graceEnds)

@@ -226,7 +226,7 @@ const followAdvice = async (world: World, limits: Limits): Promise<void> => {
 }
 
 const checkWhole = (world: World, limits: Limits): void => {
-  const differing = world.users.find((user) =>
+  const differing = world.inUse.find((user) =>
     Object.values(world.passwords(user)).some((has) => has !== world.stored(user).current),
   )
   if (differing !== undefined)

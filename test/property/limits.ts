@@ -1,12 +1,13 @@
 import { advise, errorOf } from '../../src/cli/advice/advise.js'
 import { adviseApplications } from '../../src/cli/advice/applications.js'
-import type { ErrorReport } from '../../src/cli/error-report.js'
+import { wordFinding } from '../../src/cli/check/words.js'
+import type { ErrorReport, NextStep } from '../../src/cli/error-report.js'
 import { LockstepError } from '../../src/common/errors.js'
 import { parseSettings } from '../../src/family/settings.js'
 import type { Summary } from '../../src/rotation/history/summary.js'
 import { commandNamed, lineOf } from '../helpers/command-line.js'
 import { FOREIGN } from '../helpers/mutations.js'
-import { FAMILY } from '../world/command.js'
+import { FAMILY, familyOf } from '../world/command.js'
 import type { Machine } from '../world/machine.js'
 import type { Call, Process } from '../world/process.js'
 import type { Observer, World } from '../world/world.js'
@@ -54,6 +55,7 @@ export class Limits implements Observer {
   adviceOf(process: Process, startedAt: number): ErrorReport | null {
     if (this.world.time.ms - startedAt > MAX_RUN_MS) this.report('a run waits for hours')
     const [command = '', ...flags] = process.commandLine.split(' ')
+    if (command === 'check') return this.#readCheck(process, flags)
     const { notDue } = process
     if (notDue === null) return this.#read(process.refusal ?? process.summary, command, flags)
     return notDue.problem && this.#read(new LockstepError(notDue.problem), command, flags)
@@ -66,6 +68,16 @@ export class Limits implements Observer {
       throw error
     })
     return this.#read(result, 'status', [])
+  }
+
+  #readCheck({ check }: Process, flags: readonly string[]): null {
+    const called = { line: lineOf('check', flags, FAMILY), settings: familyOf(this.world) }
+    const findings = check?.findings.map((finding) => wordFinding(finding, called)) ?? []
+    this.#checkSteps(
+      'check',
+      findings.flatMap(({ next }) => next),
+    )
+    return null
   }
 
   #read(
@@ -81,11 +93,15 @@ export class Limits implements Observer {
       ...(advice?.next ?? []),
       ...(isRefusal ? [] : adviseApplications(result, line, settings)),
     ]
+    this.#checkSteps(command, steps)
+    return advice
+  }
+
+  #checkSteps(command: string, steps: readonly NextStep[]): void {
     const foreign = steps.find(
       (step) => step.command?.includes(FOREIGN) || step.command?.includes('cluster-e'),
     )
     if (foreign !== undefined)
       this.report(`${command} prints foreign text in a command: ${foreign.command}`)
-    return advice
   }
 }

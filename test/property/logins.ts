@@ -3,6 +3,7 @@ import { type Account, type Hsm, LOCKS_AT } from '../world/fleet.js'
 import type { Machine } from '../world/machine.js'
 import type { Call } from '../world/process.js'
 import { hasSlept, isLate } from './calls.js'
+import { CLAIMED } from './changes.js'
 
 /**
  * Checks that a run adds at most one failed login between two writes, and never the last one before
@@ -22,6 +23,14 @@ export class Logins {
       this.#failed.delete(`${process.pid} ${hsmId} ${user}`)
   }
 
+  #isFirstTryOfClaim(call: Call): boolean {
+    const { process, user, password, target } = call
+    const tries = process
+      .callsOf(`login ${user} ${CLAIMED}`)
+      .filter((one) => one.target?.id === target?.id)
+    return password === CLAIMED && tries[0] === call
+  }
+
   /** Call it when a login has reached an HSM. Returns a violation, or null. */
   check(call: Call, hsm: Hsm, hsmsHaveChanged: boolean): string | null {
     const { process, user = '' } = call
@@ -39,7 +48,8 @@ export class Logins {
     // reconnects.
     const isRepeated = this.#failed.has(key) && !(user === 'admin' && hsmsHaveChanged)
     if (isRepeated) return `two logins of ${user} fail on ${hsm.id} without a write between them`
-    this.#failed.add(key)
+    // If another tool's password fails, lockstep's own is tried too.
+    if (!this.#isFirstTryOfClaim(call)) this.#failed.add(key)
 
     // CMU shows the count. If it's above the limit, an application locked the user after lockstep
     // read it.

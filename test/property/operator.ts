@@ -1,8 +1,10 @@
-import { advise } from '../../src/cli/advice/advise.js'
+import type { FamilyCheck } from '../../src/check/verdict.js'
+import { advise, errorOf } from '../../src/cli/advice/advise.js'
+import { wordFinding } from '../../src/cli/check/words.js'
 import type { ErrorReport } from '../../src/cli/error-report.js'
 import type { Summary } from '../../src/rotation/history/summary.js'
 import { commandNamed, lineOf } from '../helpers/command-line.js'
-import { FAMILY } from '../world/command.js'
+import { FAMILY, familyOf } from '../world/command.js'
 import type { Hsm } from '../world/fleet.js'
 import type { Process } from '../world/process.js'
 import type { World } from '../world/world.js'
@@ -16,7 +18,7 @@ export interface Advice {
 }
 
 const PRINTED = new RegExp(
-  `^lockstep (?:rotate )?(start|repair|resume|rollback|status) ${FAMILY}(.*)$`,
+  `(?:^|; )lockstep (?:rotate )?(check|start|repair|resume|rollback|status) ${FAMILY}(.*)$`,
 )
 
 const adviceOf = (summary: Summary, command: string, flags: readonly string[]): Advice | null => {
@@ -25,7 +27,7 @@ const adviceOf = (summary: Summary, command: string, flags: readonly string[]): 
 }
 
 /** Keeps the commands that the world can run. */
-export const runnable = (advice: ErrorReport): Advice => {
+export const runnable = (advice: Pick<ErrorReport, 'code' | 'next'>): Advice => {
   const commands = advice.next.flatMap(
     ({ command }) =>
       PRINTED.exec(command ?? '')
@@ -35,14 +37,27 @@ export const runnable = (advice: ErrorReport): Advice => {
   return { code: advice.code, commands }
 }
 
+/** The advice of the worst finding. */
+export const adviceOfCheck = ({ world, commandLine }: Process, check: FamilyCheck): Advice => {
+  const line = lineOf('check', commandLine.split(' ').slice(1), FAMILY)
+  const [worst] = check.findings
+  if (worst === undefined) return { code: 'no finding', commands: [] }
+  return runnable(wordFinding(worst, { line, settings: familyOf(world) }))
+}
+
 /** The advice of a command. If it printed none, or points to `status`, the advice of `status`. */
 export const readAdvice = async (process: Process): Promise<Advice | null> => {
   const { world, machine, commandLine } = process
   const [command = '', ...flags] = commandLine.split(' ')
+  const { notDue } = process
+  if (notDue !== null && world.record === null)
+    return (
+      notDue.problem && runnable(errorOf(notDue.problem, lineOf('rotate start', flags, FAMILY)))
+    )
   // A process that slept may report on an earlier rotation.
   const isOutdated =
     world.record !== null && process.rotationId !== world.rotationId && hasSlept(process)
-  if (process.state === 'ended' && !isOutdated) {
+  if (process.state === 'ended' && notDue === null && !isOutdated) {
     const advice = adviceOf(process.summary, command, flags)
     if (!advice?.commands[0]?.startsWith('status')) {
       return (
@@ -66,7 +81,7 @@ export const readAdvice = async (process: Process): Promise<Advice | null> => {
 const MAX_FAILED_LOGINS = 3
 
 /** The codes whose advice is to stop an application. */
-const STOP_APPLICATION = ['USER_LOGGED_IN', 'CHANGE_FAILED']
+export const STOP_APPLICATION = ['USER_LOGGED_IN', 'CHANGE_FAILED']
 
 /**
  * Without faults, a rollback gets past an application on a cluster that has the old password.
@@ -111,11 +126,17 @@ export const fixByHand = (world: World, { code, commands }: Advice): void => {
   const mustCreate =
     code === 'USER_NOT_FOUND' ||
     (code === 'USER_MISSING' && !commands[0]?.includes('--create-missing'))
+  const mustUnlock = code === 'USER_LOCKED' && commands.every((next) => next.includes('--retry'))
+  if (code === 'KEYS_NOT_SHARED') shareKeys(world)
   for (const hsm of world.hsms) {
     if (STOP_APPLICATION.includes(code)) hsm.logins.delete('application')
-    if (code === 'USER_LOCKED') hsm.account('admin').failures = 0
+    if (mustUnlock) for (const account of hsm.accounts.values()) account.failures = 0
     if (mustCreate) createMissingUsers(hsm)
   }
+}
+
+const shareKeys = ({ clusters, users }: World): void => {
+  for (const { keys } of clusters) for (const key of keys.keys()) keys.set(key, users)
 }
 
 const createMissingUsers = (hsm: Hsm): void => {

@@ -4,6 +4,10 @@ import type { World } from '../world/world.js'
 
 /** What the witness has seen of one rotation in the store. */
 export interface Rotation {
+  /** The process that wrote the first record. */
+  readonly starter: number
+  /** The clusters that the runs before the last one may have changed. */
+  writtenEarlier: readonly string[]
   /** The last one in the store. */
   record: PendingRecord
   /** By user: the store's current password when the rotation began, and its last pending one. */
@@ -13,6 +17,8 @@ export interface Rotation {
   readonly previous: Map<string, string | null>
   /** Set when a password becomes current, or the record says that only the hook is left. */
   decided: 'forward' | 'back' | null
+  /** A rollback has begun after applications had moved to the other user. */
+  switchesBack: boolean
   /** The outcome that `--after-change` last succeeded with. */
   hook: string | null
   /** When each process last was the owner, in milliseconds. */
@@ -29,22 +35,39 @@ export const follow = (world: World, rotations: Map<string, Rotation>): Rotation
   if (record === null) return undefined
   const { rotationId } = record
   const rotation = rotations.get(rotationId) ?? {
+    starter: record.owner.pid,
+    writtenEarlier: [],
     record,
     old: new Map(),
     new: new Map(),
     previous: new Map(),
     decided: null,
+    switchesBack: false,
     hook: null,
     ownedUntil: new Map(),
   }
   rotations.set(rotationId, rotation)
+  if (record.owner.pid !== rotation.record.owner.pid) rotation.writtenEarlier = record.written
   rotation.record = record
   rotation.ownedUntil.set(record.owner.pid, Number.POSITIVE_INFINITY)
-  if (world.users.some((user) => world.labels(user).current?.rotationId === rotationId))
-    rotation.decided ??= 'forward'
-  if (record.finishing) rotation.decided ??= record.direction
+  noteDecision(world, rotation)
   notePasswords(world, rotation)
   return rotation
+}
+
+const noteDecision = (world: World, rotation: Rotation): void => {
+  const { rotationId, alternate, direction, finishing } = rotation.record
+  const isCurrent = world.users.some(
+    (user) => world.labels(user).current?.rotationId === rotationId,
+  )
+  if (alternate && direction === 'back' && isCurrent && !rotation.switchesBack) {
+    rotation.switchesBack = true
+    rotation.decided = null
+    rotation.hook = null
+  }
+  if (isCurrent && !rotation.switchesBack) rotation.decided ??= 'forward'
+  if (!isCurrent && rotation.switchesBack) rotation.decided ??= 'back'
+  if (finishing) rotation.decided ??= direction
 }
 
 const notePasswords = (world: World, rotation: Rotation): void => {
@@ -57,6 +80,15 @@ const notePasswords = (world: World, rotation: Rotation): void => {
     rotation.old.set(user, current)
     rotation.previous.set(user, previous)
   }
+}
+
+/** The users whose password has to be right on every HSM at the end. */
+export const usersOf = ({ record, switchesBack }: Rotation): readonly string[] => {
+  const { users, alternate, direction } = record
+  if (alternate === null) return users.map((user) => user.slice(3))
+  if (direction === 'forward') return [alternate.to.slice(3)]
+  // A switch that is canceled has never changed the user in use.
+  return switchesBack ? [alternate.from.slice(3)] : []
 }
 
 export const directionOf = ({ decided, record }: Rotation): 'forward' | 'back' =>

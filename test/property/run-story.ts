@@ -1,17 +1,40 @@
-import { flagsOf, isStart } from '../world/command.js'
+import type { FamilyCheck } from '../../src/check/verdict.js'
+import { flagsOf, isCheck, isStart } from '../world/command.js'
 import type { Cluster, Hsm } from '../world/fleet.js'
-import type { Process } from '../world/process.js'
+import type { Fault, Process } from '../world/process.js'
 import { World } from '../world/world.js'
 import { CHANGES } from './changes.js'
-import { Claims } from './claims.js'
 import { runHostileStory } from './hostile-story.js'
-import { type Advice, fixByHand, needlessStop, nextChoice, readAdvice } from './operator.js'
+import {
+  type Advice,
+  adviceOfCheck,
+  fixByHand,
+  needlessStop,
+  nextChoice,
+  readAdvice,
+  STOP_APPLICATION,
+} from './operator.js'
+import { Statements } from './statements.js'
 import type { StoryResult } from './story.js'
-import { type Event, Random, type Story, stage, type Turn } from './story.js'
+import {
+  type Event,
+  type Injection,
+  MACHINES,
+  Random,
+  type Story,
+  stage,
+  type Turn,
+} from './story.js'
 import { Witness } from './witness.js'
 
 /** After the faults are over, the advice must end the rotation within this many commands. */
 const MAX_COMMANDS = 16
+
+/** After the last rotation, one of this many checks must be green. */
+const MAX_CHECKS = 8
+
+/** What a check could cause. A rotation can also stop for what no check looks at. */
+const DISTURBED = ['LOCKED', 'LOCK_LOST', 'NOT_VERIFIED', 'OLD_PASSWORD_REFUSED']
 
 /** Runs a story to its end, or to the first violation. */
 export const runStory = async (story: Story): Promise<StoryResult> => {
@@ -21,6 +44,7 @@ export const runStory = async (story: Story): Promise<StoryResult> => {
   try {
     for (const turns of story.rotations)
       if (witness.violations.length === 0) await runner.rotate(turns)
+    if (story.recovers && witness.violations.length === 0) await runner.recover()
   } catch (error) {
     witness.report(`an error is thrown: ${error instanceof Error ? error.stack : error}`)
   }
@@ -33,7 +57,7 @@ export const formatStory = (story: Story, { world }: StoryResult): string =>
 class StoryRunner {
   readonly world: World
   readonly witness: Witness
-  readonly #claims: Claims
+  readonly #statements: Statements
   readonly #random: Random
   /** The conditions that haven't ended yet. */
   #conditions: { readonly event: Event; readonly hsm: Hsm; readonly end: () => void }[] = []
@@ -48,7 +72,7 @@ class StoryRunner {
     this.world = new World(setup)
     this.witness = new Witness(this.world)
     // The search for passwords is slow, and a leak would be in most stories.
-    this.#claims = new Claims(this.witness, seed % 16 === 0)
+    this.#statements = new Statements(this.witness, seed % 16 === 0)
     this.#random = new Random(~seed)
     stage(this.world, story, this.#random)
   }
@@ -60,29 +84,91 @@ class StoryRunner {
     let advised = this.#advice?.commands.find((command) => isStart(command))
     if (advised !== undefined && random.oneIn(2)) this.#endConditions(() => true)
     for (const turn of turns) {
-      const { commands = [] } = this.#advice ?? {}
-      const command =
-        advised ?? turn.command ?? (commands.length > 0 ? random.pick(commands) : undefined)
-      advised = undefined
-      if (command === undefined || (this.world.rotationId === null && !isStart(command))) continue
-      await this.#runTurn(turn, command)
+      const command = this.#commandOf(turn, advised)
+      if (!isCheck(turn.command ?? '')) advised = undefined
+      if (command !== undefined) await this.#runTurn(turn, command)
       if (this.witness.violations.length > 0) return
     }
     await this.#finish()
   }
 
-  async #runTurn({ machine, before = [], during = [] }: Turn, command: string): Promise<void> {
-    const { world } = this
-    for (const event of before) this.#applyEvent(event)
-    for (const { at, nth, what } of during) {
-      world.at(at, typeof what === 'string' ? what : () => this.#applyEvent(what), { nth })
+  /** Returns undefined if there is no advice to follow, or no rotation yet to continue. */
+  #commandOf(turn: Turn, advised: string | undefined): string | undefined {
+    if (isCheck(turn.command ?? '')) return turn.command
+    const { commands = [] } = this.#advice ?? {}
+    const command =
+      advised ?? turn.command ?? (commands.length > 0 ? this.#random.pick(commands) : undefined)
+    return this.world.rotationId !== null || isStart(command ?? '') ? command : undefined
+  }
+
+  /**
+   * Ends every fault, and follows the advice of checks until one is green. Then checks run beside a
+   * rotation, and must not disturb it.
+   */
+  async recover(): Promise<void> {
+    const { world, witness } = this
+    this.#endConditions(() => true)
+    const machine = this.#random.pick(MACHINES)
+    const tried = new Map<string, number>()
+    let command = 'check'
+    for (let checks = 0; witness.violations.length === 0; checks += 1) {
+      const process = await this.#run(machine, command)
+      const check = process.check as FamilyCheck
+      if (check.state === 'ready') return this.#rotateBesideChecks()
+      const advice = adviceOfCheck(process, check)
+      fixByHand(world, advice)
+      const choices = advice.commands.filter((next) => !next.startsWith('status'))
+      const next = nextChoice(tried, advice.code, choices) ?? command
+      if (checks === MAX_CHECKS) return witness.report(`checks stay red with ${advice.code}`)
+      if (isCheck(next)) command = next
+      else {
+        await this.#run(machine, next)
+        await this.#finish()
+      }
     }
+  }
+
+  async #rotateBesideChecks(): Promise<void> {
+    const { world, witness } = this
+    const random = this.#random
+    if (!random.oneIn(3) || world.mfaSigners.includes('app')) return
+    // A check can't see these, and they don't concern applications.
+    fixByHand(world, { code: 'USER_LOGGED_IN', commands: [] })
+    fixByHand(world, { code: 'KEYS_NOT_SHARED', commands: [] })
+    const first = world.processes.length
+    const machine = random.pick(MACHINES)
+    const during = random.times([6], (): Injection => {
+      const what = { machine, command: 'check' }
+      return { at: '', nth: 1 + random.below(200), what }
+    })
+    await this.#runTurn({ machine: 'A', during }, 'start')
+    const [start, ...checks] = world.processes.slice(first) as [Process, ...Process[]]
+    // The machines have no lock table, so the other one's login can get in the way of a write.
+    const forbidden = machine === 'A' ? [...DISTURBED, ...STOP_APPLICATION] : DISTURBED
+    const disturbed = start.codes.find((code) => forbidden.includes(code))
+    if (disturbed !== undefined) witness.report(`checks make a rotation stop with ${disturbed}`)
+    if (start.codes.length === 0 && checks.some((one) => one.check?.state === 'not-ready'))
+      witness.report('a check raises a false alarm during a rotation')
+  }
+
+  async #runTurn(turn: Turn, command: string): Promise<void> {
+    const { world } = this
+    const { machine, hours = 0, before = [], during = [] } = turn
+    if (hours > 0) await world.time.pass(hours * 3_600_000)
+    for (const event of before) this.#applyEvent(event)
+    for (const { at, nth, what } of during) world.at(at, this.#actionOf(what), { nth })
     for (const sleeper of this.#open) {
       if (this.#random.oneIn(2))
         world.at('', () => this.#wake(sleeper), { nth: 1 + this.#random.below(100) })
     }
     await this.#run(machine, command)
     world.clearFaults()
+  }
+
+  #actionOf(what: Injection['what']): Fault | (() => void) {
+    if (typeof what === 'string') return what
+    if ('change' in what) return () => this.#applyEvent(what)
+    return () => this.#open.add(this.world[what.machine].launch(what.command))
   }
 
   /**
@@ -108,7 +194,7 @@ class StoryRunner {
         (code === 'USER_NOT_FOUND' ? this.#last?.commandLine : undefined)
       if (command === undefined || commands === MAX_COMMANDS)
         return witness.report(`the operator is stuck at ${code}`)
-      await this.#run(this.#random.pick(['A', 'B'] as const), command)
+      await this.#run(this.#random.pick(MACHINES), command)
       witness.report(needlessStop(this.#last as Process, witness.rotation))
     }
   }
@@ -153,7 +239,7 @@ class StoryRunner {
       : choices
   }
 
-  async #run(machine: 'A' | 'B', command: string): Promise<void> {
+  async #run(machine: 'A' | 'B', command: string): Promise<Process> {
     await this.world.time.pass(this.#random.pick([1000, 1000, 20_000, 200_000]))
     const process = this.world[machine].launch(command)
     this.#open.add(process)
@@ -162,15 +248,17 @@ class StoryRunner {
     // A process that woke meanwhile continues to its end.
     for (const other of this.#open)
       if (other.state !== 'asleep') await this.#check(await other.stopped())
+    return process
   }
 
   async #check(process: Process): Promise<void> {
     if (process.state !== 'asleep') this.#open.delete(process)
+    if (isCheck(process.commandLine)) return this.#judgeCheck(process)
     const codes = process.state === 'ended' ? process.codes : []
     this.world.note(
       `${process.machine.name}${process.pid}: ${[process.outcome, ...codes].join(' ')}`,
     )
-    await this.#claims.check(process)
+    await this.#statements.check(process)
     this.#last = process
     this.#advice = await readAdvice(process)
     const { record, decided } = this.witness.rotation ?? {}
@@ -186,6 +274,13 @@ class StoryRunner {
     if (wasRollback && canSwitchToRollback && this.#advice?.commands[0]?.startsWith('resume')) {
       this.witness.report('the advice after a rollback continues forward')
     }
+  }
+
+  #judgeCheck(process: Process): void {
+    const { check, machine, pid, state } = process
+    const codes = check?.findings.map((one) => (one.code === 'PROBLEM' ? one.problem : one).code)
+    this.world.note(`${machine.name}${pid}: ${[check?.state ?? state, ...(codes ?? [])].join(' ')}`)
+    if (state === 'ended') this.witness.checks.judge(process)
   }
 
   #wake(sleeper: Process): Process {

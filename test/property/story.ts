@@ -1,4 +1,5 @@
 import type { UtilityName } from '../../src/clusters/choose-utility.js'
+import { isCheck } from '../world/command.js'
 import { CALL_FAULTS, type Fault, HSM_FAULTS, PROCESS_FAULTS } from '../world/process.js'
 import type { Setup, World } from '../world/world.js'
 import { CHANGES, type ChangeName, ONLY_BETWEEN_RUNS, OUTAGES } from './changes.js'
@@ -14,11 +15,17 @@ export interface Event {
   readonly lasts?: number | 'permanent'
 }
 
-/** A fault or an event at the nth call that matches the words in `at`. */
+/** A command that begins while another one runs. */
+export interface Beside {
+  readonly machine: 'A' | 'B'
+  readonly command: string
+}
+
+/** A fault, an event or another command at the nth call that matches the words in `at`. */
 export interface Injection {
   readonly at: string
   readonly nth: number
-  readonly what: Fault | Event
+  readonly what: Fault | Event | Beside
 }
 
 /** One command, with the faults before and during it. */
@@ -26,6 +33,8 @@ export interface Turn {
   readonly machine: 'A' | 'B'
   /** Without it, the operator follows one piece of advice. */
   readonly command?: string
+  /** The hours that pass first. */
+  readonly hours?: number
   readonly before?: readonly Event[]
   readonly during?: readonly Injection[]
 }
@@ -43,6 +52,8 @@ export interface Story {
   readonly nonsense?: 'some' | 'all'
   /** Another program writes the store, too. */
   readonly hostile?: true
+  /** In the end, all faults are over, and the operator follows checks until one is green. */
+  readonly recovers?: true
   readonly rotations: readonly (readonly Turn[])[]
 }
 
@@ -119,10 +130,15 @@ const START_FLAGS = [
   ...['--current-password prompt', '--current-password env:wrong'],
 ]
 
+export const MACHINES = ['A', 'B'] as const
+const JOB = 'start --due'
+const CHECKS = ['check', 'check', 'check', 'check', 'check --retry', 'check --no-login']
+
 export const randomStory = (utility: UtilityName, seed: number): Story => {
   const random = new Random(seed)
   const clusters = random.pick(FLEETS)
-  const users = random.oneIn(4) ? ['app', 'batch'] : ['app']
+  const alternate = utility === 'cloudhsm-cli' && random.oneIn(4)
+  const users = alternate || random.oneIn(4) ? ['app', 'batch'] : ['app']
   const hsms = clusters.flatMap((size, index) =>
     ['1', '2'].slice(0, size).map((nth) => `${'abcd'[index]}${nth}`),
   )
@@ -156,18 +172,41 @@ export const randomStory = (utility: UtilityName, seed: number): Story => {
       what: random.oneIn(3) ? event(duringRun) : random.pick(faults),
     }
   }
+  const beside = (commands: readonly string[], maxCalls: number): Injection => ({
+    at: '',
+    nth: 1 + random.below(maxCalls),
+    what: { machine: random.pick(MACHINES), command: random.pick(commands) },
+  })
+  const besides = (command = '') =>
+    random.times([0, 0, 0, 1, 2], () =>
+      isCheck(command)
+        ? beside(['check', JOB, 'repair'], 20)
+        : beside(['check', 'check', JOB], 120),
+    )
   const turn = (command: string | undefined): Turn => ({
-    machine: random.pick(['A', 'B'] as const),
+    machine: random.pick(MACHINES),
     ...(command && { command }),
+    ...(command === JOB && { hours: random.pick([0, 1, 22, 24, 24, 24]) }),
     before: random.times([0, 0, 0, 1, 1, 2], () => event(anyChange)),
-    during: random.times([0, 1, 1, 2, 2, 3], injection),
+    during: [...random.times([0, 1, 1, 2, 2, 3], injection), ...besides(command)],
   })
   const start = () => {
     if (random.oneIn(8)) return 'repair'
+    if (random.oneIn(4)) return JOB
     const flags = random.times([0, 0, 1, 2], () => random.pick(START_FLAGS))
     return ['start', ...new Set(flags)].join(' ')
   }
-  const unadvised = ['resume', 'rollback', 'rollback', 'resume --new-password generate', 'start']
+  const unadvised = [
+    'resume',
+    'rollback',
+    'rollback',
+    'resume --new-password generate',
+    'start',
+    JOB,
+    JOB,
+    'check',
+  ]
+  const checks = () => random.times([0, 0, 1, 3], () => turn(random.pick(CHECKS)))
 
   return {
     seed,
@@ -175,19 +214,22 @@ export const randomStory = (utility: UtilityName, seed: number): Story => {
       utility,
       clusters,
       users,
+      ...(random.oneIn(2) && { replicas: true }),
+      ...(alternate && { alternate }),
       stored: random.oneIn(6) ? random.pick([null, null, 'outdated']) : 'old',
       quorum: random.oneIn(6) ? 2 : 0,
       mfa: random.oneIn(8) ? [random.pick(['admin', 'app'])] : [],
     },
     syncUser: random.pick(['overwrites', 'overwrites', 'refuses', 'ignores'] as const),
     rotations: random.times([1, 1, 1, 2, 2, 3], () => [
+      ...checks(),
       turn(start()),
       ...random.times([0, 1, 1, 2, 3, 4], () =>
         turn(random.oneIn(2) ? random.pick(unadvised) : undefined),
       ),
     ]),
     ...random.pick([{}, { nonsense: 'some' }, { nonsense: 'all' }] as const),
-    ...(random.oneIn(8) && { hostile: true }),
+    ...random.pick([{ hostile: true }, ...Array(7).fill({ recovers: true })]),
   }
 }
 

@@ -1,13 +1,16 @@
 import type { Target } from '../../src/hsm/target.js'
 import type { Hsm } from '../world/fleet.js'
+import { nameOf } from '../world/passwords.js'
 import type { Call, Process } from '../world/process.js'
 import { RESPONSE_TIMEOUT_MS } from '../world/session.js'
 import { MOVES_LABEL, type Observer, type World } from '../world/world.js'
 import { hasSlept, isLate, isWrite, wasAccepted } from './calls.js'
+import { Checks } from './checks.js'
 import { unverifiedBefore } from './groups.js'
+import { Jobs } from './jobs.js'
 import { Listings } from './listings.js'
 import { Logins } from './logins.js'
-import { directionOf, follow, isSkipped, type Rotation, wantedOf } from './rotations.js'
+import { directionOf, follow, isSkipped, type Rotation, usersOf, wantedOf } from './rotations.js'
 
 /** A command may be sent for this long after the record was read. */
 const RECORD_IS_FRESH_MS = 5000
@@ -16,6 +19,8 @@ const RECORD_IS_FRESH_MS = 5000
 export class Witness implements Observer {
   readonly violations: string[] = []
   readonly rotations = new Map<string, Rotation>()
+  readonly checks: Checks
+  readonly jobs: Jobs
   readonly #logins = new Logins()
   readonly #listings = new Listings()
   /** `user password`, for every password that was ever in the store. */
@@ -28,12 +33,14 @@ export class Witness implements Observer {
   #open: Rotation | undefined
 
   readonly #firstHsms: readonly Hsm[]
-  /** Whether the store began with the password that the HSMs began with. */
-  readonly #hadOld: boolean
+  /** The users for which the store began with the password that the HSMs began with. */
+  readonly #hadOld: readonly string[]
 
   constructor(readonly world: World) {
     this.#firstHsms = world.hsms
-    this.#hadOld = world.stored().current === 'old'
+    this.#hadOld = world.users.filter((user) => world.stored(user).current === 'old')
+    this.checks = new Checks(world, (violation) => this.report(violation))
+    this.jobs = new Jobs(world, (violation) => this.report(violation))
     world.observer = this
     this.#followStore()
   }
@@ -50,6 +57,7 @@ export class Witness implements Observer {
   }
 
   sent(call: Call): void {
+    this.checks.sent(call)
     if (isWrite(call) || call.name.endsWith('-change')) this.#checkOwner(call)
     if (!isWrite(call)) return
     const target = call.target as Target
@@ -57,6 +65,7 @@ export class Witness implements Observer {
     this.report(
       this.#passwordViolation(call, hsms[0] as Hsm) ?? this.#writeViolation(call, target, hsms),
     )
+    this.report(this.#replicaViolation(call, target))
     this.#logins.wrote(call)
     const hasMfa = hsms.some(({ accounts }) => accounts.get(call.user ?? '')?.mfa)
     if (hasMfa && call.name !== 'createUser') this.#mustKeepMfa.add(call)
@@ -64,6 +73,7 @@ export class Witness implements Observer {
 
   tookEffect(call: Call, hsms: readonly Hsm[]): void {
     const { name, process, result } = call
+    this.checks.tookEffect(call, hsms)
     if (name === 'login')
       for (const hsm of hsms)
         this.report(this.#logins.check(call, hsm, this.#listings.hasChanged(process)))
@@ -106,7 +116,7 @@ export class Witness implements Observer {
         // An HSM that AWS adds may come from any backup, at any time.
         if (account === undefined || !this.#firstHsms.includes(hsm)) return []
         const { password, setBy } = account
-        const isKnown = setBy !== null || (password === 'old' && this.#hadOld)
+        const isKnown = setBy !== null || (password === 'old' && this.#hadOld.includes(user))
         return isKnown && this.#stored.has(`${user} ${password}`) ? [{ hsm, user, password }] : []
       }),
     )
@@ -181,6 +191,10 @@ export class Witness implements Observer {
     const hasChanged = call.result === 'done' && !hsm.ignoresChanges
     if (hasChanged && this.#mustKeepMfa.has(call) && !account.mfa)
       this.report(`${user} loses MFA on ${hsm.id}`)
+    const { world } = this
+    if (world.alternates && world.inUse.includes(user) && password !== world.stored(user).current)
+      this.report(`the user in use gets another password on ${hsm.id}`)
+    if (!usersOf(rotation).includes(user)) return
     const isOver = rotation.decided !== null || this.#open === undefined
     if (isOver && password !== wantedOf(rotation, user) && !isSkipped(rotation.record, hsm)) {
       this.report(`a late command changes ${hsm.id} after the rotation`)
@@ -191,10 +205,33 @@ export class Witness implements Observer {
     const rotation = this.rotations.get(process.rotationId ?? '')
     if (rotation === undefined) throw new Error('--after-change runs without a rotation')
     if (rotation.decided === null) this.#checkHsms(process, rotation, '--after-change runs')
-    const completed = rotation.record.skipped.length > 0 ? 'completed-with-issues' : 'completed'
+    const hasIssues = rotation.record.skipped.length > 0 || this.#hasOutdatedCopy(rotation)
+    const completed = hasIssues ? 'completed-with-issues' : 'completed'
     const outcome = directionOf(rotation) === 'back' ? 'rolled-back' : completed
     if (detail !== outcome) this.report(`--after-change gets ${detail} instead of ${outcome}`)
     if (fault !== 'no-answer') rotation.hook = detail
+  }
+
+  /** Whether applications in a Region that isn't skipped would read another password. */
+  #hasOutdatedCopy({ record }: Rotation): boolean {
+    const { world } = this
+    const isOutdated = ({ user, password }: { user: string; password: string | null }) =>
+      password !== world.stored(user).current
+    return world.clusters
+      .slice(1)
+      .filter(({ id }) => !record.skipped.some((skip) => skip.clusterId === id && !skip.hsmId))
+      .some(({ region }) => world.replicas !== null && world.loginsIn(region).some(isOutdated))
+  }
+
+  /** If the primary's Region is lost, the others need the password that their HSMs have. */
+  #replicaViolation({ user = '', password }: Call, target: Target): string | null {
+    const { replicas } = this.world
+    const { direction, repair } = this.#open?.record ?? {}
+    if (replicas === null || direction !== 'forward' || repair) return null
+    const { pending } = replicas.labelsIn(target.region, this.world.secretOf(user))
+    const isOurs = password === this.world.stored(user).pending
+    const isThere = pending?.password && nameOf(pending.password) === password
+    return isOurs && !isThere ? `${target.id} gets a password before its replica has it` : null
   }
 
   #checkStore(process: Process): void {
@@ -203,6 +240,7 @@ export class Witness implements Observer {
     const wasUndecided = before?.decided === null
     this.#followStore()
     const now = this.#open
+    this.jobs.follow(process, before, now)
 
     const orphan =
       now === undefined
@@ -210,7 +248,8 @@ export class Witness implements Observer {
         : undefined
     if (orphan !== undefined) this.report(`the pending password of ${orphan} has no record`)
     if (before === undefined) {
-      if (now?.record.knowsOld && !now.record.repair) this.#checkOldPassword(process, now)
+      if (now?.record.knowsOld && !now.record.repair && !now.switchesBack)
+        this.#checkOldPassword(process, now)
       return
     }
     if (now !== undefined && now !== before)
@@ -233,7 +272,7 @@ export class Witness implements Observer {
     const others = hasSlept(process)
       ? [...this.rotations.values()].filter((other) => other !== rotation)
       : []
-    for (const [hsm, user] of this.#hsmUsers(rotation)) {
+    for (const [hsm, user] of this.#hsmUsers(rotation, this.world.inUse)) {
       if (others.some(({ record }) => isSkipped(record, hsm))) continue
       // With --create-missing, no login can test a target on which an HSM lacks the user.
       const target = this.world.utility === 'cmu' ? [hsm] : hsm.cluster.all
@@ -257,8 +296,8 @@ export class Witness implements Observer {
         continue
       const isOurs = hsm.accounts.get(user)?.setBy === record.rotationId
       // A rollback doesn't change a cluster that the rotation never wrote to.
-      if (directionOf(rotation) === 'back' && !record.written.includes(hsm.cluster.id) && !isOurs)
-        continue
+      const isLeftAlone = !record.written.includes(hsm.cluster.id) && !rotation.switchesBack
+      if (directionOf(rotation) === 'back' && isLeftAlone && !isOurs) continue
       this.report(`${when}, and ${hsm.id} has the wrong password of ${user}`)
     }
   }
@@ -271,19 +310,27 @@ export class Witness implements Observer {
     if (world.processes.some(({ calls }) => calls.some(isInFlight))) {
       this.report('the rotation ends while a command may still overwrite the next one')
     }
+    this.#checkStoreAtEnd(rotation)
+  }
+
+  #checkStoreAtEnd(rotation: Rotation): void {
+    const { world } = this
     const promotes = directionOf(rotation) === 'forward' && !rotation.record.repair
-    for (const user of world.users) {
+    const { alternate } = rotation.record
+    for (const user of alternate ? [alternate[promotes ? 'to' : 'from'].slice(3)] : world.users) {
       const { current, previous } = world.stored(user)
       if (current !== wantedOf(rotation, user))
         this.report(`the store ends with the wrong password of ${user}`)
+      if (alternate) continue
       const expected = (promotes ? rotation.old : rotation.previous).get(user)
       if (previous !== expected) this.report(`the store loses the previous password of ${user}`)
     }
   }
 
-  #hsmUsers({ record }: Rotation): (readonly [Hsm, string])[] {
+  #hsmUsers(rotation: Rotation, users = usersOf(rotation)): (readonly [Hsm, string])[] {
+    const { record } = rotation
     const hsms = this.world.hsms.filter((hsm) => !isSkipped(record, hsm))
-    return hsms.flatMap((hsm) => this.world.users.map((user) => [hsm, user] as const))
+    return hsms.flatMap((hsm) => users.map((user) => [hsm, user] as const))
   }
 
   /**

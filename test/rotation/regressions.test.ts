@@ -287,3 +287,30 @@ test("syncUser doesn't replicate a user whose MFA wasn't registered", async () =
   await world.A.run('start --create-missing')
   expect(world.hsm('b1').account().mfa).toBe(true)
 })
+
+test("a login doesn't replace the write that gives a created user its MFA", async () => {
+  const world = watched({ mfa: ['app'], quorum: 2 })
+  world.hsm('b1').accounts.delete('app')
+  world.at('createUser', 'kill-after')
+  await world.A.run('repair')
+  expect((await world.A.run('resume')).outcome).toBe('completed')
+  expect(world.hsm('b1').account().mfa).toBe(true)
+})
+
+test.each([
+  0, 2,
+])("a refusal that one host remembers ends with another host's repair, with a quorum of %i", async (quorum) => {
+  const world = watched({ quorum })
+  world.hsm('b1').setByHand('other')
+  await world.A.run('check')
+  world.hsm('b1').setByHand('old')
+  await world.B.run('repair')
+  expect((await world.A.run('start')).outcome).toBe('completed')
+})
+
+test('a first switch whose typed password a cluster refuses is advised to repair', async () => {
+  const world = watched({ users: ['app', 'batch'], alternate: true, stored: null })
+  world.hsm('b1').setByHand('other')
+  const refused = await world.A.run('start --current-password prompt')
+  expect((await readAdvice(refused))?.commands).toContain('repair --current-password prompt')
+})

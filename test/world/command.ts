@@ -1,6 +1,8 @@
+import type { FamilyCheck } from '../../src/check/verdict.js'
 import { type HsmUserRef, type UserKey, userOfKey } from '../../src/common/hsm-user.js'
 import type { RotationId } from '../../src/common/ids.js'
 import type { Stage } from '../../src/common/stages.js'
+import { check } from '../../src/family/actions/check.js'
 import { type NotDue, rotateIfDue } from '../../src/family/actions/due.js'
 import { repair } from '../../src/family/actions/repair.js'
 import { resume, rollback } from '../../src/family/actions/resume.js'
@@ -31,6 +33,7 @@ const SWITCHES = [
   'dry-run',
   'yes',
   'due',
+  'no-login',
 ]
 const VALUES = [
   'without',
@@ -60,6 +63,12 @@ export const flagsOf = (commandLine: string): Map<string, string[]> => {
   return flags
 }
 
+/** Whether a command is `check`. */
+export const isCheck = (commandLine: string): boolean => commandLine.startsWith('check')
+
+/** Whether a command is a scheduler's. */
+export const isJob = (commandLine: string): boolean => commandLine.includes('--due')
+
 /** Whether a command makes a new record: `start` or `repair`. */
 export const isStart = (commandLine: string): boolean => /^(start|repair)\b/.test(commandLine)
 
@@ -68,7 +77,9 @@ export const familyOf = (world: World): Settings => ({
   name: FAMILY,
   ...clustersOf(world),
   users: world.userKeys.map(userOfKey),
-  alternate: world.processes.some(({ commandLine }) => commandLine.includes('--alternate')),
+  alternate:
+    world.alternates ||
+    world.processes.some(({ commandLine }) => commandLine.includes('--alternate')),
   everyMs: EVERY_MS,
   admins: [{ cluster: null, value: { type: 'CO', name: 'admin' } }],
   adminPasswords: [{ cluster: null, value: named(world.adminPassword) }],
@@ -90,13 +101,13 @@ const clustersOf = ({ clusters }: World, without?: string): Settings => {
 const named = (name: string): SecretForm => ({ kind: 'env', name })
 
 /**
- * Runs the library's action for `start`, `repair`, `resume` or `rollback`. A password is `env:NAME` for the
+ * Runs the library's action for `check`, `start`, `repair`, `resume` or `rollback`. A password is `env:NAME` for the
  * password NAME, or `generate` for `new`, `new2`, …. A time is in seconds. `--without CLUSTER`
  * starts with flags that don't name it, and `--no-family` without settings that do. `--only USER`
  * names one user of the family. `--new-password` and `--current-password` may have `USER=` before
  * the value.
  */
-export const runCommand = async (process: Process): Promise<Summary | NotDue> => {
+export const runCommand = async (process: Process): Promise<Summary | NotDue | FamilyCheck> => {
   const { world, commandLine } = process
   const [command] = commandLine.split(' ')
   const flags = flagsOf(commandLine)
@@ -112,6 +123,7 @@ export const runCommand = async (process: Process): Promise<Summary | NotDue> =>
     currentPasswords: overrides.currentPasswords,
     newPasswords: overrides.newPasswords,
   }
+  if (command === 'check') return check(context, { ...options, login: !flags.has('no-login') })
   const action = flags.has('due') ? rotateIfDue : ACTIONS[command ?? '']
   if (action === undefined) throw new Error(`the world has no command ${command}`)
   const result = await action(context, options)
@@ -134,12 +146,15 @@ const runOptions = (world: World, flags: Flags): RunOptions => ({
 const overridesOf = (world: World, flags: Flags, starts: boolean): Settings => {
   const last = (name: string) => flags.get(name)?.at(-1)
   const users = ((flags.get('only') as UserKey[] | undefined) ?? world.userKeys).map(userOfKey)
-  const currentPasswords = passwordsOf(flags.get('current-password'), users, (text, user) =>
+  const inUse = users.filter(({ name }) => !world.alternates || world.inUse.includes(name))
+  const currentPasswords = passwordsOf(flags.get('current-password'), inUse, (text, user) =>
     named(
       text === 'prompt' ? (world.hsms[0]?.accounts.get(user.name)?.password ?? '') : text.slice(4),
     ),
   )
-  const newPasswords = passwordsOf(flags.get('new-password'), users, newPasswordOf)
+  const newPasswords = passwordsOf(flags.get('new-password'), inUse, newPasswordOf).map((form) =>
+    world.alternates ? { ...form, user: null } : form,
+  )
   const limit = last('lockout-limit')
   return {
     ...parseSettings({
@@ -150,7 +165,10 @@ const overridesOf = (world: World, flags: Flags, starts: boolean): Settings => {
       lock: flags.has('lock') ? 'dynamodb:us-east-1/locks' : undefined,
     }),
     ...(limit && { lockoutLimit: Number(limit) }),
-    ...(starts && { ...clustersOf(world, last('without')), alternate: flags.has('alternate') }),
+    ...(starts && {
+      ...clustersOf(world, last('without')),
+      alternate: world.alternates || flags.has('alternate'),
+    }),
     ...(currentPasswords.length > 0 && { currentPasswords }),
     ...(newPasswords.length > 0 && { newPasswords }),
     users,

@@ -67,7 +67,12 @@ export const portsOf = (process: Process): RotationPorts => {
 
 const storeOf = (process: Process, store: Store): Store => {
   const of = (user: UserKey) => ({ user: user.slice(3) })
+  const { replicas } = process.world
   return {
+    ...(replicas && {
+      readCopy: (user, region) =>
+        process.call('store.copy', of(user), () => replicas.readCopy(user, region)),
+    }),
     description: store.description,
     fullUntil: (user, versions) =>
       process.call('store.check', {}, () => process.world.fullUntil(user, versions)),

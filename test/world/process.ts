@@ -1,3 +1,4 @@
+import type { FamilyCheck } from '../../src/check/verdict.js'
 import { LockstepError } from '../../src/common/errors.js'
 import type { NotDue } from '../../src/family/actions/due.js'
 import type { Target } from '../../src/hsm/target.js'
@@ -26,6 +27,7 @@ export const OTHER_CALLS = [
     'store.discard',
     'store.state',
     'store.check',
+    'store.copy',
   ],
   ...[
     'journal.open',
@@ -91,7 +93,16 @@ export const fails = ({ fault }: Call): boolean =>
 
 const MAX_CALLS = 5000
 
-type End = { readonly summary: Summary } | { readonly notDue: NotDue } | { readonly error: unknown }
+type End =
+  | { readonly summary: Summary }
+  | { readonly notDue: NotDue }
+  | { readonly check: FamilyCheck }
+  | { readonly error: unknown }
+
+const endOf = (result: Summary | NotDue | FamilyCheck): End => {
+  if ('checkedAt' in result) return { check: result }
+  return 'dueAt' in result ? { notDue: result } : { summary: result }
+}
 
 /** A new promise each time, so that its waiters can be garbage collected. */
 export const never = () => new Promise<never>(() => {})
@@ -107,6 +118,8 @@ export class Process {
   readonly pid: number
   /** `World.storeVersion` when it began. */
   readonly storeVersion: number
+  /** Milliseconds since 1970. */
+  readonly startedAt: number
   /** The rotation that it works on, once it has reported that. */
   rotationId: string | null = null
   #end: End | null = null
@@ -119,6 +132,7 @@ export class Process {
   ) {
     this.pid = world.processes.push(this)
     this.storeVersion = world.storeVersion
+    this.startedAt = world.time.ms
   }
 
   /** @throws whatever the command threw */
@@ -126,7 +140,7 @@ export class Process {
     if (this.#end === null)
       throw new Error(`"${this.commandLine}" has no summary: it's ${this.state}`)
     if ('error' in this.#end) throw this.#end.error
-    if ('notDue' in this.#end) throw new Error(`"${this.commandLine}" had nothing to do`)
+    if (!('summary' in this.#end)) throw new Error(`"${this.commandLine}" had no rotation`)
     return this.#end.summary
   }
 
@@ -140,6 +154,12 @@ export class Process {
   /** What a `--due` found, if it had nothing to do. */
   get notDue(): NotDue | null {
     return this.#end !== null && 'notDue' in this.#end ? this.#end.notDue : null
+  }
+
+  /** What a check found, if it got that far. @throws any error but `INTERRUPTED` */
+  get check(): FamilyCheck | null {
+    if (this.refusal !== null && this.refusal.problem.code !== 'INTERRUPTED') throw this.refusal
+    return this.#end !== null && 'check' in this.#end ? this.#end.check : null
   }
 
   get outcome(): Summary['outcome'] | 'killed' | 'asleep' | 'not-due' {
@@ -157,9 +177,9 @@ export class Process {
     return this.calls.filter(matcher(words))
   }
 
-  run(work: Promise<Summary | NotDue>): void {
+  run(work: Promise<Summary | NotDue | FamilyCheck>): void {
     work.then(
-      (result) => this.#finish('dueAt' in result ? { notDue: result } : { summary: result }),
+      (result) => this.#finish(endOf(result)),
       (error) => this.#finish({ error }),
     )
   }

@@ -14,12 +14,12 @@ import type { Process } from './process.js'
  * command get the same generated one: `new`, then `new2`, and so on.
  *
  * Reads of the store and of journals have no faults until the engine begins. An action that meets a
- * fault before that only throws it, and has changed nothing.
+ * fault before that only throws it, and has changed nothing. A check has faults from its start.
  */
 export const contextOf = (process: Process, settings: Settings): Context => {
   const { world, machine } = process
   const ports = portsOf(process)
-  let hasBegun = false
+  let hasBegun = process.commandLine.startsWith('check')
   let generated: string | undefined
   let recorded: readonly KnownCluster[] = []
   const reach = { inventory: ports.inventory, identities: [], locations: NO_LOCATIONS }

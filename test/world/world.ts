@@ -2,14 +2,14 @@ import type { UtilityName } from '../../src/clusters/choose-utility.js'
 import type { UserKey } from '../../src/common/hsm-user.js'
 import type { Answer } from '../../src/hsm/hsm-client.js'
 import type { PendingRecord } from '../../src/rotation/record/pending-record.js'
-import { labelsOf } from '../../src/store/document.js'
-import type { Label, Labels, Store } from '../../src/store/store.js'
+import type { Label, Labels, Store, Version } from '../../src/store/store.js'
 import { FOREIGN } from '../helpers/mutations.js'
 import { MemoryStore } from '../helpers/stores.js'
 import { type Cluster, type Hsm, makeClusters } from './fleet.js'
 import { Machine } from './machine.js'
 import { nameOf, secretOf } from './passwords.js'
 import { type Call, type Fault, matcher, type Process } from './process.js'
+import { Replicas } from './replicas.js'
 import { BEGINNING, VirtualTime } from './virtual-time.js'
 
 export interface Setup {
@@ -24,6 +24,10 @@ export interface Setup {
    * the HSMs have.
    */
   readonly stored?: string | null
+  /** The two users alternate in one secret. */
+  readonly alternate?: boolean
+  /** The store has a replica in every Region. */
+  readonly replicas?: boolean
   /** How many admins must approve a change. */
   readonly quorum?: number
   /** The users who have MFA, and a signer for it. */
@@ -70,6 +74,8 @@ export class World {
   readonly outsider: Cluster
   readonly users: readonly string[]
   readonly userKeys: readonly UserKey[]
+  readonly alternates: boolean
+  readonly replicas: Replicas | null
   readonly processes: Process[] = []
   /** The last rotation whose record was in the store. */
   rotationId: string | null = null
@@ -92,8 +98,9 @@ export class World {
   /** How many milliseconds the next command to an HSM takes. */
   latency = (): number => 100
   observer: Observer | null = null
-  /** What the store's replicas answer. By default, it has none. */
-  readBack: NonNullable<Store['readBack']> = async () => []
+  /** What the store's replicas answer. */
+  readBack: NonNullable<Store['readBack']> = async (...question) =>
+    this.replicas?.readBack(...question) ?? []
 
   readonly log: (Call | { readonly at: number; readonly text: string })[] = []
   #triggers: Trigger[] = []
@@ -105,6 +112,8 @@ export class World {
     clusters = [2, 1],
     users = ['app'],
     stored = 'old',
+    alternate = false,
+    replicas = false,
     quorum = 0,
     mfa = [],
   }: Setup = {}) {
@@ -117,7 +126,9 @@ export class World {
     this.users = users
     this.userKeys = users.map((user) => `CU:${user}` as UserKey)
     this.mfaSigners = mfa
-    for (const user of stored === null ? [] : this.userKeys) {
+    this.alternates = alternate
+    this.replicas = replicas ? new Replicas(this.store) : null
+    for (const user of stored === null ? [] : this.secrets) {
       const [password, createdAt] = [secretOf(stored ?? ''), this.time.now().toISOString()]
       const version = {
         versionId: this.uuid(),
@@ -169,8 +180,44 @@ export class World {
     )
   }
 
+  /** The users that have a secret. */
+  get secrets(): readonly UserKey[] {
+    return this.alternates ? this.userKeys.slice(0, 1) : this.userKeys
+  }
+
+  /** The secret that has a user's passwords. */
+  secretOf(user: string): UserKey {
+    return `CU:${this.alternates ? this.users[0] : user}` as UserKey
+  }
+
+  /** For each secret, the user of its current version. */
+  get inUse(): readonly string[] {
+    return this.secrets.map((secret) => ownerOf(secret, this.store.labels(secret).current))
+  }
+
+  /** For each secret, what the applications of a Region log in with. */
+  loginsIn(region: string): readonly { user: string; password: string | null }[] {
+    return this.secrets.map((secret) => {
+      const labels = this.replicas?.labelsIn(region, secret) ?? this.store.labels(secret)
+      const version = labels.claim ?? labels.current
+      const password = version?.password ? nameOf(version.password) : null
+      return { user: ownerOf(secret, version), password }
+    })
+  }
+
+  /** Of a secret that two users share, only this user's versions. */
   labels(user = 'app'): Labels {
-    return labelsOf(this.store.document.get(`CU:${user}` as UserKey))
+    const secret = this.secretOf(user)
+    const labels = this.store.labels(secret)
+    if (!this.alternates) return labels
+    const own = (version: Version | null) => (ownerOf(secret, version) === user ? version : null)
+    const claim = own(labels.claim ?? null)
+    return {
+      pending: own(labels.pending),
+      current: own(labels.current),
+      previous: own(labels.previous),
+      ...(claim && { claim }),
+    }
   }
 
   /**
@@ -197,7 +244,23 @@ export class World {
   }
 
   get record(): PendingRecord | null {
-    return (this.labels(this.users[0]).pending?.record ?? null) as PendingRecord | null
+    const { pending } = this.store.labels(this.userKeys[0] as UserKey)
+    return (pending?.record ?? null) as PendingRecord | null
+  }
+
+  /** Another tool writes a password over lockstep's, in the secret that has this user's. */
+  overwrite(password: string, user = 'app'): void {
+    const secret = this.secretOf(user)
+    const { current } = this.store.labels(secret)
+    if (!current?.password || nameOf(current.password) === password) return
+    this.store.claim(secret, {
+      versionId: this.uuid(),
+      password: secretOf(password),
+      rotationId: null,
+      clusters: [],
+      createdAt: this.time.now().toISOString(),
+      ...(current.user && { user: current.user }),
+    })
   }
 
   /** As in Secrets Manager: a secret has room for 100 versions in a day. */
@@ -277,7 +340,11 @@ export class World {
 export const MOVES_LABEL = ['store.put', 'store.promote', 'store.revert', 'store.discard']
 const ADDS_VERSION = ['store.put', 'store.state']
 const DAY_MS = 24 * 3_600_000
-const UNTRACED = /^(journal|failedLogins|lock|store\.(read|find|check)|quorum|logout|listUsers)/
+const UNTRACED =
+  /^(journal|failedLogins|lock|store\.(read|find|check|copy)|quorum|logout|listUsers)/
+
+const ownerOf = (secret: UserKey, version: Version | null): string =>
+  (version?.user ?? secret).slice(3)
 
 const missing = (id: string): never => {
   throw new Error(`the world has no ${id}`)

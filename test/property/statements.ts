@@ -11,6 +11,7 @@ import { nameOf, PASSWORD_MARK } from '../world/passwords.js'
 import { type Call, fails, type Process } from '../world/process.js'
 import { MOVES_LABEL } from '../world/world.js'
 import { isWrite } from './calls.js'
+import { CLAIMED } from './changes.js'
 import { directionOf, type Rotation } from './rotations.js'
 import { has, type Witness } from './witness.js'
 
@@ -28,7 +29,7 @@ const requireRunningStart = ({ machine, summary, commandLine }: Process): void =
 }
 
 /** Compares the output of commands and of `status` with what the witness has seen. */
-export class Claims {
+export class Statements {
   /** What each command reported about a rollback since the store last changed. */
   #promises: {
     readonly command: string
@@ -45,7 +46,8 @@ export class Claims {
   /** Call it when a process has stopped, before time passes. */
   async check(process: Process): Promise<void> {
     const { world } = this.witness
-    if (process.state === 'ended') this.#checkCommand(process)
+    if (process.notDue?.problem === null) this.witness.jobs.judgeIdle(process)
+    if (process.state === 'ended' && process.notDue === null) this.#checkCommand(process)
     if (world.record === null) await this.#checkBehind()
     if (this.isThorough) await this.#checkJournals(process.machine)
     const owner = this.witness.rotation?.record.owner
@@ -65,16 +67,22 @@ export class Claims {
     const { world } = this.witness
     const differing = this.witness
       .knownPasswords()
+      .filter(({ user }) => world.inUse.includes(user))
       .filter(({ user, password }) => password !== world.stored(user).current)
     if (differing.length === 0) return
     const behind = await readBehind(world.store, {
       users: world.userKeys,
+      alternate: world.alternates,
       clusterIds: world.clusters.map(({ id }) => id),
     })
     for (const { hsm, user, password } of differing) {
-      const request = { secret: `CU:${user}` as UserKey, clusterId: hsm.cluster.id }
+      const request = {
+        secret: world.secretOf(user),
+        wanted: `CU:${user}` as UserKey,
+        clusterId: hsm.cluster.id,
+      }
       if (
-        !behind.some((row) => row.clusterId === request.clusterId && row.user === request.secret)
+        !behind.some((row) => row.clusterId === request.clusterId && row.user === request.wanted)
       ) {
         return this.witness.report(`${hsm.id} has another password of ${user}, and isn't behind`)
       }
@@ -214,6 +222,8 @@ export class Claims {
       const hsms = world.utility === 'cmu' ? [hsm] : hsm.cluster.all
       return hsms.some(({ accounts }) => (accounts.get(user)?.password ?? 'by-hand') === 'by-hand')
     }
+    // If only some clusters accept another tool's password, that is the old one there.
+    if (row.state === 'old' && world.alternates && account?.password === CLAIMED) return true
     const password = rotation[row.state].get(user)
     return world.processes.some((process) => has(process, hsm, user, password))
   }
