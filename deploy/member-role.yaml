@@ -50,7 +50,7 @@ Resources:
                 Resource: !Sub arn:${AWS::Partition}:secretsmanager:*:${AWS::AccountId}:secret:hsm/*
               - Sid: ReadPasswords
                 Effect: Allow
-                Action: [secretsmanager:GetSecretValue]
+                Action: [secretsmanager:DescribeSecret, secretsmanager:GetSecretValue]
                 Resource: !Sub arn:${AWS::Partition}:secretsmanager:*:${AWS::AccountId}:secret:hsm-admin/*
               # These two are only for secrets with a KMS key of your own.
               - Sid: DecryptSecrets

@@ -10,6 +10,8 @@ export interface Source {
   identity(resource: AwsResource): Promise<Identity>
   /** Null if the settings have neither a source nor exactly one Region. */
   region(): Promise<string | null>
+  /** The family's Regions, as far as they are known without asking AWS. */
+  regions(): readonly string[]
 }
 
 /**
@@ -21,6 +23,11 @@ export class AwsContext {
     readonly signIn: SignIn,
     private readonly source: Source,
   ) {}
+
+  /** Where replicas of secrets may be. */
+  get regions(): readonly string[] {
+    return this.source.regions()
+  }
 
   /**
    * Finds the identity and Region for a resource. It ignores `AWS_REGION`, which differs between

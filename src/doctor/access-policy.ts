@@ -65,7 +65,8 @@ export const leastPolicy = async (
     allow('FindRegions', 'account', ['ListRegions'], inRegions ? [] : ['*']),
     allow('ReadStore', 'secretsmanager', READ_STORE, stored),
     allow('WriteStore', 'secretsmanager', WRITE_STORE, written),
-    allow('ReadPasswords', 'secretsmanager', ['GetSecretValue'], read),
+    // DescribeSecret tells a replica from another secret of the same name.
+    allow('ReadPasswords', 'secretsmanager', ['DescribeSecret', 'GetSecretValue'], read),
     allowKeys('DecryptSecrets', 'Decrypt', [...stored, ...read]),
     allowKeys('EncryptSecrets', 'GenerateDataKey', written),
     { ...allow('ShareLocks', 'dynamodb', ['GetItem', 'UpdateItem'], tables), ...ownItems },

@@ -47,7 +47,7 @@ const fetchSecret = async (
     case 'command':
       return fromCommand(form.command, purpose, commandTimeoutMs)
     case 'secretsmanager':
-      return fromSecretsManager(aws, form, purpose)
+      return fromSecretsManager({ aws, notify }, form, purpose)
   }
 }
 

@@ -130,6 +130,8 @@ interface SecretsManagerOnly {
    * ends the change.
    */
   guardWrites(guard: () => Promise<void>): void
+  /** With these, lockstep in a hook gets no older answer than this store's last one. */
+  hookVariables(): Readonly<Record<string, string>>
   /** Finds a missing permission to write. It changes nothing, but AWS logs the attempts. */
   checkPermissions(users: readonly UserKey[]): Promise<void>
   /**

@@ -35,7 +35,11 @@ test("another host finishes with a promoted replica while the primary's Region i
     await site.fault(`aws-error --region ${PRIMARY}`),
   ]
 
-  expect(endOf(await onB('status'))).toBe('4 paused PAUSE_REQUESTED')
+  const status = await site.run(['rotate', 'status', 'payments', '--json'], site.machineB)
+  expect(endOf(status)).toBe('4 paused PAUSE_REQUESTED')
+  expect(status.stderr).toContain(`from its replica in ${REPLICA}`)
+  const writer = await site.run(['rotate', 'resume', 'payments', '--json'], site.machineB)
+  expect(endOf(writer)).toBe('3 STORE_UNREADABLE')
   const refused = await onB('resume', `--skip=${PRIMARY}`)
   expect(endOf(refused)).toBe('4 paused STORE_UNWRITABLE')
   expect(commandsOf(refused)).toContain(

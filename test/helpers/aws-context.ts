@@ -9,6 +9,7 @@ export const awsContext = (source: Partial<Source> = {}): AwsContext =>
   new AwsContext(new SignIn(), {
     identity: async () => ({ profile: null }),
     region: async () => null,
+    regions: () => [],
     ...source,
   })
 

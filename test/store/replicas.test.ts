@@ -1,18 +1,22 @@
 import {
   CreateSecretCommand,
   ReplicateSecretToRegionsCommand,
+  SecretsManagerClient,
   StopReplicationToReplicaCommand,
 } from '@aws-sdk/client-secrets-manager'
 import { afterAll, beforeEach, expect, test } from '@jest/globals'
+import { ReplicaFallback } from '../../src/aws/replica-fallback.js'
 import { formatNotice } from '../../src/cli/catalog/catalog.js'
+import { secretSource } from '../../src/secrets/secret-source.js'
+import { parseCheckpoints } from '../../src/store/secrets-manager/checkpoints.js'
 import {
   type SecretsOptions,
   secretsManagerStore,
 } from '../../src/store/secrets-manager/secrets-manager-store.js'
 import type { Store } from '../../src/store/store.js'
-import { awsContext } from '../helpers/aws-context.js'
+import { awsContext, secretSources } from '../helpers/aws-context.js'
 import { REGION as PRIMARY, startSecretsServer } from '../helpers/secrets-server.js'
-import { APP, idOf, versionOf } from '../helpers/stores.js'
+import { APP, idOf, passwordsOf, stateOf, versionOf } from '../helpers/stores.js'
 
 const REPLICA = 'us-east-1'
 
@@ -30,6 +34,7 @@ beforeEach(async () => {
   server.secrets.setDelay('replica-lag', null, 0)
   server.secrets.setDelay('stale-reads', null, 0)
   server.faults.remove('aws-error', null)
+  server.faults.remove('region-denied', null)
   SecretId = `hsm/secret${++secrets}`
   await aws.send(new CreateSecretCommand({ Name: SecretId }))
   await open().put(APP, 'current', versionOf('old'), null)
@@ -57,6 +62,9 @@ const open = (options: Partial<SecretsOptions> = {}) =>
     },
     ...options,
   }) as Required<Store>
+
+const failIn = (region: string, kind: 'aws-error' | 'region-denied' = 'aws-error') =>
+  server.faults.add({ kind, region, action: null, times: null, ms: 0 })
 
 const change = (store = open()) => store.put(APP, 'current', versionOf('new'), idOf('old'))
 
@@ -92,7 +100,7 @@ test('a promoted replica is a separate secret', async () => {
 })
 
 test("a Region that fails is unreadable, and doesn't fall back", async () => {
-  server.faults.add({ kind: 'aws-error', region: REPLICA, action: null, times: null, ms: 0 })
+  failIn(REPLICA)
   expect(await copyIn(REPLICA)).toBe('unreadable STORE_UNREADABLE')
 })
 
@@ -143,4 +151,102 @@ test('each Region without a replica is a warning, and so is a failed one, with i
   expect(await warnings(PRIMARY, REPLICA, 'ap-south-1')).toContain('Region=ap-south-1 ')
   server.secrets.stopReplicas(REPLICA, 'Failed')
   expect(await warnings(PRIMARY)).toContain(`Region=${REPLICA},KmsKeyId=alias/hsm `)
+})
+
+const OTHER = 'ap-south-1'
+const ofFamily = awsContext({
+  region: async () => PRIMARY,
+  regions: () => [PRIMARY, REPLICA, OTHER],
+})
+
+/** A store of an action that only reads. */
+const openToRead = (client = server.client(), patienceMs = 600_000) => {
+  const notices: string[] = []
+  const home = { client, region: PRIMARY, profile: null }
+  const fallback = new ReplicaFallback(ofFamily, home, ({ code }) => notices.push(code), patienceMs)
+  return { store: open({ client, fallback }), notices }
+}
+
+test('if the primary fails, a replica gives the labels and the state, with one warning', async () => {
+  await rotate()
+  await open().putState(APP, stateOf('kept'), null)
+  failIn(PRIMARY)
+  const { store, notices } = openToRead()
+  expect(await passwordsOf(store)).toEqual({ current: 'new', previous: 'old' })
+  expect((await store.readState(APP))?.ending).toBe('kept')
+  expect(await copyIn(PRIMARY, store)).toBe('unreadable STORE_UNREADABLE')
+  expect(await copyIn(REPLICA, store)).toBe('replica new null')
+  expect(notices).toEqual(['READ_FROM_REPLICA'])
+})
+
+test('if the primary is silent, a replica is read', async () => {
+  const requestHandler = { handle: () => new Promise<never>(() => {}) }
+  const { store } = openToRead(new SecretsManagerClient({ region: PRIMARY, requestHandler }), 0)
+  expect(await passwordsOf(store)).toEqual({ current: 'old' })
+})
+
+test.each([
+  ['the primary denies access', () => failIn(PRIMARY, 'region-denied')],
+  [
+    'only another secret has that name',
+    async () => {
+      await server.client(REPLICA).send(new StopReplicationToReplicaCommand({ SecretId }))
+      failIn(PRIMARY)
+    },
+  ],
+])('no other Region is read if %s', async (_, arrange) => {
+  await arrange()
+  await expect(openToRead().store.read(APP)).rejects.toMatchObject({ code: 'STORE_UNREADABLE' })
+})
+
+const readValue = async () => {
+  const form = { kind: 'secretsmanager', id: SecretId, key: 'password' } as const
+  const source = secretSource(secretSources({ aws: ofFamily }))
+  return (await source.resolve(form, { kind: 'store-identity' })).reveal()
+}
+
+test('a secretsmanager: value comes from the newest replica if the primary fails', async () => {
+  await replicate(OTHER)
+  server.secrets.stopReplicas(REPLICA, 'InProgress')
+  await change()
+  failIn(PRIMARY)
+  expect(await readValue()).toBe('TEST-SECRET-new')
+})
+
+test('a secretsmanager: value is read under a policy that allows only AWSCURRENT', async () => {
+  server.intercept = async (_, input, pass) =>
+    input['VersionStage'] === 'AWSCURRENT' ? pass() : { __type: 'AccessDeniedException' }
+  expect(await readValue()).toBe('TEST-SECRET-old')
+})
+
+/** Makes the new password current, and returns what the hook would get. */
+const checkpointsAfterPromotion = async () => {
+  const store = open()
+  await store.put(APP, 'pending', versionOf('new'), null)
+  await store.promote(APP, idOf('new'), idOf('old'))
+  return parseCheckpoints(store.hookVariables()['LOCKSTEP_STORE_SEEN'])
+}
+
+test('in a hook, a read waits until stale labels have passed', async () => {
+  server.secrets.setDelay('stale-reads', PRIMARY, 1_000)
+  const checkpoints = await checkpointsAfterPromotion()
+  // The run has seen its change. The next process gets the labels from before it.
+  server.secrets.setDelay('stale-reads', PRIMARY, 5_000)
+  expect(await passwordsOf(open())).toMatchObject({ current: 'old' })
+  expect(await passwordsOf(open({ checkpoints }))).toMatchObject({ current: 'new' })
+})
+
+test("in a hook, a replica that is stuck isn't believed", async () => {
+  server.secrets.stopReplicas(REPLICA, 'Failed')
+  const checkpoints = await checkpointsAfterPromotion()
+  const store = open({ checkpoints, client: server.client(REPLICA), region: REPLICA })
+  await expect(store.read(APP)).rejects.toMatchObject({ code: 'STORE_STALE' })
+})
+
+test('a program that a hook has started reads later passwords too', async () => {
+  const checkpoints = await checkpointsAfterPromotion()
+  await open().discard(APP, idOf('new'))
+  expect(await passwordsOf(open({ checkpoints }))).toMatchObject({ current: 'new' })
+  await open().put(APP, 'current', versionOf('later'), idOf('new'))
+  expect(await passwordsOf(open({ checkpoints }))).toMatchObject({ current: 'later' })
 })

@@ -165,5 +165,9 @@ export const SECRETS_NOTICES: Notices<SecretsNotice> = {
       text: 'To protect it',
       command: `chmod 600 ${shellWord(absolutePath(path))}`,
     }),
+  READ_FROM_REPLICA: ({ id, region, replica }) =>
+    warning(
+      `Secrets Manager isn't working in ${region}\nlockstep reads ${id} from its replica in ${replica}, which may lack the last changes.`,
+    ),
   ASKING_INSTEAD: ({ problem }, _, nested) => warning(nested(problem)[0]),
 }

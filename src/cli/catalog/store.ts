@@ -250,6 +250,14 @@ export const STORE_ROWS: Rows<StoreProblem> = {
     `the secret ${secret.id} belongs to another user than ${user}`,
     'Check --store. With {user} in it, each user has its own secret.',
   ]),
+  STORE_STALE: refused(
+    "In a hook, the store's secret is older than what the rotation has seen",
+    ({ secret }) => [
+      `the secret ${secret.name} doesn't show the rotation's last change`,
+      "This command runs in a hook, and didn't use what may be an outdated password.",
+      onSecret(secret, 'See its versions and its replicas', 'describe-secret'),
+    ],
+  ),
   STORE_OUTDATED: refused(
     "A replica of the store's secret was promoted",
     ({ secret, promoted, storeName }) => [

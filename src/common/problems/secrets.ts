@@ -47,4 +47,6 @@ export type SecretValueFault =
 /** The notices of reading secrets. */
 export type SecretsNotice =
   | { code: 'SECRET_FILE_SHARED'; path: string }
+  /** `region` is silent or fails, and `replica` is the Region that is read instead. */
+  | { code: 'READ_FROM_REPLICA'; id: string; region: string; replica: string }
   | { code: 'ASKING_INSTEAD'; problem: SecretsProblem }

@@ -82,6 +82,7 @@ type SecretProblem = { secret: SecretRef } & (
       content: 'json' | 'password' | 'pin' | 'other'
     }
   | { code: 'STORE_NOT_READ_BACK'; reason: 'secret' }
+  | { code: 'STORE_STALE' }
   | { code: 'STORE_OTHER_USER'; user: UserKey }
   | { code: 'STORE_OUTDATED'; promoted: SecretRef; storeName: StoreName }
   | { code: 'FOREIGN_PENDING'; versionId: string }

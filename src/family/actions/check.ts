@@ -82,8 +82,8 @@ const adminOf = ({ admins = [] }: Settings, clusterId: ClusterId) => {
 const openStore = async ({ settings, services }: Context): Promise<Store | null> => {
   if (settings.store === undefined) return null
   const users = userKeysIn(settings)
-  const store = await services.openStore({ users, mayCreate: false, reportsClaims: true })
-  return services.storeForChange(store, users)
+  const use = { users, mayCreate: false, reportsClaims: true, onlyReads: true }
+  return services.storeForChange(await services.openStore(use), users)
 }
 
 /** Where the passwords come from that the store doesn't give. */

@@ -57,7 +57,7 @@ const openSecret = async ({ settings, services }: Context, { owner }: PasswordOw
   const isPair = settings.alternate && settings.name !== undefined
   const users = userKeysIn(isPair ? declaredIn(settings) : settings)
   if (users.length > 1 && !settings.alternate) requireOneUser(settings)
-  const store = await services.openStore({ users, mayCreate: false })
+  const store = await services.openStore({ users, mayCreate: false, onlyReads: true })
   const onlyStored = async (): Promise<UserKey> =>
     userKey(requireOneUser({ users: (await store.users()).map(userOfKey) }))
   const shared = users.length === 0 ? null : await findSharedSecret(store, users.slice(0, 1), users)

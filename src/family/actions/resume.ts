@@ -142,7 +142,7 @@ export const takeOverRotation = async (
   const leased = Boolean(settings.lock)
   return resumeRotation(
     { ...request, ...passwords, command, record, scope, invocation, leased, due },
-    { ...ports, hooks: services.hooks(scope), ...begin(context) },
+    { ...ports, hooks: services.hooks(store, scope), ...begin(context) },
   )
 }
 

@@ -134,7 +134,7 @@ export const startWith = async (
     if (options.discardPending === true) context.notify({ code: 'DISCARDS_PENDING' })
     return ask(context, question, options.confirmed)
   }
-  const writing = { ...(await services.openLocks(found.utility)), hooks: services.hooks() }
+  const writing = { ...(await services.openLocks(found.utility)), hooks: services.hooks(store) }
   const state = await startRotation(
     {
       ...request,

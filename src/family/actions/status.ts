@@ -44,7 +44,8 @@ export const status = async (context: Context, options: StatusOptions): Promise<
   if (settings.store === undefined) return read(null)
   try {
     const mayPrompt = options.mayPrompt !== false || journal === null
-    return await read(await services.openStore({ ...lead.secrets, mayCreate: false, mayPrompt }))
+    const use = { ...lead.secrets, mayCreate: false, mayPrompt, onlyReads: true }
+    return await read(await services.openStore(use))
   } catch (error) {
     if (journal === null || !isOutage(error)) throw error
     if (hasCode(error, 'STORE_KEYS')) return read(null)

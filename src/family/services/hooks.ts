@@ -4,6 +4,7 @@ import { runShell } from '../../host/shell/run-shell.js'
 import type { HookOutcome, RotationPorts } from '../../rotation/engine/ports.js'
 import type { PendingRecord } from '../../rotation/record/pending-record.js'
 import { hasCluster, type Scope } from '../../rotation/record/scope.js'
+import type { Store } from '../../store/store.js'
 import type { Host } from '../host.js'
 import { secretVariablesOf } from '../members.js'
 import type { Settings } from '../settings.js'
@@ -12,6 +13,7 @@ import type { Settings } from '../settings.js'
 export const hookCommands = (
   settings: Settings,
   host: Host,
+  store: Pick<Store, 'hookVariables'>,
   scope?: Scope,
 ): RotationPorts['hooks'] => {
   const hidden = Object.fromEntries(secretVariablesOf(settings).map((name) => [name, undefined]))
@@ -20,7 +22,12 @@ export const hookCommands = (
   const hook =
     (name: keyof RotationPorts['hooks'], command: string) =>
     async (record: PendingRecord, outcome?: HookOutcome) => {
-      const variables = { ...hidden, ...variablesOf(record, outcome, scope), LOCKSTEP_HOOK: name }
+      const variables = {
+        ...hidden,
+        ...store.hookVariables?.(),
+        ...variablesOf(record, outcome, scope),
+        LOCKSTEP_HOOK: name,
+      }
       const run = () => runShell(command, { variables, showOutput: true, ...output })
       return (await (host.aroundHook?.(run, name) ?? run())).error
     }

@@ -228,8 +228,8 @@ export class OpenServices implements Services {
     return readSigners(this.settings, subjects)
   }
 
-  hooks(scope?: Scope) {
-    return hookCommands(this.settings, this.host, scope)
+  hooks(store: Store, scope?: Scope) {
+    return hookCommands(this.settings, this.host, store, scope)
   }
 }
 

@@ -1,4 +1,5 @@
 import { lstat } from 'node:fs/promises'
+import { ReplicaFallback } from '../../aws/replica-fallback.js'
 import { connectToSecret } from '../../aws/secrets-manager.js'
 import { hasCode, LockstepError } from '../../common/errors.js'
 import { sameName, type UserKey } from '../../common/hsm-user.js'
@@ -16,6 +17,7 @@ import {
 import { ageCipher, type StoreKeys } from '../../store/age.js'
 import { commandStore } from '../../store/command-store.js'
 import { fileStore } from '../../store/file-store.js'
+import { CHECKPOINTS_VARIABLE, parseCheckpoints } from '../../store/secrets-manager/checkpoints.js'
 import { secretsManagerStore } from '../../store/secrets-manager/secrets-manager-store.js'
 import type { Store } from '../../store/store.js'
 import { PASSPHRASE_VARIABLE } from '../members.js'
@@ -52,12 +54,20 @@ export const openStore = async (
 const openSecrets = async (
   name: string,
   settings: Settings,
-  { users, alternate = settings.alternate ?? false, reportsClaims = false }: StoreUse,
-  { aws, notify }: SecretSources,
+  { users, alternate = settings.alternate ?? false, reportsClaims = false, onlyReads }: StoreUse,
+  { aws, env, notify }: SecretSources,
 ): Promise<Store> => {
   const { id, ...connection } = await connectToSecret(aws, name)
   const family = settings.name ?? null
-  const options = { ...connection, aws, suffix: name.slice(id.length), family, users }
+  const options = {
+    ...connection,
+    aws,
+    suffix: name.slice(id.length),
+    family,
+    users,
+    fallback: onlyReads ? new ReplicaFallback(aws, connection, notify) : undefined,
+    checkpoints: parseCheckpoints(env[CHECKPOINTS_VARIABLE]),
+  }
   if (users.length === 2 && id.includes('{user}')) {
     await requireSameOrder(secretsManagerStore(id, options), users, alternate)
   }

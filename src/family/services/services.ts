@@ -79,7 +79,7 @@ export interface RotationServices
   /**
    * @param scope a record may skip clusters that it doesn't have, and hooks aren't told of those
    */
-  hooks(scope?: Scope): RotationPorts['hooks']
+  hooks(store: Store, scope?: Scope): RotationPorts['hooks']
 }
 
 /** All of a family's outside world. */
@@ -114,6 +114,11 @@ export interface StoreUse {
   readonly mayCreate: boolean
   /** If it's false, a key that only a person has is the error `STORE_KEYS`. */
   readonly mayPrompt?: boolean
+  /**
+   * If it's true, the action writes nothing and decides no write. So a secret may be read from a
+   * replica, which may be outdated.
+   */
+  readonly onlyReads?: boolean
   /** If it's true, the action can do without the store: it doesn't wait long for a key. */
   readonly isOptional?: boolean
   /** If it's true, the action reports a claim itself, so the store doesn't warn of one. */

@@ -6,6 +6,7 @@ import { findCluster } from '../../clusters/discovery/discovery.js'
 import type { DiscoveryScope } from '../../clusters/discovery/ports.js'
 import { identitiesIn, scopeForClusters } from '../../clusters/discovery/scope.js'
 import { hasCode, LockstepError } from '../../common/errors.js'
+import { clustersOf, declaredIn } from '../members.js'
 import type { Settings } from '../settings.js'
 import type { Services } from './services.js'
 
@@ -51,7 +52,9 @@ export const sourceOf = (settings: Settings, known: Known): Source => {
       return inAccountOf(resource, candidates, error)
     }
   }
-  return { endpointUrl: settings.endpointUrl ?? undefined, region, identity }
+  const clusters = [...clustersOf(settings), ...clustersOf(declaredIn(settings))]
+  const all = [...new Set([...clusters.flatMap((cluster) => cluster.region ?? []), ...regions])]
+  return { endpointUrl: settings.endpointUrl ?? undefined, region, identity, regions: () => all }
 }
 
 /** @throws {LockstepError} `IDENTITY_UNKNOWN` unless a role is in the resource's account */

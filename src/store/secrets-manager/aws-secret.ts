@@ -5,16 +5,20 @@ import {
   PutSecretValueCommand,
   paginateListSecretVersionIds,
   type SecretsManagerClient,
+  type SecretVersionsListEntry,
   UpdateSecretVersionStageCommand,
 } from '@aws-sdk/client-secrets-manager'
 import { type AwsAccess, callerIn, idIn } from '../../aws/access.js'
 import { ApiFailure, failureOf, NoAccess } from '../../aws/failure.js'
 import { readAll } from '../../aws/pages.js'
+import type { ReplicaFallback, SecretRead } from '../../aws/replica-fallback.js'
 import type { Clock } from '../../common/clock.js'
 import { LockstepError } from '../../common/errors.js'
+import type { AwsFailure } from '../../common/problems/aws-failure.js'
 import type { Notify } from '../../common/problems/problem.js'
 import type { SecretRef } from '../../common/problems/store.js'
 import { Secret } from '../../common/secret.js'
+import { type Checkpoint, checkpointOf, isSameState } from './checkpoints.js'
 import { parseValue, type SecretValue } from './secret-value.js'
 
 const AWS_LABELS = {
@@ -61,12 +65,19 @@ const SYNC_MS = 10_000
 const SYNC_POLL_MS = 200
 const SYNC_NOTICE_MS = 2_000
 
+const STALE_ATTEMPTS = 30
+const STALE_PAUSE_MS = 500
+
 export interface Connection extends AwsAccess {
   readonly client: SecretsManagerClient
   readonly region: string
   readonly clock: Clock
   /** Ends the reads that are under way. */
   readonly signal?: AbortSignal
+  /** Only for an action that doesn't write. */
+  readonly fallback?: ReplicaFallback | undefined
+  /** What the run has seen whose hook has started this process. */
+  readonly checkpoints?: readonly Checkpoint[]
   readonly notify?: Notify | undefined
 }
 
@@ -97,6 +108,7 @@ export class AwsSecret {
   /** When this process last moved a label, in milliseconds since 1970. */
   #movedAt: number | null = null
   #saidItWaits = false
+  #holders: Holders | null = null
 
   constructor(
     readonly id: string,
@@ -127,6 +139,17 @@ export class AwsSecret {
     )
   }
 
+  /** Why it's read from a replica. It's null if it isn't. */
+  get outage(): AwsFailure | null {
+    return this.aws.fallback?.outage ?? null
+  }
+
+  /** What this process has last seen. It's null before the first answer. */
+  get checkpoint(): Checkpoint | null {
+    const newestAt = newestOf([...this.#values.values()])
+    return this.#holders && checkpointOf(this.details.ARN ?? '', this.#holders, newestAt)
+  }
+
   /** The identity that reaches it, and its Region. */
   get access(): AwsAccess {
     const { profile, roleArn, externalId, endpointUrl, region } = this.aws
@@ -146,13 +169,15 @@ export class AwsSecret {
 
   /** The same secret in the Region of another client. */
   copyIn({ client, region }: Pick<Connection, 'client' | 'region'>, signal: AbortSignal) {
-    return new AwsSecret(idIn(region, this.id), { ...this.aws, client, region, signal })
+    const { clock } = this.aws
+    return new AwsSecret(idIn(region, this.id), { ...this.access, client, region, clock, signal })
   }
 
   async holders(): Promise<Holders> {
     const isFresh = (holders: Holders) =>
       [...this.#movedFrom].every(([label, from]) => holders[label] !== from)
-    const holders = await this.#until(() => this.#describe(), isFresh)
+    const holders = await this.#until(() => this.#describeFresh(), isFresh)
+    this.#holders = holders
     if (!isFresh(holders)) this.#movedFrom.clear()
     return holders
   }
@@ -250,11 +275,12 @@ export class AwsSecret {
    * the past.
    */
   async roomAt(versions: number): Promise<number> {
-    const pages = paginateListSecretVersionIds(
-      { client: this.aws.client },
-      { SecretId: this.id, IncludeDeprecated: true, MaxResults: 100 },
-    )
-    const all = await readAll(pages, (page) => page.Versions ?? []).catch((error) => {
+    const list: SecretRead<readonly SecretVersionsListEntry[]> = (client, SecretId, options) => {
+      const input = { SecretId, IncludeDeprecated: true, MaxResults: 100 }
+      const pages = paginateListSecretVersionIds({ client }, input, options)
+      return readAll(pages, (page) => page.Versions ?? [])
+    }
+    const all = await this.#read(list).catch((error) => {
       throw this.#failure(error, 'read')
     })
     const excess = all.length + versions - MAX_VERSIONS
@@ -308,15 +334,38 @@ export class AwsSecret {
     }
   }
 
-  get #options() {
-    const { signal } = this.aws
-    return signal ? { abortSignal: signal } : {}
+  #read<T>(read: SecretRead<T>): Promise<T> {
+    const { client, fallback, signal } = this.aws
+    if (fallback !== undefined) return fallback.read(this.id, read)
+    return read(client, this.id, signal ? { abortSignal: signal } : {})
+  }
+
+  /** Describes it until the answer is no older than what the run that started this process saw. */
+  async #describeFresh(): Promise<Holders> {
+    for (let attempt = 1; attempt <= STALE_ATTEMPTS; attempt++) {
+      const holders = await this.#describe()
+      if (!(await this.#isStale(holders))) return holders
+      await this.aws.clock.wait(STALE_PAUSE_MS)
+    }
+    throw new LockstepError({ code: 'STORE_STALE', secret: this.ref })
+  }
+
+  async #isStale(holders: Holders): Promise<boolean> {
+    const { checkpoints = [] } = this.aws
+    if (checkpoints.length === 0) return false
+    const answer = checkpointOf(this.details.ARN ?? '', holders, 0)
+    const seen = checkpoints.find(({ secret }) => secret === answer.secret)
+    if (seen === undefined || isSameState(seen, answer)) return false
+    const ids = [holders.current, holders.pending, holders.state]
+    const values = await Promise.all(ids.map((id) => this.findInHistory(id ?? undefined)))
+    return newestOf(values) <= seen.newestAt
   }
 
   async #get(which: { VersionId?: string; VersionStage?: string }): Promise<SecretValue | null> {
-    const command = new GetSecretValueCommand({ SecretId: this.id, ...which })
     try {
-      const answer = await this.aws.client.send(command, this.#options)
+      const answer = await this.#read((client, SecretId, options) =>
+        client.send(new GetSecretValueCommand({ SecretId, ...which }), options),
+      )
       const versionId = which.VersionId ?? answer.VersionId ?? ''
       const value = parseValue(versionId, answer)
       this.#values.set(versionId, value)
@@ -328,8 +377,9 @@ export class AwsSecret {
   }
 
   async #describe(): Promise<Holders> {
-    const command = new DescribeSecretCommand({ SecretId: this.id })
-    this.details = await this.aws.client.send(command, this.#options).catch((error) => {
+    this.details = await this.#read((client, SecretId, options) =>
+      client.send(new DescribeSecretCommand({ SecretId }), options),
+    ).catch((error) => {
       throw this.#failure(error, 'read')
     })
     if (this.details.DeletedDate !== undefined) {
@@ -355,6 +405,7 @@ export class AwsSecret {
   async #write(
     write: PutSecretValueCommand | UpdateSecretVersionStageCommand,
   ): Promise<LockstepError | null> {
+    if (this.aws.fallback) throw new Error('a store that may read a replica must not write')
     const command = write as PutSecretValueCommand
     let guarded = Promise.resolve()
     const afterGuard = () => (guarded = this.guard())
@@ -402,3 +453,7 @@ export class AwsSecret {
     return new LockstepError({ code, reason: 'aws', secret, error: facts }, { cause })
   }
 }
+
+/** When the last of these versions was stored, in milliseconds since 1970. */
+const newestOf = (values: readonly (SecretValue | null)[]): number =>
+  Math.max(0, ...values.map((value) => (value ? Date.parse(value.storedAt) : 0)))

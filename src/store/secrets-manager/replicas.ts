@@ -4,6 +4,7 @@ import { connectTo } from '../../aws/secrets-manager.js'
 import { TimedOut, within } from '../../aws/timeout.js'
 import { hasCode, LockstepError } from '../../common/errors.js'
 import { sameName, type UserKey, userName } from '../../common/hsm-user.js'
+import type { AwsFailure } from '../../common/problems/aws-failure.js'
 import type { Problem } from '../../common/problems/problem.js'
 import type { ReplicaRef, StoreNotice } from '../../common/problems/store.js'
 import type { Copy, ReadBack, Wanted } from '../store.js'
@@ -86,6 +87,7 @@ export class Copies {
 
   /** @throws {LockstepError} `STORE_UNREADABLE` if the Region is silent */
   async #in<T>(region: string, primary: AwsSecret, read: (copy: AwsSecret) => Promise<T>) {
+    if (region === primary.region && primary.outage) throw unreadable(primary, primary.outage)
     const connecting =
       this.#connections.get(region) ?? connectTo(this.aws, { ...primary.access, region })
     this.#connections.set(region, connecting)
@@ -95,9 +97,7 @@ export class Copies {
     try {
       return await within(SILENT_MS, () => read(copy))
     } catch (error) {
-      if (!(error instanceof TimedOut)) throw error
-      const facts = { reason: 'no-access', secret: copy.ref, failure: failureOf(error) } as const
-      throw new LockstepError({ code: 'STORE_UNREADABLE', ...facts })
+      throw error instanceof TimedOut ? unreadable(copy, failureOf(error)) : error
     } finally {
       done.abort()
     }
@@ -139,6 +139,9 @@ const kindOf = (copy: AwsSecret, primary: AwsSecret): 'primary' | 'replica' | 's
   if (copy.region === home) return 'primary'
   return copy.primaryRegion === home ? 'replica' : 'separate'
 }
+
+const unreadable = ({ ref }: AwsSecret, failure: AwsFailure): LockstepError =>
+  new LockstepError({ code: 'STORE_UNREADABLE', reason: 'no-access', secret: ref, failure })
 
 /** @throws the error itself if it's a bug */
 const problemOf = (error: unknown): Problem => {

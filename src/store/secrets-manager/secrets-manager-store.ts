@@ -7,6 +7,7 @@ import { readUserRef, type UserKey, userName } from '../../common/hsm-user.js'
 import type { StoreName, StoreNotice } from '../../common/problems/store.js'
 import type { Copy, Labels, SecretState, Store, Version, Wanted } from '../store.js'
 import { AwsSecret, type Connection } from './aws-secret.js'
+import { CHECKPOINTS_VARIABLE, formatCheckpoints } from './checkpoints.js'
 import { Copies, replicaWarnings } from './replicas.js'
 import {
   alignedCurrent,
@@ -127,6 +128,11 @@ class SecretsManagerStore implements Store {
     const snapshots = await this.#readAll(users)
     const aboutReplicas = snapshots.flatMap(({ secret }) => replicaWarnings(secret, regions))
     return [...snapshots.flatMap(keyWarnings), ...aboutReplicas]
+  }
+
+  hookVariables(): Readonly<Record<string, string>> {
+    const checkpoints = [...this.#secrets.values()].flatMap(({ checkpoint }) => checkpoint ?? [])
+    return { [CHECKPOINTS_VARIABLE]: formatCheckpoints(checkpoints) }
   }
 
   guardWrites(guard: () => Promise<void>): void {

@@ -18,7 +18,7 @@ const record = {
 test("a hook gets the rotation's variables and lockstep's environment", async () => {
   const out = join(await newFolder(), 'env')
   process.env['KUBECONFIG'] = 'kube'
-  const hooks = hookCommands({ afterChange: `/usr/bin/env > ${out}` }, {})
+  const hooks = hookCommands({ afterChange: `/usr/bin/env > ${out}` }, {}, {})
   expect(await hooks['after-change']?.(record, 'rolled-back')).toBeNull()
   expect(
     (await readFile(out, 'utf8')).match(/^(KUBECONFIG|LOCKSTEP_(?!STATE|TEST)).*/gm)?.sort(),
@@ -39,13 +39,15 @@ test.each([
   ['exit 7', 'exited with code 7'],
   ['kill -TERM $$', 'was killed by SIGTERM'],
 ])('the hook "%s" fails with "%s"', async (command, reason) => {
-  expect(await hookCommands({ beforeChange: command }, {})['before-change']?.(record)).toBe(reason)
+  expect(await hookCommands({ beforeChange: command }, {}, {})['before-change']?.(record)).toBe(
+    reason,
+  )
 })
 
 test('a hook runs only after the host has freed the terminal', async () => {
   const freed = join(await newFolder(), 'freed')
   const host: Host = { aroundHook: (run) => writeFile(freed, '').then(run) }
-  const hooks = hookCommands({ beforeChange: `test -e ${freed}` }, host)
+  const hooks = hookCommands({ beforeChange: `test -e ${freed}` }, host, {})
   expect(await hooks['before-change']?.(record)).toBeNull()
 })
 
@@ -58,6 +60,6 @@ test("a hook doesn't inherit the variables that secrets come from", async () => 
     'admin-password': 'env:TEST_ADMIN',
     'before-change': `/usr/bin/env > ${out}`,
   })
-  await hookCommands(settings, {})['before-change']?.(record)
+  await hookCommands(settings, {}, {})['before-change']?.(record)
   expect(await readFile(out, 'utf8')).not.toContain('TEST-SECRET')
 })
