@@ -85,13 +85,13 @@ const checkBill = async (text) => {
 }
 
 const CONSUMER = `
-import { type DueStatus, type Host, openFamily, parseSettings } from 'cloudhsm-lockstep'
+import { type Host, type RotationList, openFamily, parseSettings } from 'cloudhsm-lockstep'
 
 const host: Host = { env: { LOCKSTEP_STORE_PASSPHRASE: 'TEST-passphrase-1' } }
 const settings = parseSettings({ user: 'CU:app', every: '90d', store: 'file:new.age' })
 const family = openFamily(settings, host)
-const status: DueStatus = await family.readDueStatus()
-console.log(status.isDue)
+const list: RotationList = await family.listRotations()
+console.log(Array.isArray(list.rotations))
 
 // @ts-expect-error Without the types of the bundled packages, this would compile.
 export const wrong = async (): Promise<number> => (await family.plan()).preview!.plan.utility

@@ -30,7 +30,7 @@ export type {
   MergedConfig,
 } from './family/actions/clusters.js'
 export type { DoctorOptions, PolicyOptions } from './family/actions/doctor.js'
-export type { DueOptions, DueStatus, NotDue } from './family/actions/due.js'
+export type { DueOptions, NotDue } from './family/actions/due.js'
 export type { JournalSearch, RotationChoice } from './family/actions/locate.js'
 export type { ClusterPasswordOptions, PasswordOptions } from './family/actions/read-password.js'
 export type { RepairOptions } from './family/actions/repair.js'

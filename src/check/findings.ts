@@ -89,6 +89,8 @@ type StoreFact =
   | { code: 'PASSWORD_OVERDUE' | 'PASSWORD_DUE'; ageMs: number | null; everyMs: number }
 
 type RotationFact =
+  /** The last rotation was rolled back `at` that time, so the schedule starts no other. */
+  | { code: 'SCHEDULE_ON_HOLD'; at: string }
   /** `rotationId` is null if a process has the clusters without a record, as during its checks. */
   | { code: 'ROTATION_RUNNING'; rotationId: RotationId | null }
   | { code: 'ROTATION_PAUSED'; rotationId: RotationId; since: string; problem: Problem | null }

@@ -6,7 +6,6 @@ import { readDue, type Schedule } from '../rotation/due.js'
 import { secretsOf, userOf } from '../rotation/record/alternate.js'
 import { type Behind, usersIn } from '../rotation/record/behind.js'
 import type { Ending, PendingRecord } from '../rotation/record/pending-record.js'
-import { readLastEnding } from '../rotation/record/record-store.js'
 import { isPossiblePassword } from '../secrets/password.js'
 import type { Copy, Labels, Store } from '../store/store.js'
 import { error, type Finding, findingOf, warning } from './findings.js'
@@ -50,11 +49,10 @@ export const readStore = async (
   now: Date,
 ): Promise<StoreReading> => {
   // First, because it reads the record first. What is read later is no older than that.
-  const { open, behind, changedAt, isDue } = await readDue(store, schedule, now)
-  const [lastEnding, ...secrets] = await Promise.all([
-    readLastEnding(store, schedule.users[0] as UserKey),
-    ...secretsOf(schedule).map((secret) => readSecret(store, secret, schedule, regions)),
-  ])
+  const { open, behind, changedAt, isDue, lastEnding } = await readDue(store, schedule, now)
+  const secrets = await Promise.all(
+    secretsOf(schedule).map((secret) => readSecret(store, secret, schedule, regions)),
+  )
   const { everyMs } = schedule
   const ageMs = changedAt === null ? null : Math.max(0, now.getTime() - Date.parse(changedAt))
   const isOverdue =
@@ -112,17 +110,26 @@ const misfitsOf = (
 
 /** What the store knows to be wrong, apart from an open rotation. It takes no login. */
 export const storeFindings = (
-  { secrets, behind, age, isDue, open }: StoreReading,
+  reading: StoreReading,
   regionOf: (clusterId: ClusterId) => RegionName | null,
 ): readonly Finding[] => {
+  const { secrets, behind, open } = reading
   const isEmpty = secrets.some(({ labels }) => !labels.current?.password)
   return [
     ...secrets.flatMap(secretFindings),
     ...behind.map((row) => error(regionOf(row.clusterId), { code: 'CLUSTER_BEHIND', ...row })),
     // An open rotation may be moving the labels, and may have changed the password since.
     ...secrets.flatMap((secret) => copyFindings(secret, open === null)),
-    ...(isDue && !isEmpty && open === null ? [dueFinding(age)] : []),
+    ...(isEmpty || open !== null ? [] : scheduleFindings(reading)),
   ]
+}
+
+const scheduleFindings = ({ age, isDue, lastEnding }: StoreReading): readonly Finding[] => {
+  const at = lastEnding?.rolledBackAt
+  if (at === undefined || age.everyMs === null) return isDue ? [dueFinding(age)] : []
+  const onHold = { code: 'SCHEDULE_ON_HOLD', at } as const
+  if (!isDue) return [warning(null, onHold)]
+  return age.isOverdue ? [error(null, onHold), dueFinding(age)] : [error(null, onHold)]
 }
 
 const dueFinding = ({ ageMs, everyMs, isOverdue }: PasswordAge): Finding => {

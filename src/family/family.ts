@@ -20,13 +20,7 @@ import {
   doctor,
   type PolicyOptions,
 } from './actions/doctor.js'
-import {
-  type DueOptions,
-  type DueStatus,
-  type NotDue,
-  readDueStatus,
-  rotateIfDue,
-} from './actions/due.js'
+import { type DueOptions, type NotDue, rotateIfDue } from './actions/due.js'
 import { type JournalSearch, type RotationChoice, searchJournals } from './actions/locate.js'
 import { plan } from './actions/plan.js'
 import * as passwords from './actions/read-password.js'
@@ -138,11 +132,6 @@ export class Family {
   /** Says which HSM has which password, from the store and this host's journal. */
   async status(options: StatusOptions = {}): Promise<RotationStatus> {
     return status(this.#open(), options)
-  }
-
-  /** Reads from the store how old the passwords are, and what is open or behind. */
-  async readDueStatus(): Promise<DueStatus> {
-    return readDueStatus(this.#open())
   }
 
   /** Finds this host's journal of a rotation. Without a family, that says which family it was. */

@@ -1,14 +1,14 @@
 import { LockstepError } from '../common/errors.js'
 import type { UserKey } from '../common/hsm-user.js'
-import type { ClusterId } from '../common/ids.js'
+import type { ClusterId, RegionName } from '../common/ids.js'
 import type { Problem } from '../common/problems/problem.js'
-import type { Store, Version } from '../store/store.js'
+import type { Copy, Labels, Store, Version } from '../store/store.js'
 import type { UserPasswords } from './passwords/user-passwords.js'
 import { readNextRetryAt } from './preflight/room.js'
 import { secretsOf } from './record/alternate.js'
 import { behindProblem, readBehind } from './record/behind.js'
 import type { PendingRecord, Skipped } from './record/pending-record.js'
-import { findRecords } from './record/record-store.js'
+import { findRecords, readLastEnding } from './record/record-store.js'
 import { hasSkips } from './record/skips.js'
 
 // The rules of `rotateIfDue`. Only the store decides, so every host gets the same answer.
@@ -25,19 +25,51 @@ export interface Schedule {
 }
 
 /**
- * Reads how old a family's passwords are, whether a rotation of them is open, and which clusters
- * are behind.
+ * Reads how old a family's passwords are, whether a rotation of them is open, which clusters are
+ * behind, and how the last rotation ended.
  * @throws {LockstepError} `RECORD_DAMAGED`
  */
 export const readDue = async (store: Store, schedule: Schedule, now: Date) => {
   // The record first: a rotation that ends between the two reads has made its password current by
   // the second.
   const [open = null] = await findRecords(store, secretsOf(schedule))
-  const [versions, behind] = await Promise.all([
-    Promise.all(secretsOf(schedule).map(async (user) => (await store.read(user)).current)),
+  const [secrets, behind, lastEnding] = await Promise.all([
+    Promise.all(secretsOf(schedule).map(async (user) => ({ user, ...(await store.read(user)) }))),
     readBehind(store, schedule),
+    readLastEnding(store, schedule.users[0] as UserKey),
   ])
-  return { ...ageOf(versions, schedule, now), open, behind }
+  const versions = secrets.map(({ current }) => current)
+  return { ...ageOf(versions, schedule, now), open, behind, secrets, lastEnding }
+}
+
+/**
+ * Finds a secret that gives applications another password than lockstep's, or that wouldn't give
+ * them the next one. A Region that doesn't answer isn't known to be wrong.
+ */
+export const findWrongSecret = async (
+  store: Store,
+  secrets: readonly (Labels & { readonly user: UserKey })[],
+  regions: readonly RegionName[],
+): Promise<Problem | null> => {
+  const claimed = secrets.find(({ claim }) => claim !== undefined)
+  if (claimed !== undefined) return { code: 'SECRET_CHANGED', user: claimed.user }
+  const isOutOfSync = async (region: RegionName) => {
+    const answers = secrets.map(async ({ user, current }) => {
+      const copy = await store.readCopy?.(user, region)
+      return copy !== undefined && !follows(copy, current)
+    })
+    return (await Promise.all(answers)).includes(true)
+  }
+  const answers = await Promise.all(regions.map(isOutOfSync))
+  const wrong = regions.filter((_, index) => answers[index])
+  return wrong.length === 0 ? null : { code: 'REPLICA_NOT_IN_SYNC', regions: wrong }
+}
+
+const follows = (copy: Copy, current: Version | null): boolean => {
+  if (copy.kind === 'unreadable' || copy.kind === 'primary') return true
+  if (copy.kind === 'separate' || copy.replication === 'failed') return false
+  if (copy.kind === 'none' || !current?.password) return true
+  return copy.password?.equals(current.password) === true
 }
 
 /**
@@ -101,6 +133,15 @@ export const requireNothingBehind = async (
   const unskipped = behind.filter(({ clusterId }) => !hasSkips(skipped, clusterId))
   const problem = behindProblem(unskipped, schedule)
   if (problem !== null) throw new LockstepError(problem)
+}
+
+/**
+ * A job would otherwise repeat, the next night, what a person has just undone.
+ * @throws {LockstepError} `LAST_ROLLED_BACK`
+ */
+export const requireNotRolledBack = async (store: Store, schedule: Schedule): Promise<void> => {
+  const at = (await readLastEnding(store, schedule.users[0] as UserKey))?.rolledBackAt
+  if (at !== undefined) throw new LockstepError({ code: 'LAST_ROLLED_BACK', at })
 }
 
 /**

@@ -4,7 +4,7 @@ import { LockstepError, stopAt } from '../common/errors.js'
 import type { UserKey } from '../common/hsm-user.js'
 import type { RotationId } from '../common/ids.js'
 import type { Version } from '../store/store.js'
-import { requireDue, requireNothingBehind, type Schedule } from './due.js'
+import { requireDue, requireNothingBehind, requireNotRolledBack, type Schedule } from './due.js'
 import { guardStore, Ownership } from './engine/ownership.js'
 import type { EngineOptions, RotationPorts } from './engine/ports.js'
 import {
@@ -109,7 +109,10 @@ const start = async (run: Run, draft: PendingRecord, request: StartRequest): Pro
   const planned = alternationOf(request, stored[0] as UserPasswords, repair)
 
   const checked = await begin(run, { ...draft, repair, alternate: planned }, request)
-  if (request.schedule) await requireNothingBehind(ports.store, request.schedule, checked.skipped)
+  if (request.schedule) {
+    await requireNothingBehind(ports.store, request.schedule, checked.skipped)
+    await requireNotRolledBack(ports.store, request.schedule)
+  }
   await allSettled([checkTargets(run, checked, true), requireRoom(ports.store, checked)])
   await checkAdminAndSigners(run)
   const passwords = await testClaims(run, checked, stored, request.noRollback === 'accepted')

@@ -2,7 +2,10 @@ import { execFile } from 'node:child_process'
 import { readFile, symlink } from 'node:fs/promises'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
-import { PutSecretValueCommand } from '@aws-sdk/client-secrets-manager'
+import {
+  PutSecretValueCommand,
+  ReplicateSecretToRegionsCommand,
+} from '@aws-sdk/client-secrets-manager'
 import { expect, test } from '@jest/globals'
 import type { ClusterId } from '../../src/common/ids.js'
 import { machineLocks } from '../../src/locks/machine-locks.js'
@@ -21,6 +24,8 @@ const families = {
   fresh: testFamily('fresh'),
   idle: testFamily('idle'),
   skip: testFamily('skip'),
+  undone: testFamily('undone'),
+  wrong: testFamily('wrong'),
 }
 const fleet = sharedFleet(families, {
   secrets: [
@@ -31,6 +36,8 @@ const fleet = sharedFleet(families, {
     'hsm/idle',
     'hsm/skip',
     'hsm/pair',
+    'hsm/undone',
+    'hsm/wrong',
   ],
 })
 const tables = lockTables()
@@ -145,7 +152,7 @@ test.each([
   ['--due', 'FLAG_MISSING'],
   ['timeless --due', 'FLAG_MISSING'],
   ['payments --due --retry', 'USAGE'],
-  ['payments --due --new-password current', 'USAGE'],
+  ['payments --due --new-password store:abc', 'USAGE'],
 ])('rotate start %s is a usage error', async (words, code) => {
   const place = await job('idle', { timeless: {} })
   const { exitCode, json } = await place.run(['rotate', 'start', ...words.split(' '), '--json'])
@@ -197,7 +204,56 @@ test('after a rollback without a changed Region, every host gets its password, a
   await place.run(['doctor', 'payments'], otherHost)
   expect(endOf(await place.run(DUE, otherHost))).toBe('6 refused CLUSTERS_BEHIND')
   expect(JSON.parse(await readFile(join(place.folder, 'notified'), 'utf8'))).toMatchObject({
-    event: 'behind',
+    event: 'needs-attention',
     exitCode: 6,
+  })
+})
+
+test('--due exits with 6 and notifies about a failed replica and a changed secret, due or not', async () => {
+  const notify = ['command:cat > notified']
+  const place = await job('wrong', {
+    payments: { every: '90d', notify },
+    due: { every: '0s' },
+  })
+  const client = secretsClient(fleet.running)
+  const SecretId = 'hsm/wrong'
+  const AddReplicaRegions = [{ Region: 'eu-west-1' }]
+  await client.send(new ReplicateSecretToRegionsCommand({ SecretId, AddReplicaRegions }))
+  await place.run(['doctor'])
+  expect(endOf(await place.run(DUE))).toBe('0 completed')
+  const endings = async () => [
+    endOf(await place.run(DUE)),
+    endOf(await place.run(DUE.with(2, 'due'))),
+  ]
+
+  await fleet.fault('replica-failed', '--region', 'eu-west-1')
+  expect(await endings()).toEqual(['6 not-due REPLICA_NOT_IN_SYNC', '6 REPLICA_NOT_IN_SYNC'])
+  await fleet.fault('replica-failed', '--region', 'eu-west-1', '--off')
+
+  const SecretString = JSON.stringify({ username: 'app_crypto', password: 'TEST-other-tool-1' })
+  await client.send(new PutSecretValueCommand({ SecretId, SecretString }))
+  client.destroy()
+  expect(await endings()).toEqual(['6 not-due SECRET_CHANGED', '6 SECRET_CHANGED'])
+  expect(JSON.parse(await readFile(join(place.folder, 'notified'), 'utf8'))).toMatchObject({
+    event: 'needs-attention',
+    text: expect.stringContaining('lockstep repair payments'),
+  })
+})
+
+test('after a rollback, --due and check name the rotation that a person must start', async () => {
+  const place = await job('undone')
+  await place.run(['doctor'])
+  await place.run([...DUE, '--pause-before=source'])
+  await place.run(['rotate', 'rollback', 'payments'])
+  const next = [{ command: 'lockstep rotate start payments' }]
+
+  const held = await place.run(DUE)
+  expect(held.exitCode).toBe(6)
+  expect(held.json.error).toMatchObject({ code: 'LAST_ROLLED_BACK', next })
+  const { json } = await place.run(['check', 'payments', '--json'])
+  expect(json.families[0].findings[0]).toMatchObject({
+    code: 'SCHEDULE_ON_HOLD',
+    severity: 'error',
+    next,
   })
 })

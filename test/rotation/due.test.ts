@@ -146,6 +146,36 @@ test('--due finishes a rollback as a rollback', async () => {
   expect((await world.A.run('start --due')).outcome).toBe('rolled-back')
 })
 
+test('after a rollback, --due starts nothing on any host until a person has rotated', async () => {
+  const world = await dueWorld()
+  await world.A.run('start --due --pause-before canary')
+  await world.A.run('rollback')
+  const held = await world.B.run('start --due')
+  expect([held.refusal?.code, held.callsOf('open')]).toEqual(['LAST_ROLLED_BACK', []])
+
+  expect((await world.A.run('repair')).outcome).toBe('completed')
+  expect((await world.B.run('start --due')).refusal?.code).toBe('LAST_ROLLED_BACK')
+
+  await world.A.run('start')
+  await world.time.pass(EVERY_MS)
+  expect((await world.B.run('start --due')).outcome).toBe('completed')
+})
+
+test("a rollback is nothing wrong for --due while the password isn't due", async () => {
+  const world = new World()
+  await world.A.run('start --pause-before canary')
+  await world.A.run('rollback')
+  expect((await world.B.run('start --due')).notDue).toMatchObject({ problem: null })
+})
+
+test("a canceled repair doesn't stop --due", async () => {
+  const world = await dueWorld()
+  world.at('setPassword cluster-a', 'ctrl-c')
+  await world.A.run('repair')
+  expect((await world.A.run('rollback')).outcome).toBe('rolled-back')
+  expect((await world.B.run('start --due')).outcome).toBe('completed')
+})
+
 test("a job that retries every 10 minutes all day stays within a secret's versions, and then finishes", async () => {
   const world = await dueWorld({ clusters: [1] })
   world.hsm('a1').logins.set('application', 'app')

@@ -4,10 +4,18 @@ import type { FamilyNotice, FamilyProblem, FileMistake } from '../../common/prob
 import type { Problem } from '../../common/problems/problem.js'
 import { cutShort, formatDuration, formatTime, nearest } from '../../common/text.js'
 import { FAMILIES_FILE } from '../../family/file/read-families.js'
-import { commandWithFile, formatCommand } from '../command-line.js'
+import { type CommandLine, commandWithFile, formatCommand } from '../command-line.js'
 import type { Advice } from '../error-report.js'
 import { formatFault } from './file-faults.js'
-import { type Nested, type Notices, type Rows, refused, usage, warning } from './row.js'
+import {
+  type Nested,
+  type Notices,
+  needsPerson,
+  type Rows,
+  refused,
+  usage,
+  warning,
+} from './row.js'
 import type { Situation } from './situation.js'
 
 type Mistake = FileMistake<{ problem: Problem }>
@@ -87,6 +95,12 @@ const writePlan = (situation: Situation, flags = {}): Advice => ({
   command: situation.command('rotate plan', { ...flags, out: situation.typed('plan') }),
 })
 
+/** Without `--yes`, since a person should see the plan. */
+const rotateByHand = (line: CommandLine): Advice => ({
+  text: 'When the cause of the rollback is fixed, rotate',
+  command: formatCommand(line, 'rotate start', { due: false, yes: false, 'dry-run': false }),
+})
+
 export const FAMILY_ROWS: Rows<FamilyProblem<{ problem: Problem }>> = {
   FAMILIES_MISSING: usage("`lockstep.yaml` doesn't exist", ({ path, fault }) => [
     `${path} ${formatFault(fault)}${path === FAMILIES_FILE ? ' in this folder' : ''}`,
@@ -163,6 +177,35 @@ export const FAMILY_ROWS: Rows<FamilyProblem<{ problem: Problem }>> = {
     },
     { 'not-found': 3 },
   ),
+  LAST_ROLLED_BACK: needsPerson(
+    '`--due` starts no rotation after a rollback, until you have completed one',
+    ({ at }, { line }) => [
+      `the password is due, but the last rotation was rolled back\nThat was on ${at.slice(0, 10)}. --due starts no rotation until you have completed one.`,
+      rotateByHand(line),
+    ],
+  ),
+  SECRET_CHANGED: needsPerson(
+    "`--due` found that another tool has replaced lockstep's password in the secret",
+    ({ user }, situation) => [
+      `another tool changed the password of ${user} in the secret`,
+      'Applications get it, and no HSM is known to have it. --due starts no rotation meanwhile.',
+      {
+        text: "Test it, and restore lockstep's if the HSMs refuse it",
+        command: situation.command('repair', { skip: false }),
+      },
+    ],
+  ),
+  REPLICA_NOT_IN_SYNC: needsPerson(
+    '`--due` found a replica of the secret that has failed, or has another password',
+    ({ regions }, situation) => [
+      `the secret's replica in ${cutShort(regions, ', ', 1)} isn't in sync`,
+      "Applications there wouldn't get a new password, so --due starts no rotation meanwhile.",
+      {
+        text: 'See what is wrong, and how to replace it',
+        command: situation.command('check', { 'no-login': true, 'current-password': false }),
+      },
+    ],
+  ),
   PLAN_UNREADABLE: usage("The file of `--plan` can't be read", ({ path, fault }, situation) => [
     `the plan "${path}" ${formatFault(fault)}`,
     writePlan(situation),
@@ -214,6 +257,11 @@ export const FAMILY_NOTICES: Notices<FamilyNotice<Problem>> = {
     until === null
       ? '--due leaves this rotation as it is until an operator continues it.'
       : `--due leaves this rotation as it is until ${formatTime(until)}, because it has tried so often.`,
+  SCHEDULE_ON_HOLD: ({ at }, { line }) =>
+    warning(
+      `the last rotation was rolled back on ${at.slice(0, 10)}\n--due won't start the next one.`,
+      rotateByHand(line),
+    ),
   HOOK_DROPPED: ({ hook }) => warning(`an earlier run had --${hook}, and this one doesn't.`),
   WOULD_SWITCH_BACK: ({ user }) => `Dry run: rollback would switch back to ${user}.`,
   WATCHING: ({ rotationId }) => `Watching ${rotationId}. Ctrl-C doesn't stop the rotation.`,

@@ -79,6 +79,9 @@ export const refused = exitingWith(EXIT.refused)
 /** Another run has the clusters, or may have them: exit 5. */
 export const locked = exitingWith(EXIT.locked)
 
+/** The store knows of something that only a person can put right: exit 6. */
+export const needsPerson = exitingWith(EXIT.issues)
+
 /** The command couldn't do its job, whatever it was given: exit 1. */
 export const failed = exitingWith(EXIT.unexpected)
 

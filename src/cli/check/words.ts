@@ -301,6 +301,14 @@ export const FINDING_ROWS: Rows<OwnCode> = {
     ],
   },
 
+  SCHEDULE_ON_HOLD: {
+    meaning: 'The last rotation was rolled back, so `--due` starts none until you complete one',
+    why: () => 'not rotated since a rollback',
+    say: ({ at }, called) => [
+      `the last rotation was rolled back on ${formatDay(at)}\nNo job starts the next one.`,
+      step('When the cause of the rollback is fixed, rotate', command(called, 'rotate start')),
+    ],
+  },
   ROTATION_RUNNING: {
     meaning: 'lockstep is changing these clusters right now, so no login was made',
     why: () => 'a rotation is running',

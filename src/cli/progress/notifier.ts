@@ -74,8 +74,7 @@ export class Notifier {
 
     const { error } = document
     const problem = error?.message.split('\n')[0]
-    const isBehind = outcome === 'refused' && error?.code === 'CLUSTERS_BEHIND'
-    const hasIssues = exitCode === EXIT.issues && !isBehind
+    const hasIssues = exitCode === EXIT.issues && hasEnded
     const isDown = outcome === 'paused' && this.#ranBeforeChange
     const next = error?.next.find(({ command }) => command !== null)
     const sentences = [
@@ -84,7 +83,7 @@ export class Notifier {
       isDown && 'Applications that --before-change stopped are still down',
       next && `${next.text}: ${next.command}`,
     ]
-    const event = `${isBehind ? 'behind' : outcome}${hasIssues ? '-with-issues' : ''}`
+    const event = hasIssues ? `${outcome}-with-issues` : outcome
     this.#notify(event, sentences.filter(Boolean).join('. '), document, { exitCode })
   }
 
@@ -107,8 +106,9 @@ export class Notifier {
 }
 
 const outcomeOf = (document: FinalDocument, exitCode: number): string => {
-  if ('outcome' in document) return document.outcome
-  return exitCode === EXIT.unexpected ? 'failed' : 'refused'
+  if ('outcome' in document && document.outcome !== 'refused') return document.outcome
+  if (exitCode === EXIT.issues) return 'needs-attention'
+  return exitCode === EXIT.unexpected && !('outcome' in document) ? 'failed' : 'refused'
 }
 
 /** Whether the person who typed the command has caused this ending. */

@@ -39,6 +39,10 @@ export type FamilyProblem<Nested> =
   /** Several profiles or roles could be the one for `resource`. */
   | { code: 'IDENTITY_UNKNOWN'; reason: 'no-source'; resource: string }
   | ({ code: 'IDENTITY_UNKNOWN'; reason: 'not-found'; resource: string } & Nested)
+  /** What keeps `rotateIfDue` from starting. `at` is UTC, ISO 8601. */
+  | { code: 'LAST_ROLLED_BACK'; at: string }
+  | { code: 'SECRET_CHANGED'; user: UserKey }
+  | { code: 'REPLICA_NOT_IN_SYNC'; regions: readonly RegionName[] }
   | { code: 'PLAN_UNREADABLE'; path: string; fault: FileFault }
   | { code: 'PLAN_MALFORMED'; path: string; fault: string }
   | {
@@ -68,6 +72,8 @@ export type FamilyNotice<Inner> =
   | { code: 'TAKING_OVER'; owner: Owner; waitMs: number }
   /** `until` is null if the rotation waits for a person. */
   | { code: 'LEFT_PAUSED'; until: string | null }
+  /** The last rotation was rolled back `at` that time, and the next one isn't due yet. */
+  | { code: 'SCHEDULE_ON_HOLD'; at: string }
   | { code: 'HOOK_DROPPED'; hook: string }
   | { code: 'WOULD_SWITCH_BACK'; user: UserKey | null }
   | { code: 'WATCHING'; rotationId: RotationId }

@@ -1,14 +1,14 @@
-import { hasCode, LockstepError } from '../../common/errors.js'
-import type { RotationId } from '../../common/ids.js'
+import { isSkipped } from '../../clusters/choose-clusters.js'
+import { LockstepError } from '../../common/errors.js'
 import type { Problem } from '../../common/problems/problem.js'
-import { heldBack, readDue } from '../../rotation/due.js'
+import { findWrongSecret, heldBack, readDue, requireNotRolledBack } from '../../rotation/due.js'
 import { secretsOf } from '../../rotation/record/alternate.js'
 import { type Behind, behindProblem } from '../../rotation/record/behind.js'
 import type { PendingRecord } from '../../rotation/record/pending-record.js'
 import { requireFit } from '../../rotation/record/scope.js'
 import type { Store } from '../../store/store.js'
 import { formsByUser } from '../inputs/passwords.js'
-import { scheduleOf, scopeOf } from '../members.js'
+import { clustersOf, scheduleOf, scopeOf } from '../members.js'
 import type { Context } from '../services/services.js'
 import { NEEDED_TO_START, requireSettings, type Settings } from '../settings.js'
 import { takeOverRotation } from './resume.js'
@@ -24,22 +24,25 @@ export type DueOptions = Omit<
   'retry' | 'discardPending' | 'currentPasswords' | 'reviewed'
 >
 
-/** How old a family's passwords are. Times are UTC, ISO 8601. */
-export interface Age {
-  /** Of the oldest password. It's null if the store doesn't show the age of every password. */
+/** A scheduled run had nothing to do. Times are UTC, ISO 8601. */
+export interface NotDue {
+  /** Of the oldest password. */
   readonly changedAt: string | null
-  /** It's null without `everyMs` or `changedAt`. */
   readonly dueAt: string | null
   readonly behind: readonly Behind[]
-}
-
-/** A scheduled run had nothing to do. */
-export interface NotDue extends Age {
-  /** It's `CLUSTERS_BEHIND` if a cluster is behind. */
+  /**
+   * What the store knows to be wrong: `SECRET_CHANGED`, `REPLICA_NOT_IN_SYNC`, `CLUSTERS_BEHIND`.
+   */
   readonly problem: Problem | null
 }
 
-/** Resumes an open rotation, starts one that is due, or only reads the store. */
+type Due = Awaited<ReturnType<typeof readDue>>
+
+/**
+ * Resumes an open rotation, starts one that is due, or only reads the store. It never repairs.
+ * @throws {LockstepError} `SECRET_CHANGED`, `REPLICA_NOT_IN_SYNC` or `LAST_ROLLED_BACK` instead of
+ *   starting a rotation
+ */
 export const rotateIfDue = async (
   context: Context,
   given: DueOptions,
@@ -51,15 +54,10 @@ export const rotateIfDue = async (
   const schedule = scheduleOf(settings)
   const store = await openForChange(context)
   const read = () => readDue(store, schedule, services.clock.now())
-  const notDue = ({ changedAt, dueAt, behind }: Age): NotDue => {
-    return { changedAt, dueAt, behind, problem: behindProblem(behind, schedule) }
-  }
 
   const due = await read()
-  if (due.open === null && !due.isDue) {
-    await store.checkPending?.(secretsOf(schedule))
-    return notDue(due)
-  }
+  if (due.open === null && !due.isDue) return reportNotDue(context, store, due)
+  if (due.open === null) await requireFreeToStart(context, store, due, options.skip ?? [])
   const run =
     due.open === null
       ? await start(context, options, { store, schedule })
@@ -68,7 +66,50 @@ export const rotateIfDue = async (
   if (hasOwnRun || stopped?.problems[0]?.code !== 'TAKEN_OVER') return resultOf(run)
   // Another run may have done the work before this one had the lock.
   const now = await read()
-  return now.isDue || now.open !== null ? resultOf(run) : notDue(now)
+  return now.isDue || now.open !== null ? resultOf(run) : reportNotDue(context, store, now)
+}
+
+const reportNotDue = async (
+  { settings, notify }: Context,
+  store: Store,
+  due: Due,
+): Promise<NotDue> => {
+  const { changedAt, dueAt, behind, secrets, lastEnding } = due
+  const schedule = scheduleOf(settings)
+  const [ofSecret] = await Promise.all([
+    findWrongSecret(store, secrets, regionsOf(settings, due, [])),
+    store.checkPending?.(secretsOf(schedule)),
+  ])
+  const at = lastEnding?.rolledBackAt
+  if (at !== undefined) notify({ code: 'SCHEDULE_ON_HOLD', at })
+  return { changedAt, dueAt, behind, problem: ofSecret ?? behindProblem(behind, schedule) }
+}
+
+/**
+ * This comes before the admin's password is fetched. A cluster that is behind matters more than a
+ * rollback, and is left to the engine, which knows the HSMs that `skip` names.
+ */
+const requireFreeToStart = async (
+  { settings }: Context,
+  store: Store,
+  due: Due,
+  skip: readonly string[],
+): Promise<void> => {
+  const problem = await findWrongSecret(store, due.secrets, regionsOf(settings, due, skip))
+  if (problem !== null) throw new LockstepError(problem)
+  if (due.behind.length === 0) await requireNotRolledBack(store, scheduleOf(settings))
+}
+
+/** The Regions of the clusters that aren't skipped, as far as they're known without a search. */
+const regionsOf = (settings: Settings, { lastEnding }: Due, skip: readonly string[]) => {
+  const recorded = lastEnding?.record.clusters ?? []
+  const regions = clustersOf(settings)
+    .map((ref) =>
+      ref.region ? ref : (recorded.find(({ clusterId }) => clusterId === ref.clusterId) ?? ref),
+    )
+    .filter((cluster) => !isSkipped(cluster, skip))
+    .map(({ region }) => region)
+  return [...new Set(regions)].filter((region) => region !== undefined)
 }
 
 const resumeOpen = async (
@@ -101,35 +142,4 @@ const requireSchedulable = (settings: Settings): void => {
   if ([...forms.values()].some(({ kind }) => kind === 'store')) {
     throw new LockstepError({ code: 'USAGE', reason: 'due-needs-new-password' })
   }
-}
-
-/** What the store says about a family's schedule. */
-export interface DueStatus extends Age {
-  /** Whether a password is older than `everyMs`, or the store has none. */
-  readonly isDue: boolean
-  /** The rotation that hasn't ended. */
-  readonly open: RotationId | null
-}
-
-/** Reads only the store, and never asks for its key. */
-export const readDueStatus = async ({ settings, services }: Context): Promise<DueStatus> => {
-  const schedule = scheduleOf(settings)
-  const use = { users: schedule.users, mayCreate: false, mayPrompt: false, isOptional: true }
-  const store = await services.openStore(use).catch((error: unknown) => {
-    // As for a rotation, a file that doesn't exist yet is an empty store.
-    if (hasCode(error, 'STORE_MISSING') && settings.store?.kind === 'file') return null
-    throw error
-  })
-  if (store === null) {
-    return {
-      changedAt: null,
-      dueAt: null,
-      isDue: schedule.everyMs !== null,
-      open: null,
-      behind: [],
-    }
-  }
-  const users = schedule.users.length > 0 ? schedule.users : await store.users()
-  const { open, ...age } = await readDue(store, { ...schedule, users }, services.clock.now())
-  return { ...age, open: open?.rotationId ?? null }
 }

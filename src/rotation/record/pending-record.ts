@@ -256,6 +256,8 @@ export const endingSchema = z.strictObject({
   endedAt: timeSchema,
   record: recordSchema,
   checkpoint: checkpointSchema.nullable(),
+  /** When the last rotation was rolled back, if it was. A repair keeps it, since it isn't one. */
+  rolledBackAt: timeSchema.optional(),
 })
 
 /**

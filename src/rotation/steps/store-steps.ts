@@ -8,7 +8,12 @@ import { keepReplaced } from '../passwords/keep-passwords.js'
 import { switchesUser, userOf } from '../record/alternate.js'
 import { changeState, readBehind, subjectsOf } from '../record/behind.js'
 import type { Ending, PendingRecord, RunCheckpoint } from '../record/pending-record.js'
-import { endingId, type RecordPointer, readRecordFor } from '../record/record-store.js'
+import {
+  endingId,
+  type RecordPointer,
+  readLastEnding,
+  readRecordFor,
+} from '../record/record-store.js'
 import { readBackCurrent } from './read-back.js'
 import { announceAndWait } from './waits.js'
 
@@ -173,9 +178,20 @@ const noteEnding = async (run: OwningRun): Promise<void> => {
   await run.recorder.emit({ type: 'finished', outcome, elsewhere: false })
 
   const endedAt = run.recorder.state.finished?.at ?? ports.clock.now().toISOString()
-  const json: Ending = { outcome, endedAt, record, checkpoint: checkpointOf(run) }
+  const rolledBack = await rollbackToNote(run, outcome, endedAt)
+  const json: Ending = { outcome, endedAt, record, checkpoint: checkpointOf(run), ...rolledBack }
   const ending = { versionId: endingId(record.rotationId, outcome), json }
   await changeState(ports, subjects, firstUser, { ending, guard: () => ownership.guard() })
+}
+
+const rollbackToNote = async (
+  { ownership, ports }: OwningRun,
+  outcome: Ending['outcome'],
+  endedAt: string,
+): Promise<Pick<Ending, 'rolledBackAt'>> => {
+  if (!ownership.record.repair) return outcome === 'rolled-back' ? { rolledBackAt: endedAt } : {}
+  const rolledBackAt = (await readLastEnding(ports.store, ownership.firstUser))?.rolledBackAt
+  return rolledBackAt === undefined ? {} : { rolledBackAt }
 }
 
 export const checkpointOf = ({ recorder, ownership }: OwningRun): RunCheckpoint | null => {
