@@ -4,6 +4,7 @@ import type { Discovery } from '../clusters/discovery/discovery.js'
 import type { ClusterId, RotationId } from '../common/ids.js'
 import type { SecretPurpose } from '../common/problems/secrets.js'
 import { Secret } from '../common/secret.js'
+import { type AskOnce, SharedAnswers } from '../common/shared-answers.js'
 import type { AccessPolicy } from '../doctor/access-policy.js'
 import type { Diagnosis } from '../doctor/run-checks.js'
 import { openReceivers } from '../notifications/open-receivers.js'
@@ -49,10 +50,11 @@ import type { Settings } from './settings.js'
  * no state with other families.
  */
 export const openFamily = (settings: Settings, host: Host = {}): Family =>
-  new Family(settings, host, signInFor(host))
+  new Family(settings, host, signInFor(host), new SharedAnswers())
 
 /**
- * Opens several families that sign in to AWS together, so that an MFA code is entered once.
+ * Opens several families that sign in to AWS together, so that an MFA code is entered once. Checks
+ * of different families that begin within a minute also share one search of AWS's Regions.
  * @param host is asked for that code
  * @param hostOf gives each family a host of its own, so that you can tell their events apart
  */
@@ -62,7 +64,10 @@ export const openFamilies = (
   hostOf: (settings: Settings, index: number) => Host = () => host,
 ): readonly Family[] => {
   const signIn = signInFor(host)
-  return all.map((settings, index) => new Family(settings, hostOf(settings, index), signIn))
+  const answers = new SharedAnswers()
+  return all.map(
+    (settings, index) => new Family(settings, hostOf(settings, index), signIn, answers),
+  )
 }
 
 const signInFor = (host: Host): SignIn => {
@@ -78,25 +83,29 @@ const signInFor = (host: Host): SignIn => {
 export class Family {
   readonly #host: Host
   readonly #signIn: SignIn
+  readonly #answers: SharedAnswers
 
   /** Use `openFamily`. */
   constructor(
     readonly settings: Settings,
     host: Host,
     signIn: SignIn,
+    answers: SharedAnswers,
   ) {
     this.#host = host
     this.#signIn = signIn
+    this.#answers = answers
   }
 
-  #open(settings = this.settings) {
+  #open(settings = this.settings, askOnce?: AskOnce) {
     checkSettings(settings)
-    return openContext(settings, this.#host, this.#signIn)
+    return openContext(settings, this.#host, this.#signIn, askOnce)
   }
 
   /** Finds out whether the applications of each Region would work right now. It changes nothing. */
   async check(options: CheckOptions = {}): Promise<FamilyCheck> {
-    return check(this.#open({ responseTimeoutMs: DOCTOR_TIMEOUT_MS, ...this.settings }), options)
+    const settings = { responseTimeoutMs: DOCTOR_TIMEOUT_MS, ...this.settings }
+    return check(this.#open(settings, this.#answers.join(this)), options)
   }
 
   /** Finds out what a rotation would do. It needs no password. */

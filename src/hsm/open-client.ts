@@ -1,5 +1,6 @@
 import type { UtilityName } from '../clusters/choose-utility.js'
 import { tryOrNull } from '../common/errors.js'
+import type { AskOnce } from '../common/shared-answers.js'
 import { checkTempFolder } from '../host/folders.js'
 import { cliClient } from './cloudhsm-cli/client.js'
 import { cmuClient } from './cmu/client.js'
@@ -18,6 +19,8 @@ export interface ClientOptions {
   readonly responseTimeoutMs?: number | undefined
   /** Called when a target has been silent for a while, once for all sessions that wait for it. */
   readonly onWaiting?: ((where: Where, giveUpAt: Date) => void) | undefined
+  /** Shares the program's version and options with other clients that have the same `env`. */
+  readonly askOnce?: AskOnce | undefined
   /** Names the program and its client config. */
   readonly env?: NodeJS.ProcessEnv
 }
@@ -42,7 +45,7 @@ export const openClient = async (options: ClientOptions): Promise<HsmClient> => 
       onWaiting,
     })
   }
-  return cliClient(env, { responseMs, connectMs: responseMs, onWaiting })
+  return cliClient(env, { responseMs, connectMs: responseMs, onWaiting }, options.askOnce)
 }
 
 /** Nothing waits for it. A folder that can't be written is reported by the first session. */

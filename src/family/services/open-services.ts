@@ -14,11 +14,13 @@ import { type ClusterRef, type KnownCluster, refOf } from '../../clusters/cluste
 import { discoverClusters } from '../../clusters/discovery/discover-clusters.js'
 import type { DiscoveryScope } from '../../clusters/discovery/ports.js'
 import { allRegionsFor, identitiesIn, scopeForClusters } from '../../clusters/discovery/scope.js'
+import { sharedApi } from '../../clusters/discovery/shared-api.js'
 import { openAws } from '../../clusters/open-aws.js'
 import { systemClock } from '../../common/clock.js'
 import type { UserKey } from '../../common/hsm-user.js'
 import type { RotationId } from '../../common/ids.js'
 import type { Notify } from '../../common/problems/problem.js'
+import type { AskOnce } from '../../common/shared-answers.js'
 import {
   checkStateFolder,
   locksFolder,
@@ -54,10 +56,17 @@ import { sourceOf } from './source.js'
 /**
  * The one place that opens AWS, the store, the locks and the utility. Each action gets a context of
  * its own, so actions share nothing but `signIn`. Nothing is read or called until it's used.
+ * @param askOnce lets an action that changes nothing share what AWS lists, and what the utility is
  */
-export const openContext = (settings: Settings, host: Host, signIn: SignIn): Context<Services> => {
+export const openContext = (
+  settings: Settings,
+  host: Host,
+  signIn: SignIn,
+  askOnce?: AskOnce,
+): Context<Services> => {
   const notify: Notify = (notice) => host.emit?.({ type: 'notice', notice })
-  return { settings, host, notify, services: new OpenServices(settings, host, signIn, notify) }
+  const services = new OpenServices(settings, host, signIn, notify, askOnce)
+  return { settings, host, notify, services }
 }
 
 /** A family's real services. */
@@ -80,6 +89,7 @@ export class OpenServices implements Services {
     private readonly host: Host,
     signIn: SignIn,
     private readonly notify: Notify,
+    private readonly askOnce?: AskOnce,
   ) {
     const source = sourceOf(settings, {
       discoverIn: (scope) => this.discoverIn(scope),
@@ -116,7 +126,7 @@ export class OpenServices implements Services {
 
   async discoverIn(scope: DiscoveryScope) {
     const api = new AwsCloudHsmApi({ signIn: this.aws.signIn, regions: await allRegionsFor(scope) })
-    return discoverClusters(api, scope)
+    return discoverClusters(this.askOnce ? sharedApi(api, this.askOnce) : api, scope)
   }
 
   async findClusters(skip: readonly string[]) {
@@ -219,6 +229,7 @@ export class OpenServices implements Services {
   openClient(utility: UtilityName) {
     return openClient({
       utility,
+      askOnce: this.askOnce,
       responseTimeoutMs: this.settings.responseTimeoutMs,
       onWaiting: (where, giveUpAt) => this.host.emit?.({ type: 'waiting', where, giveUpAt }),
     })

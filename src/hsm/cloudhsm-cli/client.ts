@@ -4,6 +4,7 @@ import {
   withoutKeyAvailabilityCheck,
 } from '../../client-config/cloudhsm-cli.js'
 import type { CliConfigDocument } from '../../client-config/schemas.js'
+import { askAgain } from '../../common/shared-answers.js'
 import { retryBusyFailure } from '../busy.js'
 import { Dialog, type Timeouts } from '../dialog.js'
 import type { HsmClient, HsmFailure } from '../hsm-client.js'
@@ -29,8 +30,13 @@ const OWN_OUTPUT = /^[ \t]*error:|"error_code"|panicked at/im
  * Runs `cloudhsm-cli`, one process for each session. A process outlives lockstep until its command
  * has finished. Then it reads the end of its input and exits.
  */
-export const cliClient = async (env: NodeJS.ProcessEnv, timeouts: Timeouts): Promise<HsmClient> => {
-  const inspected = inspectCli(env, timeouts.connectMs)
+export const cliClient = async (
+  env: NodeJS.ProcessEnv,
+  timeouts: Timeouts,
+  askOnce = askAgain,
+): Promise<HsmClient> => {
+  const { connectMs } = timeouts
+  const inspected = askOnce(['cloudhsm-cli', connectMs], () => inspectCli(env, connectMs))
   // The first session reports a missing program.
   inspected.catch(() => undefined)
   const installed = (await installedConfig('cloudhsm-cli', env))?.document

@@ -1,0 +1,47 @@
+/**
+ * Answers a question by `find`, unless the same one was asked before. A failure is an answer too.
+ * @param question is compared as JSON, and says all that the answer depends on
+ */
+export type AskOnce = <Answer>(
+  question: readonly unknown[],
+  find: () => Promise<Answer>,
+) => Promise<Answer>
+
+/** Shares nothing. */
+export const askAgain: AskOnce = (_, find) => find()
+
+/** How long after the first caller of a round others may still join it. */
+const ROUND_MS = 60_000
+
+interface Round {
+  readonly startedAt: number
+  readonly callers: Set<object>
+  readonly answers: Map<string, Promise<unknown>>
+}
+
+/** Lets callers that run at about the same time share what they find out. */
+export class SharedAnswers {
+  #round: Round | null = null
+
+  /**
+   * Joins the present round. A caller that comes again begins a new one, since it wants to know
+   * what has changed.
+   */
+  join(caller: object, now = Date.now()): AskOnce {
+    const present = this.#round
+    const isOver = (round: Round) =>
+      round.callers.has(caller) || Math.abs(now - round.startedAt) > ROUND_MS
+    const round: Round =
+      present === null || isOver(present)
+        ? { startedAt: now, callers: new Set(), answers: new Map() }
+        : present
+    this.#round = round
+    round.callers.add(caller)
+    return <Answer>(question: readonly unknown[], find: () => Promise<Answer>) => {
+      const key = JSON.stringify(question)
+      const answer = round.answers.get(key) ?? find()
+      round.answers.set(key, answer)
+      return answer as Promise<Answer>
+    }
+  }
+}
