@@ -1,6 +1,6 @@
 import { Flags } from '@oclif/core'
 import { documentOf } from '../cli/advice/advise.js'
-import { forOthers } from '../cli/advice/for-others.js'
+import { forOthers, stepForOthers } from '../cli/advice/for-others.js'
 import { headlineOf } from '../cli/catalog/catalog.js'
 import { Situation } from '../cli/catalog/situation.js'
 import { formatCommand } from '../cli/command-line.js'
@@ -56,8 +56,9 @@ export default class Report extends FamilyCommand {
     }
     const next = document.error?.next ?? []
     const isSimulator = await family.usesSimulator()
-    const checkCommand = new Situation(status.summary, this.line).check()
-    const report = reportOf(status, { describe: headlineOf, next, checkCommand, isSimulator })
+    const command = new Situation(status.summary, this.line).check()
+    const check = stepForOthers({ text: 'To see how things are now', command })
+    const report = reportOf(status, { describe: headlineOf, next, check, isSimulator })
     const content = await renderReport(report, document, format)
     if (out === undefined) {
       if (!this.jsonEnabled()) process.stdout.write(content)

@@ -46,8 +46,8 @@ export const SIMULATOR_NOTICE = 'SIMULATOR: this rotation used a local endpoint 
 interface ReportContext {
   readonly describe: DescribeProblem
   readonly next: Report['next']
-  /** The command that checks the rotation's family. */
-  readonly checkCommand: string
+  /** How to check the rotation's family. */
+  readonly check: Report['present']
   /** Whether this command is pointed at a simulator. It counts only if there is no journal. */
   readonly isSimulator: boolean
 }
@@ -73,8 +73,8 @@ export const reportOf = ({ state, summary, evidence }: Status, context: ReportCo
     remarks: [logins, ...problems, ...skipsOf(summary)],
     next: context.next,
     present: {
-      text: `This report shows what was known on ${formatMinute(knownAt(summary, state, runs))}. To see how things are now`,
-      command: context.checkCommand,
+      text: `This report shows what was known on ${formatMinute(knownAt(summary, state, runs))}. ${context.check.text}`,
+      command: context.check.command,
     },
     facts: factsOf(summary, runs, evidence.entries),
     locations: locationsOf(state),

@@ -149,7 +149,7 @@ export const reportAfter = (events: readonly RotationEvent[], finding: Finding =
     {
       describe: headlineOf,
       next: error?.next ?? [],
-      checkCommand: 'lockstep check payments',
+      check: { text: 'Check it', command: 'lockstep check payments' },
       isSimulator: false,
     },
   )

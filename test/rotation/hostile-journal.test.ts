@@ -101,7 +101,7 @@ const report = (status: Status) =>
   reportOf(status, {
     describe: headlineOf,
     next: [],
-    checkCommand: 'lockstep check',
+    check: { text: 'Check it', command: 'lockstep check' },
     isSimulator: false,
   })
 

@@ -18,11 +18,12 @@ export const forOthers = <Document extends { readonly error: ErrorReport | null 
   if (error === null) return document
   return {
     ...document,
-    error: { ...error, message: hideCommand(error.message), next: error.next.map(hideIn) },
+    error: { ...error, message: hideCommand(error.message), next: error.next.map(stepForOthers) },
   }
 }
 
-const hideIn = ({ text, command }: NextStep): NextStep => {
+/** The same for one step. */
+export const stepForOthers = ({ text, command }: NextStep): NextStep => {
   const words = command?.match(WORD) ?? []
   const hidden = words.map((word, index) => hideWord(word, words[index - 1] ?? ''))
   if (hidden.every((word, index) => word === words[index]))

@@ -1,11 +1,13 @@
 import { hostname } from 'node:os'
 import { extname } from 'node:path'
 import { formatJson } from '../../common/printable.js'
+import { hideCommand } from '../../common/text.js'
 import { VERSION } from '../../common/version.js'
 import { operatorName } from '../../host/system-user.js'
+import { stepForOthers } from '../advice/for-others.js'
 import type { CommandLine } from '../command-line.js'
 import { formatFor } from '../terminal/wrap.js'
-import type { CheckDocument } from './document.js'
+import type { CheckDocument, CheckedFamily } from './document.js'
 import { renderCheckPage } from './html.js'
 import { renderEmf, renderPrometheus } from './metrics.js'
 import { renderCheck } from './table.js'
@@ -34,8 +36,20 @@ interface Circumstances {
   readonly isSimulator: boolean
 }
 
+/** Others read these formats, and a `command:` value that the operator typed may contain a token. */
+const familyForOthers = (family: CheckedFamily): CheckedFamily => ({
+  ...family,
+  why: family.why && hideCommand(family.why),
+  findings: family.findings.map((finding) => ({
+    ...finding,
+    message: hideCommand(finding.message),
+    next: finding.next.map(stepForOthers),
+  })),
+})
+
 /** The whole content of a file in this format. */
-export const renderAs = (format: Format, document: CheckDocument, how: Circumstances): string => {
+export const renderAs = (format: Format, checked: CheckDocument, how: Circumstances): string => {
+  const document = { ...checked, families: checked.families.map(familyForOthers) }
   switch (format) {
     case 'table':
       // A stream that is no terminal has no colors, and no width.

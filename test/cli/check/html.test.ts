@@ -1,6 +1,8 @@
 import { expect, test } from '@jest/globals'
 import type { CheckedFamily } from '../../../src/cli/check/document.js'
+import { FORMATS, renderAs } from '../../../src/cli/check/formats.js'
 import { renderCheckPage } from '../../../src/cli/check/html.js'
+import { lineOf } from '../../helpers/command-line.js'
 import { brokenFamily, checkOf, familyBehind, readyFamily } from './checked-families.js'
 
 // `test/report/html.test.ts` opens this page in a browser.
@@ -40,4 +42,10 @@ test('the page of several families counts them, and lists the worst first', () =
 
 test("the page of a check against the simulator can't pass for one against AWS", () => {
   expect(textOf([readyFamily('payments')], { ...ORIGIN, isSimulator: true })).toMatch(/^ SIMULATOR/)
+})
+
+test.each(FORMATS)('the format %s hides a typed command, which may contain a token', (format) => {
+  const family = familyBehind("payments --store 'command:vault TOKEN'")
+  const how = { line: lineOf('check'), verbose: false, isSimulator: false }
+  expect(renderAs(format, checkOf({ ...family, family: 'payments' }), how)).not.toContain('TOKEN')
 })
