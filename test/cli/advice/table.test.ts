@@ -94,10 +94,10 @@ const flagsOf = async (command: string) => {
   return { ...baseFlags, ...flags }
 }
 
-/** The command with every flag that it has, except for those that exclude others. */
+/** The command with every flag that it has, except for those that exclude or need others. */
 const withAllFlags = async (command: string, family: string | null): Promise<CommandLine> => {
   const flags = Object.entries(await flagsOf(command)).flatMap(([name, flag]) => {
-    if (flag.exclusive !== undefined) return []
+    if (flag.exclusive !== undefined || flag.dependsOn !== undefined) return []
     if (flag.type === 'boolean') return [`--${name}`]
     const value = flag.helpValue?.includes('SECRET') ? 'prompt' : '5'
     return [`--${name}`, flag.options?.[0] ?? value]
