@@ -82,18 +82,28 @@ export const noAccess =
 export const callFailed =
   (action: 'read' | 'write') =>
   ({ secret, error }: { secret: SecretRef; error: SecretError }): Words => {
-    const [reason, ...advice] = wordsOfError(error, secret.access.region)
+    const [reason, ...advice] = wordsOfError(error, secret.access.region, action)
     return [`can't ${action} ${formatSecret(secret)}\n${reason}`, ...advice]
   }
 
-const wordsOfError = ({ name, message, isClients }: SecretError, region: string): Words => {
-  if (name === 'AccessDeniedException') {
-    return [
-      `Access denied: ${message}`,
-      'Allow secretsmanager:DescribeSecret, ListSecretVersionIds, GetSecretValue, PutSecretValue and UpdateSecretVersionStage on it.',
-      'With your own KMS key, also allow kms:Decrypt and kms:GenerateDataKey.',
-    ]
-  }
+/** A role that only checks shouldn't be told to get more than it needs. */
+const PERMISSIONS = {
+  read: [
+    'Allow secretsmanager:DescribeSecret, ListSecretVersionIds and GetSecretValue on it.',
+    'With your own KMS key, also allow kms:Decrypt.',
+  ],
+  write: [
+    'Allow secretsmanager:DescribeSecret, ListSecretVersionIds, GetSecretValue, PutSecretValue and UpdateSecretVersionStage on it.',
+    'With your own KMS key, also allow kms:Decrypt and kms:GenerateDataKey.',
+  ],
+}
+
+const wordsOfError = (
+  { name, message, isClients }: SecretError,
+  region: string,
+  action: 'read' | 'write',
+): Words => {
+  if (name === 'AccessDeniedException') return [`Access denied: ${message}`, ...PERMISSIONS[action]]
   if (name === 'LimitExceededException') {
     return [
       name,

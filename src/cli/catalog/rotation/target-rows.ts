@@ -45,7 +45,7 @@ export const TARGET_ROWS: RotationRows<TargetProblem> = {
     message: ({ where, state }) => [
       `${where.clusterId} (${where.region}) is ${state || 'not ACTIVE'}`,
     ],
-    next: retryWhen('when the cluster has an ACTIVE HSM'),
+    next: retryWhen('when the cluster and an HSM are ACTIVE'),
   },
   HSM_NOT_ACTIVE: {
     meaning: "An HSM isn't ACTIVE",
