@@ -58,7 +58,7 @@ type LoginFact =
 export type NamedKey = Pick<TokenKey, 'reference' | 'label'>
 
 /** A key that the cluster `from` has. */
-export interface MissingKey extends NamedKey, Pick<TokenKey, 'owner'> {
+export interface MissingKey extends NamedKey, Pick<TokenKey, 'owner' | 'isOnEveryHsm'> {
   readonly from: ClusterId
 }
 

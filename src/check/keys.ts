@@ -51,9 +51,10 @@ const findLacking = (here: KeyListing, all: readonly KeyListing[]) => {
     const ownLabels = new Set(surplusOf(here.keys, there.keys).map(({ label }) => label))
     for (const key of surplusOf(there.keys, known)) {
       const isNameTaken = key.label !== '' && ownLabels.has(key.label)
+      const { owner, isOnEveryHsm } = key
       known.push(key)
       lacking.push({
-        key: { ...nameOf(key), owner: key.owner, from: there.target.clusterId },
+        key: { ...nameOf(key), owner, isOnEveryHsm, from: there.target.clusterId },
         isInConflict: references.has(key.reference) || isNameTaken,
       })
     }

@@ -25,23 +25,9 @@ export const KEY_ROWS: Rows<KeyFact['code']> = {
   KEYS_MISSING: {
     meaning: "The user sees keys in another cluster that it doesn't see in this one",
     why: ({ region, keys }) => `${region} lacks ${counted(keys.length, 'key')}`,
-    say: ({ user, region, clusterId, keys, hasOneHsm }, called) => [
-      `${user} lacks ${counted(keys.length, 'key')} on ${clusterId} (${region})\nOther clusters have ${formatKeys(keys)}. If a key was deleted on purpose, delete it there too, and don't replicate it.`,
-      step(
-        'Write a client config that lists all clones',
-        command(called, 'config generate', {
-          utility: 'cloudhsm-cli',
-          out: CONFIG,
-          'allow-one-hsm': hasOneHsm,
-        }),
-      ),
-      ...[...groupBy(keys, ({ owner }) => owner)].flatMap(([owner, owned]) => [
-        logInAs(owner, user, called),
-        ...[...groupBy(owned, ({ from }) => from).values()]
-          .flatMap((same) => replicateCommands(same, clusterId))
-          .map((replicate) => step('Replicate', replicate)),
-      ]),
-      step('Log out', 'unset CLOUDHSM_PIN DESTINATION_CLOUDHSM_PIN'),
+    say: (finding, called) => [
+      `${finding.user} lacks ${counted(finding.keys.length, 'key')} on ${finding.clusterId} (${finding.region})\nOther clusters have ${formatKeys(finding.keys)}. If a key was deleted on purpose, delete it there too, and don't replicate it.`,
+      ...replicateSteps(finding, called),
     ],
   },
   KEYS_CONFLICT: {
@@ -78,6 +64,35 @@ export const KEY_ROWS: Rows<KeyFact['code']> = {
       step('Or check all else', command(called, 'check', { keys: false })),
     ],
   },
+}
+
+const replicateSteps = (
+  { user, clusterId, keys: all, hasOneHsm }: KeyFact & { code: 'KEYS_MISSING' },
+  called: Called,
+): NextStep[] => {
+  // `key replicate` refuses the others.
+  const keys = all.filter(({ isOnEveryHsm }) => isOnEveryHsm)
+  if (keys.length === 0) return [checkAgain('When every HSM there has it, check again', called)]
+  return [
+    step(
+      'Write a client config that lists all clones',
+      command(called, 'config generate', {
+        utility: 'cloudhsm-cli',
+        out: CONFIG,
+        'allow-one-hsm': hasOneHsm,
+      }),
+    ),
+    ...[...groupBy(keys, ({ owner }) => owner)].flatMap(([owner, owned]) => [
+      logInAs(owner, user, called),
+      ...[...groupBy(owned, ({ from }) => from).values()]
+        .flatMap((same) => replicateCommands(same, clusterId))
+        .map((replicate) => step('Replicate', replicate)),
+    ]),
+    step(
+      'Log out',
+      'unset CLOUDHSM_ROLE CLOUDHSM_PIN DESTINATION_CLOUDHSM_ROLE DESTINATION_CLOUDHSM_PIN',
+    ),
+  ]
 }
 
 /**
