@@ -3,6 +3,7 @@
 const SLOW = [
   // Every printed command, pasted.
   'e2e/advice/',
+  'e2e/faults/',
   // Applications that sign while lockstep works.
   'e2e/no-downtime',
   // Pages run in a shell, and other people's programs.

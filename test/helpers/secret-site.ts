@@ -14,7 +14,10 @@ export const NEW = '--new-password=env:NEW'
  * A site whose family `payments` keeps its password in Secrets Manager. The secret doesn't exist
  * yet.
  */
-export const openSecretSite = async (options: SiteOptions = {}) => {
+export const openSecretSite = async ({
+  every = '30d',
+  ...options
+}: SiteOptions & { every?: string | null } = {}) => {
   const site = await openSite(options)
   const [source, destination] = site.clusterFlags.map((flag) => flag.split('=')[1])
   const payments = {
@@ -27,7 +30,7 @@ export const openSecretSite = async (options: SiteOptions = {}) => {
     admin: 'admin',
     'admin-password': 'env:ADMIN',
     region: [PRIMARY, REPLICA],
-    every: '30d',
+    ...(every !== null && { every }),
   }
   await site.write(
     'lockstep.yaml',
