@@ -137,7 +137,11 @@ const logInAndRead = async (
       run.findings.add(unknown(null, { code: 'ROTATION_RUNNING', rotationId: null }))
     if (held === null || reading?.open) return { reading, rotation, outcomes: [] }
 
-    const trialsOn = (target: Target) => trialsFor(run, reading, target)
+    const adminOf = await findAdminsToTry(run, connections, held.gate)
+    const trialsOn = (target: Target): readonly Trial[] => [
+      ...(run.request.login ? userTrialsFor(run, reading, target) : []),
+      ...(adminOf === null ? [] : [{ ...adminOf(target.clusterId), isAdmin: true }]),
+    ]
     const { lockoutLimit, keys: listsKeys } = run.request
     const parts = { ...held, findings: run.findings, lockoutLimit, listsKeys, trialsOn }
     const all = await Promise.all(connections.map((connection) => logInOn(connection, parts)))
@@ -216,11 +220,18 @@ const hasMoved = async (
   return 'lastEnding' in before && now.lastEnding?.endedAt !== before.lastEnding?.endedAt
 }
 
-const trialsFor = (run: Run, reading: StoreReading | null, target: Target): readonly Trial[] => {
-  const { request, given } = run
-  const ofUsers = request.login ? userTrialsFor(run, reading, target) : []
-  const ofAdmin = given.adminOf && { ...given.adminOf(target.clusterId), isAdmin: true }
-  return ofAdmin === null ? ofUsers : [...ofUsers, ofAdmin]
+/** As for a rotation, a password that one cluster has refused isn't tried on the others. */
+const findAdminsToTry = async (
+  { given: { adminOf }, findings }: Run,
+  connections: readonly Connection[],
+  gate: LoginGate,
+): Promise<GivenPasswords['adminOf']> => {
+  if (adminOf === null) return null
+  return findings.from(async () => {
+    for (const { target } of connections.flatMap(({ lists }) => lists))
+      await gate.checkAdmin(adminOf(target.clusterId).user, target)
+    return adminOf
+  })
 }
 
 /** No login is made whose result the store already gives, or that wouldn't answer the question. */

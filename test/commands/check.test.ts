@@ -13,7 +13,6 @@ const FAMILIES = {
   typed: testFamily('typed'),
   admin: testFamily('admin'),
   wider: testFamily('wider', { third: 1 }),
-  unrelated: testFamily('unrelated', { cloned: false }),
   users: testFamily('users'),
 }
 const fleet = sharedFleet(FAMILIES)
@@ -108,7 +107,8 @@ test("a password that is given is tried instead of the store's, and only once un
   expect(briefly(await withStore('--current-password=env:OLD'))).toEqual(refused)
 
   const cluster = FAMILIES.typed.source.split('/')[1] ?? ''
-  const byHand = ['--user=CU:app_crypto', `--password=${OLD_PASSWORD}`, `--cluster=${cluster}`]
+  const byHand = ['--user=CU:app_crypto', '--password=env:BY_HAND', `--cluster=${cluster}`]
+  process.env['BY_HAND'] = OLD_PASSWORD
   await fleet.fault('set-password', ...byHand)
   expect(briefly(await withStore('--current-password=env:OLD'))).toEqual(refused)
   expect(briefly(await withStore('--current-password=env:OLD', '--retry'))).toEqual([
@@ -136,12 +136,12 @@ test("only --admin-login reads the admin's password, and tries a wrong one on on
 test("check finds a clone that the family doesn't list, and a cluster that is no clone", async () => {
   const { source, destination } = FAMILIES.wider
   const flags = [`--source=${source}`, `--destination=${destination}`, '--region=ap-south-1']
-  const unlisted = await (await fleet.at('wider')).run(['check', ...flags, '--json'])
+  const place = await fleet.at('wider')
+  const unlisted = await place.run(['check', ...flags, '--json'])
   expect(briefly(unlisted)).toEqual([6, 'error CLONE_NOT_LISTED ap-south-1'])
-  expect(briefly(await checkByFlags(await fleet.at('unrelated')))).toEqual([
-    6,
-    'error NOT_A_CLONE eu-west-1',
-  ])
+  const other = `--destination=${FAMILIES.well.destination}`
+  const mixed = await place.run(['check', ...flags, other, '--json'])
+  expect(briefly(mixed)).toContain('error NOT_A_CLONE eu-west-1')
 })
 
 test('check advises to replicate a user that a clone lacks, but never one that only a clone has', async () => {
