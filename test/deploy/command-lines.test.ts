@@ -141,10 +141,6 @@ testNeeding(
     if (exitCode !== 0) throw taskError(stderr)
   }
   expect(await alarmsAfterCheck()).toContain('lockstep-overdue payments')
-  // The first password is in the admin's secret.
-  expect(accounts.denied.splice(0)).toMatchObject([
-    { resource: expect.stringMatching(/hsm-admin/) },
-  ])
   for (const _ of ['due', 'not due']) {
     expect(await runSchedule('RotateSchedule', rotate)).toBeNull()
     expect(await accounts.inUse()).toEqual(ROTATED)

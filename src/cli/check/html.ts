@@ -36,11 +36,15 @@ ${origin.isSimulator && markup`<p class="simulator">SIMULATOR: this check used a
 ${factList(facts)}
 </header>\n`
   const simulator = origin.isSimulator ? 'SIMULATOR ' : ''
-  return renderPage(`${simulator}${document.checkedAt.slice(0, 10)}: ${verdict.headline}`, [
-    header,
-    only === undefined ? fleetSections(families) : familySections(only),
-    section('terms', 'How to read this page', factList(TERMS, 'legend')),
-  ])
+  return renderPage(
+    'check',
+    `${simulator}${document.checkedAt.slice(0, 10)}: ${verdict.headline}`,
+    [
+      header,
+      only === undefined ? fleetSections(families) : familySections(only),
+      section('terms', 'How to read this page', factList(TERMS, 'legend')),
+    ],
+  )
 }
 
 /** A word with the sign that stands before it. */

@@ -36,8 +36,7 @@ export interface CheckOptions {
 export const check = async (context: Context, options: CheckOptions): Promise<FamilyCheck> => {
   const { settings, host, services } = context
   const clusters = requireClusters(settings)
-  if (settings.store !== undefined || options.currentPasswords !== undefined || options.keys)
-    requireSettings(settings, 'users')
+  if (options.currentPasswords !== undefined || options.keys) requireSettings(settings, 'users')
   if (settings.users !== undefined) requireUsers(settings)
   const { lockoutLimit = DEFAULTS.lockoutLimit } = settings
   const request = {
@@ -81,6 +80,7 @@ const adminOf = ({ admins = [] }: Settings, clusterId: ClusterId) => {
 
 const openStore = async ({ settings, services }: Context): Promise<Store | null> => {
   if (settings.store === undefined) return null
+  requireSettings(settings, 'users')
   const users = userKeysIn(settings)
   const use = { users, mayCreate: false, reportsClaims: true, onlyReads: true }
   return services.storeForChange(await services.openStore(use), users)

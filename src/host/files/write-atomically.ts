@@ -123,6 +123,16 @@ const moveIfMissing = (draft: string, target: string): Promise<void> =>
     await rename(draft, target)
   })
 
+/** How the result of a check begins: as JSON, the two tables, HTML, and the two kinds of metrics. */
+const CHECK_FORMATS = [
+  /^\{\s*"schemaVersion": 1,\s*"checkedAt"/,
+  /^.{0,400}\(checked \d{4}-/,
+  /^FAMILY +STATE /,
+  /^<[\s\S]{0,100}"lockstep check"/,
+  /^# HELP lockstep_/,
+  /^\{"Famil(y|ies)":/,
+]
+
 /**
  * The kinds of files that lockstep recognizes by their content, so that it never replaces one with
  * another.
@@ -136,9 +146,8 @@ const KINDS: Readonly<Record<Exclude<FileContentKind, 'secret'>, RegExp>> = {
   runbook: /^# Change the password of /,
   // Even if its JSON is damaged. lockstep's own lists of servers have HSM IDs.
   configuration: /^(?!.*"hsmId").*"servers"\s*:/s,
-  // In any format. It comes before a report, because it may name a rotation too.
-  check:
-    /^(\{\s*"schemaVersion": 1,\s*"checkedAt"|.{0,400}\(checked \d{4}-|FAMILY +STATE |# HELP lockstep_|\{"Famil(y|ies)":)/s,
+  // It comes before a report, because it may name a rotation too.
+  check: new RegExp(CHECK_FORMATS.map(({ source }) => source).join('|')),
   // HTML, Markdown or JSON. A journal also names its rotation, but begins differently.
   report: /^(<|\*\*|\{\n).*\br-\d{8}-\d{6}-[a-z0-9]{4}\b/s,
 }

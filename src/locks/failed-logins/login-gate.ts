@@ -151,7 +151,10 @@ export class LoginGate {
     const failures = await this.memory.read(user, target)
     const { refusedAt } = failures
     if (failures.label !== label || refusedAt === null) return null
-    return setAt !== undefined && Date.parse(setAt) > Date.parse(refusedAt) ? null : refusedAt
+    // A time in the future would let every run try again.
+    const setAtMs = Date.parse(setAt ?? '')
+    const wasSetSince = setAtMs > Date.parse(refusedAt) && setAtMs <= this.options.now().getTime()
+    return wasSetSince ? null : refusedAt
   }
 
   /** A successful login or a password change resets the HSM's count. */

@@ -6,12 +6,16 @@ import { STYLE } from './style.js'
 
 const POLICY = `default-src 'none'; style-src 'sha256-${sha256(STYLE).toString('base64')}'; base-uri 'none'; form-action 'none'`
 
-/** One file that loads nothing and runs no script. */
-export const renderPage = (title: string, content: Content): string =>
+/**
+ * One file that loads nothing and runs no script.
+ * @param command makes the page. Only that command replaces the file later.
+ */
+export const renderPage = (command: 'check' | 'report', title: string, content: Content): string =>
   markup`<!doctype html>
 <html lang="en">
 <head>
 <meta charset="utf-8">
+<meta name="generator" content="lockstep ${command}">
 <meta http-equiv="Content-Security-Policy" content="${POLICY}">
 <meta name="viewport" content="width=device-width, initial-scale=1">
 <title>${title}</title>

@@ -15,7 +15,8 @@ import { timeline } from './timeline.js'
 /** The report of a rotation as one HTML file. */
 export const renderHtml = (report: Report): string => {
   const { isSimulator, summary, next, present, runs } = report
-  return renderPage(`${isSimulator ? 'SIMULATOR ' : ''}${summary.rotationId}: ${summary.outcome}`, [
+  const title = `${isSimulator ? 'SIMULATOR ' : ''}${summary.rotationId}: ${summary.outcome}`
+  return renderPage('report', title, [
     header(report),
     passwordsSection(report),
     nextSteps([present]),
