@@ -345,13 +345,14 @@ const continueSteps = (called: Called): NextStep[] => [
   step('Continue it', command(called, 'rotate resume')),
 ]
 
-const firstSteps = (called: Called): NextStep[] => [
-  step('Rotate it for the first time', rotateFromPrompt(called)),
-  step(
-    'Or store the one that the HSMs have',
-    command(called, 'repair', { 'current-password': 'prompt' }),
-  ),
-]
+const firstSteps = (called: Called): NextStep[] => {
+  const isSet = declaredIn(called.settings).currentPasswords !== undefined
+  const password = isSet ? {} : { 'current-password': 'prompt' }
+  return [
+    step('Rotate it for the first time', command(called, 'rotate start', password)),
+    step('Or store the one that the HSMs have', command(called, 'repair', password)),
+  ]
+}
 
 /** If no cluster accepts a password, it may be a typo, which a repair would set on every HSM. */
 const stepsAfterRefusal = (isStored: boolean, isInDoubt: boolean, called: Called): NextStep[] => {

@@ -139,7 +139,7 @@ const askRegion = async (
     }
     const [backups, everyBackup] = await Promise.all([
       sourceIds.length === 0 ? [] : region.describeBackups(sourceIds).catch(noteFailure),
-      withEveryBackup ? region.everyBackup().catch(noteFailure) : [],
+      withEveryBackup && clusters.length > 0 ? region.everyBackup().catch(noteFailure) : [],
     ])
     return { place, clusters, backups, everyBackup, ...(problem && { problem }) }
   } finally {

@@ -16,7 +16,10 @@ export interface DiscoveryScope {
   readonly endpointUrl?: string
   /** The entries of the accounts file. */
   readonly targets: readonly DiscoveryTarget[]
-  /** Lists all backups, not only those that clusters were created from. */
+  /**
+   * Lists all backups in Regions that have clusters, not only those that clusters were created
+   * from.
+   */
   readonly withEveryBackup?: boolean
   /** Regions that aren't searched. */
   readonly without?: readonly RegionName[]

@@ -88,11 +88,8 @@ const openStore = async ({ settings, services }: Context): Promise<Store | null>
 
 /** Where the passwords come from that the store doesn't give. */
 interface Forms {
-  readonly login: boolean
-  /** These are tried instead of the store's. */
-  readonly current: PasswordForms<SecretForm>
-  /** These count only if the store has none. */
-  readonly fallback: PasswordForms<SecretForm>
+  /** It's null if the users don't log in. */
+  readonly users: PasswordForms<SecretForm> | null
   readonly admins: ReturnType<typeof chooseAdmins> | null
 }
 
@@ -100,10 +97,11 @@ const chooseForms = ({ settings, host }: Context, options: CheckOptions, login: 
   const { users = [] } = settings
   const clusters = requireClusters(settings)
   const canAsk = host.askSecret !== undefined
+  // With a store, the family's own setting is for its first rotation, and no application reads it.
+  const own = settings.store === undefined ? settings.currentPasswords : undefined
+  const given = options.currentPasswords ?? own
   return {
-    login,
-    current: formsByUser('current-password', options.currentPasswords, users),
-    fallback: formsByUser('current-password', settings.currentPasswords, users),
+    users: login ? formsByUser('current-password', given, users) : null,
     admins: options.adminLogin
       ? chooseAdmins(settings, { used: clusters, all: clusters }, canAsk)
       : null,
@@ -117,31 +115,28 @@ const fetchPasswords = async (
   findings: Findings,
 ): Promise<GivenPasswords> => {
   const { services } = context
-  const { admins } = forms
+  const { admins, users: ofUsers } = forms
   const adminOf =
     admins && (await findings.from(() => fetchAdminPasswords(admins, services.secrets)))
-  const fetchUsers = async () =>
-    fetchCurrentPasswords(await neededForms(context, forms, store, findings), services)
-  const users = forms.login ? await findings.from(fetchUsers) : null
+  const fetchUsers = async (all: PasswordForms<SecretForm>) =>
+    fetchCurrentPasswords(await neededForms(context, all, store, findings), services)
+  const users = ofUsers && (await findings.from(() => fetchUsers(ofUsers)))
   return { users: users ?? new Map(), adminOf }
 }
 
+/** Of two users that alternate, only the one in use logs in. */
 const neededForms = async (
   { settings }: Context,
-  { current, fallback }: Forms,
+  forms: PasswordForms<SecretForm>,
   store: Store | null,
   findings: Findings,
 ): Promise<PasswordForms<SecretForm>> => {
   const schedule = scheduleOf(settings)
   const needed: PasswordForms<SecretForm> = new Map()
-  // The store is read again under the lock.
-  const reader = current.size + fallback.size > 0 ? store : null
   for (const secret of secretsOf(schedule)) {
-    const labels = await reader?.read(secret)
+    const labels = schedule.alternate && forms.size > 0 ? await store?.read(secret) : undefined
     const user = userOf(usersIn(schedule, secret), labels?.current ?? null)
-    // A store that can't be read may have outdated the family's own setting.
-    const isUnstored = settings.store === undefined || (labels && !labels.current?.password)
-    const form = current.get(user) ?? (isUnstored ? fallback.get(user) : undefined)
+    const form = forms.get(user)
     if (form !== undefined) needed.set(user, form)
     else if (settings.store === undefined)
       findings.add(unknown(null, { code: 'PASSWORD_NOT_GIVEN', user }))
