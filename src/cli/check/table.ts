@@ -1,12 +1,12 @@
 import type { Readiness, RegionCheck } from '../../check/result.js'
 import { groupBy } from '../../common/group-by.js'
-import { counted, formatList } from '../../common/text.js'
+import { counted, formatDay, formatList, formatMinute } from '../../common/text.js'
 import { type CommandLine, formatCommand } from '../command-line.js'
 import { renderNext } from '../error-report.js'
 import { columns, marks, paint } from '../terminal/style.js'
 import { renderTable } from '../terminal/table.js'
+import { formatAge } from './age.js'
 import type { CheckDocument, CheckedFamily, WordedFinding } from './document.js'
-import { formatDay, formatDays, formatMinute } from './times.js'
 
 /** How the screen of a check was asked for. */
 interface Screen {
@@ -41,7 +41,7 @@ const renderFamily = (family: CheckedFamily, checkedAt: string, screen: Screen):
     ...(regions.length > 0 ? regionLines(regions) : []),
     ...(isDated
       ? [
-          `  Password age: ${formatDays(password.ageMs, password.everyMs)}, changed on ${formatDay(password.changedAt)}`,
+          `  Password age: ${formatAge(password.ageMs, password.everyMs)}, changed on ${formatDay(password.changedAt)}`,
         ]
       : []),
   ]
@@ -139,7 +139,7 @@ const renderOverview = (
   const rows = families.map((family) => {
     const [style, words] = STATES[family.state]
     const { ageMs = null, everyMs = null } = family.password ?? {}
-    const age = ageMs === null ? '-' : formatDays(ageMs, everyMs)
+    const age = ageMs === null ? '-' : formatAge(ageMs, everyMs)
     return [family.family ?? '', paint(style, words), age, family.why ?? warningsOf(family)]
   })
   const ready = families.filter(({ state }) => state === 'ready').length

@@ -3,7 +3,7 @@ import type { Fact, Finding, UserDifference } from '../../check/findings.js'
 import { showCluster } from '../../clusters/cluster.js'
 import { userKey } from '../../common/hsm-user.js'
 import { codeOf, type Problem } from '../../common/problems/problem.js'
-import { counted } from '../../common/text.js'
+import { counted, formatDay, formatMinute } from '../../common/text.js'
 import { declaredIn } from '../../family/members.js'
 import { formatWhere } from '../../hsm/target.js'
 import type { DriftField } from '../../users/drift.js'
@@ -16,10 +16,10 @@ import { formatKeys } from '../catalog/secret-shapes.js'
 import { formatTargets } from '../catalog/users.js'
 import { type FlagChanges, typedValues } from '../command-line.js'
 import { type NextStep, resolveAdvice } from '../error-report.js'
+import { formatAge } from './age.js'
 import type { WordedFinding } from './document.js'
 import { KEY_ROWS } from './key-words.js'
 import { type Called, CHECK_ONLY, command, type Row, type Rows, type Words } from './row.js'
-import { formatDay, formatDays, formatMinute } from './times.js'
 
 type OwnCode = Exclude<Fact['code'], 'PROBLEM' | 'NOTICE'>
 
@@ -287,7 +287,7 @@ export const FINDING_ROWS: Rows<OwnCode> = {
   PASSWORD_DUE: {
     meaning: 'The password is as old as `every`, and the next scheduled run changes it',
     say: ({ ageMs, everyMs }, called) => [
-      `the password is due: ${formatDays(ageMs ?? 0, everyMs)}`,
+      `the password is due: ${formatAge(ageMs ?? 0, everyMs)}`,
       step('If no job does it, rotate it', command(called, 'rotate start')),
     ],
   },
@@ -297,7 +297,7 @@ export const FINDING_ROWS: Rows<OwnCode> = {
     say: ({ ageMs, everyMs }, called) => [
       ageMs === null
         ? "the store doesn't show that the password was ever rotated"
-        : `the password is overdue: ${formatDays(ageMs, everyMs)}\nIf a job should have rotated it, find out why it didn't.`,
+        : `the password is overdue: ${formatAge(ageMs, everyMs)}\nIf a job should have rotated it, find out why it didn't.`,
       step('Rotate it', command(called, 'rotate start')),
     ],
   },
