@@ -45,6 +45,9 @@ export const medians = async <Name extends string>(
 
 export const print = (line = ''): void => void process.stdout.write(`${line}\n`)
 
+export const row = (name: string, ...figures: string[]): void =>
+  print(`${name.padEnd(31)}${figures.join('')}`.trimEnd())
+
 export const atMost = (bar: number, value: number, unit: string): string =>
   figure(value, unit, '<=', bar, value <= bar)
 

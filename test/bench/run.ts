@@ -1,11 +1,13 @@
-// npm run bench -- [--quick] [--utility-start SECONDS] [start-up] [rotation] [scale] Prints each
-// figure next to its target. A miss doesn't fail the run, because timings depend on the machine.
+// npm run bench -- [--quick] [--utility-start SECONDS] [start-up] [rotation] [scale] [families]
+// Prints each figure next to its target. A miss doesn't fail the run, because timings depend on the
+// machine.
 import { spawnSync } from 'node:child_process'
 import { availableParallelism, loadavg, tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
+import { measureFamilies } from './families.js'
 import { clusterFlags, userFlags, withSimulator } from './fleet.js'
-import { atMost, LOCKSTEP, medians, print, timed } from './measure.js'
+import { atMost, LOCKSTEP, medians, print, row, timed } from './measure.js'
 import { compareRotations, LATENCY_MS } from './rotation.js'
 
 const { values, positionals } = parseArgs({
@@ -18,9 +20,6 @@ const { values, positionals } = parseArgs({
 const { quick } = values
 
 const UTILITIES = ['cloudhsm-cli', 'cmu'] as const
-
-const row = (name: string, ...figures: string[]) =>
-  print(`${name.padEnd(31)}${figures.join('')}`.trimEnd())
 
 const startUp = async (): Promise<void> => {
   const { error, stdout } = spawnSync('aws', ['--version'], { encoding: 'utf8' })
@@ -107,10 +106,14 @@ const PARTS: Readonly<Record<string, () => Promise<void>>> = {
   'start-up': startUp,
   rotation,
   scale,
+  families: () => measureFamilies(quick ? 4 : 50),
 }
 
+// With --quick, `families` runs only if it's named: CI has no time for it.
+const usualParts = Object.keys(PARTS).filter((name) => !quick || name !== 'families')
+
 print(`Node ${process.version}, ${availableParallelism()} cores, load ${loadavg()[0]?.toFixed(1)}`)
-for (const name of positionals.length > 0 ? positionals : Object.keys(PARTS)) {
+for (const name of positionals.length > 0 ? positionals : usualParts) {
   const part = PARTS[name]
   if (part === undefined)
     throw new Error(`unknown part "${name}": expected ${Object.keys(PARTS).join(', ')}`)

@@ -1,6 +1,8 @@
 import { expect, test } from '@jest/globals'
 import { discoverClusters } from '../../../src/clusters/discovery/discover-clusters.js'
+import { sharedApi } from '../../../src/clusters/discovery/shared-api.js'
 import type { RegionName } from '../../../src/common/ids.js'
+import { SharedAnswers } from '../../../src/common/shared-answers.js'
 import { everywhere, FixtureApi, fixture } from '../../helpers/aws-fixtures.js'
 
 const A = 'cluster-aaaaaaaaaaa'
@@ -15,6 +17,19 @@ test('discovery asks for backups only in Regions with a restored cluster', async
     'eu-west-1',
     'us-east-1',
   ])
+})
+
+test('searches that share their answers ask each Region once, but each identity for itself', async () => {
+  const api = new FixtureApi(fixture('three-regions-mixed'), { 'us-east-1': 'denied' })
+  const answers = new SharedAnswers()
+  const search = (scope = everywhere) => discoverClusters(sharedApi(api, answers.join({})), scope)
+  const first = await search()
+  const asked = api.opened.length
+
+  expect(await search()).toEqual(first)
+  expect(api.opened).toHaveLength(asked)
+  await search({ ...everywhere, profiles: ['audit'] })
+  expect(api.opened).toHaveLength(2 * asked)
 })
 
 test('two profiles of one account list a cluster once, under the first', async () => {
