@@ -109,6 +109,13 @@ test('SIGTERM pauses the family that runs, and no other one starts', async () =>
   expect((await place.kept()).rotations).toHaveLength(1)
 })
 
+test("check doesn't try one password on several families", async () => {
+  const place = await job({ a: clustersOf(families.first), b: clustersOf(families.second) })
+  const { exitCode, json } = await place.run(['check', '--current-password=env:OLD', '--json'])
+  expect(exitCode).toBe(2)
+  expect(json.error.message).toContain('--current-password is for one family')
+})
+
 test.each([
   ['--all', '--all needs --due'],
   ['a b', 'unless it has --due'],
