@@ -74,6 +74,13 @@ export const regionFor = async ({ region, profile, roleArn }: AwsAccess): Promis
 }
 
 /**
+ * What the operator has set `LOCKSTEP_REGIONS` to. A hook gets its own Regions in that variable, so
+ * a lockstep inside a hook reads the operator's from another one.
+ */
+export const searchSetting = (): string =>
+  process.env['LOCKSTEP_SEARCH_REGIONS'] ?? process.env['LOCKSTEP_REGIONS'] ?? ''
+
+/**
  * The Regions to search if no Region is named: those of the named clusters, and the rest of their
  * partition or `LOCKSTEP_REGIONS`. If no cluster is named, the identities decide the partition.
  * @throws {LockstepError} `BAD_REGION`
@@ -82,7 +89,9 @@ export const regionsToSearch = async (
   named: readonly RegionName[],
   identities: readonly Identity[],
 ) => {
-  const listed = (process.env['LOCKSTEP_REGIONS'] ?? '').split(/[\s,]+/).filter(Boolean)
+  const listed = searchSetting()
+    .split(/[\s,]+/)
+    .filter(Boolean)
   if (listed.length > 0)
     return sorted([
       ...listed.map((name) => parseRegion(name, { source: 'LOCKSTEP_REGIONS' })),

@@ -310,7 +310,7 @@ export const runFlags = {
     helpGroup: 'hooks',
   }),
   'after-change': Flags.string({
-    summary: 'Run when the rotation is complete or rolled back',
+    summary: 'Run when the change is complete or rolled back',
     helpValue: 'CMD',
     helpGroup: 'hooks',
   }),

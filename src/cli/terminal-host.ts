@@ -2,6 +2,7 @@ import { showCluster } from '../clusters/cluster.js'
 import { LockstepError } from '../common/errors.js'
 import type { SecretPurpose } from '../common/problems/secrets.js'
 import type { Host, HostEvent, Question } from '../family/host.js'
+import { nounOf } from '../rotation/record/alternate.js'
 import type { PendingRecord } from '../rotation/record/pending-record.js'
 import { changingClusters } from '../rotation/record/scope.js'
 import { formatNotice, messageOf } from './catalog/catalog.js'
@@ -61,7 +62,7 @@ const textOf = (event: HostEvent, { line, verbose }: Screen): string | null => {
 
 const renderScope = (record: PendingRecord): string =>
   [
-    `No family says what rotation ${record.rotationId} may change. The store says:`,
+    `No family says what ${nounOf(record)} ${record.rotationId} may change. The store says:`,
     `  Users     ${record.users.join(', ')}`,
     `  Clusters  ${changingClusters(record).map(showCluster).join(', ')}`,
   ].join('\n')
@@ -71,6 +72,7 @@ const NO_ROLLBACK = "You won't be able to roll back. Continue?"
 const wordsOf = (question: Question): string => {
   switch (question.about) {
     case 'start':
+      if (question.plan.repair) return 'Repair?'
       return question.plan.rollback.possible === false ? NO_ROLLBACK : 'Change the password?'
     case 'sync':
       return NO_ROLLBACK

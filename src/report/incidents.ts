@@ -21,10 +21,12 @@ export const incidentsOf = (
   describe: DescribeProblem,
 ): readonly Incident[] => {
   const entries = runs.flatMap((run) => run.entries)
-  const histories = groupBy(
-    eventsOf(entries, 'write', 'answer', 'login'),
-    ({ user, where }) => `${user} ${where.clusterId}`,
-  )
+  const isRepair = runs.some(({ record }) => record.repair)
+  const events = eventsOf(entries, 'write', 'answer', 'login').map((event) => ({
+    ...event,
+    isRepair,
+  }))
+  const histories = groupBy(events, ({ user, where }) => `${user} ${where.clusterId}`)
   return [
     ...[...histories.values()].flatMap(passwordIncidents),
     ...hsmChanges(entries),
@@ -32,7 +34,14 @@ export const incidentsOf = (
   ].sort((first, second) => first.at.localeCompare(second.at))
 }
 
-type PasswordEvent = EventOf<'write' | 'answer' | 'login'> & { readonly at: string }
+type PasswordEvent = EventOf<'write' | 'answer' | 'login'> & {
+  readonly at: string
+  readonly isRepair: boolean
+}
+
+/** In a repair, the old password and the new one are the same. */
+const nameOf = ({ password, isRepair }: PasswordEvent & { type: 'login' }): string =>
+  isRepair ? 'current' : password
 
 /** @param history of one user on one cluster */
 const passwordIncidents = (history: readonly PasswordEvent[]): readonly Incident[] => {
@@ -75,12 +84,12 @@ const describeEvent = (
     return `A password change of ${event.user} on ${where} ${result}: ${answer.text}`
   }
   if (event.result === 'accepted') return null
-  const login = `A login of ${event.user} to ${where}${event.password === 'admin' ? '' : ` with the ${event.password} password`}`
+  const login = `A login of ${event.user} to ${where}${event.password === 'admin' ? '' : ` with the ${nameOf(event)} password`}`
   if (event.result === 'unknown') return `${login} got no clear answer.`
   const last = before.at(-1)
   const hadWorked = last !== undefined && isAccepted(last) && last.password === event.password
   return hadWorked && event.password !== 'admin'
-    ? `${login} failed, after one had succeeded. The password may have been changed outside this rotation.`
+    ? `${login} failed, after one had succeeded. The password may have been changed outside lockstep.`
     : `${login} failed.`
 }
 
@@ -91,8 +100,8 @@ const resolutionIn = (later: readonly PasswordEvent[]): Pick<Incident, 'resoluti
     .slice(0, later.indexOf(login))
     .some((event) => event.type === 'answer' && event.answer.kind === 'done')
   const text = wasSet
-    ? `The ${login.password} password was set, and a login succeeded.`
-    : `A login${login.password === 'admin' ? '' : ` with the ${login.password} password`} succeeded.`
+    ? `The ${nameOf(login)} password was set, and a login succeeded.`
+    : `A login${login.password === 'admin' ? '' : ` with the ${nameOf(login)} password`} succeeded.`
   return { resolution: { at: login.at, text } }
 }
 

@@ -39,7 +39,7 @@ export const renderMarkdown = (report: Report): string => {
         ? text(step.text)
         : [`${text(step.text)}:`, codeBlock([step.command], 'sh')],
     ),
-    `Rotation ${code(summary.rotationId)}:`,
+    `${summary.repair ? 'Repair' : 'Rotation'} ${code(summary.rotationId)}:`,
     list([...report.facts, ...report.locations].map(([name, value]) => `${name}: ${value}`)),
     incidents.length === 0 ? '' : `Pauses and errors (UTC):\n\n${list(incidents)}`,
     describeJournal(evidence),

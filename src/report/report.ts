@@ -168,12 +168,15 @@ const verdictOf = (summary: Summary, state: RotationState): readonly [string, st
 const describeOutcome = (summary: Summary): string => {
   const { outcome, direction, skipped, problems } = summary
   const rotation = formatRotation(summary)
-  if (outcome === 'rolled-back') return `The ${rotation} was rolled back.`
+  if (outcome === 'rolled-back')
+    return `The ${rotation} was ${summary.repair ? 'canceled' : 'rolled back'}.`
   if (outcome === 'completed') {
     return `The ${rotation} ${skipped.length > 0 ? 'completed with skipped HSMs' : 'completed'}.`
   }
   const subject =
-    direction === 'back' ? `rollback of ${formatUsers(changingUsers(summary))}` : rotation
+    direction === 'back' && !summary.repair
+      ? `rollback of ${formatUsers(changingUsers(summary))}`
+      : rotation
   // Another host's process may have been killed.
   if (problems[0]?.code === 'OWNER_MAY_BE_RUNNING') return `The ${subject} isn't finished.`
   return `The ${subject} is ${outcome}.`
@@ -182,7 +185,7 @@ const describeOutcome = (summary: Summary): string => {
 const describeLogins = (summary: Summary, state: RotationState): string => {
   const { owner } = state.record
   if (!hasRun(state, owner)) return describeOtherHost(summary, state)
-  const isForward = summary.direction === 'forward'
+  const isForward = summary.direction === 'forward' || summary.repair
   const password = isForward ? passwordOf(summary) : 'old password'
   const accepting = acceptingClusters(summary)
   if (accepting.length > 0) {
@@ -200,6 +203,7 @@ const describeOtherHost = (summary: Summary, { record }: RotationState): string 
   const { outcome, endedAt, skipped } = summary
   const ranIt = `${record.owner.user} on ${record.owner.host} ran it last`
   if (endedAt === null) return `${ranIt}. For the logins, write a report on that host.`
+  if (summary.repair && outcome !== 'completed') return `${ranIt}.`
   const logins =
     outcome === 'completed'
       ? `each cluster had accepted a login with the ${passwordOf(summary)}`

@@ -53,11 +53,12 @@ const splitSkipped = (row: HsmUserRow, summary: Summary): readonly Row[] => {
  * nothing.
  */
 export const stateByEnding = (
-  { outcome }: Summary,
+  { outcome, repair }: Summary,
   { state }: HsmUserRow,
 ): 'new' | 'old' | null => {
   if (outcome === 'completed' && (state === 'unknown' || state === 'unchanged')) return 'new'
-  return outcome === 'rolled-back' && state === 'unknown' ? 'old' : null
+  // A repair that is canceled verifies nothing.
+  return outcome === 'rolled-back' && !repair && state === 'unknown' ? 'old' : null
 }
 
 const keyOf = (row: Row): string =>

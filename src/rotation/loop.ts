@@ -169,6 +169,7 @@ const knowledgeOf = (run: OwningRun): Knowledge => {
       group,
       quorum: (inspection?.quorum.change ?? 0) > 1,
       written: record.written.includes(target.clusterId),
+      hasDowntime: !repair || record.downtime.includes(target.clusterId),
       hasSameKeys,
       error,
       users,

@@ -14,6 +14,7 @@ import { endingOf } from './history/summary.js'
 import { runToEnd } from './loop.js'
 import { newVersion } from './passwords/passwords.js'
 import { readInventory } from './preflight/preflight.js'
+import { leaveAlone } from './preflight/repair.js'
 import { secretsOf } from './record/alternate.js'
 import { clusterIdsOf, type PendingRecord } from './record/pending-record.js'
 import { readOwned } from './record/record-store.js'
@@ -85,7 +86,7 @@ const resume = async (run: Run, request: ResumeRequest): Promise<void> => {
   await requireFailedHook(run, found, promoted)
 
   const changing = needsHsms(decided, promoted)
-  const record = changing ? await readInventory(run, decided, request) : decided
+  const record = changing ? await readClusters(run, decided, request) : decided
   if (changing) requireSomethingLeft(record)
   if (request.dryRun) return
 
@@ -96,6 +97,11 @@ const resume = async (run: Run, request: ResumeRequest): Promise<void> => {
   if (wantsRollback && recorder.state.finished?.outcome === 'completed') {
     throw new LockstepError(await explainTooLate(ports.store, record))
   }
+}
+
+const readClusters = async (run: Run, decided: PendingRecord, request: ResumeRequest) => {
+  const record = await readInventory(run, decided, request)
+  return record.repair ? leaveAlone(record, run.targets.joining(record)) : record
 }
 
 /** The record was first read without the lock, and may be another one by now. */
@@ -110,9 +116,12 @@ const readRecordAgain = async ({ store, clock }: RotationPorts, request: ResumeR
 const switchesBack = ({ alternate, direction }: PendingRecord): boolean =>
   alternate !== null && direction === 'back'
 
-/** A switch back needs them only if the switch was made. All else does until the promotion. */
+/**
+ * A switch back needs them only if the switch was made, and a canceled repair never. All else does
+ * until the promotion.
+ */
 const needsHsms = (record: PendingRecord, promoted: boolean): boolean => {
-  if (record.finishing) return false
+  if (record.finishing || (record.repair && record.direction === 'back')) return false
   return switchesBack(record) ? promoted : !promoted
 }
 

@@ -36,11 +36,18 @@ import {
   makePlan,
   readInventory,
 } from './preflight/preflight.js'
+import { findDefects, keepRunningClusters } from './preflight/repair.js'
 import { requireRoom } from './preflight/room.js'
 import { otherUser } from './record/alternate.js'
-import { type Alternation, NO_PROGRESS, type PendingRecord } from './record/pending-record.js'
+import {
+  type Alternation,
+  clusterIdsOf,
+  NO_PROGRESS,
+  type PendingRecord,
+} from './record/pending-record.js'
+import type { Plan } from './record/plan.js'
 import { rollbackVerdict } from './record/rollback-verdict.js'
-import { clustersLeftOut } from './record/scope.js'
+import { changingClusters, clustersLeftOut } from './record/scope.js'
 import type { Rollout } from './record/targets.js'
 import { usersWithMfa } from './steps/eligibility.js'
 import { announceWait } from './steps/waits.js'
@@ -84,6 +91,7 @@ export const planRotation = (
     await checkMore?.(run.targets.all)
     await makePlan(run, record, {
       alternate: request.alternate,
+      defects: [],
       rollback: { possible: null, reason: 'not-checked' },
     })
   })
@@ -104,11 +112,15 @@ const start = async (run: Run, draft: PendingRecord, request: StartRequest): Pro
   const { ports } = run
   const stored = await readPasswords(ports.store, request, request)
   if (request.schedule) requireDue(stored, request.schedule, ports.clock.now())
-  const repair = stored.every(({ next, labels }) => labels.current?.password?.equals(next))
+  // A rotation to the passwords that the store has, as by a pipeline that is run again, is a
+  // repair.
+  const repair =
+    request.repair || stored.every(({ next, labels }) => labels.current?.password?.equals(next))
   if (!repair) requireOldPasswords(stored, request)
   const planned = alternationOf(request, stored[0] as UserPasswords, repair)
 
-  const checked = await begin(run, { ...draft, repair, alternate: planned }, request)
+  const listed = await begin(run, { ...draft, repair, alternate: planned }, request)
+  const checked = repair ? await keepRunningClusters(run, listed) : listed
   if (request.schedule) {
     await requireNothingBehind(ports.store, request.schedule, checked.skipped)
     await requireNotRolledBack(ports.store, request.schedule)
@@ -118,15 +130,15 @@ const start = async (run: Run, draft: PendingRecord, request: StartRequest): Pro
   const passwords = await testClaims(run, checked, stored, request.noRollback === 'accepted')
   // A claim may have changed which user is in use.
   const alternate = alternationOf(request, passwords[0] as UserPasswords, repair)
-  // A repair fixes the targets that would refuse it.
-  const knowsOld = repair || (await acceptsOld(run, passwords, request))
-  const record = { ...checked, alternate, knowsOld, mfa: usersWithMfa(run.targets.all) }
+  const tryPasswords = repair ? prepareRepair : prepareRotation
+  const { defects, ...found } = await tryPasswords(run, checked, passwords, request)
+  const record = { ...checked, ...found, alternate, mfa: usersWithMfa(run.targets.all) }
 
   const written = record.clusters.map(({ clusterId }) => clusterId)
   const rollback = rollbackVerdict({ ...record, written }, false)
   const claims = passwords.flatMap(({ claim }) => claim ?? [])
   const ofStore = { alternate: alternate ?? false, rollback, ...(claims.length > 0 && { claims }) }
-  const plan = await makePlan(run, record, ofStore)
+  const plan = await makePlan(run, record, { ...ofStore, defects })
   if (request.dryRun) return
   const answer = await ports.confirm({ about: 'start', plan })
   if (answer !== true)
@@ -134,6 +146,31 @@ const start = async (run: Run, draft: PendingRecord, request: StartRequest): Pro
   stopIfInterrupted(run)
 
   await storeAndWork(run, record, passwords, request)
+}
+
+/** Tries the passwords in preflight, and returns what the record and the plan say about them. */
+type Prepare = (
+  run: Run,
+  record: PendingRecord,
+  passwords: readonly UserPasswords[],
+  request: StartRequest,
+) => Promise<Pick<PendingRecord, 'knowsOld' | 'downtime' | 'written'> & Pick<Plan, 'defects'>>
+
+const prepareRotation: Prepare = async (run, record, passwords, request) => ({
+  knowsOld: await acceptsOld(run, passwords, request),
+  downtime: clusterIdsOf({ clusters: changingClusters(record) }),
+  written: [],
+  defects: [],
+})
+
+const prepareRepair: Prepare = async (run, record, passwords, request) => {
+  const defects = await findDefects(run, record, passwords, request.discardPending)
+  await run.targets.arrange(record)
+  const downtime = [...new Set(defects.map(({ where }) => where.clusterId))]
+  // A write changes nothing on the others. Noting them one by one would cost a version each.
+  const running = clusterIdsOf({ clusters: changingClusters(record) })
+  const written = running.filter((clusterId) => !downtime.includes(clusterId))
+  return { knowsOld: true, downtime, written, defects }
 }
 
 /** Refuses a start that needs an old password which isn't known. */
@@ -188,7 +225,7 @@ const begin = async (
   const { invocation } = request
   await run.recorder.emit({
     type: 'run',
-    command: 'start',
+    command: record.repair ? 'repair' : 'start',
     owner: record.owner,
     invocation,
     record,
@@ -243,7 +280,7 @@ const storeAndWork = async (
   const newPending = async (user: UserKey) => pendingOf(byUser.get(user) as UserPasswords)
   // No HSM has a new password yet, so a login before the first write would only fail.
   for (const progress of targets.all.flatMap(({ users }) => users))
-    progress.needsWrite = !record.repair
+    progress.needsWrite ||= !record.repair
   const initial = {
     command: 'start',
     ownership,

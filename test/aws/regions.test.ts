@@ -62,4 +62,9 @@ describe('the Regions to search', () => {
     process.env['LOCKSTEP_REGIONS'] = 'Ireland'
     expect(await operatorErrorOf(search)).toMatchObject({ code: 'BAD_REGION', exitCode: 2 })
   })
+
+  test("inside a hook, the hook's Regions don't narrow the search", async () => {
+    Object.assign(process.env, { LOCKSTEP_REGIONS: 'eu-west-1', LOCKSTEP_SEARCH_REGIONS: '' })
+    expect(await search(['us-east-1'])).toContain('ap-southeast-2')
+  })
 })

@@ -36,8 +36,8 @@ export const checkClaim = (
 ): void => {
   const { record, progress } = at(state.journals, machine)
   const back = record.back && !isPromoted(state, record.id)
-  // A switch that is canceled makes no claim about HSMs.
-  if (back && record.alternate) return
+  // A switch or a repair that is canceled makes no claim about HSMs.
+  if (back && (record.alternate || record.repair)) return
   // Before anything is stored, a start claims only that the old password is right.
   const inUse = record.alternate && !state.record?.id ? record.alternate.from : undefined
   for (const { user: wanted, password } of wantedPasswords(state, record)) {
@@ -48,8 +48,7 @@ export const checkClaim = (
         const actual = at(at(state.passwords, user), hsm)
         // For a target that it never wrote to, a rollback claims only that it doesn't have the new
         // password.
-        if (back && !record.written.includes(target))
-          return !record.repair && actual % 10 === record.id
+        if (back && !record.written.includes(target)) return actual % 10 === record.id
         return actual !== password && !state.excused[hsm]
       }
       if (isClaimed(at(at(progress, target), user), hsms) && hsms.some(isWrong)) {
@@ -101,6 +100,7 @@ export const checkState = (model: Model, state: State): void => {
   checkNothingIsForgotten(model, state)
   if (state.record || state.processes.some(Boolean)) return
   if (!state.ranHook) model.violations.add('a rotation has ended, but --after-change never ran')
+  if (state.stopped.length > 0) model.violations.add('applications stay stopped after a repair')
   if (state.store.some(({ pending }) => pending))
     model.violations.add('a pending password has no record')
 }

@@ -55,7 +55,8 @@ export const explore = (scenario: Scenario, without?: Rule) => {
   }
 
   let states = 0
-  let level: Node[] = [{ state: initialState(scenario), label: 'M1$ start', parent: null }]
+  const label = scenario.repairsFirst ? 'M1$ repair' : 'M1$ start'
+  let level: Node[] = [{ state: initialState(scenario), label, parent: null }]
   while (level.length > 0 && !(without && found.size > 0)) {
     states += level.length
     level = level.flatMap((node) => visit(node, node.state as State))

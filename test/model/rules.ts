@@ -16,6 +16,10 @@ const CONDITIONS = {
   keep: '!mayHaveKept',
   'record-last': 'others.length > 0',
   repair: 'record.repair',
+  'cancel-repair': 'known.record.repair && known.record.back',
+  'pass-obstacles': 'known.record.repair && work?.steps.length === 0',
+  'spare-applications': '!needsDowntime',
+  'always-write': 'known.record.repair',
   groups: '!back && work !== null && target.group !== work.group',
   unwritten: 'goesBack(known) && !switchesBack(known) && !written',
   standby: 'isLeftAlone(known, user)',
@@ -36,6 +40,7 @@ const STEP_RULES = [
   'old-password',
   'same-current',
   'typed',
+  'downtime',
 ] as const
 
 /** A rule that the model can switch off, to show what goes wrong without it. */

@@ -41,6 +41,9 @@ export interface Scenario {
   /** The operator may use `repair`; `resume --new-password`. */
   readonly repair?: boolean
   readonly newPassword?: boolean
+  /** The first command is `repair`. With `hooks`, `--before-change` stops applications. */
+  readonly repairsFirst?: boolean
+  readonly hooks?: boolean
   /** The store's current password, the typed one, and those of the HSMs. All are 0 by default. */
   readonly current?: number | null
   readonly typed?: number
@@ -53,6 +56,7 @@ export interface Scenario {
 
 const common = { users: 1, targets: [[0], [1]], faults: 2, commands: 2 }
 const threeHsms = { ...common, targets: [[0, 1, 2], [3]], added: [2], silent: [1] }
+const repairs = { ...common, repairsFirst: true, inUse: true }
 
 export const SCENARIOS: Readonly<Record<string, Scenario>> = {
   machines: { ...common, commands: 3 },
@@ -78,6 +82,16 @@ export const SCENARIOS: Readonly<Record<string, Scenario>> = {
   refused: { ...common, refuses: 1, newPassword: true },
   repairUsers: { ...common, users: 2, targets: [[0]], repair: true },
   replica: { ...common, users: 2, targets: [[0]], newPassword: true, replica: true },
+  repairBlocked: { ...repairs, passwords: [5, 0] },
+  repairHooks: { ...repairs, passwords: [0, 5], hooks: true, silent: [1], changed: [0] },
+  repairOneHsm: {
+    ...repairs,
+    inUse: false,
+    targets: [[0, 1]],
+    passwords: [0, 5],
+    loginChecksOneHsm: true,
+    quorum: true,
+  },
   hook: { ...common, hookFails: true },
   alternate: { ...common, users: 2, alternate: true, hookFails: true, faults: 1, commands: 4 },
   alternateHosts: { ...common, users: 2, alternate: true, targets: [[0]], commands: 3 },

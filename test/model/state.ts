@@ -28,6 +28,8 @@ export interface ModelRecord {
   alternate: { from: number; to: number } | null
   skipped: number[]
   written: number[]
+  /** In a repair: the targets whose applications the hooks stop and start. */
+  downtime: number[]
 }
 
 export interface Process {
@@ -45,6 +47,7 @@ export interface Process {
   readBack: boolean
   refreshed: boolean
   keptPasswords: boolean
+  ranBeforeHook: boolean
   ranAfterHook: boolean
 }
 
@@ -78,6 +81,8 @@ export interface State {
   locked: boolean[]
   /** By target: applications are logged in there as the first user. */
   inUse: boolean[]
+  /** The targets whose applications a repair has stopped. */
+  stopped: number[]
   keysAreShared: boolean
   store: { pending: Version | null; current: Version; previous?: Version }[]
   /** By user, then by target: the rows of the store's state. An empty one doesn't exist. */
@@ -173,6 +178,7 @@ export const newProcess = (command: string): Process => ({
   readBack: false,
   refreshed: false,
   keptPasswords: false,
+  ranBeforeHook: false,
   ranAfterHook: false,
 })
 
@@ -188,6 +194,7 @@ export const initialState = (scenario: Scenario): State => {
     passwords: users.map(() => hsms.map((hsm) => scenario.passwords?.[hsm] ?? 0)),
     locked: hsms.map(() => false),
     inUse: targets.map(() => scenario.inUse === true),
+    stopped: [],
     keysAreShared: !scenario.alternate,
     store: users
       .slice(0, scenario.alternate ? 1 : undefined)
@@ -196,7 +203,7 @@ export const initialState = (scenario: Scenario): State => {
     replicated: [],
     record: null,
     ranHook: true,
-    processes: [newProcess('start'), null],
+    processes: [newProcess(scenario.repairsFirst ? 'repair' : 'start'), null],
     journals: [null, null],
     sent: [],
     excused: hsms.map(() => false),
@@ -209,8 +216,8 @@ export const stop = (state: State, machine: number): void => {
 }
 
 /**
- * Only a run that has begun and the owner's `status` read a journal. Without the others, states that
- * differ only in their past are one.
+ * Only a run that has begun and the owner's `status` read a journal. Without the others, states
+ * that differ only in their past are one.
  */
 export const dropUnusedJournals = (state: State): void => {
   for (const [machine, process] of state.processes.entries()) {

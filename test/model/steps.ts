@@ -47,12 +47,13 @@ const neededOn = (model: Model, state: State, machine: number, target: number) =
   )
 
 /**
- * The model has no pace and no `--before-change`, and takes the first of the steps that may run in
- * parallel.
+ * The model has no pace, and `--before-change` only in a repair. It takes the first of the steps
+ * that may run in parallel.
  */
 export const nextStep = (model: Model, state: State, machine: number): Step => {
   const { record, progress, compared } = at(state.journals, machine)
   const { waited, readBack, refreshed, keptPasswords, ranAfterHook } = at(state.processes, machine)
+  const { ranBeforeHook } = at(state.processes, machine)
   const known: Knowledge = {
     record: { ...record, id: String(record.id) },
     store: state.store.map(({ pending, current }) => ({
@@ -64,6 +65,7 @@ export const nextStep = (model: Model, state: State, machine: number): Step => {
       group: target,
       quorum: model.scenario.quorum === true,
       written: record.written.includes(target),
+      hasDowntime: record.downtime.includes(target),
       hasSameKeys: compared.includes(target),
       error: null,
       users,
@@ -77,7 +79,7 @@ export const nextStep = (model: Model, state: State, machine: number): Step => {
       keptPasswords,
       ranAfterHook,
       entered: FINALIZE,
-      ranBeforeHook: true,
+      ranBeforeHook: ranBeforeHook || !record.repair,
       drained: true,
     },
   }
@@ -141,7 +143,11 @@ const doStep = (model: Model, state: State, machine: number, next: Step): void =
       break
     case 'pause':
       if (record.back && isOwner(state, machine)) checkPause(model, state, machine, next.obstacles)
+      if (record.repair) checkRepairPause(model, state, machine, next.obstacles)
       stop(state, machine)
+      break
+    case 'runBeforeHook':
+      stopApplications(model, state, machine)
       break
     case 'keep':
       keep(model, state, machine)
@@ -155,11 +161,47 @@ const doStep = (model: Model, state: State, machine: number, next: Step): void =
     case 'runAfterHook':
       process.ranAfterHook = true
       state.ranHook = true
+      state.stopped = except(state.stopped, record.downtime)
       break
     case 'discard':
       discard(model, state, machine, next.user)
       break
   }
+}
+
+const stopApplications = (model: Model, state: State, machine: number): void => {
+  const { downtime } = at(state.journals, machine).record
+  if (downtime.length === 0) model.violations.add('a repair runs a hook that no cluster needs')
+  at(state.processes, machine).ranBeforeHook = true
+  if (!model.scenario.hooks) return
+  state.stopped = [...new Set([...state.stopped, ...downtime])].sort()
+  for (const target of downtime) state.inUse[target] = false
+}
+
+const checkRepairPause = (
+  model: Model,
+  state: State,
+  machine: number,
+  obstacles: readonly Obstacle[],
+): void => {
+  const { record, progress } = at(state.journals, machine)
+  for (const [target, users] of progress.entries()) {
+    const isBlocked = obstacles.some((obstacle) => obstacle.target === target)
+    const isDone = wantedPasswords(state, record).every(({ user }) => at(users, user).verified)
+    if (!isBlocked && !isDone && neededOn(model, state, machine, target).length > 0)
+      model.violations.add('a repair pauses before it has tried every cluster')
+  }
+}
+
+/** As `markRefused` of the program. */
+const addDowntime = (model: Model, state: State, machine: number, next: TargetStep): void => {
+  const { record, progress } = at(state.journals, machine)
+  if (!record.repair || record.downtime.includes(next.target) || !isOwner(state, machine)) return
+  record.downtime = [...record.downtime, next.target].sort()
+  if (state.record) state.record.downtime = [...record.downtime]
+  if (!model.scenario.hooks) return
+  at(state.processes, machine).ranBeforeHook = false
+  at(at(progress, next.target), next.user).failure = null
 }
 
 const secretOf = ({ store }: State, { alternate }: ModelRecord, user: number) =>
@@ -169,6 +211,7 @@ const doTargetStep = (model: Model, state: State, machine: number, next: TargetS
   const journal = at(state.journals, machine)
   const { record } = journal
   if (record.finishing) model.violations.add('after a failed hook, more than the hook is repeated')
+  if (record.repair && record.back) model.violations.add('a canceled repair needs an HSM')
   const isChanged = record.alternate
     ? isPromoted(state, record.id)
     : record.written.includes(next.target)
@@ -237,15 +280,17 @@ const checkPause = (
 const keep = (model: Model, state: State, machine: number): void => {
   const { record } = at(state.journals, machine)
   const { back, alternate, written, skipped } = record
-  const isCanceled = back && alternate !== null && !isPromoted(state, record.id)
+  const isCanceled = back && (alternate !== null || record.repair) && !isPromoted(state, record.id)
+  const movesLabel = !back && !record.repair
+  const changes = !back || alternate === null
   const keepOn = (user: number, target: number, isSkipped: boolean) => {
     const isWritten = written.includes(target)
     if (isCanceled) {
-      if (isWritten) keepPending(state, record, alternate.to, target)
+      if (isWritten) keepPending(state, record, alternate?.to ?? user, target)
       return
     }
     const isVerified = !isSkipped && (!back || alternate !== null || isWritten)
-    const isInDoubt = isSkipped && (!back || (alternate === null && isWritten))
+    const isInDoubt = isSkipped && (movesLabel || (isWritten && changes))
     if (isVerified) at(state.kept, user)[target] = []
     if (isInDoubt) keepPending(state, record, user, target)
   }
@@ -297,7 +342,7 @@ const send = (
   const isSet = within(model, target, listed(state)).every(
     (hsm) => at(state.passwords, user)[hsm] === password,
   )
-  if (model.scenario.quorum && isSet && covers(up(state), needed(target))) {
+  if (model.scenario.quorum && !record.repair && isSet && covers(up(state), needed(target))) {
     model.violations.add('approvers sign for a password that is already set')
   }
   if (record.alternate && record.back && isSet && covers(up(state), needed(target))) {
@@ -306,7 +351,7 @@ const send = (
   const isOpen = (users: (typeof progress)[number], on: number) =>
     needed(on).length > 0 &&
     wantedPasswords(state, record).some(({ user }) => !at(users, user).verified)
-  if (!record.back && progress.slice(0, target).some(isOpen)) {
+  if (!record.back && !record.repair && progress.slice(0, target).some(isOpen)) {
     model.violations.add('a group is written before the one before it is verified')
   }
 
@@ -353,6 +398,7 @@ const login = (
       model.violations.add('two logins are refused without a write between them')
     markNotSet(progress)
     progress.refused = wasSet
+    if (!wasSet) addDowntime(model, state, machine, { step: 'login', user, target })
     return
   }
 

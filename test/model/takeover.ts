@@ -1,4 +1,4 @@
-import { checkClaim, type Model } from './checks.js'
+import { checkClaim, type Model, within } from './checks.js'
 import {
   at,
   clone,
@@ -41,6 +41,8 @@ const newJournal = ({ scenario }: Model, record: ModelRecord, needsWrite: boolea
   ),
 })
 
+const isStart = (command: string): boolean => /^(start|repair)/.test(command)
+
 const reopenSwitch = (state: State): void => {
   const secret = at(state.store, 0)
   const { ending, ...version } = secret.current
@@ -62,7 +64,7 @@ export const begin = (model: Model, state: State, machine: number): boolean => {
 
   const unreachable = except(process.listed, process.session)
   const skipped = process.command.includes('--skip') ? unreachable : []
-  if (!process.command.startsWith('start')) return beginResume(model, state, machine, skipped)
+  if (!isStart(process.command)) return beginResume(model, state, machine, skipped)
   if (state.record || unreachable.length > skipped.length) return false
   return beginStart(model, state, machine, skipped)
 }
@@ -74,7 +76,7 @@ const beginStart = (model: Model, state: State, machine: number, skipped: number
   const accepts = (hsm: number) =>
     !state.locked[hsm] &&
     old.every((password, secret) => at(state.passwords, from + secret)[hsm] === password)
-  const repair = process.command.includes('current')
+  const repair = process.command.startsWith('repair')
   // Otherwise a rollback would give a cluster an old password that it never had.
   const testsOld = old[0] !== null && !repair && model.without !== 'old-password'
   if (testsOld && !process.session.every(accepts)) return false
@@ -89,10 +91,18 @@ const beginStart = (model: Model, state: State, machine: number, skipped: number
     alternate: model.scenario.alternate ? { from, to } : null,
     skipped,
     written: [],
+    downtime: repair ? targetsThatRefuse(model, process.session, accepts) : [],
   }
   state.journals[machine] = newJournal(model, created, !repair)
   return true
 }
+
+/** What the logins of a repair's preflight find. */
+const targetsThatRefuse = (model: Model, session: number[], accepts: (hsm: number) => boolean) =>
+  [...model.scenario.targets.keys()].filter((target) => {
+    const hsms = within(model, target, session)
+    return !hsms.slice(0, model.scenario.loginChecksOneHsm ? 1 : undefined).every(accepts)
+  })
 
 const beginResume = (model: Model, state: State, machine: number, skipped: number[]): boolean => {
   const process = at(state.processes, machine)
@@ -107,9 +117,11 @@ const beginResume = (model: Model, state: State, machine: number, skipped: numbe
   if (back && !isTooLate && current.password === null && record.written.length > 0) return false
   // Otherwise this machine would say "completed" although another one has skipped an HSM.
   if (model.without !== 'skipped') skipped.push(...except(record.skipped, skipped))
+  // Otherwise applications that another machine has stopped would never be started.
+  const downtime = model.without === 'downtime' ? [] : [...record.downtime]
   state.journals[machine] = newJournal(
     model,
-    { ...clone(record), owner: machine, back, finishing, skipped: skipped.sort() },
+    { ...clone(record), owner: machine, back, finishing, downtime, skipped: skipped.sort() },
     false,
   )
   return true
@@ -121,7 +133,7 @@ export const own = (model: Model, state: State, machine: number): boolean => {
   const { record } = at(state.journals, machine)
   if (versionOf(state, machine) !== process.version) return false
 
-  if (process.command.startsWith('start')) {
+  if (isStart(process.command)) {
     const isAsTested = at(state.store, 0).current.id === process.current
     // Otherwise what preflight tested isn't the old password, if another machine has rotated since.
     if (!isAsTested && model.without !== 'same-current') return false

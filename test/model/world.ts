@@ -53,7 +53,7 @@ const ofOperator = ({ scenario }: Model, state: State, machine: number): ModelEv
   const commands = other || state.record ? ['resume', 'rollback'] : []
   if (scenario.alternate && commands.length === 0) commands.push('rollback')
   if (other || !state.record) commands.push('start')
-  if (scenario.repair && !state.record) commands.push('start with the current password')
+  if (scenario.repair && !state.record) commands.push('repair')
   if (state.hsms.includes('silent'))
     commands.push(...commands.map((command) => `${command} --skip`))
   if (scenario.newPassword && commands.includes('resume')) commands.push('resume --new-password')

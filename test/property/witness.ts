@@ -173,9 +173,11 @@ export class Witness implements Observer {
       return `a run writes to ${target.id}, which is skipped`
     if (!record.written.includes(target.clusterId))
       return `a run writes to ${target.id} before the record says so`
-    if (!process.calls.some(({ name, result }) => name === 'before-change' && result === 'done')) {
+    const hasStopped = process.callsOf('before-change').some(({ result }) => result === 'done')
+    if (!hasStopped && (!record.repair || record.downtime.includes(target.clusterId)))
       return 'a run writes before --before-change'
-    }
+    // A repair has no canary.
+    if (record.repair) return null
     // If HSMs are added or deleted during a run, the groups change in a way that the witness can't
     // predict.
     if (record.direction === 'back' || this.#listings.hasChanged(process)) return null
@@ -285,6 +287,8 @@ export class Witness implements Observer {
 
   #checkHsms(process: Process, rotation: Rotation, when: string): void {
     const { record } = rotation
+    // A repair that is canceled leaves the HSMs as they are.
+    if (record.repair && record.direction === 'back') return
     const lastLogin = process.calls.findLast(
       ({ name, result }) => name === 'login' && result === 'done',
     )
@@ -304,7 +308,11 @@ export class Witness implements Observer {
 
   #checkEnd(rotation: Rotation): void {
     const { world } = this
-    if (rotation.hook === null) this.report('the rotation ends, and --after-change never succeeded')
+    const { repair, downtime } = rotation.record
+    const needsHook = !repair || downtime.length > 0
+    if (needsHook && rotation.hook === null)
+      this.report('the rotation ends, and --after-change never succeeded')
+    if (!needsHook && rotation.hook !== null) this.report('a repair runs a hook for no cluster')
     const isInFlight = (call: Call) =>
       isWrite(call) && isLate(call) && call.at + RESPONSE_TIMEOUT_MS > world.time.ms
     if (world.processes.some(({ calls }) => calls.some(isInFlight))) {

@@ -202,7 +202,7 @@ describe('the incidents', () => {
     const second = { ...A, hsmIds: A.hsmIds.slice(1, 2) }
     const events = [...begin('start'), ...change(first), login(first, 'refused'), ...change(second)]
     expect(incidentsAfter(events)).toEqual([
-      expect.stringMatching(/hsm-aaaaaaaaaa2 .* changed outside this rotation\.$/),
+      expect.stringMatching(/hsm-aaaaaaaaaa2 .* changed outside lockstep\.$/),
     ])
     expect(incidentsAfter([...events, ...change(first)])).toEqual([
       expect.stringMatching(/→ The new password was set/),

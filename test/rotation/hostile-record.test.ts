@@ -108,7 +108,7 @@ test('a record that is changed after it was checked is checked again', async () 
 })
 
 test('a record that omits a cluster of the family leaves it behind', async () => {
-  const world = await forged(({ clusters }) => ({ clusters: clusters.slice(0, 1) }))
+  const world = await forged(({ clusters }) => ({ clusters: clusters.slice(0, 1), downtime: [] }))
   const { summary } = await world.B.run('resume')
   expect(summary.problems).toEqual([
     { code: 'CLUSTERS_BEHIND', clusters: ['cluster-b'], user: APP },

@@ -53,6 +53,8 @@ export class Cluster {
   readonly all: Hsm[] = []
   /** Whether AWS's API answers in its Region. */
   listed = true
+  /** Whether `--before-change` has run for it, and `--after-change` hasn't since. */
+  isStopped = false
   /** How many admins must approve a change. */
   quorum = 0
   /** By label: the owner of each key, then the users that it's shared with. */

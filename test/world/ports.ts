@@ -1,9 +1,10 @@
 import { type Approvals, NotApproved, type Subject } from '../../src/approvals/approvals.js'
-import type { Inventory, Listing } from '../../src/clusters/cluster.js'
+import type { Inventory, KnownCluster, Listing } from '../../src/clusters/cluster.js'
 import { LockstepError } from '../../src/common/errors.js'
 import type { UserKey } from '../../src/common/hsm-user.js'
 import type { RotationPorts } from '../../src/rotation/engine/ports.js'
 import type { Journals } from '../../src/rotation/journal/journal.js'
+import { clustersToStart, clustersToStop } from '../../src/rotation/record/downtime.js'
 import type { Store } from '../../src/store/store.js'
 import { locksOf } from './locks.js'
 import { nameOf, secretOf } from './passwords.js'
@@ -14,11 +15,19 @@ import { RESPONSE_TIMEOUT_MS, Session } from './session.js'
 export const portsOf = (process: Process): RotationPorts => {
   const { world, machine } = process
   const { failedLogins } = machine
-  const hook = (name: 'before-change' | 'after-change', detail = '') =>
+  const hook = (
+    name: 'before-change' | 'after-change',
+    detail: string,
+    on: readonly KnownCluster[],
+  ) =>
     process.call<string | null>(
       name,
       { detail },
-      () => null,
+      () => {
+        for (const { clusterId } of on)
+          world.cluster(clusterId).isStopped = name === 'before-change'
+        return null
+      },
       () => 'exit code 1',
     )
   return {
@@ -48,8 +57,9 @@ export const portsOf = (process: Process): RotationPorts => {
       password: secretOf(world.adminPassword),
     }),
     hooks: {
-      'before-change': () => hook('before-change'),
-      'after-change': (_, outcome) => hook('after-change', outcome),
+      'before-change': (record) => hook('before-change', '', clustersToStop(record)),
+      'after-change': (record, outcome) =>
+        hook('after-change', outcome, clustersToStart(record, outcome === 'rolled-back')),
     },
     confirm: ({ about }) =>
       process.call(

@@ -89,8 +89,9 @@ const explain = (problem: Problem, situation: Situation, verbose = true): ErrorR
 
 const rollbackTextOf = (summary: Summary | null): string => {
   const { repair, alternate, rollback } = summary ?? {}
+  if (repair) return 'Or cancel the repair'
   if (alternate && alternate.inUse !== alternate.from) return `Or switch back to ${alternate.from}`
-  const restoresNothing = repair || alternate || rollback?.reason === 'nothing-written'
+  const restoresNothing = alternate || rollback?.reason === 'nothing-written'
   return restoresNothing ? 'Or cancel the rotation' : 'Or restore the old password everywhere'
 }
 

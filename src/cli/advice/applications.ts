@@ -36,7 +36,7 @@ export const adviseApplications = (
   settings: Settings,
 ): NextStep[] => {
   const { outcome, repair, problems, alternate } = summary
-  if (problems[0]?.code === 'OWNER_MAY_BE_RUNNING' && alternate === null) {
+  if (problems[0]?.code === 'OWNER_MAY_BE_RUNNING' && alternate === null && !repair) {
     return [
       step(
         "If a cluster's password isn't known, keep its applications stopped until the rotation ends.",
@@ -48,10 +48,10 @@ export const adviseApplications = (
   const byNeed = groupBy(summary.clusters, (cluster) => needOf(summary, cluster))
   const context = { summary, line, settings, byNeed }
   if (line.command === 'rotate status' && outcome !== 'paused') return adviseLater(context)
+  if (repair) return [...adviseUnwritten(context), ...adviseAfterRepair(context)]
   if (alternate !== null) return adviseAlternating(context, alternate)
-  if (outcome === 'rolled-back') return repair ? [] : adviseAfterRollback(context)
+  if (outcome === 'rolled-back') return adviseAfterRollback(context)
   if (!byNeed.has('new') && !byNeed.has('unknown')) return adviseUnchanged(context)
-  if (repair) return [...adviseUnchanged(context), copyCurrent(context)]
   if (outcome === 'paused') {
     return [...adviseUnchanged(context), ...adviseStopped(context), copyPending(context)]
   }
@@ -73,6 +73,7 @@ const mayBeOutdated = ({ outcome, problems }: Summary, line: CommandLine): boole
  */
 const adviseLater = (context: Context): NextStep[] => {
   const { summary, line } = context
+  if (summary.repair) return []
   if (summary.alternate !== null) {
     if (summary.outcome !== 'completed' || summary.rollback.possible !== true) return []
     const command = new Situation(summary, line).onRotation('rotate rollback')
@@ -85,10 +86,43 @@ const adviseLater = (context: Context): NextStep[] => {
   return context.byNeed.has('old') ? [...adviseLeftBehind(context), copying] : [copying]
 }
 
+/** A login can succeed although one HSM of the cluster has another password. */
+const adviseUnwritten = ({ summary }: Context): NextStep[] => {
+  const unwritten = summary.clusters.filter(({ clusterId }) =>
+    summary.hsmUsers.some((row) => row.clusterId === clusterId && row.clusterOnly),
+  )
+  if (summary.outcome !== 'completed' || unwritten.length === 0) return []
+  return [
+    step(
+      `The write failed in ${formatPlaces(summary, unwritten)}, as it does while applications are logged in.`,
+    ),
+    step('If logins fail there now and then, stop the applications and repair again.'),
+  ]
+}
+
+/** Only the applications of clusters that needed the repair can have another password. */
+const adviseAfterRepair = (context: Context): NextStep[] => {
+  const { summary, line } = context
+  const { outcome, clusters, downtime, skipped, problems } = summary
+  const affected = clusters.filter(({ clusterId }) => downtime.includes(clusterId))
+  if (affected.length === 0) return []
+  if (outcome !== 'completed') {
+    const text = `Applications in ${formatPlaces(summary, affected)} may be unable to log in`
+    const hasAdvice = outcome === 'paused' || problems.length > 0
+    if (hasAdvice) return [step(`${text}.`)]
+    return [step(`${text}. To try again`, new Situation(summary, line).repair())]
+  }
+  const repaired = affected.filter(({ clusterId }) => !isClusterSkipped(skipped, clusterId))
+  if (repaired.length === 0) return []
+  const text = `Applications in ${formatPlaces(summary, repaired)} need the store's current password`
+  if (usesSecretsManager(context)) return [step(`${text} (AWSCURRENT).`)]
+  if (summary.alternate !== null) return [copy(context, text, { to: 'file:app-password' })]
+  return [copyForEachUser(context, text, { to: 'file:app-password' })]
+}
+
 const adviseUnchanged = (context: Context): NextStep[] => {
   if (!context.byNeed.has('old')) return []
   const applications = applicationsThatNeed(context, 'old')
-  if (context.summary.repair) return [step(`${applications} keep their password.`)]
   return [step(`${applications} keep the old password.`)]
 }
 
@@ -159,13 +193,9 @@ const adviseRolledBack = (context: Context): NextStep[] => {
 
 /** No application has to stop. They only have to read the secret again. */
 const adviseAlternating = (context: Context, alternate: Alternate): NextStep[] => {
-  const { outcome, direction } = context.summary
+  const { direction } = context.summary
   const { from, to, inUse } = alternate
   if (inUse === null) return []
-  if (from === to) {
-    if (outcome !== 'completed') return []
-    return [step(`Keys weren't compared. Check that ${to} has them all.`)]
-  }
   if (direction === 'back') {
     if (inUse === from) return adviseAfterSwitchBack(context, alternate)
     return [step(`The store names ${to} until the rollback ends.`)]
@@ -206,8 +236,8 @@ const adviseAfterSwitchBack = (context: Context, { from, to }: Alternate): NextS
 
 /** A sentence without its period. */
 const whoNeedsNew = (context: Context): string => {
-  const { summary, byNeed } = context
-  const password = summary.repair ? "the store's current password" : 'the new password'
+  const { byNeed } = context
+  const password = 'the new password'
   if (!byNeed.has('new')) return `${applicationsThatNeed(context, 'unknown')} may need ${password}`
   const applications = applicationsThatNeed(context, 'new')
   if (!byNeed.has('unknown')) return `${applications} need ${password}`
@@ -243,7 +273,7 @@ const needOf = (summary: Summary, { clusterId }: Cluster): Need => {
   if (included.length > 0 && summary.outcome === 'rolled-back') return 'old'
 
   const states = (included.length > 0 ? included : rows).map(({ state }) => state)
-  const old: PasswordState[] = summary.repair ? ['unchanged'] : ['unchanged', 'old']
+  const old: PasswordState[] = ['unchanged', 'old']
   if (states.every((state) => old.includes(state))) return 'old'
   return states.every((state) => state !== 'unknown' && !old.includes(state)) ? 'new' : 'unknown'
 }

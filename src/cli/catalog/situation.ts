@@ -14,12 +14,13 @@ import type { NextStep } from '../error-report.js'
 const ONE_RUN = { 'new-password': false, 'dry-run': false, retry: false }
 
 /**
- * For a command that changes no HSM: the one that does the work that it's about. Advice names that
- * one if only that takes the flag that helps.
+ * For a command that sets no new password: the one that does more. Advice names that one if only
+ * that takes the flag that helps.
  */
 const DOES_THE_WORK: Readonly<Record<string, string>> = {
   doctor: 'rotate start',
   'rotate plan': 'rotate start',
+  repair: 'rotate start',
   'rotate status': 'rotate resume',
   report: 'rotate resume',
 }
@@ -50,6 +51,11 @@ export class Situation {
   /** Another command, with the family and those typed flags that it accepts. */
   command(command: string, changes: FlagChanges = {}): string {
     return formatCommand(this.line, command, changes)
+  }
+
+  /** What this is about, for a sentence. */
+  get noun(): 'repair' | 'rotation' {
+    return this.summary?.repair || this.line.command === 'repair' ? 'repair' : 'rotation'
   }
 
   /** Whether the pending record was written. */
@@ -166,7 +172,8 @@ export class Situation {
 
   /** The command that says how the clusters and users of this rotation are now. */
   check(changes: FlagChanges = {}): string {
-    // With a family, the settings say what to check. Others can write what the summary is made from.
+    // With a family, the settings say what to check. Others can write what the summary is made
+    // from.
     const subjects = this.line.family === null ? this.subjects : null
     return this.onClusters('check', {
       retry: false,

@@ -7,7 +7,7 @@ import type { RotationResult } from '../../family/actions/run.js'
 import { type Family, openFamily } from '../../family/family.js'
 import type { HostEvent } from '../../family/host.js'
 import type { Settings } from '../../family/settings.js'
-import type { RotationState } from '../../rotation/history/state.js'
+import { isFirstRun, type RotationState } from '../../rotation/history/state.js'
 import { type Summary, summarize } from '../../rotation/history/summary.js'
 import { journalPath } from '../../rotation/journal/journal-directory.js'
 import { documentOf, errorOf, type RotationDocument } from '../advice/advise.js'
@@ -159,7 +159,7 @@ export const summarizeInterrupted = (state: RotationState): Summary =>
   summarize({
     ...state,
     // The write of the pending record may be in progress.
-    begun: state.begun || state.step !== 'preflight' || state.runs.at(-1)?.command !== 'start',
+    begun: state.begun || state.step !== 'preflight' || !isFirstRun(state.runs.at(-1)),
     stopped: state.stopped ?? { problems: [{ code: 'INTERRUPTED' }], at: new Date().toISOString() },
   })
 

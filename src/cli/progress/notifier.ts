@@ -18,8 +18,15 @@ export type FinalDocument = RotationDocument | { readonly error: ErrorReport }
 
 const BEGINNINGS = {
   start: ['started', 'Started the rotation'],
+  repair: ['started', 'Started the repair'],
   resume: ['resumed', 'Resumed the rotation'],
   rollback: ['rollback-started', 'Started the rollback'],
+} as const
+
+const REPAIR_BEGINNINGS = {
+  ...BEGINNINGS,
+  resume: ['resumed', 'Resumed the repair'],
+  rollback: ['rollback-started', 'Began to cancel the repair'],
 } as const
 
 const WITHOUT_ROTATION = { hsmUsers: null, rotationId: null, outcome: null, family: null }
@@ -54,7 +61,8 @@ export class Notifier {
       )
     if (event.type === 'record' && !this.#ownsRecord) {
       this.#ownsRecord = true
-      const [beginning, what] = BEGINNINGS[state.runs.at(-1)?.command ?? 'start']
+      const beginnings = state.record.repair ? REPAIR_BEGINNINGS : BEGINNINGS
+      const [beginning, what] = beginnings[state.runs.at(-1)?.command ?? 'start']
       this.#notify(beginning, `${what} of ${formatUsers(state.record.users)}`, document())
     }
     if (event.type === 'hook' && event.hook === 'before-change') this.#ranBeforeChange = true

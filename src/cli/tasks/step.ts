@@ -5,7 +5,7 @@ import type { Where } from '../../hsm/target.js'
 import type { WriteCommand } from '../../hsm/write-command.js'
 import { hsmUserOf, type RotationState } from '../../rotation/history/state.js'
 import type { RotationEvent, RotationStep } from '../../rotation/journal/events.js'
-import { changingUsers } from '../../rotation/record/alternate.js'
+import { changingUsers, nounOf } from '../../rotation/record/alternate.js'
 
 /** What has happened on one cluster, or with CMU on one HSM, during a step. */
 export class TargetProgress {
@@ -14,6 +14,8 @@ export class TargetProgress {
   readonly #verified = new Set<UserKey>()
   /** The last write for these users has no clear answer. */
   readonly #unclear = new Set<UserKey>()
+  /** A login with these users' passwords took the place of a write that failed. */
+  readonly #unwritten = new Set<UserKey>()
   #hasChanged = false
 
   constructor(
@@ -26,16 +28,23 @@ export class TargetProgress {
     return this.#verified.size === this.users
   }
 
+  /** One HSM may have accepted a login for the whole cluster. */
+  get isClusterOnly(): boolean {
+    return this.#unwritten.size > 0 && this.where.hsmIds.length > 1
+  }
+
   follow(event: Extract<RotationEvent, { type: 'write' | 'answer' | 'login' }>): void {
     if (event.type === 'write') {
       this.commands.set(event.command.replace(/ \d.*/, ''), event.command)
       this.#verified.delete(event.user)
+      this.#unwritten.delete(event.user)
       this.#unclear.add(event.user)
     } else if (event.type === 'answer') {
       const { kind } = event.answer
       if (kind === 'done') this.#hasChanged = true
       if (kind === 'done' || kind === 'refused') this.#unclear.delete(event.user)
     } else if (event.result === 'accepted') {
+      if (event.insteadOfWrite && this.commands.size > 0) this.#unwritten.add(event.user)
       this.#verified.add(event.user)
       this.#unclear.delete(event.user)
     }
@@ -55,6 +64,7 @@ export class TargetProgress {
   }
 
   #verdict(): string {
+    if (this.isVerified && this.#unwritten.size > 0) return 'failed, but a login succeeded'
     if (this.isVerified) return this.users === 1 ? 'login succeeded' : 'logins succeeded'
     if (this.#unclear.size > 0) return 'may have changed: no clear answer'
     return this.#hasChanged ? 'changed, not verified' : 'stopped'
@@ -154,7 +164,7 @@ export class Step {
     if (this.name === 'finalize' && promoted) {
       return record.alternate ? `switched to ${record.alternate.to}` : 'new password is current'
     }
-    return hsms === 0 ? 'done' : `${counted(hsms, 'HSM')} verified`
+    return formatVerified(verified)
   }
 
   #resultOfChecks(): string {
@@ -163,7 +173,7 @@ export class Step {
       const continues = this.#hasProblems && stopped === null
       return continues ? `${this.#reachable()}, continuing with those` : 'stopped'
     }
-    if (answers.size === 0) return 'found the rotation in the store'
+    if (answers.size === 0) return `found the ${nounOf(this.state.record)} in the store`
     return this.#adminLoggedIn ? `${this.#reachable()}, admin logged in` : this.#reachable()
   }
 
@@ -182,6 +192,13 @@ export class Step {
     this.targets.set(id, target)
     return target
   }
+}
+
+const formatVerified = (verified: readonly TargetProgress[]): string => {
+  if (verified.length === 0) return 'done'
+  if (verified.some(({ isClusterOnly }) => isClusterOnly))
+    return `${counted(verified.length, 'cluster')} accepted a login`
+  return `${counted(verified.flatMap(({ where }) => where.hsmIds).length, 'HSM')} verified`
 }
 
 const countPasswords = (state: RotationState): string => {

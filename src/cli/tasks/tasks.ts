@@ -21,8 +21,12 @@ const TITLES: Readonly<Record<RotationStep, string>> = {
 /** With this many subtasks of one step, the whole list fits on a screen of 24 rows. */
 const MAX_ROWS = 6
 
-const titleOf = ({ name }: Step, text: string): string =>
-  `${TITLES[name].padEnd(10)}${printable(text)}`.trimEnd()
+const REPAIR_TITLES = { ...TITLES, rollout: 'Repair', rollback: 'Cancel' }
+
+const titleOf = ({ name, state }: Step, text: string): string => {
+  const title = (state.record.repair ? REPAIR_TITLES : TITLES)[name]
+  return `${title.padEnd(10)}${printable(text)}`.trimEnd()
+}
 
 const regionsOf = ({ planned }: Step): string => {
   const regions = [...new Set(planned.map(({ region }) => region))]

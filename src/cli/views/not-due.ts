@@ -25,6 +25,7 @@ export const notDueDocument = (result: NotDue, settings: Settings, line: Command
   clusters: [],
   hsmUsers: [],
   skipped: [],
+  downtime: [],
   behind: result.behind,
   rollback: { possible: null, reason: 'not-checked' },
   error: result.problem && errorOf(result.problem, line),

@@ -5,12 +5,15 @@ import { counted, cutShort, formatDuration, formatList } from '../../common/text
 import type { Preview } from '../../family/host.js'
 import type { Settings } from '../../family/settings.js'
 import { formatWhere, type Where } from '../../hsm/target.js'
+import type { Skipped } from '../../rotation/record/pending-record.js'
 import type { Plan } from '../../rotation/record/plan.js'
 import type { RollbackVerdict } from '../../rotation/record/rollback-verdict.js'
 import type { PlannedTarget } from '../../rotation/record/targets.js'
 import { formatNotice } from '../catalog/catalog.js'
+import { formatWhyLeft } from '../catalog/rotation/left-alone.js'
 import type { Output } from '../output.js'
 import { columns, paint } from '../terminal/style.js'
+import { formatDefects, formatDowntime } from './repair.js'
 
 interface PlanContext {
   readonly locations: AwsLocations
@@ -72,7 +75,7 @@ export const renderPlan = (plan: Plan, context: PlanContext): string => {
     }),
   )
   return [
-    `${whoGets(plan)} ${password} on ${counted(hsms, 'HSM')}:`,
+    `${plan.repair ? 'Repair: ' : ''}${whoGets(plan)} ${password} on ${counted(hsms, 'HSM')}:`,
     ...columns(order),
     '',
     ...factLines(exceptionsOf(plan, context)),
@@ -116,10 +119,13 @@ const whoGets = ({ alternate, users }: Plan): string => {
     : `${formatUsers(names)} ${names.length === 1 ? 'gets' : 'get'}`
 }
 
-const downtimeOf = ({ alternate, repair }: Plan): Facts => {
+const downtimeOf = (plan: Plan, { hooks = [] }: PlanContext): Facts => {
+  const { alternate, repair, missing } = plan
   if (repair) {
-    const keys = alternate ? ['not compared. If a user is created, share its keys yourself.'] : []
-    return { Keys: keys, Downtime: ['only where applications still use another password'] }
+    return {
+      Keys: missing.length > 0 ? ['not copied: a user that is created may lack its keys'] : [],
+      Downtime: formatDowntime(plan, hooks.includes('before-change')),
+    }
   }
   if (!alternate) return { Downtime: ['applications must log out first, or the rotation pauses'] }
   const [from, to] =
@@ -142,7 +148,8 @@ const factLines = (facts: Facts): readonly string[] =>
 export const renderLocations = (context: PlanContext): readonly string[] =>
   factLines(placesOf(context))
 
-const exceptionsOf = (plan: Plan, { bakeMs = 0, verbose }: PlanContext): Facts => {
+const exceptionsOf = (plan: Plan, context: PlanContext): Facts => {
+  const { bakeMs = 0, verbose } = context
   const list = (some: readonly { where: Where }[]) =>
     cutShort(some.map(({ where }) => formatWhere(where)))
   const users = plan.users.map(({ user }) => user)
@@ -152,10 +159,12 @@ const exceptionsOf = (plan: Plan, { bakeMs = 0, verbose }: PlanContext): Facts =
     ),
     ...plan.users.filter(({ mfa }) => mfa).map(({ user }) => `${user} signs its logins (MFA)`),
   ]
-  const rollback = ROLLBACK[plan.rollback.reason]
+  if (signatures.length > 0 && !plan.repair)
+    signatures.push('A rollback needs the same signatures again.')
   const replicates = plan.groups.some(({ targets }) => targets.some(({ origin }) => origin))
   return {
     Secret: (plan.claims ?? []).map((verdict) => CLAIMS[verdict]),
+    Found: plan.repair ? formatDefects(plan) : [],
     syncUser: replicates ? SYNC_USER : [],
     Users:
       users.length > 2 || plan.alternate === true
@@ -164,14 +173,23 @@ const exceptionsOf = (plan: Plan, { bakeMs = 0, verbose }: PlanContext): Facts =
     Creates: [...groupBy(plan.missing, ({ user }) => user)].map(
       ([user, some]) => `${user} on ${list(some)}`,
     ),
-    Skipped: plan.skipped.map(({ clusterId, hsmId }) => `${hsmId ?? clusterId} keeps its password`),
-    Approvals:
-      signatures.length > 0 ? [...signatures, 'A rollback needs the same signatures again.'] : [],
-    'Bake time': bakeMs > 0 ? [`${formatDuration(bakeMs)} between the numbered steps`] : [],
+    Skipped: plan.skipped.map(formatSkipped),
+    Approvals: signatures,
+    'Bake time':
+      bakeMs > 0 && !plan.repair ? [`${formatDuration(bakeMs)} between the numbered steps`] : [],
     Utility: verbose ? [`${plan.utility} ${plan.utilityVersion ?? ''}`.trim()] : [],
-    ...downtimeOf(plan),
-    Rollback: [plan.rollback.possible === false ? paint('failed', rollback) : rollback],
+    ...downtimeOf(plan, context),
+    Rollback: [formatRollback(plan)],
   }
+}
+
+const formatSkipped = ({ clusterId, hsmId, because }: Skipped): string =>
+  because ? `${clusterId}: ${formatWhyLeft(because)}` : `${hsmId ?? clusterId} keeps its password`
+
+const formatRollback = ({ repair, rollback }: Plan): string => {
+  if (repair) return 'none: other passwords that HSMs have are overwritten'
+  const text = ROLLBACK[rollback.reason]
+  return rollback.possible === false ? paint('failed', text) : text
 }
 
 const placesOf = ({ locations, store }: PlanContext): Facts => {

@@ -13,7 +13,7 @@ import {
 import type { Settings } from '../../family/settings.js'
 import { formatPasswordState, stateByEnding } from '../../report/user-groups.js'
 import type { HsmUserRow, Summary } from '../../rotation/history/summary.js'
-import { changingUsers, formatRotation } from '../../rotation/record/alternate.js'
+import { changingUsers, formatRotation, nounOf } from '../../rotation/record/alternate.js'
 import { skippedIn } from '../../rotation/record/skips.js'
 import { advise, type RotationDocument } from '../advice/advise.js'
 import { adviseApplications } from '../advice/applications.js'
@@ -61,16 +61,16 @@ export const renderRotation = (summary: Summary, context: RotationContext): stri
     ...(next.length > 0 && applications.length > 0 ? [''] : []),
     ...applications,
     ...(mayBeStopped
-      ? ['If --before-change stopped them, they stay stopped until the rotation ends.']
+      ? [`If --before-change stopped them, they stay stopped until the ${nounOf(summary)} ends.`]
       : []),
     ...(past === undefined ? [] : renderPresent(summary, line)),
-    paint(
-      'detail',
-      `Rotation ${summary.rotationId}${advice === null ? '' : `, code ${advice.code}`}`,
-    ),
+    paint('detail', footerOf(summary, advice)),
     ...(verbose ? detailsOf(summary, context) : []),
   ].join('\n')
 }
+
+const footerOf = ({ repair, rotationId }: Summary, advice: ErrorReport | null): string =>
+  `${repair ? 'Repair' : 'Rotation'} ${rotationId}${advice === null ? '' : `, code ${advice.code}`}`
 
 /** While a rotation is open, a check doesn't log in, and so it would add little. */
 const renderPresent = (summary: Summary, line: CommandLine): readonly string[] =>
@@ -89,14 +89,21 @@ export const headlineOfRotation = (rotation: RotationDocument): string => {
     case 'running':
       return problem === undefined ? runningHeadline(rotation) : `Not finished: ${problem}`
     case 'paused': {
-      const label = rotation.direction === 'back' ? 'Rollback paused' : 'Paused'
+      const label = pausedLabel(rotation)
       return problem === undefined ? label : `${label}: ${problem}`
     }
     case 'rolled-back':
-      return `The ${formatRotation(rotation)} was rolled back${formatTook(rotation)}`
+      return `The ${formatRotation(rotation)} was ${undoneOf(rotation)}${formatTook(rotation)}`
     case 'completed':
       return `${completedHeadline(rotation)}${formatTook(rotation)}`
   }
+}
+
+const undoneOf = ({ repair }: RotationDocument): string => (repair ? 'canceled' : 'rolled back')
+
+const pausedLabel = ({ repair, direction }: RotationDocument): string => {
+  if (repair) return 'Repair paused'
+  return direction === 'back' ? 'Rollback paused' : 'Paused'
 }
 
 const formatTook = ({ startedAt, endedAt }: RotationDocument): string =>
@@ -105,14 +112,15 @@ const formatTook = ({ startedAt, endedAt }: RotationDocument): string =>
 const countsOf = ({ clusters, repair }: RotationDocument) => ({
   all: clusters.reduce((sum, { hsms }) => sum + hsms, 0),
   changed: clusters.reduce((sum, cluster) => sum + cluster.new, 0),
-  password: repair ? "store's current password" : 'new password',
+  password: repair ? 'current password' : 'new password',
 })
 
 const runningHeadline = (rotation: RotationDocument): string => {
   if (rotation.direction === 'forward') {
     const { all, changed, password } = countsOf(rotation)
-    return `Running: the ${password} is verified on ${changed} of ${counted(all, 'HSM')}`
+    return `${rotation.repair ? 'Repairing' : 'Running'}: the ${password} is verified on ${changed} of ${counted(all, 'HSM')}`
   }
+  if (rotation.repair) return 'Running: canceling the repair'
   if (rotation.alternate !== null) return `Running: switching back to ${rotation.alternate.from}`
   return `Running: restoring the old password of ${formatUsers(changingUsers(rotation))}`
 }
@@ -123,13 +131,14 @@ const completedHeadline = (rotation: RotationDocument): string => {
   const users = changingUsers(rotation)
   // A host that didn't do the work knows the outcome from the store, but saw no logins.
   if (changed === 0) return `The ${formatRotation(rotation)} is completed`
+  const label = rotation.repair ? 'Repaired: ' : ''
   if (rotation.hsmUsers.some(({ clusterOnly }) => clusterOnly)) {
     const accepting = clusters.filter((cluster) => cluster.new > 0).length
-    return `${accepting} of ${counted(clusters.length, 'cluster')} accepted the ${password} of ${formatUsers(users)}`
+    return `${label}${accepting} of ${counted(clusters.length, 'cluster')} accepted the ${password} of ${formatUsers(users)}`
   }
   const hasUnknown = clusters.some(({ hsms }) => hsms === 0)
   const hsms = formatChanged(changed, all, hasUnknown)
-  return `${formatUsers(users)} ${users.length === 1 ? 'has' : 'have'} the ${password} on ${hsms}`
+  return `${label}${formatUsers(users)} ${users.length === 1 ? 'has' : 'have'} the ${password} on ${hsms}`
 }
 
 const formatChanged = (changed: number, all: number, hasUnknown: boolean): string => {
@@ -150,11 +159,8 @@ const renderRefusal = (summary: Summary, advice: ErrorReport): string => {
 const datedHeadline = (rotation: RotationDocument): string => {
   const { outcome, endedAt } = rotation
   if (endedAt === null) return headlineOfRotation(rotation)
-  const ended = outcome === 'completed' ? 'completed' : 'was rolled back'
-  const name = rotation.repair
-    ? `repair of ${formatUsers(changingUsers(rotation))}`
-    : formatRotation(rotation)
-  return `The ${name} ${ended} on ${formatMinute(endedAt)}${formatTook(rotation)}`
+  const ended = outcome === 'completed' ? 'completed' : `was ${undoneOf(rotation)}`
+  return `The ${formatRotation(rotation)} ${ended} on ${formatMinute(endedAt)}${formatTook(rotation)}`
 }
 
 const headingOf = (
@@ -172,7 +178,8 @@ const headingOf = (
   if (problem === undefined) return [`${marks().ok} ${headline}`]
   if (advice?.code === 'ROLLBACK_TOO_LATE')
     return [withColoredLabel(`Too late: ${problem}`), ...sentences, headline]
-  const label = outcome === 'completed' ? 'Completed' : 'Rolled back'
+  const undone = summary.repair ? 'Canceled' : 'Rolled back'
+  const label = outcome === 'completed' ? 'Completed' : undone
   return [withColoredLabel(`${label} with issues: ${problem}`), ...sentences, headline]
 }
 
@@ -255,12 +262,15 @@ const rowsOfCluster = (
 
   const all = [...new Set(rows.flatMap(({ hsmIds }) => hsmIds))]
   if (all.length === 0) {
+    const isEmpty = summary.skipped.some(
+      (skip) => skip.clusterId === clusterId && skip.because?.reason === 'no-hsms',
+    )
     return [
       [
         region,
         clusterId,
         '',
-        `${paint('unknown', 'HSMs not known')}${skipped.includes(null) ? ', skipped' : ''}`,
+        `${paint('unknown', isEmpty ? 'no HSMs' : 'HSMs not known')}${skipped.includes(null) ? ', skipped' : ''}`,
       ],
     ]
   }
@@ -303,10 +313,17 @@ const formatPassword = (
   ].join(', ')
 }
 
+/** There is no need to name the password if only one is at stake. */
+const saysOnlyLogin = ({ outcome, repair, clusters }: Summary, { state }: HsmUserRow): boolean => {
+  if (outcome !== 'completed') return false
+  return repair ? state === 'new' : clusters.every((cluster) => cluster.new === cluster.hsms)
+}
+
 const formatState = (summary: Summary, row: HsmUserRow, wording: HsmWording): string => {
-  const { outcome, repair, clusters, alternate, direction, endedAt } = summary
+  const { repair, alternate, direction, endedAt } = summary
   // These rows are those of the former user, which the rotation didn't change.
-  if (alternate !== null && direction === 'back') return formatFormerUser(alternate.from, row)
+  if (alternate !== null && direction === 'back' && !repair)
+    return formatFormerUser(alternate.from, row)
   const { state, clusterOnly, verifiedAt } = row
   const day = wording.isPast && verifiedAt !== null ? ` on ${formatDay(verifiedAt)}` : ''
   const password = formatPasswordState(state, repair)
@@ -317,7 +334,7 @@ const formatState = (summary: Summary, row: HsmUserRow, wording: HsmWording): st
     const text = `${formatPasswordState(byEnding, repair)} verified by ${formatDay(endedAt)}`
     return paint(byEnding, text)
   }
-  if (outcome === 'completed' && clusters.every((cluster) => cluster.new === cluster.hsms)) {
+  if (saysOnlyLogin(summary, row)) {
     return paint('new', wording.isPast ? `accepted a login${day}` : 'login succeeded')
   }
   return paint(repair && state === 'old' ? 'new' : STYLES[state], `${password}${day}`)

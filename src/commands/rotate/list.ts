@@ -47,8 +47,9 @@ const rowOf = ({
   users,
   outcome,
   code,
+  repair,
 }: ReturnType<typeof briefOf>): string[] => [
-  rotationId,
+  repair ? `${rotationId} (repair)` : rotationId,
   family ?? '-',
   users.length === 1 ? `${users[0]}` : `${users.length} users`,
   code === null ? outcome : paint('warning', `${outcome} (${code})`),

@@ -3,7 +3,7 @@ import * as shared from '../../cli/flags.js'
 import { RunFollower } from '../../cli/progress/follow-run.js'
 
 export default class RotateResume extends FamilyCommand {
-  static override summary = 'Continue a rotation that has stopped, on any host.'
+  static override summary = 'Continue a rotation or repair that has stopped, on any host.'
   static override description = 'If a rollback has started, it continues the rollback.'
   static exitCodes = {
     0: 'done',

@@ -118,6 +118,13 @@ const RECORD_PROBLEMS = [
    * rotation.
    */
   of(['PASSWORD_NOT_IN_STORE'], { user, version: text }),
+  /** A repair was given a password for an empty store, and no login with it succeeded. */
+  of(['PASSWORD_NOT_ACCEPTED'], {
+    user,
+    login: z.enum(['refused', 'refused-earlier', 'impossible']),
+  }),
+  /** A repair was given a password, but the store has another. */
+  of(['STORE_HAS_OTHER_PASSWORD'], { user }),
   /** No HSM can have it as a password, so it's never typed. */
   of(['STORED_PASSWORD_INVALID'], { user, label: z.enum(['pending', 'current', 'previous']) }),
   /** Another tool has written a password to the store, and only some targets accept it. */
@@ -133,7 +140,11 @@ const RECORD_PROBLEMS = [
   /** The secret has no room for a rotation and its rollback before `until`. */
   of(['STORE_FULL'], { user, until: timeSchema }),
   /** `rotationId` is null if another tool added the pending version. */
-  of(['ROTATION_IN_PROGRESS'], { rotationId: rotationIdSchema.nullable(), user }),
+  of(['ROTATION_IN_PROGRESS'], {
+    rotationId: rotationIdSchema.nullable(),
+    user,
+    isRepair: z.literal(true).optional(),
+  }),
   /** The store has neither the pending record nor a note of how the rotation ended. */
   of(['RECORD_MISSING'], {}),
   /** `field` is the first one that doesn't pass, or empty. */

@@ -1,20 +1,27 @@
-import type { NewPassword } from '../../rotation/passwords/passwords.js'
-import { userKeysIn } from '../members.js'
+import type { Store } from '../../store/store.js'
+import { formsByUser } from '../inputs/passwords.js'
 import type { Context } from '../services/services.js'
 import { requireSettings } from '../settings.js'
 import { requireUsers } from './plan.js'
-import { type RotateOptions, startWith, unprompted } from './rotate.js'
+import { fetchPasswords, type RotateOptions, startWith, unprompted } from './rotate.js'
 import { type RotationResult, resultOf } from './run.js'
 
-/** What holds for one repair. */
+/** What holds for one repair. `currentPasswords` are for users that the store has none for. */
 export type RepairOptions = Omit<RotateOptions, 'noRollback' | 'reviewed' | 'pauseBefore'>
 
 /** Makes every running cluster accept the store's current passwords. */
 export const repair = async (context: Context, options: RepairOptions): Promise<RotationResult> => {
   const settings = { ...context.settings, createMissing: true }
   requireSettings(settings, 'source', 'users', 'admins', ...unprompted(context), 'store')
-  requireUsers(settings)
-  const newPasswords = new Map(userKeysIn(settings).map((user) => [user, 'current' as NewPassword]))
-  const fetch = async () => ({ typedPasswords: new Map(), newPasswords, repair: true })
+  const users = requireUsers(settings)
+  const forms = {
+    next: new Map(),
+    current: formsByUser('current-password', options.currentPasswords, users),
+    fallback: formsByUser('current-password', settings.currentPasswords, users),
+  }
+  const fetch = async (store: Store) => ({
+    ...(await fetchPasswords(context, forms, store)),
+    repair: true,
+  })
   return resultOf(await startWith({ ...context, settings }, options, fetch))
 }

@@ -190,7 +190,11 @@ const chooseForms = (
 }
 
 /** Decides which passwords count, and fetches only those. */
-const fetchPasswords = async ({ settings, services }: Context, forms: Forms, store: Store) => {
+export const fetchPasswords = async (
+  { settings, services }: Context,
+  forms: Forms,
+  store: Store,
+) => {
   const users = userKeysIn(settings)
   const first = users[0] as UserKey
   // Of two alternating users, one has the current password and the other gets the new one.

@@ -1,7 +1,9 @@
-import { showCluster } from '../../clusters/cluster.js'
+import { searchSetting } from '../../aws/regions.js'
+import { type KnownCluster, showCluster } from '../../clusters/cluster.js'
 import { userName } from '../../common/hsm-user.js'
 import { runShell } from '../../host/shell/run-shell.js'
 import type { HookOutcome, RotationPorts } from '../../rotation/engine/ports.js'
+import { clustersToStart, clustersToStop } from '../../rotation/record/downtime.js'
 import type { PendingRecord } from '../../rotation/record/pending-record.js'
 import { hasCluster, type Scope } from '../../rotation/record/scope.js'
 import type { Store } from '../../store/store.js'
@@ -45,15 +47,23 @@ const variablesOf = (
 ): NodeJS.ProcessEnv => {
   const { rotationId, users, alternate, clusters } = record
   const inUse = outcome?.startsWith('completed') ? alternate?.to : alternate?.from
+  const isNamed = (cluster: KnownCluster) => scope === undefined || hasCluster(scope, cluster)
   const [source, ...destinations] = clusters.map((cluster) =>
-    scope === undefined || hasCluster(scope, cluster) ? showCluster(cluster) : '',
+    isNamed(cluster) ? showCluster(cluster) : '',
   )
+  const affected =
+    outcome === undefined
+      ? clustersToStop(record)
+      : clustersToStart(record, outcome === 'rolled-back')
+  const regions = new Set(affected.filter(isNamed).map(({ region }) => region))
   return {
     LOCKSTEP_ROTATION: rotationId,
     LOCKSTEP_USERS: users.join(' '),
     LOCKSTEP_USERNAME: inUse && userName(inUse),
     LOCKSTEP_SOURCE: source,
     LOCKSTEP_DESTINATIONS: destinations.filter(Boolean).join(' '),
+    LOCKSTEP_REGIONS: [...regions].join(','),
+    LOCKSTEP_SEARCH_REGIONS: searchSetting(),
     LOCKSTEP_OUTCOME: outcome,
   }
 }

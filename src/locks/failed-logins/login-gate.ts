@@ -40,6 +40,15 @@ export const claimLabels = (claim: { readonly versionId: string }) => ({
   both: `${labelOf(claim)} and ours`,
 })
 
+/** The name under which a refusal of a secret's current password is remembered. */
+export const currentLabelOf = (labels: {
+  readonly current: { readonly versionId: string; readonly password: Secret | null } | null
+  readonly claim?: { readonly versionId: string } | undefined
+}): string => {
+  if (labels.claim !== undefined) return claimLabels(labels.claim).both
+  return labelOf(labels.current?.password ? labels.current : null)
+}
+
 /** Makes every login of one command, so that lockstep never locks a user or an admin. */
 export class LoginGate {
   /** For each user and password: the result on the first target that gave a clear answer. */

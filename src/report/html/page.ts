@@ -3,6 +3,7 @@ import { formatUsers } from '../../common/hsm-user.js'
 import { cutShort } from '../../common/text.js'
 import { formatWhere } from '../../hsm/target.js'
 import type { PasswordState } from '../../rotation/history/state.js'
+import { nounOf } from '../../rotation/record/alternate.js'
 import type { Incident } from '../incidents.js'
 import { describeJournal } from '../journal-text.js'
 import { type Fact, knownFacts, type Report, SIMULATOR_NOTICE } from '../report.js'
@@ -39,7 +40,7 @@ const header = ({
   markup`<header>
 ${isSimulator && markup`<p class="simulator">${SIMULATOR_NOTICE}</p>`}
 ${warning !== null && markup`<p class="warning">${warning}</p>`}
-<p class="over">AWS CloudHSM password rotation <code>${summary.rotationId}</code></p>
+<p class="over">AWS CloudHSM password ${nounOf(summary)} <code>${summary.rotationId}</code></p>
 <h1>${sign(status)}<span>${headline}</span></h1>
 <ul class="remarks">${remarks.map((remark) => markup`<li>${remark}</li>`)}</ul>
 ${factList(facts)}
@@ -48,6 +49,7 @@ ${factList(locations)}
 
 const RUN_VERBS = {
   start: 'started the rotation',
+  repair: 'started the repair',
   resume: 'resumed it',
   rollback: 'started the rollback',
 } as const
@@ -63,7 +65,7 @@ ${commands(run, summary.startedAt)}
 ${signatures(run, summary.startedAt)}</div>`,
     ),
     markup`<p class="note">Gray bars are steps. On a cluster, a thick bar changes a password, and a thin one only logs in.
-${runs.some(({ command }) => command === 'resume') && 'A resumed rotation may set the same password again.'}</p>`,
+${runs.some(({ command }) => command === 'resume') && `A resumed ${nounOf(summary)} may set the same password again.`}</p>`,
   ])
 
 const factsOf = ({ invocation, record }: RecordedRun): readonly Fact[] =>
@@ -144,7 +146,7 @@ const SHAPES: Readonly<Record<PasswordState, Markup>> = {
 const MEANINGS: Readonly<Record<PasswordState, string>> = {
   new: 'A login with this password succeeded after the last change.',
   old: 'A login with this password succeeded, and lockstep changed nothing after it.',
-  unchanged: "This rotation didn't change the password, and didn't verify it.",
+  unchanged: "lockstep didn't change the password, and didn't verify it.",
   missing: "The user didn't exist on these HSMs.",
   unknown: 'The password may have changed. This journal shows no successful login since then.',
 }

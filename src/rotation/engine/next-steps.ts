@@ -32,6 +32,10 @@ interface KnownTarget {
   /** Whether any run of this rotation may have changed its cluster. */
   readonly written: boolean
   /**
+   * Whether its applications stop before a write. In a repair, only where the password is wrong.
+   */
+  readonly hasDowntime: boolean
+  /**
    * Both alternating users were seen to have the same keys, after the last write or verification
    * there.
    */
@@ -148,6 +152,10 @@ const needsHsms = (known: Knowledge): boolean => {
   // that is verified.
   if (known.record.finishing) return false
 
+  // A repair has nothing to restore. Otherwise what keeps it from ending would also keep it from
+  // being canceled.
+  if (known.record.repair && known.record.back) return false
+
   const promoted = isPromoted(known)
   // The former user is verified first. Otherwise applications would get a wrong password if a later
   // rotation, which was rolled back, has changed that user.
@@ -214,7 +222,7 @@ const promoteSteps = ({ record, store }: Knowledge): readonly Step[] => {
 
 /** What is left to do in a group, and what keeps the rest of it from being done. */
 interface Work {
-  readonly group: number
+  group: number
   readonly steps: TargetStep[]
   readonly obstacles: Obstacle[]
 }
@@ -224,6 +232,9 @@ const openWork = (known: Knowledge): Work | null => {
   const back = goesBack(known)
   let work: Work | null = null
   for (const [index, target] of known.targets.entries()) {
+    // A repair passes a group that has only obstacles left. Otherwise an application that blocks
+    // one Region would keep the others from being repaired.
+    if (known.record.repair && work?.steps.length === 0) work.group = target.group
     // Otherwise every other cluster would get a new password that the source has refused.
     if (!back && work !== null && target.group !== work.group) break
     if (!needsTarget(known, target)) continue
@@ -271,10 +282,13 @@ const groupSteps = (known: Knowledge, { group, steps }: Work): readonly Step[] =
   // Otherwise an HSM could get a password that is lost with the primary's Region.
   if (!did.readBack) return [{ step: 'readBack' }]
   if (!goesBack(known) && did.entered < group) return [{ step: 'enter', group }]
-  const writes = steps.some(({ step }) => step === 'setPassword')
-  if (!writes || did.ranBeforeHook) return steps
+  const writes = steps.filter(({ step }) => step === 'setPassword')
+  if (writes.length === 0 || did.ranBeforeHook) return steps
   // A wrong admin password must not stop applications.
   if (!did.loggedInAdmins) return [{ step: 'logInAdmins' }]
+  const needsDowntime = writes.some(({ target }) => known.targets[target]?.hasDowntime)
+  // Otherwise a repair would stop applications where the password is right.
+  if (!needsDowntime) return steps
   return [{ step: 'runBeforeHook' }]
 }
 
@@ -316,6 +330,8 @@ const userStep = (
 const logsInFirst = (known: Knowledge, target: KnownTarget, progress: Progress): boolean => {
   // Otherwise applications that already use this password would have to stop for no change.
   if (progress.failure !== null) return true
+  // A repair tries the write. Otherwise it would miss an HSM that a login doesn't reach.
+  if (known.record.repair) return false
   // Otherwise approvers would have to sign again for a password that a killed run has set.
   if (target.quorum) return true
   // The former user still has its password. Otherwise a rollback would need the admin, and fail

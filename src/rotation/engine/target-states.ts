@@ -13,6 +13,7 @@ import {
   groupsOf,
   type PlannedTarget,
   readListing,
+  repairGroupsOf,
 } from '../record/targets.js'
 import type { Progress } from './next-steps.js'
 import type { RotationPorts } from './ports.js'
@@ -50,6 +51,8 @@ export interface TargetState {
   inspecting: Promise<void> | null
   /** It didn't answer in time when the run began, so it comes last. */
   late: boolean
+  /** A repair has found that applications may be unable to log in here. */
+  hasDefect: boolean
   error: Problem | null
   /** How often the target was given another chance after `HSMS_CHANGED`. */
   changes: number
@@ -125,6 +128,21 @@ export class TargetStates {
     })
   }
 
+  /**
+   * The HSMs that AWS is adding, also skipped ones. Each restores an earlier snapshot of its
+   * cluster, so it misses what changes there meanwhile.
+   */
+  joining(record: PendingRecord): readonly TargetProblem[] {
+    const state = 'CREATE_IN_PROGRESS'
+    return neededClusters(record).flatMap(({ region, clusterId }) => {
+      const listing = this.#listings.get(clusterId)
+      const hsms = listing?.kind === 'listed' ? listing.hsms : []
+      const hsmIds = hsms.filter((hsm) => hsm.state === state).map(({ hsmId }) => hsmId)
+      if (hsmIds.length === 0) return []
+      return [{ code: 'HSM_NOT_ACTIVE', where: { region, clusterId, hsmIds }, state } as const]
+    })
+  }
+
   /** Makes targets and groups from the last list. What the run has seen of a target stays. */
   async arrange(record: PendingRecord): Promise<void> {
     const unusable: TargetProblem[] = []
@@ -148,13 +166,11 @@ export class TargetStates {
     })
 
     this.unusable = unusable
-    this.groups = groupsOf(
-      record.utility,
-      targets,
-      record.rollout,
-      ({ id }) => this.get(id)?.late ?? false,
-      this.begun,
-    )
+    const isLate = ({ id }: Target) => this.get(id)?.late ?? false
+    const hasDefect = ({ id }: Target) => this.get(id)?.hasDefect ?? false
+    this.groups = record.repair
+      ? repairGroupsOf(record.utility, targets, isLate, hasDefect)
+      : groupsOf(record.utility, targets, record.rollout, isLate, this.begun)
     this.all = this.groups.flatMap((group, index) =>
       group.targets.map((target) => {
         const known = this.get(target.id)
@@ -190,6 +206,7 @@ const newTarget = (target: PlannedTarget, record: PendingRecord): TargetState =>
   inspection: null,
   inspecting: null,
   late: false,
+  hasDefect: false,
   error: null,
   changes: 0,
   hasSameKeys: false,

@@ -88,6 +88,10 @@ export const stateOf = (record: PendingRecord): RotationState => ({
   stopped: null,
 })
 
+/** Whether a run is the one that wrote the record, or was about to. */
+export const isFirstRun = (run: Pick<EventOf<'run'>, 'command'> | undefined): boolean =>
+  run?.command === 'start' || run?.command === 'repair'
+
 /** Whether this host's journal has that run. */
 export const hasRun = ({ runs }: RotationState, { runId }: { readonly runId: string }): boolean =>
   runs.some(({ owner }) => owner.runId === runId)
@@ -175,7 +179,7 @@ export const applyEntry = (before: RotationState | null, { at, event }: Entry): 
 }
 
 const applyRun = (state: RotationState, event: EventOf<'run'>): void => {
-  if (event.command === 'start') state.record = event.record
+  if (isFirstRun(event)) state.record = event.record
   else applyRecord(state, event.record)
   state.promoted ??= false
   state.runs.push(event)

@@ -63,6 +63,10 @@ export interface Summary {
   readonly hsmUsers: readonly HsmUserRow[]
   readonly skipped: readonly Skipped[]
   /**
+   * The clusters that the hooks are for. In a repair, those that were behind or refused a login.
+   */
+  readonly downtime: readonly ClusterId[]
+  /**
    * After the end: the clusters that may not have the current password, also from earlier
    * rotations.
    */
@@ -117,7 +121,9 @@ export const summarize = (state: RotationState, running = false): Summary => {
       new: hsmIds.filter(isNew(clusterId)).length,
     })),
     hsmUsers: users.flatMap((user) => clusters.flatMap((cluster) => rowsOf(state, user, cluster))),
-    skipped: record.skipped,
+    // A repair finds out what to skip after its first record was made.
+    skipped: (outcome === 'planned' ? state.plan?.skipped : null) ?? record.skipped,
+    downtime: record.downtime,
     behind: state.behind,
     rollback: rollbackOf(state, outcome),
     problems: problemsOf(state, running),

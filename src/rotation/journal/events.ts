@@ -84,7 +84,7 @@ const eventSchema = z.discriminatedUnion('type', [
    * write.
    */
   event('run', {
-    command: z.enum(['start', 'resume', 'rollback']),
+    command: z.enum(['start', 'repair', 'resume', 'rollback']),
     owner: ownerSchema,
     invocation: invocationSchema,
     record: recordSchema,

@@ -85,6 +85,11 @@ const outcomeOf = ({ ownership, leftOut }: OwningRun, labels: Labels, isPromoted
   const isWritten = (clusterId: ClusterId) => written.includes(clusterId)
   const others = clustersAtStake(record, leftOut, labels).filter((id) => !unskipped.includes(id))
 
+  // A repair moves no label, so it adds no doubt where it hasn't written.
+  if (record.repair) {
+    const verified = direction === 'forward' ? unskipped : []
+    return { verified, inDoubt: written.filter((id) => !verified.includes(id)) }
+  }
   if (direction === 'forward') return { verified: unskipped, inDoubt: others }
   if (alternate === null)
     return { verified: unskipped.filter(isWritten), inDoubt: others.filter(isWritten) }

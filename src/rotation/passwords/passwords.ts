@@ -13,8 +13,8 @@ import { findRecords, readRecordFor } from '../record/record-store.js'
 import { isOldTested, keepAtStart, type Starting } from './keep-passwords.js'
 import type { UserPasswords } from './user-passwords.js'
 
-/** A password, the store's current one, or a version that the store still keeps. */
-export type NewPassword = Secret | 'current' | { readonly versionId: string }
+/** A password, or a version that the store still keeps. */
+export type NewPassword = Secret | { readonly versionId: string }
 
 type Request = Pick<PendingRecord, 'users'> &
   Parameters<typeof clusterIdsOf>[0] & { readonly alternate: boolean }
@@ -58,6 +58,7 @@ export const readPasswords = async (
     const inUse = userOf(sharing, labels.current)
     if (!sharing.includes(inUse))
       throw new LockstepError({ code: 'OTHER_USER_IN_USE', user, inUse })
+    if (given.repair) return { user, inUse, labels, ...resolveCurrent(inUse, labels, given) }
     const wanted = given.newPasswords.get(otherUser(sharing, inUse))
     const { next, restores } = await resolveNew(store, user, labels, wanted)
     const { old, typed } = resolveOld(inUse, labels, given)
@@ -88,11 +89,28 @@ const resolveOld = (
   throw invalidPassword(inUse, 'current')
 }
 
+/** A repair sets the store's password. Only if that has none, it takes the typed one. */
+const resolveCurrent = (user: UserKey, { current }: Labels, { typedPasswords }: Given) => {
+  const stored = current?.password ?? null
+  const password = typedPasswords.get(user) ?? stored
+  if (password === null)
+    throw new LockstepError({ code: 'PASSWORD_NOT_IN_STORE', user, version: 'current' })
+  if (stored !== null && !isPossiblePassword(stored)) throw invalidPassword(user, 'current')
+  if (stored !== null && !stored.equals(password))
+    throw new LockstepError({ code: 'STORE_HAS_OTHER_PASSWORD', user })
+  return { old: password, next: password, typed: stored === null, restores: null }
+}
+
 const invalidPassword = (user: UserKey, label: Label) =>
   new LockstepError({ code: 'STORED_PASSWORD_INVALID', user, label })
 
 const inProgress = (other: PendingRecord | null, user: UserKey) =>
-  new LockstepError({ code: 'ROTATION_IN_PROGRESS', rotationId: other?.rotationId ?? null, user })
+  new LockstepError({
+    code: 'ROTATION_IN_PROGRESS',
+    rotationId: other?.rotationId ?? null,
+    user,
+    ...(other?.repair && { isRepair: true }),
+  })
 
 /**
  * Rotations of other users count too, as far as the store can list them. One whose record is
@@ -141,14 +159,13 @@ const resolveNew = async (
   wanted: NewPassword | undefined,
 ) => {
   if (wanted === undefined) throw new LockstepError({ code: 'NEW_PASSWORD_MISSING', user })
-  if (wanted !== 'current' && !('versionId' in wanted)) return { next: wanted, restores: null }
+  if (!('versionId' in wanted)) return { next: wanted, restores: null }
 
-  const restores = wanted === 'current' ? null : wanted.versionId
+  const restores = wanted.versionId
   // If the version was restored already, the store may have dropped it since.
-  const version =
-    restores === null || current?.restores === restores ? current : await store.find(user, restores)
+  const version = current?.restores === restores ? current : await store.find(user, restores)
   if (!version?.password)
-    throw new LockstepError({ code: 'PASSWORD_NOT_IN_STORE', user, version: restores ?? 'current' })
+    throw new LockstepError({ code: 'PASSWORD_NOT_IN_STORE', user, version: restores })
   if (!isPossiblePassword(version.password))
     throw invalidPassword(user, version === current ? 'current' : 'previous')
   return { next: version.password, restores }
@@ -208,7 +225,8 @@ export const storeTypedPasswords = async (
     const { user, old } = known
     const current = await readAsTested(store, known)
     await keepAtStart(run, record, known)
-    if (!known.typed || old === null || !isOldTested(record, known)) return
+    const fillsStore = record.repair && !known.labels.current?.password
+    if (!known.typed || old === null || !(fillsStore || isOldTested(record, known))) return
     // Another start has stored the same one.
     if (current?.versionId !== known.labels.current?.versionId) return
 

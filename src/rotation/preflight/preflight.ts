@@ -58,7 +58,8 @@ export const checkTargets = async (
 
   if (prepareAdmins)
     for (const state of targets.all) sessions.prepareAdmin(state.target, adminTargetsOf(run, state))
-  await allSettled(targets.all.map((state) => inspect(run, state)))
+  const unread = targets.all.filter(({ inspection, error }) => !inspection && !error)
+  await allSettled(unread.map((state) => inspect(run, state)))
   stopIfFailed(run)
   stopAt(userProblems(record, targets.all))
 }
@@ -84,9 +85,12 @@ const labelFor = ({ typed, labels, claim }: UserPasswords): string => {
   return labelOf(labels.current)
 }
 
-/** Another host may have repaired the cluster since, which only the store shows. */
-const refusedEarlier = async (run: Run, target: Target, ofUser: UserPasswords) => {
-  const [user, label] = [userOfKey(ofUser.inUse), labelFor(ofUser)]
+/**
+ * When a target refused the password with this label, or null. Another host may have repaired the
+ * cluster since, which only the store shows.
+ */
+export const refusedEarlier = async (run: Run, target: Target, key: UserKey, label: string) => {
+  const user = userOfKey(key)
   if ((await run.gate.refusedAt(user, target, label)) === null) return null
   const firstUser = run.recorder.state.record.users[0] as UserKey
   const ending = await readLastEnding(run.ports.store, firstUser)
@@ -120,7 +124,7 @@ export const checkOldPasswords = async (
 
   const recall = async ({ target }: TargetState) => {
     for (const ofUser of passwords) {
-      const at = await refusedEarlier(run, target, ofUser)
+      const at = await refusedEarlier(run, target, ofUser.inUse, labelFor(ofUser))
       if (at !== null) return noteRefusal(target, ofUser, at)
     }
   }
@@ -182,7 +186,7 @@ export const stopIfFailed = (run: ReadingRun): void => {
 }
 
 /** The parts of a plan that depend on the store. */
-type OfStore = Pick<Plan, 'alternate' | 'rollback' | 'claims'>
+type OfStore = Pick<Plan, 'alternate' | 'rollback' | 'claims' | 'defects'>
 
 /** Describes what `checkTargets` has found, and records it. */
 export const makePlan = async (

@@ -33,7 +33,9 @@ const SLOW_RETRY_MS = 55 * 60_000
 export const requireRoom = (store: Store, record: PendingRecord): Promise<void> =>
   allSettled(
     secretsOf(record).map(async (user) => {
-      const until = await store.fullUntil?.(user, VERSIONS_TO_BEGIN + versionsToEnd(record))
+      // A repair begins with little more than its record, and its rollback writes no cluster.
+      const toBegin = record.repair ? 0 : VERSIONS_TO_BEGIN
+      const until = await store.fullUntil?.(user, toBegin + versionsToEnd(record))
       if (until) throw new LockstepError({ code: 'STORE_FULL', user, until })
     }),
   )

@@ -32,15 +32,20 @@ export const changingUsers = (
   return [direction === 'back' ? alternate.from : alternate.to]
 }
 
-/** Whether a rotation moves applications to the other user. One to the current password doesn't. */
+/** Whether a rotation moves applications to the other user. A repair doesn't. */
 export const switchesUser = ({ alternate }: Pick<PendingRecord, 'alternate'>): boolean =>
   alternate !== null && alternate.from !== alternate.to
+
+/** What people call it. */
+export const nounOf = ({ repair }: Pick<PendingRecord, 'repair'>) =>
+  repair ? 'repair' : 'rotation'
 
 /** For example "rotation of CU:app" or "switch from CU:app_a to CU:app_b". */
 export const formatRotation = ({
   users,
   alternate,
-}: Pick<PendingRecord, 'users' | 'alternate'>): string =>
+  repair,
+}: Pick<PendingRecord, 'users' | 'alternate' | 'repair'>): string =>
   alternate !== null && switchesUser({ alternate })
     ? `switch from ${alternate.from} to ${alternate.to}`
-    : `rotation of ${formatUsers(alternate === null ? users : [alternate.to])}`
+    : `${nounOf({ repair })} of ${formatUsers(alternate === null ? users : [alternate.to])}`

@@ -24,9 +24,18 @@ import { ROLLOUTS } from './targets.js'
 // commands, and they come in only through their schemas. Whether a record fits the settings is
 // decided in `scope.ts`.
 
+const leftAloneSchema = z.strictObject({
+  reason: z.enum(['joining', 'no-hsms', 'not-active', 'unreachable']),
+  hsmIds: listOf(hsmIdSchema),
+})
+
+/** Why a repair has skipped a cluster by itself, and the HSMs at fault, if they are known. */
+export type LeftAlone = Readonly<z.infer<typeof leftAloneSchema>>
+
 export const skippedSchema = z.strictObject({
   clusterId: clusterIdSchema,
   hsmId: hsmIdSchema.nullable(),
+  because: leftAloneSchema.exactOptional(),
 })
 
 /** `hsmId` is null if the whole cluster is skipped. */
@@ -97,11 +106,13 @@ const NEVER_HELD: readonly Problem['code'][] = [
   'OLD_PASSWORD_UNKNOWN',
   'OTHER_USER_IN_USE',
   'OWNER_MAY_BE_RUNNING',
+  'PASSWORD_NOT_ACCEPTED',
   'RECORD_DOES_NOT_FIT',
   'RECORD_MISSING',
   'ROLLBACK_TOO_LATE',
   'SCOPE_NOT_CONFIRMED',
   'STORE_FULL',
+  'STORE_HAS_OTHER_PASSWORD',
   'STORE_OF_OTHER_CLUSTERS',
   'USER_NOT_FOUND',
 ]
@@ -146,6 +157,8 @@ const fieldsSchema = z.strictObject({
    * likelier.
    */
   accepted: listOf(clusterIdSchema).default([]),
+  /** The clusters whose applications `beforeChange` may have stopped. See `downtime.ts`. */
+  downtime: listOf(clusterIdSchema).default([]),
   /** The users that had MFA in preflight. A target that lacks the user, or its MFA, gets it too. */
   mfa: listOf(z.strictObject({ user: userKeySchema, isQuorumKey: z.boolean() })),
   /**
@@ -231,6 +244,7 @@ const consistencyOf = (
     skipped: record.skipped.every(({ clusterId }) => isCluster(clusterId)),
     written: record.written.every(isCluster),
     accepted: record.accepted.every(isCluster),
+    downtime: record.downtime.every(isCluster),
     mfa: record.mfa.every(({ user }) => isUser(user)),
     replacing: record.replacing.every(isUser),
     held: held === null || held.problems.every((problem) => isProblemOf(record, problem)),
@@ -272,6 +286,7 @@ export const NO_PROGRESS = {
   skipped: [],
   written: [],
   accepted: [],
+  downtime: [],
   mfa: [],
   replacing: [],
   finishing: false,

@@ -42,6 +42,15 @@ export const groupSchema: z.ZodType<Group> = z.strictObject({
 /** Whether all targets accept a claim, some of them, or none. */
 export const CLAIM_VERDICTS = ['accepted', 'partly-accepted', 'refused'] as const
 
+const defectSchema = z.strictObject({
+  user: userKeySchema,
+  where: whereSchema,
+  reason: z.enum(['behind', 'refused', 'refused-earlier', 'missing', 'locked', 'nearly-locked']),
+})
+
+/** Why applications may be unable to log in to a target with the current password. */
+export type Defect = Readonly<z.infer<typeof defectSchema>>
+
 export const planSchema = z.strictObject({
   utility: z.enum(UTILITIES),
   utilityVersion: z.string().nullable(),
@@ -58,6 +67,8 @@ export const planSchema = z.strictObject({
   groups: listOf(groupSchema),
   /** It sets the store's current password again. */
   repair: z.boolean(),
+  /** What a repair has found. Hooks run only for these clusters. */
+  defects: listOf(defectSchema),
   /** Users that the rotation creates. */
   missing: listOf(z.strictObject({ user: userKeySchema, where: whereSchema })),
   /** Targets on which `needed` admins must approve each change, also in a rollback. */

@@ -120,8 +120,37 @@ export const groupsOf = (
   const waves =
     rollout === 'all-at-once' ? [rest] : [...groupBy(rest, ({ region }) => region).values()]
 
+  return inOrder(utility, [
+    { stage: 'source', targets: source === undefined ? [] : [source, ...again] },
+    { stage: 'canary', targets: canary === undefined ? [] : [canary] },
+    ...[...waves, late].map((wave) => ({ stage: 'rollout' as const, targets: wave })),
+  ])
+}
+
+/**
+ * Orders a repair, whose password needs no canary. The targets with a defect come after the others:
+ * so their applications stop as briefly as possible, and `syncUser` has verified HSMs to read from.
+ */
+export const repairGroupsOf = (
+  utility: UtilityName,
+  targets: readonly Target[],
+  isLate: (target: Target) => boolean,
+  hasDefect: (target: Target) => boolean,
+): readonly Group[] => {
+  const responsive = targets.filter((target) => !isLate(target))
+  const sound = responsive.filter((target) => !hasDefect(target))
+  const waves = [sound, responsive.filter(hasDefect), targets.filter(isLate)]
+  return inOrder(
+    utility,
+    waves.map((wave) => ({ stage: 'rollout', targets: wave })),
+  )
+}
+
+/** Drops empty groups. With CMU, it gives each target an origin in an earlier group. */
+const inOrder = (utility: UtilityName, planned: readonly Group[]): readonly Group[] => {
+  const targets = planned.flatMap((group) => group.targets)
   const groups: Group[] = []
-  const add = (stage: Group['stage'], members: readonly Target[]) => {
+  for (const { stage, targets: members } of planned) {
     // Each HSM does one thing at a time, so the replications of a group come from as many HSMs as
     // possible.
     const origins = utility === 'cmu' ? groups.flatMap((group) => group.targets).reverse() : []
@@ -131,8 +160,5 @@ export const groupsOf = (
     }
     if (members.length > 0) groups.push({ stage, targets: members.map(withOrigin) })
   }
-  add('source', source === undefined ? [] : [source, ...again])
-  add('canary', canary === undefined ? [] : [canary])
-  for (const wave of [...waves, late]) add('rollout', wave)
   return groups
 }

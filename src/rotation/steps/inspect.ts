@@ -67,6 +67,9 @@ export const putResponsiveFirst = async (run: ReadingRun, record: PendingRecord)
   const graceIsOver = new Promise((resolve) => finished.signal.addEventListener('abort', resolve))
   await Promise.race([allSettled(inspections), graceIsOver]).finally(() => finished.abort())
 
-  for (const state of targets.all) state.late = state.inspection === null
+  for (const state of targets.all) {
+    state.late = state.inspection === null
+    state.hasDefect = state.users.some(({ row }) => isMissing(row))
+  }
   await targets.arrange(record)
 }

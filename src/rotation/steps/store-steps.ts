@@ -131,7 +131,8 @@ export const runAfterHook = async (run: OwningRun): Promise<void> => {
   // First, because the hook may restart applications.
   await allSettled(run.labels.map((_, index) => undoOtherTools(run, userAt(run, index))))
   const isServed = await readBackCurrent(run)
-  if (hook === undefined) return
+  const { repair, downtime } = ownership.record
+  if (hook === undefined || (repair && downtime.length === 0)) return
 
   await ownership.check()
   const outcome = endingOf(ownership.record, isPromoted(run))

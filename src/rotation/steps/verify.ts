@@ -4,7 +4,8 @@ import type { HsmUser, UserKey } from '../../common/hsm-user.js'
 import type { Secret } from '../../common/secret.js'
 import { HsmFailure, type HsmSession } from '../../hsm/hsm-client.js'
 import { hasSeveralHsms, type Target, whereOf } from '../../hsm/target.js'
-import { isLocked, type Login } from '../../locks/failed-logins/login-gate.js'
+import { currentLabelOf, isLocked, type Login } from '../../locks/failed-logins/login-gate.js'
+import type { Labels } from '../../store/store.js'
 import { MAX_RETRIES } from '../engine/attempt.js'
 import type { OwningRun, Run } from '../engine/run.js'
 import type { TargetState, UserProgress } from '../engine/target-states.js'
@@ -33,7 +34,7 @@ export const verify = async (run: OwningRun, job: Job): Promise<void> => {
   const { row } = progress
   if (row === null || isMissing(row)) return markNotSet(progress)
   if (!wasSet && needsMfa(run, job, row)) return markNotSet(progress)
-  if (!wasSet && (await wasRefusedEarlier(run, job, row))) return markNotSet(progress)
+  if (!wasSet && (await wasRefusedEarlier(run, job, row))) return markRefused(run, job)
 
   const result = await tryPassword(run, job, row, wasSet)
   if (result === 'busy') return
@@ -44,7 +45,8 @@ export const verify = async (run: OwningRun, job: Job): Promise<void> => {
     return
   }
 
-  markNotSet(progress)
+  if (wasSet) markNotSet(progress)
+  else await markRefused(run, job)
   if (progress.sync === 'replicated') progress.sync = 'failed'
   else if (wasSet) await markRefusedAfterWrite(run, job)
 }
@@ -59,21 +61,45 @@ const markNotSet = (progress: UserProgress): void => {
   progress.needsWrite = true
 }
 
+/**
+ * For a login that took the place of a write. If a repair hadn't known that this cluster refuses
+ * the password, its applications stop too, and the write gets another chance.
+ */
+const markRefused = async (run: OwningRun, { state, progress }: Job): Promise<void> => {
+  markNotSet(progress)
+  const { clusterId } = state.target
+  const { repair, downtime } = run.ownership.record
+  if (!repair || downtime.includes(clusterId)) return
+  await run.ownership.update((now) => ({ downtime: [...new Set([...now.downtime, clusterId])] }))
+  if (run.ports.hooks['before-change'] === undefined) return
+  run.did.ranBeforeHook = false
+  progress.failure = null
+}
+
 const markRefusedAfterWrite = async (run: OwningRun, { state, progress }: Job): Promise<void> => {
   progress.refused = true
   await readUsers(run, state)
   progress.wasLocked = progress.row !== null && isLocked(progress.row, run.options.lockoutLimit)
 }
 
-/** The name under which the gate remembers that the job's password was refused. */
-const gateLabelOf = (run: OwningRun, { which }: Job): string =>
-  `${run.ownership.record.rotationId} ${which}`
+/**
+ * The name under which the gate remembers that the job's password was refused. A repair shares it
+ * with every command that tries the current password.
+ */
+const gateLabelOf = ({ ownership, labels }: OwningRun, { user, which }: Job): string => {
+  const { rotationId, repair, alternate, users } = ownership.record
+  if (!repair) return `${rotationId} ${which}`
+  return currentLabelOf(labels[alternate === null ? users.indexOf(user) : 0] as Labels)
+}
 
 /** Without this, each `resume` would add another failed login. */
 const wasRefusedEarlier = async (run: OwningRun, job: Job, row: HsmUser): Promise<boolean> => {
   // A write that seemed to fail may have restored the old password since it was refused, so a
   // person's rollback looks again.
   if (run.command === 'rollback' && job.progress.failure !== null) return false
+  // This repair's preflight saw the cluster accept it, whatever this host remembers from before.
+  const { repair, downtime } = run.ownership.record
+  if (repair && !downtime.includes(job.state.target.clusterId)) return false
   return (await run.gate.refusedAt(row, job.state.target, gateLabelOf(run, job))) !== null
 }
 
@@ -145,6 +171,9 @@ export const logIn = (
     if (answer.kind === 'refused-by') return answer.target
 
     const result = loginResult(answer, target)
+    // The gate decides about the next login by the count that the HSM has listed.
+    if (result !== 'accepted' && row.loginFailureCount !== null)
+      job.progress.row = { ...row, loginFailureCount: row.loginFailureCount + 1 }
     const event = { type: 'login', user, where, password: job.which, result } as const
     const journaled = run.recorder.emit(insteadOfWrite ? { ...event, insteadOfWrite } : event)
     const useAndLogOut = async () => {

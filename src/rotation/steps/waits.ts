@@ -60,7 +60,8 @@ export const enterGroup = async (run: OwningRun, index: number): Promise<void> =
   const wasEntered = ({ clusterId }: Target) =>
     run.changedEarlier.includes(clusterId) && !before.includes(clusterId)
   const hasBaked = group === undefined || group.targets.some(wasEntered)
-  if (bakeMs > 0 && index > 0 && !hasBaked) await bake(run, index)
+  const bakes = bakeMs > 0 && index > 0 && !run.ownership.record.repair
+  if (bakes && !hasBaked) await bake(run, index)
   const continuesStage = run.did.entered >= 0 && run.recorder.state.step === stage
   run.did.entered = index
   run.did.drained = drainMs === 0

@@ -58,12 +58,9 @@ test.each<[string, RotationEvent[], string[]]>([
     ['Applications need the new password: payments --to file:app-password'],
   ],
   [
-    "a paused rotation to the store's password",
-    [...begun({ repair: true }), ...change(US), PAUSED],
-    [
-      'Applications in eu-west-1 keep their password.',
-      "Applications in us-east-1 need the store's current password: payments --to file:app-password",
-    ],
+    'a paused repair',
+    [...begun({ repair: true, downtime: [EU.clusterId] }), ...change(US), PAUSED],
+    ['Applications in eu-west-1 may be unable to log in.'],
   ],
   [
     'a rollback that skipped a changed cluster',

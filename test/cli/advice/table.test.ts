@@ -55,6 +55,7 @@ const FACTS = {
   users: [APP],
   until: '2026-03-01T03:15:00Z',
   stored: true,
+  login: 'refused',
   keys: [{ reference: '0x1', label: 'signing', owner: 'app', shareWith: 'other' }],
   cause: { code: 'STORE_UNREADABLE', message: 'why' },
 }
@@ -68,7 +69,7 @@ const problemsOf = (code: string) => {
 
 /** Codes that occur only before a rotation has begun, and only after. */
 const BEFORE_ONLY =
-  /^(CLAIM|CLONE_NOT|OLD_PASSWORD|CONFIRMATION|STORE_OF|STORE_FULL|USER_NOT_FOUND)/
+  /^(CLAIM|CLONE_NOT|OLD_PASSWORD|CONFIRMATION|STORE_OF|STORE_FULL|USER_NOT_FOUND|PASSWORD_NOT_ACC|STORE_HAS)/
 const AFTER_ONLY =
   /^(NEW_PASSWORD_MISSING|ROLLBACK_TOO_LATE|HSMS_SKIPPED|COPY_OUTDATED|RECORD_MISSING)/
 
@@ -124,6 +125,7 @@ test.each([
   'rotate rollback',
   'rotate plan',
   'rotate status',
+  'repair',
   'report',
 ])('every command that is advised after %s has only flags that it accepts', async (command) => {
   const lines = [await withAllFlags(command, 'payments'), await withAllFlags(command, null)]

@@ -22,6 +22,7 @@ const PLAN: Plan = {
   rollout: 'all-at-once',
   groups: groupsOf('cloudhsm-cli', targets, 'all-at-once', () => false),
   repair: false,
+  defects: [],
   alternate: false,
   missing: [],
   quorums: [],

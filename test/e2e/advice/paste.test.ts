@@ -3,11 +3,18 @@ import { ROTATION_ROWS } from '../../../src/cli/catalog/catalog.js'
 import { openSite, USER } from '../../helpers/site.js'
 import { ALTERNATE_SCENES } from './alternate-scenes.js'
 import { HSM_SCENES } from './hsm-scenes.js'
+import { REPAIR_SCENES } from './repair-scenes.js'
 import { RUN_SCENES } from './run-scenes.js'
 import { paste, pasteSteps, type Scene, type Stage } from './scene.js'
 import { STORE_SCENES } from './store-scenes.js'
 
-const SCENES = [...HSM_SCENES, ...RUN_SCENES, ...STORE_SCENES, ...ALTERNATE_SCENES]
+const SCENES = [
+  ...HSM_SCENES,
+  ...RUN_SCENES,
+  ...STORE_SCENES,
+  ...ALTERNATE_SCENES,
+  ...REPAIR_SCENES,
+]
 
 /** Sets up the scene on its own site, and pastes one of the commands that are printed. */
 const runScene = async (scene: Scene, index: number): Promise<void> => {

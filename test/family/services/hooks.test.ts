@@ -4,7 +4,7 @@ import { expect, test } from '@jest/globals'
 import type { Host } from '../../../src/family/host.js'
 import { hookCommands } from '../../../src/family/services/hooks.js'
 import { parseSettings } from '../../../src/family/settings.js'
-import type { PendingRecord } from '../../../src/rotation/record/pending-record.js'
+import { NO_PROGRESS, type PendingRecord } from '../../../src/rotation/record/pending-record.js'
 import { tempFolders } from '../../helpers/temp-folder.js'
 
 const newFolder = tempFolders()
@@ -13,11 +13,13 @@ const record = {
   users: ['CU:a', 'CU:b'],
   alternate: { from: 'CU:a', to: 'CU:b' },
   clusters: ['a', 'b', 'c'].map((name) => ({ region: 'eu-west-1', clusterId: `cluster-${name}` })),
+  ...NO_PROGRESS,
 } as unknown as PendingRecord
 
 test("a hook gets the rotation's variables and lockstep's environment", async () => {
   const out = join(await newFolder(), 'env')
   process.env['KUBECONFIG'] = 'kube'
+  process.env['LOCKSTEP_REGIONS'] = 'us-east-1,eu-west-1'
   const hooks = hookCommands({ afterChange: `/usr/bin/env > ${out}` }, {}, {})
   expect(await hooks['after-change']?.(record, 'rolled-back')).toBeNull()
   expect(
@@ -27,7 +29,9 @@ test("a hook gets the rotation's variables and lockstep's environment", async ()
     'LOCKSTEP_DESTINATIONS=eu-west-1/cluster-b eu-west-1/cluster-c',
     'LOCKSTEP_HOOK=after-change',
     'LOCKSTEP_OUTCOME=rolled-back',
+    'LOCKSTEP_REGIONS=eu-west-1',
     'LOCKSTEP_ROTATION=r-1',
+    'LOCKSTEP_SEARCH_REGIONS=us-east-1,eu-west-1',
     'LOCKSTEP_SOURCE=eu-west-1/cluster-a',
     'LOCKSTEP_USERNAME=a',
     'LOCKSTEP_USERS=CU:a CU:b',

@@ -8,6 +8,7 @@ import type { Summary } from '../../../rotation/history/summary.js'
 import { EXIT } from '../../exit-codes.js'
 import { type RotationRows, step } from '../row.js'
 import type { Situation } from '../situation.js'
+import { adviseLeftAlone, describeLeftAlone } from './left-alone.js'
 
 const formatOwner = ({ pid, user, host }: Owner): string => `process ${pid} of ${user}@${host}`
 
@@ -49,10 +50,10 @@ export const RUN_ROWS: RotationRows<Exclude<RunProblem, { code: 'EXTERNAL' }>> =
     meaning: '`--skip` names no HSM, cluster or Region of the rotation',
     exitCode: EXIT.usage,
     rollback: false,
-    message: ({ value, known }) => [
+    message: ({ value, known }, { noun }) => [
       value === null
         ? '--skip names no HSM, cluster or Region'
-        : `--skip ${value} isn't part of this rotation`,
+        : `--skip ${value} isn't part of this ${noun}`,
       `You can skip ${cutShort(known, ', ', 12)}.`,
     ],
     next: ({ value }, situation) => {
@@ -100,9 +101,9 @@ export const RUN_ROWS: RotationRows<Exclude<RunProblem, { code: 'EXTERNAL' }>> =
   CANNOT_REPLACE_PASSWORD: {
     meaning: '`resume --new-password` is too late, or the rotation sets no new password',
     exitCode: EXIT.refused,
-    message: () => [
-      "this rotation's password can't be replaced",
-      'Finish this rotation, then start another.',
+    message: (_, { noun }) => [
+      `this ${noun}'s password can't be replaced`,
+      `Finish this ${noun}, then start a new rotation.`,
     ],
     next: retry('Finish it'),
   },
@@ -110,9 +111,9 @@ export const RUN_ROWS: RotationRows<Exclude<RunProblem, { code: 'EXTERNAL' }>> =
     meaning: 'A process on another host may still be working on the rotation',
     exitCode: EXIT.locked,
     rollback: false,
-    message: ({ owner }) => [
+    message: ({ owner }, { noun }) => [
       `${formatOwner(owner)} may still be running`,
-      `It has had the rotation since ${formatTime(owner.since)}. To check, run ps -p ${owner.pid} there.`,
+      `It has had the ${noun} since ${formatTime(owner.since)}. To check, run ps -p ${owner.pid} there.`,
       'If it still runs, a takeover stops it before its next change.',
     ],
     next: (_, situation) => [
@@ -174,16 +175,20 @@ export const RUN_ROWS: RotationRows<Exclude<RunProblem, { code: 'EXTERNAL' }>> =
   },
   ROLLBACK_TOO_LATE: {
     meaning: 'A rollback came after the new password had become current',
-    message: (_, { summary }) => [
-      `can't roll back, because ${summary?.outcome === 'paused' ? 'the new password is current' : 'the rotation has finished'}`,
-    ],
+    message: (_, { summary }) => {
+      if (summary?.repair) return ['a repair has nothing to roll back']
+      if (summary?.outcome === 'paused')
+        return ["can't roll back, because the new password is current"]
+      return ["can't roll back, because the rotation has finished"]
+    },
     next: ({ versions, lastSwitch }, situation) => {
       if (situation.summary?.outcome === 'paused')
-        return [step('Finish the rotation first', situation.retry())]
+        return [step(`Finish the ${situation.noun} first`, situation.retry())]
       if (lastSwitch !== undefined) {
         const rollback = situation.onRotation('rotate rollback', { rotation: lastSwitch })
         return [step('To switch back to the other user, roll back the last switch', rollback)]
       }
+      if (situation.summary?.repair) return [step('It set the password that the store had.')]
       const users = Object.keys(versions) as UserKey[]
       // Skipped HSMs may still be down, and they have the old password.
       const skip = (situation.summary?.skipped ?? []).map(
@@ -207,16 +212,20 @@ export const RUN_ROWS: RotationRows<Exclude<RunProblem, { code: 'EXTERNAL' }>> =
     },
   },
   HSMS_SKIPPED: {
-    meaning: 'The rotation has ended without some HSMs',
+    meaning: 'The rotation or repair has ended without some HSMs',
     message: (_, { summary }) => {
+      const [first, ...others] = summary === null ? [] : describeLeftAlone(summary)
+      if (first !== undefined) return [first, ...others]
       const skipped = (summary?.skipped ?? []).map(({ clusterId, hsmId }) => hsmId ?? clusterId)
       return [`skipped ${cutShort(skipped, ', ', 1)}`]
     },
-    next: (_, situation) => [
-      situation.summary !== null &&
-        needsRepair(situation.summary) &&
-        step('When the skipped HSMs are back, repair them', situation.repair()),
-    ],
+    next: (_, situation) => {
+      const { summary } = situation
+      if (summary?.skipped.some(({ because }) => because))
+        return adviseLeftAlone(summary, situation)
+      if (summary === null || !needsRepair(summary)) return []
+      return [step('When the skipped HSMs are back, repair them', situation.repair())]
+    },
   },
   COPY_OUTDATED: {
     meaning: "The rotation has ended, and a Region's copy of the secret lacks the current password",

@@ -1,4 +1,4 @@
-import { sameName } from '../../../common/hsm-user.js'
+import { sameName, type UserKey } from '../../../common/hsm-user.js'
 import type { RecordProblem } from '../../../common/problems/rotation.js'
 import { cutShort, formatTime, truncate } from '../../../common/text.js'
 import { formatWhere } from '../../../hsm/target.js'
@@ -12,12 +12,28 @@ const chooseNewPassword = (situation: Situation) => [
   step('Or enter one', situation.retry({ 'new-password': 'prompt' })),
 ]
 
+const typedForOthers = (situation: Situation) =>
+  situation.typed('current-password').filter((value) => /^\w+:\w+=/.test(value))
+
+/** The store may have the passwords of the other users. */
+const promptFor = (user: UserKey, situation: Situation) =>
+  situation.retry({
+    'current-password': [...typedForOthers(situation), situation.forUser(user, 'prompt')],
+  })
+
 /** It names nothing that the record has, so it changes only what the settings name. */
 const discardAndRepair = ({ line }: Situation) =>
   step(
     "Discard it, and set the store's current password, only for the users and clusters that you name",
     formatCommand(line, 'repair', { 'discard-pending': true }),
   )
+
+const NOT_ACCEPTED = {
+  refused: 'It may be a typo, so lockstep neither stored nor set it.',
+  'refused-earlier':
+    "An earlier one was refused. This run didn't try it, because failed logins lock the user.",
+  impossible: "The user is missing or locked, so lockstep couldn't try it.",
+}
 
 const CHECK_WRITERS = step(
   "If it isn't yours, find out who can write the store, and rotate the password afterward.",
@@ -34,19 +50,13 @@ export const RECORD_ROWS: RotationRows<RecordProblem> = {
         ? 'lockstep needs it to compare the keys of the two users.'
         : "Without it, you can't roll back.",
     ],
-    next: ({ alternate }, situation) => {
-      const forOthers = situation
-        .typed('current-password')
-        .filter((value) => /^\w+:\w+=/.test(value))
-      return [
-        step(
-          'Enter it at a prompt',
-          situation.retry({ 'current-password': [...forOthers, 'prompt'] }),
-        ),
-        !alternate &&
-          step('Or rotate without a rollback', situation.retry({ 'no-rollback': true })),
-      ]
-    },
+    next: ({ alternate }, situation) => [
+      step(
+        'Enter it at a prompt',
+        situation.retry({ 'current-password': [...typedForOthers(situation), 'prompt'] }),
+      ),
+      !alternate && step('Or rotate without a rollback', situation.retry({ 'no-rollback': true })),
+    ],
   },
   NEW_PASSWORD_MISSING: {
     meaning: 'The new password never reached the store',
@@ -56,23 +66,63 @@ export const RECORD_ROWS: RotationRows<RecordProblem> = {
   PASSWORD_NOT_IN_STORE: {
     meaning:
       "The store doesn't have the password that a repair, a rollback or `store:VERSION` needs",
-    message: ({ user, version }) => [
-      `the store has no password ${version && `"${version}" `}for ${user}`,
+    message: ({ user, version }) => {
+      const which = version === '' || version === 'current' ? '' : `"${version}" `
+      return [`the store has no password ${which}for ${user}`]
+    },
+    next: ({ user }, situation) => {
+      const isRepair = situation.noun === 'repair'
+      if (isRepair && !situation.hasBegun)
+        return [step('Enter the one that your applications use', promptFor(user, situation))]
+      if (!isRepair && situation.retryCommand !== 'rotate rollback')
+        return chooseNewPassword(situation)
+      return [
+        step('Restore it in the store, then run', situation.retry()),
+        step(
+          `If it is lost, discard this ${situation.noun} and set a new password`,
+          formatCommand(situation.line, 'rotate start', {
+            'discard-pending': true,
+            'new-password': 'generate',
+            'no-rollback': true,
+          }),
+        ),
+      ]
+    },
+  },
+  PASSWORD_NOT_ACCEPTED: {
+    meaning: 'The store is empty, and no cluster accepted the `--current-password` of a repair',
+    message: ({ user, login }) => [
+      `no cluster has accepted --current-password for ${user}`,
+      NOT_ACCEPTED[login],
     ],
-    next: (_, situation) =>
-      situation.retryCommand === 'rotate rollback'
-        ? [
-            step('Restore it in the store, then run', situation.retry()),
-            step(
-              'If it is lost, discard this rotation and set a new password',
-              formatCommand(situation.line, 'rotate start', {
-                'discard-pending': true,
-                'new-password': 'generate',
-                'no-rollback': true,
-              }),
-            ),
-          ]
-        : chooseNewPassword(situation),
+    next: ({ user, login }, situation) => [
+      login !== 'impossible' && step('Check it, then run', situation.retry({ retry: true })),
+      situation.summary?.alternate
+        ? step("If no HSM has it, set it on one cluster with AWS's utility first.")
+        : step(
+            'If no HSM has it, set it with a rotation',
+            situation.command('rotate start', {
+              'current-password': false,
+              'new-password': situation.forUser(user, 'prompt'),
+              'no-rollback': true,
+              'create-missing': true,
+            }),
+          ),
+    ],
+  },
+  STORE_HAS_OTHER_PASSWORD: {
+    meaning: "A repair got a `--current-password` that isn't the store's",
+    message: ({ user }) => [
+      `the store has another password for ${user} than --current-password`,
+      "A repair sets only the store's password.",
+    ],
+    next: (_, situation) => [
+      step("To set the store's", situation.retry({ 'current-password': false })),
+      step(
+        'Or, if the HSMs have yours, rotate from it',
+        situation.command('rotate start', { 'new-password': 'generate' }),
+      ),
+    ],
   },
   CLAIM_PARTLY_ACCEPTED: {
     meaning: 'Another tool changed the password in the secret, and only some clusters accept it',
@@ -117,10 +167,13 @@ export const RECORD_ROWS: RotationRows<RecordProblem> = {
     meaning: 'The store already has a pending password for the user',
     exitCode: EXIT.paused,
     rollback: false,
-    message: ({ rotationId, user }) => [
+    message: ({ rotationId, user, isRepair }, { noun }) => [
       rotationId === null
         ? `another tool has added a pending password for ${user}`
-        : `rotation ${rotationId} of ${user} isn't finished`,
+        : `${isRepair ? 'repair' : 'rotation'} ${rotationId} of ${user} isn't finished`,
+      noun === 'repair' && !isRepair
+        ? 'That comes first. Repair afterward, if it is still needed.'
+        : '',
     ],
     next: ({ rotationId, user }, situation) => {
       if (rotationId === null)
@@ -149,8 +202,8 @@ export const RECORD_ROWS: RotationRows<RecordProblem> = {
   RECORD_MISSING: {
     meaning: "The store has neither the rotation's pending record nor how it ended",
     rollback: false,
-    message: () => [
-      'the store has no record of this rotation',
+    message: (_, { noun }) => [
+      `the store has no record of this ${noun}`,
       'Check that it is the right store.',
     ],
     next: (_, situation) => [
@@ -187,8 +240,8 @@ export const RECORD_ROWS: RotationRows<RecordProblem> = {
   },
   STORE_FULL: {
     meaning: 'The secret has too many versions of the last day for a rotation and its rollback',
-    message: ({ user }) => [
-      `the secret of ${user} has no room for a rotation and its rollback`,
+    message: ({ user }, { noun }) => [
+      `the secret of ${user} has no room for a ${noun === 'repair' ? noun : 'rotation and its rollback'}`,
       'AWS keeps 100 versions of a secret, and deletes none that is less than a day old.',
     ],
     next: ({ until }, situation) => [

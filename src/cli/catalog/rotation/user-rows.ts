@@ -150,7 +150,7 @@ export const USER_ROWS: RotationRows<UserProblem> = {
   },
   USER_NOT_ROTATABLE: {
     meaning: 'The user is the working admin, belongs to AWS, or has a quorum key',
-    message: (problem) => [`lockstep can't rotate ${problem.user}`, NOT_ROTATABLE[problem.reason]],
+    message: (problem) => [`lockstep can't change ${problem.user}`, NOT_ROTATABLE[problem.reason]],
     next: ({ user }, situation) => [
       step(`Remove ${user} from lockstep.yaml or from this command`, situation.retry()),
     ],
@@ -264,6 +264,7 @@ export const USER_ROWS: RotationRows<UserProblem> = {
       step('Stop any application that is logged in as this user, then run', situation.retry()),
       situation.retryCommand === 'rotate resume' &&
         situation.summary?.direction === 'forward' &&
+        !situation.summary.repair &&
         step(
           'Or, if the HSM rejects this password, use another',
           situation.retry({ 'new-password': situation.forUser(user, 'generate') }),
