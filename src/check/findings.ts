@@ -84,6 +84,8 @@ type StoreFact =
   | { code: 'SECRET_CHANGED'; user: UserKey; at: string; hasPassword: boolean; isRotating: boolean }
   /** Other tools choose the names of the keys, so they may be any text. */
   | { code: 'SECRET_KEYS_DISAGREE'; user: UserKey; names: readonly string[] }
+  /** AWS has reported it as in progress for as long as the check waited. */
+  | { code: 'REPLICA_STUCK'; copy: ReplicaRef }
   | { code: 'COPY_DIFFERS' | 'COPY_SEPARATE' | 'REPLICA_FAILED' | 'NO_REPLICA'; copy: ReplicaRef }
   /** `ageMs` is null if the store doesn't show that lockstep has ever rotated it. */
   | { code: 'PASSWORD_OVERDUE' | 'PASSWORD_DUE'; ageMs: number | null; everyMs: number }

@@ -118,8 +118,7 @@ export const storeFindings = (
   return [
     ...secrets.flatMap(secretFindings),
     ...behind.map((row) => error(regionOf(row.clusterId), { code: 'CLUSTER_BEHIND', ...row })),
-    // An open rotation may be moving the labels, and may have changed the password since.
-    ...secrets.flatMap((secret) => copyFindings(secret, open === null)),
+    ...secrets.flatMap((secret) => copyFindings(secret, open)),
     ...(isEmpty || open !== null ? [] : scheduleFindings(reading)),
   ]
 }
@@ -148,16 +147,22 @@ const secretFindings = ({ user, labels, disagreeingKeys: names }: StoredSecret):
   return current?.password ? [] : [error(null, { code: 'PASSWORD_NOT_STORED', user })]
 }
 
-const copyFindings = (secret: StoredSecret, comparesPasswords: boolean): Finding[] =>
+const copyFindings = (secret: StoredSecret, open: PendingRecord | null): Finding[] =>
   [...secret.copies].flatMap(([region, copy]) => {
     if (copy.kind === 'unreadable') return [findingOf(copy.problem, region)]
     const facts = { copy: copy.ref }
     if (copy.kind === 'separate') return [error(region, { code: 'COPY_SEPARATE', ...facts })]
     if (copy.replication === 'failed') return [error(region, { code: 'REPLICA_FAILED', ...facts })]
     if (copy.kind === 'none') return [warning(region, { code: 'NO_REPLICA', ...facts })]
-    if (!comparesPasswords || servesPrimarys(secret, copy)) return []
-    return [error(region, { code: 'COPY_DIFFERS', ...facts })]
+    // An open rotation may be moving the labels, and may have changed the password since.
+    if (open === null && !servesPrimarys(secret, copy))
+      return [error(region, { code: 'COPY_DIFFERS', ...facts })]
+    return isStuck(copy, open) ? [error(region, { code: 'REPLICA_STUCK', ...facts })] : []
   })
+
+/** A rotation that runs keeps a slow replica in progress. */
+const isStuck = ({ replication }: ServedCopy, open: PendingRecord | null): boolean =>
+  replication === 'in-progress' && (open === null || open.held !== null)
 
 type ServedCopy = Extract<Copy, { password: unknown }>
 
@@ -191,6 +196,7 @@ export const copyStateIn = (
     if (copy === undefined || copy.kind === 'unreadable') return null
     if (copy.replication === 'failed' || copy.kind === 'separate') return 'outdated'
     if (copy.kind === 'none') return 'none'
+    if (isStuck(copy, open)) return 'outdated'
     return open !== null || servesPrimarys(secret, copy) ? copy.kind : 'outdated'
   })
   return COPY_STATES.find((state) => states.includes(state)) ?? null

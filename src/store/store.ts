@@ -114,7 +114,10 @@ export interface ReadBack {
 
 /** Other tools write to Secrets Manager too, it has quotas, and a change takes several requests. */
 interface SecretsManagerOnly {
-  /** Reads AWSCURRENT in one Region, as an application there does. It never falls back. */
+  /**
+   * Reads AWSCURRENT in one Region, as an application there does. It never falls back. A replica
+   * that is in progress first gets some seconds to catch up.
+   */
   readCopy(user: UserKey, region: string): Promise<Copy>
   /**
    * Asks each of these Regions that has a replica for a password, once. For `current`, it also asks

@@ -114,7 +114,6 @@ test("a rotation's labels move slowly enough for a replica that lags", async () 
   server.secrets.setDelay('replica-lag', REPLICA, 3_000)
   const notices: string[] = []
   await rotate(open({ notify: ({ code }) => notices.push(code) }))
-  now += 3_000
   expect(await copyIn(REPLICA)).toBe('replica new in-sync')
   expect(notices).toEqual(['REPLICA_SLOW'])
 })

@@ -167,7 +167,7 @@ export const SECRETS_NOTICES: Notices<SecretsNotice> = {
     }),
   READ_FROM_REPLICA: ({ id, region, replica }) =>
     warning(
-      `Secrets Manager isn't working in ${region}\nlockstep reads ${id} from its replica in ${replica}, which may lack the last changes.`,
+      `can't read Secrets Manager in ${region}\nlockstep reads ${id} from its replica in ${replica}, which may lack the last changes.`,
     ),
   ASKING_INSTEAD: ({ problem }, _, nested) => warning(nested(problem)[0]),
 }

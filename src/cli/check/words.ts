@@ -3,6 +3,7 @@ import type { Fact, Finding, UserDifference } from '../../check/findings.js'
 import { showCluster } from '../../clusters/cluster.js'
 import { userKey } from '../../common/hsm-user.js'
 import { codeOf, type Problem } from '../../common/problems/problem.js'
+import type { ReplicaRef } from '../../common/problems/store.js'
 import { counted, formatDay, formatMinute } from '../../common/text.js'
 import { declaredIn } from '../../family/members.js'
 import { formatWhere } from '../../hsm/target.js'
@@ -22,6 +23,20 @@ import { KEY_ROWS } from './key-words.js'
 import { type Called, CHECK_ONLY, command, type Row, type Rows, type Words } from './row.js'
 
 type OwnCode = Exclude<Fact['code'], 'PROBLEM' | 'NOTICE'>
+
+const unlessItCatchesUp = (copy: ReplicaRef, called: Called): readonly NextStep[] => {
+  const again = step(
+    'AWS usually catches up within seconds, so check again',
+    command(called, 'check'),
+  )
+  // The primary can differ from itself only for a moment.
+  if (copy.region === copy.secret.access.region) return [again]
+  return [
+    again,
+    step('If it stays that way, replace the replica.'),
+    ...resolveAdvice(replaceReplica(copy)),
+  ]
+}
 
 /** Without a store, only a new rotation can give every HSM one password. */
 const setPassword = (text: string, called: Called, changes: FlagChanges = {}): NextStep =>
@@ -250,9 +265,15 @@ export const FINDING_ROWS: Rows<OwnCode> = {
     why: ({ region }) => `${region} serves another password`,
     say: ({ copy }, called) => [
       `${copy.secret.name} serves another password in ${copy.region} than the primary`,
-      step('AWS usually replicates within seconds, so check again', command(called, 'check')),
-      step('If it stays that way, replace the replica.'),
-      ...resolveAdvice(replaceReplica(copy)),
+      ...unlessItCatchesUp(copy, called),
+    ],
+  },
+  REPLICA_STUCK: {
+    meaning: 'AWS has reported a replica as in progress for 10 s, so it lacks the last changes',
+    why: ({ region }) => `replication to ${region} is stuck`,
+    say: ({ copy }, called) => [
+      `replicating ${copy.secret.name} to ${copy.region} doesn't finish`,
+      ...unlessItCatchesUp(copy, called),
     ],
   },
   COPY_SEPARATE: {

@@ -60,7 +60,7 @@ const KEPT_MS = 24 * 3_600_000
 /** The pauses before further attempts if AWS doesn't show a write yet. */
 const RETRY_MS = [50, 200, 800, 2000]
 
-/** The longest wait for replicas between two moves of a label, and the pauses in it. */
+/** The longest wait for replicas that are in progress, and the pauses in it. */
 const SYNC_MS = 10_000
 const SYNC_POLL_MS = 200
 const SYNC_NOTICE_MS = 2_000
@@ -182,6 +182,11 @@ export class AwsSecret {
     return holders
   }
 
+  /** Gives a replica that AWS last reported as in progress some seconds to catch up. */
+  awaitReplica(region: string): Promise<void> {
+    return this.#awaitSync(region, this.aws.clock.now().getTime() + SYNC_MS)
+  }
+
   /** What an application gets that asks for a label. Null if no version has it. */
   served(label: Label): Promise<SecretValue | null> {
     return this.#get({ VersionStage: AWS_LABELS[label] })
@@ -259,7 +264,7 @@ export class AwsSecret {
       RemoveFromVersionId: from ?? undefined,
       MoveToVersionId: to ?? undefined,
     })
-    await this.#awaitSync()
+    await this.#awaitAllReplicas()
     const failure = (await this.#write(command)) ?? this.#notReadBack()
     this.#movedAt = this.aws.clock.now().getTime()
     // Only the labels show the outcome: if an answer is lost, the SDK repeats the call and AWS
@@ -316,22 +321,32 @@ export class AwsSecret {
    * that answer has the status, so replicas that keep up cost no request.
    * Source: square/password-rotation-lambda, pull request 12 (2023).
    */
-  async #awaitSync(): Promise<void> {
+  async #awaitAllReplicas(): Promise<void> {
     const { clock, notify } = this.aws
-    const startedAt = clock.now().getTime()
+    const now = clock.now().getTime()
     // Another process may have moved a label just now.
-    const until = (this.#movedAt ?? startedAt) + SYNC_MS
-    for (;;) {
-      const now = clock.now().getTime()
-      const slow = this.details.ReplicationStatus?.find(({ Status }) => Status === 'InProgress')
-      if (slow === undefined || now >= until) return
-      if (now - startedAt >= SYNC_NOTICE_MS && !this.#saidItWaits) {
-        this.#saidItWaits = true
-        notify?.({ code: 'REPLICA_SLOW', secret: this.ref, region: slow.Region ?? '' })
-      }
-      await clock.wait(Math.min(SYNC_POLL_MS, until - now))
+    const until = (this.#movedAt ?? now) + SYNC_MS
+    await this.#awaitSync(null, Math.min(until, now + SYNC_NOTICE_MS))
+    const [region] = this.#inProgress(null)
+    if (region === undefined || clock.now().getTime() >= until) return
+    if (!this.#saidItWaits) notify?.({ code: 'REPLICA_SLOW', secret: this.ref, region })
+    this.#saidItWaits = true
+    await this.#awaitSync(null, until)
+  }
+
+  /** @param region null for all */
+  async #awaitSync(region: string | null, until: number): Promise<void> {
+    const { clock } = this.aws
+    while (this.#inProgress(region).length > 0 && clock.now().getTime() < until) {
+      await clock.wait(SYNC_POLL_MS)
       await this.holders()
     }
+  }
+
+  #inProgress(region: string | null): readonly string[] {
+    return (this.details.ReplicationStatus ?? [])
+      .filter(({ Region, Status }) => Status === 'InProgress' && (region ?? Region) === Region)
+      .map(({ Region = '' }) => Region)
   }
 
   #read<T>(read: SecretRead<T>): Promise<T> {

@@ -35,6 +35,8 @@ export class Copies {
 
   /** Implements `Store.readCopy`. The primary was described by an earlier read, if it answers. */
   async read(primary: AwsSecret, region: string): Promise<Copy> {
+    // If the primary fails meanwhile, its own Region's copy shows that.
+    await primary.awaitReplica(region).catch(problemOf)
     const ref = replicaRef(primary, region)
     const status = listedIn(primary, region)?.Status
     const replication = (status && REPLICATION[status]) ?? null
