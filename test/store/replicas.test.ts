@@ -1,12 +1,15 @@
 import {
   CreateSecretCommand,
+  PutSecretValueCommand,
   ReplicateSecretToRegionsCommand,
   SecretsManagerClient,
   StopReplicationToReplicaCommand,
 } from '@aws-sdk/client-secrets-manager'
 import { afterAll, beforeEach, expect, test } from '@jest/globals'
 import { ReplicaFallback } from '../../src/aws/replica-fallback.js'
+import { readStore, storeFindings } from '../../src/check/store.js'
 import { formatNotice } from '../../src/cli/catalog/catalog.js'
+import type { RegionName } from '../../src/common/ids.js'
 import { secretSource } from '../../src/secrets/secret-source.js'
 import { parseCheckpoints } from '../../src/store/secrets-manager/checkpoints.js'
 import {
@@ -141,6 +144,44 @@ test('reading back asks only replicas for a pending password, and the primary to
   server.secrets.stopReplicas(REPLICA, 'InSync')
   await store.promote(APP, idOf('new'), idOf('old'))
   expect(await ask('current')).toEqual([`${REPLICA} false`, `${PRIMARY} true`])
+})
+
+test("a replica whose PIN hasn't been corrected yet doesn't serve the current password", async () => {
+  const value = { username: 'app', password: 'TEST-SECRET-old', pin: 'app:TEST-SECRET-stale' }
+  await aws.send(new PutSecretValueCommand({ SecretId, SecretString: JSON.stringify(value) }))
+  server.secrets.setDelay('replica-lag', REPLICA, 60_000)
+  const store = open()
+  await store.alignKeys(APP)
+  const [answer] = await store.readBack(APP, { label: 'current', version: versionOf('old') }, [
+    REPLICA,
+  ])
+  expect(answer?.hasPassword).toBe(false)
+})
+
+test('a replica that loses the pending version during a read still shows the open rotation', async () => {
+  await open().put(APP, 'pending', versionOf('first'), null)
+  server.intercept = async (_call, _input, pass) => {
+    server.intercept = null
+    const described = await pass()
+    await open().put(APP, 'pending', versionOf('second'), idOf('first'))
+    return described
+  }
+  const store = open({ client: server.client(REPLICA), region: REPLICA })
+  expect(await passwordsOf(store)).toEqual({ pending: 'second', current: 'old' })
+})
+
+test('a check finds a stuck replica that still serves the right password', async () => {
+  server.secrets.stopReplicas(REPLICA, 'InProgress')
+  const schedule = {
+    users: [APP],
+    alternate: false,
+    clusterIds: versionOf('old').clusters,
+    everyMs: null,
+  }
+  const reading = await readStore(open(), schedule, [REPLICA as RegionName], new Date())
+  expect(storeFindings(reading, () => null)).toMatchObject([
+    { code: 'REPLICA_STUCK', severity: 'error' },
+  ])
 })
 
 test('each Region without a replica is a warning, and so is a failed one, with its KMS key', async () => {

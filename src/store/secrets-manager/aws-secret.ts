@@ -42,8 +42,8 @@ export type Label = keyof typeof AWS_LABELS
 
 /**
  * A new version needs a label, and `PutSecretValue` takes it from whichever version has it. So one
- * label serves all runs, and those that are killed can't use up the 20 labels of a secret. It's never
- * removed, since that would be one more move.
+ * label serves all runs, and those that are killed can't use up the 20 labels of a secret. It's
+ * never removed, since that would be one more move.
  */
 const TEMPORARY_LABEL = 'LOCKSTEP_NEW'
 
@@ -142,6 +142,11 @@ export class AwsSecret {
   /** Why it's read from a replica. It's null if it isn't. */
   get outage(): AwsFailure | null {
     return this.aws.fallback?.outage ?? null
+  }
+
+  /** The value of AWSCURRENT as this process has last seen it, if it has read it. */
+  get lastCurrent(): SecretValue | null {
+    return this.#values.get(this.#holders?.current ?? '') ?? null
   }
 
   /** What this process has last seen. It's null before the first answer. */

@@ -9,6 +9,7 @@ import type { Problem } from '../../common/problems/problem.js'
 import type { ReplicaRef, StoreNotice } from '../../common/problems/store.js'
 import type { Copy, ReadBack, Wanted } from '../store.js'
 import type { AwsSecret, Label } from './aws-secret.js'
+import { alignKeys } from './secret-text.js'
 import type { SecretValue } from './secret-value.js'
 
 const REPLICATION = { InSync: 'in-sync', InProgress: 'in-progress', Failed: 'failed' } as const
@@ -60,9 +61,14 @@ export class Copies {
     { version, label }: Wanted,
     regions: readonly string[],
   ): Promise<readonly ReadBack[]> {
-    const isWanted = (value: SecretValue | null) =>
-      sameName(userName(value?.user ?? ''), userName(version.user ?? user)) &&
-      Boolean(version.password && value?.version?.password?.equals(version.password))
+    const name = userName(version.user ?? user)
+    const isWanted = (value: SecretValue | null) => {
+      if (!version.password || !value?.version?.password?.equals(version.password)) return false
+      if (!sameName(userName(value.user ?? ''), name)) return false
+      if (label !== 'current' || primary.lastCurrent?.text.equals(value.text)) return true
+      // A repair may have corrected only a key such as `pin`.
+      return alignKeys(value.text.reveal(), [name]).keys.length === 0
+    }
     const hasPassword = async (copy: AwsSecret) => {
       for (const name of LABELS[label]) if (isWanted(await copy.served(name))) return true
       return false

@@ -67,7 +67,15 @@ export const isSameLogin = (a: SecretValue, b: SecretValue): boolean =>
   isSameUser(a.user ?? '', b.user ?? '') &&
   Boolean(b.version?.password && a.version?.password?.equals(b.version.password))
 
+/** The labeled versions. A replica may lose one with its label, just after it has listed it. */
 export const valuesOf = async (secret: AwsSecret) => {
+  const values = await readLabeled(secret)
+  const { holders, pending, current } = values
+  const isLost = (holders.pending && !pending) || (holders.current && !current)
+  return isLost ? readLabeled(secret) : values
+}
+
+const readLabeled = async (secret: AwsSecret) => {
   const holders = await secret.holders()
   const [pending, current, previous] = await Promise.all([
     secret.value(holders.pending ?? holders.promoted),
