@@ -105,9 +105,10 @@ const adviseAfterRepair = (context: Context): NextStep[] => {
   const { summary, line } = context
   const { outcome, clusters, downtime, skipped, problems } = summary
   const affected = clusters.filter(({ clusterId }) => downtime.includes(clusterId))
-  if (affected.length === 0) return []
   if (outcome !== 'completed') {
-    const text = `Applications in ${formatPlaces(summary, affected)} may be unable to log in`
+    const unverified = affected.filter((cluster) => cluster.new < cluster.hsms)
+    if (unverified.length === 0) return []
+    const text = `Applications in ${formatPlaces(summary, unverified)} may be unable to log in`
     const hasAdvice = outcome === 'paused' || problems.length > 0
     if (hasAdvice) return [step(`${text}.`)]
     return [step(`${text}. To try again`, new Situation(summary, line).repair())]

@@ -13,7 +13,7 @@ import {
 import type { Settings } from '../../family/settings.js'
 import { formatPasswordState, stateByEnding } from '../../report/user-groups.js'
 import type { HsmUserRow, Summary } from '../../rotation/history/summary.js'
-import { changingUsers, formatRotation, nounOf } from '../../rotation/record/alternate.js'
+import { changingUsers, formatRotation } from '../../rotation/record/alternate.js'
 import { skippedIn } from '../../rotation/record/skips.js'
 import { advise, type RotationDocument } from '../advice/advise.js'
 import { adviseApplications } from '../advice/applications.js'
@@ -51,8 +51,7 @@ export const renderRotation = (summary: Summary, context: RotationContext): stri
   const applications = renderNext(
     next.length === 0 ? new Situation(summary, line).complete(needs) : needs,
   )
-  const mayBeStopped =
-    summary.outcome === 'paused' && applications.length > 0 && context.settings.beforeChange
+  const mayBeStopped = summary.outcome === 'paused' && context.settings.beforeChange
   return [
     ...headingOf(summary, advice, past !== undefined),
     ...(past?.lastRun ?? []),
@@ -60,13 +59,22 @@ export const renderRotation = (summary: Summary, context: RotationContext): stri
     ...(next.length > 0 ? ['', ...next] : []),
     ...(next.length > 0 && applications.length > 0 ? [''] : []),
     ...applications,
-    ...(mayBeStopped
-      ? [`If --before-change stopped them, they stay stopped until the ${nounOf(summary)} ends.`]
-      : []),
+    ...(mayBeStopped ? renderStopped(summary, applications.length > 0) : []),
     ...(past === undefined ? [] : renderPresent(summary, line)),
     paint('detail', footerOf(summary, advice)),
     ...(verbose ? detailsOf(summary, context) : []),
   ].join('\n')
+}
+
+/** @param followsAdvice whether the lines before it have named the applications */
+const renderStopped = (
+  { repair, downtime }: Summary,
+  followsAdvice: boolean,
+): readonly string[] => {
+  if (repair && downtime.length > 0)
+    return ['Applications that --before-change stopped stay stopped until the repair ends.']
+  if (repair || !followsAdvice) return []
+  return ['If --before-change stopped them, they stay stopped until the rotation ends.']
 }
 
 const footerOf = ({ repair, rotationId }: Summary, advice: ErrorReport | null): string =>

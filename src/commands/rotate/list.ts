@@ -49,8 +49,11 @@ const rowOf = ({
   code,
   repair,
 }: ReturnType<typeof briefOf>): string[] => [
-  repair ? `${rotationId} (repair)` : rotationId,
+  rotationId,
   family ?? '-',
   users.length === 1 ? `${users[0]}` : `${users.length} users`,
-  code === null ? outcome : paint('warning', `${outcome} (${code})`),
+  formatOutcome(repair ? `repair ${outcome.replace('rolled-back', 'canceled')}` : outcome, code),
 ]
+
+const formatOutcome = (outcome: string, code: string | null): string =>
+  code === null ? outcome : paint('warning', `${outcome} (${code})`)

@@ -82,7 +82,8 @@ export const requireSomethingLeft = (record: PendingRecord): void => {
 export const lastSetAt = (ending: Ending | null, clusterId: ClusterId): string | undefined => {
   if (ending === null || hasSkips(ending.record.skipped, clusterId)) return undefined
   const { outcome, record, endedAt } = ending
-  if (record.repair && outcome !== 'completed') return undefined
+  if (record.repair && outcome !== 'completed')
+    return record.accepted.includes(clusterId) ? endedAt : undefined
   // A rollback leaves a cluster alone that was never changed.
   const verified =
     outcome === 'completed' ? record.clusters.map((one) => one.clusterId) : record.written
