@@ -13,7 +13,7 @@ import type { UserPasswords } from '../passwords/user-passwords.js'
 import { userOf } from '../record/alternate.js'
 import { usersIn } from '../record/behind.js'
 import type { PendingRecord } from '../record/pending-record.js'
-import { isMissing } from '../steps/inspect.js'
+import { isMissing, readUsers } from '../steps/inspect.js'
 import { logIn } from '../steps/verify.js'
 import { problemOfLogin, stopIfFailed } from './preflight.js'
 
@@ -111,10 +111,14 @@ const accepts = async (run: Run, state: TargetState, index: number, trial: Trial
   }
   try {
     const job = { state, progress, user, password, which: 'old' } as const
-    return (await logIn(run, job, progress.row, { onSend, label: labels.claim })) === 'accepted'
+    if ((await logIn(run, job, progress.row, { onSend, label: labels.claim })) === 'accepted')
+      return true
   } catch (error) {
     // That is what applications do to a user with a wrong claim, and only a write ends it.
     if (hasCode(error, 'USER_LOCKED', 'LOCKOUT_RISK')) return false
     throw new LockstepError(problemOfLogin(error, sent, true))
   }
+  // lockstep's own password is tried next, and the gate goes by the count that CMU has listed.
+  if (progress.row.loginFailureCount !== null) await readUsers(run, state)
+  return false
 }
