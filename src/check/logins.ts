@@ -44,6 +44,9 @@ interface Parts {
   readonly trialsOn: (target: Target) => readonly Trial[]
 }
 
+/** With these, the gate has kept one login from being made. */
+const DENIALS: readonly Problem['code'][] = ['ADMIN_LOGIN_FAILED', 'LOCKOUT_RISK', 'USER_LOCKED']
+
 /** Makes the logins on one cluster, one after the other. None is repeated. */
 export const logInOn = async (
   { session, lists }: Connection,
@@ -57,15 +60,16 @@ export const logInOn = async (
         outcomes.push(await tryIfSafe(session, list, trial, parts))
     }
   } catch (thrown) {
-    if (!(thrown instanceof HsmFailure)) throw thrown
-    parts.findings.add(findingOf(problemOfFailure(thrown)))
+    if (thrown instanceof HsmFailure) parts.findings.add(findingOf(problemOfFailure(thrown)))
+    else if (thrown instanceof LockstepError) parts.findings.add(findingOfGate(thrown.problem))
+    else throw thrown
   }
   return outcomes.filter((outcome) => outcome !== null)
 }
 
 /**
  * Returns null if no login is made. Then the listing or a finding says why.
- * @throws {HsmFailure}
+ * @throws {HsmFailure} or `LockstepError` if the session can't be used any more
  */
 const tryIfSafe = async (
   session: HsmSession,
@@ -82,7 +86,8 @@ const tryIfSafe = async (
     return null
   }
   return tryOnce(session, target, row, trial, parts).catch((thrown: unknown) => {
-    if (!(thrown instanceof LockstepError)) throw thrown
+    // Another error may come from the middle of a login, where it leaves the utility at a prompt.
+    if (!(thrown instanceof LockstepError && DENIALS.includes(thrown.problem.code))) throw thrown
     findings.add(findingOfGate(thrown.problem))
     return null
   })
