@@ -49,10 +49,15 @@ export const currentLabelOf = (labels: {
   return labelOf(labels.current?.password ? labels.current : null)
 }
 
+const refusalKey = (user: HsmUserRef, target: Target): string =>
+  `${user.name.toLowerCase()} ${target.id}`
+
 /** Makes every login of one command, so that lockstep never locks a user or an admin. */
 export class LoginGate {
   /** For each user and password: the result on the first target that gave a clear answer. */
   readonly #trials = new Map<string, Promise<'accepted' | 'open' | Target>>()
+  /** Where this command has had a login refused, by `refusalKey`. */
+  readonly #refusals = new Set<string>()
 
   constructor(
     private readonly memory: FailedLogins,
@@ -119,6 +124,7 @@ export class LoginGate {
     if (answer.kind !== 'refused') return answer
     // One busy HSM can hide that the others rejected the password, so this login stays counted.
     if (answer.reason === 'busy' && hasSeveralHsms(target)) return answer
+    if (answer.reason === 'login-refused') this.#refusals.add(refusalKey(user, target))
     await this.memory.update(user, target, (before) => {
       const failures = noted ? count(-1)(before) : before
       if (answer.reason !== 'login-refused') return failures
@@ -147,7 +153,8 @@ export class LoginGate {
 
   /**
    * When the target refused the password with this label: UTC, ISO 8601. Null if it hasn't, if
-   * lockstep has set one there since, and with `retry`.
+   * lockstep has set one there since, and with `retry` until this command has had its
+   * own refusal there.
    * @param setAt when any host last set a password there; this memory may be only one host's
    */
   async refusedAt(
@@ -156,7 +163,7 @@ export class LoginGate {
     label: string,
     setAt?: string,
   ): Promise<string | null> {
-    if (this.options.retry) return null
+    if (this.options.retry && !this.#refusals.has(refusalKey(user, target))) return null
     const failures = await this.memory.read(user, target)
     const { refusedAt } = failures
     if (failures.label !== label || refusedAt === null) return null
