@@ -1,7 +1,12 @@
+import { isJob } from '../world/command.js'
 import type { Hsm } from '../world/fleet.js'
 import { type Call, HSM_WRITES, type Process } from '../world/process.js'
 
 export const isWrite = ({ name }: Call): boolean => (HSM_WRITES as readonly string[]).includes(name)
+
+/** Whether it's a job that has ended after reading the store. Other commands have a rotation. */
+export const hasOnlyRead = ({ commandLine, notDue, refusal }: Process): boolean =>
+  isJob(commandLine) && (notDue !== null || refusal !== null)
 
 /** The command arrives just before the response timeout. */
 export const isLate = ({ fault }: Call): boolean => fault === 'late' || fault === 'kill-late'

@@ -8,7 +8,7 @@ import { FAMILY, familyOf } from '../world/command.js'
 import type { Hsm } from '../world/fleet.js'
 import type { Process } from '../world/process.js'
 import type { World } from '../world/world.js'
-import { hasSlept } from './calls.js'
+import { hasOnlyRead, hasSlept } from './calls.js'
 import type { Rotation } from './rotations.js'
 
 /** What the simulated operator reads: the code, and the commands that the world can run. */
@@ -49,15 +49,14 @@ export const adviceOfCheck = ({ world, commandLine }: Process, check: FamilyChec
 export const readAdvice = async (process: Process): Promise<Advice | null> => {
   const { world, machine, commandLine } = process
   const [command = '', ...flags] = commandLine.split(' ')
-  const { notDue } = process
-  if (notDue !== null && world.record === null)
-    return (
-      notDue.problem && runnable(errorOf(notDue.problem, lineOf('rotate start', flags, FAMILY)))
-    )
+  if (hasOnlyRead(process) && world.record === null) {
+    const problem = (process.notDue ?? process.refusal)?.problem
+    return problem ? runnable(errorOf(problem, lineOf('rotate start', flags, FAMILY))) : null
+  }
   // A process that slept may report on an earlier rotation.
   const isOutdated =
     world.record !== null && process.rotationId !== world.rotationId && hasSlept(process)
-  if (process.state === 'ended' && notDue === null && !isOutdated) {
+  if (process.state === 'ended' && !hasOnlyRead(process) && !isOutdated) {
     const advice = adviceOf(process.summary, command, flags)
     if (!advice?.commands[0]?.startsWith('status')) {
       return (

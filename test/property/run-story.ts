@@ -3,6 +3,7 @@ import { flagsOf, isCheck, isStart } from '../world/command.js'
 import type { Cluster, Hsm } from '../world/fleet.js'
 import type { Fault, Process } from '../world/process.js'
 import { World } from '../world/world.js'
+import { hasSlept } from './calls.js'
 import { CHANGES } from './changes.js'
 import { runHostileStory } from './hostile-story.js'
 import {
@@ -32,6 +33,15 @@ const MAX_COMMANDS = 16
 
 /** After the last rotation, one of this many checks must be green. */
 const MAX_CHECKS = 8
+
+/** What a command reports that has nothing left to do. */
+const ISSUES = [
+  'HSMS_SKIPPED',
+  'ROLLBACK_TOO_LATE',
+  'CLUSTERS_BEHIND',
+  'REPLICA_NOT_IN_SYNC',
+  'COPY_OUTDATED',
+]
 
 /** What a check could cause. A rotation can also stop for what no check looks at. */
 const DISTURBED = ['LOCKED', 'LOCK_LOST', 'NOT_VERIFIED', 'OLD_PASSWORD_REFUSED']
@@ -114,7 +124,7 @@ class StoryRunner {
     for (let checks = 0; witness.violations.length === 0; checks += 1) {
       const process = await this.#run(machine, command)
       const check = process.check as FamilyCheck
-      if (check.state === 'ready') return this.#rotateBesideChecks()
+      if (check.state === 'ready') return this.#afterGreenCheck()
       const advice = adviceOfCheck(process, check)
       fixByHand(world, advice)
       const choices = advice.commands.filter((next) => !next.startsWith('status'))
@@ -128,10 +138,18 @@ class StoryRunner {
     }
   }
 
+  async #afterGreenCheck(): Promise<void> {
+    const { world, witness } = this
+    const stopped = world.clusters.find(({ isStopped }) => isStopped)
+    // A process can sleep between its check of the record and its hook.
+    if (stopped !== undefined && !world.processes.some(hasSlept))
+      witness.report(`all is green, and applications are still stopped on ${stopped.id}`)
+    if (this.#random.oneIn(3) && !world.mfaSigners.includes('app')) await this.#rotateBesideChecks()
+  }
+
   async #rotateBesideChecks(): Promise<void> {
     const { world, witness } = this
     const random = this.#random
-    if (!random.oneIn(3) || world.mfaSigners.includes('app')) return
     // A check can't see these, and they don't concern applications.
     fixByHand(world, { code: 'USER_LOGGED_IN', commands: [] })
     fixByHand(world, { code: 'KEYS_NOT_SHARED', commands: [] })
@@ -204,7 +222,7 @@ class StoryRunner {
     if (this.world.record !== null) return false
     if (this.#advice === null) return true
     return (
-      ['HSMS_SKIPPED', 'ROLLBACK_TOO_LATE', 'CLUSTERS_BEHIND'].includes(this.#advice.code) ||
+      ISSUES.includes(this.#advice.code) ||
       ['completed', 'rolled-back'].includes(this.#last?.outcome ?? '')
     )
   }

@@ -10,7 +10,7 @@ import type { Machine } from '../world/machine.js'
 import { nameOf, PASSWORD_MARK } from '../world/passwords.js'
 import { type Call, fails, type Process } from '../world/process.js'
 import { MOVES_LABEL } from '../world/world.js'
-import { isWrite } from './calls.js'
+import { hasOnlyRead, isWrite } from './calls.js'
 import { CLAIMED } from './changes.js'
 import { directionOf, type Rotation } from './rotations.js'
 import { has, type Witness } from './witness.js'
@@ -47,15 +47,18 @@ export class Statements {
   async check(process: Process): Promise<void> {
     const { world } = this.witness
     if (process.notDue?.problem === null) this.witness.jobs.judgeIdle(process)
-    if (process.state === 'ended' && process.notDue === null) this.#checkCommand(process)
+    if (process.state === 'ended' && !hasOnlyRead(process)) this.#checkCommand(process)
     if (world.record === null) await this.#checkBehind()
     if (this.isThorough) await this.#checkJournals(process.machine)
     const owner = this.witness.rotation?.record.owner
     if (owner === undefined) return
+    // No journal has a rollback after the end until that has its lock.
+    const isOnlyReopened =
+      this.witness.rotation?.switchesBack && world.record?.held?.checkpoint === null
     for (const machine of [world.A, world.B]) {
       await this.#checkStatus(machine, true)
       // Without the store, a machine can't know what the other one has done.
-      if (machine.name === owner.host) await this.#checkStatus(machine, false)
+      if (machine.name === owner.host && !isOnlyReopened) await this.#checkStatus(machine, false)
     }
   }
 

@@ -183,12 +183,18 @@ export const randomStory = (utility: UtilityName, seed: number): Story => {
         ? beside(['check', JOB, 'repair'], 20)
         : beside(['check', 'check', JOB], 120),
     )
+  // A replica that stops earlier stops the rotation, and never serves an outdated password.
+  const lateLags = () =>
+    random.times([0, 0, 1], (): Injection => {
+      const what = { change: 'replica-lags', hsm: hsms.at(-1) as string } as const
+      return { at: 'store.promote', nth: 1, what }
+    })
   const turn = (command: string | undefined): Turn => ({
     machine: random.pick(MACHINES),
     ...(command && { command }),
     ...(command === JOB && { hours: random.pick([0, 1, 22, 24, 24, 24]) }),
     before: random.times([0, 0, 0, 1, 1, 2], () => event(anyChange)),
-    during: [...random.times([0, 1, 1, 2, 2, 3], injection), ...besides(command)],
+    during: [...random.times([0, 1, 1, 2, 2, 3], injection), ...besides(command), ...lateLags()],
   })
   const start = () => {
     if (random.oneIn(8)) return 'repair'
@@ -224,6 +230,7 @@ export const randomStory = (utility: UtilityName, seed: number): Story => {
     rotations: random.times([1, 1, 1, 2, 2, 3], () => [
       ...checks(),
       turn(start()),
+      ...random.times([0, 0, 1], () => turn('check')),
       ...random.times([0, 1, 1, 2, 3, 4], () =>
         turn(random.oneIn(2) ? random.pick(unadvised) : undefined),
       ),

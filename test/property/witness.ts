@@ -257,6 +257,7 @@ export class Witness implements Observer {
     if (now !== undefined && now !== before)
       this.report('a rotation replaces the record of another one')
     if (wasUndecided && now?.decided !== null) this.#checkHsms(process, before, 'the rotation ends')
+    if (wasUndecided && now?.decided === 'forward') this.#checkKeys(process, now)
     if (now === undefined) this.#checkEnd(before)
   }
 
@@ -303,6 +304,15 @@ export class Witness implements Observer {
       const isLeftAlone = !record.written.includes(hsm.cluster.id) && !rotation.switchesBack
       if (directionOf(rotation) === 'back' && isLeftAlone && !isOurs) continue
       this.report(`${when}, and ${hsm.id} has the wrong password of ${user}`)
+    }
+  }
+
+  #checkKeys(process: Process, { record }: Rotation): void {
+    if (record.alternate === null || record.repair || hasSlept(process)) return
+    for (const { id, keys, hsms } of this.world.clusters) {
+      const isCompared = hsms.some((hsm) => !isSkipped(record, hsm))
+      if (isCompared && [...keys.values()].some((users) => users.length < 2))
+        this.report(`applications move to a user that can't use their keys on ${id}`)
     }
   }
 

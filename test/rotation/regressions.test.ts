@@ -314,3 +314,27 @@ test('a first switch whose typed password a cluster refuses is advised to repair
   const refused = await world.A.run('start --current-password prompt')
   expect((await readAdvice(refused))?.commands).toContain('repair --current-password prompt')
 })
+
+test("a claim's failed login counts before the store's own password is tried", async () => {
+  const world = watched({ utility: 'cmu' })
+  world.overwrite('claimed')
+  world.hsm('b1').setByHand('other')
+  world.hsm('b1').account().failures = 2
+  expect((await world.A.run('start')).codes).toEqual(['LOCKOUT_RISK'])
+  expect(world.hsm('b1').account().failures).toBe(3)
+})
+
+test("a check that can't note a login doesn't use that session for the next user", async () => {
+  const world = watched({ users: ['app', 'batch'] })
+  world.at('failedLogins.update', 'fail')
+  expect((await world.A.run('check')).check?.state).toBe('unknown')
+})
+
+test('--retry tries a claim once, although the comparison of keys needs it too', async () => {
+  const world = watched({ users: ['app', 'batch'], alternate: true })
+  world.overwrite('claimed')
+  world.hsm('a1').setByHand('claimed')
+  const start = await world.A.run('start --retry')
+  expect(start.outcome).toBe('completed')
+  expect(start.callsOf('login cluster-b claimed')).toHaveLength(1)
+})

@@ -5,7 +5,7 @@ import type { UserKey } from '../../src/common/hsm-user.js'
 import type { RotationPorts } from '../../src/rotation/engine/ports.js'
 import type { Journals } from '../../src/rotation/journal/journal.js'
 import { clustersToStart, clustersToStop } from '../../src/rotation/record/downtime.js'
-import type { Store } from '../../src/store/store.js'
+import type { Copy, Store } from '../../src/store/store.js'
 import { locksOf } from './locks.js'
 import { nameOf, secretOf } from './passwords.js'
 import { fails, never, type Process } from './process.js'
@@ -75,13 +75,23 @@ export const portsOf = (process: Process): RotationPorts => {
   }
 }
 
+const UNREADABLE: Copy = {
+  kind: 'unreadable',
+  problem: { code: 'STORE_UNREADABLE', reason: 'command', detail: 'no answer' },
+}
+
 const storeOf = (process: Process, store: Store): Store => {
   const of = (user: UserKey) => ({ user: user.slice(3) })
   const { replicas } = process.world
   return {
     ...(replicas && {
       readCopy: (user, region) =>
-        process.call('store.copy', of(user), () => replicas.readCopy(user, region)),
+        process.call(
+          'store.copy',
+          of(user),
+          () => replicas.readCopy(user, region),
+          () => UNREADABLE,
+        ),
     }),
     description: store.description,
     fullUntil: (user, versions) =>

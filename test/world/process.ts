@@ -164,11 +164,13 @@ export class Process {
 
   get outcome(): Summary['outcome'] | 'killed' | 'asleep' | 'not-due' {
     if (this.notDue !== null) return 'not-due'
+    if (this.refusal !== null) return 'refused'
     return this.state === 'killed' || this.state === 'asleep' ? this.state : this.summary.outcome
   }
 
   get codes(): string[] {
     if (this.notDue !== null) return this.notDue.problem === null ? [] : [this.notDue.problem.code]
+    if (this.refusal !== null) return [this.refusal.problem.code]
     return this.summary.problems.map(({ code }) => code)
   }
 
