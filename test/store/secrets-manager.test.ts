@@ -141,7 +141,7 @@ test("a password that was edited in AWS's console is a claim, with one warning",
   const store = open({ notify: (notice) => notices.push(notice) })
   expect(await passwordsOf(store)).toEqual({ current: 'new', claim: 'edited' })
   expect((await store.read(APP)).current).toEqual(before.current)
-  expect(notices).toMatchObject([{ code: 'SECRET_OVERWRITTEN' }])
+  expect(notices).toMatchObject([{ code: 'SECRET_CHANGED' }])
 })
 
 test("edits that keep the password keep its rotation and its age, and the editor's keys", async () => {
@@ -188,8 +188,8 @@ test('a plan warns of keys that will keep the old password, or have another one'
   const keys = { url: 'hsm://app:TEST-SECRET-old@hsm', pin: 'app:TEST-SECRET-stale' }
   await otherToolPuts({ username: 'app', password: 'TEST-SECRET-old', ...keys })
   expect(await open().warnings?.([APP], [])).toMatchObject([
-    { code: 'KEYS_KEEP_PASSWORD', keys: ['url'] },
-    { code: 'KEYS_DISAGREE', keys: ['pin'] },
+    { code: 'SECRET_KEYS_KEEP_PASSWORD', keys: ['url'] },
+    { code: 'SECRET_KEYS_DISAGREE', keys: ['pin'] },
   ])
 })
 

@@ -29,7 +29,7 @@ export const toRepair = (text: string, situation: Situation): Advice | false => 
 }
 
 /** The warning of every command that reads a secret with a claim. */
-export const wordsOfClaim: SayNotice<Extract<Notice, { code: 'SECRET_OVERWRITTEN' }>> = (
+export const wordsOfClaim: SayNotice<Extract<Notice, { code: 'SECRET_CHANGED' }>> = (
   { secret, hasPassword, isRotating },
   situation,
 ) => {

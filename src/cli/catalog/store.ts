@@ -367,7 +367,7 @@ export const STORE_NOTICES: Notices<StoreNotice> = {
     warning(`--store-recipient omits ${count} of the store's recipients, which lose access`),
   COPY_READABLE: ({ path }) =>
     warning(`other accounts can read ${path}, because its file system ignores modes`),
-  SECRET_NOT_REPLICATED: ({ replicas }) => {
+  NO_REPLICA: ({ replicas }) => {
     const regions = replicas.map(({ region }) => region).join(', ')
     const { name, access } = (replicas[0] as ReplicaRef).secret
     return warning(
@@ -375,20 +375,20 @@ export const STORE_NOTICES: Notices<StoreNotice> = {
       ...replicas.map((replica) => addReplica(replica, `Add one in ${replica.region}`)),
     )
   },
-  REPLICATION_FAILED: ({ replica }) => warning(...replicationFailed(replica)),
+  REPLICA_FAILED: ({ replica }) => warning(...replicationFailed(replica)),
   REPLICA_SLOW: ({ secret, region }) =>
     `Waiting up to 10 s between changes of the secret ${secret.name}: its replica in ${region} is slow`,
-  SECRET_OVERWRITTEN: wordsOfClaim,
-  KEYS_KEEP_PASSWORD: ({ secret, keys }) =>
+  SECRET_CHANGED: wordsOfClaim,
+  SECRET_KEYS_KEEP_PASSWORD: ({ secret, keys }) =>
     warning(
       `the secret ${secret.name} has the password inside ${formatKeys(keys)}\nlockstep replaces only a whole password or PIN, so the old one stays there.\nAn application that logs in with it locks the user.`,
     ),
-  KEYS_DISAGREE: ({ secret, keys }, situation) =>
+  SECRET_KEYS_DISAGREE: ({ secret, keys }, situation) =>
     warning(
       `the secret ${secret.name} has an outdated login in ${formatKeys(keys)}\nAn application that uses it locks the user. Only a repair corrects it.`,
       toRepair('To correct it', situation),
     ),
-  KEYS_ALIGNED: ({ secret, keys }) =>
+  SECRET_KEYS_ALIGNED: ({ secret, keys }) =>
     `Corrected the login in ${formatKeys(keys)} of the secret ${secret.name}. Restart the applications that read it.`,
   SECRET_RESTORED: ({ secret }) =>
     warning(

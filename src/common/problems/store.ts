@@ -175,15 +175,15 @@ export type StoreNotice =
   | { code: 'RECIPIENTS_DROPPED'; count: number }
   | { code: 'COPY_READABLE'; path: string }
   /** The Regions have clusters of the family. */
-  | { code: 'SECRET_NOT_REPLICATED'; replicas: readonly ReplicaRef[] }
-  | { code: 'REPLICATION_FAILED'; replica: ReplicaRef }
+  | { code: 'NO_REPLICA'; replicas: readonly ReplicaRef[] }
+  | { code: 'REPLICA_FAILED'; replica: ReplicaRef }
   /** A move of a label waits for this replica. */
   | { code: 'REPLICA_SLOW'; secret: SecretRef; region: string }
-  | { code: 'SECRET_OVERWRITTEN'; secret: SecretRef; hasPassword: boolean; isRotating: boolean }
+  | { code: 'SECRET_CHANGED'; secret: SecretRef; hasPassword: boolean; isRotating: boolean }
   /** The keys are those of other tools, and may be any text. */
-  | { code: 'KEYS_KEEP_PASSWORD'; secret: SecretRef; keys: readonly string[] }
-  | { code: 'KEYS_DISAGREE'; secret: SecretRef; keys: readonly string[] }
-  | { code: 'KEYS_ALIGNED'; secret: SecretRef; keys: readonly string[] }
+  | { code: 'SECRET_KEYS_KEEP_PASSWORD'; secret: SecretRef; keys: readonly string[] }
+  | { code: 'SECRET_KEYS_DISAGREE'; secret: SecretRef; keys: readonly string[] }
+  | { code: 'SECRET_KEYS_ALIGNED'; secret: SecretRef; keys: readonly string[] }
   | { code: 'SECRET_RESTORED'; secret: SecretRef }
   | { code: 'CHANGES_USER_IN_USE'; user: string; standby: string }
   | { code: 'RECENT_SWITCH'; standby: string }

@@ -122,12 +122,12 @@ export const replicaWarnings = (
   const warnings = (primary.details.ReplicationStatus ?? [])
     .filter(({ Status }) => Status === 'Failed')
     .map(({ Region = '' }): StoreNotice => {
-      return { code: 'REPLICATION_FAILED', replica: replicaRef(primary, Region) }
+      return { code: 'REPLICA_FAILED', replica: replicaRef(primary, Region) }
     })
   const replicas = [...new Set(regions)]
     .filter((region) => region !== primary.region && listedIn(primary, region) === undefined)
     .map((region) => replicaRef(primary, region))
-  if (replicas.length > 0) warnings.push({ code: 'SECRET_NOT_REPLICATED', replicas })
+  if (replicas.length > 0) warnings.push({ code: 'NO_REPLICA', replicas })
   return warnings
 }
 

@@ -141,8 +141,8 @@ export const keyWarnings = (snapshot: Snapshot): readonly StoreNotice[] => {
   const secret = snapshot.secret.ref
   const keeping = keysThatKeep(template.text.reveal(), template.logins)
   const warnings = [
-    { code: 'KEYS_KEEP_PASSWORD', secret, keys: keeping },
-    { code: 'KEYS_DISAGREE', secret, keys: alignedCurrent(snapshot).keys },
+    { code: 'SECRET_KEYS_KEEP_PASSWORD', secret, keys: keeping },
+    { code: 'SECRET_KEYS_DISAGREE', secret, keys: alignedCurrent(snapshot).keys },
   ] as const
   return warnings.filter(({ keys }) => keys.length > 0)
 }

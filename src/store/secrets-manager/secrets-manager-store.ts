@@ -243,7 +243,7 @@ class SecretsManagerStore implements Store {
     return this.#with(user, async (snapshot) => {
       const { keys, text } = alignedCurrent(snapshot)
       if (keys.length === 0 || !(await addEdit(snapshot, text))) return
-      this.connection.notify?.({ code: 'KEYS_ALIGNED', secret: snapshot.secret.ref, keys })
+      this.connection.notify?.({ code: 'SECRET_KEYS_ALIGNED', secret: snapshot.secret.ref, keys })
     })
   }
 
@@ -310,7 +310,7 @@ class SecretsManagerStore implements Store {
     if (claim === undefined || this.#warnedOf.has(claim.versionId)) return
     this.#warnedOf.add(claim.versionId)
     this.connection.notify?.({
-      code: 'SECRET_OVERWRITTEN',
+      code: 'SECRET_CHANGED',
       secret: secret.ref,
       hasPassword: claim.password !== null,
       isRotating: pending !== null,
