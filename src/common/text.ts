@@ -66,8 +66,14 @@ export const plainName = (name: string): string =>
 /** An ISO 8601 time without its milliseconds. */
 export const formatTime = (at: string): string => at.replace(/\.\d+/, '')
 
+/** The first line of a text. */
+export const firstLine = (text: string): string => text.split('\n')[0] as string
+
 /** `2026-12-02`, from a time in UTC, ISO 8601. */
 export const formatDay = (at: string): string => at.slice(0, 10)
 
 /** `2026-12-02 03:15 UTC`, from a time in UTC, ISO 8601. */
 export const formatMinute = (at: string): string => `${formatDay(at)} ${at.slice(11, 16)} UTC`
+
+/** `2026-12-02 03:15:00`, from a time in UTC, ISO 8601. */
+export const formatSecond = (at: string): string => `${formatDay(at)} ${at.slice(11, 19)}`

@@ -1,9 +1,9 @@
 import { formatUsers } from '../common/hsm-user.js'
-import { cutShort } from '../common/text.js'
+import { cutShort, formatSecond } from '../common/text.js'
 import { describeJournal } from './journal-text.js'
 import { code, codeBlock, table, text } from './markdown-text.js'
 import { type Report, SIMULATOR_NOTICE } from './report.js'
-import { formatClock, formatTime } from './runs.js'
+import { formatClock } from './runs.js'
 import { conditionsOf, formatPasswordState, type Row } from './user-groups.js'
 
 /** The length of a list that still fits in a ticket. */
@@ -52,7 +52,7 @@ export const renderMarkdown = (report: Report): string => {
 
 const formatVerified = ({ verifiedAt, isFromEnding }: Row): string => {
   if (verifiedAt === null) return ''
-  return isFromEnding ? `by ${formatTime(verifiedAt)}` : formatTime(verifiedAt)
+  return isFromEnding ? `by ${formatSecond(verifiedAt)}` : formatSecond(verifiedAt)
 }
 
 const list = (items: readonly string[]): string =>

@@ -1,7 +1,7 @@
 import { type AwsLocation, formatAccount } from '../aws/location.js'
 import { groupBy } from '../common/group-by.js'
 import { formatUsers } from '../common/hsm-user.js'
-import { counted, cutShort, formatDuration, formatMinute } from '../common/text.js'
+import { counted, cutShort, formatDuration, formatMinute, formatSecond } from '../common/text.js'
 import type { Evidence } from '../rotation/history/evidence.js'
 import { hasRun, type PasswordState, type RotationState } from '../rotation/history/state.js'
 import type { Status } from '../rotation/history/status.js'
@@ -10,7 +10,7 @@ import type { Entry, Invocation } from '../rotation/journal/events.js'
 import { changingUsers, formatRotation } from '../rotation/record/alternate.js'
 import { type DescribeProblem, type Incident, incidentsOf } from './incidents.js'
 import { journalWarningOf } from './journal-text.js'
-import { eventsOf, formatTime, millisecondsBetween, type RecordedRun, runsOf } from './runs.js'
+import { eventsOf, millisecondsBetween, type RecordedRun, runsOf } from './runs.js'
 import { type UserGroup, userGroupsOf } from './user-groups.js'
 
 export type Fact = readonly [name: string, value: string]
@@ -246,8 +246,8 @@ const factsOf = (
     'Shared keys': distinct(
       eventsOf(entries, 'keys').map(({ count, where }) => `${count} on ${where.clusterId}`),
     ),
-    Started: `${formatTime(startedAt)} UTC`,
-    Ended: endedAt === null ? '' : `${formatTime(endedAt)} UTC`,
+    Started: `${formatSecond(startedAt)} UTC`,
+    Ended: endedAt === null ? '' : `${formatSecond(endedAt)} UTC`,
     Duration: endedAt === null ? '' : formatDuration(millisecondsBetween(startedAt, endedAt)),
     HSMs: `${countHsms(summary)} in ${counted(clusters.filter(({ hsms }) => hsms > 0).length, 'cluster')}`,
     "AWS's commands": commandsOf(entries),

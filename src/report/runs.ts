@@ -1,4 +1,5 @@
 import { groupBy } from '../common/group-by.js'
+import { formatDay, formatSecond } from '../common/text.js'
 import type { Entry, RotationEvent } from '../rotation/journal/events.js'
 
 export type EventOf<Type extends RotationEvent['type']> = Extract<RotationEvent, { type: Type }>
@@ -43,12 +44,9 @@ export const signingRequestsOf = ({ entries }: RecordedRun) => {
   }))
 }
 
-/** `2026-03-01 03:15:00`. @param at UTC, ISO 8601 */
-export const formatTime = (at: string): string => at.slice(0, 19).replace('T', ' ')
-
 /** Omits the date if it's that of `startedAt`. */
 export const formatClock = (at: string, startedAt: string): string =>
-  at.slice(0, 10) === startedAt.slice(0, 10) ? at.slice(11, 19) : formatTime(at)
+  formatDay(at) === formatDay(startedAt) ? at.slice(11, 19) : formatSecond(at)
 
 export const millisecondsBetween = (from: string, until: string): number =>
   Date.parse(until) - Date.parse(from)

@@ -2,7 +2,7 @@ import { basename } from 'node:path'
 import { showCluster } from '../../clusters/cluster.js'
 import type { FamilyNotice, FamilyProblem, FileMistake } from '../../common/problems/family.js'
 import type { Problem } from '../../common/problems/problem.js'
-import { cutShort, formatDuration, formatTime, nearest } from '../../common/text.js'
+import { cutShort, formatDay, formatDuration, formatTime, nearest } from '../../common/text.js'
 import { FAMILIES_FILE } from '../../family/file/read-families.js'
 import { type CommandLine, commandWithFile, formatCommand } from '../command-line.js'
 import type { Advice } from '../error-report.js'
@@ -180,7 +180,7 @@ export const FAMILY_ROWS: Rows<FamilyProblem<{ problem: Problem }>> = {
   LAST_ROLLED_BACK: needsPerson(
     '`--due` starts no rotation after a rollback, until you have completed one',
     ({ at }, { line }) => [
-      `the password is due, but the last rotation was rolled back\nThat was on ${at.slice(0, 10)}. --due starts no rotation until you have completed one.`,
+      `the password is due, but the last rotation was rolled back\nThat was on ${formatDay(at)}. --due starts no rotation until you have completed one.`,
       rotateByHand(line),
     ],
   ),
@@ -259,7 +259,7 @@ export const FAMILY_NOTICES: Notices<FamilyNotice<Problem>> = {
       : `--due leaves this rotation as it is until ${formatTime(until)}, because it has tried so often.`,
   SCHEDULE_ON_HOLD: ({ at }, { line }) =>
     warning(
-      `the last rotation was rolled back on ${at.slice(0, 10)}\n--due won't start the next one.`,
+      `the last rotation was rolled back on ${formatDay(at)}\n--due won't start the next one.`,
       rotateByHand(line),
     ),
   HOOK_DROPPED: ({ hook }) => warning(`an earlier run had --${hook}, and this one doesn't.`),

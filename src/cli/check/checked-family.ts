@@ -1,4 +1,5 @@
 import type { FamilyCheck } from '../../check/verdict.js'
+import { firstLine } from '../../common/text.js'
 import type { CheckOptions } from '../../family/actions/check.js'
 import { explainError } from '../advice/advise.js'
 import type { CommandLine } from '../command-line.js'
@@ -40,7 +41,7 @@ export const uncheckedFamily = (error: Error, line: CommandLine): CheckedFamily 
   return {
     family: line.family,
     state: 'unknown',
-    why: report.message.split('\n')[0] ?? null,
+    why: firstLine(report.message),
     regions: [],
     password: null,
     rotation: null,

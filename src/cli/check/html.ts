@@ -1,9 +1,9 @@
-import type { PasswordAge, Readiness, RegionCheck } from '../../check/result.js'
-import { counted, formatDuration, formatList } from '../../common/text.js'
+import type { Readiness, RegionCheck } from '../../check/result.js'
+import { counted, formatDay, formatList, formatSecond } from '../../common/text.js'
 import { nextSteps, renderPage, type Sign, sign } from '../../report/html/frame.js'
 import { type Content, factList, type Markup, markup, section } from '../../report/html/markup.js'
 import { type Fact, knownFacts } from '../../report/report.js'
-import { formatTime } from '../../report/runs.js'
+import { describeAge } from './age.js'
 import type { CheckDocument, CheckedFamily, WordedFinding } from './document.js'
 
 /** Who made a check, and with what. */
@@ -21,7 +21,7 @@ export const renderCheckPage = (document: CheckDocument, origin: CheckOrigin): s
   const families = document.families.toSorted(worstFirst)
   const only = families.length === 1 ? families[0] : undefined
   const verdict = only === undefined ? verdictOnFleet(families) : verdictOnFamily(only)
-  const checkedAt = `${formatTime(document.checkedAt)} UTC`
+  const checkedAt = `${formatSecond(document.checkedAt)} UTC`
   const facts: readonly Fact[] = [
     ['Checked', checkedAt],
     ...(only === undefined ? [] : factsOf(only)),
@@ -36,15 +36,11 @@ ${origin.isSimulator && markup`<p class="simulator">SIMULATOR: this check used a
 ${factList(facts)}
 </header>\n`
   const simulator = origin.isSimulator ? 'SIMULATOR ' : ''
-  return renderPage(
-    'check',
-    `${simulator}${document.checkedAt.slice(0, 10)}: ${verdict.headline}`,
-    [
-      header,
-      only === undefined ? fleetSections(families) : familySections(only),
-      section('terms', 'How to read this page', factList(TERMS, 'legend')),
-    ],
-  )
+  return renderPage('check', `${simulator}${formatDay(document.checkedAt)}: ${verdict.headline}`, [
+    header,
+    only === undefined ? fleetSections(families) : familySections(only),
+    section('terms', 'How to read this page', factList(TERMS, 'legend')),
+  ])
 }
 
 /** A word with the sign that stands before it. */
@@ -128,24 +124,13 @@ const isReadyWithoutLogin = ({ state, regions }: CheckedFamily): boolean =>
 
 const factsOf = ({ password, rotation }: CheckedFamily): readonly Fact[] =>
   knownFacts({
-    'Password age': password === null ? '' : formatAge(password),
-    'Last changed': password?.changedAt?.slice(0, 10) ?? '',
+    'Password age': password === null ? '' : describeAge(password),
+    'Last changed': password?.changedAt ? formatDay(password.changedAt) : '',
     'Open rotation':
       rotation === null
         ? ''
-        : `${rotation.rotationId}, ${rotation.state}, last run ${formatTime(rotation.since)} UTC`,
+        : `${rotation.rotationId}, ${rotation.state}, last run ${formatSecond(rotation.since)} UTC`,
   })
-
-const DAY_MS = 86_400_000
-
-const formatAge = ({ ageMs, everyMs, isOverdue }: PasswordAge): string => {
-  const overdue = isOverdue ? ', overdue' : ''
-  if (ageMs === null) return `not known${overdue}`
-  const days = Math.floor(ageMs / DAY_MS)
-  if (everyMs === null) return counted(days, 'day')
-  if (everyMs % DAY_MS === 0) return `${days} of ${counted(everyMs / DAY_MS, 'day')}${overdue}`
-  return `${formatDuration(ageMs)} of ${formatDuration(everyMs)}${overdue}`
-}
 
 const familySections = ({ regions, findings, notChecked }: CheckedFamily): Content => [
   regions.length > 0 && section('regions', 'Regions', regionTable(regions)),
@@ -219,7 +204,7 @@ const hsmsCell = ({ hsms }: RegionCheck): Content => {
 const backupCell = ({ backup }: RegionCheck): Content => {
   if (backup === null) return markup`<small>none seen</small>`
   const { createdAt, hasOlderPasswords } = backup
-  return markup`<time datetime="${createdAt}">${createdAt.slice(0, 10)}</time>${hasOlderPasswords === true && markup`<small>has older passwords</small>`}`
+  return markup`<time datetime="${createdAt}">${formatDay(createdAt)}</time>${hasOlderPasswords === true && markup`<small>has older passwords</small>`}`
 }
 
 const SEVERITIES: Readonly<Record<WordedFinding['severity'], Label>> = {
@@ -252,7 +237,7 @@ const overviewRow = (family: CheckedFamily, index: number): Row => ({
   'Password age':
     family.password === null
       ? NOT_CHECKED
-      : markup`<span class="age">${formatAge(family.password)}</span>`,
+      : markup`<span class="age">${describeAge(family.password)}</span>`,
 })
 
 const whyLine = ({ why, findings }: CheckedFamily): Content => {

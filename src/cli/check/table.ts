@@ -1,6 +1,6 @@
 import type { Readiness, RegionCheck } from '../../check/result.js'
 import { groupBy } from '../../common/group-by.js'
-import { counted, formatDay, formatList, formatMinute } from '../../common/text.js'
+import { counted, firstLine, formatDay, formatList, formatMinute } from '../../common/text.js'
 import { type CommandLine, formatCommand } from '../command-line.js'
 import { renderNext } from '../error-report.js'
 import { columns, marks, paint } from '../terminal/style.js'
@@ -115,7 +115,7 @@ const findingLines = ({ family, findings }: CheckedFamily, screen: Screen): read
     JSON.stringify([code, detailsOf(message), next]),
   )
   const lines = [...groups.values()].flatMap((alike) => [
-    ...alike.map(({ severity, message }) => `${markOf(severity)} ${message.split('\n')[0]}`),
+    ...alike.map(({ severity, message }) => `${markOf(severity)} ${firstLine(message)}`),
     ...[...detailsOf(alike[0].message), ...renderNext(alike[0].next)].map((text) => `  ${text}`),
   ])
   if (shown.length === findings.length) return lines

@@ -4,7 +4,7 @@ import { showCluster } from '../../clusters/cluster.js'
 import { userKey } from '../../common/hsm-user.js'
 import { codeOf, type Problem } from '../../common/problems/problem.js'
 import type { ReplicaRef } from '../../common/problems/store.js'
-import { counted, formatDay, formatMinute } from '../../common/text.js'
+import { counted, firstLine, formatDay, formatMinute } from '../../common/text.js'
 import { declaredIn } from '../../family/members.js'
 import { formatWhere } from '../../hsm/target.js'
 import type { DriftField } from '../../users/drift.js'
@@ -413,5 +413,5 @@ export const wordFinding = (finding: Finding, called: Called): WordedFinding => 
 export const whyOf = (finding: Finding, called: Called): string => {
   const isOwn = finding.code !== 'PROBLEM' && finding.code !== 'NOTICE'
   const why = isOwn ? rowOf(finding.code).why?.(finding) : undefined
-  return why ?? (wordFinding(finding, called).message.split('\n')[0] as string)
+  return why ?? firstLine(wordFinding(finding, called).message)
 }

@@ -1,11 +1,11 @@
-import { formatTime } from '../../common/text.js'
+import { firstLine, formatDay } from '../../common/text.js'
 import type { NotDue } from '../../family/actions/due.js'
 import type { RotationResult } from '../../family/actions/run.js'
 import type { Settings } from '../../family/settings.js'
 import { documentOf, explainError } from '../advice/advise.js'
 import { exitCodeOfRotation } from '../advice/exit-code.js'
 import type { CommandLine } from '../command-line.js'
-import { type ErrorReport, renderError } from '../error-report.js'
+import { renderError } from '../error-report.js'
 import { EXIT, type ExitCode, worstExitCode } from '../exit-codes.js'
 import type { Output } from '../output.js'
 import type { FinalDocument } from '../progress/notifier.js'
@@ -29,8 +29,6 @@ export interface FamilyResult {
   readonly screen: string | null
 }
 
-const firstLineOf = ({ message }: ErrorReport): string => message.split('\n')[0] ?? ''
-
 /** The result of a family whose action has thrown. */
 export const resultOfError = (
   error: Error,
@@ -42,7 +40,7 @@ export const resultOfError = (
     outcome: exitCode === EXIT.unexpected ? 'failed' : 'refused',
     exitCode,
     document: { error: report },
-    detail: firstLineOf(report),
+    detail: firstLine(report.message),
     screen: exitCode === EXIT.interrupted ? null : renderError(report),
   }
 }
@@ -68,7 +66,7 @@ export const resultOfRun = (
   return {
     ...common,
     exitCode: exitCodeOfRotation(summary),
-    detail: error === null ? headlineOfRotation(document) : firstLineOf(error),
+    detail: error === null ? headlineOfRotation(document) : firstLine(error.message),
     screen: error !== null || verbose ? renderRotation(summary, { settings, line, verbose }) : null,
   }
 }
@@ -77,10 +75,10 @@ const resultOfNotDue = (document: NotDueDocument): FamilyResult => {
   const { family, outcome, dueAt, error } = document
   const common = { family: family ?? '', outcome, document }
   if (error === null) {
-    const detail = `due on ${formatTime(dueAt ?? '').slice(0, 10)}`
+    const detail = `due on ${formatDay(dueAt ?? '')}`
     return { ...common, exitCode: EXIT.done, detail, screen: null }
   }
-  const detail = firstLineOf(error)
+  const detail = firstLine(error.message)
   return { ...common, exitCode: EXIT.issues, detail, screen: renderError(error) }
 }
 

@@ -1,6 +1,6 @@
 import { existsSync } from 'node:fs'
 import { sharedAbortController } from '../../common/shared-abort.js'
-import { formatTime } from '../../common/text.js'
+import { firstLine, formatTime } from '../../common/text.js'
 import type { NotDue } from '../../family/actions/due.js'
 import type { RotationChoice } from '../../family/actions/locate.js'
 import type { RotationResult } from '../../family/actions/run.js'
@@ -102,7 +102,7 @@ export class RunFollower {
     const { error } = document
     // The document goes to stdout, which a job may not keep.
     if (this.#screen.json && error !== null) {
-      this.#display.note(`Exit code ${exitCode}, ${error.code}: ${error.message.split('\n')[0]}`)
+      this.#display.note(`Exit code ${exitCode}, ${error.code}: ${firstLine(error.message)}`)
     }
     await Promise.all([this.#display.end(), this.#listeners.end(document, exitCode)])
     // A receiver that failed has added a note.

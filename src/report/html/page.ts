@@ -1,13 +1,13 @@
 import { groupBy } from '../../common/group-by.js'
 import { formatUsers } from '../../common/hsm-user.js'
-import { cutShort } from '../../common/text.js'
+import { cutShort, formatSecond } from '../../common/text.js'
 import { formatWhere } from '../../hsm/target.js'
 import type { PasswordState } from '../../rotation/history/state.js'
 import { nounOf } from '../../rotation/record/alternate.js'
 import type { Incident } from '../incidents.js'
 import { describeJournal } from '../journal-text.js'
 import { type Fact, knownFacts, type Report, SIMULATOR_NOTICE } from '../report.js'
-import { eventsOf, formatClock, formatTime, type RecordedRun, signingRequestsOf } from '../runs.js'
+import { eventsOf, formatClock, type RecordedRun, signingRequestsOf } from '../runs.js'
 import { conditionsOf, formatPasswordState, type UserGroup } from '../user-groups.js'
 import { nextSteps, renderPage, sign } from './frame.js'
 import { type Content, factList, limited, type Markup, markup, section, table } from './markup.js'
@@ -58,7 +58,7 @@ const runsSection = ({ runs, summary }: Report): Markup =>
   section('runs', 'Who did what, and when', [
     runs.map(
       (run, index) => markup`<div class="run">
-<h3>${run.owner.user} on ${run.owner.host} ${RUN_VERBS[run.command]} <small>${formatTime(run.from)} UTC</small></h3>
+<h3>${run.owner.user} on ${run.owner.host} ${RUN_VERBS[run.command]} <small>${formatSecond(run.from)} UTC</small></h3>
 ${factList(changedFacts(run, runs[index - 1]))}
 ${timeline(run, summary.startedAt)}
 ${commands(run, summary.startedAt)}
@@ -174,7 +174,7 @@ const groupTable = ({ users, rows }: UserGroup, { repair }: Report['summary']): 
       conditionsOf(row).map((condition) => markup`<b class="condition">${condition}</b>`),
     ],
     row.verifiedAt !== null &&
-      markup`${row.isFromEnding && markup`<small>by</small> `}${formatTime(row.verifiedAt)}`,
+      markup`${row.isFromEnding && markup`<small>by</small> `}${formatSecond(row.verifiedAt)}`,
   ])
   return markup`<div class="passwords"><h3>${formatUsers(users)}</h3>
 ${table(['Cluster', 'HSMs', 'State', 'Last login (UTC)'], cells)}
