@@ -2,7 +2,7 @@ import { LockstepError } from '../common/errors.js'
 import type { ClusterId } from '../common/ids.js'
 import type { Notify } from '../common/problems/problem.js'
 import type { HeldLock } from './cluster-lock.js'
-import { type LeaseClock, systemClock } from './lease-clock.js'
+import { type LeaseClock, systemLeaseClock } from './lease-clock.js'
 
 // A check's lock is kept beside a run's, not in its place. A run takes its own lock first, which
 // keeps new checks out, and then waits for the one that is there. See docs/adr/0006.
@@ -79,7 +79,7 @@ class Wait {
   #hasNotified = false
 
   constructor(private readonly waiting: Waiting) {
-    this.#clock = waiting.clock ?? systemClock
+    this.#clock = waiting.clock ?? systemLeaseClock
     this.#start = this.#clock.steady()
   }
 

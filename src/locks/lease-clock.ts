@@ -9,7 +9,8 @@ export interface LeaseClock {
   sleep(ms: number): Promise<void>
 }
 
-export const systemClock: LeaseClock = {
+/** The clocks of this host. */
+export const systemLeaseClock: LeaseClock = {
   wall: () => Date.now(),
   steady: () => performance.now(),
   sleep: (ms) => sleep(ms),

@@ -12,7 +12,7 @@ import {
   type LockFinder,
   releaseOnError,
 } from '../cluster-lock.js'
-import { systemClock } from '../lease-clock.js'
+import { systemLeaseClock } from '../lease-clock.js'
 import { checksIn, takeCheckLease } from './check-lease.js'
 import { Lease, type LeaseTimes } from './lease.js'
 import type { DamagedItem, LockItem, SharedHolder } from './lock-item.js'
@@ -43,7 +43,7 @@ export const leaseTimes = (commandMs: number): LeaseTimes => ({
  * the hosts' clocks may differ.
  */
 export const sharedLocks = (parts: SharedLocksParts): ClusterLocks & LockFinder => {
-  const { table, times, notify = () => {}, clock = systemClock, self = thisProcess() } = parts
+  const { table, times, notify = () => {}, clock = systemLeaseClock, self = thisProcess() } = parts
 
   /** One process holds the leases of all its clusters, so one wait is enough. */
   const silentClaims = new Set<string>()

@@ -63,7 +63,7 @@ const versionFor = (user: UserKey, value: SecretValue | null): Version | null =>
   }
 }
 
-export const isSameLogin = (a: SecretValue, b: SecretValue): boolean =>
+const isSameLogin = (a: SecretValue, b: SecretValue): boolean =>
   isSameUser(a.user ?? '', b.user ?? '') &&
   Boolean(b.version?.password && a.version?.password?.equals(b.version.password))
 
