@@ -33,6 +33,24 @@ export type ChosenFamily = FamilyEntry & { readonly line: CommandLine }
 /** A command for one family doesn't repeat these. */
 const CHOOSING_FLAGS = ['all', 'parallel']
 
+/**
+ * Each of these names a family's own clusters, users or passwords, or decides about one rotation.
+ * One family's password would be a failed login in each of the others.
+ */
+const FOR_ONE_FAMILY = [
+  'source',
+  'destination',
+  'user',
+  'alternate',
+  'user-mfa',
+  'store',
+  'new-password',
+  'current-password',
+  'skip',
+  'pause-before',
+  'no-rollback',
+]
+
 /** A command whose settings come from its flags, then the environment, then a family. */
 export abstract class FamilyCommand extends BaseCommand {
   /** The settings that the flags and the environment give. `readSettings` reads them. */
@@ -90,8 +108,8 @@ export abstract class FamilyCommand extends BaseCommand {
    * For a command that works on several families.
    * @throws {LockstepError} `USAGE` if a flag was given that can be right for only one
    */
-  protected refuseForSeveral(flags: readonly string[]): void {
-    const flag = flags.find((name) => name in this.given)
+  protected refuseFlagsOfOneFamily(): void {
+    const flag = FOR_ONE_FAMILY.find((name) => name in this.given)
     if (flag !== undefined) throw new LockstepError({ code: 'USAGE', reason: 'one-family', flag })
   }
 

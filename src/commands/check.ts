@@ -27,9 +27,6 @@ import { requireOut, writeOut } from '../host/files/out-file.js'
 /** Each has a session of AWS's utility for each of its clusters. */
 const FAMILIES_AT_ONCE = 8
 
-/** One family's password would be a failed login in each of the others. */
-const FOR_ONE_FAMILY = ['source', 'destination', 'user', 'alternate', 'store', 'current-password']
-
 /** Nothing in it is secret, so the umask decides who may read it. */
 const OUT_FILE = { mode: 0o666, written: 'check' } as const
 
@@ -136,7 +133,7 @@ It changes nothing, and locks no user. Without FAMILY, it checks all families.`
   async #open(names: readonly string[], hasSource: boolean): Promise<readonly Chosen[]> {
     if (names.length === 0 && hasSource) return [{ family: await this.open(), line: this.line }]
     const chosen = await this.chooseFamilies(names)
-    if (chosen.length > 1) this.refuseForSeveral(FOR_ONE_FAMILY)
+    if (chosen.length > 1) this.refuseFlagsOfOneFamily()
     const settings = chosen.flatMap((entry) =>
       entry.problem === null ? forGivenUsers(entry.settings, this.overrides) : [],
     )

@@ -6,23 +6,6 @@ import { RunFollower } from '../../cli/progress/follow-run.js'
 import { LockstepError } from '../../common/errors.js'
 import { readSavedPlan } from '../../family/inputs/saved-plan.js'
 
-/**
- * Each of these names a family's own clusters, users or passwords, or decides about one rotation.
- */
-const FOR_ONE_FAMILY = [
-  'source',
-  'destination',
-  'user',
-  'alternate',
-  'user-mfa',
-  'store',
-  'new-password',
-  'current-password',
-  'skip',
-  'pause-before',
-  'no-rollback',
-]
-
 const USUAL_PARALLEL = 4
 
 export default class RotateStart extends FamilyCommand {
@@ -127,7 +110,7 @@ export default class RotateStart extends FamilyCommand {
     if (flags.all && names.length > 0) {
       throw new LockstepError({ code: 'USAGE', reason: 'all-and-names' })
     }
-    this.refuseForSeveral(FOR_ONE_FAMILY)
+    this.refuseFlagsOfOneFamily()
     return this.chooseFamilies(names)
   }
 
