@@ -119,14 +119,13 @@ test.each([
   expect((await site.application()).password).toBe(NEW_PASSWORD)
 })
 
-test('if Terraform puts the first password back, one login fails, and the printed command undoes it', async () => {
+test('if Terraform puts the first password back, a repair undoes that', async () => {
   await using site = await open()
   await site.create()
   await site.rotate('start', NEW)
   await site.aws(`update-secret --secret-string '${OLD_VALUE}'`)
-  const refused = await site.rotate('start', '--new-password=generate')
-  expect([endOf(refused), await site.failedLogins()]).toEqual(['3 refused OLD_PASSWORD_REFUSED', 1])
-  await site.paste(refused)
+  const repaired = await site.run(['repair', 'payments', '--yes', '--json'])
+  expect([endOf(repaired), await site.passwords()]).toEqual(['0 completed', 'new new'])
   expect((await site.application()).password).toBe(NEW_PASSWORD)
 })
 

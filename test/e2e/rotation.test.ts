@@ -51,6 +51,7 @@ test('a rotation changes one user on every HSM, stores the password and prints t
     journalCheck: 'intact',
     journalWarning: null,
     uncoveredLines: 1,
+    holdsLocks: false,
   })
   expect(await site.passwords(BATCH_USER)).toBe('old old old')
   expect(await site.failedLogins()).toBe(0)

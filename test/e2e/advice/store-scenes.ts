@@ -7,6 +7,7 @@ import type { UserKey } from '../../../src/common/hsm-user.js'
 import { Secret } from '../../../src/common/secret.js'
 import type { Version } from '../../../src/store/store.js'
 import { OLD_BATCH_PASSWORD, OLD_PASSWORD } from '../../helpers/families.js'
+import { projectPath } from '../../helpers/lockstep.js'
 import { BATCH_USER, EU, USER } from '../../helpers/site.js'
 import { GENERATED, ROLLED_BACK, type Scene, type Stage } from './scene.js'
 
@@ -139,6 +140,22 @@ export const STORE_SCENES: readonly Scene[] = [
     },
     // It's for the next day.
     results: ['3 old old'],
+  },
+  {
+    code: 'COPY_OUTDATED',
+    stage: async (site) => {
+      const aws = secretsManagerOf(site)
+      const SecretString = JSON.stringify({ username: 'app_crypto', password: OLD_PASSWORD })
+      const AddReplicaRegions = [{ Region: 'eu-west-1' }]
+      await aws.send(new CreateSecretCommand({ Name: 'hsm/app', SecretString, AddReplicaRegions }))
+      aws.destroy()
+      await writeFamily(site, { store: 'secretsmanager:hsm/app', 'store-identity': undefined })
+      // The hook runs after the replica has returned the pending password.
+      const simulator = `node ${projectPath('bin/lockstep-sim.js')}`
+      const fail = `${simulator} fault replica-failed --region eu-west-1 --dir ${site.fleet.dir}`
+      return site.run(['rotate', 'start', ...FAMILY, '--yes', `--before-change=${fail}`])
+    },
+    results: ['6 other other'],
   },
   {
     code: 'CLAIM_PARTLY_ACCEPTED',
