@@ -95,6 +95,8 @@ async function* faulted(
 const eventsOf = ({ clusters = [] }: Setup): readonly Event[] =>
   (Object.keys(CHANGES) as ChangeName[])
     .filter((change) => !ONLY_BETWEEN_RUNS.includes(change))
+    // These stores have no replicas.
+    .filter((change) => !change.startsWith('replica-'))
     .flatMap((change): Event[] => {
       if (clusters.length === 1) return [{ change, hsm: 'a1' }]
       const permanent =
