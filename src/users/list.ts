@@ -33,9 +33,10 @@ export interface ListedHsms {
   readonly problems: readonly TargetProblem[]
 }
 
-export interface Visited<T> extends Omit<ListedHsms, 'client'> {
+/** What the HSMs of a `users` command have listed. */
+export interface UserLists extends Omit<ListedHsms, 'client'> {
   /** Of the targets that answered, in their order. */
-  readonly results: readonly T[]
+  readonly lists: readonly UserList[]
 }
 
 /** One cluster's open session, and what it has listed. */
@@ -48,7 +49,7 @@ export interface Connection {
 }
 
 /** Lists the users of every target. A silent one doesn't hide the others. */
-export const listUsers = async (hsms: ListedHsms): Promise<Visited<UserList>> => {
+export const listUsers = async (hsms: ListedHsms): Promise<UserLists> => {
   const { client, targets } = hsms
   const listCluster = async (cluster: readonly Target[]) => {
     const connection = await connect(client, cluster, new AbortController().signal)
@@ -58,7 +59,7 @@ export const listUsers = async (hsms: ListedHsms): Promise<Visited<UserList>> =>
   const byCluster = groupBy(targets, ({ clusterId }) => clusterId)
   const clusters = await Promise.all([...byCluster.values()].map(listCluster))
   const problems = [...hsms.problems, ...clusters.flatMap((cluster) => cluster.problems)]
-  return { targets, results: clusters.flatMap(({ lists }) => lists), problems }
+  return { targets, lists: clusters.flatMap(({ lists }) => lists), problems }
 }
 
 /** Opens a session with as many of one cluster's targets as answer, and lists their users. */

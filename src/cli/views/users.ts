@@ -3,9 +3,9 @@ import { groupBy } from '../../common/group-by.js'
 import { adminType, type HsmUser, userKey } from '../../common/hsm-user.js'
 import type { TargetProblem } from '../../common/problems/rotation.js'
 import { counted, cutShort } from '../../common/text.js'
-import { formatWhere, type Target, type TargetId, whereOf } from '../../hsm/target.js'
+import { formatWhere, type Target, whereOf } from '../../hsm/target.js'
 import { distinctUsers, isPartial } from '../../users/drift.js'
-import type { UserList, Visited } from '../../users/list.js'
+import type { UserList, UserLists } from '../../users/list.js'
 import type { SyncOutcome } from '../../users/sync.js'
 import type { SyncPlan } from '../../users/sync-plan.js'
 import { columns, marks, paint, widthOf } from '../terminal/style.js'
@@ -40,15 +40,12 @@ const targetRows = (lines: readonly TargetLine[], verbose: boolean) =>
     ]
   })
 
-/** The clusters' lines, including those that have no result. */
-export const renderVisited = <T extends { readonly target: Target }>(
-  { targets, results, problems }: Visited<T>,
-  format: (result: T) => string,
+/** The clusters' lines, including those that listed no users. */
+export const renderUserCounts = (
+  { targets, lists, problems }: UserLists,
   verbose: boolean,
 ): readonly string[] => {
-  const texts = new Map<TargetId, string>(
-    results.map((result) => [result.target.id, format(result)]),
-  )
+  const texts = new Map(lists.map((list) => [list.target.id, formatUserCount(list)]))
   const lines = targets.map((target) => ({
     target,
     text: texts.get(target.id) ?? formatUnchecked(target, problems),
@@ -76,7 +73,7 @@ const formatUnchecked = ({ hsms }: Target, problems: readonly TargetProblem[]): 
 }
 
 /** For example `3 users`. */
-export const formatUserCount = ({ users }: UserList): string =>
+const formatUserCount = ({ users }: UserList): string =>
   counted(new Set(users.map(({ name }) => name)).size, 'user')
 
 /** A row for each user and a column for each cluster, or one column for all if those don't fit. */

@@ -2,7 +2,7 @@ import { reportProblems } from '../../cli/advice/users-commands.js'
 import { formatCommand } from '../../cli/command-line.js'
 import { FamilyCommand } from '../../cli/family-command.js'
 import { clusterFlags, familyArg, hsmFlags, utilityFlag } from '../../cli/flags.js'
-import { countHsms, formatUserCount, renderUsers, renderVisited } from '../../cli/views/users.js'
+import { countHsms, renderUserCounts, renderUsers } from '../../cli/views/users.js'
 import { counted } from '../../common/text.js'
 import { whereOf } from '../../hsm/target.js'
 import { distinctUsers, findDrift } from '../../users/drift.js'
@@ -18,11 +18,11 @@ export default class UsersList extends FamilyCommand {
   async run() {
     const { args, flags } = await this.parse(UsersList)
     const listing = await (await this.open(args.family)).listUsers()
-    const lists = listing.results
+    const { lists } = listing
     if (lists.length > 0 && !this.jsonEnabled()) {
       const users = counted(distinctUsers(lists).length, 'user')
       this.log(`${users} on ${counted(countHsms(lists), 'HSM')}`)
-      const clusters = renderVisited(listing, formatUserCount, flags.verbose)
+      const clusters = renderUserCounts(listing, flags.verbose)
       this.log([...clusters, '', renderUsers(lists)].join('\n'))
       if (findDrift(lists, Number.POSITIVE_INFINITY).length > 0) {
         this.log(

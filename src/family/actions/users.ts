@@ -11,12 +11,7 @@ import type { TargetProblem } from '../../common/problems/rotation.js'
 import type { Target } from '../../hsm/target.js'
 import { LoginGate } from '../../locks/failed-logins/login-gate.js'
 import { readListing } from '../../rotation/record/targets.js'
-import {
-  type ListedHsms,
-  listUsers as readUsers,
-  type UserList,
-  type Visited,
-} from '../../users/list.js'
+import { type ListedHsms, listUsers as readUsers, type UserLists } from '../../users/list.js'
 import {
   refuseOpenRotation,
   syncUser as replicate,
@@ -31,7 +26,7 @@ import { DEFAULTS, requireSettings } from '../settings.js'
 import { ask, begin, type RunOptions } from './run.js'
 
 /** The users of each cluster or, with CMU, of each HSM. */
-export interface UserListing extends Visited<UserList> {
+export interface UserListing extends UserLists {
   readonly utility: UtilityName
 }
 
