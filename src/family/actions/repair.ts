@@ -1,9 +1,8 @@
-import type { Store } from '../../store/store.js'
 import { formsByUser } from '../inputs/passwords.js'
 import type { Context } from '../services/services.js'
 import { requireSettings } from '../settings.js'
 import { requireUsers } from './plan.js'
-import { fetchPasswords, type RotateOptions, startWith, unprompted } from './rotate.js'
+import { type RotateOptions, startWith, unprompted } from './rotate.js'
 import { type RotationResult, resultOf } from './run.js'
 
 /** What holds for one repair. `currentPasswords` are for users that the store has none for. */
@@ -19,9 +18,5 @@ export const repair = async (context: Context, options: RepairOptions): Promise<
     current: formsByUser('current-password', options.currentPasswords, users),
     fallback: formsByUser('current-password', settings.currentPasswords, users),
   }
-  const fetch = async (store: Store) => ({
-    ...(await fetchPasswords(context, forms, store)),
-    repair: true,
-  })
-  return resultOf(await startWith({ ...context, settings }, options, fetch))
+  return resultOf(await startWith({ ...context, settings }, options, { forms, repair: true }))
 }

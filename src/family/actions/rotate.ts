@@ -4,7 +4,6 @@ import type { HsmUserRef, UserKey } from '../../common/hsm-user.js'
 import { Secret } from '../../common/secret.js'
 import type { Schedule } from '../../rotation/due.js'
 import type { RotationPorts } from '../../rotation/engine/ports.js'
-import type { Given } from '../../rotation/passwords/passwords.js'
 import { otherUser, userOf } from '../../rotation/record/alternate.js'
 import type { Plan } from '../../rotation/record/plan.js'
 import { startRotation } from '../../rotation/start.js'
@@ -93,21 +92,18 @@ export const start = async (
   const needed = ['source', 'users', 'admins', ...unprompted(context)] as const
   requireSettings(settings, ...needed, 'newPasswords', 'store')
   const forms = chooseForms(context, options, requireUsers(settings))
-  return startWith(context, options, (store) => fetchPasswords(context, forms, store), scheduled)
+  return startWith(context, options, { forms, repair: false }, scheduled)
 }
 
 /** The settings that are needed only if there is no person to ask. */
 export const unprompted = ({ host }: Context) =>
   host.askSecret === undefined ? (['adminPasswords'] as const) : []
 
-/** The passwords that a new rotation or a repair is given. */
-type Passwords = Pick<Given, 'typedPasswords' | 'newPasswords' | 'repair'>
-
 /** What a new rotation and a repair both do, once their settings are checked. */
 export const startWith = async (
   context: Context,
   options: RotateOptions,
-  fetch: (store: Store) => Promise<Passwords>,
+  { forms, repair }: { readonly forms: Forms; readonly repair: boolean },
   scheduled?: Scheduled,
 ): Promise<EndedRun> => {
   const { settings, host, services } = context
@@ -119,7 +115,7 @@ export const startWith = async (
   const skipped = skip.map(readClusterRef).filter((ref) => ref !== null)
   const clusters = [...clustersOf(settings), ...skipped]
   const admins = await readAdmins(context, { clusters, skip, users })
-  const passwords = await fetch(store)
+  const passwords = await fetchPasswords(context, forms, store)
 
   const { found, request, ports } = await prepareRotation(context, options)
   const facts = { store: store.description, admins: admins.names }
@@ -139,6 +135,7 @@ export const startWith = async (
     {
       ...request,
       ...passwords,
+      repair,
       invocation,
       familyClusters: clustersOf(declaredIn(settings)),
       noRollback: consentToNoRollback(context, options),
@@ -190,11 +187,7 @@ const chooseForms = (
 }
 
 /** Decides which passwords count, and fetches only those. */
-export const fetchPasswords = async (
-  { settings, services }: Context,
-  forms: Forms,
-  store: Store,
-) => {
+const fetchPasswords = async ({ settings, services }: Context, forms: Forms, store: Store) => {
   const users = userKeysIn(settings)
   const first = users[0] as UserKey
   // Of two alternating users, one has the current password and the other gets the new one.
@@ -218,5 +211,5 @@ export const fetchPasswords = async (
       throw new LockstepError({ code: 'SAME_PASSWORD', user, isDue: false })
     }
   }
-  return { typedPasswords, newPasswords, repair: false }
+  return { typedPasswords, newPasswords }
 }
