@@ -238,11 +238,11 @@ const adviseAfterSwitchBack = (context: Context, { from, to }: Alternate): NextS
 /** A sentence without its period. */
 const whoNeedsNew = (context: Context): string => {
   const { byNeed } = context
-  const password = 'the new password'
-  if (!byNeed.has('new')) return `${applicationsThatNeed(context, 'unknown')} may need ${password}`
+  if (!byNeed.has('new'))
+    return `${applicationsThatNeed(context, 'unknown')} may need the new password`
   const applications = applicationsThatNeed(context, 'new')
-  if (!byNeed.has('unknown')) return `${applications} need ${password}`
-  return `${applications} need ${password}; those in ${placesThatNeed(context, 'unknown')} may too`
+  if (!byNeed.has('unknown')) return `${applications} need the new password`
+  return `${applications} need the new password; those in ${placesThatNeed(context, 'unknown')} may too`
 }
 
 const applicationsThatNeed = (context: Context, need: Need): string =>

@@ -54,7 +54,7 @@ export const replaceReplica = (replica: ReplicaRef): readonly [Advice, Advice] =
 ]
 
 /** For a replica that AWS reports as failed. A new one fails too unless the cause is gone. */
-export const replicationFailed = (replica: ReplicaRef): Words => [
+export const replicationFailed = (replica: ReplicaRef): readonly [string, ...Advice[]] => [
   `replication of the secret ${replica.secret.name} to ${replica.region} has failed`,
   onSecret(replica.secret, "Read AWS's StatusMessage, and fix the cause", 'describe-secret'),
   ...replaceReplica(replica),

@@ -28,17 +28,18 @@ export const toRepair = (text: string, situation: Situation): Advice | false => 
   return { text, command: situation.repair() }
 }
 
+/** What a claim means for applications, as a sentence. */
+export const effectOfClaim = (hasPassword: boolean): string =>
+  hasPassword
+    ? 'Applications read a password there that the HSMs may not have.'
+    : "Applications don't find the user's password there."
+
 /** The warning of every command that reads a secret with a claim. */
 export const wordsOfClaim: SayNotice<Extract<Notice, { code: 'SECRET_CHANGED' }>> = (
   { secret, hasPassword, isRotating },
   situation,
 ) => {
-  const message = [
-    `another tool has changed the secret ${secret.name}`,
-    hasPassword
-      ? 'Applications read a password there that the HSMs may not have.'
-      : "Applications don't find the user's password there.",
-  ].join('\n')
+  const message = `another tool has changed the secret ${secret.name}\n${effectOfClaim(hasPassword)}`
   if (isRotating) return warning(message, 'The open rotation undoes that when it ends.')
   if (['repair', 'rotate start'].includes(situation.line.command)) return warning(message)
   return warning(

@@ -172,15 +172,7 @@ export class Situation {
 
   /** The command that says how the clusters and users of this rotation are now. */
   check(changes: FlagChanges = {}): string {
-    // With a family, the settings say what to check. Others can write what the summary is made
-    // from.
-    const subjects = this.line.family === null ? this.subjects : null
-    return this.onClusters('check', {
-      retry: false,
-      ...(subjects && { user: subjects.users }),
-      ...(subjects?.alternate && { alternate: true }),
-      ...changes,
-    })
+    return this.onClusters('check', { retry: false, ...this.#userFlags(), ...changes })
   }
 
   /** A new rotation after this one, on all of its HSMs. */
@@ -194,8 +186,6 @@ export class Situation {
   }
 
   #onAllHsms(command: string, changes: FlagChanges): string {
-    // With a family, the settings say what changes. Others can write what the summary is made from.
-    const subjects = this.line.family === null ? this.subjects : null
     return this.onClusters(command, {
       skip: false,
       reason: false,
@@ -204,10 +194,16 @@ export class Situation {
       'no-rollback': false,
       'discard-pending': false,
       retry: false,
-      ...(subjects && { user: subjects.users }),
-      ...(subjects?.alternate && { alternate: true }),
+      ...this.#userFlags(),
       ...changes,
     })
+  }
+
+  /** With a family, the settings name the users. Others can write what the summary is made from. */
+  #userFlags(): FlagChanges {
+    const { subjects, line } = this
+    if (line.family !== null || !subjects) return {}
+    return { user: subjects.users, ...(subjects.alternate && { alternate: true }) }
   }
 
   /** A flag's value for one user, if the rotation has several. */

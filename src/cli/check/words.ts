@@ -12,8 +12,13 @@ import { errorOf } from '../advice/advise.js'
 import { formatWarning, headlineOf } from '../catalog/catalog.js'
 import { formatProblems, problemAdvice } from '../catalog/regions.js'
 import { step } from '../catalog/row.js'
-import { addReplica, onSecret, replaceReplica } from '../catalog/secret-advice.js'
-import { formatKeys } from '../catalog/secret-shapes.js'
+import {
+  addReplica,
+  onSecret,
+  replaceReplica,
+  replicationFailed,
+} from '../catalog/secret-advice.js'
+import { effectOfClaim, formatKeys } from '../catalog/secret-shapes.js'
 import { formatTargets } from '../catalog/users.js'
 import { type FlagChanges, typedValues } from '../command-line.js'
 import { type NextStep, resolveAdvice } from '../error-report.js'
@@ -238,14 +243,11 @@ export const FINDING_ROWS: Rows<OwnCode> = {
     meaning: "Another tool has replaced lockstep's password in the secret",
     why: () => 'another tool changed the secret',
     say: ({ user, at, hasPassword, isRotating }, called) => {
-      const effect = hasPassword
-        ? 'Applications read a password that the HSMs may not have.'
-        : "Applications don't find the user's password there."
       const cure = hasPassword
         ? 'Keep the change if the clusters accept it, and else undo it'
         : 'Undo the change'
       return [
-        `another tool changed the secret of ${user}\nAWSCURRENT is a version of ${formatMinute(at)}.\n${effect}`,
+        `another tool changed the secret of ${user}\nAWSCURRENT is a version of ${formatMinute(at)}.\n${effectOfClaim(hasPassword)}`,
         isRotating
           ? step('The open rotation undoes that when it ends.')
           : setPassword(cure, called),
@@ -290,13 +292,10 @@ export const FINDING_ROWS: Rows<OwnCode> = {
   REPLICA_FAILED: {
     meaning: 'AWS has stopped replicating the secret to a Region',
     why: ({ region }) => `replication to ${region} failed`,
-    say: ({ copy }) => [
-      `replicating ${copy.secret.name} to ${copy.region} has failed`,
-      ...resolveAdvice([
-        onSecret(copy.secret, 'See why, and fix that first', 'describe-secret'),
-        ...replaceReplica(copy),
-      ]),
-    ],
+    say: ({ copy }) => {
+      const [message, ...advice] = replicationFailed(copy)
+      return [message, ...resolveAdvice(advice)]
+    },
   },
   NO_REPLICA: {
     meaning: 'A Region of the family has no replica of the secret',
