@@ -16,10 +16,10 @@ import { type CheckOptions, check } from './actions/check.js'
 import * as clusters from './actions/clusters.js'
 import {
   accessPolicy,
-  DOCTOR_TIMEOUT_MS,
   type DoctorOptions,
   doctor,
   type PolicyOptions,
+  SHORT_TIMEOUT_MS,
 } from './actions/doctor.js'
 import { type DueOptions, type NotDue, rotateIfDue } from './actions/due.js'
 import { type JournalSearch, type RotationChoice, searchJournals } from './actions/locate.js'
@@ -104,7 +104,7 @@ export class Family {
 
   /** Finds out whether the applications of each Region would work right now. It changes nothing. */
   async check(options: CheckOptions = {}): Promise<FamilyCheck> {
-    const settings = { responseTimeoutMs: DOCTOR_TIMEOUT_MS, ...this.settings }
+    const settings = { responseTimeoutMs: SHORT_TIMEOUT_MS, ...this.settings }
     return check(this.#open(settings, this.#answers.join(this)), options)
   }
 
@@ -202,7 +202,7 @@ export class Family {
 
   /** Checks this host, its access to AWS, and the connection to every HSM, without a login. */
   async doctor(options: DoctorOptions = {}): Promise<Diagnosis> {
-    const settings = { responseTimeoutMs: DOCTOR_TIMEOUT_MS, ...this.settings }
+    const settings = { responseTimeoutMs: SHORT_TIMEOUT_MS, ...this.settings }
     return doctor(this.#open(settings), options)
   }
 

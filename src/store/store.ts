@@ -144,9 +144,7 @@ interface SecretsManagerOnly {
   checkPending(users: readonly UserKey[]): Promise<void>
   /** For the plan. @param regions of the clusters, the source's first */
   warnings(users: readonly UserKey[], regions: readonly string[]): Promise<readonly StoreNotice[]>
-  /**
-   * If there is a claim, gives applications the current version again.
-   */
+  /** If there is a claim, gives applications the current version again. */
   restoreCurrent(user: UserKey): Promise<void>
   /**
    * The keys that applications read, such as `pin`, whose login isn't the current one. There are

@@ -25,8 +25,8 @@ import { GENERATE, type RotateOptions } from './rotate.js'
 /** What the rotation that `doctor` prepares for will be given. */
 export type DoctorOptions = Pick<RotateOptions, 'currentPasswords'>
 
-/** Shorter than a rotation's, so that you don't wait minutes for an HSM that doesn't respond. */
-export const DOCTOR_TIMEOUT_MS = 20_000
+/** The response timeout of `doctor` and `check`, which shouldn't wait minutes for a silent HSM. */
+export const SHORT_TIMEOUT_MS = 20_000
 
 /** Runs every check that needs no login. It changes nothing but the state folder. */
 export const doctor = async (

@@ -55,7 +55,7 @@ import { sourceOf } from './source.js'
 
 /**
  * The one place that opens AWS, the store, the locks and the utility. Each action gets a context of
- * its own, so actions share nothing but `signIn`. Nothing is read or called until it's used.
+ * its own, so actions share only `signIn` and `askOnce`. Nothing is read until it's used.
  * @param askOnce lets an action that changes nothing share what AWS lists, and what the utility is
  */
 export const openContext = (

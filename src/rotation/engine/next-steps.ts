@@ -145,8 +145,7 @@ const goesBack = (known: Knowledge): boolean => {
 const switchesBack = ({ record }: Knowledge): boolean => record.back && record.alternate !== null
 
 const needsHsms = (known: Knowledge): boolean => {
-  // Otherwise a repair, which promotes nothing, would store again each
-  // password that it has discarded.
+  // Otherwise a repair, which promotes nothing, would store again each password that it discarded.
   if (known.did.ranAfterHook) return false
   // Only `afterChange` had failed. Otherwise applications would have to stop again for a password
   // that is verified.

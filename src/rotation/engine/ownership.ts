@@ -154,7 +154,7 @@ export class Ownership {
     )
   }
 
-  /** It waits for no other cluster's turn in vain, since each may wait for the store's replicas. */
+  /** A cluster that is noted already skips the queue, in which each update may wait for replicas. */
   async #noteWritten(clusterId: ClusterId): Promise<void> {
     if (this.record.written.includes(clusterId)) return
     await this.#inTurn(async () => {

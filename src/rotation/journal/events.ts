@@ -23,7 +23,7 @@ export type RotationStep = z.infer<typeof stepSchema>
 
 const passwordSchema = z.enum(['new', 'old'])
 
-/** In a rotation to the store's current password, that password is `new`. */
+/** In a repair, the store's current password is `new`. */
 export type WhichPassword = z.infer<typeof passwordSchema>
 
 /**

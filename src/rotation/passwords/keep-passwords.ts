@@ -140,8 +140,8 @@ const changeRowsAtStart = (
 
 /**
  * Before a start changes any label. It keeps what preflight has found out, and what only the
- * present labels say: the password that `currentPasswords` replaces, a claim,
- * a pending one whose record is gone, and the standby's.
+ * present labels say: the password that `currentPasswords` replaces, a claim, a pending one whose
+ * record is gone, and the standby's.
  */
 export const keepAtStart = (
   run: Starting,

@@ -65,7 +65,7 @@ export const planSchema = z.strictObject({
   skipped: listOf(skippedSchema),
   rollout: z.enum(ROLLOUTS),
   groups: listOf(groupSchema),
-  /** It sets the store's current password again. */
+  /** A repair sets the store's current password again. */
   repair: z.boolean(),
   /** What a repair has found. Hooks run only for these clusters. */
   defects: listOf(defectSchema),
