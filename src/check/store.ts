@@ -170,7 +170,7 @@ const servesPrimarys = ({ labels, secret }: StoredSecret, copy: ServedCopy): boo
   const version = labels.claim ?? labels.current
   if (!version?.password || copy.password === null) return !version?.password && !copy.password
   const isSameUser = (version.user ?? secret).toLowerCase() === copy.user?.toLowerCase()
-  return isSameUser && copy.password.equals(version.password)
+  return isSameUser && copy.password.equals(version.password) && !copy.hasOutdatedKeys
 }
 
 /**

@@ -85,7 +85,7 @@ const judgeRegion = (seen: Seen, region: RegionName, all: readonly Finding[]): R
     (!request.login || login === 'accepted') &&
     (!request.keys || keys === 'same') &&
     (!request.adminLogin || hasAdmins) &&
-    (!request.hasStore || isSettled(reading))
+    (!request.hasStore || isSettled(reading, all))
   return {
     region,
     state: readinessOf(findings, isComplete),
@@ -101,10 +101,17 @@ const judgeRegion = (seen: Seen, region: RegionName, all: readonly Finding[]): R
   }
 }
 
+/** With these, applications in any Region may get another login than the one that was tried. */
+const OTHER_LOGIN: readonly Finding['code'][] = [
+  'PASSWORD_NOT_STORED',
+  'SECRET_CHANGED',
+  'SECRET_KEYS_DISAGREE',
+  'STORE_HAS_OTHER_PASSWORD',
+]
+
 /** Whether the store says which password every Region's applications get, and HSMs should have. */
-const isSettled = (reading: StoreReading | null): boolean =>
-  reading?.open === null &&
-  reading.secrets.every(({ labels }) => labels.current?.password && !labels.claim)
+const isSettled = (reading: StoreReading | null, findings: readonly Finding[]): boolean =>
+  reading?.open === null && !findings.some(({ code }) => OTHER_LOGIN.includes(code))
 
 const hsmsOf = (
   counts: readonly (number | null)[] | undefined,

@@ -69,7 +69,7 @@ const follows = (copy: Copy, current: Version | null): boolean => {
   if (copy.kind === 'unreadable' || copy.kind === 'primary') return true
   if (copy.kind === 'separate' || copy.replication === 'failed') return false
   if (copy.kind === 'none' || !current?.password) return true
-  return copy.password?.equals(current.password) === true
+  return copy.password?.equals(current.password) === true && !copy.hasOutdatedKeys
 }
 
 /**

@@ -85,6 +85,8 @@ export type Copy = Readonly<
       /** What AWSCURRENT has there. Both are null if it has no login. */
       user: UserKey | null
       password: Secret | null
+      /** Whether a key such as `pin` has a login there that the primary no longer has. */
+      hasOutdatedKeys: boolean
       /** What the primary says about it. It's null for the primary, or if that didn't answer. */
       replication: 'in-sync' | 'in-progress' | 'failed' | null
       ref: ReplicaRef

@@ -90,7 +90,9 @@ test("a check finds a PIN that is outdated, and a repair gives it the store's pa
   await site.client().send(new CreateSecretCommand({ Name: SecretId, SecretString }))
   const checked = await site.run(['check', 'payments', '--no-login', '--json'])
   expect(checked.exitCode).toBe(6)
-  expect(checked.json.families[0].findings[0].code).toBe('SECRET_KEYS_DISAGREE')
+  const [{ findings, regions }] = checked.json.families
+  expect(findings[0].code).toBe('SECRET_KEYS_DISAGREE')
+  expect(regions).toMatchObject([{ state: 'unknown' }, { state: 'unknown' }])
 
   expect((await site.run(['repair', 'payments', '--yes'])).exitCode).toBe(0)
   expect(await site.application()).toEqual({ ...value, pin: `app_crypto:${OLD_PASSWORD}` })

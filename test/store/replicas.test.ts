@@ -22,6 +22,12 @@ import { REGION as PRIMARY, startSecretsServer } from '../helpers/secrets-server
 import { APP, idOf, passwordsOf, stateOf, versionOf } from '../helpers/stores.js'
 
 const REPLICA = 'us-east-1'
+const SCHEDULE = {
+  users: [APP],
+  alternate: false,
+  clusterIds: versionOf('old').clusters,
+  everyMs: null,
+}
 
 /** Only the store's waits make time pass. */
 let now = 0
@@ -156,6 +162,10 @@ test("a replica whose PIN hasn't been corrected yet doesn't serve the current pa
     REPLICA,
   ])
   expect(answer?.hasPassword).toBe(false)
+  const reading = await readStore(open(), SCHEDULE, [PRIMARY, REPLICA] as RegionName[], new Date())
+  expect(storeFindings(reading, () => null)).toMatchObject([
+    { code: 'COPY_DIFFERS', region: REPLICA },
+  ])
 })
 
 test('a replica that loses the pending version during a read still shows the open rotation', async () => {
@@ -172,13 +182,7 @@ test('a replica that loses the pending version during a read still shows the ope
 
 test('a check finds a stuck replica that still serves the right password', async () => {
   server.secrets.stopReplicas(REPLICA, 'InProgress')
-  const schedule = {
-    users: [APP],
-    alternate: false,
-    clusterIds: versionOf('old').clusters,
-    everyMs: null,
-  }
-  const reading = await readStore(open(), schedule, [REPLICA as RegionName], new Date())
+  const reading = await readStore(open(), SCHEDULE, [REPLICA as RegionName], new Date())
   expect(storeFindings(reading, () => null)).toMatchObject([
     { code: 'REPLICA_STUCK', severity: 'error' },
   ])

@@ -34,7 +34,7 @@ export class Replicas {
   readCopy(secret: UserKey, region: string): Copy {
     const { claim, current } = this.labelsIn(region, secret)
     const { user = secret, password = null } = claim ?? current ?? {}
-    const login = { user: password && user, password, ref: refOf(region) }
+    const login = { user: password && user, password, hasOutdatedKeys: false, ref: refOf(region) }
     if (region === PRIMARY) return { ...login, kind: 'primary', replication: null }
     // AWS may call a replica that lags in sync.
     const replication = this.#stopped.get(region)?.hasFailed ? 'failed' : 'in-sync'

@@ -263,7 +263,7 @@ export const FINDING_ROWS: Rows<OwnCode> = {
     ],
   },
   COPY_DIFFERS: {
-    meaning: "A Region's copy of the secret serves another password than the primary",
+    meaning: "A Region's copy of the secret serves another password or PIN than the primary",
     why: ({ region }) => `${region} serves another password`,
     say: ({ copy }, called) => [
       `${copy.secret.name} serves another password in ${copy.region} than the primary`,

@@ -46,7 +46,8 @@ export class Copies {
         const [current] = await Promise.all([copy.served('current'), copy.holders()])
         const password = current?.version?.password ?? null
         const user = password && (current?.user ?? null)
-        return { kind: kindOf(copy, primary), user, password, replication, ref }
+        const hasOutdatedKeys = !!current?.login && lacksCorrection(current, primary)
+        return { kind: kindOf(copy, primary), user, password, hasOutdatedKeys, replication, ref }
       })
     } catch (error) {
       if (!hasCode(error, 'STORE_MISSING')) return { kind: 'unreadable', problem: problemOf(error) }
@@ -65,9 +66,7 @@ export class Copies {
     const isWanted = (value: SecretValue | null) => {
       if (!version.password || !value?.version?.password?.equals(version.password)) return false
       if (!sameName(userName(value.user ?? ''), name)) return false
-      if (label !== 'current' || primary.lastCurrent?.text.equals(value.text)) return true
-      // A repair may have corrected only a key such as `pin`.
-      return alignKeys(value.text.reveal(), [name]).keys.length === 0
+      return label !== 'current' || !lacksCorrection(value, primary)
     }
     const hasPassword = async (copy: AwsSecret) => {
       for (const name of LABELS[label]) if (isWanted(await copy.served(name))) return true
@@ -130,6 +129,11 @@ export const replicaWarnings = (
   if (replicas.length > 0) warnings.push({ code: 'NO_REPLICA', replicas })
   return warnings
 }
+
+/** A repair may have corrected only a key such as `pin`, so the password doesn't show this. */
+const lacksCorrection = ({ text, user }: SecretValue, primary: AwsSecret): boolean =>
+  !primary.lastCurrent?.text.equals(text) &&
+  alignKeys(text.reveal(), [userName(user ?? '')]).keys.length > 0
 
 /** What the primary said about its replica in a Region, when it was last described. */
 const listedIn = (primary: AwsSecret, region: string) =>
