@@ -108,10 +108,14 @@ const gauge = (name: string, help: string, samples: readonly Sample[]): string[]
   return lines.length === 0 ? [] : [`# HELP ${name} ${help}`, `# TYPE ${name} gauge`, ...lines]
 }
 
-/** One odd name in lockstep.yaml must not make the metrics of all families unreadable. */
+/**
+ * One odd name in lockstep.yaml must not make the metrics of all families unreadable. Two samples
+ * with the same labels would, so different names stay different.
+ */
 const formatLabels = (labels: Readonly<Record<string, string>>): string => {
+  const encode = (odd: string) => `%${odd.charCodeAt(0).toString(16).padStart(2, '0')}`
   const pairs = Object.entries(labels).map(
-    ([name, value]) => `${name}="${value.replace(/[^\w-]/g, '_')}"`,
+    ([name, value]) => `${name}="${value.replace(/[^\w-]/g, encode)}"`,
   )
   return pairs.length === 0 ? '' : `{${pairs.join(',')}}`
 }

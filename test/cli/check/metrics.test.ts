@@ -46,7 +46,7 @@ test("clusters without a family get the source's ID, and no name breaks out of i
   expect(samplesOf({ ...readyFamily(''), family: null }, readyFamily('a"} 1\n'))).toEqual(
     expect.arrayContaining([
       'lockstep_ready{family="cluster-aaaaaaaaaaa"} 1',
-      'lockstep_ready{family="a___1_"} 1',
+      'lockstep_ready{family="a%22%7d%201%0a"} 1',
     ]),
   )
 })
