@@ -10,6 +10,7 @@ import {
   renderAs,
   renderMetrics,
 } from '../cli/check/formats.js'
+import { forAdvice } from '../cli/check/row.js'
 import { renderCheck } from '../cli/check/table.js'
 import type { CommandLine } from '../cli/command-line.js'
 import { EXIT } from '../cli/exit-codes.js'
@@ -105,7 +106,7 @@ It changes nothing, and locks no user. Without FAMILY, it checks all families.`
     if (families.some(({ state }) => state === 'unknown')) process.exitCode = EXIT.refused
     if (families.some(({ state }) => state === 'not-ready')) process.exitCode = EXIT.issues
 
-    const screen = { line: this.line, verbose: flags.verbose }
+    const screen = { line: forAdvice(this.line), verbose: flags.verbose }
     const simulated = await Promise.all(chosen.map(({ family }) => usesSimulator(family)))
     const content = renderAs(format, document, { ...screen, isSimulator: simulated.includes(true) })
     if (out !== undefined) await writeOut(out, content, OUT_FILE)
@@ -173,9 +174,10 @@ const usesSimulator = (family: Chosen['family']) =>
 
 /** What stops one family of a file stops no other. */
 const checkOne = async (
-  { family, line }: Chosen,
+  { family, line: typed }: Chosen,
   options: CheckOptions,
 ): Promise<CheckedFamily> => {
+  const line = forAdvice(typed)
   if (family instanceof LockstepError) return uncheckedFamily(family, line)
   try {
     return checkedFamily(await family.check(options), options, { line, settings: family.settings })

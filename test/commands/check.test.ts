@@ -50,6 +50,11 @@ test('check without a name takes every family, by either utility, and a broken o
     well: entryOf(FAMILIES.well),
     broken: { ...entryOf(FAMILIES.typed), evry: '3d' },
     older: entryOf(FAMILIES.older),
+    bare: {
+      source: FAMILIES.well.source,
+      destination: FAMILIES.well.destination,
+      region: 'us-east-1',
+    },
   }
   await place.write('lockstep.yaml', JSON.stringify({ version: 1, families }))
   const { exitCode, stdout } = await place.run(['check', '--out=check.json'])
@@ -57,6 +62,9 @@ test('check without a name takes every family, by either utility, and a broken o
 
   expect(exitCode).toBe(3)
   expect(stdout).toMatch(/^well +ready +-\nbroken +unknown +- +.*"evry"\nolder +ready +-$/m)
+  expect(stdout).toMatch(/^bare +ready +- +no login was tried/m)
+  // With --out, it would replace the file of all families.
+  expect(stdout).toMatch(/^ +lockstep check broken$/m)
   expect(written).toMatchObject({
     schemaVersion: 1,
     families: [
@@ -69,6 +77,7 @@ test('check without a name takes every family, by either utility, and a broken o
           { region: 'eu-west-1', login: 'accepted', state: 'ready' },
         ],
       },
+      { family: 'bare' },
     ],
   })
 })

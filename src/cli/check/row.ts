@@ -24,9 +24,18 @@ export interface Row<F> {
 /** A row for each of these findings. */
 export type Rows<Codes> = { readonly [Code in Codes & string]: Row<Finding & { code: Code }> }
 
-/** These say how to check, and mean something else to the commands that change passwords. */
-export const CHECK_ONLY = { 'current-password': false, retry: false }
+/** It says how to check, and means something else to the commands that change passwords. */
+export const CHECK_ONLY = { 'current-password': false }
 
 /** A command to paste, with those flags of the check that it takes too. */
 export const command = ({ line }: Called, name: string, changes: FlagChanges = {}): string =>
   formatCommand(line, name, name === 'check' ? changes : { ...CHECK_ONLY, ...changes })
+
+/**
+ * The typed command, as advice repeats it. A check of one family must not replace the page or the
+ * metrics of all, and each `--retry` may cost a failed login.
+ */
+export const forAdvice = (line: CommandLine): CommandLine => ({
+  ...line,
+  flags: line.flags.filter(({ name }) => !['format', 'out', 'retry'].includes(name)),
+})

@@ -140,7 +140,7 @@ const renderOverview = (
     const [style, words] = STATES[family.state]
     const { ageMs = null, everyMs = null } = family.password ?? {}
     const age = ageMs === null ? '-' : formatAge(ageMs, everyMs)
-    return [family.family ?? '', paint(style, words), age, family.why ?? warningsOf(family)]
+    return [family.family ?? '', paint(style, words), age, family.why ?? caveatsOf(family)]
   })
   const ready = families.filter(({ state }) => state === 'ready').length
   const notChecked = new Set(families.flatMap((family) => family.notChecked))
@@ -156,6 +156,12 @@ const renderOverview = (
     ...(notChecked.size > 0 ? [`Not checked: ${[...notChecked].join(', ')}`] : []),
     ...(next ? ['For the findings and what to do, check one family:', `  ${next}`] : []),
   ].join('\n')
+}
+
+/** A family can be ready without a login, and then a reader must not assume one. */
+const caveatsOf = (family: CheckedFamily): string => {
+  const hasLogins = family.regions.every(({ login }) => login === 'accepted')
+  return [hasLogins ? '' : 'no login was tried', warningsOf(family)].filter(Boolean).join(', ')
 }
 
 const warningsOf = ({ findings }: CheckedFamily): string => {
