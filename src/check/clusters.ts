@@ -108,18 +108,24 @@ const backupFindings = ({ problems }: Discovery, clusters: readonly ListedCluste
       .map((problem) => unknown(region, { code: 'BACKUPS_NOT_LISTED', problem })),
   )
 
+/** AWS is changing such a cluster. No rotation may use it, but applications still log in. */
+const CHANGING_STATES = ['MODIFY_IN_PROGRESS', 'ROLLBACK_IN_PROGRESS', 'UPDATE_IN_PROGRESS']
+
 /** The HSMs of a cluster that a utility can connect to, and why it can't use the others. */
 export const targetsIn = (
   { clusterId, region, listing }: ListedCluster,
   utility: UtilityName,
 ): { readonly targets: readonly Target[]; readonly problems: readonly TargetProblem[] } => {
   const known = { clusterId, region, profile: null, account: null, hsmIds: [] }
-  const { targets, unusable } = readListing(utility, known, listing, { skipped: [], inUse: [] })
+  const isChanging = listing.kind === 'listed' && CHANGING_STATES.includes(listing.state)
+  const usable = isChanging ? { ...listing, state: 'ACTIVE' } : listing
+  const { targets, unusable } = readListing(utility, known, usable, { skipped: [], inUse: [] })
   const problems = unusable.map(
     ({ hsmIds, ...facts }): TargetProblem => ({ ...facts, where: { region, clusterId, hsmIds } }),
   )
   // A rotation ignores a deleted cluster, and uses the rest of a degraded one.
-  if (problems.length === 0 && listing.kind === 'listed' && listing.state !== 'ACTIVE') {
+  const isUnexplained = isChanging || problems.length === 0
+  if (isUnexplained && listing.kind === 'listed' && listing.state !== 'ACTIVE') {
     const where = { region, clusterId, hsmIds: [] }
     problems.push({ code: 'CLUSTER_NOT_ACTIVE', where, state: listing.state })
   }

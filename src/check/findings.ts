@@ -48,7 +48,8 @@ type LoginFact =
       isInDoubt: boolean
     }
   | { code: 'LOGIN_NEEDS_MFA'; user: UserKey; where: Where }
-  | { code: 'LOGIN_TOO_RISKY'; user: UserKey; where: Where; failures: number }
+  /** `unanswered` of the `failures` may have succeeded. */
+  | { code: 'LOGIN_TOO_RISKY'; user: UserKey; where: Where; failures: number; unanswered: number }
   /** Neither a store nor the settings have the password. */
   | { code: 'PASSWORD_NOT_GIVEN'; user: UserKey }
   /** The password that was given logs in, and the store has another. */
@@ -150,9 +151,16 @@ const WRONG: readonly Problem['code'][] = [
 export const findingOf = (problem: Problem, region: RegionName | null = null): Finding => {
   const fact = { code: 'PROBLEM', problem } as const
   const where = 'where' in problem ? problem.where.region : region
+  return isWrong(problem) ? error(where, fact) : unknown(where, fact)
+}
+
+const isWrong = (problem: Problem): boolean => {
   // AWS is still adding that HSM. Applications use the others meanwhile.
-  const isJoining = 'state' in problem && problem.state === 'CREATE_IN_PROGRESS'
-  return WRONG.includes(problem.code) && !isJoining ? error(where, fact) : unknown(where, fact)
+  if ('state' in problem && problem.state === 'CREATE_IN_PROGRESS') return false
+  // It may be in a Region that didn't answer.
+  if (problem.code === 'CLUSTER_NOT_FOUND' && 'problems' in problem)
+    return problem.problems.length === 0
+  return WRONG.includes(problem.code)
 }
 
 /** The findings of one check. One part that fails doesn't hide the others. */

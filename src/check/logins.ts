@@ -125,6 +125,6 @@ const findingOfGate = (problem: Problem): Finding => {
   if (problem.code === 'LOCK_LOST' && problem.reason !== 'not-renewed')
     return unknown(null, { code: 'ROTATION_RUNNING', rotationId: null })
   if (problem.code !== 'LOCKOUT_RISK' || problem.isAdmin) return findingOf(problem)
-  const { user, where, failures } = problem
-  return unknown(where.region, { code: 'LOGIN_TOO_RISKY', user, where, failures })
+  const { user, where, failures, unanswered } = problem
+  return unknown(where.region, { code: 'LOGIN_TOO_RISKY', user, where, failures, unanswered })
 }

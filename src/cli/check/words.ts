@@ -26,6 +26,7 @@ import { formatAge } from './age.js'
 import type { WordedFinding } from './document.js'
 import { KEY_ROWS } from './key-words.js'
 import { type Called, CHECK_ONLY, command, type Row, type Rows, type Words } from './row.js'
+import { wordsOfTarget } from './target-words.js'
 
 type OwnCode = Exclude<Fact['code'], 'PROBLEM' | 'NOTICE'>
 
@@ -88,7 +89,7 @@ const DIFFERENCES: Readonly<Record<DriftField, readonly [words: string, byHand: 
   userId: ['has another ID', "You can rotate it, but you can't replicate it there."],
   failedLogins: [
     'has failed logins',
-    'Stop the application that uses a wrong password before it locks the user.',
+    'If an application uses a wrong password, stop it before it locks the user.',
   ],
 }
 
@@ -193,11 +194,26 @@ export const FINDING_ROWS: Rows<OwnCode> = {
   },
   LOGIN_TOO_RISKY: {
     meaning: 'Another failed login would bring the user too close to being locked',
-    why: ({ user, region }) => `${user} is close to being locked in ${region}`,
-    say: ({ user, where, failures }, called) => [
-      `${user} is close to being locked on ${formatWhere(where)}\nIt has ${counted(failures, 'failed login')}, so lockstep didn't try another.`,
-      setPassword(`${STOP_APPLICATION}, then reset the count`, called),
-    ],
+    why: ({ user, region }) => `a login could lock ${user} in ${region}`,
+    say: ({ user, where, failures, unanswered }, called) => {
+      const limit = { 'lockout-limit': String(failures + 3), retry: failures > unanswered }
+      const oneMore = step(
+        'If you are sure of the password, allow one more login',
+        command(called, 'check', limit),
+      )
+      // No repair is advised then: it would have to stop applications that may be working.
+      if (unanswered > 0) {
+        return [
+          `${user} may be close to being locked on ${formatWhere(where)}\n${counted(unanswered, 'login')} got no answer, and may have failed. So lockstep didn't try another.`,
+          oneMore,
+        ]
+      }
+      return [
+        `${user} is close to being locked on ${formatWhere(where)}\nIt has ${counted(failures, 'failed login')}, so lockstep didn't try another.`,
+        setPassword(`${STOP_APPLICATION}, then reset the count`, called),
+        oneMore,
+      ]
+    },
   },
   PASSWORD_NOT_GIVEN: {
     meaning: 'There is neither a store nor `--current-password`',
@@ -388,9 +404,7 @@ const wordsOfProblem = (problem: Problem, called: Called): Words => {
   const { message, next } = errorOf(problem, called.line)
   if (problem.code === 'STORE_MISSING' && problem.reason === 'file')
     return [message, ...next, ...firstSteps(called)]
-  const mayBeThisHost = problem.code === 'HSM_UNREACHABLE' || problem.code === 'HSM_NOT_RESPONDING'
-  const doctor = step("If others can reach it, check this host's route", command(called, 'doctor'))
-  return [message, ...next, mayBeThisHost && doctor]
+  return wordsOfTarget(problem, message, called) ?? [message, ...next]
 }
 
 const rowOf = (code: OwnCode) => FINDING_ROWS[code] as Row<Finding>
