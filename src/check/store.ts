@@ -79,12 +79,15 @@ const readSecret = async (
 ): Promise<StoredSecret> => {
   const readCopy = async (region: RegionName) => {
     const copy = await store.readCopy?.(secret, region)
-    return copy === undefined ? [] : [[region, copy] as const]
+    // lockstep's policy doesn't cover a Region without a cluster.
+    const isBeyondReach = copy?.kind === 'unreadable' && !regions.includes(region)
+    return copy === undefined || isBeyondReach ? [] : [[region, copy] as const]
   }
+  const replicas = (store.replicaRegions?.(secret) ?? []) as readonly RegionName[]
   const [labels, disagreeingKeys = [], ...copies] = await Promise.all([
     store.read(secret),
     store.readDisagreeingKeys?.(secret),
-    ...regions.map(readCopy),
+    ...[...new Set([...regions, ...replicas])].map(readCopy),
   ])
   const user = userOf(usersIn(schedule, secret), labels.current)
   stopAt(misfitsOf(secret, user, labels, schedule))

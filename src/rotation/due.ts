@@ -45,14 +45,20 @@ export const readDue = async (store: Store, schedule: Schedule, now: Date) => {
 /**
  * Finds a secret that gives applications another password than lockstep's, or that wouldn't give
  * them the next one. A Region that doesn't answer isn't known to be wrong.
+ * @param clusters their Regions are asked unless they're skipped, and so is every other replica
  */
 export const findWrongSecret = async (
   store: Store,
   secrets: readonly (Labels & { readonly user: UserKey })[],
-  regions: readonly RegionName[],
+  clusters: readonly { readonly region?: RegionName | undefined; readonly isSkipped: boolean }[],
 ): Promise<Problem | null> => {
   const claimed = secrets.find(({ claim }) => claim !== undefined)
   if (claimed !== undefined) return { code: 'SECRET_CHANGED', user: claimed.user }
+  const unskipped = clusters.flatMap(({ region = [], isSkipped }) => (isSkipped ? [] : region))
+  const others = secrets
+    .flatMap(({ user }) => (store.replicaRegions?.(user) ?? []) as readonly RegionName[])
+    .filter((region) => !clusters.some((cluster) => cluster.region === region))
+  const regions = [...new Set([...unskipped, ...others])]
   const isOutOfSync = async (region: RegionName) => {
     const answers = secrets.map(async ({ user, current }) => {
       const copy = await store.readCopy?.(user, region)

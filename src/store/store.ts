@@ -91,7 +91,7 @@ export type Copy = Readonly<
       replication: 'in-sync' | 'in-progress' | 'failed' | null
       ref: ReplicaRef
     }
-  /** With `failed`, the primary lists a replica that AWS couldn't create. */
+  /** With `failed`, the primary lists a replica that AWS couldn't create, or that can't be read. */
   | { kind: 'none'; replication: 'failed' | null; ref: ReplicaRef }
   | { kind: 'unreadable'; problem: Problem }
 >
@@ -116,6 +116,8 @@ export interface ReadBack {
 
 /** Other tools write to Secrets Manager too, it has quotas, and a change takes several requests. */
 interface SecretsManagerOnly {
+  /** The Regions in which the secret had a replica when it was last read, in whatever state. */
+  replicaRegions(user: UserKey): readonly string[]
   /**
    * Reads AWSCURRENT in one Region, as an application there does. It never falls back. A replica
    * that is in progress first gets some seconds to catch up.

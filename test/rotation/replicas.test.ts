@@ -75,3 +75,16 @@ test.each([
   expect([outcome, ...codes]).toEqual([ending, 'COPY_OUTDATED'])
   expect(secondsUntil('any')).toBeLessThan(70)
 })
+
+test.each([
+  ['is stuck', null, false, ['REPLICA_BEHIND']],
+  ["can't be read", { code: 'INTERRUPTED' } as const, false, []],
+  ["can't be read, and has failed", { code: 'INTERRUPTED' } as const, true, ['REPLICA_BEHIND']],
+])('a replica in a Region without a cluster is asked too, and %s', async (_, problem, hasFailed, codes) => {
+  const world = new World()
+  const ref = { secret, region: 'sa-east-1', kmsKeyId: null }
+  const answer = { ref, hasPassword: false, hasFailed, problem, mayChange: true }
+  world.otherRegions = [ref.region]
+  world.readBack = async (_user, _wanted, regions) => (regions.includes(ref.region) ? [answer] : [])
+  expect((await world.A.run('start')).codes).toEqual(codes)
+})

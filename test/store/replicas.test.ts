@@ -10,6 +10,7 @@ import { ReplicaFallback } from '../../src/aws/replica-fallback.js'
 import { readStore, storeFindings } from '../../src/check/store.js'
 import { formatNotice } from '../../src/cli/catalog/catalog.js'
 import type { RegionName } from '../../src/common/ids.js'
+import { findWrongSecret, readDue } from '../../src/rotation/due.js'
 import { secretSource } from '../../src/secrets/secret-source.js'
 import { parseCheckpoints } from '../../src/store/secrets-manager/checkpoints.js'
 import {
@@ -186,6 +187,25 @@ test('a check finds a stuck replica that still serves the right password', async
   expect(storeFindings(reading, () => null)).toMatchObject([
     { code: 'REPLICA_STUCK', severity: 'error' },
   ])
+})
+
+test('a check and a scheduled run find a failed replica in a Region without a cluster', async () => {
+  server.secrets.stopReplicas(REPLICA, 'Failed')
+  failIn(REPLICA, 'region-denied')
+  const store = open()
+  const region = PRIMARY as RegionName
+  const schedule = { users: [APP], clusterIds: versionOf('old').clusters, everyMs: null }
+  const reading = await readStore(store, schedule, [region], new Date())
+  expect(storeFindings(reading, () => null)).toMatchObject([
+    { code: 'REPLICA_FAILED', region: REPLICA },
+  ])
+  const { secrets } = await readDue(store, schedule, new Date())
+  expect(await findWrongSecret(store, secrets, [{ region, isSkipped: false }])).toEqual({
+    code: 'REPLICA_NOT_IN_SYNC',
+    regions: [REPLICA],
+  })
+  const skipped = [{ region: REPLICA as RegionName, isSkipped: true }]
+  expect(await findWrongSecret(store, secrets, skipped)).toBeNull()
 })
 
 test('each Region without a replica is a warning, and so is a failed one, with its KMS key', async () => {

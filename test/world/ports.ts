@@ -97,6 +97,7 @@ const storeOf = (process: Process, store: Store): Store => {
     fullUntil: (user, versions) =>
       process.call('store.check', {}, () => process.world.fullUntil(user, versions)),
     checkWritable: (users) => process.call('store.check', {}, () => store.checkWritable(users)),
+    replicaRegions: () => process.world.otherRegions,
     readBack: (...question) => process.world.readBack(...question),
     users: () => store.users(),
     restoreCurrent: async (user) => store.restoreCurrent?.(user),

@@ -98,6 +98,8 @@ export class World {
   /** How many milliseconds the next command to an HSM takes. */
   latency = (): number => 100
   observer: Observer | null = null
+  /** The Regions that have a replica of the store, and no cluster. */
+  otherRegions: readonly string[] = []
   /** What the store's replicas answer. */
   readBack: NonNullable<Store['readBack']> = async (...question) =>
     this.replicas?.readBack(...question) ?? []

@@ -77,7 +77,7 @@ const reportNotDue = async (
   const { changedAt, dueAt, behind, secrets, lastEnding } = due
   const schedule = scheduleOf(settings)
   const [ofSecret] = await Promise.all([
-    findWrongSecret(store, secrets, regionsOf(settings, due, [])),
+    findWrongSecret(store, secrets, placesOf(settings, due, [])),
     store.checkPending?.(secretsOf(schedule)),
   ])
   const at = lastEnding?.rolledBackAt
@@ -95,21 +95,19 @@ const requireFreeToStart = async (
   due: Due,
   skip: readonly string[],
 ): Promise<void> => {
-  const problem = await findWrongSecret(store, due.secrets, regionsOf(settings, due, skip))
+  const problem = await findWrongSecret(store, due.secrets, placesOf(settings, due, skip))
   if (problem !== null) throw new LockstepError(problem)
   if (due.behind.length === 0) await requireNotRolledBack(store, scheduleOf(settings))
 }
 
-/** The Regions of the clusters that aren't skipped, as far as they're known without a search. */
-const regionsOf = (settings: Settings, { lastEnding }: Due, skip: readonly string[]) => {
+/** The Regions of the clusters, as far as they're known without a search. */
+const placesOf = (settings: Settings, { lastEnding }: Due, skip: readonly string[]) => {
   const recorded = lastEnding?.record.clusters ?? []
-  const regions = clustersOf(settings)
+  return clustersOf(settings)
     .map((ref) =>
       ref.region ? ref : (recorded.find(({ clusterId }) => clusterId === ref.clusterId) ?? ref),
     )
-    .filter((cluster) => !isSkipped(cluster, skip))
-    .map(({ region }) => region)
-  return [...new Set(regions)].filter((region) => region !== undefined)
+    .map((cluster) => ({ region: cluster.region, isSkipped: isSkipped(cluster, skip) }))
 }
 
 const resumeOpen = async (

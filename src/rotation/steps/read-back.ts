@@ -4,8 +4,7 @@ import type { RegionName } from '../../common/ids.js'
 import type { Problem } from '../../common/problems/problem.js'
 import type { Labels, ReadBack, Version, Wanted } from '../../store/store.js'
 import { type OwningRun, stopIfInterrupted } from '../engine/run.js'
-import type { PendingRecord } from '../record/pending-record.js'
-import { isClusterSkipped } from '../record/skips.js'
+import { changingClusters } from '../record/scope.js'
 import { announceWait } from './waits.js'
 
 // A password is stored only once each Region returns it. AWS promises no time for that.
@@ -23,7 +22,16 @@ interface Question extends Wanted {
 
 interface Answer extends ReadBack {
   readonly user: UserKey
+  /** It's from a replica in a Region that has none of the rotation's clusters. */
+  readonly isElsewhere: boolean
 }
+
+/**
+ * A Region without a cluster can't be skipped, and lockstep's policy doesn't cover it. So a replica
+ * there that can't be read is only a warning, unless AWS says that it has failed.
+ */
+const counts = ({ isElsewhere, problem, hasFailed }: Answer): boolean =>
+  !isElsewhere || problem === null || hasFailed
 
 /**
  * Waits until each replica has the password that the run is about to set. Only a new password is
@@ -41,7 +49,7 @@ export const readBackBeforeChange = async (run: OwningRun): Promise<void> => {
   const answers = await awaitCopies(run, questions, [])
   stopIfInterrupted(run)
   const lacking = answers.filter(({ hasPassword }) => !hasPassword)
-  if (isNew) stopAt(lacking.map(problemOf))
+  if (isNew) stopAt(lacking.filter(counts).map(problemOf))
   await report(run, 'stored', answers)
   run.lagging = lacking.map(({ ref }) => ref.region)
   run.did.readBack = true
@@ -53,7 +61,7 @@ export const readBackBeforeChange = async (run: OwningRun): Promise<void> => {
  */
 export const readBackCurrent = async (run: OwningRun): Promise<boolean> => {
   const questions = questionsOf(run, 'current', ({ current }) => current)
-  const answers = await awaitCopies(run, questions, run.lagging)
+  const answers = (await awaitCopies(run, questions, run.lagging)).filter(counts)
   await report(run, 'current', answers)
   return answers.every(({ hasPassword }) => hasPassword)
 }
@@ -69,9 +77,16 @@ const questionsOf = (
     return version?.password ? [{ user, version, label }] : []
   })
 
-const regionsOf = ({ clusters, skipped }: PendingRecord): readonly string[] => {
-  const included = clusters.filter(({ clusterId }) => !isClusterSkipped(skipped, clusterId))
-  return [...new Set(included.map(({ region }) => region))]
+/** Asks the replica in each Region that isn't skipped, once. */
+const ask = async (
+  { ports: { store }, ownership: { record } }: OwningRun,
+  { user, ...wanted }: Question,
+): Promise<readonly Answer[]> => {
+  const hasCluster = (region: string) => record.clusters.some((one) => one.region === region)
+  const others = (store.replicaRegions?.(user) ?? []).filter((region) => !hasCluster(region))
+  const regions = new Set([...changingClusters(record).map(({ region }) => region), ...others])
+  const answers = (await store.readBack?.(user, wanted, [...regions])) ?? []
+  return answers.map((one) => ({ ...one, user, isElsewhere: others.includes(one.ref.region) }))
 }
 
 /** @param lagging the Regions that have had their time already, and are asked only once */
@@ -80,21 +95,21 @@ const awaitCopies = async (
   questions: readonly Question[],
   lagging: readonly string[],
 ): Promise<readonly Answer[]> => {
-  const { clock, signal, store } = run.ports
-  const regions = regionsOf(run.ownership.record)
-  const ask = async ({ user, ...wanted }: Question): Promise<readonly Answer[]> => {
-    const answers = (await store.readBack?.(user, wanted, regions)) ?? []
-    return answers.map((answer) => ({ ...answer, user }))
-  }
-  const isAwaited = ({ hasPassword, mayChange, ref }: Answer) =>
-    !hasPassword && mayChange && !lagging.includes(ref.region)
+  const { clock, signal } = run.ports
+  const isAwaited = (answer: Answer) =>
+    counts(answer) &&
+    !answer.hasPassword &&
+    answer.mayChange &&
+    !lagging.includes(answer.ref.region)
 
   const startedAt = clock.now().getTime()
   const bySecret = new Map<Question, readonly Answer[]>()
   let open = questions
   let isAnnounced = false
   for (let pauseMs = FIRST_PAUSE_MS; ; pauseMs = Math.min(2 * pauseMs, MAX_PAUSE_MS)) {
-    await Promise.all(open.map(async (question) => bySecret.set(question, await ask(question))))
+    await Promise.all(
+      open.map(async (question) => bySecret.set(question, await ask(run, question))),
+    )
     open = open.filter((question) => bySecret.get(question)?.some(isAwaited))
     const waitedMs = clock.now().getTime() - startedAt
     if (open.length === 0 || waitedMs >= LIMIT_MS || signal.aborted)

@@ -2,7 +2,7 @@ import type { AwsContext } from '../../aws/context.js'
 import { failureOf } from '../../aws/failure.js'
 import { connectTo } from '../../aws/secrets-manager.js'
 import { TimedOut, within } from '../../aws/timeout.js'
-import { hasCode, LockstepError } from '../../common/errors.js'
+import { LockstepError } from '../../common/errors.js'
 import { sameName, type UserKey, userName } from '../../common/hsm-user.js'
 import type { AwsFailure } from '../../common/problems/aws-failure.js'
 import type { Problem } from '../../common/problems/problem.js'
@@ -50,8 +50,10 @@ export class Copies {
         return { kind: kindOf(copy, primary), user, password, hasOutdatedKeys, replication, ref }
       })
     } catch (error) {
-      if (!hasCode(error, 'STORE_MISSING')) return { kind: 'unreadable', problem: problemOf(error) }
-      return { kind: 'none', replication: replication === 'failed' ? replication : null, ref }
+      const problem = problemOf(error)
+      if (replication === 'failed') return { kind: 'none', replication, ref }
+      if (problem.code === 'STORE_MISSING') return { kind: 'none', replication: null, ref }
+      return { kind: 'unreadable', problem }
     }
   }
 

@@ -152,6 +152,10 @@ class SecretsManagerStore implements Store {
     return (await this.#readLimit(() => this.#snapshot(user))).labels
   }
 
+  replicaRegions(user: UserKey): readonly string[] {
+    return (this.#secret(user).details.ReplicationStatus ?? []).flatMap(({ Region = [] }) => Region)
+  }
+
   readCopy(user: UserKey, region: string): Promise<Copy> {
     return this.#readLimit(() => this.#copies.read(this.#secret(user), region))
   }
