@@ -54,6 +54,10 @@ export const findWrongSecret = async (
 ): Promise<Problem | null> => {
   const claimed = secrets.find(({ claim }) => claim !== undefined)
   if (claimed !== undefined) return { code: 'SECRET_CHANGED', user: claimed.user }
+  for (const { user } of secrets) {
+    const keys = (await store.readDisagreeingKeys?.(user)) ?? []
+    if (keys.length > 0) return { code: 'SECRET_KEYS_DISAGREE', user, keys }
+  }
   const unskipped = clusters.flatMap(({ region = [], isSkipped }) => (isSkipped ? [] : region))
   const others = secrets
     .flatMap(({ user }) => (store.replicaRegions?.(user) ?? []) as readonly RegionName[])

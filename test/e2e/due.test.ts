@@ -3,6 +3,7 @@ import { readFile, symlink } from 'node:fs/promises'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
 import {
+  GetSecretValueCommand,
   PutSecretValueCommand,
   ReplicateSecretToRegionsCommand,
 } from '@aws-sdk/client-secrets-manager'
@@ -229,6 +230,11 @@ test('--due exits with 6 and notifies about a failed replica and a changed secre
   await fleet.fault('replica-failed', '--region', 'eu-west-1')
   expect(await endings()).toEqual(['6 not-due REPLICA_NOT_IN_SYNC', '6 REPLICA_NOT_IN_SYNC'])
   await fleet.fault('replica-failed', '--region', 'eu-west-1', '--off')
+
+  const stored = await client.send(new GetSecretValueCommand({ SecretId }))
+  const edited = { ...JSON.parse(stored.SecretString ?? ''), pin: 'app_crypto:TEST-other-tool-1' }
+  await client.send(new PutSecretValueCommand({ SecretId, SecretString: JSON.stringify(edited) }))
+  expect(await endings()).toEqual(['6 not-due SECRET_KEYS_DISAGREE', '6 SECRET_KEYS_DISAGREE'])
 
   const SecretString = JSON.stringify({ username: 'app_crypto', password: 'TEST-other-tool-1' })
   await client.send(new PutSecretValueCommand({ SecretId, SecretString }))

@@ -16,6 +16,7 @@ import {
   usage,
   warning,
 } from './row.js'
+import { formatKeys } from './secret-shapes.js'
 import type { Situation } from './situation.js'
 
 type Mistake = FileMistake<{ problem: Problem }>
@@ -193,6 +194,14 @@ export const FAMILY_ROWS: Rows<FamilyProblem<{ problem: Problem }>> = {
         text: "Test it, and restore lockstep's if the HSMs refuse it",
         command: situation.command('repair', { skip: false }),
       },
+    ],
+  ),
+  SECRET_KEYS_DISAGREE: needsPerson(
+    '`--due` found that a key such as `pin` has another login than the password',
+    ({ user, keys }, situation) => [
+      `the secret of ${user} has an outdated login in ${formatKeys(keys)}`,
+      'An application that uses it locks the user. --due starts no rotation meanwhile.',
+      { text: 'Correct it', command: situation.command('repair', { skip: false }) },
     ],
   ),
   REPLICA_NOT_IN_SYNC: needsPerson(

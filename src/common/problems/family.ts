@@ -42,6 +42,7 @@ export type FamilyProblem<Nested> =
   /** What keeps `rotateIfDue` from starting. `at` is UTC, ISO 8601. */
   | { code: 'LAST_ROLLED_BACK'; at: string }
   | { code: 'SECRET_CHANGED'; user: UserKey }
+  | { code: 'SECRET_KEYS_DISAGREE'; user: UserKey; keys: readonly string[] }
   | { code: 'REPLICA_NOT_IN_SYNC'; regions: readonly RegionName[] }
   | { code: 'PLAN_UNREADABLE'; path: string; fault: FileFault }
   | { code: 'PLAN_MALFORMED'; path: string; fault: string }

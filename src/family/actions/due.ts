@@ -31,7 +31,8 @@ export interface NotDue {
   readonly dueAt: string | null
   readonly behind: readonly Behind[]
   /**
-   * What the store knows to be wrong: `SECRET_CHANGED`, `REPLICA_NOT_IN_SYNC`, `CLUSTERS_BEHIND`.
+   * What the store knows to be wrong: `SECRET_CHANGED`, `SECRET_KEYS_DISAGREE`,
+   * `REPLICA_NOT_IN_SYNC`, `CLUSTERS_BEHIND`.
    */
   readonly problem: Problem | null
 }
@@ -40,8 +41,8 @@ type Due = Awaited<ReturnType<typeof readDue>>
 
 /**
  * Resumes an open rotation, starts one that is due, or only reads the store. It never repairs.
- * @throws {LockstepError} `SECRET_CHANGED`, `REPLICA_NOT_IN_SYNC` or `LAST_ROLLED_BACK` instead of
- *   starting a rotation
+ * @throws {LockstepError} what `findWrongSecret` finds, or `LAST_ROLLED_BACK`, instead of starting
+ *   a rotation
  */
 export const rotateIfDue = async (
   context: Context,
