@@ -146,8 +146,16 @@ interface SecretsManagerOnly {
    * rotation.
    */
   checkPending(users: readonly UserKey[]): Promise<void>
-  /** For the plan. @param regions of the clusters, the source's first */
-  warnings(users: readonly UserKey[], regions: readonly string[]): Promise<readonly StoreNotice[]>
+  /**
+   * For the plan.
+   * @param regions of the clusters, the source's first
+   * @param typed the old passwords that the operator has given, which count instead of the store's
+   */
+  warnings(
+    users: readonly UserKey[],
+    regions: readonly string[],
+    typed?: ReadonlyMap<UserKey, Secret>,
+  ): Promise<readonly StoreNotice[]>
   /** If there is a claim, gives applications the current version again. */
   restoreCurrent(user: UserKey): Promise<void>
   /**

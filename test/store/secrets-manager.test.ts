@@ -13,6 +13,7 @@ import { connectToSecret } from '../../src/aws/secrets-manager.js'
 import { onSecret } from '../../src/cli/catalog/secret-advice.js'
 import type { UserKey } from '../../src/common/hsm-user.js'
 import type { Notice } from '../../src/common/problems/problem.js'
+import { Secret } from '../../src/common/secret.js'
 import * as parse from '../../src/family/values.js'
 import { secretSource } from '../../src/secrets/secret-source.js'
 import { AwsSecret } from '../../src/store/secrets-manager/aws-secret.js'
@@ -191,6 +192,24 @@ test('a plan warns of keys that will keep the old password, or have another one'
     { code: 'SECRET_KEYS_KEEP_PASSWORD', keys: ['url'] },
     { code: 'SECRET_KEYS_DISAGREE', keys: ['pin'] },
   ])
+})
+
+test('a plan warns of keys that contain a typed password, and not of a PIN that is it', async () => {
+  const keys = { url: 'hsm://app:TEST-SECRET-old@hsm', pin: 'app:TEST-SECRET-old' }
+  await otherToolPuts({ username: 'app', password: 'TEST-SECRET-stale', ...keys })
+  const typed = new Map([[APP, new Secret('TEST-SECRET-old')]])
+  expect(await open().warnings?.([APP], [], typed)).toMatchObject([
+    { code: 'SECRET_KEYS_KEEP_PASSWORD', keys: ['url'] },
+  ])
+})
+
+test('a key that got the old password during a rotation is a warning at its end', async () => {
+  await open().put(APP, 'current', versionOf('old'), null)
+  await open().put(APP, 'pending', versionOf('new'), null)
+  await otherToolPuts({ ...(await currentJson()), url: 'hsm://app:TEST-SECRET-old@hsm' })
+  const notices: Notice[] = []
+  await open({ notify: (notice) => notices.push(notice) }).promote(APP, idOf('new'), idOf('old'))
+  expect(notices).toMatchObject([{ code: 'SECRET_KEYS_KEEP_PASSWORD', keys: ['url'] }])
 })
 
 test('aligning a key that disagrees changes neither the current version nor the previous one', async () => {

@@ -2,6 +2,7 @@ import { LockstepError } from '../../common/errors.js'
 import { type HsmUserRef, sameUser, type UserKey, userKey } from '../../common/hsm-user.js'
 import type { Notice } from '../../common/problems/problem.js'
 import type { RotationState } from '../../rotation/history/state.js'
+import type { Given } from '../../rotation/passwords/passwords.js'
 import { secretsOf } from '../../rotation/record/alternate.js'
 import { clustersLeftOut } from '../../rotation/record/scope.js'
 import { planRotation, type TargetCheck } from '../../rotation/start.js'
@@ -115,6 +116,7 @@ export const readStoreWarnings = async (
   context: Context,
   open: () => Promise<Store> | Store,
   { clusters }: FoundClusters,
+  typed?: Given['typedPasswords'],
 ): Promise<readonly Notice[]> => {
   const { settings } = context
   try {
@@ -124,7 +126,7 @@ export const readStoreWarnings = async (
       alternate: settings.alternate ?? false,
     })
     const regions = clusters.map(({ region }) => region)
-    const ofSecrets = (await store.warnings?.(secrets, regions)) ?? []
+    const ofSecrets = (await store.warnings?.(secrets, regions, typed)) ?? []
     const all = [...ofSecrets, ...(await readStandbyWarnings(context, store))]
     const count = all.length - MAX_STORE_WARNINGS
     if (count <= 0) return all

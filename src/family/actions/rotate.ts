@@ -120,7 +120,7 @@ export const startWith = async (
   const { found, request, ports } = await prepareRotation(context, options)
   const facts = { store: store.description, admins: admins.names }
   const invocation = invocationOf(context, options, found, facts)
-  const ofStore = await readStoreWarnings(context, () => store, found)
+  const ofStore = await readStoreWarnings(context, () => store, found, passwords.typedPasswords)
   const warnings = [...warningsOf(context, found), ...ofStore]
   const confirm: RotationPorts['confirm'] = async (question) => {
     if (question.about === 'takeover')

@@ -3,10 +3,11 @@ import type { AwsContext } from '../../aws/context.js'
 import { connectToSecret } from '../../aws/secrets-manager.js'
 import { systemClock } from '../../common/clock.js'
 import { LockstepError } from '../../common/errors.js'
-import { userName } from '../../common/hsm-user.js'
+import { type UserKey, userName } from '../../common/hsm-user.js'
 import type { StoreName, StoreNotice } from '../../common/problems/store.js'
+import type { Secret } from '../../common/secret.js'
 import { AwsSecret, OWN_LABELS } from './aws-secret.js'
-import { alignKeys, keysThatKeep } from './secret-text.js'
+import { alignKeys, keysThatKeep, replaceLogin } from './secret-text.js'
 import type { Snapshot } from './snapshot.js'
 
 // What prevents a rotation, or makes one risky. Each secret has been described.
@@ -135,14 +136,28 @@ export const alignedCurrent = ({ current, users, labels }: Snapshot) => {
   return alignKeys(text, users.map(userName))
 }
 
-/** About the keys that won't have the new password after a rotation. */
-export const keyWarnings = (snapshot: Snapshot): readonly StoreNotice[] => {
-  const { template } = snapshot
+/**
+ * About the keys that won't have the new password after a rotation.
+ * @param typed old passwords that replace the secret's before the rotation
+ */
+export const keyWarnings = (
+  snapshot: Snapshot,
+  typed: ReadonlyMap<UserKey, Secret> = new Map(),
+): readonly StoreNotice[] => {
+  const { template, users } = snapshot
   const secret = snapshot.secret.ref
-  const keeping = keysThatKeep(template.text.reveal(), template.logins)
+  const text = template.text.reveal()
+  const given = [...typed]
+    .filter(([user]) => users.includes(user))
+    .map(([user, password]) => ({ name: userName(user), password }))
+  const [login] = given
+  const aligned = login
+    ? alignKeys(replaceLogin(text, template.logins, login), users.map(userName))
+    : alignedCurrent(snapshot)
+  const keeping = keysThatKeep(text, [...template.logins, ...given])
   const warnings = [
     { code: 'SECRET_KEYS_KEEP_PASSWORD', secret, keys: keeping },
-    { code: 'SECRET_KEYS_DISAGREE', secret, keys: alignedCurrent(snapshot).keys },
+    { code: 'SECRET_KEYS_DISAGREE', secret, keys: aligned.keys },
   ] as const
   return warnings.filter(({ keys }) => keys.length > 0)
 }

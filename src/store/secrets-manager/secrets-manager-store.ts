@@ -5,6 +5,7 @@ import { type Clock, systemClock } from '../../common/clock.js'
 import { LockstepError } from '../../common/errors.js'
 import { readUserRef, type UserKey, userName } from '../../common/hsm-user.js'
 import type { StoreName, StoreNotice } from '../../common/problems/store.js'
+import type { Secret } from '../../common/secret.js'
 import type { Copy, Labels, SecretState, Store, Version, Wanted } from '../store.js'
 import { AwsSecret, type Connection } from './aws-secret.js'
 import { CHECKPOINTS_VARIABLE, formatCheckpoints } from './checkpoints.js'
@@ -124,10 +125,11 @@ class SecretsManagerStore implements Store {
   async warnings(
     users: readonly UserKey[],
     regions: readonly string[],
+    typed: ReadonlyMap<UserKey, Secret> = new Map(),
   ): Promise<readonly StoreNotice[]> {
     const snapshots = await this.#readAll(users)
     const aboutReplicas = snapshots.flatMap(({ secret }) => replicaWarnings(secret, regions))
-    return [...snapshots.flatMap(keyWarnings), ...aboutReplicas]
+    return [...snapshots.flatMap((snapshot) => keyWarnings(snapshot, typed)), ...aboutReplicas]
   }
 
   hookVariables(): Readonly<Record<string, string>> {
@@ -200,7 +202,7 @@ class SecretsManagerStore implements Store {
       // Another tool may have edited its own keys since the pending version was written.
       const isEdited = !hasPresentKeys(snapshot, snapshot.pending)
       const version = isEdited ? { ...pending, versionId: randomUUID() } : pending
-      if (isEdited && !(await addPending(snapshot, version))) return false
+      if (isEdited && !(await this.#addEdited(snapshot, version))) return false
       const { promoted } = snapshot.holders
       if (promoted !== version.versionId)
         await snapshot.secret.move('promoted', promoted, version.versionId)
@@ -319,6 +321,12 @@ class SecretsManagerStore implements Store {
       hasPassword: claim.password !== null,
       isRotating: pending !== null,
     })
+  }
+
+  /** Gives the pending version the present keys. The plan has warned only of the earlier ones. */
+  #addEdited(snapshot: Snapshot, version: Version): Promise<boolean> {
+    for (const notice of keyWarnings(snapshot)) this.connection.notify?.(notice)
+    return addPending(snapshot, version)
   }
 
   #nameOf(secret: AwsSecret | undefined): StoreName {
