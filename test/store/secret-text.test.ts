@@ -48,6 +48,15 @@ test("the user's name follows only in its two keys and in PINs, and not beside a
   expect(rotated(textWith('app', 'TEST-old'), 'other')).toBe(textWith('other', 'TEST-new'))
 })
 
+test("a password that is the user's name replaces no name, and each doubtful key is found", () => {
+  const old = login('app_crypto', 'app_crypto')
+  const textWith = (password: string) =>
+    JSON.stringify({ username: old.name, password, HSM_PASSWORD: password, user: old.name })
+  const text = textWith(old.name)
+  expect(replaceLogin(text, [old], login(old.name, 'TEST-new'))).toBe(textWith('TEST-new'))
+  expect(keysThatKeep(text, [old])).toEqual(['user'])
+})
+
 test('a key lockstep of any kind is replaced as a whole', () => {
   const text = '{"username":"app","password":"TEST-old","lockstep":{"a":"TEST-old"}}'
   expect(replaceLogin(text, [OLD], login('app', 'TEST-"new'), 'ours')).toBe(

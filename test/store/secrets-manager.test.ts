@@ -185,6 +185,13 @@ test.each([
   expect(await open().read(APP)).toEqual(before)
 })
 
+test('a secret that begins with a byte order mark is read, and keeps it', async () => {
+  await otherToolPuts('\ufeff{"username":"app","password":"TEST-SECRET-old"}')
+  await rotate()
+  const { SecretString } = await aws.send(new GetSecretValueCommand({ SecretId }))
+  expect(SecretString).toMatch(/^\ufeff{"username":"app","password":"TEST-SECRET-new",/)
+})
+
 test('a plan warns of keys that will keep the old password, or have another one', async () => {
   const keys = { url: 'hsm://app:TEST-SECRET-old@hsm', pin: 'app:TEST-SECRET-stale' }
   await otherToolPuts({ username: 'app', password: 'TEST-SECRET-old', ...keys })

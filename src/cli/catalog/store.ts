@@ -248,6 +248,7 @@ export const STORE_ROWS: Rows<StoreProblem> = {
   ),
   STORE_OTHER_USER: refused("The store's secret belongs to another user", ({ secret, user }) => [
     `the secret ${secret.id} belongs to another user than ${user}`,
+    'Its key "username" names the user, without CU:. "HSM_USER" counts only without that key.',
     'Check --store. With {user} in it, each user has its own secret.',
   ]),
   STORE_STALE: refused(

@@ -27,7 +27,12 @@ const LOGIN_KEYS = [OWN_KEYS, JCE_KEYS]
 /** The keys from which applications take `user:password`. */
 const PIN_KEY = /^((cloud)?hsm_|pkcs11_)?pin$/i
 
+const PASSWORD_KEY = /password|pin$/i
+
 const METADATA_KEY = 'lockstep'
+
+/** Tools on Windows begin a text with a byte order mark. A space in its place keeps all offsets. */
+export const blankMark = (text: string): string => text.replace(/^\ufeff/, ' ')
 
 /** The login in a text. Null if it names no user. */
 export const readLogin = (text: string): Login | null => {
@@ -137,7 +142,7 @@ export const withLoginKeysOf = (text: string, other: string): string => {
 const formatMember = (key: string, value: string | undefined): string =>
   `${JSON.stringify(key)}:${JSON.stringify(value)}`
 
-const parse = (text: string): Node => parseTree(text) as Node
+const parse = (text: string): Node => parseTree(blankMark(text)) as Node
 
 const membersOf = ({ type, children = [] }: Node): (readonly [key: string, value: Node])[] =>
   type === 'object'
@@ -173,8 +178,10 @@ const followers = (root: Node, olds: readonly Login[], name: string, password: S
   const isOldName = (value: string) => olds.some((old) => sameName(old.name, value))
   const spelled = (old: string) => (sameName(old, name) ? old : name)
 
-  const follow = (value: string): string => {
-    if (isOldPassword(value)) return password.reveal()
+  const follow = (key: string | null, value: string): string => {
+    // If the password is the user's name, only the key tells which of the two is meant.
+    const mayBeName = isOldName(value) && !PASSWORD_KEY.test(key ?? '')
+    if (isOldPassword(value) && !mayBeName) return password.reveal()
     const pin = readPin(value)
     const isOldPin = pin !== null && isOldName(pin.name) && isOldPassword(pin.password?.reveal())
     return isOldPin ? pinOf(spelled(pin.name), password) : value
@@ -190,7 +197,7 @@ const followers = (root: Node, olds: readonly Login[], name: string, password: S
   const visit = (parent: Node, key: string | null, node: Node): void => {
     if (node.type === 'string') {
       const keys = LOGIN_KEYS.find((keys) => keys.name === key)
-      changes.set(node, keys ? followName(parent, keys, node.value) : follow(node.value))
+      changes.set(node, keys ? followName(parent, keys, node.value) : follow(key, node.value))
     }
     if (node.type === 'array') for (const item of node.children ?? []) visit(node, null, item)
     for (const [name, value] of membersOf(node)) visit(node, name, value)

@@ -7,7 +7,7 @@ import { Secret } from '../../common/secret.js'
 import { metadataSchema } from '../document.js'
 import { parseState, revealState } from '../state.js'
 import type { SecretState, Version } from '../store.js'
-import { type Login, readLogin, replaceLogin } from './secret-text.js'
+import { blankMark, type Login, readLogin, replaceLogin } from './secret-text.js'
 
 /** What lockstep notes about the secret when it writes a version. */
 interface Context {
@@ -50,7 +50,7 @@ const ownFieldsSchema = metadataSchema.extend({
 
 /** Whether a text is a JSON object. */
 export const isJsonObject = (text: Secret): boolean =>
-  objectSchema.safeParse(parseJson(text.reveal())).success
+  objectSchema.safeParse(parseJson(blankMark(text.reveal()))).success
 
 /** The login that a version of this user's secret has. */
 export const loginOf = (user: UserKey, version: Version): Login => ({
@@ -75,7 +75,7 @@ export const parseValue = (versionId: string, answer: GetSecretValueResponse): S
   const { SecretString, SecretBinary, CreatedDate = new Date(0) } = answer
   const text = SecretString ?? new TextDecoder().decode(SecretBinary)
   const createdAt = CreatedDate.toISOString()
-  const json = objectSchema.safeParse(parseJson(SecretString ?? '')).data
+  const json = objectSchema.safeParse(parseJson(blankMark(SecretString ?? ''))).data
   const login = json === undefined ? null : readLogin(text)
   const common = {
     versionId,
