@@ -252,6 +252,17 @@ test("a claim that was undone by hand doesn't count as the previous password", a
   expect(await passwordsOf(open())).toEqual({ current: 'new', previous: 'old' })
 })
 
+test("a claim doesn't become the previous password if a run ends right after replacing it", async () => {
+  await open().put(APP, 'current', versionOf('old'), null)
+  await otherToolPuts({ username: 'app', password: 'TEST-SECRET-theirs' })
+  await open().put(APP, 'pending', versionOf('new'), null)
+  intercept('UpdateSecretVersionStage', async (pass, input) =>
+    input['VersionStage'] === 'AWSPREVIOUS' ? {} : pass(),
+  )
+  await expect(open().promote(APP, idOf('new'), idOf('old'))).rejects.toThrow()
+  expect(await passwordsOf(open())).toEqual({ pending: 'new', current: 'new', previous: 'old' })
+})
+
 test("AWSCURRENT on an earlier version of lockstep's is a claim, without that one's rotation", async () => {
   await open().put(APP, 'current', versionOf('old'), null)
   await rotate()

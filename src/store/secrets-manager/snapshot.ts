@@ -128,9 +128,12 @@ const findLastGood = async (secret: AwsSecret, values: Values): Promise<SecretVa
 const findOlder = async (secret: AwsSecret, values: Values, lastGood: SecretValue | null) => {
   const { current, previous } = values
   if (lastGood === null) return previous
-  // When AWSCURRENT moves back, AWSPREVIOUS moves to the claim.
+  // When AWSCURRENT leaves a claim, AWSPREVIOUS moves there. A run may end before it corrects that.
   const isFormerClaim =
-    previous !== null && !previous.isOurs && previous.storedAt > lastGood.storedAt
+    previous !== null &&
+    !previous.isOurs &&
+    (previous.storedAt > lastGood.storedAt ||
+      (lastGood.base !== undefined && lastGood.base !== previous.versionId))
   if (lastGood.versionId === current?.versionId && !isFormerClaim) return previous
   return secret.findInHistory(lastGood.base)
 }
