@@ -277,6 +277,13 @@ test('in a secret that lockstep never wrote, the newest password counts', async 
   expect(await passwordsOf(open())).toEqual({ current: 'two', previous: 'one' })
 })
 
+test("edits of a secret that lockstep never wrote don't keep its password young", async () => {
+  for (const day of [1, 2, 3])
+    await otherToolPuts({ username: 'app', password: 'TEST-SECRET-old', day })
+  const { CreatedDate } = await aws.send(new DescribeSecretCommand({ SecretId }))
+  expect((await open().read(APP)).current?.createdAt).toBe(CreatedDate?.toISOString())
+})
+
 test('without LOCKSTEP_CURRENT, a version right after one of lockstep is still a claim', async () => {
   await open().put(APP, 'current', versionOf('old'), null)
   const remove = { SecretId, VersionStage: 'LOCKSTEP_CURRENT', RemoveFromVersionId: idOf('old') }

@@ -216,6 +216,7 @@ const detailsOf = (secret: Secret) => ({
   ...namesOf(secret),
   KmsKeyId: secret.kmsKeyId,
   RotationEnabled: secret.rotationEnabled,
+  CreatedDate: secret.createdAt,
   DeletedDate: secret.deletedAt,
   PrimaryRegion: secret.replicas.size > 0 ? secret.region : secret.primary?.region,
 })

@@ -23,6 +23,8 @@ export interface Secret extends Owner {
   /** By Region. */
   readonly replicas: Map<string, Replica>
   /** Seconds since 1970. */
+  readonly createdAt: number
+  /** Seconds since 1970. */
   deletedAt?: number | undefined
   rotationEnabled: boolean
   kmsKeyId?: string | undefined
@@ -86,6 +88,7 @@ export class Secrets {
       outdated: [],
       primary,
       replicas: new Map(),
+      createdAt: this.now() / 1000,
       rotationEnabled: false,
     }
     this.#all.push(secret)

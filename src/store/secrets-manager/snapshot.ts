@@ -119,9 +119,12 @@ const findLastGood = async (secret: AwsSecret, values: Values): Promise<SecretVa
   if (ours !== null) return ours
   if (current.isOurs || !previous?.version) return current
   // LOCKSTEP_CURRENT is missing. If lockstep never wrote the secret, any password counts.
-  const keepsPrevious =
-    previous.isOurs || current.version === null || isSameLogin(current, previous)
-  return keepsPrevious ? previous : current
+  if (previous.isOurs || current.version === null) return previous
+  if (!isSameLogin(current, previous)) return current
+  // Any number of edits may have come before these two. A tool that edits the secret every day
+  // would keep the password young for good, so it counts as being as old as the secret.
+  const createdAt = secret.details.CreatedDate?.toISOString() ?? previous.storedAt
+  return { ...previous, version: { ...previous.version, createdAt } }
 }
 
 /** The version that was current before the last good one. */
