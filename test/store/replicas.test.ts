@@ -314,3 +314,10 @@ test('a program that a hook has started reads later passwords too', async () => 
   await open().put(APP, 'current', versionOf('later'), idOf('new'))
   expect(await passwordsOf(open({ checkpoints }))).toMatchObject({ current: 'later' })
 })
+
+test("a primary that still lists a promoted replica can't be written", async () => {
+  const listed = { ReplicationStatus: [{ Region: REPLICA, Status: 'InSync' }] }
+  await server.client(REPLICA).send(new StopReplicationToReplicaCommand({ SecretId }))
+  server.intercept = async (_call, _input, pass) => ({ ...(await pass()), ...listed })
+  await expect(open().checkWritable([APP])).rejects.toMatchObject({ code: 'STORE_OUTDATED' })
+})

@@ -1,6 +1,7 @@
 import { arnIn } from '../../aws/access.js'
 import type { AwsContext } from '../../aws/context.js'
 import { connectToSecret } from '../../aws/secrets-manager.js'
+import { within } from '../../aws/timeout.js'
 import { systemClock } from '../../common/clock.js'
 import { LockstepError } from '../../common/errors.js'
 import { type UserKey, userName } from '../../common/hsm-user.js'
@@ -15,6 +16,9 @@ import type { Snapshot } from './snapshot.js'
 /** Source: AWS Secrets Manager User Guide, quotas. */
 const MAX_LABELS = 20
 const MAX_BYTES = 65_536
+
+/** The SDK would try for half a minute, and a rollback or a read in an outage must not wait. */
+const SILENT_MS = 4_000
 
 /** @throws {LockstepError} `STORE_UNWRITABLE` */
 export const refuseReplicas = (secrets: readonly AwsSecret[], storeName: StoreName): void => {
@@ -33,7 +37,7 @@ export const refuseReplicas = (secrets: readonly AwsSecret[], storeName: StoreNa
 
 /**
  * A primary that comes back has missed what was written to a promoted replica, and would undo it on
- * the HSMs.
+ * the HSMs. This asks the former replicas, which it no longer lists.
  * @throws {LockstepError} `STORE_OUTDATED`
  */
 export const refuseOutdated = async (
@@ -42,24 +46,35 @@ export const refuseOutdated = async (
   storeName: StoreName,
 ): Promise<void> => {
   const harmless = [secret.region, ...secret.replicas, ...secret.notPromoted]
-  for (const region of replicas.filter((region) => !harmless.includes(region))) {
-    const { id, ...connection } = await connectToSecret(
-      aws,
-      `${arnIn(region, secret.details.ARN ?? '')}${storeName.suffix}`,
-    )
-    const former = new AwsSecret(id, { ...connection, clock: systemClock })
-    const exists = (await former.holders().catch(() => null)) !== null
-    if (!exists || former.primaryRegion !== null) {
-      secret.notPromoted.add(region)
-      continue
+  const former = replicas.filter((region) => !harmless.includes(region))
+  await refusePromoted(aws, secret, former, storeName)
+  for (const region of former) secret.notPromoted.add(region)
+}
+
+/**
+ * Asks the secret's copy in each of these Regions whether it's still a replica. One that doesn't
+ * answer isn't known to be promoted.
+ * @throws {LockstepError} `STORE_OUTDATED`
+ */
+export const refusePromoted = async (
+  aws: AwsContext,
+  secret: AwsSecret,
+  regions: readonly string[],
+  storeName: StoreName,
+): Promise<void> => {
+  const ask = async (region: string) => {
+    const name = `${arnIn(region, secret.details.ARN ?? '')}${storeName.suffix}`
+    const { id, ...connection } = await connectToSecret(aws, name)
+    const describe = async (signal: AbortSignal) => {
+      const copy = new AwsSecret(id, { ...connection, clock: systemClock, signal })
+      await copy.holders()
+      return copy.primaryRegion === null ? copy.ref : null
     }
-    throw new LockstepError({
-      code: 'STORE_OUTDATED',
-      secret: secret.ref,
-      promoted: former.ref,
-      storeName,
-    })
+    return within(SILENT_MS, describe).catch(() => null)
   }
+  const promoted = (await Promise.all(regions.map(ask))).find((ref) => ref !== null)
+  if (promoted === undefined) return
+  throw new LockstepError({ code: 'STORE_OUTDATED', secret: secret.ref, promoted, storeName })
 }
 
 /** @throws {LockstepError} `FOREIGN_PENDING` */

@@ -18,6 +18,7 @@ import {
   refuseLargeValue,
   refuseOtherTools,
   refuseOutdated,
+  refusePromoted,
   refuseReplicas,
 } from './secret-checks.js'
 import { type Login, replaceLogin } from './secret-text.js'
@@ -110,6 +111,10 @@ class SecretsManagerStore implements Store {
     const secrets = snapshots.map(({ secret }) => secret)
     refuseReplicas(secrets, this.#nameOf(secrets[0]))
     snapshots.forEach(refuseOtherTools)
+    // AWS lists a promoted replica for minutes, and after an outage maybe for longer.
+    await this.#limit.map(secrets, (secret) =>
+      refusePromoted(this.connection.aws, secret, secret.replicas, this.#nameOf(secret)),
+    )
   }
 
   async checkPermissions(users: readonly UserKey[]): Promise<void> {
