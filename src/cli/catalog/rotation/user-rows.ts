@@ -34,6 +34,12 @@ const withoutOldPassword = (
   ]
 }
 
+/** A switch that has begun never writes to the user in use, so it can't unlock that one. */
+const isLeftAlone = (user: string, { hasBegun, summary }: Situation): boolean => {
+  const alternate = summary?.direction === 'forward' ? summary.alternate : null
+  return hasBegun && alternate?.from === user && alternate.to !== user
+}
+
 /** A switch has to log in as the user in use, so it can't do without the old password. */
 const withEmptyStore = (situation: Situation): NextStep =>
   situation.summary?.alternate
@@ -215,9 +221,11 @@ export const USER_ROWS: RotationRows<UserProblem> = {
     meaning: 'Failed logins have locked a user or an admin',
     skip: true,
     message: ({ user, where }) => [`${user} is locked on ${formatWhere(where)}`],
-    next: ({ isAdmin, stored }, situation) => {
+    next: ({ user, isAdmin, stored }, situation) => {
       const afterChange = situation.retry({ retry: true })
       if (isAdmin) return [step('Have another admin change its password, then run', afterChange)]
+      if (isLeftAlone(user, situation))
+        return [step("Unlock it by setting its password with AWS's utility, then run", afterChange)]
       const ways = withoutOldPassword(situation, stored).filter((way) => way !== false)
       return ways.length > 0
         ? ways
