@@ -58,7 +58,9 @@ const readSwitch = async (
   const isOutside = (cluster: KnownCluster) => scope.family !== null && !hasCluster(scope, cluster)
   const outside = clusterIdsOf({ clusters: ended.clusters.filter(isOutside) })
   const skipped = ended.skipped.filter(({ clusterId }) => outside.includes(clusterId))
-  const held = { problems: [], quietAt: current.createdAt, checkpoint: null }
+  // Without a problem, the status of a rollback that gets no further would have no next command.
+  const problems = [{ code: 'INTERRUPTED' }] as const
+  const held = { problems, quietAt: current.createdAt, checkpoint: null }
   const record = { ...ended, direction: 'back', finishing: false, skipped, held } as const
 
   const reopen: Switch['reopen'] = async ({ uuid, clock }) => {
