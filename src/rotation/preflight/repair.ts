@@ -120,9 +120,10 @@ const findReason = async (
   const progress = state.users.find((other) => other.user === user) as UserProgress
   const { row } = progress
   if (row === null || isMissing(row)) return 'missing'
+  // Its applications may have been stopped since it was skipped, whatever it accepts now.
+  if (isBehind) return 'behind'
   // Every target that has the user has just accepted it.
   if (claim === 'accepted') return null
-  if (isBehind) return 'behind'
 
   const label = currentLabelOf(labels)
   let sent = false
