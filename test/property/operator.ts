@@ -125,13 +125,22 @@ export const fixByHand = (world: World, { code, commands }: Advice): void => {
   const mustCreate =
     code === 'USER_NOT_FOUND' ||
     (code === 'USER_MISSING' && !commands[0]?.includes('--create-missing'))
-  const mustUnlock = code === 'USER_LOCKED' && commands.every((next) => next.includes('--retry'))
+  const mustUnlock = code === 'USER_LOCKED' && commands[0]?.includes('--retry') === true
+  if (code === 'PASSWORD_NOT_ACCEPTED' && world.alternates) setOnSource(world)
   if (code === 'KEYS_NOT_SHARED') shareKeys(world)
   for (const hsm of world.hsms) {
     if (STOP_APPLICATION.includes(code)) hsm.logins.delete('application')
-    if (mustUnlock) for (const account of hsm.accounts.values()) account.failures = 0
+    if (mustUnlock) unlockUsers(hsm)
     if (mustCreate) createMissingUsers(hsm)
   }
+}
+
+const setOnSource = (world: World): void => {
+  for (const hsm of world.cluster('a').hsms) if (hsm.accounts.has('app')) hsm.setByHand('by-hand')
+}
+
+const unlockUsers = ({ accounts }: Hsm): void => {
+  for (const account of accounts.values()) account.failures = 0
 }
 
 const shareKeys = ({ clusters, users }: World): void => {
