@@ -5,6 +5,7 @@ import type { Problem } from '../common/problems/problem.js'
 import { readDue, type Schedule } from '../rotation/due.js'
 import { secretsOf, userOf } from '../rotation/record/alternate.js'
 import { type Behind, usersIn } from '../rotation/record/behind.js'
+import { faultOfCopy, servesSameLogin } from '../rotation/record/copy-faults.js'
 import type { Ending, PendingRecord } from '../rotation/record/pending-record.js'
 import { isPossiblePassword } from '../secrets/password.js'
 import type { Copy, Labels, Store } from '../store/store.js'
@@ -150,31 +151,20 @@ const secretFindings = ({ user, labels, disagreeingKeys: names }: StoredSecret):
   return current?.password ? [] : [error(null, { code: 'PASSWORD_NOT_STORED', user })]
 }
 
+const COPY_CODES = {
+  separate: 'COPY_SEPARATE',
+  failed: 'REPLICA_FAILED',
+  differs: 'COPY_DIFFERS',
+  stuck: 'REPLICA_STUCK',
+} as const
+
 const copyFindings = (secret: StoredSecret, open: PendingRecord | null): Finding[] =>
   [...secret.copies].flatMap(([region, copy]) => {
     if (copy.kind === 'unreadable') return [findingOf(copy.problem, region)]
-    const facts = { copy: copy.ref }
-    if (copy.kind === 'separate') return [error(region, { code: 'COPY_SEPARATE', ...facts })]
-    if (copy.replication === 'failed') return [error(region, { code: 'REPLICA_FAILED', ...facts })]
-    if (copy.kind === 'none') return [warning(region, { code: 'NO_REPLICA', ...facts })]
-    // An open rotation may be moving the labels, and may have changed the password since.
-    if (open === null && !servesPrimarys(secret, copy))
-      return [error(region, { code: 'COPY_DIFFERS', ...facts })]
-    return isStuck(copy, open) ? [error(region, { code: 'REPLICA_STUCK', ...facts })] : []
+    const fault = faultOfCopy(copy, secret, open)
+    if (fault !== null) return [error(region, { code: COPY_CODES[fault], copy: copy.ref })]
+    return copy.kind === 'none' ? [warning(region, { code: 'NO_REPLICA', copy: copy.ref })] : []
   })
-
-/** A rotation that runs keeps a slow replica in progress. */
-const isStuck = ({ replication }: ServedCopy, open: PendingRecord | null): boolean =>
-  replication === 'in-progress' && (open === null || open.held !== null)
-
-type ServedCopy = Extract<Copy, { password: unknown }>
-
-const servesPrimarys = ({ labels, secret }: StoredSecret, copy: ServedCopy): boolean => {
-  const version = labels.claim ?? labels.current
-  if (!version?.password || copy.password === null) return !version?.password && !copy.password
-  const isSameUser = (version.user ?? secret).toLowerCase() === copy.user?.toLowerCase()
-  return isSameUser && copy.password.equals(version.password) && !copy.hasOutdatedKeys
-}
 
 /**
  * Whether a login with the current password shows what a Region's applications would get. Without
@@ -183,7 +173,7 @@ const servesPrimarys = ({ labels, secret }: StoredSecret, copy: ServedCopy): boo
 export const servesCurrent = (secret: StoredSecret, region: RegionName): boolean => {
   const copy = secret.copies.get(region)
   if (secret.labels.claim) return false
-  return copy === undefined || !('password' in copy) || servesPrimarys(secret, copy)
+  return copy === undefined || !('password' in copy) || servesSameLogin(copy, secret)
 }
 
 /** From the worst to the best. */
@@ -197,10 +187,8 @@ export const copyStateIn = (
   const states = secrets.map((secret): RegionCheck['secret'] => {
     const copy = secret.copies.get(region)
     if (copy === undefined || copy.kind === 'unreadable') return null
-    if (copy.replication === 'failed' || copy.kind === 'separate') return 'outdated'
-    if (copy.kind === 'none') return 'none'
-    if (isStuck(copy, open)) return 'outdated'
-    return open !== null || servesPrimarys(secret, copy) ? copy.kind : 'outdated'
+    if (copy.kind === 'separate' || faultOfCopy(copy, secret, open) !== null) return 'outdated'
+    return copy.kind
   })
   return COPY_STATES.find((state) => states.includes(state)) ?? null
 }

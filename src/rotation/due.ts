@@ -2,11 +2,12 @@ import { LockstepError } from '../common/errors.js'
 import type { UserKey } from '../common/hsm-user.js'
 import type { ClusterId, RegionName } from '../common/ids.js'
 import type { Problem } from '../common/problems/problem.js'
-import type { Copy, Labels, Store, Version } from '../store/store.js'
+import type { Labels, Store, Version } from '../store/store.js'
 import type { UserPasswords } from './passwords/user-passwords.js'
 import { readNextRetryAt } from './preflight/room.js'
 import { secretsOf } from './record/alternate.js'
 import { behindProblem, readBehind } from './record/behind.js'
+import { faultOfCopy } from './record/copy-faults.js'
 import type { PendingRecord, Skipped } from './record/pending-record.js'
 import { findRecords, readLastEnding } from './record/record-store.js'
 import { hasSkips } from './record/skips.js'
@@ -64,22 +65,17 @@ export const findWrongSecret = async (
     .filter((region) => !clusters.some((cluster) => cluster.region === region))
   const regions = [...new Set([...unskipped, ...others])]
   const isOutOfSync = async (region: RegionName) => {
-    const answers = secrets.map(async ({ user, current }) => {
-      const copy = await store.readCopy?.(user, region)
-      return copy !== undefined && !follows(copy, current)
+    const answers = secrets.map(async ({ user: secret, ...labels }) => {
+      const copy = await store.readCopy?.(secret, region)
+      // The primary can differ from itself only for a moment.
+      if (copy === undefined || copy.kind === 'primary') return false
+      return faultOfCopy(copy, { secret, labels }, null) !== null
     })
     return (await Promise.all(answers)).includes(true)
   }
   const answers = await Promise.all(regions.map(isOutOfSync))
   const wrong = regions.filter((_, index) => answers[index])
   return wrong.length === 0 ? null : { code: 'REPLICA_NOT_IN_SYNC', regions: wrong }
-}
-
-const follows = (copy: Copy, current: Version | null): boolean => {
-  if (copy.kind === 'unreadable' || copy.kind === 'primary') return true
-  if (copy.kind === 'separate' || copy.replication === 'failed') return false
-  if (copy.kind === 'none' || !current?.password) return true
-  return copy.password?.equals(current.password) === true && !copy.hasOutdatedKeys
 }
 
 /**

@@ -6,6 +6,7 @@ import type { Version } from '../../src/store/store.js'
 import { EVERY_MS } from '../world/command.js'
 import type { Machine } from '../world/machine.js'
 import { secretOf } from '../world/passwords.js'
+import type { Replicas } from '../world/replicas.js'
 import { RESPONSE_TIMEOUT_MS } from '../world/session.js'
 import { type Setup, World } from '../world/world.js'
 
@@ -166,6 +167,17 @@ test("a rollback is nothing wrong for --due while the password isn't due", async
   await world.A.run('start --pause-before canary')
   await world.A.run('rollback')
   expect((await world.B.run('start --due')).notDue).toMatchObject({ problem: null })
+})
+
+test('a stuck replica that still serves the right password keeps --due from starting', async () => {
+  const world = await dueWorld({ replicas: true })
+  const replicas = world.replicas as Replicas
+  const readCopy = replicas.readCopy.bind(replicas)
+  replicas.readCopy = (...question) => {
+    const copy = readCopy(...question)
+    return copy.kind === 'replica' ? { ...copy, replication: 'in-progress' } : copy
+  }
+  expect((await world.A.run('start --due')).codes).toEqual(['REPLICA_NOT_IN_SYNC'])
 })
 
 test("a canceled repair doesn't stop --due", async () => {

@@ -205,7 +205,7 @@ export const FAMILY_ROWS: Rows<FamilyProblem<{ problem: Problem }>> = {
     ],
   ),
   REPLICA_NOT_IN_SYNC: needsPerson(
-    '`--due` found a replica of the secret that has failed, or has another password',
+    '`--due` found a replica of the secret that has failed, is stuck, or has another password',
     ({ regions }, situation) => [
       `the secret's replica in ${cutShort(regions, ', ', 1)} isn't in sync`,
       "Applications there wouldn't get a new password, so --due starts no rotation meanwhile.",
