@@ -85,11 +85,7 @@ export const checkFamily = async (
   const findings = new Findings()
   const [survey, { store, given }] = await Promise.all([
     findings.from(() => ports.survey()),
-    findings
-      .from(() => ports.openStore())
-      .then(async (store) => {
-        return { store, given: await ports.fetchPasswords(store, findings) }
-      }),
+    openSecrets(ports, findings),
   ])
   findings.add(survey?.findings ?? [])
   const clusters = survey?.clusters ?? request.clusters
@@ -104,6 +100,11 @@ export const checkFamily = async (
   compareUsers(run, lists, seen.reading)
   if (request.keys) compareKeys(run, seen.outcomes)
   return judge({ ...seen, checkedAt, request, survey, regions, lists }, findings.all)
+}
+
+const openSecrets = async (ports: CheckPorts, findings: Findings) => {
+  const store = await findings.from(() => ports.openStore())
+  return { store, given: await ports.fetchPasswords(store, findings) }
 }
 
 const connectToClusters = async ({ survey, ports, findings }: Run): Promise<Connection[]> => {
@@ -132,7 +133,7 @@ const logInAndRead = async (
   const held = locked === 'in-use' ? null : locked
   try {
     const reading = await readAndReport(run)
-    const rotation = reading?.open ? await reportOpenRotation(run, reading.open) : null
+    const rotation = reading && (await reportOpenRotation(run, reading))
     if (locked === 'in-use' && !reading?.open)
       run.findings.add(unknown(null, { code: 'ROTATION_RUNNING', rotationId: null }))
     if (held === null || reading?.open) return { reading, rotation, outcomes: [] }
@@ -178,12 +179,17 @@ const readAndReport = async (run: Run): Promise<StoreReading | null> => {
   return reading
 }
 
-const reportOpenRotation = async (run: Run, record: PendingRecord): Promise<OpenRotation> => {
+const reportOpenRotation = async (
+  run: Run,
+  reading: StoreReading,
+): Promise<OpenRotation | null> => {
   const { request, ports, findings } = run
+  const record = reading.open
+  if (record === null) return null
   const { rotationId, owner, held } = record
   const { since } = owner
   // It may have ended or paused since its record was read.
-  const isRunning = (await ports.isRunning(rotationId)) || (await hasMoved(run, { open: record }))
+  const isRunning = (await ports.isRunning(rotationId)) || (await hasMoved(run, reading))
   if (isRunning) {
     findings.add(unknown(null, { code: 'ROTATION_RUNNING', rotationId }))
     return { rotationId, state: 'running', since }
@@ -211,13 +217,13 @@ const findingOfStop = (
 /** Whether a rotation has written to the store since an earlier reading. */
 const hasMoved = async (
   { store, request, ports, findings }: Run,
-  before: Pick<StoreReading, 'open'> & Partial<StoreReading>,
+  before: StoreReading,
 ): Promise<boolean> => {
   if (store === null) return false
   const now = await findings.from(() => readStore(store, request.schedule, [], ports.clock.now()))
   if (now === null) return false
   if (JSON.stringify(now.open) !== JSON.stringify(before.open)) return true
-  return 'lastEnding' in before && now.lastEnding?.endedAt !== before.lastEnding?.endedAt
+  return now.lastEnding?.endedAt !== before.lastEnding?.endedAt
 }
 
 /** As for a rotation, a password that one cluster has refused isn't tried on the others. */
