@@ -119,8 +119,11 @@ const withSeverity =
   (severity: Severity) =>
   (region: RegionName | null, fact: Fact): Finding => ({ ...fact, severity, region })
 
+/** A finding that makes a family not ready. */
 export const error = withSeverity('error')
+/** A finding about what couldn't be checked. */
 export const unknown = withSeverity('unknown')
+/** A finding that doesn't change a family's state. */
 export const warning = withSeverity('warning')
 
 /** These say that something is wrong. Any other problem only keeps a check from looking. */

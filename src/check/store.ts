@@ -38,7 +38,7 @@ export interface StoreReading {
 
 /**
  * A password is due when `every` has passed, and a daily job comes up to a day later. Only then is
- * it overdue.
+ * it overdue. A short `every` has a more frequent job, so its grace is at most half of it.
  */
 const GRACE_MS = 25 * 3_600_000
 

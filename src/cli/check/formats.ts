@@ -15,6 +15,7 @@ import { renderCheck } from './table.js'
 /** The values of `--format`. */
 export const FORMATS = ['table', 'json', 'html', 'prometheus', 'emf'] as const
 
+/** One of those values. */
 export type Format = (typeof FORMATS)[number]
 
 const EXTENSIONS: Readonly<Record<string, Format>> = {
