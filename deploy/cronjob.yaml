@@ -39,7 +39,7 @@ spec:
           containers:
             - name: lockstep
               image: 111122223333.dkr.ecr.us-east-1.amazonaws.com/lockstep:1
-              args: [rotate, start, --all, --due, --yes, --json]
+              args: [rotate, start, --all, --due, --yes]
               securityContext:
                 readOnlyRootFilesystem: true
                 allowPrivilegeEscalation: false

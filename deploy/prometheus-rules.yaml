@@ -1,4 +1,4 @@
-# Alerts for all families, from the metrics of `lockstep check`. Their times assume a check every 30 minutes.
+# Alerts for all families, most from the metrics of `lockstep check`. Their times assume a check every 30 minutes.
 groups:
   - name: lockstep
     rules:
@@ -50,3 +50,31 @@ groups:
         annotations:
           summary: No family is being checked, so the other alerts can't fire
           description: 'Read the log of the job lockstep-check, and run: lockstep check'
+
+      # A check can't see the rotation's job. So these two read node_exporter's systemd collector, or kube-state-metrics.
+      - alert: LockstepRotateMissing
+        # It also fires if neither reports the job, because then LockstepRotateFailed can't.
+        expr: >-
+          absent(
+            time() - node_systemd_timer_last_trigger_seconds{name="lockstep-rotate.timer"} < 26 * 3600
+            or time() - kube_cronjob_status_last_schedule_time{cronjob="lockstep-rotate"} < 26 * 3600
+          )
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: No start of the job lockstep-rotate was seen in 26 hours
+          description: See whether its schedule is enabled, and whether node_exporter or kube-state-metrics reports it.
+
+      - alert: LockstepRotateFailed
+        expr: >-
+          node_systemd_unit_state{name="lockstep-rotate.service", state="failed"} == 1
+          or (
+            kube_cronjob_status_last_schedule_time{cronjob="lockstep-rotate"}
+            unless kube_cronjob_status_last_successful_time >= kube_cronjob_status_last_schedule_time
+            unless kube_cronjob_status_active > 0
+          )
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: The last run of the job lockstep-rotate failed, or hung
+          description: The end of its log names the families that need you, and their next commands.

@@ -69,7 +69,7 @@ Resources:
       ContainerDefinitions:
         - Name: lockstep
           Image: !Ref Image
-          Command: [rotate, start, --all, --due, --yes, --json]
+          Command: [rotate, start, --all, --due, --yes]
           ReadonlyRootFilesystem: true
           LinuxParameters: { Capabilities: { Drop: [ALL] } }
           MountPoints: [{ SourceVolume: state, ContainerPath: /var/lib/lockstep }]

@@ -14,7 +14,7 @@ import {
 import { projectPath } from '../helpers/lockstep.js'
 import { tempFolders } from '../helpers/temp-folder.js'
 import { ringingAlarms } from './cloudwatch.js'
-import { testNeeding } from './files.js'
+import { deployFile, testNeeding, valuesOf } from './files.js'
 
 // The same stories for Prometheus and for CloudWatch, with the metrics that lockstep prints.
 
@@ -120,17 +120,53 @@ const seriesOf = (checks: readonly Check[]) => {
   }))
 }
 
-const promtoolTest = ({ name, checks, prometheus }: Story) => {
+const TIMER = 'node_systemd_timer_last_trigger_seconds{name="lockstep-rotate.timer"}'
+const FAILED = 'node_systemd_unit_state{name="lockstep-rotate.service",state="failed"}'
+const SCHEDULED = 'kube_cronjob_status_last_schedule_time{cronjob="lockstep-rotate"}'
+const SUCCEEDED = 'kube_cronjob_status_last_successful_time{cronjob="lockstep-rotate"}'
+const ACTIVE = 'kube_cronjob_status_active{cronjob="lockstep-rotate"}'
+
+/** What systemd or Kubernetes says about the rotation's job. The values last for a whole story. */
+type JobMetrics = Readonly<Record<string, number>>
+
+const hoursAgo = (hours: number): number => -hours * 3600
+
+/** Each begins at 0 and lasts half an hour, in which all families are ready. */
+const JOB_STORIES: readonly (readonly [name: string, job: JobMetrics, alerts: string[]])[] = [
+  ['the timer elapsed yesterday', { [TIMER]: hoursAgo(24), [FAILED]: 0 }, []],
+  ['the timer is disabled', { [TIMER]: hoursAgo(26), [FAILED]: 0 }, ['LockstepRotateMissing']],
+  ['the service failed', { [TIMER]: 0, [FAILED]: 1 }, ['LockstepRotateFailed']],
+  ['the Job succeeded', { [SCHEDULED]: hoursAgo(24), [SUCCEEDED]: hoursAgo(23), [ACTIVE]: 0 }, []],
+  ['the Job is running', { [SCHEDULED]: 0, [SUCCEEDED]: hoursAgo(23), [ACTIVE]: 1 }, []],
+  [
+    'the Job failed',
+    { [SCHEDULED]: 0, [SUCCEEDED]: hoursAgo(23), [ACTIVE]: 0 },
+    ['LockstepRotateFailed'],
+  ],
+  ['the first Job failed', { [SCHEDULED]: 0, [ACTIVE]: 0 }, ['LockstepRotateFailed']],
+  [
+    'the CronJob is suspended',
+    { [SCHEDULED]: hoursAgo(26), [SUCCEEDED]: hoursAgo(25), [ACTIVE]: 0 },
+    ['LockstepRotateMissing'],
+  ],
+  ['nothing reports the job', {}, ['LockstepRotateMissing']],
+]
+
+const promtoolTest = ({ name, checks, prometheus }: Omit<Story, 'cloudWatch'>, job: JobMetrics) => {
   const firing = prometheus.map((alert) => {
     const [alertname, family] = alert.split(' ')
     const ofFamily = family === undefined ? '' : `,family="${family}"`
     return { labels: `{alertname="${alertname}"${ofFamily}}`, value: 1 }
   })
+  const ofJob = Object.entries(job).map(([series, value]) => ({
+    series,
+    values: `${value}+0x${lastMinute(checks)}`,
+  }))
   const expr = 'count by (alertname, family) (ALERTS{alertstate="firing"})'
   return {
     name,
     interval: '1m',
-    input_series: seriesOf(checks),
+    input_series: [...seriesOf(checks), ...ofJob],
     promql_expr_test: [{ expr, eval_time: `${lastMinute(checks)}m`, exp_samples: firing }],
   }
 }
@@ -138,10 +174,20 @@ const promtoolTest = ({ name, checks, prometheus }: Story) => {
 testNeeding('promtool')('promtool fires the alerts of each story, and no others', async () => {
   const file = join(await newFolder(), 'stories.json')
   const rules = projectPath('deploy/prometheus-rules.yaml')
-  writeFileSync(file, JSON.stringify({ rule_files: [rules], tests: STORIES.map(promtoolTest) }))
+  const tests = [
+    ...STORIES.map((story) => promtoolTest(story, { [TIMER]: 0 })),
+    ...JOB_STORIES.map(([name, job, prometheus]) =>
+      promtoolTest({ name, checks: [ready], prometheus }, job),
+    ),
+  ]
+  writeFileSync(file, JSON.stringify({ rule_files: [rules], tests }))
   const { status, stdout, stderr } = spawnSync('promtool', ['test', 'rules', file], {
     encoding: 'utf8',
   })
   expect(stdout + stderr).not.toContain('FAILED')
   expect(status).toBe(0)
+})
+
+test("only exit code 0 is a success of the rotation's service", () => {
+  expect(valuesOf(deployFile('lockstep-rotate.service'), 'SuccessExitStatus=')).toEqual([])
 })

@@ -93,7 +93,7 @@ testNeeding(
     let isStopping = false
     // The bake time keeps the first pod from finishing before the signal.
     const stopped = await runJob(
-      pod('lockstep-rotate', { args: ['--bake-time=1h'] }),
+      pod('lockstep-rotate', { args: ['--bake-time=1h', '--json'] }),
       accounts,
       (stderr, pid) => {
         if (!isStopping && stderr.includes('login succeeded'))
@@ -104,7 +104,7 @@ testNeeding(
     const [{ error, rotationId }] = stopped.json.families
     expect(error.code).toBe('INTERRUPTED')
 
-    const resumed = await runJob(pod('lockstep-rotate'), accounts)
+    const resumed = await runJob(pod('lockstep-rotate', { args: ['--json'] }), accounts)
     expectExit(resumed, 0)
     expect(resumed.json.families).toMatchObject([{ rotationId, outcome: 'completed' }])
     expect(await accounts.inUse()).toEqual(ROTATED)
@@ -179,6 +179,7 @@ testNeeding('bwrap', 'promtool')(
   async () => {
     const ended = await runJob(await service('lockstep-rotate.service'), accounts)
     expectExit(ended, 0)
+    expect(ended.stdout).toMatch(/^payments +completed/m)
     expect(ended.stderr).not.toContain("didn't confirm")
     expect(await accounts.inUse()).toEqual(ROTATED)
     const { messages = [] } = await accounts.fleet.state()
