@@ -61,8 +61,9 @@ test('check without a name takes every family, by either utility, and a broken o
   const written = JSON.parse(await readFile(join(place.folder, 'check.json'), 'utf8'))
 
   expect(exitCode).toBe(3)
-  expect(stdout).toMatch(/^well +ready +-\nbroken +unknown +- +.*"evry"\nolder +ready +-$/m)
-  expect(stdout).toMatch(/^bare +ready +- +no login was tried/m)
+  expect(stdout).toMatch(/^well +ready +-\nolder +ready +-$/m)
+  // The worst is last, where it stays on the screen.
+  expect(stdout).toMatch(/^bare +ready +- +no login was tried\nbroken +unknown +- +.*"evry"$/m)
   // With --out, it would replace the file of all families.
   expect(stdout).toMatch(/^ +lockstep check broken$/m)
   expect(written).toMatchObject({

@@ -131,12 +131,18 @@ const STATES = {
   unknown: ['unknown', 'unknown'],
 } as const satisfies Record<Readiness, unknown>
 
+/** Of many rows, only the last stay on the screen. */
+const WORST_LAST: readonly Readiness[] = ['ready', 'unknown', 'not-ready']
+
+const worstLast = (first: CheckedFamily, second: CheckedFamily): number =>
+  WORST_LAST.indexOf(first.state) - WORST_LAST.indexOf(second.state)
+
 const renderOverview = (
   families: readonly CheckedFamily[],
   checkedAt: string,
   { line, verbose }: Screen,
 ): string => {
-  const rows = families.map((family) => {
+  const rows = families.toSorted(worstLast).map((family) => {
     const [style, words] = STATES[family.state]
     const { ageMs = null, everyMs = null } = family.password ?? {}
     const age = ageMs === null ? '-' : formatAge(ageMs, everyMs)

@@ -238,7 +238,7 @@ export const FINDING_ROWS: Rows<OwnCode> = {
 
   PASSWORD_NOT_STORED: {
     meaning: 'The store has no password of the user',
-    why: () => 'the store has no password',
+    why: () => 'never rotated: no password in the store',
     say: ({ user }, called) => [`the store has no password of ${user}`, ...firstSteps(called)],
   },
   CLUSTER_BEHIND: {
@@ -356,7 +356,7 @@ export const FINDING_ROWS: Rows<OwnCode> = {
   },
   ROTATION_PAUSED: {
     meaning: 'A rotation has paused, so the HSMs may have different passwords',
-    why: ({ since, problem }) => `paused since ${formatMinute(since)}${causeOf(problem, ': ')}`,
+    why: ({ problem }) => `paused${causeOf(problem, ': ')}`,
     say: ({ rotationId, since, problem }, called) => [
       `rotation ${rotationId} is paused\nIts last run began at ${formatMinute(since)}${causeOf(problem, ', and stopped: ')}.`,
       ...continueSteps(called),
