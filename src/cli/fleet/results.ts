@@ -1,4 +1,4 @@
-import { firstLine, formatDay } from '../../common/text.js'
+import { firstLine, formatDay, formatList } from '../../common/text.js'
 import type { NotDue } from '../../family/actions/due.js'
 import type { RotationResult } from '../../family/actions/run.js'
 import type { Settings } from '../../family/settings.js'
@@ -94,7 +94,7 @@ export const fleetDocument = (results: readonly FamilyResult[]) => ({
   })),
 })
 
-/** A row for each family, then the screen of each that has one. */
+/** A row for each family, the screen of each that has one, and last which need a person. */
 export const renderFleet = (results: readonly FamilyResult[]): string => {
   const rows = results.map(({ family, outcome, exitCode, detail }) => {
     const words = outcome.replace('-', ' ')
@@ -104,5 +104,12 @@ export const renderFleet = (results: readonly FamilyResult[]): string => {
   const screens = results
     .filter(({ screen }) => screen !== null)
     .map(({ family, screen }) => `${paint('heading', `Family ${family}`)}\n${screen}`)
-  return [renderTable(['FAMILY', 'RESULT', 'EXIT', 'DETAIL'], rows), ...screens].join('\n\n')
+  const table = renderTable(['FAMILY', 'RESULT', 'EXIT', 'DETAIL'], rows)
+  return [table, ...screens, verdictOf(results)].join('\n\n')
+}
+
+const verdictOf = (results: readonly FamilyResult[]): string => {
+  const names = results.filter(({ exitCode }) => exitCode !== EXIT.done).map(({ family }) => family)
+  const verdict = `${results.length - names.length} of ${results.length} without a problem.`
+  return names.length === 0 ? verdict : `${verdict} Look at ${formatList(names)}.`
 }
