@@ -197,6 +197,9 @@ const placesOf = ({ locations, store }: PlanContext): Facts => {
   const { store: secret, lock } = locations
   const file = /^file:(.*)/s.exec(store)?.[1]
   const name = store.replace(/^secretsmanager:(?=arn:)/, '')
+  // Without a store there is no family, whose settings might have a lock.
+  const withoutLock =
+    store === '' ? [] : ['this host only: another host could rotate at the same time']
   return {
     Account: accounts.map(([account, clusters]) =>
       accounts.length === 1
@@ -209,10 +212,6 @@ const placesOf = ({ locations, store }: PlanContext): Facts => {
             (line) => line || [],
           )
         : [`only on this host, back it up: ${file}`],
-    Lock: [
-      lock === null
-        ? 'this host only: another host could rotate at the same time'
-        : `dynamodb:${lock.table}, account ${formatAccount(lock)}`,
-    ],
+    Lock: lock === null ? withoutLock : [`dynamodb:${lock.table}, account ${formatAccount(lock)}`],
   }
 }
