@@ -43,15 +43,22 @@ export const readDue = async (store: Store, schedule: Schedule, now: Date) => {
   return { ...ageOf(versions, schedule, now), open, behind, secrets, lastEnding }
 }
 
+type LabeledSecret = Labels & { readonly user: UserKey }
+
+/** The Region of one of a family's clusters, if that is known. */
+interface ClusterPlace {
+  readonly region?: RegionName | undefined
+  readonly isSkipped: boolean
+}
+
 /**
  * Finds a secret that gives applications another password than lockstep's, or that wouldn't give
  * them the next one. A Region that doesn't answer isn't known to be wrong.
- * @param clusters their Regions are asked unless they're skipped, and so is every other replica
  */
 export const findWrongSecret = async (
   store: Store,
-  secrets: readonly (Labels & { readonly user: UserKey })[],
-  clusters: readonly { readonly region?: RegionName | undefined; readonly isSkipped: boolean }[],
+  secrets: readonly LabeledSecret[],
+  clusters: readonly ClusterPlace[],
 ): Promise<Problem | null> => {
   const claimed = secrets.find(({ claim }) => claim !== undefined)
   if (claimed !== undefined) return { code: 'SECRET_CHANGED', user: claimed.user }
@@ -59,11 +66,7 @@ export const findWrongSecret = async (
     const keys = (await store.readDisagreeingKeys?.(user)) ?? []
     if (keys.length > 0) return { code: 'SECRET_KEYS_DISAGREE', user, keys }
   }
-  const unskipped = clusters.flatMap(({ region = [], isSkipped }) => (isSkipped ? [] : region))
-  const others = secrets
-    .flatMap(({ user }) => (store.replicaRegions?.(user) ?? []) as readonly RegionName[])
-    .filter((region) => !clusters.some((cluster) => cluster.region === region))
-  const regions = [...new Set([...unskipped, ...others])]
+  const regions = regionsToAsk(store, secrets, clusters)
   const isOutOfSync = async (region: RegionName) => {
     const answers = secrets.map(async ({ user: secret, ...labels }) => {
       const copy = await store.readCopy?.(secret, region)
@@ -76,6 +79,19 @@ export const findWrongSecret = async (
   const answers = await Promise.all(regions.map(isOutOfSync))
   const wrong = regions.filter((_, index) => answers[index])
   return wrong.length === 0 ? null : { code: 'REPLICA_NOT_IN_SYNC', regions: wrong }
+}
+
+/** The Regions of the clusters that aren't skipped, and of the replicas that have no cluster. */
+const regionsToAsk = (
+  store: Store,
+  secrets: readonly LabeledSecret[],
+  clusters: readonly ClusterPlace[],
+): readonly RegionName[] => {
+  const unskipped = clusters.filter(({ isSkipped }) => !isSkipped).map(({ region }) => region)
+  const others = secrets
+    .flatMap(({ user }) => (store.replicaRegions?.(user) ?? []) as readonly RegionName[])
+    .filter((region) => !clusters.some((cluster) => cluster.region === region))
+  return [...new Set([...unskipped, ...others])].filter((region) => region !== undefined)
 }
 
 /**
