@@ -10,7 +10,7 @@ import { isLocked, type LoginGate } from '../locks/failed-logins/login-gate.js'
 import { loginResult, requireClear } from '../rotation/steps/admin-login.js'
 import { hasMfa } from '../rotation/steps/eligibility.js'
 import { isMissing } from '../rotation/steps/inspect.js'
-import type { Connection, UserList } from '../users/list.js'
+import { type Connection, type UserList, userList } from '../users/list.js'
 import { type Finding, type Findings, findingOf, unknown } from './findings.js'
 
 /** One login that a check wants to make. */
@@ -55,7 +55,7 @@ export const logInOn = async (
   if (session === null) return []
   const outcomes: (Outcome | null)[] = []
   try {
-    for (const list of lists) {
+    for (const list of await withCurrentCounts(session, lists)) {
       for (const trial of parts.trialsOn(list.target))
         outcomes.push(await tryIfSafe(session, list, trial, parts))
     }
@@ -65,6 +65,21 @@ export const logInOn = async (
     else throw thrown
   }
   return outcomes.filter((outcome) => outcome !== null)
+}
+
+/**
+ * The users were listed before the lock was taken, and each check that had it meanwhile may have
+ * added a failed login. Only CMU lists those.
+ * @throws {HsmFailure}
+ */
+const withCurrentCounts = async (
+  session: HsmSession,
+  lists: readonly UserList[],
+): Promise<readonly UserList[]> => {
+  const hasCounts = lists.some(({ users }) => users.some((user) => user.loginFailureCount !== null))
+  if (!hasCounts) return lists
+  const users = await session.listUsers()
+  return lists.map(({ target }) => userList(target, users.get(target.id) ?? []))
 }
 
 /**

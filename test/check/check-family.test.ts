@@ -70,3 +70,12 @@ test("a cluster isn't known to be missing unless every Region has answered", () 
     findingOf({ ...problem, problems } as Problem).severity
   expect([severityWith(), severityWith({ region: 'eu-west-1' })]).toEqual(['error', 'unknown'])
 })
+
+test("checks that wait for each other count each other's failed logins", async () => {
+  const world = worldOf({ utility: 'cmu' })
+  world.hsm('b1').setByHand('other')
+  world.hsm('b1').account().failures = 2
+  const checks = [1, 2, 3].map(() => world.A.launch('check --retry'))
+  for (const check of checks) await check.stopped()
+  expect(world.hsm('b1').account().failures).toBe(3)
+})
