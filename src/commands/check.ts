@@ -108,12 +108,14 @@ It changes nothing, and locks no user. Without FAMILY, it checks all families.`
 
     const screen = { line: forAdvice(this.line), verbose: flags.verbose }
     const simulated = await Promise.all(chosen.map(({ family }) => usesSimulator(family)))
-    const content = renderAs(format, document, { ...screen, isSimulator: simulated.includes(true) })
+    const how = { ...screen, isSimulator: simulated.includes(true) }
+    const content = renderAs(format, document, how)
     if (out !== undefined) await writeOut(out, content, OUT_FILE)
     if (out !== undefined || format === 'table') this.log(renderCheck(document, screen))
     else if (!this.jsonEnabled()) process.stdout.write(content)
-    // A job's log must say why an alarm rings.
-    if (out === undefined && isMetrics(format)) this.note(renderCheck(document, screen))
+    // A job's log must say why an alarm rings. Others read it, as they do a file.
+    if (out === undefined && isMetrics(format))
+      this.note(renderAs('table', document, how).trimEnd())
     if (out !== undefined) this.log(`Wrote ${out}`)
     return document
   }

@@ -172,3 +172,17 @@ test('check advises to replicate a user that a clone lacks, but never one that o
     expect.stringContaining('CU:app_crypto'),
   ])
 })
+
+test("the log beside a check's metrics has no command that was typed for a password", async () => {
+  const place = await fleet.at('older')
+  const typed = [USER, '--current-password=command:echo TEST-wrong-1 # TOKEN', '--format=emf']
+  const { stderr } = await place.run([
+    'check',
+    ...place.clusterFlags,
+    ...typed,
+    '--keys',
+    '--utility=cmu',
+  ])
+  expect(stderr).toContain('command:CMD')
+  expect(stderr).not.toContain('TOKEN')
+})
