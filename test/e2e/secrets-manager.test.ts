@@ -78,7 +78,9 @@ test('a rollback restores the old password on the HSMs and in AWSCURRENT, althou
     .send(new PutSecretValueCommand({ SecretId, SecretString: value('TEST-theirs-1') }))
 
   const rolledBack = await site.rotate('rollback')
-  expect([endOf(rolledBack), await site.passwords()]).toEqual(['0 rolled-back', 'old old'])
+  // The person may have set that password on the clone, which the rollback leaves alone.
+  expect(endOf(rolledBack)).toBe('6 rolled-back CLUSTERS_BEHIND')
+  expect(await site.passwords()).toBe('old old')
   expect(rolledBack.stderr).toContain('another tool had overwritten')
   expect((await site.application()).password).toBe(OLD_PASSWORD)
 })

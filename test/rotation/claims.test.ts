@@ -118,3 +118,20 @@ test('a claim that has moved applications to the standby stops a switch until a 
   expect(world.labels().current?.user).toBe(APP)
   expect(world.stored()).toMatchObject({ current: 'theirs', previous: 'new' })
 })
+
+test.each([
+  ['start --pause-before source', 'rollback', 'ab'],
+  ['start --pause-before canary', 'rollback', 'b'],
+  ['start --pause-before canary', 'resume', ''],
+])('after "%s", a %s keeps an untested claim for the clusters "%s"', async (start, end, clusters) => {
+  const world = new World({ clusters: [1, 1] })
+  await world.A.run(start)
+  for (const hsm of ['a1', 'b1']) change(world, hsm, 'app', { password: 'theirs' })
+  world.overwrite('theirs')
+  const { codes } = await world.A.run(end)
+  expect(codes).toEqual(clusters === '' ? [] : ['CLUSTERS_BEHIND'])
+  expect(['a', 'b'].filter((name) => world.kept(name).includes('theirs')).join('')).toBe(clusters)
+  await world.A.run('repair')
+  const { current } = world.stored()
+  expect(world.passwords()).toEqual({ a1: current, b1: current })
+})

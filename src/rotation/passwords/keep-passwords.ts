@@ -16,7 +16,7 @@ import { clusterIdsOf, type PendingRecord } from '../record/pending-record.js'
 import { hasSkips, isClusterSkipped } from '../record/skips.js'
 import type { UserPasswords } from './user-passwords.js'
 
-// The four moments at which a password loses its label while an HSM may have it. See `behind.ts`.
+// The moments at which a password loses its label while an HSM may have it. See `behind.ts`.
 
 /** Changes the rows of one secret, in a run that owns the record. */
 const changeRows = (
@@ -114,6 +114,30 @@ export const keepUnverified = async (run: OwningRun, isPromoted: boolean): Promi
   }
   await allSettled(secretsOf(record).map(ofSecret))
   run.did.keptPasswords = true
+}
+
+/**
+ * Before the end of a run replaces a claim that came after preflight. A person may have set it on
+ * the HSMs during a pause, so it's kept wherever this run hasn't verified another password.
+ */
+export const keepLateClaim = async (run: OwningRun, secret: UserKey, labels: Labels) => {
+  const { record } = run.ownership
+  const { claim } = labels
+  if (!claim?.password || Date.parse(claim.createdAt) <= Date.parse(record.startedAt)) return
+  const sharing = usersIn(record, secret)
+  const user = userOf(sharing, claim)
+  const isVerified = (clusterId: ClusterId) => {
+    const progress = run.targets.all
+      .filter(({ target }) => target.clusterId === clusterId)
+      .flatMap(({ users }) => users.filter((one) => one.user === user))
+    const isWhole = progress.length > 0 && !hasSkips(record.skipped, clusterId)
+    return isWhole && progress.every(({ verified }) => verified)
+  }
+  const inDoubt = clustersAtStake(record, run.leftOut, labels).filter((id) => !isVerified(id))
+  const known = labeledPasswords(labels, sharing, user)
+  await changeRows(run, secret, (rows) => {
+    for (const clusterId of inDoubt) rows.keep(clusterId, user, known, { last: [claim.password] })
+  })
 }
 
 /** Before a resume with `newPasswords` replaces the pending password of a secret. */

@@ -4,7 +4,7 @@ import type { UserKey } from '../../common/hsm-user.js'
 import type { Labels } from '../../store/store.js'
 import type { OwningRun } from '../engine/run.js'
 import { endingOf } from '../history/summary.js'
-import { keepReplaced } from '../passwords/keep-passwords.js'
+import { keepLateClaim, keepReplaced } from '../passwords/keep-passwords.js'
 import { switchesUser, userOf } from '../record/alternate.js'
 import { changeState, readBehind, subjectsOf } from '../record/behind.js'
 import type { Ending, PendingRecord, RunCheckpoint } from '../record/pending-record.js'
@@ -118,7 +118,10 @@ export const revert = async (run: OwningRun): Promise<void> => {
 export const isPromoted = ({ labels, ownership }: OwningRun): boolean =>
   labels.some(({ current }) => current?.rotationId === ownership.record.rotationId)
 
-const undoOtherTools = async ({ ports, ownership }: OwningRun, user: UserKey): Promise<void> => {
+const undoOtherTools = async (run: OwningRun, index: number): Promise<void> => {
+  const { ports, ownership } = run
+  const user = userAt(run, index)
+  await keepLateClaim(run, user, run.labels[index] as Labels)
   await ports.store.restoreCurrent?.(user)
   if (ownership.record.repair) await ports.store.alignKeys?.(user)
 }
@@ -129,7 +132,7 @@ export const runAfterHook = async (run: OwningRun): Promise<void> => {
   const hook = run.ports.hooks['after-change']
   run.did.ranAfterHook = true
   // First, because the hook may restart applications.
-  await allSettled(run.labels.map((_, index) => undoOtherTools(run, userAt(run, index))))
+  await allSettled(run.labels.map((_, index) => undoOtherTools(run, index)))
   const isServed = await readBackCurrent(run)
   const { repair, downtime } = ownership.record
   if (hook === undefined || (repair && downtime.length === 0)) return
