@@ -1,8 +1,9 @@
+import { LockstepError } from '../common/errors.js'
 import type { UserKey } from '../common/hsm-user.js'
 import type { RotationId } from '../common/ids.js'
 import type { Problem } from '../common/problems/problem.js'
 import { isPlainId } from '../common/schemas.js'
-import type { Store } from '../store/store.js'
+import type { Labels, Store } from '../store/store.js'
 import type { RotationPorts } from './engine/ports.js'
 import { Recorder } from './engine/recorder.js'
 import { isOpen } from './history/history.js'
@@ -62,9 +63,15 @@ export const explainTooLate = async (store: Store, record: PendingRecord): Promi
     }
   }
   for (const user of record.knowsOld ? record.users : []) {
-    const { current, previous } = await store.read(user)
+    // The record may be a forged ending, so a failure must not lead to advice about that secret.
+    const { current, previous } = await store.read(user).catch(asEmpty)
     if (current?.rotationId !== record.rotationId || !previous?.password) continue
     if (isPlainId(previous.versionId)) versions[user] = previous.versionId
   }
   return { code: 'ROLLBACK_TOO_LATE', versions }
+}
+
+const asEmpty = (error: unknown): Labels => {
+  if (error instanceof LockstepError) return { pending: null, current: null, previous: null }
+  throw error
 }

@@ -1,6 +1,7 @@
-import { expect, test } from '@jest/globals'
+import { expect, jest, test } from '@jest/globals'
+import { LockstepError } from '../../src/common/errors.js'
 import type { UserKey } from '../../src/common/hsm-user.js'
-import type { PendingRecord } from '../../src/rotation/record/pending-record.js'
+import type { Ending, PendingRecord } from '../../src/rotation/record/pending-record.js'
 import { settleScope } from '../../src/rotation/record/scope.js'
 import { scopeOf } from '../world/command.js'
 import { World } from '../world/world.js'
@@ -124,4 +125,22 @@ test('without a family, only a person can agree to what the flags do not name', 
   await expect(settle(null)).rejects.toMatchObject({ problem: { code: 'SCOPE_NOT_CONFIRMED' } })
   await expect(settle(false)).rejects.toMatchObject({ problem: { code: 'DECLINED' } })
   expect((await settle(true)).clusters).toHaveLength(3)
+})
+
+test.each([
+  [[APP, 'CO:backdoor'], 'ROLLBACK_TOO_LATE'],
+  [['CO:backdoor', APP], 'NO_ROTATION'],
+])('an ending with the users %j leads to no advice about another secret', async (users, code) => {
+  const world = new World()
+  await world.A.run('start')
+  const { store } = world
+  const state = await store.readState(APP)
+  const genuine = state?.ending as Ending
+  const ending = { ...genuine, record: { ...genuine.record, users } }
+  await store.putState(APP, { versionId: 'forged', kept: [], ending }, state?.versionId ?? null)
+  jest.spyOn(store, 'read').mockImplementation(async (user) => {
+    if (user === APP) return store.labels(user)
+    throw new LockstepError({ code: 'STORE_MISSING', reason: 'file', path: user })
+  })
+  expect((await world.B.run('rollback')).codes).toEqual([code])
 })

@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from 'node:util'
 import { LockstepError } from '../../common/errors.js'
-import type { UserKey } from '../../common/hsm-user.js'
+import { sameName, type UserKey } from '../../common/hsm-user.js'
 import type { ClusterId, RotationId } from '../../common/ids.js'
 import type { Problem } from '../../common/problems/problem.js'
 import { withoutText } from '../../common/recorded-problems.js'
@@ -197,14 +197,13 @@ const findStored = async (
   journal: JournalLines,
 ): Promise<Stored | null> => {
   const firstUser = isUsable(journal, ref) ? journal.record?.users[0] : undefined
-  const stored =
-    firstUser === undefined ? null : await readStored(store, ref.rotationId, [firstUser])
-  return stored ?? readStored(store, ref.rotationId, ref.users)
+  const stored = firstUser === undefined ? null : await readStored(store, ref, [firstUser])
+  return stored ?? readStored(store, ref, ref.users)
 }
 
 const readStored = async (
   store: Store,
-  rotationId: RotationId,
+  { rotationId, scope }: RotationRef,
   users: readonly UserKey[],
 ): Promise<Stored | null> => {
   const record = (await findRecords(store, users)).find((open) => open.rotationId === rotationId)
@@ -214,6 +213,9 @@ const readStored = async (
   }
   const ending = await findEnding(store, rotationId, users)
   if (ending === null) return null
+  // The first user's secret is read next, and an ending must not choose another one.
+  const isOwn = users.some((user) => sameName(user, ending.record.users[0] ?? ''))
+  if (scope?.family && !isOwn) return null
   let promoted = ending.outcome === 'completed' && !ending.record.repair
   // A switch can be rolled back for as long as its version is current.
   if (promoted && ending.record.alternate !== null) promoted = await isCurrent(store, ending.record)
