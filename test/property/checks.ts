@@ -9,13 +9,29 @@ import type { World } from '../world/world.js'
 /** The calls that change nothing but a count of failed logins. */
 const HARMLESS = /^(inventory|open|list|log(in|out)|lock\.|failedLogins\.|store\.(read|find|copy))/
 
+/** What was true of one HSM, at any moment of a check. */
+interface Facts {
+  /** The secrets, by index, whose user answers and isn't locked. */
+  readonly usable: Set<number>
+  /** Of those, the ones whose password in the HSM's Region logs in. */
+  readonly works: Set<number>
+  /** The users that were in each state. */
+  readonly users: Record<ReturnType<typeof stateOf>, Set<string>>
+}
+
+const noFacts = (): Facts => ({
+  usable: new Set(),
+  works: new Set(),
+  users: { missing: new Set(), locked: new Set(), same: new Set(), other: new Set() },
+})
+
 /**
  * Judges checks by the world. The world may change while one runs, so what it says has to be true
  * at some moment of it.
  */
 export class Checks {
-  /** For each check, what was true at some moment: for example `locked hsm-a1 app`. */
-  readonly #facts = new Map<Process, Set<string>>()
+  /** For each check, what was true of each HSM at some moment. */
+  readonly #facts = new Map<Process, Map<Hsm, Facts>>()
   /** The HSMs that existed when each check began. */
   readonly #firstHsms = new Map<Process, readonly Hsm[]>()
   /** `machine password` for each refusal that a check has seen. A write makes a new `Account`. */
@@ -80,30 +96,32 @@ export class Checks {
 
   #look(process: Process): void {
     const { world } = this
-    const facts = this.#facts.get(process) ?? new Set()
+    const all = this.#facts.get(process) ?? new Map<Hsm, Facts>()
     if (!this.#facts.has(process)) this.#firstHsms.set(process, world.hsms)
-    this.#facts.set(process, facts)
-    for (const hsm of world.hsms) {
-      for (const [index, login] of world.loginsIn(hsm.cluster.region).entries()) {
-        const account = hsm.accounts.get(login.user)
-        const isUsable = hsm.answers && account !== undefined && account.failures < LOCKS_AT
-        if (isUsable) facts.add(`usable ${hsm.id} ${index}`)
-        if (isUsable && account.password === login.password) facts.add(`works ${hsm.id} ${index}`)
+    this.#facts.set(process, all)
+    const passwords = world.users.map((user) => ({ user, current: world.stored(user).current }))
+    for (const { region, hsms } of world.clusters) {
+      const logins = world.loginsIn(region)
+      for (const hsm of hsms) {
+        const facts = all.get(hsm) ?? noFacts()
+        all.set(hsm, facts)
+        noteLogins(facts, hsm, logins)
+        for (const { user, current } of passwords)
+          facts.users[stateOf(hsm.accounts.get(user), current)].add(user)
       }
-      for (const user of world.users) facts.add(`${stateOf(world, hsm, user)} ${hsm.id} ${user}`)
     }
   }
 
   #judgeReady(process: Process, { state, regions }: FamilyCheck): void {
     const { world } = this
     const needed = process.commandLine.includes('--no-login') ? 'usable' : 'works'
-    const facts = this.#facts.get(process) ?? new Set()
+    const facts = this.#facts.get(process)
     for (const { region, hsms } of world.clusters) {
       const isReady =
         state === 'ready' || regions.some((row) => row.region === region && row.state === 'ready')
       const failing = hsms
         .filter((hsm) => this.#firstHsms.get(process)?.includes(hsm))
-        .find(({ id }) => world.inUse.some((_, index) => !facts.has(`${needed} ${id} ${index}`)))
+        .find((hsm) => world.inUse.some((_, index) => !facts?.get(hsm)?.[needed].has(index)))
       if (isReady && failing !== undefined)
         this.report(`a check says ready, and applications can't log in on ${failing.id}`)
       if (isReady && !regions.some((row) => row.region === region && row.hsms?.answered))
@@ -113,14 +131,14 @@ export class Checks {
 
   #isTrue(process: Process, finding: Finding): boolean {
     const hsms = this.world.clusters.find(({ region }) => region === finding.region)?.all ?? []
-    const was = (state: string, user: string) =>
-      hsms.some(({ id }) => this.#facts.get(process)?.has(`${state} ${id} ${user}`))
+    const was = (state: keyof Facts['users'], user: string) =>
+      hsms.some((hsm) => this.#facts.get(process)?.get(hsm)?.users[state].has(user))
     if (finding.code === 'USER_MISSING') return was('missing', finding.user.name)
     if (finding.code === 'USER_LOCKED') return was('locked', finding.user.name)
     if (finding.code !== 'LOGIN_REFUSED') return true
 
     const user = finding.user.slice(3)
-    if (['other', 'missing', 'locked'].some((state) => was(state, user))) return true
+    if (was('other', user) || was('missing', user) || was('locked', user)) return true
     // A login that fails in unknown words counts as refused, and a person may have mended what an
     // earlier one found.
     const logins = this.world.processes
@@ -133,10 +151,18 @@ export class Checks {
   }
 }
 
+const noteLogins = (facts: Facts, hsm: Hsm, logins: ReturnType<World['loginsIn']>): void => {
+  for (const [index, { user, password }] of logins.entries()) {
+    const account = hsm.accounts.get(user)
+    if (!hsm.answers || account === undefined || account.failures >= LOCKS_AT) continue
+    facts.usable.add(index)
+    if (account.password === password) facts.works.add(index)
+  }
+}
+
 /** How an HSM would answer a login with the store's current password. */
-const stateOf = (world: World, { accounts }: Hsm, user: string) => {
-  const account = accounts.get(user)
+const stateOf = (account: Account | undefined, current: string | null) => {
   if (account === undefined) return 'missing'
   if (account.failures >= LOCKS_AT) return 'locked'
-  return account.password === world.stored(user).current ? 'same' : 'other'
+  return account.password === current ? 'same' : 'other'
 }

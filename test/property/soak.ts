@@ -1,5 +1,6 @@
 import { randomInt } from 'node:crypto'
 import { parseArgs } from 'node:util'
+import { parseEachValueOnce } from './parse-once.js'
 import { formatStory, runStory } from './run-story.js'
 import { randomStory } from './story.js'
 import { Tally, utilitiesOf } from './tally.js'
@@ -20,6 +21,7 @@ const cases = Number(values.cases ?? 10_000)
 if (!Number.isInteger(first) || !(cases >= 1))
   throw new Error('--seed and --cases take whole numbers')
 
+parseEachValueOnce()
 const tally = new Tally()
 for (const utility of utilitiesOf(values.utility)) {
   const story = randomStory(utility, first)

@@ -26,6 +26,8 @@ export class Tally {
     this.#total += 1
     if (kind === undefined) return
     this.#failed += 1
+    // A long run may be stopped before its end.
+    process.stderr.write(`${kind}: ${repeatCommand()}\n`)
     const trace = formatStory(story, result)
     const known = this.#kinds.get(kind) ?? { count: 0, trace, repeatCommand: repeatCommand() }
     const shortest =
