@@ -89,8 +89,13 @@ export class Checks {
 
   /** Whether every refusal has reached a check, and the check could note it. */
   #remembers(): boolean {
-    return [...this.#facts.keys()].every(({ calls }) =>
-      calls.every(({ name, fault }) => fault === undefined || !/^(login|failedLogins)/.test(name)),
+    // Only the log has a call that a kill has prevented.
+    return !this.world.log.some(
+      (call) =>
+        'process' in call &&
+        isCheck(call.process.commandLine) &&
+        call.fault !== undefined &&
+        /^(login|failedLogins)/.test(call.name),
     )
   }
 

@@ -33,6 +33,7 @@ export class Statements {
   /** What each command reported about a rollback since the store last changed. */
   #promises: {
     readonly command: string
+    readonly rotationId: string
     readonly possible: boolean | null
     readonly version: number
   }[] = []
@@ -194,6 +195,7 @@ export class Statements {
     if (knowsStore && summary.rollback.reason !== 'ended') {
       this.#promises.push({
         command,
+        rotationId: summary.rotationId,
         possible: summary.rollback.possible,
         version: world.storeVersion,
       })
@@ -240,7 +242,8 @@ export class Statements {
     if (world.processes.some((other) => other !== process && other.calls.some(isRace))) return
     const isRefused = codes.includes('CANNOT_ROLL_BACK') || codes.includes('ROLLBACK_TOO_LATE')
     const falsePromise = this.#promises.find(
-      ({ possible, version }) =>
+      ({ rotationId, possible, version }) =>
+        rotationId === process.summary.rotationId &&
         version === storeVersion &&
         (possible ? isRefused : possible === false && outcome === 'rolled-back'),
     )
