@@ -16,11 +16,13 @@ import type { CommandLine } from '../cli/command-line.js'
 import { EXIT } from '../cli/exit-codes.js'
 import { FamilyCommand } from '../cli/family-command.js'
 import * as shared from '../cli/flags.js'
+import { SharedScreen } from '../cli/fleet/shared-screen.js'
 import { terminalHost } from '../cli/terminal-host.js'
 import { hasCode, LockstepError } from '../common/errors.js'
 import { sameUser } from '../common/hsm-user.js'
 import type { CheckOptions } from '../family/actions/check.js'
 import { type Family, openFamilies } from '../family/family.js'
+import type { Host } from '../family/host.js'
 import { declaredIn } from '../family/members.js'
 import type { Settings } from '../family/settings.js'
 import { requireOut, writeOut } from '../host/files/out-file.js'
@@ -140,12 +142,25 @@ It changes nothing, and locks no user. Without FAMILY, it checks all families.`
     const settings = chosen.flatMap((entry) =>
       entry.problem === null ? forGivenUsers(entry.settings, this.overrides) : [],
     )
-    // Only one question fits on the screen.
-    const opened = openFamilies(settings, terminalHost({ ...this.output, suspend: pLimit(1) }))
+    const opened = openFamilies(settings, ...this.#hostsFor(chosen.length))
     return chosen.map(({ name, problem, line }) => {
       const family = opened.find(({ settings }) => settings.name === name) as Family
       return { family: problem === null ? family : new LockstepError(problem), line }
     })
+  }
+
+  /** If there are several families, each warning and each question names its own. */
+  #hostsFor(count: number): [ofAll: Host, ofOne?: (settings: Settings) => Host] {
+    if (count === 1) return [terminalHost(this.output)]
+    const screen = new SharedScreen(new AbortController())
+    const hostOf = (family: string | null) =>
+      terminalHost({
+        ...this.output,
+        line: { ...this.line, family },
+        note: (text) => screen.print(family, text),
+        suspend: (question) => screen.ask(family, question),
+      })
+    return [hostOf(null), ({ name = null }) => hostOf(name)]
   }
 }
 
