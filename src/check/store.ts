@@ -1,13 +1,11 @@
 import { stopAt } from '../common/errors.js'
 import type { UserKey } from '../common/hsm-user.js'
 import type { ClusterId, RegionName } from '../common/ids.js'
-import type { Problem } from '../common/problems/problem.js'
-import { readDue, type Schedule } from '../rotation/due.js'
+import { misfitsOf, readDue, type Schedule } from '../rotation/due.js'
 import { secretsOf, userOf } from '../rotation/record/alternate.js'
 import { type Behind, usersIn } from '../rotation/record/behind.js'
 import { faultOfCopy, servesSameLogin } from '../rotation/record/copy-faults.js'
 import type { Ending, PendingRecord } from '../rotation/record/pending-record.js'
-import { isPossiblePassword } from '../secrets/password.js'
 import type { Copy, Labels, Store } from '../store/store.js'
 import { error, type Finding, findingOf, warning } from './findings.js'
 import type { PasswordAge, RegionCheck } from './result.js'
@@ -91,25 +89,8 @@ const readSecret = async (
     ...[...new Set([...regions, ...replicas])].map(readCopy),
   ])
   const user = userOf(usersIn(schedule, secret), labels.current)
-  stopAt(misfitsOf(secret, user, labels, schedule))
+  stopAt(misfitsOf(secret, labels, schedule))
   return { secret, user, labels, disagreeingKeys, copies: new Map(copies.flat()) }
-}
-
-/** A secret is input. It chooses no user, and nothing is typed that can't be a password. */
-const misfitsOf = (
-  secret: UserKey,
-  user: UserKey,
-  { current }: Labels,
-  schedule: Schedule,
-): readonly Problem[] => {
-  if (!usersIn(schedule, secret).includes(user))
-    return [{ code: 'OTHER_USER_IN_USE', user: secret, inUse: user }]
-  const clusters = current?.clusters ?? []
-  if (clusters.length > 0 && !clusters.some((id) => schedule.clusterIds.includes(id)))
-    return [{ code: 'STORE_OF_OTHER_CLUSTERS', user, clusters }]
-  if (current?.password && !isPossiblePassword(current.password))
-    return [{ code: 'STORED_PASSWORD_INVALID', user, label: 'current' }]
-  return []
 }
 
 /** What the store knows to be wrong, apart from an open rotation. It takes no login. */

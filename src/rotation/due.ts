@@ -2,11 +2,12 @@ import { LockstepError } from '../common/errors.js'
 import type { UserKey } from '../common/hsm-user.js'
 import type { ClusterId, RegionName } from '../common/ids.js'
 import type { Problem } from '../common/problems/problem.js'
+import { isPossiblePassword } from '../secrets/password.js'
 import type { Labels, Store, Version } from '../store/store.js'
 import type { UserPasswords } from './passwords/user-passwords.js'
 import { readNextRetryAt } from './preflight/room.js'
-import { secretsOf } from './record/alternate.js'
-import { behindProblem, readBehind } from './record/behind.js'
+import { secretsOf, userOf } from './record/alternate.js'
+import { behindProblem, readBehind, usersIn } from './record/behind.js'
 import { faultOfCopy } from './record/copy-faults.js'
 import type { PendingRecord, Skipped } from './record/pending-record.js'
 import { findRecords, readLastEnding } from './record/record-store.js'
@@ -41,6 +42,23 @@ export const readDue = async (store: Store, schedule: Schedule, now: Date) => {
   ])
   const versions = secrets.map(({ current }) => current)
   return { ...ageOf(versions, schedule, now), open, behind, secrets, lastEnding }
+}
+
+/** Why a secret can't be the family's. It's input: it chooses no user, and types no command. */
+export const misfitsOf = (
+  secret: UserKey,
+  { current }: Labels,
+  schedule: Schedule,
+): readonly Problem[] => {
+  const sharing = usersIn(schedule, secret)
+  const user = userOf(sharing, current)
+  if (!sharing.includes(user)) return [{ code: 'OTHER_USER_IN_USE', user: secret, inUse: user }]
+  const clusters = current?.clusters ?? []
+  if (clusters.length > 0 && !clusters.some((id) => schedule.clusterIds.includes(id)))
+    return [{ code: 'STORE_OF_OTHER_CLUSTERS', user, clusters }]
+  if (current?.password && !isPossiblePassword(current.password))
+    return [{ code: 'STORED_PASSWORD_INVALID', user, label: 'current' }]
+  return []
 }
 
 type LabeledSecret = Labels & { readonly user: UserKey }

@@ -1,6 +1,7 @@
 import { expect, test } from '@jest/globals'
 import type { UserKey } from '../../src/common/hsm-user.js'
 import type { ClusterId, RotationId } from '../../src/common/ids.js'
+import { Secret } from '../../src/common/secret.js'
 import { readDue } from '../../src/rotation/due.js'
 import type { Version } from '../../src/store/store.js'
 import { EVERY_MS } from '../world/command.js'
@@ -167,6 +168,14 @@ test("a rollback is nothing wrong for --due while the password isn't due", async
   await world.A.run('start --pause-before canary')
   await world.A.run('rollback')
   expect((await world.B.run('start --due')).notDue).toMatchObject({ problem: null })
+})
+
+test("--due reports a stored password that no HSM can have, also while it isn't due", async () => {
+  const world = new World()
+  const before = world.labels().current as Version
+  const version = { ...before, versionId: world.uuid(), password: new Secret('short') }
+  await world.store.put('CU:app' as UserKey, 'current', version, before.versionId)
+  expect((await world.A.run('start --due')).codes).toEqual(['STORED_PASSWORD_INVALID'])
 })
 
 test('a stuck replica that still serves the right password keeps --due from starting', async () => {

@@ -1,7 +1,13 @@
 import { isSkipped } from '../../clusters/choose-clusters.js'
 import { LockstepError } from '../../common/errors.js'
 import type { Problem } from '../../common/problems/problem.js'
-import { findWrongSecret, heldBack, readDue, requireNotRolledBack } from '../../rotation/due.js'
+import {
+  findWrongSecret,
+  heldBack,
+  misfitsOf,
+  readDue,
+  requireNotRolledBack,
+} from '../../rotation/due.js'
 import { secretsOf } from '../../rotation/record/alternate.js'
 import { type Behind, behindProblem } from '../../rotation/record/behind.js'
 import type { PendingRecord } from '../../rotation/record/pending-record.js'
@@ -31,7 +37,7 @@ export interface NotDue {
   readonly dueAt: string | null
   readonly behind: readonly Behind[]
   /**
-   * What the store knows to be wrong: `SECRET_CHANGED`, `SECRET_KEYS_DISAGREE`,
+   * What the store knows to be wrong, such as `SECRET_CHANGED`, `SECRET_KEYS_DISAGREE`,
    * `REPLICA_NOT_IN_SYNC`, `CLUSTERS_BEHIND`.
    */
   readonly problem: Problem | null
@@ -83,7 +89,9 @@ const reportNotDue = async (
   ])
   const at = lastEnding?.rolledBackAt
   if (at !== undefined) notify({ code: 'SCHEDULE_ON_HOLD', at })
-  return { changedAt, dueAt, behind, problem: ofSecret ?? behindProblem(behind, schedule) }
+  const [misfit] = secrets.flatMap((labels) => misfitsOf(labels.user, labels, schedule))
+  const problem = misfit ?? ofSecret ?? behindProblem(behind, schedule)
+  return { changedAt, dueAt, behind, problem }
 }
 
 /**
