@@ -109,6 +109,20 @@ test('a promoted replica is a separate secret', async () => {
   expect(await copyIn(REPLICA, store)).toBe('separate old null')
 })
 
+test('after a promotion, the plan warns of each copy that stays behind, and says how it follows', async () => {
+  const third = 'ap-southeast-2'
+  await replicate(third, 'alias/third')
+  await server.client(REPLICA).send(new StopReplicationToReplicaCommand({ SecretId }))
+  const promoted = open({ region: REPLICA, client: server.client(REPLICA) })
+  expect(await promoted.warnings([APP], [PRIMARY, REPLICA, third])).toEqual([
+    { code: 'COPY_SEPARATE', replica: expect.not.objectContaining({ followsAnother: true }) },
+    {
+      code: 'COPY_SEPARATE',
+      replica: expect.objectContaining({ region: third, followsAnother: true }),
+    },
+  ])
+})
+
 test("a Region that fails is unreadable, and doesn't fall back", async () => {
   failIn(REPLICA)
   expect(await copyIn(REPLICA)).toBe('unreadable STORE_UNREADABLE')

@@ -1,4 +1,4 @@
-import { arnIn } from '../../aws/access.js'
+import { arnIn, idIn } from '../../aws/access.js'
 import type { AwsFailure } from '../../common/problems/aws-failure.js'
 import type {
   ReplicaRef,
@@ -34,10 +34,30 @@ export const unlabel = (
 }
 
 /** Advice to add a replica in a Region that has none. */
-export const addReplica = ({ secret, region, kmsKeyId }: ReplicaRef, text = 'Add one'): Advice => {
+export const addReplica = (replica: ReplicaRef, text = 'Add one'): Advice =>
+  onSecret(replica.secret, text, replicateTo(replica))
+
+const replicateTo = ({ region, kmsKeyId }: ReplicaRef): string => {
   const key = kmsKeyId === null ? '' : `,KmsKeyId=${kmsKeyId}`
-  const add = `replicate-secret-to-regions --add-replica-regions Region=${region}${key}`
-  return onSecret(secret, text, add)
+  return `replicate-secret-to-regions --add-replica-regions Region=${region}${key}`
+}
+
+/**
+ * For a secret that has the store's name and doesn't follow it. Overwriting deletes its versions,
+ * so a person must first see that it isn't the newer one.
+ */
+export const copyIsSeparate = (copy: ReplicaRef): readonly [string, ...Advice[]] => {
+  const { secret, region } = copy
+  const home = secret.access.region
+  const there = { ...secret, id: idIn(region, secret.id), access: { ...secret.access, region } }
+  const detach = 'stop-replication-to-replica'
+  const overwrite = `${replicateTo(copy)} --force-overwrite-replica-secret`
+  return [
+    `the secret ${secret.name} in ${region} isn't a replica of the one in ${home}\nApplications there get no new password, and then lock the user.`,
+    onSecret(there, 'It may have a newer password, so see when it was changed', 'describe-secret'),
+    ...(copy.followsAnother ? [onSecret(there, 'Detach it from its old primary', detach)] : []),
+    onSecret(secret, `Only if ${home} has the right password, overwrite it`, overwrite),
+  ]
 }
 
 /**
@@ -75,8 +95,12 @@ export const noAccess =
   (action: 'read' | 'write') =>
   ({ secret, failure }: { secret: SecretRef; failure: AwsFailure }): Words => {
     const [message, ...advice] = wordsOfFailure(failure)
-    return [`can't ${action} ${formatSecret(secret)}\n${message}`, ...advice]
+    const ifDown = failure.cause.reason === 'no-connection' ? [ifLost(secret.access.region)] : []
+    return [`can't ${action} ${formatSecret(secret)}\n${message}`, ...advice, ...ifDown]
   }
+
+const ifLost = (region: string): string =>
+  `If ${region} is lost, use the ARN of a replica: --store secretsmanager:ARN.`
 
 /** For an error of Secrets Manager. */
 export const callFailed =
@@ -113,5 +137,5 @@ const wordsOfError = (
   const reason = message === '' ? name : `${name}: ${message}`
   if (/^(De|En)cryptionFailure/.test(name)) return [reason, 'Check that its KMS key is enabled.']
   if (isClients) return [reason]
-  return [reason, `If ${region} is lost, use the ARN of a replica: --store secretsmanager:ARN.`]
+  return [reason, ifLost(region)]
 }

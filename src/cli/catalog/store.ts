@@ -9,6 +9,7 @@ import { locked, type Notices, type Rows, refused, usage, type Words, warning } 
 import {
   addReplica,
   callFailed,
+  copyIsSeparate,
   formatSecret,
   noAccess,
   onSecret,
@@ -377,6 +378,7 @@ export const STORE_NOTICES: Notices<StoreNotice> = {
     )
   },
   REPLICA_FAILED: ({ replica }) => warning(...replicationFailed(replica)),
+  COPY_SEPARATE: ({ replica }) => warning(...copyIsSeparate(replica)),
   REPLICA_SLOW: ({ secret, region }) =>
     `Waiting up to 10 s between changes of the secret ${secret.name}: its replica in ${region} is slow`,
   SECRET_CHANGED: wordsOfClaim,

@@ -1,4 +1,3 @@
-import { idIn } from '../../aws/access.js'
 import type { Fact, Finding, UserDifference } from '../../check/findings.js'
 import { showCluster } from '../../clusters/cluster.js'
 import { userKey } from '../../common/hsm-user.js'
@@ -14,7 +13,7 @@ import { formatProblems, problemAdvice } from '../catalog/regions.js'
 import { step } from '../catalog/row.js'
 import {
   addReplica,
-  onSecret,
+  copyIsSeparate,
   replaceReplica,
   replicationFailed,
 } from '../catalog/secret-advice.js'
@@ -297,12 +296,9 @@ export const FINDING_ROWS: Rows<OwnCode> = {
   COPY_SEPARATE: {
     meaning: "A Region's copy of the secret doesn't follow the primary, as after a promotion",
     why: ({ region }) => `the secret in ${region} isn't a replica`,
-    say: ({ copy: { secret, region } }) => {
-      const there = { ...secret, id: idIn(region, secret.id), access: { ...secret.access, region } }
-      return [
-        `${secret.name} in ${region} isn't a replica\nIt won't get the next password, and may have a newer one. See docs/lost-region.md.`,
-        ...resolveAdvice([onSecret(there, 'See when it was changed', 'describe-secret')]),
-      ]
+    say: ({ copy }) => {
+      const [message, ...advice] = copyIsSeparate(copy)
+      return [message, ...resolveAdvice(advice)]
     },
   },
   REPLICA_FAILED: {

@@ -23,6 +23,8 @@ export interface ReplicaRef {
   readonly region: string
   /** Null for AWS's own key, or if there is no replica. */
   readonly kmsKeyId: string | null
+  /** It's set if the secret there is a replica of another primary. AWS overwrites no such one. */
+  readonly followsAnother?: true
 }
 
 /** The setting of a store in Secrets Manager, in parts. */
@@ -177,6 +179,8 @@ export type StoreNotice =
   /** The Regions have clusters of the family. */
   | { code: 'NO_REPLICA'; replicas: readonly ReplicaRef[] }
   | { code: 'REPLICA_FAILED'; replica: ReplicaRef }
+  /** A Region has a secret of this name that gets no new password, as after a promotion. */
+  | { code: 'COPY_SEPARATE'; replica: ReplicaRef }
   /** A move of a label waits for this replica. */
   | { code: 'REPLICA_SLOW'; secret: SecretRef; region: string }
   | { code: 'SECRET_CHANGED'; secret: SecretRef; hasPassword: boolean; isRotating: boolean }

@@ -47,7 +47,9 @@ export class Copies {
         const password = current?.version?.password ?? null
         const user = password && (current?.user ?? null)
         const hasOutdatedKeys = !!current?.login && lacksCorrection(current, primary)
-        return { kind: kindOf(copy, primary), user, password, hasOutdatedKeys, replication, ref }
+        const kind = kindOf(copy, primary)
+        const place = kind === 'separate' ? separateRef(primary, copy) : ref
+        return { kind, user, password, hasOutdatedKeys, replication, ref: place }
       })
     } catch (error) {
       const problem = problemOf(error)
@@ -55,6 +57,32 @@ export class Copies {
       if (problem.code === 'STORE_MISSING') return { kind: 'none', replication: null, ref }
       return { kind: 'unreadable', problem }
     }
+  }
+
+  /**
+   * Which Regions wouldn't get a new password. Only those that the primary doesn't list are asked.
+   * @param regions of the family's clusters
+   */
+  async warnings(primary: AwsSecret, regions: readonly string[]): Promise<readonly StoreNotice[]> {
+    // A replica lists no others.
+    if (primary.primaryRegion !== null) return []
+    const warnings = (primary.details.ReplicationStatus ?? [])
+      .filter(({ Status }) => Status === 'Failed')
+      .map(({ Region = '' }): StoreNotice => {
+        return { code: 'REPLICA_FAILED', replica: replicaRef(primary, Region) }
+      })
+    const unlisted = [...new Set(regions)].filter(
+      (region) => region !== primary.region && listedIn(primary, region) === undefined,
+    )
+    const copies = await Promise.all(unlisted.map((region) => this.read(primary, region)))
+    const replicas: ReplicaRef[] = []
+    for (const [index, region] of unlisted.entries()) {
+      const copy = copies[index]
+      if (copy?.kind === 'separate') warnings.push({ code: 'COPY_SEPARATE', replica: copy.ref })
+      else replicas.push(replicaRef(primary, region))
+    }
+    if (replicas.length > 0) warnings.push({ code: 'NO_REPLICA', replicas })
+    return warnings
   }
 
   /** Implements `Store.readBack`. */
@@ -113,25 +141,6 @@ export class Copies {
   }
 }
 
-/** @param regions of the family's clusters */
-export const replicaWarnings = (
-  primary: AwsSecret,
-  regions: readonly string[],
-): readonly StoreNotice[] => {
-  // A replica lists no others.
-  if (primary.primaryRegion !== null) return []
-  const warnings = (primary.details.ReplicationStatus ?? [])
-    .filter(({ Status }) => Status === 'Failed')
-    .map(({ Region = '' }): StoreNotice => {
-      return { code: 'REPLICA_FAILED', replica: replicaRef(primary, Region) }
-    })
-  const replicas = [...new Set(regions)]
-    .filter((region) => region !== primary.region && listedIn(primary, region) === undefined)
-    .map((region) => replicaRef(primary, region))
-  if (replicas.length > 0) warnings.push({ code: 'NO_REPLICA', replicas })
-  return warnings
-}
-
 /** A repair may have corrected only a key such as `pin`, so the password doesn't show this. */
 const lacksCorrection = ({ text, user }: SecretValue, primary: AwsSecret): boolean =>
   !primary.lastCurrent?.text.equals(text) &&
@@ -141,8 +150,17 @@ const lacksCorrection = ({ text, user }: SecretValue, primary: AwsSecret): boole
 const listedIn = (primary: AwsSecret, region: string) =>
   primary.details.ReplicationStatus?.find(({ Region }) => Region === region)
 
-const replicaRef = (primary: AwsSecret, region: string): ReplicaRef => {
-  const key = listedIn(primary, region)?.KmsKeyId ?? ''
+/** A replica that takes its place should get the same KMS key. */
+const separateRef = (primary: AwsSecret, copy: AwsSecret): ReplicaRef => ({
+  ...replicaRef(primary, copy.region, copy.details.KmsKeyId),
+  ...(copy.primaryRegion !== null && { followsAnother: true }),
+})
+
+const replicaRef = (
+  primary: AwsSecret,
+  region: string,
+  key = listedIn(primary, region)?.KmsKeyId ?? '',
+): ReplicaRef => {
   const isOwnKey = KMS_KEY.test(key) && !AWS_KEY.test(key)
   return { secret: primary.ref, region, kmsKeyId: isOwnKey ? key : null }
 }

@@ -9,7 +9,7 @@ import type { Secret } from '../../common/secret.js'
 import type { Copy, Labels, SecretState, Store, Version, Wanted } from '../store.js'
 import { AwsSecret, type Connection } from './aws-secret.js'
 import { CHECKPOINTS_VARIABLE, formatCheckpoints } from './checkpoints.js'
-import { Copies, replicaWarnings } from './replicas.js'
+import { Copies } from './replicas.js'
 import {
   alignedCurrent,
   keyWarnings,
@@ -133,8 +133,13 @@ class SecretsManagerStore implements Store {
     typed: ReadonlyMap<UserKey, Secret> = new Map(),
   ): Promise<readonly StoreNotice[]> {
     const snapshots = await this.#readAll(users)
-    const aboutReplicas = snapshots.flatMap(({ secret }) => replicaWarnings(secret, regions))
-    return [...snapshots.flatMap((snapshot) => keyWarnings(snapshot, typed)), ...aboutReplicas]
+    const aboutReplicas = await Promise.all(
+      snapshots.map(({ secret }) => this.#copies.warnings(secret, regions)),
+    )
+    return [
+      ...snapshots.flatMap((snapshot) => keyWarnings(snapshot, typed)),
+      ...aboutReplicas.flat(),
+    ]
   }
 
   hookVariables(): Readonly<Record<string, string>> {
