@@ -1,4 +1,5 @@
 import type { FamilyCheck } from '../../check/verdict.js'
+import { userKey } from '../../common/hsm-user.js'
 import { firstLine } from '../../common/text.js'
 import type { CheckOptions } from '../../family/actions/check.js'
 import { explainError } from '../advice/advise.js'
@@ -18,6 +19,10 @@ export const checkedFamily = (
     family: called.line.family,
     state,
     why: state === 'ready' || worst === undefined ? null : whyOf(worst, called),
+    users: [
+      ...(called.settings.users ?? []).map(userKey),
+      ...(options.adminLogin ? ['the admin'] : []),
+    ],
     regions,
     password,
     rotation,
@@ -42,6 +47,7 @@ export const uncheckedFamily = (error: Error, line: CommandLine): CheckedFamily 
     family: line.family,
     state: 'unknown',
     why: firstLine(report.message),
+    users: [],
     regions: [],
     password: null,
     rotation: null,

@@ -18,6 +18,8 @@ export interface CheckedFamily {
   readonly state: Readiness
   /** The main reason in a few words, for a list of families. It's null if the family is ready. */
   readonly why: string | null
+  /** Whose logins the check is about, such as `CU:app_crypto`, and `the admin` if that was asked. */
+  readonly users: readonly string[]
   /** The source's comes first. */
   readonly regions: readonly RegionCheck[]
   /** It's null without a store, or if that can't be read. Then `rotation` isn't known either. */

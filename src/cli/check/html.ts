@@ -69,6 +69,8 @@ const TERMS: readonly Fact[] = [
   ['unknown', "Nothing wrong was seen, but something that was asked for couldn't be checked."],
   ['Login', "A login on the Region's clusters, with the password that its applications get."],
   ['behind', 'The store says that a cluster missed a change of the password. No login was tried.'],
+  ['Users', 'Whether the HSMs have the same users, and none is locked.'],
+  ['Keys', 'Whether the user sees the same private and secret keys in each cluster.'],
   ['Secret', "The Region's copy of the secret in AWS Secrets Manager."],
 ]
 
@@ -122,8 +124,9 @@ const isReadyWithoutLogin = ({ state, regions }: CheckedFamily): boolean =>
 
 // One family
 
-const factsOf = ({ password, rotation }: CheckedFamily): readonly Fact[] =>
+const factsOf = ({ users, password, rotation }: CheckedFamily): readonly Fact[] =>
   knownFacts({
+    Users: users.join(', '),
     'Password age': password === null ? '' : describeAge(password),
     'Last changed': password?.changedAt ? formatDay(password.changedAt) : '',
     'Open rotation':
@@ -204,7 +207,7 @@ const hsmsCell = ({ hsms }: RegionCheck): Content => {
 const backupCell = ({ backup }: RegionCheck): Content => {
   if (backup === null) return markup`<small>none seen</small>`
   const { createdAt, hasOlderPasswords } = backup
-  return markup`<time datetime="${createdAt}">${formatDay(createdAt)}</time>${hasOlderPasswords === true && markup`<small>has older passwords</small>`}`
+  return markup`<time datetime="${createdAt}">${formatDay(createdAt)}</time>${hasOlderPasswords === true && markup`<small>older than the password</small>`}`
 }
 
 const SEVERITIES: Readonly<Record<WordedFinding['severity'], Label>> = {

@@ -38,12 +38,14 @@ const renderFamily = (family: CheckedFamily, checkedAt: string, screen: Screen):
   const isDated = password !== null && password.changedAt !== null && password.ageMs !== null
   const summary = [
     `${verdictOf(family)} (checked ${formatMinute(checkedAt)})`,
+    ...workingLines(family),
     ...(regions.length > 0 ? regionLines(regions) : []),
     ...(isDated
       ? [
           `  Password age: ${formatAge(password.ageMs, password.everyMs)}, changed on ${formatDay(password.changedAt)}`,
         ]
       : []),
+    ...(regions.some(({ backup }) => backup?.hasOlderPasswords) ? [OLDER_BACKUP] : []),
   ]
   const details = [
     ...findingLines(family, screen),
@@ -52,11 +54,22 @@ const renderFamily = (family: CheckedFamily, checkedAt: string, screen: Screen):
   return [...summary, ...(details.length > 0 ? ['', ...details] : [])].join('\n')
 }
 
+const OLDER_BACKUP = '  * older than the password: repair a cluster that you restore from it'
+
+/** In an outage, the question is where to fail over to. */
+const workingLines = ({ state, regions }: CheckedFamily): readonly string[] => {
+  const working = regions.filter((each) => each.state === 'ready' && each.login === 'accepted')
+  if (state === 'ready' || working.length === 0) return []
+  return [`${marks().ok} ${formatList(working.map(({ region }) => region))} would work now`]
+}
+
 const verdictOf = ({ family, state, regions }: CheckedFamily): string => {
   const name = family ?? 'this family'
   const having = regions.filter((region) => region.state === state).map(({ region }) => region)
-  const where =
-    having.length > 0 && having.length < regions.length ? ` in ${formatList(having)}` : ''
+  // To name some Regions says that the others are ready.
+  const others = regions.filter((region) => region.state !== state)
+  const isLocal = others.length > 0 && others.every((region) => region.state === 'ready')
+  const where = having.length > 0 && isLocal ? ` in ${formatList(having)}` : ''
   if (state === 'not-ready') return `${markOf('error')} ${name} isn't ready${where}`
   if (state === 'unknown') return `${markOf('unknown')} can't tell whether ${name} is ready${where}`
   if (regions.every(({ login }) => login === 'accepted')) return `${marks().ok} ${name} is ready`
@@ -98,7 +111,7 @@ const formatHsms = (hsms: RegionCheck['hsms']): string => {
 
 const formatBackup = (backup: RegionCheck['backup']): string => {
   if (backup === null) return '-'
-  return `${formatDay(backup.createdAt)}${backup.hasOlderPasswords ? ' (old password)' : ''}`
+  return `${formatDay(backup.createdAt)}${backup.hasOlderPasswords ? '*' : ''}`
 }
 
 const formatCell = (value: RegionCheck['login' | 'users' | 'secret']): string => {

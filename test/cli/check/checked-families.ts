@@ -22,6 +22,7 @@ export const readyFamily = (family: string, europe: Partial<RegionCheck> = {}): 
   family,
   state: 'ready',
   why: null,
+  users: ['CU:app_crypto'],
   regions: [
     regionOf('us-east-1', 'a', { secret: 'primary' }),
     regionOf('eu-west-1', 'b', europe),
@@ -59,6 +60,7 @@ export const brokenFamily = (family: string, message: string): CheckedFamily => 
   family,
   state: 'unknown',
   why: message,
+  users: [],
   regions: [],
   password: null,
   rotation: null,

@@ -20,6 +20,7 @@ test("the page of a family has its verdict, date, author, findings and what wasn
   const text = textOf([familyBehind('payments')])
   expect(text).toContain("payments wasn't ready in eu-west-1.")
   expect(text).toContain('Checked 2026-12-26 09:14:07 UTC')
+  expect(text).toContain('Users CU:app_crypto')
   expect(text).toContain('Checked by alice on bastion Program lockstep 1.2.3')
   expect(text).toContain('eu-west-1 cluster-bbbbbbbbbbb not ready 2 of 2 behind')
   expect(text).toContain('Set the password there: lockstep repair payments')

@@ -1,0 +1,30 @@
+import { expect, test } from '@jest/globals'
+import type { CheckedFamily } from '../../../src/cli/check/document.js'
+import { renderCheck } from '../../../src/cli/check/table.js'
+import { lineOf } from '../../helpers/command-line.js'
+import { checkOf, familyBehind, readyFamily } from './checked-families.js'
+
+const linesOf = (family: CheckedFamily): readonly string[] =>
+  renderCheck(checkOf(family), { line: lineOf('check'), verbose: false }).split('\n')
+
+test("the screen of a family that isn't ready names the Regions that would work", () => {
+  const [verdict, working] = linesOf(familyBehind('payments'))
+  expect(verdict).toContain("payments isn't ready in eu-west-1")
+  expect(working).toContain('us-east-1 and ap-southeast-2 would work now')
+})
+
+test("the verdict blames no single Region if the others aren't known to be ready", () => {
+  const family = familyBehind('payments')
+  const regions = family.regions.map((region) =>
+    region.state === 'ready' ? { ...region, state: 'unknown' as const } : region,
+  )
+  const lines = linesOf({ ...family, regions })
+  expect(lines[0]).toContain("payments isn't ready (")
+  expect(lines.join()).not.toContain('would work')
+})
+
+test('the table fits 80 columns with keys, faults and an old backup', () => {
+  const backup = { backupId: 'a', createdAt: '2026-01-02T03:00:00Z', hasOlderPasswords: true }
+  const family = readyFamily('payments', { users: 'different', keys: 'different', backup })
+  expect(linesOf(family).filter((line) => line.length > 80)).toEqual([])
+})
