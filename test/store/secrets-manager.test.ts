@@ -193,7 +193,7 @@ test('a secret that begins with a byte order mark is read, and keeps it', async 
 })
 
 test('a plan warns of keys that will keep the old password, or have another one', async () => {
-  const keys = { url: 'hsm://app:TEST-SECRET-old@hsm', pin: 'app:TEST-SECRET-stale' }
+  const keys = { url: 'hsm://app:TEST-SECRET-old@hsm', pin: 'app:TEST-SECRET-oldx' }
   await otherToolPuts({ username: 'app', password: 'TEST-SECRET-old', ...keys })
   expect(await open().warnings?.([APP], [])).toMatchObject([
     { code: 'SECRET_KEYS_KEEP_PASSWORD', keys: ['url'] },

@@ -138,7 +138,7 @@ const formatFile = (
         : []),
       commented(
         `    store: ${yamlOf(store ?? `file:${name}.age`)}`,
-        'keeps the passwords; or secretsmanager:ID',
+        store === undefined ? 'keeps the passwords; or secretsmanager:ID' : 'keeps the passwords',
       ),
     ]
   }

@@ -16,7 +16,8 @@ const DEFECTS: Readonly<Record<Defect['reason'], (place: string, users: string) 
 
 /** One line for each cluster and kind of defect. With CMU, it names the HSMs. */
 export const formatDefects = ({ defects, utility }: Plan): readonly string[] => {
-  if (defects.length === 0) return ['every login succeeded, but a login may not reach every HSM']
+  if (defects.length === 0)
+    return ["the store's password logs in, but a login may not reach every HSM"]
   const alike = groupBy(defects, ({ where, reason }) => `${where.clusterId} ${reason}`)
   return [...alike.values()].map((some) => {
     const [{ where, reason }] = some

@@ -169,7 +169,10 @@ export const keyWarnings = (
   const aligned = login
     ? alignKeys(replaceLogin(text, template.logins, login), users.map(userName))
     : alignedCurrent(snapshot)
-  const keeping = keysThatKeep(text, [...template.logins, ...given])
+  // A PIN with a typo may contain the password, but a repair does correct it.
+  const keeping = keysThatKeep(text, [...template.logins, ...given]).filter(
+    (key) => !aligned.keys.includes(key),
+  )
   const warnings = [
     { code: 'SECRET_KEYS_KEEP_PASSWORD', secret, keys: keeping },
     { code: 'SECRET_KEYS_DISAGREE', secret, keys: aligned.keys },
