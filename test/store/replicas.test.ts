@@ -123,6 +123,16 @@ test('after a promotion, the plan warns of each copy that stays behind, and says
   ])
 })
 
+test('a failed try to replicate over a separate secret is noted, because it blocks the next', async () => {
+  await server.client(REPLICA).send(new StopReplicationToReplicaCommand({ SecretId }))
+  const AddReplicaRegions = [{ Region: PRIMARY }]
+  const there = server.client(REPLICA)
+  await there.send(new ReplicateSecretToRegionsCommand({ SecretId, AddReplicaRegions }))
+  const promoted = open({ region: REPLICA, client: there })
+  await promoted.read(APP)
+  expect(await promoted.readCopy(APP, PRIMARY)).toMatchObject({ ref: { hasFailedTry: true } })
+})
+
 test("a Region that fails is unreadable, and doesn't fall back", async () => {
   failIn(REPLICA)
   expect(await copyIn(REPLICA)).toBe('unreadable STORE_UNREADABLE')

@@ -25,6 +25,8 @@ export interface ReplicaRef {
   readonly kmsKeyId: string | null
   /** It's set if the secret there is a replica of another primary. AWS overwrites no such one. */
   readonly followsAnother?: true
+  /** It's set if the primary lists a failed try to replicate over that secret. It blocks the next. */
+  readonly hasFailedTry?: true
 }
 
 /** The setting of a store in Secrets Manager, in parts. */

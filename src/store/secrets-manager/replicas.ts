@@ -154,6 +154,7 @@ const listedIn = (primary: AwsSecret, region: string) =>
 const separateRef = (primary: AwsSecret, copy: AwsSecret): ReplicaRef => ({
   ...replicaRef(primary, copy.region, copy.details.KmsKeyId),
   ...(copy.primaryRegion !== null && { followsAnother: true }),
+  ...(listedIn(primary, copy.region)?.Status === 'Failed' && { hasFailedTry: true }),
 })
 
 const replicaRef = (
