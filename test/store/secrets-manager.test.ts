@@ -215,8 +215,20 @@ test('a key that got the old password during a rotation is a warning at its end'
   await open().put(APP, 'pending', versionOf('new'), null)
   await otherToolPuts({ ...(await currentJson()), url: 'hsm://app:TEST-SECRET-old@hsm' })
   const notices: Notice[] = []
-  await open({ notify: (notice) => notices.push(notice) }).promote(APP, idOf('new'), idOf('old'))
+  const store = open({ notify: (notice) => notices.push(notice) })
+  // A resume writes the record again, and that version has the key already.
+  await store.put(APP, 'pending', versionOf('resumed'), idOf('new'))
+  await store.promote(APP, idOf('resumed'), idOf('old'))
   expect(notices).toMatchObject([{ code: 'SECRET_KEYS_KEEP_PASSWORD', keys: ['url'] }])
+})
+
+test("a rotation doesn't repeat its plan's warning of a key", async () => {
+  await otherToolPuts({ username: 'app', password: 'TEST-SECRET-old', url: '?TEST-SECRET-old' })
+  const notices: Notice[] = []
+  const store = open({ notify: (notice) => notices.push(notice) })
+  await store.warnings?.([APP], [])
+  await rotate(store)
+  expect(notices).toEqual([])
 })
 
 test('aligning a key that disagrees changes neither the current version nor the previous one', async () => {

@@ -83,7 +83,7 @@ class SecretsManagerStore implements Store {
   readonly #limit = pLimit(USERS_AT_ONCE)
   /** The guard reads while changes wait for it. */
   readonly #readLimit = pLimit(USERS_AT_ONCE)
-  /** The IDs of the claims that the caller was warned of. */
+  /** What the caller was warned of: the IDs of claims, and the notices about keys as JSON. */
   readonly #warnedOf = new Set<string>()
   readonly #copies: Copies
   #guard = async () => {}
@@ -136,10 +136,9 @@ class SecretsManagerStore implements Store {
     const aboutReplicas = await Promise.all(
       snapshots.map(({ secret }) => this.#copies.warnings(secret, regions)),
     )
-    return [
-      ...snapshots.flatMap((snapshot) => keyWarnings(snapshot, typed)),
-      ...aboutReplicas.flat(),
-    ]
+    const aboutKeys = snapshots.flatMap((snapshot) => keyWarnings(snapshot, typed))
+    for (const notice of aboutKeys) this.#warnedOf.add(JSON.stringify(notice))
+    return [...aboutKeys, ...aboutReplicas.flat()]
   }
 
   hookVariables(): Readonly<Record<string, string>> {
@@ -212,7 +211,8 @@ class SecretsManagerStore implements Store {
       // Another tool may have edited its own keys since the pending version was written.
       const isEdited = !hasPresentKeys(snapshot, snapshot.pending)
       const version = isEdited ? { ...pending, versionId: randomUUID() } : pending
-      if (isEdited && !(await this.#addEdited(snapshot, version))) return false
+      if (isEdited && !(await addPending(snapshot, version))) return false
+      this.#warnOfKeys(snapshot)
       const { promoted } = snapshot.holders
       if (promoted !== version.versionId)
         await snapshot.secret.move('promoted', promoted, version.versionId)
@@ -333,10 +333,11 @@ class SecretsManagerStore implements Store {
     })
   }
 
-  /** Gives the pending version the present keys. The plan has warned only of the earlier ones. */
-  #addEdited(snapshot: Snapshot, version: Version): Promise<boolean> {
-    for (const notice of keyWarnings(snapshot)) this.connection.notify?.(notice)
-    return addPending(snapshot, version)
+  /** Another tool may have added a key since the plan, and a resume has no plan. */
+  #warnOfKeys(snapshot: Snapshot): void {
+    for (const notice of keyWarnings(snapshot)) {
+      if (!this.#warnedOf.has(JSON.stringify(notice))) this.connection.notify?.(notice)
+    }
   }
 
   #nameOf(secret: AwsSecret | undefined): StoreName {
