@@ -56,9 +56,14 @@ const renderFamily = (family: CheckedFamily, checkedAt: string, screen: Screen):
 
 const OLDER_BACKUP = '  * older than the password: repair a cluster that you restore from it'
 
-/** In an outage, the question is where to fail over to. */
+/**
+ * In an outage, the question is where to fail over to. A Region without a replica is no answer,
+ * because its applications need the primary.
+ */
 const workingLines = ({ state, regions }: CheckedFamily): readonly string[] => {
-  const working = regions.filter((each) => each.state === 'ready' && each.login === 'accepted')
+  const working = regions.filter(
+    (each) => each.state === 'ready' && each.login === 'accepted' && each.secret !== 'none',
+  )
   if (state === 'ready' || working.length === 0) return []
   return [`${marks().ok} ${formatList(working.map(({ region }) => region))} would work now`]
 }

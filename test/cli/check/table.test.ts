@@ -13,6 +13,11 @@ test("the screen of a family that isn't ready names the Regions that would work"
   expect(working).toContain('us-east-1 and ap-southeast-2 would work now')
 })
 
+test("a Region without a replica isn't named as one that would work", () => {
+  const family = readyFamily('payments', { secret: 'none' })
+  expect(linesOf({ ...family, state: 'unknown' })[1]).not.toContain('eu-west-1')
+})
+
 test("the verdict blames no single Region if the others aren't known to be ready", () => {
   const family = familyBehind('payments')
   const regions = family.regions.map((region) =>
