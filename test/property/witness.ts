@@ -1,5 +1,6 @@
+import type { UserKey } from '../../src/common/hsm-user.js'
 import type { Target } from '../../src/hsm/target.js'
-import type { Hsm } from '../world/fleet.js'
+import type { Cluster, Hsm } from '../world/fleet.js'
 import { nameOf } from '../world/passwords.js'
 import type { Call, Process } from '../world/process.js'
 import { RESPONSE_TIMEOUT_MS } from '../world/session.js'
@@ -29,6 +30,8 @@ export class Witness implements Observer {
   readonly #mustKeepMfa = new Set<Call>()
   /** By `pid target`: when the process began to wait for it. */
   readonly #waits = new Map<string, number>()
+  /** By `pid secret`: the clusters with an outdated copy, when the process last asked. */
+  readonly #outdated = new Map<string, readonly string[]>()
   /** The rotation whose record is in the store. */
   #open: Rotation | undefined
 
@@ -83,6 +86,10 @@ export class Witness implements Observer {
     if (result === 'done' && MOVES_LABEL.includes(name)) this.#checkStore(process)
     if (isWrite(call) || name === 'store.state' || MOVES_LABEL.includes(name))
       this.#checkNothingIsForgotten()
+  }
+
+  readsBack({ pid }: Process, secret: UserKey): void {
+    this.#outdated.set(`${pid} ${secret}`, this.#outdatedClusters(secret))
   }
 
   waits(process: Process, silent: string): void {
@@ -207,22 +214,39 @@ export class Witness implements Observer {
     const rotation = this.rotations.get(process.rotationId ?? '')
     if (rotation === undefined) throw new Error('--after-change runs without a rotation')
     if (rotation.decided === null) this.#checkHsms(process, rotation, '--after-change runs')
-    const hasIssues = rotation.record.skipped.length > 0 || this.#hasOutdatedCopy(rotation)
+    const hasIssues = rotation.record.skipped.length > 0 || this.#hasOutdatedCopy(process, rotation)
     const completed = hasIssues ? 'completed-with-issues' : 'completed'
     const outcome = directionOf(rotation) === 'back' ? 'rolled-back' : completed
     if (detail !== outcome) this.report(`--after-change gets ${detail} instead of ${outcome}`)
     if (fault !== 'no-answer') rotation.hook = detail
   }
 
-  /** Whether applications in a Region that isn't skipped would read another password. */
-  #hasOutdatedCopy({ record }: Rotation): boolean {
+  /**
+   * Whether applications in a Region that isn't skipped would read another password. No engine can
+   * know what changes after it has last asked.
+   */
+  #hasOutdatedCopy({ pid }: Process, { record }: Rotation): boolean {
     const { world } = this
-    const isOutdated = ({ user, password }: { user: string; password: string | null }) =>
-      password !== world.stored(user).current
+    const outdated = world.secrets.flatMap(
+      (secret) => this.#outdated.get(`${pid} ${secret}`) ?? this.#outdatedClusters(secret),
+    )
+    return outdated.some(
+      (id) => !record.skipped.some((skip) => skip.clusterId === id && !skip.hsmId),
+    )
+  }
+
+  /** The clusters whose Region has a replica that serves another password than the current one. */
+  #outdatedClusters(secret: UserKey): readonly string[] {
+    const { world } = this
+    if (world.replicas === null) return []
+    const isOutdated = ({ region }: Cluster) => {
+      const login = world.loginsIn(region)[world.secrets.indexOf(secret)]
+      return login?.password !== world.stored(login?.user).current
+    }
     return world.clusters
       .slice(1)
-      .filter(({ id }) => !record.skipped.some((skip) => skip.clusterId === id && !skip.hsmId))
-      .some(({ region }) => world.replicas !== null && world.loginsIn(region).some(isOutdated))
+      .filter(isOutdated)
+      .map(({ id }) => id)
   }
 
   /** If the primary's Region is lost, the others need the password that their HSMs have. */

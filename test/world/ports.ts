@@ -98,7 +98,10 @@ const storeOf = (process: Process, store: Store): Store => {
       process.call('store.check', {}, () => process.world.fullUntil(user, versions)),
     checkWritable: (users) => process.call('store.check', {}, () => store.checkWritable(users)),
     replicaRegions: () => process.world.otherRegions,
-    readBack: (...question) => process.world.readBack(...question),
+    readBack: (user, wanted, regions) => {
+      if (wanted.label === 'current') process.world.observer?.readsBack?.(process, user)
+      return process.world.readBack(user, wanted, regions)
+    },
     users: () => store.users(),
     restoreCurrent: async (user) => store.restoreCurrent?.(user),
     read: (user) => process.call('store.read', of(user), () => store.read(user)),

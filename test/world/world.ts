@@ -39,6 +39,8 @@ export interface Observer {
   sent(call: Call): void
   /** `hsms` are those that a command reached. */
   tookEffect(call: Call, hsms: readonly Hsm[]): void
+  /** A process asks the replicas of a secret what they serve. */
+  readsBack?(process: Process, secret: UserKey): void
   /** A process begins to wait for a silent target or Region. */
   waits(process: Process, silent: string): void
 }
