@@ -338,3 +338,10 @@ test('--retry tries a claim once, although the comparison of keys needs it too',
   expect(start.outcome).toBe('completed')
   expect(start.callsOf('login cluster-b claimed')).toHaveLength(1)
 })
+
+test('the rollback of a switch starts applications on a cluster that was skipped late', async () => {
+  const world = watched({ users: ['app', 'batch'], alternate: true })
+  await world.A.run('start --pause-before finalize')
+  expect((await world.A.run('rollback --skip cluster-b')).outcome).toBe('rolled-back')
+  expect(world.cluster('b').isStopped).toBe(false)
+})

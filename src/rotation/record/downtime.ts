@@ -18,11 +18,13 @@ export const clustersToStop = ({ clusters, skipped, repair, downtime }: PendingR
  * for its repair.
  */
 export const clustersToStart = (record: PendingRecord, isRolledBack: boolean): Clusters => {
-  const { clusters, repair, downtime, written } = record
+  const { clusters, repair, alternate, downtime, written } = record
+  // A switch never changes the user that its rollback returns to.
+  const changed = alternate === null ? written : []
   const unskipped = clustersToStop(record)
   return clusters.filter((cluster) => {
     if (unskipped.includes(cluster)) return true
-    const isAsBefore = repair || (isRolledBack && !written.includes(cluster.clusterId))
+    const isAsBefore = repair || (isRolledBack && !changed.includes(cluster.clusterId))
     return isAsBefore && downtime.includes(cluster.clusterId)
   })
 }
