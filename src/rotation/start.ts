@@ -253,7 +253,7 @@ const storeAndWork = async (
   run: Run,
   record: PendingRecord,
   passwords: readonly UserPasswords[],
-  { discardPending: discards, familyClusters }: StartRequest,
+  { discardPending: discards, familyClusters, schedule }: StartRequest,
 ): Promise<void> => {
   const { ports, recorder, targets } = run
   await recorder.openJournal(ports.journals)
@@ -262,8 +262,14 @@ const storeAndWork = async (
   const starting = { ports, lock: run.lock, leftOut }
   const quietAt = discards ? await discardPending(starting, record, passwords) : 0
   const first = passwords[0] as UserPasswords
-  guardStore(ports, () => readAsTested(ports.store, first).then(() => run.lock.assertHeld()))
+  const guard = guardStore(ports, async () => {
+    await readAsTested(ports.store, first)
+    // A rollback on another host since preflight has left the same current version.
+    if (schedule) await requireNotRolledBack(ports.store, schedule)
+    await run.lock.assertHeld()
+  })
   await storeTypedPasswords(starting, record, passwords)
+  if (schedule) await guard()
 
   const pendingOf = ({ next, restores }: UserPasswords): Version => ({
     ...newVersion(ports, record, next),

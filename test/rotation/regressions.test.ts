@@ -3,6 +3,7 @@ import type { PendingRecord } from '../../src/rotation/record/pending-record.js'
 import type { Version } from '../../src/store/store.js'
 import { readAdvice } from '../property/operator.js'
 import { Witness } from '../property/witness.js'
+import { EVERY_MS } from '../world/command.js'
 import { type Setup, World } from '../world/world.js'
 
 // Each test reproduces a bug that a random story or a review found.
@@ -344,4 +345,15 @@ test('the rollback of a switch starts applications on a cluster that was skipped
   await world.A.run('start --pause-before finalize')
   expect((await world.A.run('rollback --skip cluster-b')).outcome).toBe('rolled-back')
   expect(world.cluster('b').isStopped).toBe(false)
+})
+
+test("a job that was frozen in preflight doesn't repeat what a person has undone since", async () => {
+  const world = watched()
+  await world.time.pass(EVERY_MS)
+  world.at('login cluster-b app', 'sleep')
+  const job = await world.B.run('start --due')
+  await world.A.run('start --pause-before source')
+  await world.A.run('rollback')
+  await job.wake().stopped()
+  expect(job.codes).toEqual(['LAST_ROLLED_BACK'])
 })
