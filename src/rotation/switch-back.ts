@@ -3,7 +3,7 @@ import { LockstepError } from '../common/errors.js'
 import type { UserKey } from '../common/hsm-user.js'
 import type { Labels, Store } from '../store/store.js'
 import { guardStore } from './engine/ownership.js'
-import type { RotationPorts } from './engine/ports.js'
+import { newOwner, type OwnerPorts } from './engine/run.js'
 import type { RotationRef } from './history/status.js'
 import { switchesUser, userOf } from './record/alternate.js'
 import { clusterIdsOf, type PendingRecord } from './record/pending-record.js'
@@ -19,10 +19,14 @@ export const canSwitchBack = ({ users, alternate }: PendingRecord, { previous }:
 
 /** A completed rotation of alternating users that can still be rolled back. */
 export interface Switch {
-  /** As `reopen` writes it: a rollback that has paused before its first step. */
+  /** A rollback that has paused before its first step. */
   readonly record: PendingRecord
-  /** @throws {LockstepError} `TAKEN_OVER` */
-  reopen(ports: Pick<RotationPorts, 'uuid' | 'clock'>): Promise<void>
+  /**
+   * Writes that record with an owner of its own, and returns it. With the switch's owner, that run
+   * and its journal would speak for the rollback.
+   * @throws {LockstepError} `TAKEN_OVER`
+   */
+  reopen(ports: OwnerPorts): Promise<PendingRecord>
 }
 
 /**
@@ -63,7 +67,8 @@ const readSwitch = async (
   const held = { problems, quietAt: current.createdAt, checkpoint: null }
   const record = { ...ended, direction: 'back', finishing: false, skipped, held } as const
 
-  const reopen: Switch['reopen'] = async ({ uuid, clock }) => {
+  const reopen: Switch['reopen'] = async (ports) => {
+    const { uuid, clock } = ports
     await store.checkWritable([user])
     const versionId = uuid()
     const takenOver = new LockstepError({ code: 'TAKEN_OVER', owner: null })
@@ -72,10 +77,12 @@ const readSwitch = async (
     }
     const guard = guardStore({ store, clock }, check)
     await guard()
-    const put = store.put(user, 'pending', { ...current, versionId, record }, null)
+    const reopened = { ...record, owner: newOwner(ports) }
+    const put = store.put(user, 'pending', { ...current, versionId, record: reopened }, null)
     // If this process slept, another may have finished the rollback before the record was read
     // back.
     if (!(await put.catch((error) => check().then(() => Promise.reject(error))))) throw takenOver
+    return reopened
   }
   return { record, reopen }
 }

@@ -31,8 +31,7 @@ export class Jobs {
       else this.#checkTakeover(process, now)
     }
     if (now === undefined && before !== undefined) this.#noteEnd(before)
-    // A rollback after the end writes its first record with the former owner.
-    if (now !== undefined && (before === undefined || now.record.owner.pid === process.pid))
+    if (now?.record.owner.pid === process.pid)
       this.#last = { owner: process, direction: now.record.direction }
   }
 

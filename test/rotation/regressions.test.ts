@@ -357,3 +357,22 @@ test("a job that was frozen in preflight doesn't repeat what a person has undone
   await job.wake().stopped()
   expect(job.codes).toEqual(['LAST_ROLLED_BACK'])
 })
+
+test("a switch back that can't read the store says that it has paused", async () => {
+  const world = watched({ users: ['app', 'batch'], alternate: true })
+  await world.A.run('start')
+  world.at('lock.acquire', () => world.at('store.read', 'fail'))
+  expect((await world.A.run('rollback')).outcome).toBe('paused')
+  expect((await world.A.status()).problems).toEqual([{ code: 'INTERRUPTED' }])
+})
+
+test("a frozen run of a switch doesn't own the record that a switch back writes", async () => {
+  const world = watched({ users: ['app', 'batch'], alternate: true })
+  world.at('store.promote', 'sleep')
+  const frozen = await world.A.run('start')
+  await world.B.run('resume')
+  world.at('lock.acquire', 'kill-before')
+  await world.B.run('rollback')
+  await frozen.wake().stopped()
+  expect(frozen.codes).toEqual(['TAKEN_OVER'])
+})

@@ -138,10 +138,11 @@ export const takeOverRotation = async (
   const { inventory } = reached
   const ports = { ...admins.ports, ...locks, client, store, inventory, confirm }
 
-  await reopen?.(services)
+  const { uuid, process, clock } = services
+  const stored = (await reopen?.({ uuid, process, clock, client })) ?? record
   const leased = Boolean(settings.lock)
   return resumeRotation(
-    { ...request, ...passwords, command, record, scope, invocation, leased, due },
+    { ...request, ...passwords, command, record: stored, scope, invocation, leased, due },
     { ...ports, hooks: services.hooks(store, scope), ...begin(context) },
   )
 }

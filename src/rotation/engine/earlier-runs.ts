@@ -40,6 +40,8 @@ export const readHistory = async (
   applyRecord(state, record)
   // Not known until the run has read the store.
   forgetPromotion(state)
+  // The record is still there, and may have another direction than when the journal ended.
+  state.finished = null
   return { state, entries }
 }
 

@@ -41,7 +41,10 @@ export interface Run extends ReadingRun {
   readonly lock: HeldLock
 }
 
-export const newOwner = ({ uuid, process, clock, client }: PlanPorts): Owner => ({
+/** What describes a run as the owner of a record. */
+export type OwnerPorts = Pick<RotationPorts, 'uuid' | 'process' | 'clock' | 'client'>
+
+export const newOwner = ({ uuid, process, clock, client }: OwnerPorts): Owner => ({
   runId: uuid(),
   user: plainName(process.user),
   host: plainName(process.host),
