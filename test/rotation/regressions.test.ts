@@ -376,3 +376,14 @@ test("a frozen run of a switch doesn't own the record that a switch back writes"
   await frozen.wake().stopped()
   expect(frozen.codes).toEqual(['TAKEN_OVER'])
 })
+
+test.each([
+  ['skipped an HSM', ['repair --skip hsm-b2']],
+  ['was followed by a rollback', ['repair', 'start --pause-before source', 'rollback']],
+])("a check forgets a refusal after another host's repair that %s", async (_, commands) => {
+  const world = watched({ clusters: [1, 2] })
+  world.hsm('b1').setByHand('other')
+  expect((await world.B.run('check')).check?.state).toBe('not-ready')
+  for (const command of commands) await world.A.run(command)
+  expect((await world.B.run('check')).check?.state).toBe('ready')
+})

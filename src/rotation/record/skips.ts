@@ -78,14 +78,19 @@ export const requireSomethingLeft = (record: PendingRecord): void => {
   }
 }
 
-/** When a rotation ended, if it has verified every HSM of a cluster: UTC, ISO 8601. */
-export const lastSetAt = (ending: Ending | null, clusterId: ClusterId): string | undefined => {
-  if (ending === null || hasSkips(ending.record.skipped, clusterId)) return undefined
-  const { outcome, record, endedAt } = ending
-  if (record.repair && outcome !== 'completed')
-    return record.accepted.includes(clusterId) ? endedAt : undefined
-  // A rollback leaves a cluster alone that was never changed.
-  const verified =
-    outcome === 'completed' ? record.clusters.map((one) => one.clusterId) : record.written
-  return verified.includes(clusterId) ? endedAt : undefined
+/** The clusters on which a rotation that ends has set a password, if only on some HSMs. */
+export const clustersSet = (record: PendingRecord, outcome: Ending['outcome']): ClusterId[] => {
+  const { repair, accepted, written, skipped } = record
+  const isSet = (clusterId: ClusterId) => {
+    if (outcome === 'completed') return true
+    // A rollback leaves a cluster alone that was never changed.
+    return (repair ? accepted : written).includes(clusterId)
+  }
+  return record.clusters
+    .map(({ clusterId }) => clusterId)
+    .filter((clusterId) => isSet(clusterId) && !isClusterSkipped(skipped, clusterId))
 }
+
+/** When any host last set a password on a cluster: UTC, ISO 8601. */
+export const lastSetAt = (ending: Ending | null, clusterId: ClusterId): string | undefined =>
+  ending?.set?.find((row) => row.clusterId === clusterId)?.at

@@ -7,13 +7,14 @@ import { endingOf } from '../history/summary.js'
 import { keepLateClaim, keepReplaced } from '../passwords/keep-passwords.js'
 import { switchesUser, userOf } from '../record/alternate.js'
 import { changeState, readBehind, subjectsOf } from '../record/behind.js'
-import type { Ending, PendingRecord, RunCheckpoint } from '../record/pending-record.js'
+import { clusterIdsOf, type Ending, type PendingRecord, type RunCheckpoint } from '../record/pending-record.js'
 import {
   endingId,
   type RecordPointer,
   readLastEnding,
   readRecordFor,
 } from '../record/record-store.js'
+import { clustersSet, lastSetAt } from '../record/skips.js'
 import { readBackCurrent } from './read-back.js'
 import { announceAndWait } from './waits.js'
 
@@ -182,20 +183,26 @@ const noteEnding = async (run: OwningRun): Promise<void> => {
   await run.recorder.emit({ type: 'finished', outcome, elsewhere: false })
 
   const endedAt = run.recorder.state.finished?.at ?? ports.clock.now().toISOString()
-  const rolledBack = await rollbackToNote(run, outcome, endedAt)
-  const json: Ending = { outcome, endedAt, record, checkpoint: checkpointOf(run), ...rolledBack }
+  const history = await historyToNote(run, outcome, endedAt)
+  const json: Ending = { outcome, endedAt, record, checkpoint: checkpointOf(run), ...history }
   const ending = { versionId: endingId(record.rotationId, outcome), json }
   await changeState(ports, subjects, firstUser, { ending, guard: () => ownership.guard() })
 }
 
-const rollbackToNote = async (
-  { ownership, ports }: OwningRun,
+/** What an ending says together with those before it, since only the last one is read. */
+const historyToNote = async (
+  { ownership: { record, firstUser }, ports, leftOut }: OwningRun,
   outcome: Ending['outcome'],
   endedAt: string,
-): Promise<Pick<Ending, 'rolledBackAt'>> => {
-  if (!ownership.record.repair) return outcome === 'rolled-back' ? { rolledBackAt: endedAt } : {}
-  const rolledBackAt = (await readLastEnding(ports.store, ownership.firstUser))?.rolledBackAt
-  return rolledBackAt === undefined ? {} : { rolledBackAt }
+): Promise<Pick<Ending, 'rolledBackAt' | 'set'>> => {
+  const last = await readLastEnding(ports.store, firstUser)
+  const setNow = clustersSet(record, outcome)
+  const set = [...clusterIdsOf(record), ...leftOut].flatMap((clusterId) => {
+    const at = setNow.includes(clusterId) ? endedAt : lastSetAt(last, clusterId)
+    return at === undefined ? [] : { clusterId, at }
+  })
+  if (!record.repair) return outcome === 'rolled-back' ? { set, rolledBackAt: endedAt } : { set }
+  return last?.rolledBackAt === undefined ? { set } : { set, rolledBackAt: last.rolledBackAt }
 }
 
 export const checkpointOf = ({ recorder, ownership }: OwningRun): RunCheckpoint | null => {
