@@ -94,7 +94,7 @@ export class Checks {
       (call) =>
         'process' in call &&
         isCheck(call.process.commandLine) &&
-        call.fault !== undefined &&
+        (call.fault !== undefined || call.isCutOff || call.process.state === 'killed') &&
         /^(login|failedLogins)/.test(call.name),
     )
   }

@@ -4,7 +4,7 @@ import { wordFinding } from '../../src/cli/check/words.js'
 import type { ErrorReport } from '../../src/cli/error-report.js'
 import type { Summary } from '../../src/rotation/history/summary.js'
 import { commandNamed, lineOf } from '../helpers/command-line.js'
-import { FAMILY, familyOf } from '../world/command.js'
+import { FAMILY, familyOf, firstUnskipped, flagsOf } from '../world/command.js'
 import type { Hsm } from '../world/fleet.js'
 import type { Process } from '../world/process.js'
 import type { World } from '../world/world.js'
@@ -126,7 +126,7 @@ export const fixByHand = (world: World, { code, commands }: Advice): void => {
     code === 'USER_NOT_FOUND' ||
     (code === 'USER_MISSING' && !commands[0]?.includes('--create-missing'))
   const mustUnlock = code === 'USER_LOCKED' && commands[0]?.includes('--retry') === true
-  if (code === 'PASSWORD_NOT_ACCEPTED' && world.alternates) setOnSource(world)
+  if (code === 'PASSWORD_NOT_ACCEPTED' && world.alternates) setOnOneCluster(world, commands[0])
   if (code === 'KEYS_NOT_SHARED') shareKeys(world)
   for (const hsm of world.hsms) {
     if (STOP_APPLICATION.includes(code)) hsm.logins.delete('application')
@@ -135,8 +135,9 @@ export const fixByHand = (world: World, { code, commands }: Advice): void => {
   }
 }
 
-const setOnSource = (world: World): void => {
-  for (const hsm of world.cluster('a').hsms) if (hsm.accounts.has('app')) hsm.setByHand('by-hand')
+const setOnOneCluster = (world: World, next = ''): void => {
+  const hsms = firstUnskipped(world, flagsOf(next).get('skip'))?.cluster.hsms ?? []
+  for (const hsm of hsms) if (hsm.accounts.has('app')) hsm.setByHand('by-hand')
 }
 
 const unlockUsers = ({ accounts }: Hsm): void => {

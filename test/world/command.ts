@@ -16,6 +16,7 @@ import type { Summary } from '../../src/rotation/history/summary.js'
 import type { Scope } from '../../src/rotation/record/scope.js'
 import type { Rollout } from '../../src/rotation/record/targets.js'
 import type { NewPasswordForm, SecretForm } from '../../src/secrets/secret-form.js'
+import type { Hsm } from './fleet.js'
 import type { Process } from './process.js'
 import { contextOf } from './services.js'
 import type { World } from './world.js'
@@ -62,6 +63,12 @@ export const flagsOf = (commandLine: string): Map<string, string[]> => {
   }
   return flags
 }
+
+/** The HSM whose password the operator knows, and types at a prompt. */
+export const firstUnskipped = ({ hsms }: World, skips: readonly string[] = []): Hsm | undefined =>
+  hsms.find(
+    ({ id, cluster }) => ![id, cluster.id, cluster.region].some((name) => skips.includes(name)),
+  )
 
 /** Whether a command is `check`. */
 export const isCheck = (commandLine: string): boolean => commandLine.startsWith('check')
@@ -149,7 +156,9 @@ const overridesOf = (world: World, flags: Flags, starts: boolean): Settings => {
   const inUse = users.filter(({ name }) => !world.alternates || world.inUse.includes(name))
   const currentPasswords = passwordsOf(flags.get('current-password'), inUse, (text, user) =>
     named(
-      text === 'prompt' ? (world.hsms[0]?.accounts.get(user.name)?.password ?? '') : text.slice(4),
+      text === 'prompt'
+        ? (firstUnskipped(world, flags.get('skip'))?.accounts.get(user.name)?.password ?? '')
+        : text.slice(4),
     ),
   )
   const newPasswords = passwordsOf(flags.get('new-password'), inUse, newPasswordOf).map((form) =>

@@ -57,6 +57,8 @@ export interface Call {
   fault?: Fault
   /** Set when the call has taken effect, or was refused. */
   result?: string
+  /** An HSM of the target was lost meanwhile, so the process got no answer. */
+  isCutOff?: boolean
 }
 export type Subject = Pick<Call, 'target' | 'user' | 'password' | 'detail'>
 

@@ -297,6 +297,7 @@ export class Session implements HsmSession {
     await process.world.time.wait(latency)
     if (!['fail', 'lost', 'late', 'kill-late', 'busy'].includes(fault ?? '')) arrive()
     const lost = this.#lostOf(target)
+    call.isCutOff = lost !== null
     if (process.state !== 'running') await process.awake()
 
     const onlyReads = options === undefined

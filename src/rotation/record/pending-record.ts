@@ -273,7 +273,7 @@ export const endingSchema = z.strictObject({
   /** When the last rotation was rolled back, if it was. A repair keeps it, since it isn't one. */
   rolledBackAt: timeSchema.optional(),
   /** When this or an earlier rotation last set a password on each cluster. */
-  set: z.array(z.strictObject({ clusterId: clusterIdSchema, at: timeSchema })).optional(),
+  set: listOf(z.strictObject({ clusterId: clusterIdSchema, at: timeSchema })).optional(),
 })
 
 /**

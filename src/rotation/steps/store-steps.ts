@@ -7,7 +7,12 @@ import { endingOf } from '../history/summary.js'
 import { keepLateClaim, keepReplaced } from '../passwords/keep-passwords.js'
 import { switchesUser, userOf } from '../record/alternate.js'
 import { changeState, readBehind, subjectsOf } from '../record/behind.js'
-import { clusterIdsOf, type Ending, type PendingRecord, type RunCheckpoint } from '../record/pending-record.js'
+import {
+  clusterIdsOf,
+  type Ending,
+  type PendingRecord,
+  type RunCheckpoint,
+} from '../record/pending-record.js'
 import {
   endingId,
   type RecordPointer,
