@@ -78,10 +78,15 @@ const readSwitch = async (
     const guard = guardStore({ store, clock }, check)
     await guard()
     const reopened = { ...record, owner: newOwner(ports) }
-    const put = store.put(user, 'pending', { ...current, versionId, record: reopened }, null)
-    // If this process slept, another may have finished the rollback before the record was read
-    // back.
-    if (!(await put.catch((error) => check().then(() => Promise.reject(error))))) throw takenOver
+    const version = { ...current, versionId, record: reopened }
+    const won = await store.put(user, 'pending', version, null).catch(async (error) => {
+      // Only the answer may be lost.
+      if ((await store.read(user)).pending?.versionId === versionId) return true
+      // If this process slept, another may have finished the rollback.
+      await check()
+      throw error
+    })
+    if (!won) throw takenOver
     return reopened
   }
   return { record, reopen }

@@ -387,3 +387,10 @@ test.each([
   for (const command of commands) await world.A.run(command)
   expect((await world.B.run('check')).check?.state).toBe('ready')
 })
+
+test("a switch back continues if only the store's answer to its record is lost", async () => {
+  const world = watched({ users: ['app', 'batch'], alternate: true })
+  await world.A.run('start')
+  world.at('store.put pending', 'no-answer')
+  expect((await world.A.run('rollback')).outcome).toBe('rolled-back')
+})
