@@ -394,3 +394,11 @@ test("a switch back continues if only the store's answer to its record is lost",
   world.at('store.put pending', 'no-answer')
   expect((await world.A.run('rollback')).outcome).toBe('rolled-back')
 })
+
+test('a first repair of alternating users that can make no login gets a next command', async () => {
+  const world = watched({ users: ['app', 'batch'], alternate: true, stored: null })
+  for (const hsm of world.hsms) hsm.accounts.delete('app')
+  const refused = await world.A.run('repair --current-password env:old')
+  expect(refused.codes).toEqual(['PASSWORD_NOT_ACCEPTED'])
+  expect((await readAdvice(refused))?.commands).toHaveLength(1)
+})

@@ -98,7 +98,10 @@ export const RECORD_ROWS: RotationRows<RecordProblem> = {
     next: ({ user, login }, situation) => [
       login !== 'impossible' && step('Check it, then run', situation.retry({ retry: true })),
       situation.summary?.alternate
-        ? step("If no HSM has it, set it on one cluster with AWS's utility first.")
+        ? step(
+            "If no HSM has it, set it on one cluster with AWS's utility, then run",
+            situation.retry({ retry: true }),
+          )
         : step(
             'If no HSM has it, set it with a rotation',
             situation.command('rotate start', {
