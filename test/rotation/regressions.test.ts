@@ -402,3 +402,14 @@ test('a first repair of alternating users that can make no login gets a next com
   expect(refused.codes).toEqual(['PASSWORD_NOT_ACCEPTED'])
   expect((await readAdvice(refused))?.commands).toHaveLength(1)
 })
+
+test('a check remembers a refusal although a run has removed a record since', async () => {
+  const world = watched()
+  world.at('store.discard', 'kill-before')
+  await world.A.run('start')
+  world.hsm('b1').setByHand('other')
+  await world.A.run('check')
+  await world.time.pass(1000)
+  await world.A.run('resume')
+  expect((await world.A.run('check')).callsOf('login cluster-b')).toEqual([])
+})

@@ -201,7 +201,9 @@ const historyToNote = async (
   endedAt: string,
 ): Promise<Pick<Ending, 'rolledBackAt' | 'set'>> => {
   const last = await readLastEnding(ports.store, firstUser)
-  const setNow = clustersSet(record, outcome)
+  // A run that only removes the record sets nothing, and checks may have logged in before it.
+  const isRepeated = last?.record.rotationId === record.rotationId && last.outcome === outcome
+  const setNow = isRepeated ? [] : clustersSet(record, outcome)
   const set = [...clusterIdsOf(record), ...leftOut].flatMap((clusterId) => {
     const at = setNow.includes(clusterId) ? endedAt : lastSetAt(last, clusterId)
     return at === undefined ? [] : { clusterId, at }
