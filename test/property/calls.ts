@@ -4,9 +4,14 @@ import { type Call, HSM_WRITES, type Process } from '../world/process.js'
 
 export const isWrite = ({ name }: Call): boolean => (HSM_WRITES as readonly string[]).includes(name)
 
-/** Whether it's a job that has ended after reading the store. Other commands have a rotation. */
-export const hasOnlyRead = ({ commandLine, notDue, refusal }: Process): boolean =>
-  isJob(commandLine) && (notDue !== null || refusal !== null)
+/**
+ * Whether it has ended without a rotation: a job after reading the store, or a rollback that
+ * couldn't open a switch again.
+ */
+export const hasOnlyRead = ({ commandLine, notDue, refusal, world }: Process): boolean => {
+  const switchesBack = world.alternates && commandLine.startsWith('rollback')
+  return (isJob(commandLine) || switchesBack) && (notDue !== null || refusal !== null)
+}
 
 /** The command arrives just before the response timeout. */
 export const isLate = ({ fault }: Call): boolean => fault === 'late' || fault === 'kill-late'

@@ -5,6 +5,7 @@ import { type Account, type Hsm, LOCKS_AT } from '../world/fleet.js'
 import { PASSWORD_MARK } from '../world/passwords.js'
 import type { Call, Process } from '../world/process.js'
 import type { World } from '../world/world.js'
+import { hasSlept, isWrite } from './calls.js'
 
 /** The calls that change nothing but a count of failed logins. */
 const HARMLESS = /^(inventory|open|list|log(in|out)|lock\.|failedLogins\.|store\.(read|find|copy))/
@@ -53,6 +54,7 @@ export class Checks {
   tookEffect(call: Call, hsms: readonly Hsm[]): void {
     const { name, process, user = '', password } = call
     if (isCheck(process.commandLine)) this.#look(process)
+    if (isWrite(call)) this.#forgetRefusals(hsms, user)
     if (name !== 'login') return
     for (const hsm of hsms) {
       const account = hsm.accounts.get(user)
@@ -79,6 +81,14 @@ export class Checks {
     }
   }
 
+  /** A refusal counts until lockstep has set a password on that cluster, if only on some HSMs. */
+  #forgetRefusals(hsms: readonly Hsm[], user: string): void {
+    for (const { accounts } of hsms[0]?.cluster.all ?? []) {
+      const account = accounts.get(user)
+      if (account !== undefined) this.#refusals.delete(account)
+    }
+  }
+
   #noteRefusal({ process, user, password }: Call, hsm: Hsm, account: Account): void {
     const refusal = `${process.machine.name} ${password}`
     const earlier = this.#refusals.get(account) ?? []
@@ -94,7 +104,7 @@ export class Checks {
       (call) =>
         'process' in call &&
         isCheck(call.process.commandLine) &&
-        (call.fault !== undefined || call.isCutOff || call.process.state === 'killed') &&
+        (call.fault !== undefined || call.isCutOff || wasStopped(call.process)) &&
         /^(login|failedLogins)/.test(call.name),
     )
   }
@@ -155,6 +165,9 @@ export class Checks {
     )
   }
 }
+
+/** It may have been between a login and its note, or between its memory and a login. */
+const wasStopped = (process: Process): boolean => process.state === 'killed' || hasSlept(process)
 
 const noteLogins = (facts: Facts, hsm: Hsm, logins: ReturnType<World['loginsIn']>): void => {
   for (const [index, { user, password }] of logins.entries()) {

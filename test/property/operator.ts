@@ -4,7 +4,7 @@ import { wordFinding } from '../../src/cli/check/words.js'
 import type { ErrorReport } from '../../src/cli/error-report.js'
 import type { Summary } from '../../src/rotation/history/summary.js'
 import { commandNamed, lineOf } from '../helpers/command-line.js'
-import { FAMILY, familyOf, firstUnskipped, flagsOf } from '../world/command.js'
+import { FAMILY, familyOf, flagsOf, unskipped } from '../world/command.js'
 import type { Hsm } from '../world/fleet.js'
 import type { Process } from '../world/process.js'
 import type { World } from '../world/world.js'
@@ -51,7 +51,7 @@ export const readAdvice = async (process: Process): Promise<Advice | null> => {
   const [command = '', ...flags] = commandLine.split(' ')
   if (hasOnlyRead(process) && world.record === null) {
     const problem = (process.notDue ?? process.refusal)?.problem
-    return problem ? runnable(errorOf(problem, lineOf('rotate start', flags, FAMILY))) : null
+    return problem ? runnable(errorOf(problem, lineOf(commandNamed(command), flags, FAMILY))) : null
   }
   // A process that slept may report on an earlier rotation.
   const isOutdated =
@@ -128,6 +128,7 @@ export const fixByHand = (world: World, { code, commands }: Advice): void => {
   const mustUnlock = code === 'USER_LOCKED' && commands[0]?.includes('--retry') === true
   if (code === 'PASSWORD_NOT_ACCEPTED' && world.alternates) setOnOneCluster(world, commands[0])
   if (code === 'KEYS_NOT_SHARED') shareKeys(world)
+  if (code === 'USER_DIFFERS') registerMfa(world)
   for (const hsm of world.hsms) {
     if (STOP_APPLICATION.includes(code)) hsm.logins.delete('application')
     if (mustUnlock) unlockUsers(hsm)
@@ -136,12 +137,21 @@ export const fixByHand = (world: World, { code, commands }: Advice): void => {
 }
 
 const setOnOneCluster = (world: World, next = ''): void => {
-  const hsms = firstUnskipped(world, flagsOf(next).get('skip'))?.cluster.hsms ?? []
-  for (const hsm of hsms) if (hsm.accounts.has('app')) hsm.setByHand('by-hand')
+  const hsms = unskipped(world, flagsOf(next).get('skip'))[0]?.cluster.hsms ?? []
+  for (const hsm of hsms) {
+    createMissingUsers(hsm)
+    hsm.setByHand('by-hand')
+  }
 }
 
 const unlockUsers = ({ accounts }: Hsm): void => {
   for (const account of accounts.values()) account.failures = 0
+}
+
+/** A user that was created again has no MFA. */
+const registerMfa = ({ hsms, mfaSigners }: World): void => {
+  for (const [user, account] of hsms.flatMap(({ accounts }) => [...accounts]))
+    account.mfa = mfaSigners.includes(user)
 }
 
 const shareKeys = ({ clusters, users }: World): void => {

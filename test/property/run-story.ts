@@ -43,6 +43,9 @@ const ISSUES = [
   'COPY_OUTDATED',
 ]
 
+/** Their advice has no command of lockstep, so the operator repeats the last one. */
+const MENDED_BY_HAND = ['USER_NOT_FOUND', 'STORE_UNWRITABLE']
+
 /** What a check could cause. A rotation can also stop for what no check looks at. */
 const DISTURBED = ['LOCKED', 'LOCK_LOST', 'NOT_VERIFIED', 'OLD_PASSWORD_REFUSED']
 
@@ -209,7 +212,7 @@ class StoryRunner {
       fixByHand(world, { code, commands: offered })
       const command =
         nextChoice(tried, code, this.#usefulCommands(offered)) ??
-        (code === 'USER_NOT_FOUND' ? this.#last?.commandLine : undefined)
+        (MENDED_BY_HAND.includes(code) ? this.#last?.commandLine : undefined)
       if (command === undefined || commands === MAX_COMMANDS)
         return witness.report(`the operator is stuck at ${code}`)
       await this.#run(this.#random.pick(MACHINES), command)

@@ -343,7 +343,8 @@ test('--retry tries a claim once, although the comparison of keys needs it too',
 test('the rollback of a switch starts applications on a cluster that was skipped late', async () => {
   const world = watched({ users: ['app', 'batch'], alternate: true })
   await world.A.run('start --pause-before finalize')
-  expect((await world.A.run('rollback --skip cluster-b')).outcome).toBe('rolled-back')
+  await world.A.run('resume --skip cluster-b --pause-before finalize')
+  expect((await world.A.run('rollback')).outcome).toBe('rolled-back')
   expect(world.cluster('b').isStopped).toBe(false)
 })
 

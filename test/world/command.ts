@@ -64,9 +64,9 @@ export const flagsOf = (commandLine: string): Map<string, string[]> => {
   return flags
 }
 
-/** The HSM whose password the operator knows, and types at a prompt. */
-export const firstUnskipped = ({ hsms }: World, skips: readonly string[] = []): Hsm | undefined =>
-  hsms.find(
+/** The HSMs that `--skip` doesn't name. */
+export const unskipped = ({ hsms }: World, skips: readonly string[] = []): Hsm[] =>
+  hsms.filter(
     ({ id, cluster }) => ![id, cluster.id, cluster.region].some((name) => skips.includes(name)),
   )
 
@@ -154,12 +154,12 @@ const overridesOf = (world: World, flags: Flags, starts: boolean): Settings => {
   const last = (name: string) => flags.get(name)?.at(-1)
   const users = ((flags.get('only') as UserKey[] | undefined) ?? world.userKeys).map(userOfKey)
   const inUse = users.filter(({ name }) => !world.alternates || world.inUse.includes(name))
+  // The operator knows the password of the first HSM that has the user.
+  const typed = ({ name }: HsmUserRef) =>
+    unskipped(world, flags.get('skip')).flatMap(({ accounts }) => accounts.get(name) ?? [])[0]
+      ?.password
   const currentPasswords = passwordsOf(flags.get('current-password'), inUse, (text, user) =>
-    named(
-      text === 'prompt'
-        ? (firstUnskipped(world, flags.get('skip'))?.accounts.get(user.name)?.password ?? '')
-        : text.slice(4),
-    ),
+    named(text === 'prompt' ? (typed(user) ?? 'old') : text.slice(4)),
   )
   const newPasswords = passwordsOf(flags.get('new-password'), inUse, newPasswordOf).map((form) =>
     world.alternates ? { ...form, user: null } : form,
