@@ -96,10 +96,9 @@ export const checkFamily = async (
   const seen = await logInAndRead(run, connections).finally(() =>
     Promise.all(connections.map(({ session }) => session?.close())),
   )
-  const lists = connections.flatMap((connection) => connection.lists)
-  compareUsers(run, lists, seen.reading)
+  compareUsers(run, seen.lists, seen.reading)
   if (request.keys) compareKeys(run, seen.outcomes)
-  return judge({ ...seen, checkedAt, request, survey, regions, lists }, findings.all)
+  return judge({ ...seen, checkedAt, request, survey, regions }, findings.all)
 }
 
 const openSecrets = async (ports: CheckPorts, findings: Findings) => {
@@ -128,7 +127,7 @@ const connectToClusters = async ({ survey, ports, findings }: Run): Promise<Conn
 const logInAndRead = async (
   run: Run,
   connections: readonly Connection[],
-): Promise<Pick<Seen, 'reading' | 'rotation' | 'outcomes'>> => {
+): Promise<Pick<Seen, 'reading' | 'rotation' | 'lists' | 'outcomes'>> => {
   const locked = await lockForLogins(run, connections)
   const held = locked === 'in-use' ? null : locked
   try {
@@ -136,7 +135,8 @@ const logInAndRead = async (
     const rotation = reading && (await reportOpenRotation(run, reading))
     if (locked === 'in-use' && !reading?.open)
       run.findings.add(unknown(null, { code: 'ROTATION_RUNNING', rotationId: null }))
-    if (held === null || reading?.open) return { reading, rotation, outcomes: [] }
+    if (held === null || reading?.open)
+      return { reading, rotation, lists: listsOf(connections), outcomes: [] }
 
     const adminOf = await findAdminsToTry(run, connections, held.gate)
     const trialsOn = (target: Target): readonly Trial[] => [
@@ -146,11 +146,15 @@ const logInAndRead = async (
     const { lockoutLimit, keys: listsKeys } = run.request
     const parts = { ...held, findings: run.findings, lockoutLimit, listsKeys, trialsOn }
     const all = await Promise.all(connections.map((connection) => logInOn(connection, parts)))
-    return { reading, rotation, outcomes: await reportLogins(run, reading, all.flat()) }
+    const tried = all.flatMap(({ outcomes }) => outcomes)
+    const outcomes = await reportLogins(run, reading, tried)
+    return { reading, rotation, lists: listsOf(all), outcomes }
   } finally {
     await held?.lock.release()
   }
 }
+
+const listsOf = (all: readonly Pick<Connection, 'lists'>[]) => all.flatMap(({ lists }) => lists)
 
 /** Returns null if no login is wanted, or none may be made. */
 const lockForLogins = async (
@@ -234,7 +238,7 @@ const findAdminsToTry = async (
 ): Promise<GivenPasswords['adminOf']> => {
   if (adminOf === null) return null
   return findings.from(async () => {
-    for (const { target } of connections.flatMap(({ lists }) => lists))
+    for (const { target } of listsOf(connections))
       await gate.checkAdmin(adminOf(target.clusterId).user, target)
     return adminOf
   })

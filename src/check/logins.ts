@@ -47,15 +47,20 @@ interface Parts {
 /** With these, the gate has kept one login from being made. */
 const DENIALS: readonly Problem['code'][] = ['ADMIN_LOGIN_FAILED', 'LOCKOUT_RISK', 'USER_LOCKED']
 
-/** Makes the logins on one cluster, one after the other. None is repeated. */
+/**
+ * Makes the logins on one cluster, one after the other. None is repeated.
+ * @returns also the listings that decided which logins were made, since they say why one wasn't
+ */
 export const logInOn = async (
-  { session, lists }: Connection,
+  { session, lists: earlier }: Connection,
   parts: Parts,
-): Promise<readonly Outcome[]> => {
-  if (session === null) return []
+): Promise<{ readonly lists: readonly UserList[]; readonly outcomes: readonly Outcome[] }> => {
+  let lists = earlier
+  if (session === null) return { lists, outcomes: [] }
   const outcomes: (Outcome | null)[] = []
   try {
-    for (const list of await withCurrentCounts(session, lists)) {
+    lists = await withCurrentCounts(session, earlier)
+    for (const list of lists) {
       for (const trial of parts.trialsOn(list.target))
         outcomes.push(await tryIfSafe(session, list, trial, parts))
     }
@@ -64,7 +69,7 @@ export const logInOn = async (
     else if (thrown instanceof LockstepError) parts.findings.add(findingOfGate(thrown.problem))
     else throw thrown
   }
-  return outcomes.filter((outcome) => outcome !== null)
+  return { lists, outcomes: outcomes.filter((outcome) => outcome !== null) }
 }
 
 /**

@@ -414,3 +414,10 @@ test('a check remembers a refusal although a run has removed a record since', as
   await world.A.run('resume')
   expect((await world.A.run('check')).callsOf('login cluster-b')).toEqual([])
 })
+
+test('a check by CMU names a user that is deleted while it waits for the lock', async () => {
+  const world = watched({ utility: 'cmu' })
+  world.at('lock.acquire', () => world.hsm('b1').accounts.delete('app'))
+  const { check } = await world.A.run('check')
+  expect(check?.findings.map(({ code }) => code)).toEqual(['USER_MISSING'])
+})
