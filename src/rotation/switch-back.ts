@@ -64,7 +64,8 @@ const readSwitch = async (
   const skipped = ended.skipped.filter(({ clusterId }) => outside.includes(clusterId))
   // Without a problem, the status of a rollback that gets no further would have no next command.
   const problems = [{ code: 'INTERRUPTED' }] as const
-  const held = { problems, quietAt: current.createdAt, checkpoint: null }
+  // If a person's Ctrl-C ends the run before its takeover, nothing else would say so to a job.
+  const held = { problems, byCtrlC: true, quietAt: current.createdAt, checkpoint: null }
   const record = { ...ended, direction: 'back', finishing: false, skipped, held } as const
 
   const reopen: Switch['reopen'] = async (ports) => {

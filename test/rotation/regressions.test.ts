@@ -421,3 +421,11 @@ test('a check by CMU names a user that is deleted while it waits for the lock', 
   const { check } = await world.A.run('check')
   expect(check?.findings.map(({ code }) => code)).toEqual(['USER_MISSING'])
 })
+
+test("a job doesn't go on with a switch back that a person has interrupted at once", async () => {
+  const world = watched({ users: ['app', 'batch'], alternate: true })
+  await world.A.run('start')
+  world.at('store.put pending', 'ctrl-c')
+  await world.A.run('rollback')
+  expect((await world.B.run('start --due')).codes).toEqual(['INTERRUPTED'])
+})
