@@ -23,11 +23,11 @@ export class Logins {
       this.#failed.delete(`${process.pid} ${hsmId} ${user}`)
   }
 
-  #isFirstTryOfClaim(call: Call): boolean {
+  #isFirstRefusalOfClaim(call: Call): boolean {
     const { process, user, password, target } = call
     const tries = process
       .callsOf(`login ${user} ${CLAIMED}`)
-      .filter((one) => one.target?.id === target?.id)
+      .filter((one) => one.target?.id === target?.id && one.result !== 'done')
     return password === CLAIMED && tries[0] === call
   }
 
@@ -49,7 +49,7 @@ export class Logins {
     const isRepeated = this.#failed.has(key) && !(user === 'admin' && hsmsHaveChanged)
     if (isRepeated) return `two logins of ${user} fail on ${hsm.id} without a write between them`
     // If another tool's password fails, lockstep's own is tried too.
-    if (!this.#isFirstTryOfClaim(call)) this.#failed.add(key)
+    if (!this.#isFirstRefusalOfClaim(call)) this.#failed.add(key)
 
     // CMU shows the count. If it's above the limit, an application locked the user after lockstep
     // read it.
