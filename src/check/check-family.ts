@@ -59,7 +59,8 @@ export interface CheckPorts {
   fetchPasswords(store: Store | null, findings: Findings): Promise<GivenPasswords>
   /** Locks the clusters for their logins. It throws unless failed logins will be remembered. */
   lock(utility: Survey['utility']): Promise<{ lock: HeldLock; gate: LoginGate }>
-  isRunning(rotationId: RotationId): Promise<boolean>
+  /** Returns null if the locks can't be read. */
+  isRunning(rotationId: RotationId): Promise<boolean | null>
 }
 
 /** One check while it runs. */
@@ -192,29 +193,26 @@ const reportOpenRotation = async (
   if (record === null) return null
   const { rotationId, owner, held } = record
   const { since } = owner
+  const holdsLocks = await ports.isRunning(rotationId)
   // It may have ended or paused since its record was read.
-  const isRunning = (await ports.isRunning(rotationId)) || (await hasMoved(run, reading))
-  if (isRunning) {
+  if (holdsLocks || (await hasMoved(run, reading))) {
     findings.add(unknown(null, { code: 'ROTATION_RUNNING', rotationId }))
     return { rotationId, state: 'running', since }
   }
   // The advice to resume is only for a record that may be resumed.
   await findings.from(() => {
     requireFit(record, request.scope, ports.clock.now())
-    findings.add(findingOfStop(record, ports.host))
+    const isElsewhere = ports.host !== null && plainName(ports.host) !== owner.host
+    findings.add(findingOfStop(record, holdsLocks === null || isElsewhere))
   })
   return { rotationId, state: held === null ? 'stopped' : 'paused', since }
 }
 
-const findingOfStop = (
-  { rotationId, owner, held }: PendingRecord,
-  host: string | null,
-): Finding => {
+const findingOfStop = ({ rotationId, owner, held }: PendingRecord, mayRun: boolean): Finding => {
   if (held !== null) {
     const problem = held.problems[0] ?? null
     return error(null, { code: 'ROTATION_PAUSED', rotationId, since: owner.since, problem })
   }
-  const mayRun = host !== null && plainName(host) !== owner.host
   return (mayRun ? unknown : error)(null, { code: 'ROTATION_STOPPED', rotationId, owner, mayRun })
 }
 

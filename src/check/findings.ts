@@ -97,7 +97,7 @@ type RotationFact =
   /** `rotationId` is null if a process has the clusters without a record, as during its checks. */
   | { code: 'ROTATION_RUNNING'; rotationId: RotationId | null }
   | { code: 'ROTATION_PAUSED'; rotationId: RotationId; since: string; problem: Problem | null }
-  /** `mayRun`: it's on another host, and no lock table says whether its process has ended. */
+  /** `mayRun`: no lock that this host can read says whether its process has ended. */
   | { code: 'ROTATION_STOPPED'; rotationId: RotationId; owner: Owner; mayRun: boolean }
 
 /** What a check saw. */

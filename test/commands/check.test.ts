@@ -14,6 +14,7 @@ const FAMILIES = {
   admin: testFamily('admin'),
   wider: testFamily('wider', { third: 1 }),
   users: testFamily('users'),
+  unseen: testFamily('unseen'),
 }
 const fleet = sharedFleet(FAMILIES)
 const USER = '--user=CU:app_crypto'
@@ -185,4 +186,16 @@ test("the log beside a check's metrics has no command that was typed for a passw
   ])
   expect(stderr).toContain('command:CMD')
   expect(stderr).not.toContain('TOKEN')
+})
+
+test("a rotation isn't said to be killed while the lock table can't be read", async () => {
+  const place = await fleet.at('unseen')
+  await place.start(['--before-change=kill -9 $PPID'], { ownProcess: true })
+  const check = (...flags: string[]) =>
+    checkByFlags(place, USER, ...place.storeFlags, '--no-login', ...flags)
+  expect(briefly(await check())).toEqual([6, 'error ROTATION_STOPPED'])
+  expect(briefly(await check('--lock=dynamodb:us-east-1/missing'))).toEqual([
+    3,
+    'unknown ROTATION_STOPPED',
+  ])
 })

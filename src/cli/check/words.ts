@@ -359,7 +359,7 @@ export const FINDING_ROWS: Rows<OwnCode> = {
     ],
   },
   ROTATION_STOPPED: {
-    meaning: "A rotation is open and didn't pause: its process was killed, or is on another host",
+    meaning: "A rotation is open and didn't pause: its process was killed, or can't be seen",
     why: ({ owner, mayRun }) =>
       `${mayRun ? 'unfinished rotation' : 'killed rotation'} of ${formatMinute(owner.since)}`,
     say: ({ rotationId, owner, mayRun }, called) => [

@@ -37,6 +37,9 @@ export const describeLastRun = (status: RotationStatus, settings: Settings): rea
     return [`Its last run began on ${formatMinute(since)}, by ${user} on ${host}.`]
   }
   if (holdsLocks) return ["It didn't pause, and it still holds its locks."]
+  if (holdsLocks === null) {
+    return ["It didn't pause. Its locks can't be read, so it may be running or killed."]
+  }
   if (!settings.lock) {
     return ["It didn't pause. Without --lock, this host can't see whether it was killed."]
   }

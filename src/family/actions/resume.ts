@@ -1,6 +1,7 @@
 import { refOf } from '../../clusters/cluster.js'
 import { LockstepError } from '../../common/errors.js'
 import { type UserKey, userOfKey } from '../../common/hsm-user.js'
+import type { RotationId } from '../../common/ids.js'
 import { Secret } from '../../common/secret.js'
 import { concludeRotation } from '../../rotation/conclude.js'
 import type { RotationPorts } from '../../rotation/engine/ports.js'
@@ -73,7 +74,8 @@ const continueRotation = async (
 
   const switched = command === 'rollback' ? await findSwitch(store, rotation, scope) : null
   const { journals, clock } = services
-  const ports = { journals, clock, store, isRunning: services.isRunning.bind(services) }
+  const isRunning = async (id: RotationId) => (await services.isRunning(id)) === true
+  const ports = { journals, clock, store, isRunning }
   if (switched === null) {
     const status = await concludeRotation({ ...rotation, command }, ports)
     const notice = unverifiedNotice(status)

@@ -24,8 +24,11 @@ export interface StatusOptions extends RotationChoice {
 export interface RotationStatus extends Status {
   /** If it's false, only this host's journal says this. */
   readonly storeCompared: boolean
-  /** Whether a process was seen to have its locks. Only a lock table shows those of other hosts. */
-  readonly holdsLocks: boolean
+  /**
+   * Whether a process was seen to have its locks, or null if they can't be read. Only a lock table
+   * shows those of other hosts.
+   */
+  readonly holdsLocks: boolean | null
 }
 
 /** Reads the journal and the locks, and the store if it can be opened. It changes nothing. */
@@ -38,7 +41,12 @@ export const status = async (context: Context, options: StatusOptions): Promise<
     const located = await locate(context, lead, store)
     // The locks come first, because a run writes its last entry before it releases them.
     const holdsLocks = await services.isRunning(located.rotationId)
-    const ports = { journals, store, host: process.host, isRunning: async () => holdsLocks }
+    const ports = {
+      journals,
+      store,
+      host: process.host,
+      isRunning: async () => holdsLocks === true,
+    }
     return { ...(await readStatus(located, ports)), storeCompared: store !== null, holdsLocks }
   }
   if (settings.store === undefined) return read(null)
@@ -124,7 +132,7 @@ export const watch = async (context: Context<Services>, choice: RotationChoice):
   for (let isRunning = true; isRunning && !host.signal?.aborted; ) {
     await services.clock.wait(POLL_MS, host.signal)
     // The locks come first, because a run writes its last entry before it releases them.
-    isRunning = await services.isRunning(rotationId)
+    isRunning = (await services.isRunning(rotationId)) === true
     await read((progress) => host.emit?.(progress))
   }
 }

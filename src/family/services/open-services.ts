@@ -220,8 +220,11 @@ export class OpenServices implements Services {
     const recorded = this.#recorded.map(({ clusterId }) => clusterId)
     const locks = await this.lockFinder
       .find(rotationId, [...clusterIdsIn(this.settings), ...recorded])
-      .catch(() => this.hostLocks.find(rotationId))
-    return locks.some((lock) => lock.process === 'runs')
+      .catch(() => null)
+    const seen = locks ?? (await this.hostLocks.find(rotationId))
+    if (seen.some((lock) => lock.process === 'runs')) return true
+    const isReadable = locks?.every(({ holder }) => holder !== null)
+    return isReadable ? false : null
   }
 
   // The utility, and the operator's own programs

@@ -13,6 +13,7 @@ test.each([
   ['paused', { code: 'INTERRUPTED' } as Problem, {}, false, 'Its last run began on 2026-12-23'],
   ['runs on another host', ELSEWHERE, TABLE, true, 'it still holds its locks'],
   ['lost its locks', ELSEWHERE, TABLE, false, 'most likely killed'],
+  ["has locks that can't be read", ELSEWHERE, TABLE, null, 'may be running or killed'],
   ['shares no locks', ELSEWHERE, {}, false, "can't see whether it was killed"],
 ])('the status of a rotation that %s says so', (_, problem, written, holdsLocks, text) => {
   const summary = summaryAfter([...begun(), stopped(problem)])
