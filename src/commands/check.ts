@@ -113,12 +113,14 @@ It changes nothing, and locks no user. Without FAMILY, it checks all families.`
     const how = { ...screen, isSimulator: simulated.includes(true) }
     const content = renderAs(format, document, how)
     if (out !== undefined) await writeOut(out, content, OUT_FILE)
-    if (out !== undefined || format === 'table') this.log(renderCheck(document, screen))
-    else if (!this.jsonEnabled()) process.stdout.write(content)
     // A job's log must say why an alarm rings. Others read it, as they do a file.
-    if (out === undefined && isMetrics(format))
-      this.note(renderAs('table', document, how).trimEnd())
+    const table = isMetrics(format)
+      ? renderAs('table', document, how).trimEnd()
+      : renderCheck(document, screen)
+    if (out !== undefined || format === 'table') this.log(table)
+    else if (!this.jsonEnabled()) process.stdout.write(content)
     if (out !== undefined) this.log(`Wrote ${out}`)
+    else if (isMetrics(format)) this.note(table)
     return document
   }
 

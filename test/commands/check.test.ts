@@ -174,18 +174,21 @@ test('check advises to replicate a user that a clone lacks, but never one that o
   ])
 })
 
-test("the log beside a check's metrics has no command that was typed for a password", async () => {
+test.each([
+  ['--format=emf', 'stderr'],
+  ['--out=check.prom', 'stdout'],
+] as const)('the log of check %s has no command that was typed for a password', async (flag, log) => {
   const place = await fleet.at('older')
-  const typed = [USER, '--current-password=command:echo TEST-wrong-1 # TOKEN', '--format=emf']
-  const { stderr } = await place.run([
+  const typed = [USER, '--current-password=command:echo TEST-wrong-1 # TOKEN', flag]
+  const ended = await place.run([
     'check',
     ...place.clusterFlags,
     ...typed,
     '--keys',
     '--utility=cmu',
   ])
-  expect(stderr).toContain('command:CMD')
-  expect(stderr).not.toContain('TOKEN')
+  expect(ended[log]).toContain('command:CMD')
+  expect(ended[log]).not.toContain('TOKEN')
 })
 
 test("a rotation isn't said to be killed while the lock table can't be read", async () => {
