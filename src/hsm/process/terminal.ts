@@ -1,4 +1,5 @@
 import { randomBytes } from 'node:crypto'
+import { existsSync } from 'node:fs'
 import { spawn } from '@lydell/node-pty'
 import { LockstepError } from '../../common/errors.js'
 import { killGroup } from '../../host/process-identity.js'
@@ -46,7 +47,7 @@ export const startInTerminal = (
     mark.command,
     'while read -r _; do :; done',
   ].join('; ')
-  const pty = spawnShell(['-c', script, path, ...args], cwd, env)
+  const pty = spawnShell(script, [path, ...args], cwd, env)
   // The package's types omit `fd`.
   terminalDescriptors.add((pty as typeof pty & { fd: number }).fd)
   let markedCode: number | null = null
@@ -71,9 +72,23 @@ export const startInTerminal = (
   }
 }
 
-const spawnShell = (args: string[], cwd: string, env: Program['env']) => {
+const BASH = '/bin/bash'
+
+/**
+ * A program that inherits an earlier terminal keeps it open when lockstep is killed. So a utility
+ * that waits for a silent HSM would keep those of other clusters alive, and logged in. Debian's
+ * `sh` can't close a descriptor above 9. With `-p`, bash takes no code from its environment.
+ */
+const shellFor = (script: string): [shell: string, ...args: string[]] => {
+  if (!existsSync(BASH)) return ['/bin/sh', '-c', script]
+  const closings = [...terminalDescriptors].map((fd) => `exec ${fd}>&-; `).join('')
+  return [BASH, '-p', '-c', `${closings}${script}`]
+}
+
+const spawnShell = (script: string, args: string[], cwd: string, env: Program['env']) => {
+  const [shell, ...ownArgs] = shellFor(script)
   try {
-    return spawn('/bin/sh', args, { name: 'dumb', cols: COLUMNS, rows: 50, cwd, env })
+    return spawn(shell, [...ownArgs, ...args], { name: 'dumb', cols: COLUMNS, rows: 50, cwd, env })
   } catch (error) {
     const detail = (error as Error).message
     throw new LockstepError({ code: 'UTILITY_CANNOT_RUN', reason: 'no-terminal', detail })

@@ -30,6 +30,15 @@ test('the exit code shows the signal that ended a program, also if it ended the 
   expect((await run('kill -KILL 0')).exitCode).toBe(137)
 })
 
+test("a program doesn't keep the terminal of an earlier one open", async () => {
+  const cat = { path: '/bin/cat', env: {} }
+  const earlier = startInTerminal(cat, { args: [], cwd: tmpdir(), ignoredSignals: [] })
+  const { output } = await run('ls -l /proc/self/fd/')
+  earlier.kill()
+  expect(output).toContain('/dev/pts/')
+  expect(output).not.toContain('ptmx')
+})
+
 test('the end mark is found wherever the output is cut, and similar text stays output', () => {
   const text = 'a \x1e b \x1e00f c \x1e00fe 1\x1e.'
   const output = `${text}\x1e00ff 12\x1equit`
