@@ -248,6 +248,9 @@ test.each([
   [{ SecretBinary: Buffer.from('{"username":"app","password":"TEST-SECRET"}') }, 'binary', true],
   [{ SecretString: '{"password":"TEST-SECRET",}' }, "isn't a JSON object", false],
   [{ SecretString: '{"password":"TEST-SECRET"}' }, 'HSM_USER', false],
+  [{ SecretString: '{"CLOUDHSM_PIN":"app:TEST-SECRET"}' }, 'has only a PIN', true],
+  [{ SecretString: '{"pin":"bob:TEST-SECRET"}' }, 'HSM_USER', false],
+  [{ SecretString: '{"pin":"app:TEST-SECRET","password":"TEST-SECRET-db"}' }, 'HSM_USER', false],
 ])('a secret without a login is refused in true words (%#)', async (value, words, converts) => {
   await aws.send(new PutSecretValueCommand({ SecretId, ...value }))
   const shown = shownParts(await operatorErrorOf(() => open().read(APP)))

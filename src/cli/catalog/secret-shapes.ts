@@ -50,7 +50,13 @@ export const wordsOfClaim: SayNotice<Extract<Notice, { code: 'SECRET_CHANGED' }>
 
 /** For a secret that isn't JSON with a user's name. */
 export const wordsOfNoLogin = (problem: NoLogin): Words => {
-  const { secret, user, isBinary, content } = problem
+  const { secret, user, isBinary, content, pinKey } = problem
+  if (pinKey !== null) {
+    return [
+      `the secret ${secret.id} has only a PIN of ${user}\nlockstep also needs "username" and "password". It then keeps "${pinKey}" up to date.`,
+      rewrite(secret, 'Add them', addLogin(pinKey)),
+    ]
+  }
   const fault = isBinary ? 'is binary (SecretBinary), not text' : "isn't a JSON object"
   if (content === 'other' || (content === 'json' && !isBinary)) {
     const noUser = 'has neither "username" nor "HSM_USER"'
@@ -79,10 +85,12 @@ export const wordsOfNoLogin = (problem: NoLogin): Words => {
   ]
 }
 
-/**
- * The password only passes through pipes. If the read fails, nothing comes out of jq, and AWS
- * refuses an empty value.
- */
+/** It adds to the text, since jq would round big numbers in the other keys. */
+const addLogin = (pinKey: string): string => {
+  const login = `ltrimstr("\\ufeff") | fromjson.${pinKey} | capture("(?<username>[^:]*):(?<password>.*)")`
+  return `jq -j '.SecretString | (${login} | tojson | rtrimstr("}")) + "," + sub("^[^{]*[{]"; "")'`
+}
+
 const convert = ({ secret, user, isBinary, content }: NoLogin, text: string): Advice => {
   const source = isBinary ? '.SecretBinary | @base64d' : '.SecretString'
   const line = content === 'pin' ? 'rtrimstr("\\n") | sub("^[^:]*:"; "")' : 'rtrimstr("\\n")'
@@ -90,6 +98,14 @@ const convert = ({ secret, user, isBinary, content }: NoLogin, text: string): Ad
     content === 'json'
       ? `jq -j '${source}'`
       : `jq -cj --arg user ${shellWord(userName(user))} '${source} | ${line} | {username: $user, password: ., pin: ($user + ":" + .)}'`
+  return rewrite(secret, text, jq)
+}
+
+/**
+ * The password only passes through pipes. If the read fails, nothing comes out of jq, and AWS
+ * refuses an empty value.
+ */
+const rewrite = (secret: NoLogin['secret'], text: string, jq: string): Advice => {
   const onIt = (action: string) =>
     awsCliAdvice(
       text,

@@ -84,6 +84,8 @@ type SecretProblem = { secret: SecretRef } & (
       /** It's a `SecretBinary`. */
       isBinary: boolean
       content: 'json' | 'password' | 'pin' | 'other'
+      /** The key of the JSON that has the user's PIN. */
+      pinKey: string | null
     }
   | { code: 'STORE_NOT_READ_BACK'; reason: 'secret' }
   | { code: 'STORE_STALE' }

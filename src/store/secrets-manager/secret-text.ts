@@ -44,6 +44,15 @@ export const readLogin = (text: string): Login | null => {
   return { name, password: password ? new Secret(password) : null }
 }
 
+/** The key that has a PIN of this user. Its name is one of a few, so it can be shown. */
+export const findPinKey = (text: string, name: string): string | undefined => {
+  const root = parse(text)
+  return membersOf(root)
+    .map(([key]) => key)
+    .filter((key) => PIN_KEY.test(key))
+    .find((key) => sameName(readPin(stringAt(root, key) ?? '')?.name ?? '', name))
+}
+
 /**
  * Puts another login into a text. Every value that is an old password or PIN follows, and all else
  * stays as it is. A text that had no password also gets the key `pin`.

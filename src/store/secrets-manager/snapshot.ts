@@ -4,7 +4,7 @@ import { Secret } from '../../common/secret.js'
 import { isPossiblePassword } from '../../secrets/password.js'
 import type { Labels, Version } from '../store.js'
 import type { AwsSecret, Holders } from './aws-secret.js'
-import { addsTo, replaceLogin, withLoginKeysOf } from './secret-text.js'
+import { addsTo, findPinKey, replaceLogin, withLoginKeysOf } from './secret-text.js'
 import { isJsonObject, type SecretValue, type Template } from './secret-value.js'
 
 /**
@@ -188,6 +188,12 @@ const contentOf = ({ text }: SecretValue, user: UserKey) => {
   return isPin ? 'pin' : 'password'
 }
 
+/** A conversion adds the key `password`, so the text mustn't have one for something else. */
+const pinKeyOf = ({ text, isBinary }: SecretValue, user: UserKey): string | null => {
+  if (isBinary || !isJsonObject(text) || /"(username|password)"/.test(text.reveal())) return null
+  return findPinKey(text.reveal(), userName(user)) ?? null
+}
+
 /** @throws {LockstepError} `STORE_OTHER_USER`, `STORE_MALFORMED` */
 export const snapshotOf = async (
   secret: AwsSecret,
@@ -212,6 +218,7 @@ export const snapshotOf = async (
       user,
       isBinary: current.isBinary,
       content: contentOf(current, user),
+      pinKey: pinKeyOf(current, user),
     })
   }
   const ofUser = (value: SecretValue | null) =>
