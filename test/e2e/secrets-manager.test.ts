@@ -94,6 +94,8 @@ test("a check finds a PIN that is outdated, and a repair gives it the store's pa
   expect(checked.exitCode).toBe(6)
   const [{ findings, regions }] = checked.json.families
   expect(findings[0].code).toBe('SECRET_KEYS_DISAGREE')
+  // The PIN may be the only login that works.
+  expect(findings[0].next[0].text).toMatch(/^If the secret's password is the right one/)
   expect(regions).toMatchObject([{ state: 'unknown' }, { state: 'unknown' }])
 
   expect((await site.run(['repair', 'payments', '--yes'])).exitCode).toBe(0)

@@ -16,7 +16,7 @@ import {
   usage,
   warning,
 } from './row.js'
-import { formatKeys } from './secret-shapes.js'
+import { effectOfTwoLogins, formatKeys, OVERWRITE_SECOND_LOGIN } from './secret-shapes.js'
 import type { Situation } from './situation.js'
 
 type Mistake = FileMistake<{ problem: Problem }>
@@ -199,9 +199,9 @@ export const FAMILY_ROWS: Rows<FamilyProblem<{ problem: Problem }>> = {
   SECRET_KEYS_DISAGREE: needsPerson(
     '`--due` found that a key such as `pin` has another login than the password',
     ({ user, keys }, situation) => [
-      `the secret of ${user} has an outdated login in ${formatKeys(keys)}`,
-      'An application that uses it locks the user. --due starts no rotation meanwhile.',
-      { text: 'Correct it', command: situation.command('repair', { skip: false }) },
+      `the secret of ${user} has a second login in ${formatKeys(keys)}`,
+      `${effectOfTwoLogins(keys)} --due starts no rotation meanwhile.`,
+      { text: OVERWRITE_SECOND_LOGIN, command: situation.command('repair', { skip: false }) },
     ],
   ),
   REPLICA_NOT_IN_SYNC: needsPerson(

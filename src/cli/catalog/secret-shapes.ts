@@ -34,6 +34,17 @@ export const effectOfClaim = (hasPassword: boolean): string =>
     ? 'Applications read a password there that the HSMs may not have.'
     : "Applications don't find the user's password there."
 
+/** What keys that disagree with the password mean. The secret doesn't tell which is right. */
+export const effectOfTwoLogins = (keys: readonly string[]): string => {
+  const effect = 'An application that uses the wrong one locks the user.'
+  if (!keys.includes('HSM_PASSWORD')) return effect
+  return `${effect} If "password" is another system's, move it to another secret first.`
+}
+
+/** Introduces a repair of such keys, which would also overwrite the only login that works. */
+export const OVERWRITE_SECOND_LOGIN =
+  "If the secret's password is the right one, overwrite the other"
+
 /** The warning of every command that reads a secret with a claim. */
 export const wordsOfClaim: SayNotice<Extract<Notice, { code: 'SECRET_CHANGED' }>> = (
   { secret, hasPassword, isRotating },

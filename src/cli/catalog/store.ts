@@ -18,7 +18,14 @@ import {
   storeIn,
   unlabel,
 } from './secret-advice.js'
-import { formatKeys, toRepair, wordsOfClaim, wordsOfNoLogin } from './secret-shapes.js'
+import {
+  effectOfTwoLogins,
+  formatKeys,
+  OVERWRITE_SECOND_LOGIN,
+  toRepair,
+  wordsOfClaim,
+  wordsOfNoLogin,
+} from './secret-shapes.js'
 import { formatPasswordFault } from './secrets.js'
 
 const USE_ONE_KEY = 'Use --store-passphrase (or LOCKSTEP_STORE_PASSPHRASE), or --store-identity.'
@@ -388,8 +395,8 @@ export const STORE_NOTICES: Notices<StoreNotice> = {
     ),
   SECRET_KEYS_DISAGREE: ({ secret, keys }, situation) =>
     warning(
-      `the secret ${secret.name} has an outdated login in ${formatKeys(keys)}\nAn application that uses it locks the user. Only a repair corrects it.`,
-      toRepair('To correct it', situation),
+      `the secret ${secret.name} has a second login in ${formatKeys(keys)}\n${effectOfTwoLogins(keys)} Only a repair overwrites the second.`,
+      toRepair(OVERWRITE_SECOND_LOGIN, situation),
     ),
   SECRET_KEYS_ALIGNED: ({ secret, keys }) =>
     `Corrected the login in ${formatKeys(keys)} of the secret ${secret.name}. Restart the applications that read it.`,

@@ -17,7 +17,12 @@ import {
   replaceReplica,
   replicationFailed,
 } from '../catalog/secret-advice.js'
-import { effectOfClaim, formatKeys } from '../catalog/secret-shapes.js'
+import {
+  effectOfClaim,
+  effectOfTwoLogins,
+  formatKeys,
+  OVERWRITE_SECOND_LOGIN,
+} from '../catalog/secret-shapes.js'
 import { formatTargets } from '../catalog/users.js'
 import { type FlagChanges, typedValues } from '../command-line.js'
 import { type NextStep, resolveAdvice } from '../error-report.js'
@@ -271,10 +276,10 @@ export const FINDING_ROWS: Rows<OwnCode> = {
   },
   SECRET_KEYS_DISAGREE: {
     meaning: 'A key that applications read, such as `pin`, has another login than the password',
-    why: () => 'the secret has an outdated login',
+    why: () => 'the secret has two logins',
     say: ({ user, names }, called) => [
-      `the secret of ${user} has an outdated login in ${formatKeys(names)}\nAn application that uses it can't log in, and locks the user.`,
-      setPassword('Correct it', called),
+      `the secret of ${user} has a second login in ${formatKeys(names)}\n${effectOfTwoLogins(names)}`,
+      setPassword(OVERWRITE_SECOND_LOGIN, called),
     ],
   },
   COPY_DIFFERS: {
