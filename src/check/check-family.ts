@@ -1,7 +1,7 @@
 import type { ClusterRef } from '../clusters/cluster.js'
 import type { Clock } from '../common/clock.js'
-import { hasCode } from '../common/errors.js'
-import { type HsmUserRef, type UserKey, userKey, userOfKey } from '../common/hsm-user.js'
+import { hasCode, LockstepError } from '../common/errors.js'
+import { findUser, type HsmUserRef, type UserKey, userKey, userOfKey } from '../common/hsm-user.js'
 import type { ClusterId, RegionName, RotationId } from '../common/ids.js'
 import type { Secret } from '../common/secret.js'
 import { plainName } from '../common/text.js'
@@ -13,10 +13,11 @@ import type { Schedule } from '../rotation/due.js'
 import type { PendingRecord } from '../rotation/record/pending-record.js'
 import { requireFit, type Scope } from '../rotation/record/scope.js'
 import { lastSetAt } from '../rotation/record/skips.js'
+import { hasMfa } from '../rotation/steps/eligibility.js'
 import type { Store } from '../store/store.js'
 import { type Connection, connect } from '../users/list.js'
 import { type Survey, targetsIn } from './clusters.js'
-import { error, type Finding, Findings, findingOf, unknown } from './findings.js'
+import { error, type Finding, Findings, findingOf, unknown, warning } from './findings.js'
 import { keyFindings } from './keys.js'
 import { logInOn, type Outcome, type Trial } from './logins.js'
 import type { OpenRotation } from './result.js'
@@ -139,6 +140,7 @@ const logInAndRead = async (
     if (held === null || reading?.open)
       return { reading, rotation, lists: listsOf(connections), outcomes: [] }
 
+    if (!run.request.adminLogin) await reportBlockedAdmin(run, connections, held.gate)
     const adminOf = await findAdminsToTry(run, connections, held.gate)
     const trialsOn = (target: Target): readonly Trial[] => [
       ...(run.request.login ? userTrialsFor(run, reading, target) : []),
@@ -226,6 +228,27 @@ const hasMoved = async (
   if (now === null) return false
   if (JSON.stringify(now.open) !== JSON.stringify(before.open)) return true
   return now.lastEnding?.endedAt !== before.lastEnding?.endedAt
+}
+
+/** Applications work, but the next rotation or repair would stop. A check can't end that with MFA. */
+const reportBlockedAdmin = async (
+  { request, findings }: Run,
+  connections: readonly Connection[],
+  gate: LoginGate,
+): Promise<void> => {
+  try {
+    for (const { target, users } of connections.flatMap(({ lists }) => lists)) {
+      const admin = request.adminOf(target.clusterId)
+      const row = admin && findUser(users, admin)
+      if (row && !hasMfa(row)) await gate.checkAdmin(row, target)
+    }
+  } catch (thrown) {
+    if (!(thrown instanceof LockstepError)) throw thrown
+    // The admin wasn't asked about, so a count that can't be read is no finding.
+    if (thrown.problem.code !== 'ADMIN_LOGIN_FAILED') return
+    const { admin, where } = thrown.problem
+    findings.add(warning(where.region, { code: 'ADMIN_LOGIN_BLOCKED', admin, where }))
+  }
 }
 
 /** As for a rotation, a password that one cluster has refused isn't tried on the others. */

@@ -47,6 +47,8 @@ type LoginFact =
       isStored: boolean
       isInDoubt: boolean
     }
+  /** An earlier command's login failed. Only the admin's next login ends that. */
+  | { code: 'ADMIN_LOGIN_BLOCKED'; admin: string; where: Where }
   | { code: 'LOGIN_NEEDS_MFA'; user: UserKey; where: Where }
   /** `unanswered` of the `failures` may have succeeded. */
   | { code: 'LOGIN_TOO_RISKY'; user: UserKey; where: Where; failures: number; unanswered: number }

@@ -37,6 +37,15 @@ test('after logins without an answer, the advice is one more login and no repair
   expect((await checkIn(world, '--lockout-limit 6')).state).toBe('ready')
 })
 
+test("a check warns if the admin's failed login would stop the next rotation", async () => {
+  const world = worldOf()
+  world.adminPassword = 'typo'
+  await world.A.run('start')
+  const checked = await checkIn(world)
+  expect(checked.state).toBe('ready')
+  expect(commandsOf(world, checked)).toEqual(['lockstep check payments --admin-login --retry'])
+})
+
 test("the advice for an HSM that can't be reached looks at AWS and at this host", async () => {
   const world = worldOf()
   world.hsm('b1').network = 'silent'

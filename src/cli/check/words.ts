@@ -188,6 +188,16 @@ export const FINDING_ROWS: Rows<OwnCode> = {
       ]
     },
   },
+  ADMIN_LOGIN_BLOCKED: {
+    meaning: "The admin's last login failed, so rotations and repairs stop until one succeeds",
+    say: ({ admin, where }, called) => [
+      `the last login of admin "${admin}" to ${formatWhere(where)} failed\nUntil one succeeds, no job rotates the family.`,
+      step(
+        'Check the password, then try once more',
+        command(called, 'check', { 'admin-login': true, retry: true }),
+      ),
+    ],
+  },
   LOGIN_NEEDS_MFA: {
     meaning: "The user has MFA, and a check doesn't ask for signatures",
     why: ({ user }) => `${user} has MFA`,
