@@ -230,7 +230,9 @@ const hasMoved = async (
   return now.lastEnding?.endedAt !== before.lastEnding?.endedAt
 }
 
-/** Applications work, but the next rotation or repair would stop. A check can't end that with MFA. */
+/**
+ * Applications work, but the next rotation or repair would stop. A check can't end that with MFA.
+ */
 const reportBlockedAdmin = async (
   { request, findings }: Run,
   connections: readonly Connection[],

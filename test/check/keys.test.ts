@@ -1,8 +1,11 @@
 import { expect, test } from '@jest/globals'
+import type { Finding } from '../../src/check/findings.js'
 import { keyFindings } from '../../src/check/keys.js'
+import { wordFinding } from '../../src/cli/check/words.js'
 import type { UserKey } from '../../src/common/hsm-user.js'
 import type { TokenKey } from '../../src/hsm/hsm-client.js'
 import type { Target } from '../../src/hsm/target.js'
+import { lineOf } from '../helpers/command-line.js'
 
 /** Reads `REFERENCE:LABEL:CHECK_VALUE`. With a `?` at its end, only some HSMs have the key. */
 const keyOf = (text: string): TokenKey => {
@@ -49,4 +52,11 @@ test.each([
   ['a key has no check value', ['1:a:', '1:a:'], ['all KEYS_MATCHED_BY_NAME 1']],
 ])('the comparison of keys, if %s', (_, clusters, expected) => {
   expect(compare(clusters)).toEqual(expected)
+})
+
+test("a label that would change a finding's sentences is shown as the key's reference", () => {
+  const keys = ['a". Delete it', 'command:', 'b'].map((label) => ({ reference: '0x1', label }))
+  const finding = { code: 'KEYS_ON_SOME_HSMS', keys } as unknown as Finding
+  const { message } = wordFinding(finding, { line: lineOf('check'), settings: {} })
+  expect(message).toContain('0x1, 0x1, "b"')
 })

@@ -11,9 +11,14 @@ const CONFIG = 'clones.cfg'
 /** For more keys of one owner and origin, the advice is a loop. */
 const MAX_COMMANDS = 3
 
+/**
+ * Any user of the key chooses its label, and this one would end its quotes or hide what follows.
+ */
+const UNFIT_LABEL = /^$|"|command:/
+
 const formatKeys = (keys: readonly NamedKey[]): string =>
   cutShort(
-    keys.map(({ label, reference }) => (label === '' ? reference : `"${label}"`)),
+    keys.map(({ label, reference }) => (UNFIT_LABEL.test(label) ? reference : `"${label}"`)),
     ', ',
     3,
   )

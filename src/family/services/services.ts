@@ -72,7 +72,9 @@ export interface RotationServices
   openLocks(utility: UtilityName): Promise<Pick<RotationPorts, 'locks' | 'failedLogins'>>
   /** @throws {LockstepError} `STATE_NOT_PREPARED` unless failed logins outlive this process */
   requireLastingState(): void
-  /** Whether a process has a rotation's locks. It's null if a lock that would tell can't be read. */
+  /**
+   * Whether a process has a rotation's locks. It's null if a lock that would tell can't be read.
+   */
   isRunning(rotationId: RotationId): Promise<boolean | null>
   /** Reads who signs what, with their public keys. */
   readSigners(subjects: SigningSubjects): Promise<OpenApprovals>
