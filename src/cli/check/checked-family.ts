@@ -18,7 +18,7 @@ export const checkedFamily = (
   return {
     family: called.line.family,
     state,
-    why: state === 'ready' || worst === undefined ? null : whyOf(worst, called),
+    why: worst === undefined ? null : whyOf(worst, called),
     users: [
       ...(called.settings.users ?? []).map(userKey),
       ...(options.adminLogin ? ['the admin'] : []),

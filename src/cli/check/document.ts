@@ -16,7 +16,7 @@ export interface CheckedFamily {
   /** It's null if flags name the clusters. */
   readonly family: string | null
   readonly state: Readiness
-  /** The main reason in a few words, for a list of families. It's null if the family is ready. */
+  /** The worst finding in a few words, also if that is a warning. It's null without findings. */
   readonly why: string | null
   /** Whose logins the check is about, such as `CU:app_crypto`, and `the admin` if that was asked. */
   readonly users: readonly string[]

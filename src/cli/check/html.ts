@@ -87,7 +87,7 @@ const nameOf = ({ family }: CheckedFamily): string => family ?? 'The family'
 const verdictOnFamily = (family: CheckedFamily): Verdict => {
   const { state, regions, why } = family
   const name = nameOf(family)
-  const remark = why === null ? describeLogins(regions) : `Why: ${why}`
+  const remark = state === 'ready' || why === null ? describeLogins(regions) : `Why: ${why}`
   if (state === 'unknown') return { state, headline: `${name} couldn't be fully checked.`, remark }
   if (state === 'ready') {
     return { state, headline: `${name} was ready in ${counted(regions.length, 'Region')}.`, remark }
@@ -243,11 +243,8 @@ const overviewRow = (family: CheckedFamily, index: number): Row => ({
       : markup`<span class="age">${describeAge(family.password)}</span>`,
 })
 
-const whyLine = ({ why, findings }: CheckedFamily): Content => {
-  if (why !== null) return markup`<p class="why">${why}</p>`
-  const warnings = findings.filter(({ severity }) => severity === 'warning').length
-  return warnings > 0 && markup`<small>${counted(warnings, 'warning')}</small>`
-}
+const whyLine = ({ why }: CheckedFamily): Content =>
+  why !== null && markup`<p class="why">${why}</p>`
 
 const regionChip = ({ region, state }: RegionCheck): Markup =>
   markup`<span class="chip">${sign(STATES[state].sign)}${region}<span class="said"> ${STATES[state].text}</span></span>`

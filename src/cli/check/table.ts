@@ -1,6 +1,6 @@
 import type { Readiness, RegionCheck } from '../../check/result.js'
 import { groupBy } from '../../common/group-by.js'
-import { counted, firstLine, formatDay, formatList, formatMinute } from '../../common/text.js'
+import { firstLine, formatDay, formatList, formatMinute } from '../../common/text.js'
 import { type CommandLine, formatCommand } from '../command-line.js'
 import { renderNext } from '../error-report.js'
 import { columns, marks, paint } from '../terminal/style.js'
@@ -164,14 +164,14 @@ const renderOverview = (
     const [style, words] = STATES[family.state]
     const { ageMs = null, everyMs = null } = family.password ?? {}
     const age = ageMs === null ? '-' : formatAge(ageMs, everyMs)
-    return [family.family ?? '', paint(style, words), age, family.why ?? caveatsOf(family)]
+    return [family.family ?? '', paint(style, words), age, remarksOf(family)]
   })
   const ready = families.filter(({ state }) => state === 'ready').length
   const notChecked = new Set(families.flatMap((family) => family.notChecked))
   const worst =
     families.find(({ state }) => state === 'not-ready') ??
     families.find(({ state }) => state === 'unknown') ??
-    families.find((family) => warningsOf(family) !== '')
+    families.find(({ findings }) => findings.length > 0)
   const next = worst && !verbose && formatCommand({ ...line, family: worst.family }, 'check')
   return [
     renderTable(['FAMILY', 'STATE', 'PASSWORD AGE', 'WHY'], rows),
@@ -183,12 +183,7 @@ const renderOverview = (
 }
 
 /** A family can be ready without a login, and then a reader must not assume one. */
-const caveatsOf = (family: CheckedFamily): string => {
-  const hasLogins = family.regions.every(({ login }) => login === 'accepted')
-  return [hasLogins ? '' : 'no login was tried', warningsOf(family)].filter(Boolean).join(', ')
-}
-
-const warningsOf = ({ findings }: CheckedFamily): string => {
-  const count = findings.filter(({ severity }) => severity === 'warning').length
-  return count === 0 ? '' : counted(count, 'warning')
+const remarksOf = ({ state, regions, why }: CheckedFamily): string => {
+  const lacksLogin = state === 'ready' && regions.some(({ login }) => login !== 'accepted')
+  return [lacksLogin && 'no login was tried', why].filter(Boolean).join(', ')
 }

@@ -167,6 +167,7 @@ export const FINDING_ROWS: Rows<OwnCode> = {
   },
   USER_ONLY_HERE: {
     meaning: "A clone has a user that the source doesn't have",
+    why: ({ user, region }) => `${userKey(user)} is in ${region}, but not in the source`,
     say: ({ user, targets }, called) => [
       `${userKey(user)} exists on ${formatTargets(targets)}, but not on the source\nIt may have been deleted there on purpose. Deleting it here would delete its keys.`,
       step('Compare the users', command(called, 'users list')),
@@ -326,6 +327,7 @@ export const FINDING_ROWS: Rows<OwnCode> = {
   },
   NO_REPLICA: {
     meaning: 'A Region of the family has no replica of the secret',
+    why: ({ copy }) => `no replica in ${copy.region}`,
     say: ({ copy }) => [
       `${copy.secret.name} has no replica in ${copy.region}`,
       ...resolveAdvice([addReplica(copy, "Add one, or it can't be read without the primary")]),
@@ -333,6 +335,7 @@ export const FINDING_ROWS: Rows<OwnCode> = {
   },
   PASSWORD_DUE: {
     meaning: 'The password is as old as `every`, and the next scheduled run changes it',
+    why: () => 'due',
     say: ({ ageMs, everyMs }, called) => [
       `the password is due: ${formatAge(ageMs ?? 0, everyMs)}`,
       step('If no job does it, rotate it', command(called, 'rotate start')),

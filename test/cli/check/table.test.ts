@@ -1,4 +1,5 @@
 import { expect, test } from '@jest/globals'
+import { checkedFamily } from '../../../src/cli/check/checked-family.js'
 import type { CheckedFamily } from '../../../src/cli/check/document.js'
 import { renderCheck } from '../../../src/cli/check/table.js'
 import { lineOf } from '../../helpers/command-line.js'
@@ -32,4 +33,15 @@ test('the table fits 80 columns with keys, faults and an old backup', () => {
   const backup = { backupId: 'a', createdAt: '2026-01-02T03:00:00Z', hasOlderPasswords: true }
   const family = readyFamily('payments', { users: 'different', keys: 'different', backup })
   expect(linesOf(family).filter((line) => line.length > 80)).toEqual([])
+})
+
+test('the list of families says what the warning of a ready family is', () => {
+  const onHold = { code: 'SCHEDULE_ON_HOLD', at: '2026-12-02T03:00:00Z' } as const
+  const findings = [{ ...onHold, severity: 'warning', region: null } as const]
+  const line = { ...lineOf('check'), family: 'ledger' }
+  const checked = { ...readyFamily('ledger'), checkedAt: onHold.at, findings }
+  const families = [checkedFamily(checked, {}, { line, settings: {} }), readyFamily('cards')]
+  expect(renderCheck(checkOf(...families), { line, verbose: false })).toMatch(
+    /^ledger +ready .* not rotated since a rollback$/m,
+  )
 })
