@@ -72,10 +72,11 @@ export const resultOfRun = (
 }
 
 const resultOfNotDue = (document: NotDueDocument): FamilyResult => {
-  const { family, outcome, dueAt, error } = document
+  const { family, outcome, dueAt, rolledBackAt, error } = document
   const common = { family: family ?? '', outcome, document }
   if (error === null) {
-    const detail = `due on ${formatDay(dueAt ?? '')}`
+    const due = `due on ${formatDay(dueAt ?? '')}`
+    const detail = rolledBackAt === null ? due : `rolled back, so rotate it by hand; ${due}`
     return { ...common, exitCode: EXIT.done, detail, screen: null }
   }
   const detail = firstLine(error.message)

@@ -22,6 +22,7 @@ export const notDueDocument = (result: NotDue, settings: Settings, line: Command
   endedAt: null,
   changedAt: result.changedAt,
   dueAt: result.dueAt,
+  rolledBackAt: result.rolledBackAt,
   clusters: [],
   hsmUsers: [],
   skipped: [],

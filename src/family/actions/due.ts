@@ -35,6 +35,8 @@ export interface NotDue {
   /** Of the oldest password. */
   readonly changedAt: string | null
   readonly dueAt: string | null
+  /** When the last rotation was rolled back. If it's set, no scheduled run starts the next one. */
+  readonly rolledBackAt: string | null
   readonly behind: readonly Behind[]
   /**
    * What the store knows to be wrong, such as `SECRET_CHANGED`, `SECRET_KEYS_DISAGREE`,
@@ -91,7 +93,7 @@ const reportNotDue = async (
   if (at !== undefined) notify({ code: 'SCHEDULE_ON_HOLD', at })
   const [misfit] = secrets.flatMap((labels) => misfitsOf(labels.user, labels, schedule))
   const problem = misfit ?? ofSecret ?? behindProblem(behind, schedule)
-  return { changedAt, dueAt, behind, problem }
+  return { changedAt, dueAt, rolledBackAt: at ?? null, behind, problem }
 }
 
 /**

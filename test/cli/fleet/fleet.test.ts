@@ -1,6 +1,7 @@
 import { afterEach, expect, jest, test } from '@jest/globals'
 import { worstExitCode } from '../../../src/cli/exit-codes.js'
 import { FamilyRun } from '../../../src/cli/fleet/family-run.js'
+import { resultOfRun } from '../../../src/cli/fleet/results.js'
 import { SharedScreen } from '../../../src/cli/fleet/shared-screen.js'
 import type { Output } from '../../../src/cli/output.js'
 import { LockstepError } from '../../../src/common/errors.js'
@@ -45,6 +46,15 @@ test("a bug in one family is that family's result, and isn't thrown", async () =
   await run.run(family)
 
   expect(run.result).toMatchObject({ outcome: 'failed', exitCode: 1, detail: 'oops' })
+})
+
+test('the row of a family that was rolled back says that no job rotates it', () => {
+  const at = '2026-12-02T03:00:00Z'
+  const notDue = { changedAt: at, dueAt: at, rolledBackAt: at, behind: [], problem: null }
+  const output = { line: lineOf('rotate start', [], 'payments') } as Output
+  expect(resultOfRun(notDue, {}, output, false).detail).toContain(
+    'rolled back, so rotate it by hand',
+  )
 })
 
 test("a hook's lines stay whole, whatever the pieces of its output", () => {
