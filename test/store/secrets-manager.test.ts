@@ -510,6 +510,15 @@ test.each([
   )
 })
 
+test("the command that creates a missing secret adds a replica in the family's other Regions", async () => {
+  intercept('DescribeSecret', async () => ({ __type: 'ResourceNotFoundException' }))
+  const clusterRegions = ['eu-west-1', 'us-east-1', 'us-east-1', 'us-west-2']
+  const { next } = await operatorErrorOf(() => open({ clusterRegions }).read(APP))
+  expect(JSON.stringify(next)).toContain(
+    `create-secret --add-replica-regions Region=us-east-1 Region=us-west-2 --name ${SecretId}`,
+  )
+})
+
 test('a command of the AWS CLI is advised with the profile, so that it reaches the same account', () => {
   const connection = { client: aws, region: 'eu-west-1', profile: 'prod', clock: NO_WAITS }
   expect(

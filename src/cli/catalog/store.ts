@@ -106,13 +106,16 @@ export const STORE_ROWS: Rows<StoreProblem> = {
       `the store ${path} doesn't exist`,
       'Check --store. The first rotation creates this file, on the host where it runs.',
     ],
-    'no-secret': ({ secret }) => {
+    'no-secret': ({ secret, replicaRegions }) => {
       if (secret.id.startsWith('arn:'))
         return [`${formatSecret(secret)} doesn't exist`, 'Check the ARN.']
+      const replicas = replicaRegions.map((region) => ` Region=${region}`).join('')
+      const create =
+        replicas === '' ? 'create-secret' : `create-secret --add-replica-regions${replicas}`
       return [
-        `${formatSecret(secret)} isn't in the account of ${formatIdentity(secret.access)}`,
+        `can't find ${formatSecret(secret)}\nIt isn't in the account of ${formatIdentity(secret.access)}.`,
         'If it is in another account, name that with --profile or --role-arn.',
-        onSecret(secret, "If it doesn't exist yet, create it", 'create-secret', '--name'),
+        onSecret(secret, "If it doesn't exist yet, create it", create, '--name'),
       ]
     },
     deleted: ({ secret }) => [

@@ -76,7 +76,9 @@ type KeysProblem = { code: 'STORE_KEYS' } & (
 
 /** The state of a secret allows no rotation. */
 type SecretProblem = { secret: SecretRef } & (
-  | { code: 'STORE_MISSING'; reason: 'no-secret' | 'deleted' }
+  | { code: 'STORE_MISSING'; reason: 'deleted' }
+  /** `replicaRegions` are the other Regions of the family's clusters. */
+  | { code: 'STORE_MISSING'; reason: 'no-secret'; replicaRegions: readonly string[] }
   | {
       code: 'STORE_MALFORMED'
       reason: 'no-login'

@@ -20,7 +20,7 @@ import { fileStore } from '../../store/file-store.js'
 import { CHECKPOINTS_VARIABLE, parseCheckpoints } from '../../store/secrets-manager/checkpoints.js'
 import { secretsManagerStore } from '../../store/secrets-manager/secrets-manager-store.js'
 import type { Store } from '../../store/store.js'
-import { PASSPHRASE_VARIABLE } from '../members.js'
+import { clustersOf, PASSPHRASE_VARIABLE } from '../members.js'
 import { requireSettings, type Settings } from '../settings.js'
 import type { StoreUse } from './services.js'
 
@@ -65,6 +65,7 @@ const openSecrets = async (
     suffix: name.slice(id.length),
     family,
     users,
+    clusterRegions: clustersOf(settings).flatMap(({ region }) => region ?? []),
     fallback: onlyReads ? new ReplicaFallback(aws, connection, notify) : undefined,
     checkpoints: parseCheckpoints(env[CHECKPOINTS_VARIABLE]),
   }

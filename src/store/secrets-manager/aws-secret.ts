@@ -79,6 +79,8 @@ export interface Connection extends AwsAccess {
   /** What the run has seen whose hook has started this process. */
   readonly checkpoints?: readonly Checkpoint[]
   readonly notify?: Notify | undefined
+  /** Where the family's clusters are. A secret that is created should be in each. */
+  readonly clusterRegions?: readonly string[]
 }
 
 /** The ID of the version that has each label. */
@@ -466,8 +468,17 @@ export class AwsSecret {
       )
     if (error instanceof LockstepError) return error
     const { name, message, $fault } = error as Error & { $fault?: string }
-    if (name === 'ResourceNotFoundException' && action === 'read')
-      return new LockstepError({ code: 'STORE_MISSING', reason: 'no-secret', secret })
+    if (name === 'ResourceNotFoundException' && action === 'read') {
+      const replicaRegions = [...new Set(this.aws.clusterRegions)].filter(
+        (region) => region !== this.region,
+      )
+      return new LockstepError({
+        code: 'STORE_MISSING',
+        reason: 'no-secret',
+        secret,
+        replicaRegions,
+      })
+    }
     const isSafe = action === 'read' || name === 'AccessDeniedException'
     const facts = { name, message: isSafe ? message : '', isClients: $fault === 'client' }
     return new LockstepError({ code, reason: 'aws', secret, error: facts }, { cause })
