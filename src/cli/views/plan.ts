@@ -6,7 +6,7 @@ import type { Preview } from '../../family/host.js'
 import type { Settings } from '../../family/settings.js'
 import { formatWhere, type Where } from '../../hsm/target.js'
 import type { Skipped } from '../../rotation/record/pending-record.js'
-import type { Plan } from '../../rotation/record/plan.js'
+import type { Defect, Plan } from '../../rotation/record/plan.js'
 import type { RollbackVerdict } from '../../rotation/record/rollback-verdict.js'
 import type { PlannedTarget } from '../../rotation/record/targets.js'
 import { formatNotice } from '../catalog/catalog.js'
@@ -85,23 +85,37 @@ export const renderPlan = (plan: Plan, context: PlanContext): string => {
 }
 
 /** AWS's command that a rotation tries first on a target. */
-const commandOf = ({ utility, users, missing }: Plan, { id, origin }: PlannedTarget): string => {
-  if (origin !== undefined) {
+const commandOf = (plan: Plan, target: PlannedTarget): string => {
+  const { utility, users, missing } = plan
+  if (usesSyncUser(plan, target)) {
     const userId = users.length === 1 ? (users[0]?.userId ?? null) : null
     // The session has only the two HSMs, and the destination is the second.
     return userId === null ? 'syncUser' : `syncUser ${userId} 1`
   }
-  const isTarget = ({ clusterId, hsmIds }: Where) =>
-    clusterId === id || hsmIds.some((hsmId) => hsmId === id)
-  const creates = missing.some(({ where }) => isTarget(where))
+  const creates = missing.some(({ where }) => isAt(where, target))
   if (utility === 'cmu') return creates ? 'createUser' : 'changePswd'
   if (creates) return 'user create'
   return users.every(({ mfa }) => mfa) ? 'user change-mfa' : 'user change-password'
 }
 
+const isAt = ({ clusterId, hsmIds }: Where, { id }: PlannedTarget): boolean =>
+  clusterId === id || hsmIds.some((hsmId) => hsmId === id)
+
+/** These defects come with failed logins, which only `changePswd` is known to clear. */
+const FAILED_LOGINS: readonly Defect['reason'][] = [
+  'refused',
+  'refused-earlier',
+  'locked',
+  'nearly-locked',
+]
+
+const usesSyncUser = ({ defects }: Plan, target: PlannedTarget): boolean =>
+  target.origin !== undefined &&
+  !defects.some(({ where, reason }) => isAt(where, target) && FAILED_LOGINS.includes(reason))
+
 const SYNC_USER = [
   'from a verified HSM (server 0) to the next (server 1);',
-  "changePswd where that doesn't work",
+  "changePswd if the user has failed logins, or that doesn't work",
 ]
 
 const hookWarning = ({ locations, hooks = [] }: PlanContext): readonly string[] => {
@@ -161,7 +175,9 @@ const exceptionsOf = (plan: Plan, context: PlanContext): Facts => {
   ]
   if (signatures.length > 0 && !plan.repair)
     signatures.push('A rollback needs the same signatures again.')
-  const replicates = plan.groups.some(({ targets }) => targets.some(({ origin }) => origin))
+  const replicates = plan.groups.some(({ targets }) =>
+    targets.some((target) => usesSyncUser(plan, target)),
+  )
   return {
     Secret: (plan.claims ?? []).map((verdict) => CLAIMS[verdict]),
     Found: plan.repair ? formatDefects(plan) : [],

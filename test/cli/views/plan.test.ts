@@ -1,9 +1,9 @@
 import { expect, test } from '@jest/globals'
 import { renderPlan } from '../../../src/cli/views/plan.js'
 import type { EniIp } from '../../../src/common/ids.js'
-import { targetsOf } from '../../../src/hsm/target.js'
+import { type Target, targetsOf, whereOf } from '../../../src/hsm/target.js'
 import type { Plan } from '../../../src/rotation/record/plan.js'
-import { groupsOf } from '../../../src/rotation/record/targets.js'
+import { groupsOf, repairGroupsOf } from '../../../src/rotation/record/targets.js'
 import { APP, EU, US } from '../../helpers/events.js'
 
 const targets = [US, EU].map((cluster) => ({
@@ -70,6 +70,21 @@ test('a plan for CMU names syncUser with the ID of the user, if every HSM has th
     '  2  eu-west-1  cluster-b  1 HSM  syncUser 6 1',
   ])
   expect(linesWith(null)[2]).toBe('  2  eu-west-1  cluster-b  1 HSM  syncUser')
+})
+
+test.each([
+  ['locked', 'changePswd'],
+  ['refused', 'changePswd'],
+  ['behind', 'syncUser'],
+] as const)("a repair's plan for CMU says that an HSM that is %s gets %s", (reason, command) => {
+  const hsms = targets.flatMap((cluster) => targetsOf('cmu', cluster))
+  const isBroken = ({ clusterId }: Target) => clusterId === EU.clusterId
+  const groups = repairGroupsOf('cmu', hsms, () => false, isBroken)
+  const defects = hsms.filter(isBroken).map((hsm) => ({ user: APP, where: whereOf(hsm), reason }))
+  const plan = { ...PLAN, utility: 'cmu', repair: true, groups, defects } as const
+  const text = renderPlan(plan, { locations, store: '' })
+  expect(text).toContain(`cluster-b  2 HSMs  ${command}`)
+  expect(text.includes('syncUser')).toBe(command === 'syncUser')
 })
 
 test('a plan names the account of each cluster, of the secret and of the lock table if they differ', () => {
