@@ -14,7 +14,8 @@ export interface RegionCheck {
   readonly hsms: { readonly listed: number; readonly answered: number } | null
   /** `behind` is what the store says. No login is made there. */
   readonly login: 'accepted' | 'refused' | 'behind' | null
-  readonly users: 'same' | 'different' | null
+  /** `missing` and `locked` are about a user that applications log in as. */
+  readonly users: 'same' | 'missing' | 'locked' | 'different' | null
   readonly keys: 'same' | 'different' | null
   /**
    * This Region's copy of the secrets. It's also null for a store that has no Regions. `outdated`

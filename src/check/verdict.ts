@@ -166,6 +166,8 @@ const usersOf = (
   findings: readonly Finding[],
 ): RegionCheck['users'] => {
   if (lists.length === 0) return null
+  if (findings.some(({ code }) => code === 'USER_MISSING')) return 'missing'
+  if (findings.some(({ code }) => code === 'USER_LOCKED')) return 'locked'
   return findings.some(isAboutUser) ? 'different' : 'same'
 }
 

@@ -88,3 +88,11 @@ test("checks that wait for each other count each other's failed logins", async (
   for (const check of checks) await check.stopped()
   expect(world.hsm('b1').account().failures).toBe(3)
 })
+
+test("a Region says whether the applications' user is locked or missing", async () => {
+  const world = worldOf({ clusters: [1, 1, 1] })
+  world.hsm('b1').account().failures = 5
+  world.hsm('c1').accounts.delete('app')
+  const { regions } = await checkIn(world)
+  expect(regions.map(({ users }) => users)).toEqual(['same', 'locked', 'missing'])
+})

@@ -170,6 +170,8 @@ const NOT_CHECKED = markup`<small>not checked</small>`
 const WRONG: Readonly<Record<string, Label>> = {
   refused: { sign: 'bad', text: 'refused' },
   behind: { sign: 'bad', text: 'behind' },
+  missing: { sign: 'bad', text: 'missing' },
+  locked: { sign: 'bad', text: 'locked' },
   outdated: { sign: 'bad', text: 'outdated' },
   different: { sign: 'issues', text: 'different' },
   none: { sign: 'issues', text: 'no replica' },
