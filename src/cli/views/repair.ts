@@ -17,7 +17,10 @@ const DEFECTS: Readonly<Record<Defect['reason'], (place: string, users: string) 
 /** One line for each cluster and kind of defect. With CMU, it names the HSMs. */
 export const formatDefects = ({ defects, utility }: Plan): readonly string[] => {
   if (defects.length === 0)
-    return ["the store's password logs in, but a login may not reach every HSM"]
+    return [
+      "the store's password logs in on every cluster;",
+      "it's set anyway, because a login may not reach every HSM",
+    ]
   const alike = groupBy(defects, ({ where, reason }) => `${where.clusterId} ${reason}`)
   return [...alike.values()].map((some) => {
     const [{ where, reason }] = some

@@ -273,14 +273,8 @@ const rowsOfCluster = (
     const isEmpty = summary.skipped.some(
       (skip) => skip.clusterId === clusterId && skip.because?.reason === 'no-hsms',
     )
-    return [
-      [
-        region,
-        clusterId,
-        '',
-        `${paint('unknown', isEmpty ? 'no HSMs' : 'HSMs not known')}${skipped.includes(null) ? ', skipped' : ''}`,
-      ],
-    ]
+    const state = skipped.includes(null) ? 'skipped' : 'HSMs not known'
+    return [[region, clusterId, '', paint('unknown', isEmpty ? 'no HSMs, skipped' : state)]]
   }
   const cluster = [region, clusterId, counted(hsms, 'HSM')]
   if (verbose)
