@@ -1,9 +1,11 @@
+import type { Finding } from '../../src/check/findings.js'
 import type { FamilyCheck } from '../../src/check/verdict.js'
+import type { Problem } from '../../src/common/problems/problem.js'
 import { flagsOf, isCheck, isStart } from '../world/command.js'
 import type { Cluster, Hsm } from '../world/fleet.js'
 import type { Fault, Process } from '../world/process.js'
 import { World } from '../world/world.js'
-import { hasSlept } from './calls.js'
+import { hasSlept, isWrite } from './calls.js'
 import { CHANGES } from './changes.js'
 import { runHostileStory } from './hostile-story.js'
 import {
@@ -166,9 +168,16 @@ class StoryRunner {
     const [start, ...checks] = world.processes.slice(first) as [Process, ...Process[]]
     // The machines have no lock table, so the other one's login can get in the way of a write.
     const forbidden = machine === 'A' ? [...DISTURBED, ...STOP_APPLICATION] : DISTURBED
-    const disturbed = start.codes.find((code) => forbidden.includes(code))
-    if (disturbed !== undefined) witness.report(`checks make a rotation stop with ${disturbed}`)
-    if (start.codes.length === 0 && checks.some((one) => one.check?.state === 'not-ready'))
+    const isNew = (fault: Problem | Finding) => !isRememberedBefore(start, fault)
+    const disturbed = start.summary.problems
+      .filter(isNew)
+      .find(({ code }) => forbidden.includes(code))
+    if (disturbed !== undefined)
+      witness.report(`checks make a rotation stop with ${disturbed.code}`)
+    const errors = checks
+      .flatMap(({ check }) => check?.findings ?? [])
+      .filter(({ severity }) => severity === 'error')
+    if (start.codes.length === 0 && errors.some(isNew))
       witness.report('a check raises a false alarm during a rotation')
   }
 
@@ -330,6 +339,22 @@ class StoryRunner {
     }
     this.#conditions = this.#conditions.filter(({ event }) => !isOver(event))
   }
+}
+
+/**
+ * Whether it's a refusal that a host remembers from before a start. That holds until lockstep has
+ * set a password there, also if AWS or a person has mended the cluster, and another host saw that.
+ */
+const isRememberedBefore = ({ world, startedAt }: Process, fault: Problem | Finding): boolean => {
+  if (fault.code !== 'LOGIN_REFUSED' && fault.code !== 'OLD_PASSWORD_REFUSED') return false
+  const refusedAt = Date.parse(fault.at ?? '')
+  const wasSet = world.processes
+    .flatMap((process) => process.callsOf(`${fault.where.clusterId} ${fault.user.slice(3)}`))
+    .some(
+      (call) =>
+        isWrite(call) && call.result === 'done' && call.at > refusedAt && call.at < startedAt,
+    )
+  return refusedAt < startedAt && !wasSet
 }
 
 const skipsOf = (command: string): readonly string[] => flagsOf(command).get('skip') ?? []

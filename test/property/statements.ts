@@ -228,9 +228,9 @@ export class Statements {
       return hsms.some(({ accounts }) => (accounts.get(user)?.password ?? 'by-hand') === 'by-hand')
     }
     // If only some clusters accept another tool's password, that is the old one there.
-    if (row.state === 'old' && world.alternates && account?.password === CLAIMED) return true
-    const password = rotation[row.state].get(user)
-    return world.processes.some((process) => has(process, hsm, user, password))
+    const passwords = [rotation[row.state].get(user)]
+    if (row.state === 'old' && world.alternates) passwords.push(CLAIMED)
+    return world.processes.some((process) => passwords.some((one) => has(process, hsm, user, one)))
   }
 
   /** `rollback.possible` has to be what the next rollback finds. */
