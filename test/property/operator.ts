@@ -53,9 +53,7 @@ export const readAdvice = async (process: Process): Promise<Advice | null> => {
     const problem = (process.notDue ?? process.refusal)?.problem
     return problem ? runnable(errorOf(problem, lineOf(commandNamed(command), flags, FAMILY))) : null
   }
-  // A process that slept may report on an earlier rotation.
-  const isOutdated =
-    world.record !== null && process.rotationId !== world.rotationId && hasSlept(process)
+  const isOutdated = world.record !== null && hasSlept(process) && reportsOnThePast(process)
   if (process.state === 'ended' && !hasOnlyRead(process) && !isOutdated) {
     const advice = adviceOf(process.summary, command, flags)
     if (!advice?.commands[0]?.startsWith('status')) {
@@ -75,6 +73,10 @@ export const readAdvice = async (process: Process): Promise<Advice | null> => {
     ? { code: 'RUNNING', commands: ['resume'] }
     : adviceOf(status, 'status', flags)
 }
+
+/** A process that slept may report on an earlier rotation, or on a switch that is open again. */
+const reportsOnThePast = ({ world, rotationId, pid, outcome }: Process): boolean =>
+  rotationId !== world.rotationId || (outcome === 'completed' && world.record?.owner.pid !== pid)
 
 /** With the default `--lockout-limit`. */
 const MAX_FAILED_LOGINS = 3
