@@ -71,6 +71,8 @@ export const startSecretsServer = async (now = Date.now): Promise<SecretsServer>
     response.end(JSON.stringify(answer))
   })
   const listen = async (listener: typeof proxy) => {
+    // A test's client doesn't retry, and could send a request just as an idle connection is closed.
+    listener.keepAliveTimeout = 0
     await new Promise<void>((resolve) => listener.listen(0, '127.0.0.1', resolve))
     return `http://127.0.0.1:${(listener.address() as AddressInfo).port}`
   }
