@@ -81,7 +81,7 @@ export class FixtureApi implements CloudHsmApi {
         return Backups.map((backup) => {
           // A fixture has seconds, as on the wire.
           const CreateTimestamp = new Date(Number(backup.CreateTimestamp) * 1000)
-          return toClusterBackup({ ...backup, CreateTimestamp }, place)
+          return toClusterBackup({ ...backup, CreateTimestamp }, place.region)
         })
       },
       close: () => undefined,

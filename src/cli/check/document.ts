@@ -37,3 +37,7 @@ export interface WordedFinding extends ErrorReport {
   /** It's null if it concerns the whole family. */
   readonly region: RegionName | null
 }
+
+/** A family can be ready without a login, and then a reader must not assume one. */
+export const isReadyWithoutLogin = ({ state, regions }: CheckedFamily): boolean =>
+  state === 'ready' && regions.some(({ login }) => login !== 'accepted')

@@ -4,7 +4,12 @@ import { nextSteps, renderPage, type Sign, sign } from '../../report/html/frame.
 import { type Content, factList, type Markup, markup, section } from '../../report/html/markup.js'
 import { type Fact, knownFacts } from '../../report/report.js'
 import { describeAge } from './age.js'
-import type { CheckDocument, CheckedFamily, WordedFinding } from './document.js'
+import {
+  type CheckDocument,
+  type CheckedFamily,
+  isReadyWithoutLogin,
+  type WordedFinding,
+} from './document.js'
 
 /** Who made a check, and with what. */
 export interface CheckOrigin {
@@ -118,9 +123,6 @@ const verdictOnFleet = (families: readonly CheckedFamily[]): Verdict => {
   const caveat = untried === 0 ? '' : ` In ${untried} of the ready ones, a login wasn't tried.`
   return { state, headline: headlines[state], remark: `${counts}.${caveat}` }
 }
-
-const isReadyWithoutLogin = ({ state, regions }: CheckedFamily): boolean =>
-  state === 'ready' && regions.some(({ login }) => login !== 'accepted')
 
 // One family
 

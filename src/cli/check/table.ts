@@ -6,7 +6,12 @@ import { renderNext } from '../error-report.js'
 import { columns, marks, paint } from '../terminal/style.js'
 import { renderTable } from '../terminal/table.js'
 import { formatAge } from './age.js'
-import type { CheckDocument, CheckedFamily, WordedFinding } from './document.js'
+import {
+  type CheckDocument,
+  type CheckedFamily,
+  isReadyWithoutLogin,
+  type WordedFinding,
+} from './document.js'
 
 /** How the screen of a check was asked for. */
 interface Screen {
@@ -182,8 +187,5 @@ const renderOverview = (
   ].join('\n')
 }
 
-/** A family can be ready without a login, and then a reader must not assume one. */
-const remarksOf = ({ state, regions, why }: CheckedFamily): string => {
-  const lacksLogin = state === 'ready' && regions.some(({ login }) => login !== 'accepted')
-  return [lacksLogin && 'no login was tried', why].filter(Boolean).join(', ')
-}
+const remarksOf = (family: CheckedFamily): string =>
+  [isReadyWithoutLogin(family) && 'no login was tried', family.why].filter(Boolean).join(', ')

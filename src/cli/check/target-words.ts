@@ -1,5 +1,6 @@
 import type { AwsFailure } from '../../common/problems/aws-failure.js'
 import type { Problem } from '../../common/problems/problem.js'
+import { clustersOf } from '../../family/members.js'
 import type { Where } from '../../hsm/target.js'
 import { awsCliAdvice } from '../catalog/command-words.js'
 import { problemAdvice } from '../catalog/regions.js'
@@ -94,7 +95,7 @@ const listClusters = (where: Where, called: Called): string => {
 }
 
 const profilesOf = ({ clusterId }: Where, { settings }: Called): readonly string[] => {
-  const { source, destinations = [], profiles = [] } = settings
-  const own = [source, ...destinations].find((ref) => ref?.clusterId === clusterId)?.profile
+  const { profiles = [] } = settings
+  const own = clustersOf(settings).find((ref) => ref.clusterId === clusterId)?.profile
   return own === undefined ? profiles : [own]
 }

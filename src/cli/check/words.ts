@@ -24,7 +24,7 @@ import {
   OVERWRITE_SECOND_LOGIN,
 } from '../catalog/secret-shapes.js'
 import { formatTargets } from '../catalog/users.js'
-import { type FlagChanges, typedValues } from '../command-line.js'
+import { typedValues } from '../command-line.js'
 import { type NextStep, resolveAdvice } from '../error-report.js'
 import { formatAge } from './age.js'
 import type { WordedFinding } from './document.js'
@@ -49,10 +49,10 @@ const unlessItCatchesUp = (copy: ReplicaRef, called: Called): readonly NextStep[
 }
 
 /** Without a store, only a new rotation can give every HSM one password. */
-const setPassword = (text: string, called: Called, changes: FlagChanges = {}): NextStep =>
+const setPassword = (text: string, called: Called): NextStep =>
   called.settings.store === undefined
     ? step('To give every HSM one password, rotate it. That needs a store: see docs/repair.md.')
-    : step(text, command(called, 'repair', changes))
+    : step(text, command(called, 'repair'))
 
 const rotateFromPrompt = (called: Called): string =>
   command(called, 'rotate start', { 'current-password': 'prompt' })

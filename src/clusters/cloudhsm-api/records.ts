@@ -131,14 +131,9 @@ export const toBackupRecord = (aws: Backup, region: RegionName): BackupRecord =>
   }
 }
 
-/** Like `toBackupRecord`, with the backup's state and time, and the identity that listed it. */
-export const toClusterBackup = (
-  aws: Backup,
-  { region, profile, roleArn }: Place,
-): ClusterBackup => ({
+/** Like `toBackupRecord`, with the backup's state and time. */
+export const toClusterBackup = (aws: Backup, region: RegionName): ClusterBackup => ({
   ...toBackupRecord(aws, region),
-  profile,
-  roleArn: roleArn ?? null,
   state: textIn(aws.BackupState) ?? 'UNKNOWN',
   createdAt: timeIn(aws.CreateTimestamp),
 })

@@ -69,7 +69,7 @@ export class RegionApi implements PlaceApi {
   everyBackup(): Promise<readonly ClusterBackup[]> {
     return this.#call(async () => {
       const lists = await Promise.all([this.#listBackups({}), this.#listBackups({ Shared: true })])
-      const backups = lists.flat().map((backup) => toClusterBackup(backup, this.place))
+      const backups = lists.flat().map((backup) => toClusterBackup(backup, this.place.region))
       return [...new Map(backups.map((backup) => [backup.backupId, backup])).values()]
     })
   }

@@ -16,9 +16,6 @@ export interface BackupRecord {
 
 /** A backup that AWS lists now. */
 export interface ClusterBackup extends BackupRecord {
-  /** The profile and role that listed it. */
-  readonly profile: string | null
-  readonly roleArn: string | null
   /** Such as `READY` or `PENDING_DELETION`. */
   readonly state: string
   /** UTC, ISO 8601, by AWS's clock. A copy has the time of its original. */

@@ -119,9 +119,8 @@ export class OpenServices implements Services {
     })
   }
 
-  async discover(clusters: readonly ClusterRef[], withEveryBackup = false) {
-    const scope = scopeForClusters(await this.readScope(), clusters)
-    return this.discoverIn({ ...scope, withEveryBackup })
+  async discover(clusters: readonly ClusterRef[]) {
+    return this.discoverIn(scopeForClusters(await this.readScope(), clusters))
   }
 
   async discoverIn(scope: DiscoveryScope) {

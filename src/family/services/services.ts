@@ -93,7 +93,7 @@ export interface Services extends RotationServices {
   /** The CloudHSM API for these clusters. */
   openAws(clusters: readonly ClusterRef[]): Promise<Aws>
   /** Searches that scope, and the Regions of these clusters. */
-  discover(clusters: readonly ClusterRef[], withEveryBackup?: boolean): Promise<Discovery>
+  discover(clusters: readonly ClusterRef[]): Promise<Discovery>
   /** Searches exactly this scope. */
   discoverIn(scope: DiscoveryScope): Promise<Discovery>
   /** Finds this host's locks, and those in the lock table. */
