@@ -93,9 +93,9 @@ It changes nothing, and locks no user. Without FAMILY, it checks all families.`
   async run() {
     const { args, flags } = await this.parse(Check)
     const { format, out } = destinationOf(flags)
-    if (out !== undefined) await requireOut(out, 'check')
     const checkedAt = new Date().toISOString()
     const chosen = await this.#open(args.family ?? [], flags.source !== undefined)
+    if (out !== undefined) await requireOut(out, 'check')
     const options = {
       login: !flags['no-login'],
       adminLogin: flags['admin-login'],
