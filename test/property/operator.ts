@@ -4,17 +4,20 @@ import { wordFinding } from '../../src/cli/check/words.js'
 import type { ErrorReport } from '../../src/cli/error-report.js'
 import type { Summary } from '../../src/rotation/history/summary.js'
 import { commandNamed, lineOf } from '../helpers/command-line.js'
-import { FAMILY, familyOf, flagsOf, unskipped } from '../world/command.js'
+import { FAMILY, familyOf } from '../world/command.js'
 import type { Hsm } from '../world/fleet.js'
 import type { Process } from '../world/process.js'
 import type { World } from '../world/world.js'
 import { hasOnlyRead, hasSlept } from './calls.js'
 import type { Rotation } from './rotations.js'
 
-/** What the simulated operator reads: the code, and the commands that the world can run. */
+/** What the simulated operator reads. */
 export interface Advice {
   readonly code: string
+  /** Those that the world can run. */
   readonly commands: readonly string[]
+  /** The sentences before all commands. */
+  readonly text?: string
 }
 
 const PRINTED = new RegExp(
@@ -34,7 +37,7 @@ export const runnable = (advice: Pick<ErrorReport, 'code' | 'next'>): Advice => 
         ?.slice(1)
         .join('') ?? [],
   )
-  return { code: advice.code, commands }
+  return { code: advice.code, commands, text: advice.next.map(({ text }) => text).join('\n') }
 }
 
 /** The advice of the worst finding. */
@@ -123,26 +126,17 @@ export const needlessStop = (process: Process, rotation: Rotation | undefined): 
 }
 
 /** Makes the manual fix that the advice asks for. */
-export const fixByHand = (world: World, { code, commands }: Advice): void => {
-  const mustCreate =
-    code === 'USER_NOT_FOUND' ||
-    (code === 'USER_MISSING' && !commands[0]?.includes('--create-missing'))
+export const fixByHand = (world: World, { code, commands, text = '' }: Advice): void => {
+  const mustCreate = code === 'USER_NOT_FOUND' || text.includes('Create it there, then')
   const mustUnlock = code === 'USER_LOCKED' && commands[0]?.includes('--retry') === true
-  if (code === 'PASSWORD_NOT_ACCEPTED' && world.alternates) setOnOneCluster(world, commands[0])
+  const [, setOn] = /set it on (\S+) with AWS's utility/.exec(text) ?? []
   if (code === 'KEYS_NOT_SHARED') shareKeys(world)
   if (code === 'USER_DIFFERS') registerMfa(world)
   for (const hsm of world.hsms) {
     if (STOP_APPLICATION.includes(code)) hsm.logins.delete('application')
     if (mustUnlock) unlockUsers(hsm)
-    if (mustCreate) createMissingUsers(hsm)
-  }
-}
-
-const setOnOneCluster = (world: World, next = ''): void => {
-  const hsms = unskipped(world, flagsOf(next).get('skip'))[0]?.cluster.hsms ?? []
-  for (const hsm of hsms) {
-    createMissingUsers(hsm)
-    hsm.setByHand('by-hand')
+    if (mustCreate || hsm.cluster.id === setOn) createMissingUsers(hsm)
+    if (hsm.cluster.id === setOn) hsm.setByHand('by-hand')
   }
 }
 

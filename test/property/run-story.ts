@@ -217,8 +217,9 @@ class StoryRunner {
     const tried = new Map<string, number>()
     for (let commands = 0; witness.violations.length === 0; commands += 1) {
       if (this.#hasEnded()) return
-      const { code, commands: offered } = this.#advice ?? { code: 'no advice', commands: [] }
-      fixByHand(world, { code, commands: offered })
+      const advice = this.#advice ?? { code: 'no advice', commands: [] }
+      const { code, commands: offered } = advice
+      fixByHand(world, advice)
       const command =
         nextChoice(tried, code, this.#usefulCommands(offered)) ??
         (MENDED_BY_HAND.includes(code) ? this.#last?.commandLine : undefined)

@@ -65,7 +65,7 @@ export const flagsOf = (commandLine: string): Map<string, string[]> => {
 }
 
 /** The HSMs that `--skip` doesn't name. */
-export const unskipped = ({ hsms }: World, skips: readonly string[] = []): Hsm[] =>
+const unskipped = ({ hsms }: World, skips: readonly string[] = []): Hsm[] =>
   hsms.filter(
     ({ id, cluster }) => ![id, cluster.id, cluster.region].some((name) => skips.includes(name)),
   )
@@ -154,10 +154,11 @@ const overridesOf = (world: World, flags: Flags, starts: boolean): Settings => {
   const last = (name: string) => flags.get(name)?.at(-1)
   const users = ((flags.get('only') as UserKey[] | undefined) ?? world.userKeys).map(userOfKey)
   const inUse = users.filter(({ name }) => !world.alternates || world.inUse.includes(name))
-  // The operator knows the password of the first HSM that has the user.
+  // The operator knows the password of the first HSM that has the user. Running clusters go first.
+  const hsms = unskipped(world, flags.get('skip'))
+  const running = hsms.filter(({ cluster }) => cluster.hsms.every(({ answers }) => answers))
   const typed = ({ name }: HsmUserRef) =>
-    unskipped(world, flags.get('skip')).flatMap(({ accounts }) => accounts.get(name) ?? [])[0]
-      ?.password
+    [...running, ...hsms].flatMap(({ accounts }) => accounts.get(name) ?? [])[0]?.password
   const currentPasswords = passwordsOf(flags.get('current-password'), inUse, (text, user) =>
     named(text === 'prompt' ? (typed(user) ?? 'old') : text.slice(4)),
   )

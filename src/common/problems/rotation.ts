@@ -122,6 +122,8 @@ const RECORD_PROBLEMS = [
   of(['PASSWORD_NOT_ACCEPTED'], {
     user,
     login: z.enum(['refused', 'refused-earlier', 'impossible']),
+    /** One of the clusters that were tried. A repair leaves those alone that aren't running. */
+    clusterId: clusterIdSchema,
   }),
   /** A repair was given a password, but the store has another. */
   of(['STORE_HAS_OTHER_PASSWORD'], { user }),

@@ -160,8 +160,10 @@ const requireAccepted = (
   defects: readonly Defect[],
 ): void => {
   const own = defects.filter((defect) => defect.user === user)
-  if (labels.current?.password || own.length < targets.all.length) return
+  const [first] = own
+  if (labels.current?.password || first === undefined || own.length < targets.all.length) return
   const refusals = ['refused', 'refused-earlier'] as const
   const login = refusals.find((kind) => own.some(({ reason }) => reason === kind)) ?? 'impossible'
-  throw new LockstepError({ code: 'PASSWORD_NOT_ACCEPTED', user, login })
+  const { clusterId } = first.where
+  throw new LockstepError({ code: 'PASSWORD_NOT_ACCEPTED', user, login, clusterId })
 }

@@ -95,11 +95,11 @@ export const RECORD_ROWS: RotationRows<RecordProblem> = {
       `no cluster has accepted --current-password for ${user}`,
       NOT_ACCEPTED[login],
     ],
-    next: ({ user, login }, situation) => [
+    next: ({ user, login, clusterId }, situation) => [
       login !== 'impossible' && step('Check it, then run', situation.retry({ retry: true })),
       situation.summary?.alternate
         ? step(
-            "If no HSM has it, set it on one cluster with AWS's utility, then run",
+            `If no HSM has it, set it on ${clusterId} with AWS's utility, then run`,
             situation.retry({ retry: true }),
           )
         : step(
