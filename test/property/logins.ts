@@ -52,9 +52,10 @@ export class Logins {
     if (!this.#isFirstRefusalOfClaim(call)) this.#failed.add(key)
 
     // CMU shows the count. If it's above the limit, an application locked the user after lockstep
-    // read it.
+    // read it. Applications fail between runs, while the login of a killed one may be on its way.
     const seesCount =
       process.world.utility === 'cmu' &&
+      process.state !== 'killed' &&
       account.failures <= LOCKS_AT &&
       !hasSlept(process) &&
       !isOvertaken(call, hsm)
