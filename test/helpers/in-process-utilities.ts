@@ -184,12 +184,11 @@ export const runUtilitiesInProcess = (): (() => void) => {
   const pty = require('@lydell/node-pty')
   const { spawn: spawnInTerminal } = pty
   pty.spawn = (shell: string, shellArgs: readonly string[], options: FakeTerminalOptions) => {
-    // The arguments are -c, a script, and the command that the script runs.
-    const [, , file = '', ...args] = shellArgs
-    return (
-      simulateInTerminal(file, args, options.env, options.cwd) ??
-      spawnInTerminal(shell, shellArgs, options)
-    )
+    // After -c come a script and the command that it runs.
+    const [file = '', ...args] = shellArgs.slice(shellArgs.indexOf('-c') + 2)
+    const terminal = simulateInTerminal(file, args, options.env, options.cwd)
+    // lockstep closes a terminal's descriptor for later programs, so any number above 2 will do.
+    return terminal ? { ...terminal, fd: 9 } : spawnInTerminal(shell, shellArgs, options)
   }
   const kill = process.kill.bind(process)
   process.kill = (pid, signal) => {
