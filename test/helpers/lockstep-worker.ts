@@ -51,6 +51,8 @@ const run = async ({ args, env, cwd }: Task): Promise<number> => {
   for (const atExit of process.listeners('exit')) atExit(exitCode)
   // A real process would close its terminals at exit.
   killSimulatedUtilities()
+  // It couldn't start another utility either. Here, that folder mustn't count as left behind.
+  delete process.env['TMPDIR']
   return exitCode
 }
 
