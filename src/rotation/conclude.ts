@@ -9,6 +9,7 @@ import { Recorder } from './engine/recorder.js'
 import { isOpen } from './history/history.js'
 import { type RotationRef, readJournalState, readStatus, type Status } from './history/status.js'
 import type { PendingRecord } from './record/pending-record.js'
+import { wasSwitchedBack } from './switch-back.js'
 
 /**
  * Answers a `resume` or `rollback` that finds no pending record. If the rotation has ended without
@@ -55,7 +56,8 @@ export const concludeRotation = async (
 export const explainTooLate = async (store: Store, record: PendingRecord): Promise<Problem> => {
   const versions: Record<UserKey, string> = {}
   if (record.alternate !== null) {
-    const lastSwitch = (await store.read(record.users[0] as UserKey)).current?.rotationId
+    const labels = await store.read(record.users[0] as UserKey)
+    const lastSwitch = wasSwitchedBack(labels) ? null : labels.current?.rotationId
     return {
       code: 'ROLLBACK_TOO_LATE',
       versions,

@@ -17,6 +17,14 @@ import { hasCluster, type Scope } from './record/scope.js'
 export const canSwitchBack = ({ users, alternate }: PendingRecord, { previous }: Labels): boolean =>
   Boolean(previous?.password) && userOf(users, previous) === alternate?.from
 
+/**
+ * Whether a later switch was rolled back. Then the previous version is that one's, and a rollback
+ * of the current one would bring back the very password that a person has rejected. The ID of a
+ * rotation begins with its time.
+ */
+export const wasSwitchedBack = ({ current, previous }: Labels): boolean =>
+  Boolean(current?.rotationId && previous?.rotationId && previous.rotationId > current.rotationId)
+
 /** A completed rotation of alternating users that can still be rolled back. */
 export interface Switch {
   /** A rollback that has paused before its first step. */
@@ -55,8 +63,8 @@ const readSwitch = async (
   const user = ended.users[0] as UserKey
   const labels = await store.read(user)
   const { pending, current } = labels
-  if (pending !== null || current?.rotationId !== ended.rotationId || !canSwitchBack(ended, labels))
-    return null
+  if (pending !== null || current?.rotationId !== ended.rotationId) return null
+  if (!canSwitchBack(ended, labels) || wasSwitchedBack(labels)) return null
 
   // What the switch skipped may be back, and its applications get the former user too.
   const isOutside = (cluster: KnownCluster) => scope.family !== null && !hasCluster(scope, cluster)
