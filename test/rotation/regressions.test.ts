@@ -1,6 +1,7 @@
 import { afterEach, expect, test } from '@jest/globals'
 import type { PendingRecord } from '../../src/rotation/record/pending-record.js'
 import type { Version } from '../../src/store/store.js'
+import { CLAIMED } from '../property/changes.js'
 import { readAdvice } from '../property/operator.js'
 import { Witness } from '../property/witness.js'
 import { EVERY_MS } from '../world/command.js'
@@ -428,4 +429,28 @@ test("a job doesn't go on with a switch back that a person has interrupted at on
   world.at('store.put pending', 'ctrl-c')
   await world.A.run('rollback')
   expect((await world.B.run('start --due')).codes).toEqual(['INTERRUPTED'])
+})
+
+test('no rollback returns to the password of a switch that was rolled back', async () => {
+  const world = watched({ users: ['app', 'batch'], alternate: true })
+  const { rotationId } = await world.A.run('start')
+  await world.A.run('start')
+  await world.A.run('rollback')
+  await world.A.run('repair')
+
+  const advice = await readAdvice(await world.A.run('rollback'))
+  expect(advice?.commands.filter((command) => command.startsWith('rollback'))).toEqual([])
+  const { codes } = await world.A.run(`rollback --rotation ${rotationId}`)
+  expect([codes, world.inUse]).toEqual([['ROLLBACK_TOO_LATE'], ['batch']])
+})
+
+test('the advice ends a claim that only some accept, if another cluster lacks the user in use', async () => {
+  const world = watched({ clusters: [1, 1, 1], users: ['app', 'batch'], alternate: true })
+  world.overwrite(CLAIMED, 'app')
+  world.hsm('a1').setByHand(CLAIMED)
+  world.hsm('b1').accounts.delete('app')
+
+  const advice = await readAdvice(await world.A.run('repair'))
+  for (const command of advice?.commands ?? []) await world.A.run(command)
+  expect((await world.A.run('check')).check?.state).toBe('ready')
 })

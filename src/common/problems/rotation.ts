@@ -134,6 +134,8 @@ const RECORD_PROBLEMS = [
     user,
     accepted: listOf(whereSchema),
     refused: listOf(whereSchema),
+    /** The targets that don't have the user. */
+    missing: listOf(whereSchema),
     alternate: z.boolean(),
   }),
   /** Another tool has moved applications to the user that a switch would change. */

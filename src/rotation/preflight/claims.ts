@@ -65,7 +65,7 @@ const testClaim = async (
   acceptsNoRollback: boolean,
 ): Promise<UserPasswords> => {
   const { user, password } = trial
-  const { accepted, refused } = await askTargets(run, record, trial)
+  const { accepted, refused, missing } = await askTargets(run, record, trial)
   if (accepted.length === 0) return { ...known, claim: 'refused' }
 
   if (refused.length === 0) {
@@ -78,8 +78,10 @@ const testClaim = async (
 
   // A switch leaves the user in use as it is, so it has nothing to roll back.
   const alternate = record.alternate !== null
-  if (record.repair || !(alternate || acceptsNoRollback))
-    throw new LockstepError({ code: 'CLAIM_PARTLY_ACCEPTED', user, accepted, refused, alternate })
+  if (record.repair || !(alternate || acceptsNoRollback)) {
+    const answers = { accepted, refused, missing }
+    throw new LockstepError({ code: 'CLAIM_PARTLY_ACCEPTED', user, ...answers, alternate })
+  }
   return { ...known, claim: 'partly-accepted', old: user === known.inUse ? null : known.old }
 }
 
@@ -92,9 +94,9 @@ const askTargets = async (run: Run, record: PendingRecord, trial: Trial) => {
   const { all } = run.targets
   await allSettled(all.map((state) => attemptWithRetries(run, state, () => ask(state))))
   stopIfFailed(run)
-  const answering = (answer: boolean) =>
+  const answering = (answer: boolean | null) =>
     all.filter((state) => answers.get(state) === answer).map(({ target }) => whereOf(target))
-  return { accepted: answering(true), refused: answering(false) }
+  return { accepted: answering(true), refused: answering(false), missing: answering(null) }
 }
 
 const accepts = async (run: Run, state: TargetState, index: number, trial: Trial) => {

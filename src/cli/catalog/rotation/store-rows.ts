@@ -135,13 +135,18 @@ export const RECORD_ROWS: RotationRows<RecordProblem> = {
       `Accepted: ${accepted.map(formatWhere).join(', ')}`,
       `Rejected, or the user is locked: ${refused.map(formatWhere).join(', ')}`,
     ],
-    next: ({ alternate }, situation) => {
-      const changes = { 'no-rollback': !alternate }
+    next: ({ alternate, missing }, situation) => {
+      // A switch doesn't create the user in use, and would advise the repair that has just stopped.
+      const skip = alternate ? missing.map(({ clusterId }) => clusterId) : []
+      const changes = { 'no-rollback': !alternate, ...(skip.length > 0 && { skip }) }
       const rotation =
         situation.line.command === 'repair'
           ? situation.startAgain('generate', changes)
           : situation.retry(changes)
-      return [step('Give all of them a new password', rotation)]
+      return [
+        step('Give all of them a new password', rotation),
+        skip.length > 0 && step('Then create the user where it is missing', situation.repair()),
+      ]
     },
   },
   CLAIM_NAMES_STANDBY: {
