@@ -1,6 +1,7 @@
 import type { Finding } from '../../src/check/findings.js'
 import type { FamilyCheck } from '../../src/check/verdict.js'
 import type { Problem } from '../../src/common/problems/problem.js'
+import { isClusterSkipped } from '../../src/rotation/record/skips.js'
 import { flagsOf, isCheck, isStart } from '../world/command.js'
 import type { Cluster, Hsm } from '../world/fleet.js'
 import type { Fault, Process } from '../world/process.js'
@@ -168,7 +169,7 @@ class StoryRunner {
     const [start, ...checks] = world.processes.slice(first) as [Process, ...Process[]]
     // The machines have no lock table, so the other one's login can get in the way of a write.
     const forbidden = machine === 'A' ? [...DISTURBED, ...STOP_APPLICATION] : DISTURBED
-    const isNew = (fault: Problem | Finding) => !isRememberedBefore(start, fault)
+    const isNew = (fault: Problem | Finding) => !isRememberedBefore(witness, start, fault)
     const disturbed = start.summary.problems
       .filter(isNew)
       .find(({ code }) => forbidden.includes(code))
@@ -345,11 +346,19 @@ class StoryRunner {
 /**
  * Whether it's a refusal that a host remembers from before a start. That holds until lockstep has
  * set a password there, also if AWS or a person has mended the cluster, and another host saw that.
+ * Of a run that went on to skip the cluster, the store doesn't tell other hosts what it has set.
  */
-const isRememberedBefore = ({ world, startedAt }: Process, fault: Problem | Finding): boolean => {
+const isRememberedBefore = (
+  { world, rotations }: Witness,
+  { startedAt }: Process,
+  fault: Problem | Finding,
+): boolean => {
   if (fault.code !== 'LOGIN_REFUSED' && fault.code !== 'OLD_PASSWORD_REFUSED') return false
   const refusedAt = Date.parse(fault.at ?? '')
+  const isSkipped = ({ rotationId }: Process) =>
+    isClusterSkipped(rotations.get(rotationId ?? '')?.record.skipped ?? [], fault.where.clusterId)
   const wasSet = world.processes
+    .filter((process) => !isSkipped(process))
     .flatMap((process) => process.callsOf(`${fault.where.clusterId} ${fault.user.slice(3)}`))
     .some(
       (call) =>
