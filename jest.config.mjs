@@ -47,6 +47,6 @@ export default {
   // A busy machine may take longer than half a second to end a process.
   workerGracefulExitTimeout: 5_000,
   // A test that drives real child processes waits for events, not for time; this is only the upper
-  // bound.
-  testTimeout: 180_000,
+  // bound. Beside the other workers, a test can take ten times as long as it does alone.
+  testTimeout: 600_000,
 }

@@ -52,32 +52,28 @@ test.each([
   ['README.md', ANSWERS],
   ['docs/lost-region.md', []],
   ['docs/no-downtime.md', []],
-])(
-  'the blocks of %s run on a new host and print what it shows',
-  async (path, answers) => {
-    const home = await newFolder()
-    for (const [name, file] of Object.entries({
-      lockstep: 'run.js',
-      'lockstep-sim': 'lockstep-sim.js',
-    })) {
-      symlinkSync(projectPath(`bin/${file}`), join(home, name))
-    }
-    const page = await blocks(path)
-    const script = ['set -e', "trap 'kill $(jobs -p); wait' EXIT", ...page.flatMap(asScript)].join(
-      '\n',
-    )
-    await writeFile(join(home, 'page.sh'), script)
-    const env = { HOME: home, PATH: `${home}:${process.env['PATH']}` }
-    const { exitCode, screen } = await onTerminal('bash', ['page.sh'], { cwd: home, env }, answers)
-    const seen = stripVTControlCharacters(screen).replaceAll('\r', '')
-    expect([exitCode, exitCode === 0 ? '' : seen]).toEqual([0, ''])
-    const shown = page.flatMap(([language, text]) =>
-      language === '' ? text.trimEnd().split('\n') : [],
-    )
-    expect(shown.filter((line) => !seen.includes(line))).toEqual([])
-  },
-  120_000,
-)
+])('the blocks of %s run on a new host and print what it shows', async (path, answers) => {
+  const home = await newFolder()
+  for (const [name, file] of Object.entries({
+    lockstep: 'run.js',
+    'lockstep-sim': 'lockstep-sim.js',
+  })) {
+    symlinkSync(projectPath(`bin/${file}`), join(home, name))
+  }
+  const page = await blocks(path)
+  const script = ['set -e', "trap 'kill $(jobs -p); wait' EXIT", ...page.flatMap(asScript)].join(
+    '\n',
+  )
+  await writeFile(join(home, 'page.sh'), script)
+  const env = { HOME: home, PATH: `${home}:${process.env['PATH']}` }
+  const { exitCode, screen } = await onTerminal('bash', ['page.sh'], { cwd: home, env }, answers)
+  const seen = stripVTControlCharacters(screen).replaceAll('\r', '')
+  expect([exitCode, exitCode === 0 ? '' : seen]).toEqual([0, ''])
+  const shown = page.flatMap(([language, text]) =>
+    language === '' ? text.trimEnd().split('\n') : [],
+  )
+  expect(shown.filter((line) => !seen.includes(line))).toEqual([])
+})
 
 test('the docs name the package as npm pack does', async () => {
   const { name, version } = JSON.parse(await readFile(projectPath('package.json'), 'utf8'))

@@ -11,44 +11,38 @@ test.each([
   ['a paused rotation', 'pending', ['start --due', 'rollback']],
   ['the current version', 'current', ['start --dry-run', 'rollback']],
   ['the state with its ending', 'state', ['start --due', 'rollback']],
-])(
-  'no change of any field of %s crashes a command, reaches outside the family or gets into advice',
-  async (_, label, commands) => {
-    const original = new World()
-    await original.A.run('start --skip hsm-a2')
-    original.hsm('b1').logins.set('application', 'app')
-    if (label === 'pending') await original.A.run('start --skip hsm-a2')
-    const json = JSON.parse(formatDocument(original.store.document))
+])('no change of any field of %s crashes a command, reaches outside the family or gets into advice', async (_, label, commands) => {
+  const original = new World()
+  await original.A.run('start --skip hsm-a2')
+  original.hsm('b1').logins.set('application', 'app')
+  if (label === 'pending') await original.A.run('start --skip hsm-a2')
+  const json = JSON.parse(formatDocument(original.store.document))
 
-    const violations: string[] = []
-    let runs = 0
-    for (const { name, document } of mutationsOf(json.users[APP][label])) {
-      for (const command of commands) {
-        const world = new World()
-        for (const hsm of world.hsms) hsm.setByHand(original.hsm(hsm.id).account().password)
-        if (
-          !writeDocument(world, {
-            ...json,
-            users: { [APP]: { ...json.users[APP], [label]: document } },
-          })
-        )
-          break
-        world.rotationId = original.rotationId
-        const limits = new Limits(world)
-        try {
-          await limits.adviceOfStatus(world.B)
-          limits.adviceOf(await world.B.run(command), original.time.ms)
-        } catch (error) {
-          limits.report(`${error}`)
-        }
-        violations.push(
-          ...limits.violations.map((violation) => `${name}, ${command}: ${violation}`),
-        )
-        runs += 1
+  const violations: string[] = []
+  let runs = 0
+  for (const { name, document } of mutationsOf(json.users[APP][label])) {
+    for (const command of commands) {
+      const world = new World()
+      for (const hsm of world.hsms) hsm.setByHand(original.hsm(hsm.id).account().password)
+      if (
+        !writeDocument(world, {
+          ...json,
+          users: { [APP]: { ...json.users[APP], [label]: document } },
+        })
+      )
+        break
+      world.rotationId = original.rotationId
+      const limits = new Limits(world)
+      try {
+        await limits.adviceOfStatus(world.B)
+        limits.adviceOf(await world.B.run(command), original.time.ms)
+      } catch (error) {
+        limits.report(`${error}`)
       }
+      violations.push(...limits.violations.map((violation) => `${name}, ${command}: ${violation}`))
+      runs += 1
     }
-    expect(violations).toEqual([])
-    expect(runs).toBeGreaterThan(2000)
-  },
-  300_000,
-)
+  }
+  expect(violations).toEqual([])
+  expect(runs).toBeGreaterThan(2000)
+})

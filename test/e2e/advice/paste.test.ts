@@ -61,11 +61,5 @@ const CASES = SCENES.flatMap((scene) =>
   }),
 )
 
-/** A busy HSM is asked again for 30 s. */
-const TIMEOUT_MS = 120_000
-
-test.concurrent.each(CASES)(
-  'command $number of $name leads to $result',
-  ({ scene, number }) => runScene(scene, number - 1),
-  TIMEOUT_MS,
-)
+test.concurrent.each(CASES)('command $number of $name leads to $result', ({ scene, number }) =>
+  runScene(scene, number - 1))
