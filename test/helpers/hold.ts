@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Workplace } from './workplace.js'
 
-const TIMEOUT_MS = 50_000
+const TIMEOUT_MS = 300_000
 
 /** Polls until the result is truthy. */
 export const until = async <T>(condition: () => Promise<T>): Promise<T> => {

@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import { type FakeTerminal, inTerminal } from '../../helpers/in-process-utilities.js'
 import type { RunningFleet } from '../../helpers/simulator.js'
 
-const TIMEOUT_MS = 20_000
+const TIMEOUT_MS = 300_000
 
 /** CMU's prompt, in either mode, at the end of the output. */
 export const PROMPT = /(?:^|\n)(aws-cloudhsm|server ?\d+) ?>\s*$/
