@@ -346,7 +346,7 @@ class StoryRunner {
 /**
  * Whether it's a refusal that a host remembers from before a start. That holds until lockstep has
  * set a password there, also if AWS or a person has mended the cluster, and another host saw that.
- * Of a run that went on to skip the cluster, the store doesn't tell other hosts what it has set.
+ * A run that is killed, or goes on to skip the cluster, may leave no note of what it has set.
  */
 const isRememberedBefore = (
   { world, rotations }: Witness,
@@ -358,7 +358,7 @@ const isRememberedBefore = (
   const isSkipped = ({ rotationId }: Process) =>
     isClusterSkipped(rotations.get(rotationId ?? '')?.record.skipped ?? [], fault.where.clusterId)
   const wasSet = world.processes
-    .filter((process) => !isSkipped(process))
+    .filter((process) => process.state !== 'killed' && !isSkipped(process))
     .flatMap((process) => process.callsOf(`${fault.where.clusterId} ${fault.user.slice(3)}`))
     .some(
       (call) =>
