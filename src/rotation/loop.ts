@@ -18,7 +18,8 @@ import type { TargetState, UserProgress } from './engine/target-states.js'
 import type { WhichPassword } from './journal/events.js'
 import { keepUnverified } from './passwords/keep-passwords.js'
 import { changingUsers, secretsOf } from './record/alternate.js'
-import { type PendingRecord, problemsToHold } from './record/pending-record.js'
+import { clustersToStop } from './record/downtime.js'
+import { clusterIdsOf, type PendingRecord, problemsToHold } from './record/pending-record.js'
 import { requireSomethingLeft } from './record/skips.js'
 import { logInAdmins } from './steps/admin-login.js'
 import { compareKeys } from './steps/compare-keys.js'
@@ -277,8 +278,12 @@ const runBeforeHook = async (run: OwningRun): Promise<void> => {
   // Applications must not stop for a password that can't be set.
   for (const user of changingUsers(record)) passwordOf(run, user, wantedPassword(record))
   if (hook !== undefined) {
+    const clusters = clustersToStop(record)
+    // A switch back also stops them where the switch has skipped a cluster.
+    const downtime = [...new Set([...record.downtime, ...clusterIdsOf({ clusters })])]
+    if (downtime.length > record.downtime.length) await run.ownership.update({ downtime })
     await run.ownership.check()
-    const error = await hook(run.ownership.record)
+    const error = await hook(run.ownership.record, clusters)
     await run.recorder.emit({ type: 'hook', hook: 'before-change', error })
     if (error !== null)
       throw new LockstepError({ code: 'HOOK_FAILED', hook: 'before-change', detail: error })

@@ -349,6 +349,33 @@ test('the rollback of a switch starts applications on a cluster that was skipped
   expect(world.cluster('b').isStopped).toBe(false)
 })
 
+test.each([
+  ['starts', [], false],
+  ['leaves stopped, if it is behind,', ['start --pause-before finalize', 'rollback'], true],
+])('a switch back %s a cluster that it skips', async (_, between, isStopped) => {
+  const world = watched({ users: ['app', 'batch'], alternate: true })
+  await world.A.run('start')
+  const { rotationId } = world
+  for (const command of between) await world.A.run(command)
+  world.cluster('b').isStopped = true
+  await world.A.run(`rollback --rotation ${rotationId} --skip cluster-b`)
+  expect(world.inUse).toEqual(['app'])
+  expect(world.cluster('b').isStopped).toBe(isStopped)
+  await world.A.run('repair')
+  expect(world.cluster('b').isStopped).toBe(false)
+})
+
+test('a switch back starts what it has stopped on a cluster that the switch had skipped', async () => {
+  const world = watched({ users: ['app', 'batch'], alternate: true })
+  await world.A.run('start --skip cluster-b')
+  world.hsm('a1').setByHand('other')
+  world.hsm('b1').network = 'silent'
+  await world.A.run('rollback')
+  expect(world.cluster('b').isStopped).toBe(true)
+  await world.B.run('rollback --skip cluster-b')
+  expect(world.cluster('b').isStopped).toBe(false)
+})
+
 test("a job that was frozen in preflight doesn't repeat what a person has undone since", async () => {
   const world = watched()
   await world.time.pass(EVERY_MS)

@@ -4,7 +4,6 @@ import { LockstepError } from '../../src/common/errors.js'
 import type { UserKey } from '../../src/common/hsm-user.js'
 import type { RotationPorts } from '../../src/rotation/engine/ports.js'
 import type { Journals } from '../../src/rotation/journal/journal.js'
-import { clustersToStart, clustersToStop } from '../../src/rotation/record/downtime.js'
 import type { Copy, Store } from '../../src/store/store.js'
 import { locksOf } from './locks.js'
 import { nameOf, secretOf } from './passwords.js'
@@ -57,9 +56,8 @@ export const portsOf = (process: Process): RotationPorts => {
       password: secretOf(world.adminPassword),
     }),
     hooks: {
-      'before-change': (record) => hook('before-change', '', clustersToStop(record)),
-      'after-change': (record, outcome) =>
-        hook('after-change', outcome, clustersToStart(record, outcome === 'rolled-back')),
+      'before-change': (_, on) => hook('before-change', '', on),
+      'after-change': (_, on, outcome) => hook('after-change', outcome, on),
     },
     confirm: ({ about }) =>
       process.call(

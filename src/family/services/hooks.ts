@@ -3,7 +3,6 @@ import { type KnownCluster, showCluster } from '../../clusters/cluster.js'
 import { userName } from '../../common/hsm-user.js'
 import { runShell } from '../../host/shell/run-shell.js'
 import type { HookOutcome, RotationPorts } from '../../rotation/engine/ports.js'
-import { clustersToStart, clustersToStop } from '../../rotation/record/downtime.js'
 import type { PendingRecord } from '../../rotation/record/pending-record.js'
 import { hasCluster, type Scope } from '../../rotation/record/scope.js'
 import type { Store } from '../../store/store.js'
@@ -23,11 +22,11 @@ export const hookCommands = (
   const output = show === undefined ? { mayPrompt: true } : { show }
   const hook =
     (name: keyof RotationPorts['hooks'], command: string) =>
-    async (record: PendingRecord, outcome?: HookOutcome) => {
+    async (record: PendingRecord, on: readonly KnownCluster[], outcome?: HookOutcome) => {
       const variables = {
         ...hidden,
         ...store.hookVariables?.(),
-        ...variablesOf(record, outcome, scope),
+        ...variablesOf(record, on, outcome, scope),
         LOCKSTEP_HOOK: name,
       }
       const run = () => runShell(command, { variables, showOutput: true, ...output })
@@ -42,6 +41,7 @@ export const hookCommands = (
 
 const variablesOf = (
   record: PendingRecord,
+  affected: readonly KnownCluster[],
   outcome?: HookOutcome,
   scope?: Scope,
 ): NodeJS.ProcessEnv => {
@@ -51,10 +51,6 @@ const variablesOf = (
   const [source, ...destinations] = clusters.map((cluster) =>
     isNamed(cluster) ? showCluster(cluster) : '',
   )
-  const affected =
-    outcome === undefined
-      ? clustersToStop(record)
-      : clustersToStart(record, outcome === 'rolled-back')
   const regions = new Set(affected.filter(isNamed).map(({ region }) => region))
   return {
     LOCKSTEP_ROTATION: rotationId,

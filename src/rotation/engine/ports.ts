@@ -1,5 +1,5 @@
 import type { OpenApprovals } from '../../approvals/approvals.js'
-import type { Inventory } from '../../clusters/cluster.js'
+import type { Inventory, KnownCluster } from '../../clusters/cluster.js'
 import type { Clock } from '../../common/clock.js'
 import type { HsmUserRef } from '../../common/hsm-user.js'
 import type { ClusterId } from '../../common/ids.js'
@@ -39,11 +39,18 @@ export interface RotationPorts {
   uuid(): string
   /** Is asked only about clusters that aren't skipped. */
   adminOf(clusterId: ClusterId): { readonly user: HsmUserRef; readonly password: Secret }
-  /** The operator's commands. Each returns why it failed, or null. */
+  /**
+   * The operator's commands, for the applications of these clusters. Each returns why it failed, or
+   * null.
+   */
   readonly hooks: {
-    readonly 'before-change'?: (record: PendingRecord) => Promise<string | null>
+    readonly 'before-change'?: (
+      record: PendingRecord,
+      on: readonly KnownCluster[],
+    ) => Promise<string | null>
     readonly 'after-change'?: (
       record: PendingRecord,
+      on: readonly KnownCluster[],
       outcome: HookOutcome,
     ) => Promise<string | null>
   }

@@ -1,3 +1,4 @@
+import type { Behind } from './behind.js'
 import type { PendingRecord } from './pending-record.js'
 import { isClusterSkipped } from './skips.js'
 
@@ -16,15 +17,15 @@ export const clustersToStop = ({ clusters, skipped, repair, downtime }: PendingR
  * The clusters whose applications `afterChange` starts. One that was skipped after they had stopped
  * is among them, unless the rotation leaves it behind: there they would lock the user, so they wait
  * for its repair.
+ * @param behind as the store says after its labels have moved. The record alone can't tell, since a
+ *   later rotation may have changed the user that a switch back returns to.
  */
-export const clustersToStart = (record: PendingRecord, isRolledBack: boolean): Clusters => {
-  const { clusters, repair, alternate, downtime, written } = record
-  // A switch never changes the user that its rollback returns to.
-  const changed = alternate === null ? written : []
+export const clustersToStart = (record: PendingRecord, behind: readonly Behind[]): Clusters => {
+  const { clusters, repair, downtime } = record
   const unskipped = clustersToStop(record)
   return clusters.filter((cluster) => {
     if (unskipped.includes(cluster)) return true
-    const isAsBefore = repair || (isRolledBack && !changed.includes(cluster.clusterId))
-    return isAsBefore && downtime.includes(cluster.clusterId)
+    const waitsForRepair = !repair && behind.some((row) => row.clusterId === cluster.clusterId)
+    return !waitsForRepair && downtime.includes(cluster.clusterId)
   })
 }

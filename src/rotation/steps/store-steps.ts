@@ -7,6 +7,7 @@ import { endingOf } from '../history/summary.js'
 import { keepLateClaim, keepReplaced } from '../passwords/keep-passwords.js'
 import { switchesUser, userOf } from '../record/alternate.js'
 import { changeState, readBehind, subjectsOf } from '../record/behind.js'
+import { clustersToStart } from '../record/downtime.js'
 import {
   clusterIdsOf,
   type Ending,
@@ -140,13 +141,21 @@ export const runAfterHook = async (run: OwningRun): Promise<void> => {
   // First, because the hook may restart applications.
   await allSettled(run.labels.map((_, index) => undoOtherTools(run, index)))
   const isServed = await readBackCurrent(run)
-  const { repair, downtime } = ownership.record
+  const { repair, downtime, skipped } = ownership.record
   if (hook === undefined || (repair && downtime.length === 0)) return
 
+  // Only a skipped cluster depends on it, and applications are waiting.
+  const behind =
+    skipped.length === 0 ? [] : await readBehind(run.ports.store, subjectsOf(ownership.record))
+  const clusters = clustersToStart(ownership.record, behind)
   await ownership.check()
   const outcome = endingOf(ownership.record, isPromoted(run))
-  const hasIssues = outcome === 'completed' && (ownership.record.skipped.length > 0 || !isServed)
-  const error = await hook(ownership.record, hasIssues ? 'completed-with-issues' : outcome)
+  const hasIssues = outcome === 'completed' && (skipped.length > 0 || !isServed)
+  const error = await hook(
+    ownership.record,
+    clusters,
+    hasIssues ? 'completed-with-issues' : outcome,
+  )
   await recorder.emit({ type: 'hook', hook: 'after-change', error })
   if (error === null) return
   await ownership.update({ finishing: true })

@@ -21,7 +21,7 @@ test("a hook gets the rotation's variables and lockstep's environment", async ()
   process.env['KUBECONFIG'] = 'kube'
   process.env['LOCKSTEP_REGIONS'] = 'us-east-1,eu-west-1'
   const hooks = hookCommands({ afterChange: `/usr/bin/env > ${out}` }, {}, {})
-  expect(await hooks['after-change']?.(record, 'rolled-back')).toBeNull()
+  expect(await hooks['after-change']?.(record, record.clusters, 'rolled-back')).toBeNull()
   expect(
     (await readFile(out, 'utf8')).match(/^(KUBECONFIG|LOCKSTEP_(?!STATE|TEST)).*/gm)?.sort(),
   ).toEqual([
@@ -43,7 +43,7 @@ test.each([
   ['exit 7', 'exited with code 7'],
   ['kill -TERM $$', 'was killed by SIGTERM'],
 ])('the hook "%s" fails with "%s"', async (command, reason) => {
-  expect(await hookCommands({ beforeChange: command }, {}, {})['before-change']?.(record)).toBe(
+  expect(await hookCommands({ beforeChange: command }, {}, {})['before-change']?.(record, [])).toBe(
     reason,
   )
 })
@@ -52,7 +52,7 @@ test('a hook runs only after the host has freed the terminal', async () => {
   const freed = join(await newFolder(), 'freed')
   const host: Host = { aroundHook: (run) => writeFile(freed, '').then(run) }
   const hooks = hookCommands({ beforeChange: `test -e ${freed}` }, host, {})
-  expect(await hooks['before-change']?.(record)).toBeNull()
+  expect(await hooks['before-change']?.(record, [])).toBeNull()
 })
 
 test("a hook doesn't inherit the variables that secrets come from", async () => {
@@ -64,6 +64,6 @@ test("a hook doesn't inherit the variables that secrets come from", async () => 
     'admin-password': 'env:TEST_ADMIN',
     'before-change': `/usr/bin/env > ${out}`,
   })
-  await hookCommands(settings, {}, {})['before-change']?.(record)
+  await hookCommands(settings, {}, {})['before-change']?.(record, [])
   expect(await readFile(out, 'utf8')).not.toContain('TEST-SECRET')
 })
