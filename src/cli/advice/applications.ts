@@ -232,7 +232,20 @@ const adviseAfterSwitchBack = (context: Context, { from, to }: Alternate): NextS
     : copy(context, `Applications need ${from}. If they have moved, copy it back`, {
         to: 'file:app-password',
       })
-  return [move, step(`If applications have created keys as ${to}, check that those are shared.`)]
+  const steps = [move]
+
+  const { summary } = context
+  const behind = summary.clusters.filter(({ clusterId }) =>
+    summary.behind.some((row) => row.clusterId === clusterId),
+  )
+  if (behind.length > 0) {
+    const places = formatPlaces(summary, behind)
+    steps.push(
+      step(`Until you repair, don't move applications in ${places}: they could lock ${from}.`),
+    )
+  }
+  steps.push(step(`If applications have created keys as ${to}, check that those are shared.`))
+  return steps
 }
 
 /** A sentence without its period. */

@@ -138,6 +138,14 @@ test('after a switch without a cluster, its applications must keep the former us
   ])
 })
 
+test("after a switch back, applications aren't told to move where the former user is behind", () => {
+  const behind = [{ clusterId: EU.clusterId, user: APP, since: null }]
+  const back = begun({ ...SWITCH, direction: 'back' })
+  expect(adviceAfter([...back, { type: 'behind', behind }, ...ROLLED_BACK])).toContain(
+    "Until you repair, don't move applications in eu-west-1: they could lock CU:app.",
+  )
+})
+
 test("during a paused switch back, applications aren't told to move to the user that they are to leave", () => {
   const promoted = { type: 'store', user: APP, action: 'promoted' } as const
   expect(adviceAfter([...begun({ ...SWITCH, direction: 'back' }), promoted, PAUSED])).toEqual([
