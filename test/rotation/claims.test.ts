@@ -135,3 +135,28 @@ test.each([
   const { current } = world.stored()
   expect(world.passwords()).toEqual({ a1: current, b1: current })
 })
+
+const ALTERNATING = { users: ['app', 'batch'], alternate: true }
+
+test.each([
+  [{}, ['start --skip cluster-b', 'start --skip cluster-b --pause-before finalize'], 'resume'],
+  [ALTERNATING, ['start --pause-before finalize'], 'resume --skip cluster-b'],
+  [ALTERNATING, ['start'], 'rollback'],
+])('with %j, a claim after %j is kept when "%s" moves the label', async (setup, commands, end) => {
+  const world = new World({ clusters: [1, 1], ...setup })
+  for (const command of commands) await world.A.run(command)
+  const [user = ''] = world.inUse
+  world.hsm('b1').setByHand('theirs', user)
+  world.overwrite('theirs')
+  await world.A.run(end)
+  expect(world.record).toBeNull()
+  expect(world.kept('b', user)).toContain('theirs')
+})
+
+test('a claim that comes while a rollback runs is kept for a cluster that it leaves alone', async () => {
+  const world = new World({ clusters: [1, 1] })
+  await world.A.run('start --pause-before canary')
+  world.at('setPassword', () => world.overwrite('theirs'))
+  await world.A.run('rollback')
+  expect(world.kept('b')).toContain('theirs')
+})

@@ -117,8 +117,8 @@ export const keepUnverified = async (run: OwningRun, isPromoted: boolean): Promi
 }
 
 /**
- * Before the end of a run replaces a claim that came after preflight. A person may have set it on
- * the HSMs during a pause, so it's kept wherever this run hasn't verified another password.
+ * Before any move of the current label replaces a claim that came after preflight. A person may
+ * have set it on the HSMs, so it's kept wherever this run hasn't verified another password.
  */
 export const keepLateClaim = async (run: OwningRun, secret: UserKey, labels: Labels) => {
   const { record } = run.ownership

@@ -92,7 +92,9 @@ export const followUserInUse = async (run: OwningRun): Promise<void> => {
 /** Makes a user's pending password current. */
 export const promote = async (run: OwningRun, index: number): Promise<void> => {
   const user = userAt(run, index)
-  const { pending, current } = await readLabels(run, index)
+  const labels = await readLabels(run, index)
+  const { pending, current } = labels
+  await keepLateClaim(run, user, labels)
   await run.ownership.check()
   if (pending?.rotationId !== run.ownership.record.rotationId) {
     // A run that was taken over may still have promoted this user.
@@ -115,6 +117,7 @@ export const revert = async (run: OwningRun): Promise<void> => {
   const { current, previous } = run.labels[0] ?? {}
   if (!current || !previous)
     throw new LockstepError({ code: 'PASSWORD_NOT_IN_STORE', user, version: 'old' })
+  await keepLateClaim(run, user, await ports.store.read(user))
   await recorder.emit({ type: 'store', user, action: 'reverting' })
   await ownership.check()
   await requireWon(run, await ports.store.revert(user, previous.versionId, current.versionId))
@@ -128,7 +131,9 @@ export const isPromoted = ({ labels, ownership }: OwningRun): boolean =>
 const undoOtherTools = async (run: OwningRun, index: number): Promise<void> => {
   const { ports, ownership } = run
   const user = userAt(run, index)
-  await keepLateClaim(run, user, run.labels[index] as Labels)
+  // A run that has promoted has just read the labels. Any other may have read them long ago.
+  const labels = isPromoted(run) ? (run.labels[index] as Labels) : await ports.store.read(user)
+  await keepLateClaim(run, user, labels)
   await ports.store.restoreCurrent?.(user)
   if (ownership.record.repair) await ports.store.alignKeys?.(user)
 }
