@@ -297,6 +297,11 @@ test("edits of a secret that lockstep never wrote don't keep its password young"
     await otherToolPuts({ username: 'app', password: 'TEST-SECRET-old', day })
   const { CreatedDate } = await aws.send(new DescribeSecretCommand({ SecretId }))
   expect((await open().read(APP)).current?.createdAt).toBe(CreatedDate?.toISOString())
+
+  // A repair, or a rotation that is rolled back, labels the version without rotating it.
+  await open().put(APP, 'pending', versionOf('new'), null)
+  await open().discard(APP, idOf('new'))
+  expect((await open().read(APP)).current?.createdAt).toBe(CreatedDate?.toISOString())
 })
 
 test('without LOCKSTEP_CURRENT, a version right after one of lockstep is still a claim', async () => {

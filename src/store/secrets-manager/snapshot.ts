@@ -119,12 +119,22 @@ const findLastGood = async (secret: AwsSecret, values: Values): Promise<SecretVa
   if (ours !== null) return ours
   if (current.isOurs || !previous?.version) return current
   // LOCKSTEP_CURRENT is missing. If lockstep never wrote the secret, any password counts.
-  if (previous.isOurs || current.version === null) return previous
-  if (!isSameLogin(current, previous)) return current
-  // Any number of edits may have come before these two. A tool that edits the secret every day
-  // would keep the password young for good, so it counts as being as old as the secret.
-  const createdAt = secret.details.CreatedDate?.toISOString() ?? previous.storedAt
-  return { ...previous, version: { ...previous.version, createdAt } }
+  const keepsPrevious =
+    previous.isOurs || current.version === null || isSameLogin(current, previous)
+  return keepsPrevious ? previous : current
+}
+
+/**
+ * If the last two versions have a password that lockstep didn't write, any number of edits may have
+ * come before them. A tool that edits the secret every day would keep that password young for good,
+ * so it counts as being as old as the secret.
+ */
+const withCautiousAge = (secret: AwsSecret, values: Values, lastGood: SecretValue | null) => {
+  if (!lastGood?.version || lastGood.isOurs) return lastGood
+  const lastTwo = [values.current, values.previous]
+  if (!lastTwo.every((value) => value !== null && isSameLogin(value, lastGood))) return lastGood
+  const createdAt = secret.details.CreatedDate?.toISOString() ?? lastGood.storedAt
+  return { ...lastGood, version: { ...lastGood.version, createdAt } }
 }
 
 /** The version that was current before the last good one. */
@@ -202,7 +212,7 @@ export const snapshotOf = async (
 ): Promise<Snapshot> => {
   const values = await valuesOf(secret)
   const { holders, pending, current } = values
-  const lastGood = await findLastGood(secret, values)
+  const lastGood = withCautiousAge(secret, values, await findLastGood(secret, values))
   const older = await findOlder(secret, values, lastGood)
   const users = usersOf(user, sharing, [pending, lastGood, older])
   const named = [lastGood, pending, older].find((value) => value?.user)
