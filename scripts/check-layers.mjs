@@ -23,7 +23,8 @@ const LAYERS = {
   ],
   'src/rotation': [
     ['start.ts', 'resume.ts'],
-    ['loop.ts', 'due.ts', 'switch-back.ts', 'conclude.ts'],
+    ['loop.ts', 'due.ts', 'conclude.ts'],
+    ['switch-back.ts'],
     ['preflight'],
     ['steps'],
     ['passwords'],
