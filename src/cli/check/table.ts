@@ -65,10 +65,11 @@ const OLDER_BACKUP = '  * older than the password: repair a cluster that you res
  * In an outage, the question is where to fail over to. A Region without a replica is no answer,
  * because its applications need the primary.
  */
+const wouldWork = ({ state, login, secret }: RegionCheck): boolean =>
+  state === 'ready' && login === 'accepted' && secret !== 'none'
+
 const workingLines = ({ state, regions }: CheckedFamily): readonly string[] => {
-  const working = regions.filter(
-    (each) => each.state === 'ready' && each.login === 'accepted' && each.secret !== 'none',
-  )
+  const working = regions.filter(wouldWork)
   if (state === 'ready' || working.length === 0) return []
   return [`${marks().ok} ${formatList(working.map(({ region }) => region))} would work now`]
 }
@@ -182,9 +183,20 @@ const renderOverview = (
     renderTable(['FAMILY', 'STATE', 'PASSWORD AGE', 'WHY'], rows),
     '',
     `${ready} of ${families.length} families ready (checked ${formatMinute(checkedAt)})`,
+    ...(ready < families.length ? workingCounts(families) : []),
     ...(notChecked.size > 0 ? [`Not checked: ${[...notChecked].join(', ')}`] : []),
     ...(next ? ['For the findings and what to do, check one family:', `  ${next}`] : []),
   ].join('\n')
+}
+
+/** With a Region down, no family is ready, and this tells how many could fail over. */
+const workingCounts = (families: readonly CheckedFamily[]): readonly string[] => {
+  const all = families.flatMap(({ regions }) => regions)
+  if (!all.some(wouldWork)) return []
+  return [...groupBy(all, ({ region }) => region)].map(([region, checks]) => {
+    const working = checks.filter(wouldWork).length
+    return `  ${region} is known to work for ${working} of ${checks.length}`
+  })
 }
 
 const remarksOf = (family: CheckedFamily): string =>

@@ -45,3 +45,12 @@ test('the list of families says what the warning of a ready family is', () => {
     /^ledger +ready .* not rotated since a rollback$/m,
   )
 })
+
+test('the list of families says for how many each Region works, unless all are ready', () => {
+  const listOf = (...families: CheckedFamily[]) =>
+    renderCheck(checkOf(...families), { line: lineOf('check'), verbose: false })
+  const mixed = listOf(familyBehind('payments'), readyFamily('cards'))
+  expect(mixed).toContain('us-east-1 is known to work for 2 of 2')
+  expect(mixed).toContain('eu-west-1 is known to work for 1 of 2')
+  expect(listOf(readyFamily('payments'), readyFamily('cards'))).not.toContain('known to work')
+})
