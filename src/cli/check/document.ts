@@ -1,6 +1,7 @@
 import type { Severity } from '../../check/findings.js'
 import type { OpenRotation, PasswordAge, Readiness, RegionCheck } from '../../check/result.js'
 import type { RegionName } from '../../common/ids.js'
+import { counted } from '../../common/text.js'
 import type { ErrorReport } from '../error-report.js'
 
 /** The JSON of `lockstep check`. Every other format is made from it. */
@@ -41,3 +42,7 @@ export interface WordedFinding extends ErrorReport {
 /** A family can be ready without a login, and then a reader must not assume one. */
 export const isReadyWithoutLogin = ({ state, regions }: CheckedFamily): boolean =>
   state === 'ready' && regions.some(({ login }) => login !== 'accepted')
+
+/** What follows "ready" in a verdict, which may be all that is read. Such findings are warnings. */
+export const withWarnings = ({ findings }: CheckedFamily): string =>
+  findings.length === 0 ? '' : `, with ${counted(findings.length, 'warning')}`

@@ -9,6 +9,7 @@ import {
   type CheckedFamily,
   isReadyWithoutLogin,
   type WordedFinding,
+  withWarnings,
 } from './document.js'
 
 /** Who made a check, and with what. */
@@ -95,7 +96,8 @@ const verdictOnFamily = (family: CheckedFamily): Verdict => {
   const remark = state === 'ready' || why === null ? describeLogins(regions) : `Why: ${why}`
   if (state === 'unknown') return { state, headline: `${name} couldn't be fully checked.`, remark }
   if (state === 'ready') {
-    return { state, headline: `${name} was ready in ${counted(regions.length, 'Region')}.`, remark }
+    const where = counted(regions.length, 'Region')
+    return { state, headline: `${name} was ready in ${where}${withWarnings(family)}.`, remark }
   }
   const failing = regions.filter((region) => region.state === state).map(({ region }) => region)
   const where = failing.length === 0 ? '' : ` in ${formatList(failing)}`

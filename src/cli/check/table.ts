@@ -11,6 +11,7 @@ import {
   type CheckedFamily,
   isReadyWithoutLogin,
   type WordedFinding,
+  withWarnings,
 } from './document.js'
 
 /** How the screen of a check was asked for. */
@@ -74,7 +75,8 @@ const workingLines = ({ state, regions }: CheckedFamily): readonly string[] => {
   return [`${marks().ok} ${formatList(working.map(({ region }) => region))} would work now`]
 }
 
-const verdictOf = ({ family, state, regions }: CheckedFamily): string => {
+const verdictOf = (checked: CheckedFamily): string => {
+  const { family, state, regions } = checked
   const name = family ?? 'this family'
   const having = regions.filter((region) => region.state === state).map(({ region }) => region)
   // To name some Regions says that the others are ready.
@@ -83,7 +85,8 @@ const verdictOf = ({ family, state, regions }: CheckedFamily): string => {
   const where = having.length > 0 && isLocal ? ` in ${formatList(having)}` : ''
   if (state === 'not-ready') return `${markOf('error')} ${name} isn't ready${where}`
   if (state === 'unknown') return `${markOf('unknown')} can't tell whether ${name} is ready${where}`
-  if (regions.every(({ login }) => login === 'accepted')) return `${marks().ok} ${name} is ready`
+  if (regions.every(({ login }) => login === 'accepted'))
+    return `${marks().ok} ${name} is ready${withWarnings(checked)}`
   return `${marks().ok} nothing wrong with ${name}, but no login was tried`
 }
 

@@ -54,3 +54,10 @@ test('the list of families says for how many each Region works, unless all are r
   expect(mixed).toContain('eu-west-1 is known to work for 1 of 2')
   expect(listOf(readyFamily('payments'), readyFamily('cards'))).not.toContain('known to work')
 })
+
+test('the verdict on a ready family counts its warnings', () => {
+  const findings = familyBehind('payments').findings.map(
+    (finding) => ({ ...finding, severity: 'warning' }) as const,
+  )
+  expect(linesOf({ ...readyFamily('payments'), findings })[0]).toContain('is ready, with 1 warning')
+})
