@@ -27,7 +27,7 @@ export const checkedFamily = (
     password,
     rotation,
     findings: findings.map((finding) => wordFinding(finding, called)),
-    notChecked: notAskedFor(options, called),
+    notChecked: [...notAskedFor(options, called), ...keysNotCompared(regions, options)],
   }
 }
 
@@ -39,6 +39,12 @@ const notAskedFor = (options: CheckOptions, { settings }: Called): readonly stri
     !options.keys && 'keys (--keys)',
     !options.adminLogin && "the admin's password (--admin-login)",
   ].filter((what) => what !== false)
+
+/** A Region whose own keys were listed is `unknown` then, and no finding there says why. */
+const keysNotCompared = (regions: FamilyCheck['regions'], options: CheckOptions): string[] =>
+  options.keys && regions.some(({ keys }) => keys === null)
+    ? ["keys (some clusters didn't list theirs)"]
+    : []
 
 /** A family whose check couldn't begin, or ended in a bug. */
 export const uncheckedFamily = (error: Error, line: CommandLine): CheckedFamily => {

@@ -28,7 +28,7 @@ export interface CheckedFamily {
   readonly rotation: OpenRotation | null
   /** The most severe come first. */
   readonly findings: readonly WordedFinding[]
-  /** What wasn't asked for, such as `keys (--keys)`. */
+  /** What wasn't asked for, such as `keys (--keys)`, and keys that couldn't be compared. */
   readonly notChecked: readonly string[]
 }
 

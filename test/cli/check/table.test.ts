@@ -61,3 +61,9 @@ test('the verdict on a ready family counts its warnings', () => {
   )
   expect(linesOf({ ...readyFamily('payments'), findings })[0]).toContain('is ready, with 1 warning')
 })
+
+test("keys that were asked for, and that a cluster didn't list, count as not checked", () => {
+  const checked = { ...readyFamily('payments'), checkedAt: '', findings: [] }
+  const family = checkedFamily(checked, { keys: true }, { line: lineOf('check'), settings: {} })
+  expect(linesOf(family).at(-1)).toContain("keys (some clusters didn't list theirs)")
+})
