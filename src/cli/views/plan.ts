@@ -212,7 +212,8 @@ const placesOf = ({ locations, store }: PlanContext): Facts => {
   const accounts = [...groupBy(locations.clusters, formatAccount)]
   const { store: secret, lock } = locations
   const file = /^file:(.*)/s.exec(store)?.[1]
-  const name = store.replace(/^secretsmanager:(?=arn:)/, '')
+  // The next line has the Region and the account, with which an ARN is wider than the screen.
+  const name = store.replace(/^secretsmanager:arn:.*?:secret:/, 'secretsmanager:')
   // Without a store there is no family, whose settings might have a lock.
   const withoutLock =
     store === '' ? [] : ['this host only: another host could rotate at the same time']

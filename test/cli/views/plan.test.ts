@@ -94,11 +94,8 @@ test('a plan names the account of each cluster, of the secret and of the lock ta
     store: other,
     lock: { ...PROD, isSimulator: true, table: 'us-east-1/locks' },
   }
-  expect(
-    renderPlan(PLAN, { locations: separateAccounts, store: 'secretsmanager:hsm' })
-      .split('\n')
-      .slice(6),
-  ).toEqual([
+  const store = 'secretsmanager:arn:aws:secretsmanager:eu-west-1:444455556666:secret:hsm'
+  expect(renderPlan(PLAN, { locations: separateAccounts, store }).split('\n').slice(6)).toEqual([
     'Account    111122223333 (profile prod): cluster-a',
     '           444455556666: cluster-b',
     'Passwords  secretsmanager:hsm',
