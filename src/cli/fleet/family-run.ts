@@ -2,9 +2,10 @@ import { LockstepError } from '../../common/errors.js'
 import { formatTime } from '../../common/text.js'
 import type { DueOptions } from '../../family/actions/due.js'
 import type { Family } from '../../family/family.js'
-import type { Host, HostEvent } from '../../family/host.js'
+import type { Host, HostEvent, Preview } from '../../family/host.js'
 import type { Settings } from '../../family/settings.js'
 import type { RotationState } from '../../rotation/history/state.js'
+import { formatNotice } from '../catalog/catalog.js'
 import type { ChosenFamily } from '../family-command.js'
 import type { Output } from '../output.js'
 import type { EventLog } from '../progress/event-log.js'
@@ -33,6 +34,8 @@ export class FamilyRun {
   readonly #output: Output
   readonly #display: Display
   readonly #listeners: Listeners
+  /** In a terminal, the steps of a few families would push all warnings off the screen. */
+  readonly #isBrief: boolean
   #state: RotationState | null = null
   #result: FamilyResult | null = null
 
@@ -43,7 +46,9 @@ export class FamilyRun {
     const { name, line } = chosen
     const { screen, events, options, signal } = shared
     this.settings = chosen.problem === null ? chosen.settings : chosen.readable
-    this.#display = openDisplay({ live: false, write: (text) => screen.print(name, text) })
+    this.#isBrief = process.stderr.isTTY === true && !shared.output.verbose
+    const write = (text: string) => screen.print(name, text)
+    this.#display = openDisplay({ live: false, brief: this.#isBrief, write })
     const { note, aroundHook } = this.#display
     this.#output = { ...shared.output, line, note }
 
@@ -109,12 +114,25 @@ export class FamilyRun {
   #onEvent(event: HostEvent): void {
     if (event.type === 'progress') {
       this.#state = event.state
+      if (this.#isBrief && event.entry.event.type === 'run')
+        this.#output.note(`${formatTime(event.entry.at)} Started`)
       this.#display.onEvent(event.entry, event.state)
       this.#listeners.onEvent(event.entry, event.state)
     } else if (event.type === 'plan') {
-      this.#output.note(renderPreview(event.preview, this.settings, this.#output))
+      this.#showPlan(event.preview)
     } else if (event.type === 'notice' && event.notice.code === 'LEFT_PAUSED') {
       this.#listeners.notifyOnlyAtEnd()
+    }
+  }
+
+  /** A dry run shows its plans at the end, and with `--yes` no question is about one. */
+  #showPlan(preview: Preview): void {
+    const { confirmed, dryRun } = this.shared.options
+    const { note, line } = this.#output
+    if (this.#isBrief && (confirmed || dryRun)) {
+      for (const warning of preview.warnings) note(formatNotice(warning, line))
+    } else {
+      note(renderPreview(preview, this.settings, this.#output))
     }
   }
 }

@@ -34,6 +34,8 @@ export interface Display {
 export interface DisplayOptions {
   /** If true, the list is redrawn in a terminal. Otherwise, each change is a line with its time. */
   readonly live: boolean
+  /** If true, it shows no steps, only notes and notices such as a wait. */
+  readonly brief?: boolean
   /** Writes a line to stderr. */
   readonly write: (text: string) => void
 }
@@ -195,7 +197,7 @@ class TaskLists {
   }
 
   async #beginList(name: RotationStep, state: RotationState): Promise<void> {
-    const { live } = this.options
+    const { live, brief = false } = this.options
     const first = new Step(name, state)
     first.status = 'running'
     this.#steps = [first, ...stepsAfter(name, state).map((later) => new Step(later, state))]
@@ -207,6 +209,7 @@ class TaskLists {
         fallbackRenderer: 'simple',
         fallbackRendererCondition: !live,
         fallbackRendererOptions: { logger: this.#logger },
+        silentRendererCondition: brief,
         // Otherwise, listr2 exits at the first Ctrl-C, in the middle of a command.
         registerSignalListeners: false,
       },

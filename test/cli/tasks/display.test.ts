@@ -152,3 +152,12 @@ test('a release writes the notes that still wait for their turn, at once and onl
   await display.end()
   expect(lines.filter((line) => line.includes('stopping'))).toHaveLength(1)
 })
+
+test('a brief log has the notices, and no step', async () => {
+  const lines: string[] = []
+  const display = openDisplay({ live: false, brief: true, write: (line) => lines.push(line) })
+  summaryAfter([...begun(), SOURCE, ...change(US, APP), SIGNING_REQUEST], display.onEvent)
+  await display.end()
+  expect(lines[0]).toContain('Signing request')
+  expect(lines.join()).not.toContain('Source')
+})
