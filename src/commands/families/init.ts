@@ -17,6 +17,8 @@ import { isDeleted, showCluster } from '../../clusters/cluster.js'
 import { LockstepError } from '../../common/errors.js'
 import { FAMILIES_FILE } from '../../family/file/read-families.js'
 
+const RENAME = "Rename the families first: a store's name may contain its family's."
+
 export default class FamiliesInit extends FamilyCommand {
   static override summary = 'Write lockstep.yaml from the clusters that AWS lists.'
   static override description =
@@ -59,6 +61,7 @@ export default class FamiliesInit extends FamilyCommand {
     const notes = [
       ...empty.map((cluster) => `${showCluster(cluster)} has no HSMs, and isn't included.`),
       searched,
+      ...(families.length > 1 ? [RENAME] : []),
     ]
     const next = firstSteps(path, first.name, flags.user !== undefined)
     this.log(renderNewFile(path, families, notes, next))
