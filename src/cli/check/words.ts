@@ -418,6 +418,8 @@ const wordsOfProblem = (problem: Problem, called: Called): Words => {
   const { message, next } = errorOf(problem, called.line)
   if (problem.code === 'STORE_MISSING' && problem.reason === 'file')
     return [message, ...next, ...firstSteps(called)]
+  if (problem.code === 'STORE_UNREADABLE' && next.length === 0)
+    return [message, step('When Secrets Manager answers, check again', command(called, 'check'))]
   return wordsOfTarget(problem, message, called) ?? [message, ...next]
 }
 

@@ -1,7 +1,9 @@
 import { expect, test } from '@jest/globals'
+import type { Finding } from '../../../src/check/findings.js'
 import { checkedFamily } from '../../../src/cli/check/checked-family.js'
 import type { CheckedFamily } from '../../../src/cli/check/document.js'
 import { renderCheck } from '../../../src/cli/check/table.js'
+import { wordFinding } from '../../../src/cli/check/words.js'
 import { lineOf } from '../../helpers/command-line.js'
 import { checkOf, familyBehind, readyFamily } from './checked-families.js'
 
@@ -66,4 +68,13 @@ test("keys that were asked for, and that a cluster didn't list, count as not che
   const checked = { ...readyFamily('payments'), checkedAt: '', findings: [] }
   const family = checkedFamily(checked, { keys: true }, { line: lineOf('check'), settings: {} })
   expect(linesOf(family).at(-1)).toContain("keys (some clusters didn't list theirs)")
+})
+
+test("a secret that AWS doesn't serve has a next command, whatever the error is", () => {
+  const secret = { name: 'hsm', access: { region: 'us-east-1' } }
+  const error = { name: 'ThrottlingException', message: '', isClients: true }
+  const problem = { code: 'STORE_UNREADABLE', reason: 'aws', secret, error }
+  const finding = { code: 'PROBLEM', severity: 'unknown', region: null, problem } as Finding
+  const { next } = wordFinding(finding, { line: lineOf('check', [], 'payments'), settings: {} })
+  expect(next).toMatchObject([{ command: 'lockstep check payments' }])
 })
