@@ -23,11 +23,12 @@ export class Logins {
       this.#failed.delete(`${process.pid} ${hsmId} ${user}`)
   }
 
-  #isFirstRefusalOfClaim(call: Call): boolean {
-    const { process, user, password, target } = call
+  #isFirstRefusalOfClaim(call: Call, hsm: Hsm): boolean {
+    const { process, user, password } = call
     const tries = process
       .callsOf(`login ${user} ${CLAIMED}`)
-      .filter((one) => one.target?.id === target?.id && one.result !== 'done')
+      .filter(({ result }) => result !== 'done')
+      .filter(({ target }) => target?.hsms.some(({ hsmId }) => hsmId === hsm.id))
     return password === CLAIMED && tries[0] === call
   }
 
@@ -49,7 +50,7 @@ export class Logins {
     const isRepeated = this.#failed.has(key) && !(user === 'admin' && hsmsHaveChanged)
     if (isRepeated) return `two logins of ${user} fail on ${hsm.id} without a write between them`
     // If another tool's password fails, lockstep's own is tried too.
-    if (!this.#isFirstRefusalOfClaim(call)) this.#failed.add(key)
+    if (!this.#isFirstRefusalOfClaim(call, hsm)) this.#failed.add(key)
 
     // CMU shows the count. If it's above the limit, an application locked the user after lockstep
     // read it. Applications fail between runs, while the login of a killed one may be on its way.
