@@ -9,6 +9,7 @@ import { afterAll, beforeEach, expect, test } from '@jest/globals'
 import { ReplicaFallback } from '../../src/aws/replica-fallback.js'
 import { readStore, storeFindings } from '../../src/check/store.js'
 import { formatNotice } from '../../src/cli/catalog/catalog.js'
+import type { UserKey } from '../../src/common/hsm-user.js'
 import type { RegionName } from '../../src/common/ids.js'
 import { findWrongSecret, readDue } from '../../src/rotation/due.js'
 import { secretSource } from '../../src/secrets/secret-source.js'
@@ -177,17 +178,21 @@ test('reading back asks only replicas for a pending password, and the primary to
   expect(await ask('current')).toEqual([`${REPLICA} false`, `${PRIMARY} true`])
 })
 
-test("a replica whose PIN hasn't been corrected yet doesn't serve the current password", async () => {
-  const value = { username: 'app', password: 'TEST-SECRET-old', pin: 'app:TEST-SECRET-stale' }
+test.each([
+  ['app', {}],
+  ['standby', { users: [APP, 'CU:standby' as UserKey], alternate: true }],
+])("a replica that still has a wrong PIN of %s doesn't serve the password", async (name, users) => {
+  const value = { username: 'app', password: 'TEST-SECRET-old', pin: `${name}:TEST-SECRET-stale` }
   await aws.send(new PutSecretValueCommand({ SecretId, SecretString: JSON.stringify(value) }))
   server.secrets.setDelay('replica-lag', REPLICA, 60_000)
-  const store = open()
+  const store = open(users)
   await store.alignKeys(APP)
   const [answer] = await store.readBack(APP, { label: 'current', version: versionOf('old') }, [
     REPLICA,
   ])
   expect(answer?.hasPassword).toBe(false)
-  const reading = await readStore(open(), SCHEDULE, [PRIMARY, REPLICA] as RegionName[], new Date())
+  const regions = [PRIMARY, REPLICA] as RegionName[]
+  const reading = await readStore(open(users), { ...SCHEDULE, ...users }, regions, new Date())
   expect(storeFindings(reading, () => null)).toMatchObject([
     { code: 'COPY_DIFFERS', region: REPLICA },
   ])

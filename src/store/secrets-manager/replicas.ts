@@ -32,7 +32,11 @@ const LABELS: Readonly<Record<Wanted['label'], readonly Label[]>> = {
 export class Copies {
   readonly #connections = new Map<string, ReturnType<typeof connectTo>>()
 
-  constructor(private readonly aws: AwsContext) {}
+  /** @param sharing the two users that alternate, if any. A PIN may name either. */
+  constructor(
+    private readonly aws: AwsContext,
+    private readonly sharing: readonly UserKey[],
+  ) {}
 
   /** Implements `Store.readCopy`. The primary was described by an earlier read, if it answers. */
   async read(primary: AwsSecret, region: string): Promise<Copy> {
@@ -46,7 +50,7 @@ export class Copies {
         const [current] = await Promise.all([copy.served('current'), copy.holders()])
         const password = current?.version?.password ?? null
         const user = password && (current?.user ?? null)
-        const hasOutdatedKeys = !!current?.login && lacksCorrection(current, primary)
+        const hasOutdatedKeys = !!current?.login && lacksCorrection(current, primary, this.sharing)
         const kind = kindOf(copy, primary)
         const place = kind === 'separate' ? separateRef(primary, copy) : ref
         return { kind, user, password, hasOutdatedKeys, replication, ref: place }
@@ -96,7 +100,7 @@ export class Copies {
     const isWanted = (value: SecretValue | null) => {
       if (!version.password || !value?.version?.password?.equals(version.password)) return false
       if (!sameName(userName(value.user ?? ''), name)) return false
-      return label !== 'current' || !lacksCorrection(value, primary)
+      return label !== 'current' || !lacksCorrection(value, primary, this.sharing)
     }
     const hasPassword = async (copy: AwsSecret) => {
       for (const name of LABELS[label]) if (isWanted(await copy.served(name))) return true
@@ -142,9 +146,13 @@ export class Copies {
 }
 
 /** A repair may have corrected only a key such as `pin`, so the password doesn't show this. */
-const lacksCorrection = ({ text, user }: SecretValue, primary: AwsSecret): boolean =>
+const lacksCorrection = (
+  { text, user }: SecretValue,
+  primary: AwsSecret,
+  sharing: readonly UserKey[],
+): boolean =>
   !primary.lastCurrent?.text.equals(text) &&
-  alignKeys(text.reveal(), [userName(user ?? '')]).keys.length > 0
+  alignKeys(text.reveal(), [user ?? '', ...sharing].map(userName)).keys.length > 0
 
 /** What the primary said about its replica in a Region, when it was last described. */
 const listedIn = (primary: AwsSecret, region: string) =>

@@ -93,7 +93,7 @@ class SecretsManagerStore implements Store {
     private readonly sharing: readonly UserKey[],
     private readonly connection: Connection & SecretsOptions,
   ) {
-    this.#copies = new Copies(connection.aws)
+    this.#copies = new Copies(connection.aws, sharing)
   }
 
   /** Names Region and account once AWS has answered. */
