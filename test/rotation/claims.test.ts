@@ -160,3 +160,12 @@ test('a claim that comes while a rollback runs is kept for a cluster that it lea
   await world.A.run('rollback')
   expect(world.kept('b')).toContain('theirs')
 })
+
+test('a claim that comes between two promotions is kept beside the new password', async () => {
+  const world = new World({ clusters: [1, 1], users: ['app', 'batch'] })
+  world.at('store.promote batch', 'kill-before')
+  await world.A.run('start')
+  world.overwrite('theirs', 'batch')
+  await world.B.run('resume')
+  expect(world.kept('b', 'batch')).toEqual(['new', 'theirs'])
+})

@@ -119,8 +119,14 @@ export const keepUnverified = async (run: OwningRun, isPromoted: boolean): Promi
 /**
  * Before any move of the current label replaces a claim that came after preflight. A person may
  * have set it on the HSMs, so it's kept wherever this run hasn't verified another password.
+ * @param onHsms the labels that say what a cluster without a row has
  */
-export const keepLateClaim = async (run: OwningRun, secret: UserKey, labels: Labels) => {
+export const keepLateClaim = async (
+  run: OwningRun,
+  secret: UserKey,
+  labels: Labels,
+  onHsms = labels,
+) => {
   const { record } = run.ownership
   const { claim } = labels
   if (!claim?.password || Date.parse(claim.createdAt) <= Date.parse(record.startedAt)) return
@@ -134,7 +140,7 @@ export const keepLateClaim = async (run: OwningRun, secret: UserKey, labels: Lab
     return isWhole && progress.every(({ verified }) => verified)
   }
   const inDoubt = clustersAtStake(record, run.leftOut, labels).filter((id) => !isVerified(id))
-  const known = labeledPasswords(labels, sharing, user)
+  const known = labeledPasswords(onHsms, sharing, user)
   await changeRows(run, secret, (rows) => {
     for (const clusterId of inDoubt) rows.keep(clusterId, user, known, { last: [claim.password] })
   })

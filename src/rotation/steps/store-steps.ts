@@ -94,9 +94,12 @@ export const promote = async (run: OwningRun, index: number): Promise<void> => {
   const user = userAt(run, index)
   const labels = await readLabels(run, index)
   const { pending, current } = labels
-  await keepLateClaim(run, user, labels)
+  const isOurs = pending?.rotationId === run.ownership.record.rotationId
+  // An earlier run may have verified the pending password, and then this one has asked no HSM.
+  if (isOurs)
+    await keepLateClaim(run, user, labels, { ...labels, current: pending, previous: current })
   await run.ownership.check()
-  if (pending?.rotationId !== run.ownership.record.rotationId) {
+  if (!isOurs) {
     // A run that was taken over may still have promoted this user.
     if (current?.rotationId === run.ownership.record.rotationId) return
     throw new LockstepError({ code: 'RECORD_DAMAGED', user, field: '' })
