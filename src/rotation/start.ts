@@ -27,7 +27,7 @@ import {
   storeTypedPasswords,
 } from './passwords/passwords.js'
 import type { UserPasswords } from './passwords/user-passwords.js'
-import { testClaims } from './preflight/claims.js'
+import { earlyClaimsOf, testClaims } from './preflight/claims.js'
 import { discardPending } from './preflight/discard-pending.js'
 import {
   checkAdminAndSigners,
@@ -132,7 +132,8 @@ const start = async (run: Run, draft: PendingRecord, request: StartRequest): Pro
   const alternate = alternationOf(request, passwords[0] as UserPasswords, repair)
   const tryPasswords = repair ? prepareRepair : prepareRotation
   const { defects, ...found } = await tryPasswords(run, checked, passwords, request)
-  const record = { ...checked, ...found, alternate, mfa: usersWithMfa(run.targets.all) }
+  const mfa = usersWithMfa(run.targets.all)
+  const record = { ...checked, ...found, ...earlyClaimsOf(passwords), alternate, mfa }
 
   const written = record.clusters.map(({ clusterId }) => clusterId)
   const rollback = rollbackVerdict({ ...record, written }, false)

@@ -2,6 +2,7 @@ import { expect, test } from '@jest/globals'
 import type { UserKey } from '../../src/common/hsm-user.js'
 import { scheduleOf } from '../../src/family/members.js'
 import { readDue } from '../../src/rotation/due.js'
+import type { Version } from '../../src/store/store.js'
 import { familyOf } from '../world/command.js'
 import { secretOf } from '../world/passwords.js'
 import { HSM_WRITES, type Process } from '../world/process.js'
@@ -168,4 +169,20 @@ test('a claim that comes between two promotions is kept beside the new password'
   world.overwrite('theirs', 'batch')
   await world.B.run('resume')
   expect(world.kept('b', 'batch')).toEqual(['new', 'theirs'])
+})
+
+test('a claim is late even if its version is older than the rotation', async () => {
+  const world = new World({ clusters: [1, 1] })
+  await world.A.run('start')
+  await world.A.run('start --pause-before canary')
+  world.hsm('b1').setByHand('old')
+  world.store.claim(APP, world.labels().previous as Version)
+  expect((await world.A.run('rollback')).codes).toEqual(['CLUSTERS_BEHIND'])
+  expect(world.kept('b')).toEqual(['new', 'old'])
+})
+
+test('a claim that preflight has ruled out leaves no cluster behind after a rollback', async () => {
+  const world = await claimed('')
+  await world.A.run('start --pause-before canary')
+  expect((await world.B.run('rollback')).codes).toEqual([])
 })

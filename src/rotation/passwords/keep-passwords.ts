@@ -129,7 +129,7 @@ export const keepLateClaim = async (
 ) => {
   const { record } = run.ownership
   const { claim } = labels
-  if (!claim?.password || Date.parse(claim.createdAt) <= Date.parse(record.startedAt)) return
+  if (!claim?.password || record.earlyClaims?.includes(claim.versionId)) return
   const sharing = usersIn(record, secret)
   const user = userOf(sharing, claim)
   const isVerified = (clusterId: ClusterId) => {

@@ -1,6 +1,7 @@
 import { allSettled } from '../../common/all-settled.js'
 import { hasCode, LockstepError } from '../../common/errors.js'
 import { type UserKey, userOfKey } from '../../common/hsm-user.js'
+import { opaqueIdSchema } from '../../common/schemas.js'
 import type { Secret } from '../../common/secret.js'
 import { whereOf } from '../../hsm/target.js'
 import { claimLabels } from '../../locks/failed-logins/login-gate.js'
@@ -45,6 +46,19 @@ export const testClaims = async (
     tested.push(trial ? await testClaim(run, record, known, trial, acceptsNoRollback) : known)
   }
   return tested
+}
+
+/**
+ * What the record notes of the claims that preflight saw. Another tool chooses their IDs, and one
+ * that a record can't have counts as late.
+ */
+export const earlyClaimsOf = (
+  passwords: readonly UserPasswords[],
+): Pick<PendingRecord, 'earlyClaims'> => {
+  const earlyClaims = passwords
+    .flatMap(({ labels }) => labels.claim?.versionId ?? [])
+    .filter((versionId) => opaqueIdSchema.safeParse(versionId).success)
+  return earlyClaims.length === 0 ? {} : { earlyClaims }
 }
 
 const trialOf = (record: PendingRecord, known: UserPasswords): Trial | null => {

@@ -146,6 +146,11 @@ const fieldsSchema = z.strictObject({
   repair: z.boolean(),
   /** Every target accepted the store's current passwords in preflight. */
   knowsOld: z.boolean(),
+  /**
+   * The version IDs of the claims that preflight saw. A claim's date can't tell whether it came
+   * later, because a person may move the label to an old version.
+   */
+  earlyClaims: listOf(opaqueIdSchema).exactOptional(),
   direction: z.enum(['forward', 'back']),
   skipped: listOf(skippedSchema),
   /**
