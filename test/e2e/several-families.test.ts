@@ -4,12 +4,14 @@ import { expect, test } from '@jest/globals'
 import { type TestFamily, testFamily } from '../helpers/families.js'
 import { sharedFleet } from '../helpers/shared-fleet.js'
 import { STORE_RECIPIENT } from '../helpers/stores.js'
+import { lockstepOnTerminal } from '../helpers/terminal.js'
 
 const families = {
   shared: testFamily('shared'),
   stuck: testFamily('stuck'),
   first: testFamily('first'),
   second: testFamily('second'),
+  watched: testFamily('watched'),
 }
 const fleet = sharedFleet(families)
 
@@ -129,4 +131,14 @@ test.each([
   const { exitCode, json } = await place.run(['rotate', 'start', ...words.split(' '), '--json'])
   expect(exitCode).toBe(2)
   expect(json.error.message).toContain(message)
+})
+
+test('a terminal gets no plan and no steps, but the warning that hooks are real', async () => {
+  const place = await job({
+    watched: { ...clustersOf(families.watched), 'before-change': 'false' },
+  })
+  await place.run(['doctor'])
+  const { screen } = await lockstepOnTerminal(ALL, { env: place.env, cwd: place.folder })
+  expect(screen).toContain('--before-change will really run')
+  expect(screen).not.toMatch(/Downtime|\[STARTED]/)
 })

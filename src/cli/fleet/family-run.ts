@@ -13,7 +13,7 @@ import { summarizeInterrupted } from '../progress/follow-run.js'
 import { Listeners } from '../progress/listeners.js'
 import { type Display, openDisplay } from '../tasks/display.js'
 import { terminalHost } from '../terminal-host.js'
-import { renderPreview } from '../views/plan.js'
+import { hookWarning, renderPreview } from '../views/plan.js'
 import { type FamilyResult, resultOfError, resultOfRun } from './results.js'
 import type { SharedScreen } from './shared-screen.js'
 
@@ -130,6 +130,7 @@ export class FamilyRun {
     const { confirmed, dryRun } = this.shared.options
     const { note, line } = this.#output
     if (this.#isBrief && (confirmed || dryRun)) {
+      for (const text of hookWarning(preview.invocation)) note(text)
       for (const warning of preview.warnings) note(formatNotice(warning, line))
     } else {
       note(renderPreview(preview, this.settings, this.#output))

@@ -118,7 +118,8 @@ const SYNC_USER = [
   "changePswd if the user has failed logins, or that doesn't work",
 ]
 
-const hookWarning = ({ locations, hooks = [] }: PlanContext): readonly string[] => {
+/** A rehearsal runs the real hooks, which may stop real applications. */
+export const hookWarning = ({ locations, hooks = [] }: PlanContext): readonly string[] => {
   if (hooks.length === 0 || !locations.clusters.some(({ isSimulator }) => isSimulator)) return []
   return [
     `Warning: the HSMs are simulated, but ${formatList(hooks.map((hook) => `--${hook}`))} will really run.`,
