@@ -18,17 +18,16 @@ export class Logins {
    */
   readonly #causes = new WeakMap<Account, Machine[]>()
 
-  wrote({ process, target, user }: Call): void {
-    for (const { hsmId } of target?.hsms ?? [])
-      this.#failed.delete(`${process.pid} ${hsmId} ${user}`)
+  wrote(call: Call): void {
+    for (const hsmId of hsmsReachedBy(call))
+      this.#failed.delete(`${call.process.pid} ${hsmId} ${call.user}`)
   }
 
   #isFirstRefusalOfClaim(call: Call, hsm: Hsm): boolean {
     const { process, user, password } = call
     const tries = process
       .callsOf(`login ${user} ${CLAIMED}`)
-      .filter(({ result }) => result !== 'done')
-      .filter(({ target }) => target?.hsms.some(({ hsmId }) => hsmId === hsm.id))
+      .filter((one) => one.result !== 'done' && hsmsReachedBy(one).includes(hsm.id))
     return password === CLAIMED && tries[0] === call
   }
 
@@ -69,6 +68,12 @@ export class Logins {
       : null
   }
 }
+
+/** CloudHSM CLI also reaches a skipped HSM that answers. */
+const hsmsReachedBy = ({ target, process }: Call): readonly string[] => [
+  ...(target?.hsms ?? []).map(({ hsmId }) => hsmId),
+  ...(target?.ignored ?? []).filter((hsmId) => process.world.hsm(hsmId).answers),
+]
 
 /**
  * Whether another machine has logged in as the same user there since this process read the HSM's
