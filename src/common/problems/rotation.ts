@@ -128,7 +128,12 @@ const RECORD_PROBLEMS = [
   /** A repair was given a password, but the store has another. */
   of(['STORE_HAS_OTHER_PASSWORD'], { user }),
   /** No HSM can have it as a password, so it's never typed. */
-  of(['STORED_PASSWORD_INVALID'], { user, label: z.enum(['pending', 'current', 'previous']) }),
+  of(['STORED_PASSWORD_INVALID'], {
+    user,
+    label: z.enum(['pending', 'current', 'previous']),
+    /** A new rotation needs no old password, unless two users alternate. */
+    canDoWithout: z.boolean().optional(),
+  }),
   /** Another tool has written a password to the store, and only some targets accept it. */
   of(['CLAIM_PARTLY_ACCEPTED'], {
     user,

@@ -58,10 +58,11 @@ export const readPasswords = async (
     const inUse = userOf(sharing, labels.current)
     if (!sharing.includes(inUse))
       throw new LockstepError({ code: 'OTHER_USER_IN_USE', user, inUse })
-    if (given.repair) return { user, inUse, labels, ...resolveCurrent(inUse, labels, given) }
+    if (given.repair)
+      return { user, inUse, labels, ...resolveCurrent(inUse, labels, given, record) }
     const wanted = given.newPasswords.get(otherUser(sharing, inUse))
     const { next, restores } = await resolveNew(store, user, labels, wanted)
-    const { old, typed } = resolveOld(inUse, labels, given)
+    const { old, typed } = resolveOld(inUse, labels, given, record)
     return { user, inUse, labels, old, typed, next, restores }
   }
   return Promise.all(secretsOf(record).map(read))
@@ -80,26 +81,35 @@ const resolveOld = (
   inUse: UserKey,
   { current }: Labels,
   given: Given,
+  record: Request,
 ): Pick<UserPasswords, 'old' | 'typed'> => {
   const stored = current?.password ?? null
   const typed = given.typedPasswords.get(inUse)
   if (typed !== undefined) return { old: typed, typed: !stored?.equals(typed) }
   if (stored === null || isPossiblePassword(stored)) return { old: stored, typed: false }
   if (given.noRollback === 'accepted') return { old: null, typed: false }
-  throw invalidPassword(inUse, 'current')
+  throw invalidCurrent(inUse, record)
 }
 
 /** A repair sets the store's password. Only if that has none, it takes the typed one. */
-const resolveCurrent = (user: UserKey, { current }: Labels, { typedPasswords }: Given) => {
+const resolveCurrent = (user: UserKey, { current }: Labels, given: Given, record: Request) => {
   const stored = current?.password ?? null
-  const password = typedPasswords.get(user) ?? stored
+  const password = given.typedPasswords.get(user) ?? stored
   if (password === null)
     throw new LockstepError({ code: 'PASSWORD_NOT_IN_STORE', user, version: 'current' })
-  if (stored !== null && !isPossiblePassword(stored)) throw invalidPassword(user, 'current')
+  if (stored !== null && !isPossiblePassword(stored)) throw invalidCurrent(user, record)
   if (stored !== null && !stored.equals(password))
     throw new LockstepError({ code: 'STORE_HAS_OTHER_PASSWORD', user })
   return { old: password, next: password, typed: stored === null, restores: null }
 }
+
+const invalidCurrent = (user: UserKey, { alternate }: Request) =>
+  new LockstepError({
+    code: 'STORED_PASSWORD_INVALID',
+    user,
+    label: 'current',
+    canDoWithout: !alternate,
+  })
 
 const invalidPassword = (user: UserKey, label: Label) =>
   new LockstepError({ code: 'STORED_PASSWORD_INVALID', user, label })

@@ -116,7 +116,7 @@ export const STORE_SCENES: readonly Scene[] = [
       await (await site.store()).put(USER as UserKey, 'current', version, null)
       return site.startWithoutOld()
     },
-    results: [GENERATED],
+    results: [GENERATED, GENERATED],
   },
   {
     code: 'STORED_PASSWORD_INVALID',

@@ -229,14 +229,23 @@ export const RECORD_ROWS: RotationRows<RecordProblem> = {
       `the store's ${label} password of ${user} can't be an HSM's`,
       "It has an invisible character or an impossible length, so lockstep didn't use it.",
     ],
-    next: ({ user, label }, situation) => {
+    next: ({ user, label, canDoWithout = false }, situation) => {
       if (label === 'pending') return chooseNewPassword(situation)
       if (!situation.hasBegun) {
         const typed = {
           'current-password': situation.forUser(user, 'prompt'),
           'new-password': 'generate',
         }
-        return [step('Enter the one that the HSMs have', situation.retry(typed))]
+        const without = {
+          'current-password': false,
+          'new-password': 'generate',
+          'no-rollback': true,
+        }
+        return [
+          step('Enter the one that the HSMs have', situation.retry(typed)),
+          canDoWithout &&
+            step('Or, if they differ, rotate without a rollback', situation.retry(without)),
+        ]
       }
       // The HSMs may differ by now, so no old password would pass the checks of a start.
       const replace = situation.startAgain('generate', {
