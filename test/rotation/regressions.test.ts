@@ -1,7 +1,7 @@
 import { afterEach, expect, test } from '@jest/globals'
 import type { PendingRecord } from '../../src/rotation/record/pending-record.js'
 import type { Version } from '../../src/store/store.js'
-import { CLAIMED } from '../property/changes.js'
+import { CHANGES, CLAIMED } from '../property/changes.js'
 import { readAdvice } from '../property/operator.js'
 import { Witness } from '../property/witness.js'
 import { EVERY_MS } from '../world/command.js'
@@ -480,4 +480,15 @@ test('the advice ends a claim that only some accept, if another cluster lacks th
   const advice = await readAdvice(await world.A.run('repair'))
   for (const command of advice?.commands ?? []) await world.A.run(command)
   expect((await world.A.run('check')).check?.state).toBe('ready')
+})
+
+test("a repair doesn't undo a rotation by hand that came after its logins", async () => {
+  const world = watched()
+  world.at('login cluster-b app', 'sleep')
+  const repair = await world.A.run('repair')
+  CHANGES['rotated-by-hand'](world.hsm('a1'), world, 'app')
+
+  expect((await repair.wake().stopped()).codes).toEqual(['TAKEN_OVER'])
+  await world.A.run('repair')
+  expect(world.stored().current).toBe(CLAIMED)
 })

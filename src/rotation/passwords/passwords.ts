@@ -200,7 +200,7 @@ export const newVersion = (
  * Returns the current version: the one that preflight tested, or the typed password, which any
  * start may have stored.
  * @throws {LockstepError} `ROTATION_IN_PROGRESS`, `TAKEN_OVER` if another host has rotated
- *   meanwhile
+ *   meanwhile, or a claim has come or gone. The HSMs may have changed with it.
  */
 export const readAsTested = async (
   store: Store,
@@ -208,9 +208,10 @@ export const readAsTested = async (
 ) => {
   const labels = await store.read(user)
   await requireNoPending(store, user, labels)
-  const { current } = labels
+  const { current, claim } = labels
   const isTyped = typed && current?.rotationId === null && current.password?.equals(old as Secret)
-  if (isTyped || current?.versionId === tested.current?.versionId) return current
+  const isSameClaim = claim?.password?.reveal() === tested.claim?.password?.reveal()
+  if (isTyped || (current?.versionId === tested.current?.versionId && isSameClaim)) return current
   throw new LockstepError({ code: 'TAKEN_OVER', owner: null })
 }
 

@@ -128,12 +128,14 @@ export const RUN_ROWS: RotationRows<Exclude<RunProblem, { code: 'EXTERNAL' }>> =
     next: retry('Continue'),
   },
   TAKEN_OVER: {
-    meaning: 'Another process took the rotation over, or ended it',
+    meaning:
+      'Another process took the rotation over, ended it, or changed the store before it began',
     exitCode: EXIT.locked,
     rollback: false,
-    message: ({ owner }) => [
-      `${owner === null ? 'another process' : formatOwner(owner)} took over`,
-    ],
+    message: ({ owner }, { hasBegun }) => {
+      if (owner !== null) return [`${formatOwner(owner)} took over`]
+      return [hasBegun ? 'another process took over' : 'another process has just changed the store']
+    },
     next: (_, situation) => [
       situation.hasBegun
         ? step('See how far it got', situation.onRotation('rotate status'))
