@@ -1,3 +1,4 @@
+import { SEND_WITHIN_MS } from '../../src/rotation/engine/ownership.js'
 import type { Version } from '../../src/store/store.js'
 import { EVERY_MS, isJob } from '../world/command.js'
 import type { Process } from '../world/process.js'
@@ -27,7 +28,7 @@ export class Jobs {
   /** Call it after each change of the store, with the rotation that was open before, and now. */
   follow(process: Process, before: Rotation | undefined, now: Rotation | undefined): void {
     if (now !== undefined && isJob(process.commandLine)) {
-      if (before === undefined) this.#checkStart(now)
+      if (before === undefined) this.#checkStart(process, now)
       else this.#checkTakeover(process, now)
     }
     if (now === undefined && before !== undefined) this.#noteEnd(before)
@@ -53,7 +54,7 @@ export class Jobs {
     }
   }
 
-  #checkStart({ record, old }: Rotation): void {
+  #checkStart(process: Process, { record, old }: Rotation): void {
     const { world } = this
     const isOther = (user: string) =>
       world.hsms
@@ -62,7 +63,7 @@ export class Jobs {
         .some((account) => account?.setBy && account.password !== old.get(user))
     if (record.repair || world.inUse.some(isOther)) this.report('a job repairs')
     if (this.#wasRolledBack) this.report("a job rotates after a person's rollback")
-    if (world.time.ms < this.#changedAt + EVERY_MS - EARLY_MS)
+    if (world.time.ms < this.#changedAt + EVERY_MS - EARLY_MS && !wasOvertaken(process))
       this.report("a job rotates a password that isn't due")
   }
 
@@ -80,6 +81,20 @@ export class Jobs {
     const dates = this.world.inUse.map((user) => dateOf(this.world.labels(user).current))
     this.#changedAt = Math.min(...dates)
   }
+}
+
+/**
+ * Whether another machine's whole rotation fit between a recent reading and the job's first write.
+ * The machines share no lock, and the store's compare-and-set sees no pending version either time.
+ */
+const wasOvertaken = (process: Process): boolean => {
+  const { world } = process
+  const read = process.callsOf('store.read').at(-1)
+  if (read === undefined || world.time.ms - read.at >= SEND_WITHIN_MS) return false
+  return world.processes.some(
+    (other) =>
+      other !== process && other.callsOf('store.promote').some(({ index }) => index > read.index),
+  )
 }
 
 /** It counts only if the run could still write that into the record. */
