@@ -85,9 +85,9 @@ const verdictOf = (checked: CheckedFamily): string => {
   const where = having.length > 0 && isLocal ? ` in ${formatList(having)}` : ''
   if (state === 'not-ready') return `${markOf('error')} ${name} isn't ready${where}`
   if (state === 'unknown') return `${markOf('unknown')} can't tell whether ${name} is ready${where}`
-  if (regions.every(({ login }) => login === 'accepted'))
-    return `${marks().ok} ${name} is ready${withWarnings(checked)}`
-  return `${marks().ok} nothing wrong with ${name}, but no login was tried`
+  if (isReadyWithoutLogin(checked))
+    return `${marks().ok} nothing wrong with ${name}, but no login was tried`
+  return `${marks().ok} ${name} is ready${withWarnings(checked)}`
 }
 
 const regionLines = (regions: readonly RegionCheck[]): readonly string[] => {

@@ -5,7 +5,7 @@ import { isRotationError } from '../../common/recorded-problems.js'
 import type { Secret } from '../../common/secret.js'
 import { isPossiblePassword } from '../../secrets/password.js'
 import { findSharedSecret } from '../../store/shared-secret.js'
-import type { Label, Labels, Store, Version } from '../../store/store.js'
+import type { Labels, Store, Version } from '../../store/store.js'
 import type { RotationPorts } from '../engine/ports.js'
 import { otherUser, secretsOf, userOf } from '../record/alternate.js'
 import { clusterIdsOf, type PendingRecord } from '../record/pending-record.js'
@@ -111,9 +111,6 @@ const invalidCurrent = (user: UserKey, { alternate }: Request) =>
     canDoWithout: !alternate,
   })
 
-const invalidPassword = (user: UserKey, label: Label) =>
-  new LockstepError({ code: 'STORED_PASSWORD_INVALID', user, label })
-
 const inProgress = (other: PendingRecord | null, user: UserKey) =>
   new LockstepError({
     code: 'ROTATION_IN_PROGRESS',
@@ -176,8 +173,10 @@ const resolveNew = async (
   const version = current?.restores === restores ? current : await store.find(user, restores)
   if (!version?.password)
     throw new LockstepError({ code: 'PASSWORD_NOT_IN_STORE', user, version: restores })
-  if (!isPossiblePassword(version.password))
-    throw invalidPassword(user, version === current ? 'current' : 'previous')
+  if (!isPossiblePassword(version.password)) {
+    const label = version === current ? 'current' : 'previous'
+    throw new LockstepError({ code: 'STORED_PASSWORD_INVALID', user, label })
+  }
   return { next: version.password, restores }
 }
 
