@@ -1,66 +1,69 @@
-import { execFile } from 'node:child_process'
+import { execFile, spawnSync } from 'node:child_process'
+import { delimiter, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'
 
+/** What each part of the bench is given. */
+export interface Bench {
+  /** The path of the `bin/run.js` that is measured. */
+  readonly program: string
+  /** Small sizes and one round, only to show that the bench still works. */
+  readonly quick: boolean
+  /** It's null if no AWS CLI is installed. */
+  readonly aws: AwsCli | null
+}
+
+/** An installed AWS CLI. */
+export interface AwsCli {
+  readonly path: string
+  /** For example `2.9.19`. */
+  readonly version: string
+}
+
+/** Variables of an environment. */
+export type Env = Readonly<Record<string, string>>
+
+/** Returns the absolute path of a file of this checkout. */
 export const projectPath = (path: string): string =>
   fileURLToPath(new URL(`../../../${path}`, import.meta.url))
 
-export const LOCKSTEP = projectPath('bin/run.js')
+/** Returns the first AWS CLI 2 on the PATH, or else the first of version 1. */
+export const findAwsCli = (): AwsCli | null => {
+  let older: AwsCli | null = null
+  for (const folder of (process.env['PATH'] ?? '').split(delimiter)) {
+    const path = join(folder, 'aws')
+    const { stdout } = spawnSync(path, ['--version'], { encoding: 'utf8' })
+    const version = /^aws-cli\/(\S+)/.exec(stdout ?? '')?.[1]
+    if (version === undefined) continue
+    if (!version.startsWith('1.')) return { path, version }
+    older ??= { path, version }
+  }
+  return older
+}
 
 /**
- * Runs a program, and throws unless it succeeds.
+ * Starts a program. The promise has the process as `child`, and rejects unless that succeeds.
  * @param env only `PATH` is added: an inherited `NODE_EXTRA_CA_CERTS` would triple the start of
  *   Node
  */
-export const timed = async (
-  file: string,
-  args: readonly string[],
-  env: Readonly<Record<string, string>> = {},
-) => {
-  const startedAt = performance.now()
-  const options = {
+export const start = (file: string, args: readonly string[], env: Env) =>
+  promisify(execFile)(file, args, {
     env: { PATH: process.env['PATH'], ...env },
     maxBuffer: Number.POSITIVE_INFINITY,
-  }
-  const { stderr } = await promisify(execFile)(file, args, options)
-  return { seconds: (performance.now() - startedAt) / 1000, stderr }
+  })
+
+/** Runs a program to its end, and throws unless it succeeds. */
+export const timed = async (file: string, args: readonly string[], env: Env) => {
+  const startedAt = performance.now()
+  const output = await start(file, args, env)
+  return { ...output, seconds: (performance.now() - startedAt) / 1000 }
 }
 
-/**
- * Alternates the subjects, so that load on the machine affects all equally. @returns the median of
- * each
- */
-export const medians = async <Name extends string>(
-  rounds: number,
-  subjects: Readonly<Record<Name, () => Promise<{ readonly seconds: number }>>>,
-): Promise<Record<Name, number>> => {
-  const series = (Object.keys(subjects) as Name[]).map((name) => ({ name, times: [] as number[] }))
-  for (let round = 0; round < rounds; round++) {
-    for (const { name, times } of series) times.push((await subjects[name]()).seconds)
-  }
-  const middle = Math.floor(rounds / 2)
-  const entries = series.map(({ name, times }) => [name, times.sort((a, b) => a - b)[middle]])
-  return Object.fromEntries(entries)
-}
-
-export const print = (line = ''): void => void process.stdout.write(`${line}\n`)
-
-export const row = (name: string, ...figures: string[]): void =>
-  print(`${name.padEnd(31)}${figures.join('')}`.trimEnd())
-
-export const atMost = (bar: number, value: number, unit: string): string =>
-  figure(value, unit, '<=', bar, value <= bar)
-
-export const atLeast = (bar: number, value: number, unit: string): string =>
-  figure(value, unit, '>=', bar, value >= bar)
-
-const figure = (
-  value: number,
-  unit: string,
-  relation: string,
-  bar: number,
-  isMet: boolean,
-): string => {
-  const shown = Number.isInteger(value) ? String(value) : value.toFixed(2)
-  return `${shown.padStart(6)} ${unit} (${relation} ${bar}${isMet ? '' : ', MISSED'})`.padEnd(26)
+/** Returns the median of one figure of several runs. */
+export const median = <Key extends string>(
+  runs: readonly Readonly<Record<Key, number>>[],
+  key: Key,
+): number => {
+  const sorted = runs.map((run) => run[key]).sort((a, b) => a - b)
+  return sorted[Math.floor(sorted.length / 2)] ?? Number.NaN
 }

@@ -1,169 +1,81 @@
-import { deepStrictEqual, ok } from 'node:assert/strict'
-import { readFile, writeFile } from 'node:fs/promises'
-import { join } from 'node:path'
-import type { RunningFleet } from '../helpers/simulator.js'
-import { STORE_IDENTITY, STORE_RECIPIENT } from '../helpers/stores.js'
+import { randomBytes } from 'node:crypto'
 import {
-  ADMIN_PASSWORD,
-  clusterFlags,
-  clustersOf,
-  FIRST_PASSWORD,
+  clusterNamesOf,
+  FAMILY,
   type Fleet,
-  userFlags,
-  userNames,
-  withSimulator,
+  formatFleet,
+  secretOf,
+  USER,
+  usualFleet,
 } from './fleet.js'
-import { atLeast, atMost, LOCKSTEP, medians, print, projectPath, timed } from './measure.js'
+import { type AwsCli, type Bench, median, projectPath, timed } from './measure.js'
+import { Site } from './site.js'
+import { atLeast, atMost, print, row, seconds, times } from './table.js'
 
-export const LATENCY_MS = 20
+/** Compares a calm rotation and its downtime with `team-script.sh`, and with the limit. */
+export const measureRotation = async ({ program, quick, aws }: Bench): Promise<void> => {
+  const fleet = usualFleet(quick)
+  print(`A rotation on ${formatFleet(fleet)}`)
+  // Each has its own secret: lockstep would take the script's version for a claim.
+  await using ourSite = await Site.open(program, fleet)
+  await using theirSite = await Site.open(program, fleet)
 
-/** lockstep and the script must send these operations equally often. */
-const COMPARED = ['list', 'quorum', 'change', 'extract', 'insert'] as const
-
-type Rotate = (env: Readonly<Record<string, string>>) => ReturnType<typeof timed>
-
-/**
- * Prints how much faster lockstep rotates than the script, and how often it starts the utility.
- * @param startSeconds is added to each start of the utility
- * @throws if a rotation fails, or if the two didn't do the same work
- */
-export const compareRotations = (fleet: Fleet, rounds: number, startSeconds = 0): Promise<void> =>
-  withSimulator(fleet, LATENCY_MS, async (simulator) => {
-    const utility = await countingUtility(simulator, fleet, startSeconds)
-    const rotate = rotationsOn(simulator, fleet)
-    const byScript = await scriptFor(simulator, fleet, utility.path)
-    let starts = 0
-    const { lockstep, script } = await medians(rounds, {
-      script: () => rotate(byScript),
-      lockstep: async () => {
-        const before = await utility.starts()
-        const result = await rotate((env) =>
-          byLockstep(fleet, { ...simulator.env, ...env, ...utility.env }),
-        )
-        starts = Math.max(starts, (await utility.starts()) - before)
-        return result
-      },
-    })
-
-    const hsms = fleet.clusters.reduce((sum, count) => sum + count)
-    const targets = fleet.utility === 'cmu' ? hsms : fleet.clusters.length
-    const name = `${fleet.utility} ${fleet.clusters.join('+')} x ${fleet.users}`
-    const times = [lockstep, script]
-      .map((seconds) => `${seconds.toFixed(2)} s`.padStart(8))
-      .join(' ')
-    const ratio = atLeast(hsms >= 12 && fleet.users >= 20 ? 2.3 : 1, script / lockstep, 'x')
-    print(
-      `${name.padEnd(24)}${times} ${ratio}${atMost(2 * targets + 4, starts, 'starts')}`.trimEnd(),
-    )
-  })
-
-/**
- * Each rotation begins with the password that the last one set, an empty state folder, and no
- * store.
- */
-const rotationsOn = (simulator: RunningFleet, fleet: Fleet) => {
-  let password = FIRST_PASSWORD
-  let count = 0
-  let firstWork: readonly number[] | undefined
-  return async (rotate: Rotate) => {
-    const next = `TEST-new-${++count}`
-    const before = await workDone(simulator)
-    const folder = join(simulator.dir, `state-${count}`)
-    const result = await rotate({
-      ADMIN: ADMIN_PASSWORD,
-      OLD: password,
-      NEW: next,
-      LOCKSTEP_STATE_DIR: folder,
-    })
-    password = next
-
-    const { hsms } = await simulator.check(`CU:app_${fleet.users}`, next)
-    ok(
-      hsms.every(({ match }) => match),
-      "an HSM doesn't have the new password",
-    )
-    const work = (await workDone(simulator)).map((total, index) => total - (before[index] ?? 0))
-    firstWork ??= work
-    deepStrictEqual(
-      work,
-      firstWork,
-      `lockstep and the script differ in ${COMPARED.join(', ')} or logouts`,
-    )
-    return result
+  const ours = []
+  const theirs = []
+  // They take turns, so that load on the machine affects both equally.
+  for (let round = 0; round < (quick ? 1 : 3); round++) {
+    ours.push(await ourSite.rotate())
+    if (aws !== null) theirs.push(await rotateByScript(theirSite, aws))
   }
+
+  const job = median(ours, 'seconds')
+  row('whole job', seconds(job))
+  if (aws !== null) {
+    const script = median(theirs, 'seconds')
+    const speed = script / job
+    row("  the script's", seconds(script), `${times(speed)} its speed ${atLeast(1.5, speed)}`)
+  }
+
+  const downtime = median(ours, 'downtime')
+  row('downtime', seconds(downtime))
+  if (aws !== null) {
+    const script = median(theirs, 'downtime')
+    const share = downtime / script
+    row("  the script's", seconds(script), `${times(share)} as long ${atMost(0.5, share)}`)
+  }
+  const limit = shortestDowntime(fleet)
+  if (limit > 0) {
+    const excess = downtime / limit
+    row('  the limit', seconds(limit), `${times(excess)} as long ${atMost(2.5, excess)}`)
+  }
+
+  // The first rotation of a secret has fewer labels to move than all later ones.
+  printRequests(ours.at(-1)?.requests ?? [])
 }
 
-/**
- * Logouts count the users' logins. With CMU, lockstep's admin logs in more often, because it has
- * more sessions.
- */
-const workDone = async (simulator: RunningFleet): Promise<readonly number[]> => {
-  const { hsms } = await simulator.state({ counters: true })
-  return [...COMPARED, 'logout' as const].map((name) =>
-    hsms.reduce((sum, hsm) => sum + (hsm.operations?.[name] ?? 0), 0),
-  )
+/** The seconds for a change and a login in each of the three groups, and one move of a label. */
+const shortestDowntime = ({ hsmMs, awsMs }: Fleet): number => (3 * 2 * hsmMs + awsMs) / 1000
+
+const printRequests = (requests: readonly string[]): void => {
+  const count = (operation: string) => String(requests.filter((name) => name === operation).length)
+  row('requests to AWS', String(requests.length))
+  row('  versions added', count('PutSecretValue'))
+  row('  labels moved or removed', count('UpdateSecretVersionStage'))
 }
 
-/** With a passphrase, most of the time would go into key stretching. */
-const byLockstep = (fleet: Fleet, env: Readonly<Record<string, string>>) => {
-  const passwords = [
-    '--admin-password=env:ADMIN',
-    '--current-password=env:OLD',
-    '--new-password=env:NEW',
-  ]
-  const store = [
-    `--store=file:${env['LOCKSTEP_STATE_DIR']}.age`,
-    `--store-recipient=${STORE_RECIPIENT}`,
-    '--store-identity=env:IDENTITY',
-  ]
-  const flags = [
-    ...clusterFlags(fleet),
-    ...userFlags(fleet),
-    '--admin=admin',
-    ...passwords,
-    ...store,
-    '--yes',
-  ]
-  return timed(process.execPath, [LOCKSTEP, 'rotate', 'start', ...flags], {
-    ...env,
-    IDENTITY: STORE_IDENTITY,
-  })
-}
-
-const scriptFor = async (
-  simulator: RunningFleet,
-  fleet: Fleet,
-  utility: string,
-): Promise<Rotate> => {
-  const config = join(simulator.dir, 'merged.cfg')
-  const generate = [LOCKSTEP, 'config', 'generate', ...clusterFlags(fleet), `--out=${config}`]
-  await timed(process.execPath, generate, { ...simulator.env, LOCKSTEP_STATE_DIR: simulator.dir })
-
-  const servers = fleet.clusters.flatMap((count) => Array(count).fill(null)).keys()
-  const canary = fleet.clusters[0]
-  const targets =
-    fleet.utility === 'cmu'
-      ? [...new Set([0, canary, ...servers])]
-      : clustersOf(fleet).flatMap(({ clusterId }, index) => [clusterId, fleet.clusters[index]])
-  const script = projectPath(`test/bench/${fleet.utility}.exp`)
-  return (env) =>
-    timed('expect', [script, utility, config, targets.join(' '), userNames(fleet).join(' ')], env)
-}
-
-/**
- * Wraps the simulated utility, to count and to delay its sessions. `--version` and `--help` connect
- * nowhere.
- */
-const countingUtility = async ({ dir, env }: RunningFleet, fleet: Fleet, startSeconds: number) => {
-  const variable = fleet.utility === 'cmu' ? 'LOCKSTEP_CMU' : 'LOCKSTEP_CLOUDHSM_CLI'
-  const path = join(dir, 'counting-utility')
-  const log = `${path}.starts`
-  const delay = startSeconds > 0 ? `sleep ${startSeconds}` : ''
-  const wrapper = `#!/bin/sh
-case "$*" in *--version | *--help) ;; *) printf . >> '${log}'; ${delay} ;; esac
-exec '${env[variable]}' "$@"
-`
-  await writeFile(path, wrapper, { mode: 0o755 })
-  await writeFile(log, '')
-  return { path, env: { [variable]: path }, starts: async () => (await readFile(log)).length }
+const rotateByScript = async (site: Site, aws: AwsCli) => {
+  const { VersionId = '' } = await site.readSecret()
+  const env = {
+    ...site.env(),
+    AWS_CLI: aws.path,
+    AWS_DEFAULT_REGION: 'us-east-1',
+    SECRET: secretOf(FAMILY, USER),
+    CURRENT_VERSION: VersionId,
+    USERNAME: USER,
+    NEW: `TEST-${randomBytes(8).toString('hex')}`,
+    BEFORE_CHANGE: site.hook('before-change'),
+    AFTER_CHANGE: site.hook('after-change'),
+  }
+  const args = [projectPath('test/bench/team-script.sh'), ...clusterNamesOf(site.fleet)]
+  return site.judge(() => timed('sh', args, env))
 }
