@@ -1,7 +1,8 @@
+import { LockstepError, tryOrNull } from '../common/errors.js'
 import type { ClustersNotice } from '../common/problems/clusters.js'
 import { checkClones, otherClones } from './clone-verdict.js'
 import { type Cluster, type ClusterRef, type KnownCluster, readClusterRef } from './cluster.js'
-import { discoverClusters } from './discovery/discover-clusters.js'
+import { discoverNeededFirst } from './discovery/discover-clusters.js'
 import { type Discovery, findCluster, lookForCluster } from './discovery/discovery.js'
 import type { DiscoveryScope } from './discovery/ports.js'
 import { gapNotices, unansweredIn } from './discovery/region-problems.js'
@@ -14,9 +15,7 @@ interface ChosenClusters {
   readonly clusters: readonly KnownCluster[]
   /** The named ones that AWS listed and that aren't skipped. */
   readonly listed: readonly Cluster[]
-  /** Clones that are neither named nor skipped. */
-  readonly forgotten: readonly KnownCluster[]
-  readonly warnings: readonly ClustersNotice[]
+  readonly discovery: Discovery
 }
 
 /** Whether a value of `skip` names this cluster or its Region. */
@@ -42,14 +41,16 @@ export const urgencyFor = (clusters: readonly ClusterRef[]): Pick<DiscoveryScope
 
 /**
  * Asks AWS for the clusters of a new rotation. It doesn't ask a Region whose named clusters are all
- * skipped.
- * @throws {LockstepError} those of `discoverClusters`, `findCluster` and `checkClones`
+ * skipped. If the named Regions leave no doubt, it returns while the others are still searched.
+ * `searched` then has the warnings of the whole search, or rejects with what that has found.
+ * @throws {LockstepError} `CLONE_NOT_LISTED`, and those of `discoverClusters`, `findCluster` and
+ *   `checkClones`
  */
 export const discoverFamily = async (
   aws: Aws,
   named: readonly ClusterRef[],
   skip: readonly string[],
-): Promise<ChosenClusters & { readonly discovery: Discovery }> => {
+): Promise<ChosenClusters & { readonly searched: Promise<readonly ClustersNotice[]> }> => {
   const wanted = named.filter((ref) => !isSkipped(ref, skip))
   const needed = wanted.flatMap(({ region }) => region ?? [])
   const without = named
@@ -57,13 +58,27 @@ export const discoverFamily = async (
     .filter((region) => !needed.includes(region))
   const scope = { ...scopeForClusters(aws.scope, named), without, ...urgencyFor(wanted) }
 
-  const discovery = await discoverClusters(aws.api, scope)
-  const chosen = chooseClusters(discovery, named, skip)
+  const { first, whole } = await discoverNeededFirst(aws.api, scope)
+  const final = whole.then((discovery) => chooseClusters(discovery, named, skip))
+  const searched = final.then(({ discovery }) => warningsOf(discovery))
+  // The caller waits for it later.
+  searched.catch(() => undefined)
+  // A clone that is skipped belongs to the rotation, and may be in any Region.
+  const isEnough = skip.length === 0 && first.problems.length === 0
+  const early = isEnough ? tryOrNull(() => chooseClusters(first, named, skip)) : null
+  const chosen = early ?? (await final)
+
   const withAccount = async (known: KnownCluster): Promise<KnownCluster> => {
-    const listed = discovery.clusters.find(({ clusterId }) => clusterId === known.clusterId)
+    const listed = chosen.discovery.clusters.find(({ clusterId }) => clusterId === known.clusterId)
     return { ...known, account: listed === undefined ? null : await findAccount(aws, listed) }
   }
-  return { ...chosen, clusters: await Promise.all(chosen.clusters.map(withAccount)), discovery }
+  return { ...chosen, clusters: await Promise.all(chosen.clusters.map(withAccount)), searched }
+}
+
+const warningsOf = (discovery: Discovery): readonly ClustersNotice[] => {
+  const { searchedOnly: regions } = discovery
+  const gaps = gapNotices(discovery)
+  return regions === undefined ? gaps : [...gaps, { code: 'SEARCH_NARROWED', regions }]
 }
 
 /**
@@ -86,19 +101,21 @@ const chooseClusters = (
   checkClones(discovery, listed, 'refuse')
 
   const clones = otherClones(discovery, named)
+  const forgotten = clones
+    .filter((clone) => !isSkipped(clone, skip))
+    .map(knownOf)
+    .map(({ clusterId, region, hsmIds }) => ({ clusterId, region, hsmIds }))
+  if (forgotten.length > 0) throw new LockstepError({ code: 'CLONE_NOT_LISTED', clones: forgotten })
+
   const unansweredClones = skip
     .flatMap((value) => readClusterRef(value) ?? [])
     .filter((ref) => !named.some(({ clusterId }) => clusterId === ref.clusterId))
     .filter((ref) => isUnanswered(ref) && lookForCluster(discovery, ref) === undefined)
     .flatMap((ref) => placeholderFor(ref) ?? [])
-  const warnings = gapNotices(discovery)
-  if (discovery.searchedOnly !== undefined)
-    warnings.push({ code: 'SEARCH_NARROWED', regions: discovery.searchedOnly })
   return {
     clusters: [...clusters, ...clones, ...unansweredClones].map(knownOf),
     listed,
-    forgotten: clones.filter((clone) => !isSkipped(clone, skip)).map(knownOf),
-    warnings,
+    discovery,
   }
 }
 

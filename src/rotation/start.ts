@@ -74,7 +74,7 @@ interface StartRequest extends PlanRequest, EngineOptions, Given {
 }
 
 /** What it throws stops the plan. */
-export type TargetCheck = (targets: readonly TargetState[]) => Promise<void>
+export type TargetCheck = (targets: readonly TargetState[]) => Promise<unknown>
 
 /** Finds out what a rotation would do, without a login and without the store. */
 export const planRotation = (
@@ -99,16 +99,23 @@ export const planRotation = (
 
 /**
  * Checks everything, asks, stores the new passwords, and works until the rotation ends or pauses.
+ * @param checkMore runs before the first login
  */
 export const startRotation = (
   request: StartRequest,
   ports: RotationPorts,
+  checkMore?: TargetCheck,
 ): Promise<RotationState> => {
   const draft = { ...draftRecord(request, ports), repair: request.repair }
-  return withRun(stateOf(draft), request, ports, (run) => start(run, draft, request))
+  return withRun(stateOf(draft), request, ports, (run) => start(run, draft, request, checkMore))
 }
 
-const start = async (run: Run, draft: PendingRecord, request: StartRequest): Promise<void> => {
+const start = async (
+  run: Run,
+  draft: PendingRecord,
+  request: StartRequest,
+  checkMore?: TargetCheck,
+): Promise<void> => {
   const { ports } = run
   const stored = await readPasswords(ports.store, request, request)
   if (request.schedule) requireDue(stored, request.schedule, ports.clock.now())
@@ -126,6 +133,7 @@ const start = async (run: Run, draft: PendingRecord, request: StartRequest): Pro
     await requireNotRolledBack(ports.store, request.schedule)
   }
   await allSettled([checkTargets(run, checked, true), requireRoom(ports.store, checked)])
+  await checkMore?.(run.targets.all)
   await checkAdminAndSigners(run)
   const passwords = await testClaims(run, checked, stored, request.noRollback === 'accepted')
   // A claim may have changed which user is in use.

@@ -31,8 +31,8 @@ test('the named clusters keep their order, and get their Region, account and HSM
 })
 
 test('a search for clones that excludes Regions names those that it covers', async () => {
-  const { warnings } = await discover(new MemoryAws([a, b]), [A, B])
-  expect(warnings.map((warning) => formatNotice(warning))).toEqual([
+  const { searched } = await discover(new MemoryAws([a, b]), [A, B])
+  expect((await searched).map((warning) => formatNotice(warning))).toEqual([
     'Warning: Searched only ap-south-1, eu-west-1, us-east-1 for more clones.',
   ])
 })
@@ -48,12 +48,27 @@ test.each<[string, Partial<Cluster>]>([
 })
 
 test("a clone that is neither named nor skipped is reported, unless it's deleted", async () => {
-  expect((await discover(new MemoryAws([a, b, c]), [A, B])).forgotten).toMatchObject([
-    { clusterId: c.clusterId },
-  ])
-  expect(
-    (await discover(new MemoryAws([a, b, { ...c, state: 'DELETED' }]), [A, B])).clusters,
-  ).toHaveLength(2)
+  const found = await discover(new MemoryAws([a, b, c]), [A, B])
+  await expect(found.searched).rejects.toMatchObject({
+    problem: { code: 'CLONE_NOT_LISTED', clones: [{ clusterId: c.clusterId }] },
+  })
+
+  const deleted = await discover(new MemoryAws([a, b, { ...c, state: 'DELETED' }]), [A, B])
+  await deleted.searched
+  expect(deleted.clusters).toHaveLength(2)
+})
+
+test('the named clusters are known while another Region still hangs, and each is asked once', async () => {
+  jest.useFakeTimers()
+  const aws = new MemoryAws([a, b], { 'ap-south-1': 'hangs' })
+  const found = await discover(aws, [A, B])
+  expect(hsmCounts(found)).toEqual(['us-east-1 3', 'eu-west-1 2'])
+
+  await jest.advanceTimersByTimeAsync(3_000)
+  expect(await found.searched).toContainEqual(
+    expect.objectContaining({ code: 'CLONES_NOT_CHECKED' }),
+  )
+  expect(aws.asked.toSorted()).toEqual(['ap-south-1', 'eu-west-1', 'us-east-1'])
 })
 
 test.each([C, c.clusterId, c.region])('a clone that --skip %s names comes last', async (skip) => {
@@ -83,7 +98,7 @@ test('a Region that hangs and has no named cluster costs 3 seconds and a warning
   jest.useFakeTimers()
   const found = discover(new MemoryAws([a, b], { 'ap-south-1': 'hangs' }), [A, B], [C])
   await jest.advanceTimersByTimeAsync(3_000)
-  expect((await found).warnings).toContainEqual({
+  expect(await (await found).searched).toContainEqual({
     code: 'CLONES_NOT_CHECKED',
     problems: [expect.objectContaining({ region: 'ap-south-1' })],
   })

@@ -44,7 +44,7 @@ export const contextOf = (process: Process, settings: Settings): Context => {
         const hsmIds = listed ? hsms.map(({ id }) => id) : []
         return { clusterId, region, profile: null, account: '111122223333', hsmIds }
       })
-      return { ...reach, clusters, skip, utility: world.utility, warnings: [] }
+      return { ...reach, clusters, skip, utility: world.utility, finishSearch: async () => [] }
     },
     survey: async () => {
       const known = clusterIdsIn(settings).map((clusterId) => {

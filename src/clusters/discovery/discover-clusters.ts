@@ -38,27 +38,48 @@ const MAX_COPIES = 4
  * Asks all Regions of the scope at once, and groups their clusters into clones.
  * @throws {LockstepError} `NO_CREDENTIALS`; `DISCOVERY_FAILED` if no Region answered
  */
-export const discoverClusters = async (
+export const discoverClusters = (api: CloudHsmApi, scope: DiscoveryScope): Promise<Discovery> =>
+  discoverRest(api, scope, [])
+
+/**
+ * Like `discoverClusters`, but it returns as soon as the scope's needed Regions have answered.
+ * `first` has only their clusters, and the other Regions are asked meanwhile for `whole`.
+ */
+export const discoverNeededFirst = async (api: CloudHsmApi, scope: DiscoveryScope) => {
+  const places = placesOf(scope, api.regions).filter(({ region }) =>
+    scope.needed?.regions.includes(region),
+  )
+  const answers = await askAll(places, (place) => api.open(place, scope.endpointUrl), scope)
+  const backups = answers.flatMap((answer) => answer.backups)
+  return {
+    first: groupDiscovery({ ...findingsOf(answers), backups }),
+    whole: discoverRest(api, scope, answers),
+  }
+}
+
+/** @param earlier their places aren't asked again */
+const discoverRest = async (
   api: CloudHsmApi,
   scope: DiscoveryScope,
+  earlier: readonly Answer[],
 ): Promise<Discovery> => {
   const inScope = placesOf(scope, api.regions)
   const places = inScope.filter(({ region }) => !scope.without?.includes(region))
   const open: Open = (place) => api.open(place, scope.endpointUrl)
   const narrowed = narrowing(inScope)
   const identities = narrowed.searchedOnly ? [] : [...groupBy(places, identityKey).values()]
-  const [answers, ...enabled] = await Promise.all([
-    askAll(places, open, scope),
+  const unasked = places.filter(({ region }) => !earlier.some((one) => one.place.region === region))
+  const [later, ...enabled] = await Promise.all([
+    askAll(unasked, open, scope),
     ...identities.map(([place]) => api.enabledRegions(place, scope.endpointUrl)),
   ])
+  const answers = [...earlier, ...later]
   answers.push(...(await askAll(newPlaces(answers, enabled.flat(), scope), open, scope)))
-  const problems = problemsOf(answers)
-  if (answers.every(({ clusters }) => clusters === null)) throw noRegionAnswered(problems)
+  const found = findingsOf(answers)
+  if (answers.every(({ clusters }) => clusters === null)) throw noRegionAnswered(found.problems)
 
-  const clusters = uniqueClusters(answers.flatMap((answer) => answer.clusters ?? []))
-  const backups = await followCopies(answers, clusters, open)
-  const asked = answers.map(({ place: { region, profile } }) => ({ region, profile }))
-  const discovery = groupDiscovery({ clusters, backups, asked, problems, ...narrowed })
+  const backups = await followCopies(answers, found.clusters, open)
+  const discovery = groupDiscovery({ ...found, backups, ...narrowed })
   if (!scope.withEveryBackup) return discovery
   const listed = answers.flatMap(({ everyBackup }) => everyBackup)
   return {
@@ -66,6 +87,12 @@ export const discoverClusters = async (
     everyBackup: [...groupBy(listed, backupKey).values()].map(([first]) => first),
   }
 }
+
+const findingsOf = (answers: readonly Answer[]) => ({
+  clusters: uniqueClusters(answers.flatMap(({ clusters }) => clusters ?? [])),
+  asked: answers.map(({ place: { region, profile } }) => ({ region, profile })),
+  problems: problemsOf(answers),
+})
 
 /**
  * Regions that are newer than lockstep: those that AWS lists as enabled, and those that a backup

@@ -39,14 +39,19 @@ export const plan = async (
   const state = await planRotation(
     { ...request, invocation },
     { ...ports, ...begin(context) },
-    checkMore,
+    async (targets) => {
+      await found.finishSearch()
+      await checkMore?.(targets)
+    },
   )
   // Other stores have no warnings, and may need a key.
   const hasWarnings = state.plan !== null && settings.store?.kind === 'secretsmanager'
   const open = () => services.openStore({ users: request.users, mayCreate: false })
-  const ofStore = hasWarnings ? await readStoreWarnings(context, open, found) : []
-  const warnings = [...warningsOf(context, found), ...ofStore]
-  return resultOf(withPreview(state, { invocation, warnings }))
+  const readWarnings = async () => [
+    ...(await readClusterWarnings(context, found)),
+    ...(hasWarnings ? await readStoreWarnings(context, open, found) : []),
+  ]
+  return resultOf(await withPreview(context, state, invocation, readWarnings))
 }
 
 /**
@@ -89,17 +94,33 @@ export const prepareRotation = async (context: Context, options: PlanOptions) =>
   }
 }
 
-/** Adds the preview, if the run got as far as a plan. */
-export const withPreview = (state: RotationState, facts: Omit<Preview, 'plan'>): EndedRun => ({
-  state,
-  preview: state.plan && { ...facts, plan: state.plan },
-})
+/**
+ * Adds the preview, if the run got as far as a plan.
+ * @param readWarnings what it throws comes before the run's own problems
+ */
+export const withPreview = async (
+  { host }: Context,
+  state: RotationState,
+  invocation: Preview['invocation'],
+  readWarnings: () => Promise<readonly Notice[]>,
+): Promise<EndedRun> => {
+  const { plan } = state
+  if (plan === null && host.signal?.aborted) return { state, preview: null }
+  const warnings = await readWarnings()
+  return { state, preview: plan && { plan, invocation, warnings } }
+}
 
-/** The warnings about the clusters of a new rotation. */
-export const warningsOf = ({ settings }: Context, found: FoundClusters): readonly Notice[] => {
+/**
+ * The warnings about the clusters of a new rotation.
+ * @throws {LockstepError} as `finishSearch`
+ */
+export const readClusterWarnings = async (
+  { settings }: Context,
+  found: FoundClusters,
+): Promise<readonly Notice[]> => {
   const leftOut = clustersLeftOut(found, clustersOf(declaredIn(settings)))
   const behind = leftOut.map((clusterId): Notice => ({ code: 'LEAVES_BEHIND', clusterId }))
-  return [...behind, ...found.warnings]
+  return [...behind, ...(await found.finishSearch())]
 }
 
 /** A rotation of many users would have the same warning for each. */

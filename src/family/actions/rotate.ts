@@ -23,9 +23,9 @@ import type { ForUser } from '../values.js'
 import {
   plan,
   prepareRotation,
+  readClusterWarnings,
   readStoreWarnings,
   requireUsers,
-  warningsOf,
   withPreview,
 } from './plan.js'
 import {
@@ -109,6 +109,10 @@ export const startWith = async (
   const { settings, host, services } = context
   const { users = [] } = settings
 
+  // A sign-in may ask a person for a code, which must not meet another prompt.
+  const early = host.askSecret === undefined ? prepareRotation(context, options) : null
+  early?.catch(() => undefined)
+
   // These may prompt, so they run one at a time, in the same order as for a resume.
   const store = scheduled?.store ?? (await openForChange(context))
   const skip = options.skip ?? []
@@ -117,15 +121,21 @@ export const startWith = async (
   const admins = await readAdmins(context, { clusters, skip, users })
   const passwords = await fetchPasswords(context, forms, store)
 
-  const { found, request, ports } = await prepareRotation(context, options)
+  const { found, request, ports } = await (early ?? prepareRotation(context, options))
   const facts = { store: store.description, admins: admins.names }
   const invocation = invocationOf(context, options, found, facts)
-  const ofStore = await readStoreWarnings(context, () => store, found, passwords.typedPasswords)
-  const warnings = [...warningsOf(context, found), ...ofStore]
+  // Only the question needs them, so they are read beside the checks.
+  const ofStore = readStoreWarnings(context, () => store, found, passwords.typedPasswords)
+  ofStore.catch(() => undefined)
+  const readWarnings = async () => [
+    ...(await readClusterWarnings(context, found)),
+    ...(await ofStore),
+  ]
   const confirm: RotationPorts['confirm'] = async (question) => {
     if (question.about === 'takeover')
       return askToTakeOver(context, question.owner, options.confirmed)
     requireSameHsms(options.reviewed, question.plan)
+    const warnings = await readWarnings()
     host.emit?.({ type: 'plan', preview: { plan: question.plan, invocation, warnings } })
     if (options.discardPending === true) context.notify({ code: 'DISCARDS_PENDING' })
     return ask(context, question, options.confirmed)
@@ -143,8 +153,9 @@ export const startWith = async (
       schedule: scheduled?.schedule,
     },
     { ...ports, ...admins.ports, ...writing, store, confirm, ...begin(context) },
+    found.finishSearch,
   )
-  return withPreview(state, { invocation, warnings })
+  return withPreview(context, state, invocation, readWarnings)
 }
 
 /** Opens the store for a new rotation. */

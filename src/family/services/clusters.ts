@@ -25,14 +25,7 @@ export const findClusters = async (
   // This runs beside the discovery, and `aws` keeps its answers.
   void findIdentities(aws, located)
 
-  const found = await discoverFamily(aws, named, skip)
-  const { clusters, listed, discovery, warnings } = found
-  const clones = found.forgotten.map(({ clusterId, region, hsmIds }) => ({
-    clusterId,
-    region,
-    hsmIds,
-  }))
-  if (clones.length > 0) throw new LockstepError({ code: 'CLONE_NOT_LISTED', clones })
+  const { clusters, listed, discovery, searched } = await discoverFamily(aws, named, skip)
 
   // Without a listed cluster the HSM type isn't known, and the preflight refuses anyway.
   const choice = listed.length === 0 ? 'cloudhsm-cli' : (settings.utility ?? DEFAULTS.utility)
@@ -46,7 +39,7 @@ export const findClusters = async (
     clusters,
     utility: chooseUtility(choice, listed).utility,
     skip: skip.filter((value) => !isEmptyRegion(value)),
-    warnings: [...warnings, ...migrationWarnings(listed, now)],
+    finishSearch: async () => [...(await searched), ...migrationWarnings(listed, now)],
     inventory: awsInventory(aws, discovery),
     identities: await findIdentities(aws, used),
     locations: await locate(aws, settings, clusters),

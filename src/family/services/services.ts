@@ -142,7 +142,11 @@ export interface FoundClusters extends ReachedClusters {
   readonly utility: UtilityName
   /** What was to be skipped, without silent Regions that have no cluster. */
   readonly skip: readonly string[]
-  readonly warnings: readonly Notice[]
+  /**
+   * Waits for the Regions that could only have more clones, and returns all warnings.
+   * @throws {LockstepError} as `findClusters`
+   */
+  finishSearch(): Promise<readonly Notice[]>
 }
 
 /** What may need a signature. */

@@ -45,11 +45,6 @@ export const readPasswords = async (
   record: Request,
   given: Given,
 ): Promise<readonly UserPasswords[]> => {
-  await store.checkWritable(secretsOf(record))
-  await requireFreeClusters(store, record)
-  const shared = await findSharedSecret(store, secretsOf(record), record.users)
-  if (shared !== null) throw new LockstepError({ code: 'OTHER_USER_IN_USE', ...shared })
-
   const read = async (user: UserKey): Promise<UserPasswords> => {
     const labels = await store.read(user)
     if (!given.discardPending) await requireNoPending(store, user, labels)
@@ -65,7 +60,20 @@ export const readPasswords = async (
     const { old, typed } = resolveOld(inUse, labels, given, record)
     return { user, inUse, labels, old, typed, next, restores }
   }
-  return Promise.all(secretsOf(record).map(read))
+  const passwords = Promise.all(secretsOf(record).map(read))
+  // If several fail, the first of these counts.
+  await allSettled([
+    store.checkWritable(secretsOf(record)),
+    requireFreeClusters(store, record),
+    requireOwnSecrets(store, record),
+    passwords,
+  ])
+  return passwords
+}
+
+const requireOwnSecrets = async (store: Store, record: Request): Promise<void> => {
+  const shared = await findSharedSecret(store, secretsOf(record), record.users)
+  if (shared !== null) throw new LockstepError({ code: 'OTHER_USER_IN_USE', ...shared })
 }
 
 /** A secret whose password was set on none of the rotation's clusters is another family's. */
