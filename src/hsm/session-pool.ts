@@ -15,6 +15,11 @@ interface TargetSessions {
   /** For listing users, and for their logins. Log out after each. */
   user(): Promise<HsmSession>
   /**
+   * Begins to log that session out, so that other targets needn't wait for it. The next work on
+   * this target does wait, and gets its failure.
+   */
+  logOut(session: HsmSession): void
+  /**
    * A session that reaches `targets`, for writes. `logIn` is called once for each of its targets.
    */
   admin(
@@ -27,6 +32,7 @@ interface Slot {
   queue: Promise<unknown>
   busy: boolean
   user: Promise<HsmSession> | null
+  logout: Promise<void> | null
   admin: {
     readonly session: Promise<HsmSession>
     readonly keys: readonly string[]
@@ -71,9 +77,11 @@ export class SessionPool {
     const run = async () => {
       slot.busy = true
       try {
+        await finishLogout(slot)
         await this.#makeRoom(slot)
         return await work({
           user: () => (slot.user ??= this.#open([target])),
+          logOut: (session) => beginLogout(slot, session),
           admin: (targets, logIn) => this.#admin(slot, targets, logIn),
         })
       } catch (error) {
@@ -119,6 +127,7 @@ export class SessionPool {
       queue: Promise.resolve(),
       busy: false,
       user: null,
+      logout: null,
       admin: null,
     }
     this.#slots.delete(key)
@@ -166,6 +175,18 @@ export class SessionPool {
   }
 }
 
+const beginLogout = (slot: Slot, session: HsmSession): void => {
+  slot.logout = session.logout()
+  // An HSM refuses to change a user that is logged in. Closing the session ends the login too.
+  void slot.logout.catch(() => session.close())
+}
+
+const finishLogout = async (slot: Slot): Promise<void> => {
+  const { logout } = slot
+  slot.logout = null
+  await logout
+}
+
 const closeSession = (session: Promise<HsmSession> | null | undefined) =>
   session?.then(
     (opened) => opened.close(),
@@ -175,6 +196,7 @@ const closeSession = (session: Promise<HsmSession> | null | undefined) =>
 const closeSlot = async (slot: Slot): Promise<void> => {
   const sessions = [slot.user, slot.admin?.session]
   slot.user = slot.admin = null
+  await slot.logout?.catch(() => undefined)
   await Promise.all(sessions.map(closeSession))
 }
 

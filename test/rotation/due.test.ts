@@ -235,7 +235,7 @@ test.each<[string, string, string, (machine: Machine) => void]>([
 ])('stopped by %s after two seconds %s, --due converges in few versions', async (signal, _, flags, prepare) => {
   // At each speed a run is stopped at other calls. None has time for all five clusters, one after
   // the other.
-  for (const latency of [95, 110, 125]) {
+  for (const latency of [125, 140, 155]) {
     const world = await dueWorld({ clusters: [1, 1, 1, 1, 1] })
     world.latency = () => latency
     await stopEachRun(world, signal, flags, prepare)

@@ -129,8 +129,10 @@ export class Session implements HsmSession {
   }
 
   async logout(): Promise<void> {
-    await this.#command('logout', { target: this.targets[0] as Target }, () => DONE)
-    this.#logOut()
+    await this.#command('logout', { target: this.targets[0] as Target }, () => {
+      this.#logOut()
+      return DONE
+    })
   }
 
   setPassword(

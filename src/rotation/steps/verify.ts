@@ -178,9 +178,7 @@ export const logIn = (
     const journaled = run.recorder.emit(insteadOfWrite ? { ...event, insteadOfWrite } : event)
     const useAndLogOut = async () => {
       await whileLoggedIn?.(session)
-      // An HSM refuses to change a user that is logged in. If this fails, closing the session ends
-      // the login.
-      await session.logout()
+      sessions.logOut(session)
     }
     await allSettled([journaled, ...(result === 'accepted' ? [useAndLogOut()] : [])])
     requireClear(answer, target)
