@@ -21,6 +21,7 @@ export {
 export type { Notice, Problem } from './common/problems/problem.js'
 export type { SecretPurpose } from './common/problems/secrets.js'
 export { Secret } from './common/secret.js'
+export type { Silence } from './common/silence.js'
 export type { Stage } from './common/stages.js'
 export type { AccessPolicy } from './doctor/access-policy.js'
 export type { Diagnosis } from './doctor/run-checks.js'

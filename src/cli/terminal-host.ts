@@ -1,20 +1,26 @@
 import { showCluster } from '../clusters/cluster.js'
 import { LockstepError } from '../common/errors.js'
 import type { SecretPurpose } from '../common/problems/secrets.js'
+import type { Silence } from '../common/silence.js'
 import type { Host, HostEvent, Question } from '../family/host.js'
 import { nounOf } from '../rotation/record/alternate.js'
 import type { PendingRecord } from '../rotation/record/pending-record.js'
 import { changingClusters } from '../rotation/record/scope.js'
 import { formatNotice, messageOf } from './catalog/catalog.js'
 import { formatPurpose } from './catalog/secrets.js'
+import type { NextStep } from './error-report.js'
 import type { Output } from './output.js'
+import { onNewSilences } from './silence-notes.js'
 import { askHidden, confirm, hasTerminal } from './terminal/question.js'
-import { noticeOf, waitingFor } from './views/events.js'
+import { noticeOf } from './views/events.js'
+import { renderSilences } from './views/silence.js'
 import { renderSyncPlan } from './views/users.js'
 
 /** Where the host prints, and how it gets the terminal for a question. */
 type Screen = Pick<Output, 'line' | 'verbose' | 'env' | 'note'> & {
   readonly suspend?: <T>(work: () => Promise<T>) => Promise<T>
+  /** Is called before silences are announced, and returns what you can do instead of waiting. */
+  readonly onSilences?: (silences: readonly Silence[]) => NextStep | null
 }
 
 /**
@@ -23,7 +29,9 @@ type Screen = Pick<Output, 'line' | 'verbose' | 'env' | 'note'> & {
  */
 export const terminalHost = (screen: Screen, own: Pick<Host, 'emit' | 'signal'> = {}): Host => {
   const { suspend = (work) => work() } = screen
-  const waits = new Set<string>()
+  const onWaiting = onNewSilences((silences) =>
+    screen.note(renderSilences(silences, screen.onSilences?.(silences) ?? null)),
+  )
   return {
     ...own,
     env: screen.env,
@@ -31,9 +39,8 @@ export const terminalHost = (screen: Screen, own: Pick<Host, 'emit' | 'signal'> 
     emit: (event) => {
       own.emit?.(event)
       const text = textOf(event, screen)
-      if (text === null || waits.has(text)) return
-      if (event.type === 'waiting') waits.add(text)
-      screen.note(text)
+      if (text !== null) screen.note(text)
+      if (event.type === 'waiting') onWaiting(event.silences)
     },
     ...(hasTerminal() && {
       confirm: (question) => {
@@ -49,8 +56,6 @@ const textOf = (event: HostEvent, { line, verbose }: Screen): string | null => {
   switch (event.type) {
     case 'notice':
       return formatNotice(event.notice, line)
-    case 'waiting':
-      return waitingFor(event.where, event.giveUpAt)
     case 'signing':
       return noticeOf(event.entry.at, event.entry.event)
     case 'sync-plan':

@@ -9,7 +9,7 @@ import { signInProfile } from '../aws/profiles.js'
 import { usesSimulator } from '../aws/provider.js'
 import type { AwsFailure } from '../common/problems/aws-failure.js'
 import { AwsCloudHsmApi } from './cloudhsm-api/aws-cloudhsm-api.js'
-import type { OnWaiting } from './cloudhsm-api/region-api.js'
+import type { SilenceWatch } from './cloudhsm-api/region-api.js'
 import {
   type Cluster,
   type ClusterRef,
@@ -40,12 +40,12 @@ export const openAws = async (
   context: AwsContext,
   scope: DiscoveryScope,
   clusters: readonly ClusterRef[],
-  onWaiting?: OnWaiting,
+  watch?: SilenceWatch,
 ): Promise<Aws> => {
   const api = new AwsCloudHsmApi({
     signIn: context.signIn,
     regions: await allRegionsFor(scopeForClusters(scope, clusters)),
-    onWaiting,
+    watch,
   })
 
   const callers = new Map<string, Promise<string | null>>()

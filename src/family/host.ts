@@ -2,7 +2,7 @@ import { LockstepError } from '../common/errors.js'
 import type { Owner } from '../common/owner.js'
 import type { Notice, Problem } from '../common/problems/problem.js'
 import type { SecretPurpose } from '../common/problems/secrets.js'
-import type { Where } from '../hsm/target.js'
+import type { Silence } from '../common/silence.js'
 import type { UnlockQuestion } from '../locks/force-unlock.js'
 import type { RotationState } from '../rotation/history/state.js'
 import type { Entry, Invocation } from '../rotation/journal/events.js'
@@ -25,8 +25,8 @@ export interface Host {
   /** Words a problem for the journal, which otherwise keeps only its code. */
   describe?(problem: Problem): string
   /**
-   * Once it aborts, a run finishes the commands that it has sent, and pauses. No answer is awaited
-   * then, except an MFA code for AWS.
+   * Once it aborts, a run finishes the commands that it has sent, unless they're silent, and
+   * pauses. No person's answer is awaited then, except an MFA code for AWS.
    */
   readonly signal?: AbortSignal
   /**
@@ -47,8 +47,8 @@ export interface Preview {
 /** What a `Host` is told. */
 export type HostEvent = Readonly<
   | { type: 'notice'; notice: Notice }
-  /** An HSM is slow to answer. */
-  | { type: 'waiting'; where: Where; giveUpAt: Date }
+  /** All who haven't answered for 10 s, and are still awaited. It comes again at each change. */
+  | { type: 'waiting'; silences: readonly Silence[] }
   /** From now on the action may change something, so stop it by the signal instead of exiting. */
   | { type: 'begun' }
   /** The checks have passed. The question whether to start comes next, unless it's confirmed. */

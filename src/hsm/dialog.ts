@@ -1,19 +1,20 @@
-import { setMaxListeners } from 'node:events'
+import { addAbortListener, setMaxListeners } from 'node:events'
 import { Secret } from '../common/secret.js'
+import { type OnSilence, SILENT_AFTER_MS } from '../common/silence.js'
 import { isBusyAnswer, retryBusyAnswer, retryBusyFailure } from './busy.js'
 import { type Answer, HsmFailure, type HsmFailureKind, NotUnderstood } from './hsm-client.js'
 import type { Input, Reply } from './process/output.js'
 import type { SessionFolder } from './process/session-folder.js'
 import { NoPrompt, type TerminalDriver } from './process/terminal-driver.js'
 import { findUnreachable, formatHsms, whereAmong } from './reachability.js'
-import { hasSeveralHsms, type Target, type Where, whereOf } from './target.js'
+import { hasSeveralHsms, type Target, whereOf } from './target.js'
 import { requireOneLine } from './typable.js'
 
 export interface Timeouts {
   /** For the first prompt. */
   readonly connectMs: number
   readonly responseMs: number
-  readonly onWaiting: (where: Where, giveUpAt: Date) => void
+  readonly onSilence: OnSilence
 }
 
 interface DialogOptions<Name extends string> extends Timeouts {
@@ -35,8 +36,6 @@ export interface Command<Name extends string> {
   /** The prompts that end the command. They come early if the utility rejects it. */
   readonly ends: readonly Name[]
   readonly beforeSend: () => Promise<void>
-  /** The utility is never killed while it runs this command. */
-  readonly mustFinish?: boolean
 }
 
 export interface Question<Name extends string> {
@@ -47,7 +46,6 @@ export interface Question<Name extends string> {
 /** The targets that the utility is waiting for, by its output so far. Empty if that isn't known. */
 export type WaitingFor = (output: string) => readonly Target[]
 
-const NOTICE_MS = 10_000
 const QUIT_MS = 5_000
 /**
  * A program may print its prompt first, and then discard pending input as it switches the echo off.
@@ -63,7 +61,6 @@ export class Dialog<Name extends string> {
   /** The targets of the running command. */
   #targets: readonly Target[] = []
   #promptAt = 0
-  #mustFinish = false
   /**
    * After a failure nothing more is typed, because the next output may belong to the failed
    * command.
@@ -85,9 +82,9 @@ export class Dialog<Name extends string> {
    */
   read<T>(targets: readonly Target[], work: () => Promise<T>): Promise<T> {
     const { signal } = this.options
-    const abort = () => this.#interrupt(this.failure('disconnected', 'interrupted'))
+    const abort = () => this.#interrupt(this.#interrupted())
     return this.run(targets, () => {
-      if (signal.aborted) throw this.failure('disconnected', 'interrupted')
+      if (signal.aborted) throw this.#interrupted()
       signal.addEventListener('abort', abort)
       return retryBusyFailure(work, signal).finally(() =>
         signal.removeEventListener('abort', abort),
@@ -96,8 +93,8 @@ export class Dialog<Name extends string> {
   }
 
   /**
-   * Runs a login or a write, and repeats it while it's refused as `busy`. The signal only ends the
-   * retries.
+   * Runs a login or a write, and repeats it while it's refused as `busy`. After the signal, none
+   * begins, and one that was sent is awaited only until it's silent.
    * @param confirm throws unless every HSM of a target answers. It runs if the command didn't
    *   succeed.
    */
@@ -112,6 +109,7 @@ export class Dialog<Name extends string> {
     const { signal } = this.options
     const isOneHsm = targets.length === 1 && !targets.some(hasSeveralHsms)
     const once = async () => {
+      if (signal.aborted) throw this.#interrupted()
       const answer = await work()
       // If there is only one HSM, its busy code is an answer.
       if (answer.kind === 'done' || (isOneHsm && isBusyAnswer(answer))) return answer
@@ -175,10 +173,7 @@ export class Dialog<Name extends string> {
     }
     this.#requireOpen()
     await command.beforeSend()
-    this.#mustFinish = command.mustFinish ?? false
-    const reply = await this.enter(input, ends)
-    this.#mustFinish = false
-    return { reply, answered: questions.length }
+    return { reply: await this.enter(input, ends), answered: questions.length }
   }
 
   failure(kind: HsmFailureKind, message: string, where = whereAmong(this.#targets)): HsmFailure {
@@ -206,13 +201,8 @@ export class Dialog<Name extends string> {
   }
 
   close(): Promise<void> {
-    this.#closing ??=
-      this.#mustFinish && !this.driver.hasEnded ? this.#closeAfterWrite() : this.#end()
+    this.#closing ??= this.#end()
     return this.#closing
-  }
-
-  async #closeAfterWrite(): Promise<void> {
-    void this.#queue.then(() => this.driver.idle()).then(() => this.#end())
   }
 
   async #end(): Promise<void> {
@@ -232,23 +222,17 @@ export class Dialog<Name extends string> {
       const known = waitingFor?.(this.driver.lastOutput()) ?? []
       return known.length > 0 ? known : this.#targets
     }
-    let isWaiting = true
-    const announce = async (leftMs: number) => {
-      const giveUpAt = new Date(Date.now() + leftMs)
-      const unreachable = await this.probe(suspects())
-      if (!isWaiting) return
-      if (unreachable === null) this.options.onWaiting(whereAmong(suspects()), giveUpAt)
-      else this.#interrupt(unreachable)
+    let endSilence = () => {}
+    const call = (leftMs: number) => {
+      endSilence = this.#beginSilence(suspects(), leftMs)
     }
-    const notice = { afterMs: Math.min(NOTICE_MS, silenceMs / 3), call: announce }
+    const notice = { afterMs: Math.min(SILENT_AFTER_MS, silenceMs / 3), call }
     // Each target may take its time, and a program that prints while it retries gets as long again.
     const replyMs = silenceMs * (this.#targets.length + 1)
     try {
       const reply = await this.driver
         .expect(prompts, { silenceMs, replyMs, notice })
-        .finally(() => {
-          isWaiting = false
-        })
+        .finally(() => endSilence())
       this.#promptAt = performance.now()
       return reply
     } catch (error) {
@@ -261,6 +245,31 @@ export class Dialog<Name extends string> {
     }
   }
 
+  /**
+   * Reports a silence. The wait for it ends early at the signal, or if an HSM is unreachable.
+   * @returns the function to call when the wait has ended
+   */
+  #beginSilence(targets: readonly Target[], leftMs: number): () => void {
+    const { onSilence, signal } = this.options
+    const suspects = targets.map((target) => whereAmong([target]))
+    const end = onSilence({ kind: 'hsm', suspects }, leftMs)
+    let isWaiting = true
+    const giveUp = (failure: HsmFailure | null) => {
+      if (isWaiting && failure !== null) this.#interrupt(failure)
+    }
+    const listener = addAbortListener(signal, () => giveUp(this.#interrupted()))
+    if (!signal.aborted) void this.probe(targets).then(giveUp)
+    return () => {
+      isWaiting = false
+      listener[Symbol.dispose]()
+      end()
+    }
+  }
+
+  #interrupted(): HsmFailure {
+    return this.failure('disconnected', 'interrupted')
+  }
+
   #interrupt(failure: HsmFailure): void {
     this.#failure ??= failure
     this.driver.interrupt(failure)
@@ -268,8 +277,7 @@ export class Dialog<Name extends string> {
 
   #requireOpen(): void {
     if (this.#failure !== null) throw this.#failure
-    const isClosed = this.#closing !== null && !this.#mustFinish
-    if (isClosed || this.driver.hasEnded)
+    if (this.#closing !== null || this.driver.hasEnded)
       throw this.failure('disconnected', 'the utility has ended')
   }
 }

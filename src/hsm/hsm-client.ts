@@ -22,8 +22,8 @@ export interface HsmClient {
   version(): Promise<string | null>
   /**
    * Connects to these targets and checks that their HSMs are the ones that AWS lists.
-   * @param signal ends connecting, and later any command that only reads, with a `disconnected`
-   *   failure
+   * @param signal ends connecting and any command that only reads, with a `disconnected` failure.
+   *   No login or write begins after it. One that was sent ends like that once it's silent.
    * @throws {HsmFailure}
    * @throws {LockstepError} if the program is missing, is too old, can't run or doesn't answer
    */
@@ -101,10 +101,7 @@ export interface HsmSession {
     token: ApprovalToken,
     signatures: readonly ApproverSignature[],
   ): Promise<Answer>
-  /**
-   * Waits for the program to end, unless CloudHSM CLI is still writing. Never throws, and can be
-   * called twice.
-   */
+  /** Ends the program, and waits for that. Never throws, and can be called twice. */
   close(): Promise<void>
 }
 

@@ -1,12 +1,12 @@
 import type { UtilityName } from '../clusters/choose-utility.js'
 import { tryOrNull } from '../common/errors.js'
 import type { AskOnce } from '../common/shared-answers.js'
+import type { OnSilence } from '../common/silence.js'
 import { checkTempFolder } from '../host/folders.js'
 import { cliClient } from './cloudhsm-cli/client.js'
 import { cmuClient } from './cmu/client.js'
 import type { HsmClient } from './hsm-client.js'
 import { removeAbandoned } from './process/session-folder.js'
-import type { Where } from './target.js'
 
 /** CloudHSM CLI retries by itself. A published measurement shows an error only after 87 s. */
 const DEFAULT_SECONDS: Readonly<Record<UtilityName, number>> = { 'cloudhsm-cli': 180, cmu: 30 }
@@ -17,8 +17,7 @@ export const responseTimeoutMs = (utility: UtilityName): number => DEFAULT_SECON
 export interface ClientOptions {
   readonly utility: UtilityName
   readonly responseTimeoutMs?: number | undefined
-  /** Called when a target has been silent for a while, once for all sessions that wait for it. */
-  readonly onWaiting?: ((where: Where, giveUpAt: Date) => void) | undefined
+  readonly onSilence?: OnSilence | undefined
   /** Shares the program's version and options with other clients that have the same `env`. */
   readonly askOnce?: AskOnce | undefined
   /** Names the program and its client config. */
@@ -34,32 +33,21 @@ const CMU_CONNECT_MS = 120_000
  * @throws {LockstepError} `CONFIG_UNREADABLE`, `CONFIG_MALFORMED`, `CONFIG_OF_OTHER_UTILITY`
  */
 export const openClient = async (options: ClientOptions): Promise<HsmClient> => {
-  const { utility, env = process.env } = options
+  const { utility, env = process.env, onSilence = () => () => {} } = options
   const responseMs = options.responseTimeoutMs ?? responseTimeoutMs(utility)
-  const onWaiting = oncePerWait(options.onWaiting)
   void sweepTempFolder()
   if (utility === 'cmu') {
     return cmuClient(env, {
       responseMs,
       connectMs: options.responseTimeoutMs ?? CMU_CONNECT_MS,
-      onWaiting,
+      onSilence,
     })
   }
-  return cliClient(env, { responseMs, connectMs: responseMs, onWaiting }, options.askOnce)
+  return cliClient(env, { responseMs, connectMs: responseMs, onSilence }, options.askOnce)
 }
 
 /** Nothing waits for it. A folder that can't be written is reported by the first session. */
 const sweepTempFolder = async (): Promise<void> => {
   const folder = tryOrNull(checkTempFolder)
   if (folder !== null) await removeAbandoned(folder).catch(() => undefined)
-}
-
-const oncePerWait = (onWaiting: ClientOptions['onWaiting']) => {
-  const announced = new Map<string, number>()
-  return (where: Where, giveUpAt: Date): void => {
-    const key = [where.clusterId, ...where.hsmIds].join()
-    if (Date.now() < (announced.get(key) ?? 0)) return
-    announced.set(key, giveUpAt.getTime())
-    onWaiting?.(where, giveUpAt)
-  }
 }

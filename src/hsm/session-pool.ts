@@ -54,7 +54,7 @@ export class SessionPool {
   readonly #closing = sharedAbortController()
   readonly #abandoned: unknown[] = []
 
-  /** @param signal ends what only connects or reads */
+  /** @param signal ends what only connects or reads, and whatever is silent */
   constructor(
     private readonly client: HsmClient,
     signal: AbortSignal,

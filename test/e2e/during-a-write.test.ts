@@ -3,9 +3,10 @@ import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { expect, test } from '@jest/globals'
+import { isRunning } from '../../src/host/process-identity.js'
 import { descendantsOf } from '../helpers/descendants.js'
 import { holdBeforeChange, until } from '../helpers/hold.js'
-import { endOf, openSite, type Site, US_1, US_2 } from '../helpers/site.js'
+import { endOf, openSite, type Site, US, US_1, US_2 } from '../helpers/site.js'
 import { expectCompleted, expectRolledBack } from './expectations.js'
 
 // These tests are about real time and real processes. They mostly wait, so they run side by side.
@@ -78,4 +79,22 @@ test.concurrent('a rollback after a kill waits for a write that is still in flig
   const rollingBack = site.rollback()
   await until(async () => (await site.passwordsByHsm()).get(US_2) === 'new')
   await expectRolledBack(site, await rollingBack)
+})
+
+test.concurrent('a silent write is named with --skip, and Ctrl-C then pauses and ends the utility', async () => {
+  await using site = await openSite({ source: 2 })
+  const flags = ['--response-timeout=12', '--events=events']
+  const { pid, ended } = await startWrite(site, 'die-after', flags)
+  const isOfSource = (line: string) => line.includes('"waiting"') && line.includes(US)
+  const readEvents = () => readFile(join(site.folder, 'events'), 'utf8')
+  const waiting = await until(async () => (await readEvents()).split('\n').findLast(isOfSource))
+  const utilities = descendantsOf(pid)
+  process.kill(pid, 'SIGINT')
+
+  const paused = await ended
+  const [{ command }] = JSON.parse(waiting ?? '').event.next
+  expect(command).toMatch(new RegExp(`^lockstep rotate resume .* --skip ${US}$`))
+  expect(endOf(paused)).toBe('4 paused INTERRUPTED')
+  expect(paused.json.error.next[1].command).toMatch(new RegExp(` --skip ${US}$`))
+  await until(async () => !utilities.some((utility) => isRunning(utility.pid)))
 })

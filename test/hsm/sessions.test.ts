@@ -3,8 +3,8 @@ import { signDigest } from '../../src/approvals/signature.js'
 import { findUser, type HsmUser } from '../../src/common/hsm-user.js'
 import type { ClusterId } from '../../src/common/ids.js'
 import { Secret } from '../../src/common/secret.js'
+import { collectSilences, type Silence } from '../../src/common/silence.js'
 import type { Mfa } from '../../src/hsm/hsm-client.js'
-import type { Where } from '../../src/hsm/target.js'
 import { runUtilitiesInProcess } from '../helpers/in-process-utilities.js'
 import { keysOf } from '../helpers/rsa-keys.js'
 import {
@@ -225,8 +225,13 @@ describe.each(['cloudhsm-cli', 'cmu'] as const)('%s', (utility) => {
   })
 
   test('a silent target is announced once for all sessions, and then times out', async () => {
-    const onWaiting = jest.fn<(where: Where, giveUpAt: Date) => void>()
-    const { sim, a, b, open } = await startFleet(utility, { responseTimeoutMs: 3000, onWaiting })
+    const announced = new Set<Silence>()
+    let present: readonly Silence[] = []
+    const onSilence = collectSilences((silences) => {
+      present = silences
+      for (const silence of silences) announced.add(silence)
+    })
+    const { sim, a, b, open } = await startFleet(utility, { responseTimeoutMs: 3000, onSilence })
     await sim.fault('silent', '--hsm', lastHsm(b))
     const where = {
       region: b.region,
@@ -236,8 +241,26 @@ describe.each(['cloudhsm-cli', 'cmu'] as const)('%s', (utility) => {
     const failures = await Promise.all([failureOf(open([a, b])), failureOf(open([b]))])
     expect(failures).toMatchObject(Array(2).fill({ kind: 'not-responding', where }))
     // On a busy machine, the other cluster may be slow enough to be announced too.
-    const announced = onWaiting.mock.calls.filter(([{ clusterId }]) => clusterId === b.clusterId)
-    expect(announced).toEqual([[where, expect.any(Date)]])
+    const ofB = [...announced].filter((silence) => JSON.stringify(silence).includes(b.clusterId))
+    expect(ofB).toEqual([{ kind: 'hsm', suspects: [where], giveUpAt: expect.any(String) }])
+    expect(present).toEqual([])
+  })
+
+  test('after the signal, a write is awaited until it is silent, and no command begins', async () => {
+    const onSilence = jest.fn(() => () => {})
+    const { sim, a, open } = await startFleet(utility, { responseTimeoutMs: 4500, onSilence })
+    const stop = new AbortController()
+    const [writing, idle] = [await open([a], stop.signal), await open([a], stop.signal)]
+    await writing.login(a, ADMIN, ADMIN_PASSWORD, SEND)
+    await sim.fault('die-after')
+    onSilence.mockClear()
+    const write = writing.setPassword(a, APP, NEW, { beforeSend: async () => stop.abort() })
+    expect(await failureOf(write)).toMatchObject({ kind: 'disconnected', message: 'interrupted' })
+    expect(onSilence).toHaveBeenCalledTimes(1)
+
+    const beforeSend = jest.fn(async () => undefined)
+    await failureOf(idle.login(a, ADMIN, ADMIN_PASSWORD, { beforeSend }))
+    expect(beforeSend).not.toHaveBeenCalled()
   })
 
   test('another HSM at a known address fails the session as hsms-changed', async () => {

@@ -37,21 +37,6 @@ test('a utility that is killed in a write fails as disconnected', async () => {
   expect(await failure).toMatchObject({ kind: 'disconnected' })
 })
 
-test('a write that outlasts the timeout is left to finish, and then cloudhsm-cli ends', async () => {
-  const { sim, a, openAsAdmin, changed } = await startFleet('cloudhsm-cli', {
-    responseTimeoutMs: 2_000,
-  })
-  const session = await openAsAdmin(a)
-  const beforeSend = async () => void (await sim.fault('slow', '--ms', '3000'))
-  expect(await failureOf(session.setPassword(a, APP, NEW, { beforeSend }))).toMatchObject({
-    kind: 'not-responding',
-  })
-  await session.close()
-  expect(sessionProcesses()).toHaveLength(2)
-  await until(() => sessionProcesses().length === 0)
-  expect(await changed()).toEqual(idsOf(a))
-})
-
 test('cloudhsm-cli finishes a write after lockstep was killed, and then ends', async () => {
   const { sim, a, changed } = await startFleet('cloudhsm-cli')
   await sim.fault('slow', '--ms', '300')

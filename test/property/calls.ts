@@ -14,7 +14,8 @@ export const hasOnlyRead = ({ commandLine, notDue, refusal, world }: Process): b
 }
 
 /** The command arrives just before the response timeout. */
-export const isLate = ({ fault }: Call): boolean => fault === 'late' || fault === 'kill-late'
+export const isLate = ({ fault }: Call): boolean =>
+  fault === 'late' || fault === 'kill-late' || fault === 'given-up'
 
 /** Whether a login of this process has succeeded with this password on this HSM. */
 export const wasAccepted = (

@@ -100,3 +100,13 @@ test.each([
   expect((await world.A.run('rollback --wait-for-drain 600s')).outcome).toBe('rolled-back')
   expect(world.hsms.map((hsm) => hsm.account().failures)).toEqual([0, 0, 0])
 })
+
+test('Ctrl-C at a silent write pauses at once, and a rollback outlasts that write', async () => {
+  const world = new World()
+  world.at('setPassword cluster-b', 'given-up')
+  const interrupted = await timeouts(world, () => world.A.run('start'))
+  expect(interrupted).toEqual({ codes: ['INTERRUPTED'], waited: 0 })
+  expect(await timeouts(world, () => world.B.run('rollback'))).toMatchObject({ codes: [] })
+  expect(world.processes[0]?.callsOf('setPassword cluster-b')).toMatchObject([{ result: 'done' }])
+  expect(world.passwords()).toEqual({ a1: 'old', a2: 'old', b1: 'old' })
+})

@@ -84,6 +84,8 @@ export const HSM_FAULTS = [
   'lost',
   /** The connection breaks, and the command reaches the HSMs just before the response timeout. */
   'late',
+  /** It's silent, a person presses Ctrl-C when that is announced, and it arrives like `late`. */
+  'given-up',
   /** One HSM of the target fails, and the others take the write. */
   'partial',
   'busy',

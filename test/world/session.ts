@@ -1,5 +1,6 @@
 import type { HsmUser, HsmUserRef } from '../../src/common/hsm-user.js'
 import type { Secret } from '../../src/common/secret.js'
+import { SILENT_AFTER_MS } from '../../src/common/silence.js'
 import {
   type Answer,
   type ApprovalToken,
@@ -27,6 +28,9 @@ const COMMANDS = {
   createUser: 'user create',
   replicate: 'user replicate',
 } as const
+
+const ARRIVES_LATE: readonly Call['fault'][] = ['late', 'kill-late', 'given-up']
+const NEVER_ARRIVES: readonly Call['fault'][] = ['fail', 'lost', 'busy']
 
 const TOKEN = { file: new Uint8Array(), digests: [] }
 
@@ -275,6 +279,7 @@ export class Session implements HsmSession {
     const { process } = this
     const { target } = subject
     this.#requireReady(name, target)
+    if (options !== undefined && this.signal.aborted) throw this.#break('disconnected', target)
     // It stays broken if one of these throws.
     this.#state = 'broken'
     if (options?.mfa !== undefined) await options.mfa.sign(TOKEN)
@@ -294,17 +299,19 @@ export class Session implements HsmSession {
       answer = effect(hsms, call)
       process.world.tookEffect(call, answer.kind === 'refused' ? answer.reason : answer.kind, hsms)
     }
-    if (fault === 'late' || fault === 'kill-late')
-      process.world.time.after(RESPONSE_TIMEOUT_MS - 1, arrive)
+    if (ARRIVES_LATE.includes(fault)) process.world.time.after(RESPONSE_TIMEOUT_MS - 1, arrive)
     await process.world.time.wait(latency)
-    if (!['fail', 'lost', 'late', 'kill-late', 'busy'].includes(fault ?? '')) arrive()
+    if (![...ARRIVES_LATE, ...NEVER_ARRIVES].includes(fault)) arrive()
     const lost = this.#lostOf(target)
     call.isCutOff = lost !== null
     if (process.state !== 'running') await process.awake()
 
     const onlyReads = options === undefined
-    if (fault === 'lost')
-      await process.wait(RESPONSE_TIMEOUT_MS - latency, onlyReads ? this.signal : undefined)
+    if (fault === 'lost') await this.#listen(RESPONSE_TIMEOUT_MS - latency, onlyReads)
+    if (fault === 'given-up') {
+      await this.#listen(SILENT_AFTER_MS, onlyReads)
+      process.interrupt.abort('SIGINT')
+    }
     const interruption = this.#interruption(fault, onlyReads)
     if (interruption !== null) throw this.#break(interruption, target)
     if (lost !== null) await this.#fail(target, lost, onlyReads)
@@ -322,7 +329,7 @@ export class Session implements HsmSession {
 
   /** Why no answer comes at all, or null if one does. */
   #interruption(fault: Call['fault'], onlyReads: boolean): HsmFailureKind | null {
-    if (fault === 'fail' || fault === 'late') return 'disconnected'
+    if (fault === 'fail' || fault === 'late' || fault === 'given-up') return 'disconnected'
     if (onlyReads && this.signal.aborted) return 'disconnected'
     return fault === 'lost' ? 'not-responding' : null
   }
@@ -356,11 +363,17 @@ export class Session implements HsmSession {
       .map(([{ id }]) => id)
   }
 
-  async #fail(target: Target, refusing: readonly Hsm['id'][], canAbort = false): Promise<never> {
+  async #fail(target: Target, refusing: readonly Hsm['id'][], onlyReads = false): Promise<never> {
     if (refusing.length > 0) throw this.#break('unreachable', target, refusing)
     this.process.world.observer?.waits(this.process, target.id)
-    await this.process.wait(RESPONSE_TIMEOUT_MS, canAbort ? this.signal : undefined)
-    throw this.#break(canAbort && this.signal.aborted ? 'disconnected' : 'not-responding', target)
+    await this.#listen(RESPONSE_TIMEOUT_MS, onlyReads)
+    throw this.#break(this.signal.aborted ? 'disconnected' : 'not-responding', target)
+  }
+
+  /** The signal ends a read at once, and any other command once it's silent. */
+  async #listen(ms: number, onlyReads: boolean): Promise<void> {
+    await this.process.wait(SILENT_AFTER_MS, onlyReads ? this.signal : undefined)
+    await this.process.wait(ms - SILENT_AFTER_MS, this.signal)
   }
 
   #break(kind: HsmFailureKind, target: Target, atFault?: readonly Hsm['id'][]): HsmFailure {

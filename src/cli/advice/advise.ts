@@ -108,12 +108,23 @@ interface Obstacle {
   readonly where: Where
 }
 
-/**
- * One command that continues without all of these targets. False if no HSM would be left to change.
- */
+/** One command that continues without all of these targets. False if there is none. */
 const skipStep = (obstacles: readonly Obstacle[], situation: Situation): NextStep | false => {
+  const values = valuesToSkip(obstacles, situation)
+  if (values.length === 0) return false
+  const skip = [...new Set([...situation.typed('skip'), ...values])]
+  const isInterrupted = situation.problems[0]?.code === 'INTERRUPTED'
+  const command = isInterrupted ? situation.retryReplacing({ skip }) : situation.retry({ skip })
+  return step(`Or continue without ${nameOfSkipped(values)}`, command)
+}
+
+/** What `--skip` needs for all of these targets. It's empty if no HSM would be left to change. */
+export const valuesToSkip = (
+  obstacles: readonly Obstacle[],
+  situation: Situation,
+): readonly string[] => {
   const { summary, retryCommand } = situation
-  if (summary === null) return false
+  if (summary === null) return []
   const byCluster = groupBy(obstacles, ({ where }) => where.clusterId)
   const isUnusable = ({ clusterId }: Pick<Where, 'clusterId'>) =>
     hasNoHsmLeft(summary, clusterId, byCluster.get(clusterId) ?? [])
@@ -121,7 +132,7 @@ const skipStep = (obstacles: readonly Obstacle[], situation: Situation): NextSte
   const mustKeepOne =
     !situation.hasBegun ||
     (retryCommand !== 'rotate rollback' && summary.rollback.possible !== false)
-  if (mustKeepOne && summary.clusters.every(isUnusable)) return false
+  if (mustKeepOne && summary.clusters.every(isUnusable)) return []
 
   const values = new Set(
     obstacles.flatMap(({ where }): readonly string[] => {
@@ -137,12 +148,11 @@ const skipStep = (obstacles: readonly Obstacle[], situation: Situation): NextSte
       return isUnusable(where) ? [where.clusterId] : where.hsmIds
     }),
   )
-  const skip = [...new Set([...situation.typed('skip'), ...values])]
-  return step(`Or continue without ${nameOfSkipped([...values])}`, situation.retry({ skip }))
+  return [...values]
 }
 
 /** After a problem of one HSM, "it" would hide that a whole cluster is skipped. */
-const nameOfSkipped = ([first = '', ...others]: readonly string[]): string => {
+export const nameOfSkipped = ([first = '', ...others]: readonly string[]): string => {
   if (others.length > 0) return 'them'
   if (isRegionName(first)) return 'the whole Region'
   return isClusterId(first) && !isHsmId(first) ? 'the whole cluster' : 'it'

@@ -252,8 +252,6 @@ export const FAMILY_NOTICES: Notices<FamilyNotice<Problem>> = {
     warning(
       "the last run left no checkpoint in the store. Only this host's journal says what it did.",
     ),
-  REGION_SLOW: ({ region, giveUpAt }) =>
-    `No answer yet from AWS in ${region}. Giving up at ${formatTime(giveUpAt)}`,
   CLONE_NOT_INCLUDED: (clone) => `${showCluster(clone)} is also a clone, and isn't included.`,
   LEAVES_BEHIND: ({ clusterId }) => warning(`this rotation leaves ${clusterId} behind.`),
   PLAN_ONLY: () => "Logins and the store weren't checked. To check them, add --admin and --store.",

@@ -1,10 +1,12 @@
 import { LockstepError } from '../../common/errors.js'
+import type { Silence } from '../../common/silence.js'
 import { formatTime } from '../../common/text.js'
 import type { DueOptions } from '../../family/actions/due.js'
 import type { Family } from '../../family/family.js'
 import type { Host, HostEvent, Preview } from '../../family/host.js'
 import type { Settings } from '../../family/settings.js'
 import type { RotationState } from '../../rotation/history/state.js'
+import { adviseSilences } from '../advice/silence.js'
 import { formatNotice } from '../catalog/catalog.js'
 import type { ChosenFamily } from '../family-command.js'
 import type { Output } from '../output.js'
@@ -61,7 +63,13 @@ export class FamilyRun {
     const suspend: Display['suspend'] = (work) =>
       this.#display.suspend(() => screen.ask(name, work))
     const emit = (event: HostEvent) => this.#onEvent(event)
-    const host = terminalHost({ ...this.#output, suspend }, { emit, signal })
+    const onSilences = (silences: readonly Silence[]) => {
+      const summary = this.#state && summarizeInterrupted(this.#state)
+      const next = adviseSilences(silences, summary, line, this.settings)
+      this.#listeners.onSilences(silences, next)
+      return next
+    }
+    const host = terminalHost({ ...this.#output, suspend, onSilences }, { emit, signal })
     this.host = { ...host, aroundHook, onHookOutput: screen.outputOf(name) }
   }
 

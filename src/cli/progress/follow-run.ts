@@ -1,5 +1,6 @@
 import { existsSync } from 'node:fs'
 import { sharedAbortController } from '../../common/shared-abort.js'
+import type { Silence } from '../../common/silence.js'
 import { firstLine, formatTime } from '../../common/text.js'
 import type { NotDue } from '../../family/actions/due.js'
 import type { RotationChoice } from '../../family/actions/locate.js'
@@ -12,6 +13,7 @@ import { type Summary, summarize } from '../../rotation/history/summary.js'
 import { journalPath } from '../../rotation/journal/journal-directory.js'
 import { documentOf, errorOf, type RotationDocument } from '../advice/advise.js'
 import { exitCodeOfRotation } from '../advice/exit-code.js'
+import { adviseSilences, withSilences } from '../advice/silence.js'
 import { renderError } from '../error-report.js'
 import { EXIT, type ExitCode } from '../exit-codes.js'
 import { leaveOnInterrupt, stopOnInterrupt } from '../interrupts.js'
@@ -35,6 +37,8 @@ export class RunFollower {
   readonly #listeners: Listeners
   readonly #stop = sharedAbortController()
   #state: RotationState | null = null
+  /** After an interrupt, it keeps those that the run has given up. */
+  #silences: readonly Silence[] = []
 
   constructor(
     output: Output,
@@ -71,7 +75,8 @@ export class RunFollower {
     const { line, json, explain } = this.#screen
     const { note, suspend, aroundHook } = this.#display
     const own = { emit: (event: HostEvent) => this.#onEvent(event), signal: this.#stop.signal }
-    const host = terminalHost({ ...this.#screen, note, suspend }, own)
+    const onSilences = (silences: readonly Silence[]) => this.#adviseSilences(silences)
+    const host = terminalHost({ ...this.#screen, note, suspend, onSilences }, own)
     const family = openFamily(this.settings, { ...host, aroundHook })
     leaveOnInterrupt(() => this.#exitNow())
     try {
@@ -91,11 +96,22 @@ export class RunFollower {
       this.#listeners.onEvent(event.entry, event.state)
     } else if (event.type === 'plan') {
       this.#display.note(renderPreview(event.preview, this.settings, this.#screen))
+    } else if (event.type === 'waiting') {
+      const givenUp = this.#stop.signal.aborted ? this.#silences : []
+      this.#silences = [...new Set([...givenUp, ...event.silences])]
+      this.#display.countDown(event.silences)
     } else if (event.type === 'begun') {
       stopOnInterrupt(this.#stop, this.#display.note, () => this.#exitNow())
     } else if (event.type === 'notice' && event.notice.code === 'LEFT_PAUSED') {
       this.#listeners.notifyOnlyAtEnd()
     }
+  }
+
+  #adviseSilences(silences: readonly Silence[]) {
+    const summary = this.#state && summarizeInterrupted(this.#state)
+    const next = adviseSilences(silences, summary, this.#screen.line, this.settings)
+    this.#listeners.onSilences(silences, next)
+    return next
   }
 
   async #end(document: FinalDocument | NotDueDocument, exitCode: ExitCode): Promise<void> {
@@ -109,7 +125,8 @@ export class RunFollower {
     await this.#display.end()
   }
 
-  async #showRotation({ summary }: RotationResult): Promise<RotationDocument> {
+  async #showRotation(result: RotationResult): Promise<RotationDocument> {
+    const summary = withSilences(result.summary, this.#silences)
     const { line, note } = this.#screen
     const isDryRun = this.flags['dry-run']
     if (!isDryRun) noteWorkDone()

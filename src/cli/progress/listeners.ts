@@ -1,10 +1,12 @@
 import { LockstepError } from '../../common/errors.js'
+import type { Silence } from '../../common/silence.js'
 import type { Family } from '../../family/family.js'
 import type { Outbox } from '../../notifications/outbox.js'
 import type { RotationState } from '../../rotation/history/state.js'
 import type { Entry } from '../../rotation/journal/events.js'
-import { forOthers } from '../advice/for-others.js'
+import { forOthers, stepForOthers } from '../advice/for-others.js'
 import type { CommandLine } from '../command-line.js'
+import type { NextStep } from '../error-report.js'
 import type { NotDueDocument } from '../views/not-due.js'
 import { type EventLog, openEventLog } from './event-log.js'
 import { type FinalDocument, Notifier } from './notifier.js'
@@ -71,6 +73,12 @@ export class Listeners {
   onEvent(entry: Entry, state: RotationState): void {
     this.#log?.write(entry)
     if (!this.#isQuiet) this.#notify((notifier) => notifier.onEvent(entry, state))
+  }
+
+  /** Says in `--events` who is silent, and which command continues without them. */
+  onSilences(silences: readonly Silence[], next: NextStep | null): void {
+    const event = { type: 'waiting', silences, next: next === null ? [] : [stepForOthers(next)] }
+    this.#log?.write({ at: new Date().toISOString(), event })
   }
 
   /** A repeated run that leaves a pause as it is announces no progress, only how it ends. */

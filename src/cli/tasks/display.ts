@@ -1,5 +1,6 @@
 import { setImmediate as tasksCatchUp } from 'node:timers/promises'
 import { Listr } from 'listr2'
+import type { Silence } from '../../common/silence.js'
 import { formatTime } from '../../common/text.js'
 import type { Host } from '../../family/host.js'
 import type { RotationState } from '../../rotation/history/state.js'
@@ -7,6 +8,8 @@ import type { Entry, RotationEvent, RotationStep } from '../../rotation/journal/
 import { switchesUser } from '../../rotation/record/alternate.js'
 import { headlineOf } from '../catalog/catalog.js'
 import { noticeOf } from '../views/events.js'
+import { countdownOf } from '../views/silence.js'
+import { CountdownLine } from './countdown.js'
 import { LineLogger, type Screen, TerminalRenderer } from './renderers.js'
 import { Step } from './step.js'
 import { stepTask } from './tasks.js'
@@ -15,6 +18,8 @@ import { stepTask } from './tasks.js'
 export interface Display {
   /** Follows one entry of the journal. It never throws or blocks. */
   onEvent(entry: Entry, state: RotationState): void
+  /** In a terminal, counts down the wait for these, until it's called again. */
+  countDown(silences: readonly Silence[]): void
   /** Prints a line in order, without disturbing the list. */
   note(text: string): void
   /**
@@ -67,6 +72,7 @@ export const openDisplay = (options: DisplayOptions): Display => {
   }
   return {
     onEvent: (entry, state) => void inTurn(() => lists.follow(entry, state)),
+    countDown: (silences) => lists.countDown(silences),
     note: (text) => {
       if (waiting === 0) return lists.print(text)
       unwritten.push(text)
@@ -103,6 +109,12 @@ class TaskLists {
   #at: string | null = null
   #lastProblem: string | null = null
   #hasBug = false
+  #silences: readonly Silence[] = []
+  /** A list has the countdown in its footer. */
+  readonly #countdown = new CountdownLine(() => {
+    const isFree = this.#current === undefined && this.screen.renderer === null
+    return isFree && this.screen.suspensions === 0 ? countdownOf(this.#silences) : null
+  })
 
   constructor(private readonly options: DisplayOptions) {
     this.#logger = new LineLogger(options.write, () => formatTime(this.#at ?? ''))
@@ -114,6 +126,7 @@ class TaskLists {
 
   async follow({ at, event }: Entry, state: RotationState): Promise<void> {
     this.#at = at
+    this.#countdown.clear()
     await this.#advance(event, state)
     const step = this.#current
     if (step?.follow(event)) {
@@ -122,6 +135,12 @@ class TaskLists {
     }
     const notice = this.#noticeOf({ at, event })
     if (notice !== null) this.#printNotice(notice)
+  }
+
+  countDown(silences: readonly Silence[]): void {
+    this.#silences = silences
+    if (this.options.live && silences.length > 0) this.#countdown.start()
+    else this.#countdown.stop()
   }
 
   async announceHook(hook: string): Promise<void> {
@@ -133,6 +152,7 @@ class TaskLists {
 
   /** Prints above the list. */
   print(...texts: readonly string[]): void {
+    this.#countdown.clear()
     this.screen.renderer?.clear()
     for (const text of texts) {
       if (this.options.live || this.#current === undefined) this.options.write(text)
@@ -145,6 +165,7 @@ class TaskLists {
 
   suspend(): void {
     this.screen.suspensions += 1
+    this.#countdown.clear()
     this.screen.renderer?.clear()
   }
 
@@ -202,7 +223,7 @@ class TaskLists {
     first.status = 'running'
     this.#steps = [first, ...stepsAfter(name, state).map((later) => new Step(later, state))]
     const list = new Listr<unknown, typeof TerminalRenderer, 'simple'>(
-      this.#steps.map((step) => stepTask(step, live)),
+      this.#steps.map((step) => stepTask(step, live, () => countdownOf(this.#silences))),
       {
         renderer: TerminalRenderer,
         rendererOptions: { screen: this.screen },

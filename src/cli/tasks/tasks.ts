@@ -33,8 +33,11 @@ const regionsOf = ({ planned }: Step): string => {
   return regions.length > 2 ? counted(regions.length, 'Region') : regions.join(', ')
 }
 
-/** The task of a step, with a subtask for each cluster or HSM that the engine reaches in it. */
-export const stepTask = (step: Step, live: boolean): ListrTask => ({
+/**
+ * The task of a step, with a subtask for each cluster or HSM that the engine reaches in it.
+ * @param countdown returns the line about those that are silent, if any
+ */
+export const stepTask = (step: Step, live: boolean, countdown: () => string | null): ListrTask => ({
   title: titleOf(step, regionsOf(step)),
   enabled: () => step.status !== 'never-reached',
   task: (_, parent) => {
@@ -46,7 +49,7 @@ export const stepTask = (step: Step, live: boolean): ListrTask => ({
     const whole: ListrTask = {
       task: async (_, footer) => {
         while (step.status === 'running') {
-          if (live) footer.output = footerOf(step)
+          if (live) footer.output = [countdown() ?? [], footerOf(step)].flat().join('\n')
           await step.changed()
         }
         parent.title = titleOf(step, step.result)

@@ -1,5 +1,5 @@
 import { formatDuration, formatTime } from '../../common/text.js'
-import { formatWhere, type Where } from '../../hsm/target.js'
+import { formatWhere } from '../../hsm/target.js'
 import type { RotationEvent } from '../../rotation/journal/events.js'
 
 /** Why a run waits. */
@@ -9,10 +9,6 @@ export const WAITS = {
   drain: 'an application is still logged in',
   replica: "a Region doesn't have the password yet",
 }
-
-/** The line for an HSM that is slow to answer. */
-export const waitingFor = (where: Where, giveUpAt: Date): string =>
-  `No answer yet from ${formatWhere(where)}. Giving up at ${formatTime(giveUpAt.toISOString())}`
 
 /** The line for a wait, a hook or a signature; null for other events. */
 export const noticeOf = (at: string, event: RotationEvent): string | null => {

@@ -8,7 +8,7 @@ import type { SignIn } from '../../aws/sign-in/credentials.js'
 import { LockstepError } from '../../common/errors.js'
 import type { RegionName } from '../../common/ids.js'
 import type { CloudHsmApi, Place, PlaceApi } from '../discovery/ports.js'
-import { type OnWaiting, RegionApi } from './region-api.js'
+import { RegionApi, type SilenceWatch } from './region-api.js'
 
 /** How long, and how often, one place is asked. */
 export interface CallLimits {
@@ -26,7 +26,7 @@ interface Options {
   readonly signIn: SignIn
   readonly regions: readonly RegionName[]
   readonly limits?: Partial<CallLimits>
-  readonly onWaiting?: OnWaiting | undefined
+  readonly watch?: SilenceWatch | undefined
 }
 
 /** Reaches the CloudHSM API through the AWS SDK, with one client for each place. */
@@ -52,7 +52,7 @@ export class AwsCloudHsmApi implements CloudHsmApi {
       ...options,
       retryStrategy: new CloudHsmRetries(attempts),
     })
-    return new RegionApi(client, place, placeMs, this.options.onWaiting)
+    return new RegionApi(client, place, placeMs, this.options.watch)
   }
 
   enabledRegions(place: Place, endpointUrl?: string): Promise<readonly RegionName[]> {

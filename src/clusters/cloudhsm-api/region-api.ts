@@ -1,3 +1,4 @@
+import { addAbortListener } from 'node:events'
 import {
   type Backup,
   type CloudHSMV2Client,
@@ -10,7 +11,7 @@ import { ApiFailure, failureOf } from '../../aws/failure.js'
 import { readAll } from '../../aws/pages.js'
 import { hasCloudHsm } from '../../aws/regions.js'
 import { TimedOut } from '../../aws/timeout.js'
-import type { RegionName } from '../../common/ids.js'
+import { type OnSilence, SILENT_AFTER_MS } from '../../common/silence.js'
 import { setAwakeTimeout } from '../../host/awake-time.js'
 import type { Cluster } from '../cluster.js'
 import type { Place, PlaceApi } from '../discovery/ports.js'
@@ -21,27 +22,34 @@ import { requireList, toBackupRecord, toCluster, toClusterBackup } from './recor
 const CLUSTERS_PER_PAGE = 25
 const BACKUPS_PER_PAGE = 50
 
-const SLOW_MS = 4_000
-
-/** Is called for a Region that is slow to answer. */
-export type OnWaiting = (region: RegionName, giveUpAt: Date) => void
+/** Who hears of a Region that is silent, and can end the wait for it. */
+export interface SilenceWatch {
+  readonly onSilence: OnSilence
+  readonly signal?: AbortSignal | undefined
+}
 
 /** The calls to one place. They share a deadline, which starts when this object is made. */
 export class RegionApi implements PlaceApi {
   readonly #deadline = new AbortController()
-  readonly #cancelDeadline: () => void
-  readonly #notice: NodeJS.Timeout
+  /** These end the timers and the silence. */
+  readonly #cleanups: (() => void)[] = []
 
   constructor(
     private readonly client: CloudHSMV2Client,
     private readonly place: Place,
     limitMs: number,
-    onWaiting: OnWaiting = () => {},
+    watch?: SilenceWatch,
   ) {
-    const giveUp = () => this.#deadline.abort(new TimedOut(limitMs))
-    this.#cancelDeadline = setAwakeTimeout(giveUp, limitMs)
-    const giveUpAt = new Date(Date.now() + limitMs)
-    this.#notice = setTimeout(() => onWaiting(place.region, giveUpAt), SLOW_MS)
+    this.#cleanups.push(setAwakeTimeout(() => this.#giveUp(limitMs), limitMs))
+    if (watch === undefined) return
+    const afterMs = Math.min(SILENT_AFTER_MS, limitMs / 3)
+    const beginSilence = () => {
+      this.#cleanups.push(watch.onSilence({ kind: 'aws', region: place.region }, limitMs - afterMs))
+      if (watch.signal === undefined) return
+      const listener = addAbortListener(watch.signal, () => this.#giveUp(afterMs))
+      this.#cleanups.push(() => listener[Symbol.dispose]())
+    }
+    this.#cleanups.push(setAwakeTimeout(beginSilence, afterMs))
   }
 
   describeClusters(): Promise<readonly Cluster[]> {
@@ -75,10 +83,13 @@ export class RegionApi implements PlaceApi {
   }
 
   close(): void {
-    this.#cancelDeadline()
-    clearTimeout(this.#notice)
+    for (const cleanup of this.#cleanups.splice(0)) cleanup()
     this.#deadline.abort()
     this.client.destroy()
+  }
+
+  #giveUp(waitedMs: number): void {
+    this.#deadline.abort(new TimedOut(waitedMs))
   }
 
   /** Splits a list that is too long, or that AWS rejects because one of its backups was purged. */

@@ -65,7 +65,6 @@ export type FamilyNotice<Inner> =
   | { code: 'STORE_NOT_READ'; problem: Inner }
   | { code: 'JOURNAL_NOT_USED'; problem: Inner }
   | { code: 'ONLY_IN_JOURNAL' | 'NO_CHECKPOINT' }
-  | { code: 'REGION_SLOW'; region: RegionName; giveUpAt: string }
   | { code: 'CLONE_NOT_INCLUDED'; clusterId: ClusterId; region: RegionName }
   | { code: 'LEAVES_BEHIND'; clusterId: ClusterId }
   | { code: 'PLAN_ONLY' | 'DISCARDS_PENDING' | 'AWAITING_START' }

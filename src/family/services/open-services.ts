@@ -10,6 +10,7 @@ import { surveyOf } from '../../check/clusters.js'
 import { urgencyFor } from '../../clusters/choose-clusters.js'
 import type { UtilityName } from '../../clusters/choose-utility.js'
 import { AwsCloudHsmApi } from '../../clusters/cloudhsm-api/aws-cloudhsm-api.js'
+import type { SilenceWatch } from '../../clusters/cloudhsm-api/region-api.js'
 import { type ClusterRef, type KnownCluster, refOf } from '../../clusters/cluster.js'
 import { discoverClusters } from '../../clusters/discovery/discover-clusters.js'
 import type { DiscoveryScope } from '../../clusters/discovery/ports.js'
@@ -21,6 +22,7 @@ import type { UserKey } from '../../common/hsm-user.js'
 import type { RotationId } from '../../common/ids.js'
 import type { Notify } from '../../common/problems/problem.js'
 import type { AskOnce } from '../../common/shared-answers.js'
+import { collectSilences, type Silent } from '../../common/silence.js'
 import {
   checkStateFolder,
   locksFolder,
@@ -76,6 +78,9 @@ export class OpenServices implements Services {
   readonly uuid = randomUUID
   readonly generatePassword = generatePassword
   readonly journals = journalDirectory()
+  readonly onSilence = collectSilences((silences) =>
+    this.host.emit?.({ type: 'waiting', silences }),
+  )
   readonly hostLocks: ClusterLocks & LockFinder
   readonly aws: AwsContext
   readonly secretSources: SecretSources
@@ -113,10 +118,17 @@ export class OpenServices implements Services {
   }
 
   async openAws(clusters: readonly ClusterRef[]) {
-    return openAws(this.aws, await this.readScope(), clusters, (region, at) => {
-      if (!clusters.some((cluster) => cluster.region === region)) return
-      this.notify({ code: 'REGION_SLOW', region, giveUpAt: at.toISOString() })
-    })
+    return openAws(this.aws, await this.readScope(), clusters, this.#watchOf(clusters))
+  }
+
+  /** Nothing waits long for a Region that has none of the clusters. */
+  #watchOf(clusters: readonly ClusterRef[]): SilenceWatch {
+    const isNeeded = (silent: Silent) =>
+      silent.kind === 'aws' && clusters.some(({ region }) => region === silent.region)
+    return {
+      signal: this.host.signal,
+      onSilence: (silent, leftMs) => (isNeeded(silent) ? this.onSilence(silent, leftMs) : () => {}),
+    }
   }
 
   async discover(clusters: readonly ClusterRef[]) {
@@ -233,7 +245,7 @@ export class OpenServices implements Services {
       utility,
       askOnce: this.askOnce,
       responseTimeoutMs: this.settings.responseTimeoutMs,
-      onWaiting: (where, giveUpAt) => this.host.emit?.({ type: 'waiting', where, giveUpAt }),
+      onSilence: this.onSilence,
     })
   }
 

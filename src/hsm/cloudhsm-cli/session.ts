@@ -156,7 +156,7 @@ export class CliSession implements HsmSession {
     const line = `user replicate ${userFlags(user)} ${clusters}`
     return this.#send(
       [to, from],
-      { line, questions: [], beforeSend: () => beforeSend('user replicate'), mustFinish: true },
+      { line, questions: [], beforeSend: () => beforeSend('user replicate') },
       (printed) => replicateResult(printed, typedUser(user), this.check.count(to)),
     )
   }
@@ -213,7 +213,7 @@ export class CliSession implements HsmSession {
       { prompts: ['confirmation'], answer: password },
       ...laterQuestions,
     ]
-    const sent = { line, questions, beforeSend: () => beforeSend(command), mustFinish: true }
+    const sent = { line, questions, beforeSend: () => beforeSend(command) }
     return this.#send([target], sent, (printed) => changeResult(printed, typedUser(user)))
   }
 

@@ -162,16 +162,6 @@ export class TerminalDriver<Name extends string> {
     clearTimeout(timer)
   }
 
-  /** Resolves when the program waits at any prompt or has ended, however long that takes. */
-  idle(): Promise<void> {
-    return new Promise((resolve) => {
-      this.#wake = () => {
-        if (this.hasEnded || this.prompt() !== null) resolve()
-      }
-      this.#wake()
-    })
-  }
-
   #replyAt(prompts: readonly Name[]): Reply<Name> | null {
     if (this.#interruption !== null) throw this.#interruption
     if (this.#output.isTooLong) throw new NoPrompt('endless', 'the utility printed too much output')

@@ -32,8 +32,8 @@ export interface RotationPorts {
   /** This process. */
   readonly process: Pick<Owner, 'user' | 'host' | 'pid'>
   /**
-   * Aborts at Ctrl-C, SIGTERM or SIGHUP. The run finishes the commands that it has sent, and
-   * pauses.
+   * Aborts at Ctrl-C, SIGTERM or SIGHUP. The run finishes the commands that it has sent, unless
+   * they're silent, and pauses.
    */
   readonly signal: AbortSignal
   uuid(): string

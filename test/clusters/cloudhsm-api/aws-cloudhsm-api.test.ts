@@ -7,8 +7,10 @@ import {
   AwsCloudHsmApi,
   type CallLimits,
 } from '../../../src/clusters/cloudhsm-api/aws-cloudhsm-api.js'
+import type { SilenceWatch } from '../../../src/clusters/cloudhsm-api/region-api.js'
 import type { Place, PlaceApi } from '../../../src/clusters/discovery/ports.js'
 import type { RegionName } from '../../../src/common/ids.js'
+import type { OnSilence } from '../../../src/common/silence.js'
 import { awsContext } from '../../helpers/aws-context.js'
 import { clearSettings } from '../../helpers/aws-environment.js'
 import { wordedFailure } from '../../helpers/aws-failure.js'
@@ -49,11 +51,13 @@ const open = async (
   limits: Partial<CallLimits> = {},
   from = place(),
   endpoint?: string,
+  watch?: SilenceWatch,
 ): Promise<PlaceApi> => {
   const region = await new AwsCloudHsmApi({
     signIn: awsContext().signIn,
     regions: [EU],
     limits: { ...quick, ...limits },
+    watch,
   }).open(from, endpoint)
   opened.push(region)
   return region
@@ -415,6 +419,17 @@ describe('a custom endpoint', () => {
     )
     const region = await open({ placeMs: 60 }, place(), url)
     expect((await failureOf(region.describeClusters())).kind).toBe('unreachable')
+  })
+
+  test('a Region that is silent is named, and the signal then ends the wait for it', async () => {
+    await start(() => undefined)
+    const end = jest.fn()
+    const watch = { onSilence: jest.fn<OnSilence>(() => end), signal: AbortSignal.abort() }
+    const region = await open({ placeMs: 900 }, place(), url, watch)
+    expect((await failureOf(region.describeClusters())).message).toContain('within 0.3 s')
+    region.close()
+    expect(watch.onSilence.mock.calls).toEqual([[{ kind: 'aws', region: EU }, 600]])
+    expect(end).toHaveBeenCalledTimes(1)
   })
 
   test('an endpoint that hangs is abandoned at the deadline of its Region', async () => {

@@ -80,6 +80,7 @@ export const RUN_ROWS: RotationRows<Exclude<RunProblem, { code: 'EXTERNAL' }>> =
   },
   INTERRUPTED: {
     meaning: 'Ctrl-C, SIGTERM or SIGHUP stopped the run; the exit code is 130 if nothing changed',
+    skip: true,
     message: () => ['interrupted by Ctrl-C or a signal'],
     next: (_, situation) => [
       step(situation.hasBegun ? 'Continue' : 'Start again', situation.retryReplacing()),

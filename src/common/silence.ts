@@ -1,0 +1,51 @@
+import type { ClusterId, HsmId, RegionName } from './ids.js'
+
+/** After this long without an answer, lockstep says who is silent, and an interrupt gives it up. */
+export const SILENT_AFTER_MS = 10_000
+
+/** One HSM, or with no `hsmIds` a cluster of which the utility doesn't name the HSM. */
+export interface Suspect {
+  readonly region: RegionName
+  readonly clusterId: ClusterId
+  readonly hsmIds: readonly HsmId[]
+}
+
+/** Who hasn't answered. */
+export type Silent =
+  /** A command can need several, as `syncUser` does. Then it isn't known which one is silent. */
+  | { readonly kind: 'hsm'; readonly suspects: readonly Suspect[] }
+  /** The CloudHSM API of a Region, or the replica of a secret there. */
+  | { readonly kind: 'aws' | 'replica'; readonly region: RegionName }
+
+/** A wait for an answer. It ends at `giveUpAt` at the latest: UTC, ISO 8601. */
+export type Silence = Silent & { readonly giveUpAt: string }
+
+/**
+ * Is told of a silence, and of how much longer its wait may last.
+ * @returns the function to call when that wait has ended, in whatever way
+ */
+export type OnSilence = (silent: Silent, leftMs: number) => () => void
+
+/**
+ * Collects the waits of one action. Several sessions may wait for the same HSM, which is one
+ * silence.
+ * @param onChange gets all present silences, the oldest first
+ */
+export const collectSilences = (onChange: (silences: readonly Silence[]) => void): OnSilence => {
+  const open = new Map<string, { readonly silence: Silence; waits: number }>()
+  const report = () => onChange([...open.values()].map(({ silence }) => silence))
+  return (silent, leftMs) => {
+    const key = JSON.stringify(silent)
+    const giveUpAt = new Date(Date.now() + leftMs).toISOString()
+    const entry = open.get(key) ?? { silence: { ...silent, giveUpAt }, waits: 0 }
+    open.set(key, entry)
+    entry.waits += 1
+    if (entry.waits === 1) report()
+    return () => {
+      entry.waits -= 1
+      if (entry.waits > 0) return
+      open.delete(key)
+      report()
+    }
+  }
+}
