@@ -13,6 +13,24 @@ export interface HeldLock {
   release(): Promise<void>
 }
 
+/** A lease in the lock table whose process can't be seen from here, so it may have been killed. */
+export interface SeenLease {
+  readonly holder: LockHolder
+  readonly hasExpired: boolean
+}
+
+/**
+ * Decides about a lease that is in the way. `break` takes it at once. `wait` takes it when it has
+ * expired, unless its holder renews it meanwhile.
+ */
+export type IfLeased = (lease: SeenLease) => Promise<'break' | 'wait' | 'refuse'>
+
+/** The default. The holder of an expired lease may only have a wrong clock. */
+export const waitIfExpired: IfLeased = async ({ hasExpired }) => (hasExpired ? 'wait' : 'refuse')
+
+/** For a job, which no one would start again, and which must not stop a run that is at work. */
+export const alwaysWait: IfLeased = async () => 'wait'
+
 /** One run for each cluster at a time. */
 export interface ClusterLocks {
   /**
@@ -20,7 +38,11 @@ export interface ClusterLocks {
    * a check that keeps it for a minute.
    * @throws {LockstepError} `LOCKED`, which names the holder; `INTERRUPTED`
    */
-  acquire(clusterIds: readonly ClusterId[], rotationId: RotationId | null): Promise<HeldLock>
+  acquire(
+    clusterIds: readonly ClusterId[],
+    rotationId: RotationId | null,
+    ifLeased?: IfLeased,
+  ): Promise<HeldLock>
   /**
    * Locks all clusters or none for the logins of a check, and waits for other checks. Since the
    * lock can be taken away, call `assertHeld` before a login, and before believing a refusal.
@@ -90,7 +112,7 @@ export const locksTogether = (local: Locks, shared: Locks): Locks => {
     }
   }
   return {
-    acquire: (clusterIds, rotationId) => takeBoth((locks) => locks.acquire(clusterIds, rotationId)),
+    acquire: (...request) => takeBoth((locks) => locks.acquire(...request)),
     acquireForCheck: (clusterIds) => takeBoth((locks) => locks.acquireForCheck(clusterIds)),
     async find(rotationId, clusterIds) {
       return [...(await local.find(rotationId)), ...(await shared.find(rotationId, clusterIds))]

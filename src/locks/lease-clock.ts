@@ -6,12 +6,13 @@ export interface LeaseClock {
   wall(): number
   /** Never goes back, but stops while the host sleeps. */
   steady(): number
-  sleep(ms: number): Promise<void>
+  /** Returns early if the signal aborts. */
+  sleep(ms: number, signal?: AbortSignal): Promise<void>
 }
 
 /** The clocks of this host. */
 export const systemLeaseClock: LeaseClock = {
   wall: () => Date.now(),
   steady: () => performance.now(),
-  sleep: (ms) => sleep(ms),
+  sleep: (ms, signal) => sleep(ms, undefined, { signal }).catch(() => undefined),
 }

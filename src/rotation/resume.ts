@@ -2,6 +2,7 @@ import { LockstepError, stopAt } from '../common/errors.js'
 import type { UserKey } from '../common/hsm-user.js'
 import type { Owner } from '../common/owner.js'
 import type { Secret } from '../common/secret.js'
+import { alwaysWait, type IfLeased, waitIfExpired } from '../locks/cluster-lock.js'
 import type { Version } from '../store/store.js'
 import { explainTooLate } from './conclude.js'
 import { heldBack } from './due.js'
@@ -35,7 +36,7 @@ interface ResumeRequest extends EngineOptions {
   readonly replacements: ReadonlyMap<UserKey, Secret>
   /** The new password of a user whose pending one was never stored. */
   newPasswordOf(user: UserKey): Promise<Secret | null>
-  /** Whether `lock` is in use. Then its lease decides whether the previous owner has ended. */
+  /** Whether `lock` is in use. Then a run that has the lease has settled the takeover. */
   readonly leased: boolean
   /** A scheduler repeats this run, so it decides nothing that is up to a person. */
   readonly due: boolean
@@ -51,7 +52,8 @@ export const resumeRotation = (
 ): Promise<RotationState> => {
   const state = { ...stateOf(request.record), promoted: null }
   applyRecord(state, request.record)
-  return withRun(state, request, ports, (run) => resume(run, request))
+  const ifLeased = request.due ? alwaysWait : breakIfConfirmed(request, ports)
+  return withRun(state, { ...request, ifLeased }, ports, (run) => resume(run, request))
 }
 
 const resume = async (run: Run, request: ResumeRequest): Promise<void> => {
@@ -274,3 +276,17 @@ const confirmTakeover = async (
   if (answer === null) throw new LockstepError({ code: 'OWNER_MAY_BE_RUNNING', owner })
   if (!answer) throw new LockstepError({ code: 'DECLINED' })
 }
+
+/** Asks about the process that has this rotation's lease, which needn't have its record yet. */
+const breakIfConfirmed =
+  ({ record, dryRun }: ResumeRequest, ports: RotationPorts): IfLeased =>
+  async (lease) => {
+    const { rotationId, user, host, pid, since } = lease.holder
+    if (rotationId !== record.rotationId || dryRun) return waitIfExpired(lease)
+    const owner = { ...record.owner, user, host, pid, since }
+    const answer = await ports.confirm({ about: 'takeover', owner })
+    if (answer === null && lease.hasExpired) return 'wait'
+    if (answer === null) throw new LockstepError({ code: 'OWNER_MAY_BE_RUNNING', owner })
+    if (!answer) throw new LockstepError({ code: 'DECLINED' })
+    return 'break'
+  }

@@ -3,6 +3,7 @@ import { allSettled } from '../common/all-settled.js'
 import { LockstepError, stopAt } from '../common/errors.js'
 import type { UserKey } from '../common/hsm-user.js'
 import type { RotationId } from '../common/ids.js'
+import { alwaysWait, waitIfExpired } from '../locks/cluster-lock.js'
 import type { Version } from '../store/store.js'
 import { requireDue, requireNothingBehind, requireNotRolledBack, type Schedule } from './due.js'
 import { guardStore, Ownership } from './engine/ownership.js'
@@ -107,7 +108,10 @@ export const startRotation = (
   checkMore?: TargetCheck,
 ): Promise<RotationState> => {
   const draft = { ...draftRecord(request, ports), repair: request.repair }
-  return withRun(stateOf(draft), request, ports, (run) => start(run, draft, request, checkMore))
+  const ifLeased = request.schedule ? alwaysWait : waitIfExpired
+  return withRun(stateOf(draft), { ...request, ifLeased }, ports, (run) =>
+    start(run, draft, request, checkMore),
+  )
 }
 
 const start = async (

@@ -131,9 +131,10 @@ export const checkContinuation = async (
   host: HostName,
 ): Promise<string[]> => {
   const before = await readPasswords(stage)
-  const violations = host === 'B' ? await checkLease(stage, command, before.isOpen) : []
+  // A takeover breaks the lease of host A. Without a record, there is nothing to take over.
+  if (host === 'B' && !before.isOpen) await stage.table?.expire()
   const ended = await stage.run(command, host)
-  violations.push(...(await falseClaims(stage.site, ended)))
+  const violations = [...(await falseClaims(stage.site, ended))]
   const expectEnd = async (end: string, allowed: RegExp, password: string) => {
     if (!allowed.test(end)) violations.push(`ended with ${end}`)
     const { users, everywhere, isOpen } = await readPasswords(stage)
@@ -157,16 +158,4 @@ export const checkContinuation = async (
     await expectEnd(endOf(ended), /^0 rolled-back$/, 'old')
   else await expectEnd(endOf(ended), /^0 completed$/, 'new')
   return [...violations, ...(await checkInvariants(stage, [host === 'A' ? 'B' : 'A']))]
-}
-
-/** Host B has to wait for the lease of host A, which then expires. */
-const checkLease = async (
-  stage: Stage,
-  command: 'resume' | 'rollback',
-  isOpen: boolean,
-): Promise<string[]> => {
-  if (!(await stage.table?.isHeld())) return []
-  const end = isOpen ? endOf(await stage.run(command, 'B')) : null
-  await stage.table?.expire()
-  return end === null || end === '5 paused LOCKED' ? [] : [`during the lease, it ended with ${end}`]
 }

@@ -6,7 +6,7 @@ import type {
   LocksProblem,
   TableItems,
 } from '../../common/problems/locks.js'
-import { formatList, shellWord } from '../../common/text.js'
+import { formatDuration, formatList, shellWord } from '../../common/text.js'
 import type { Advice } from '../error-report.js'
 import { wordsOfFailure } from './aws-failures.js'
 import { awsCliAdvice, formatFlags } from './command-words.js'
@@ -99,8 +99,8 @@ export const LOCKS_ROWS: Rows<LocksProblem> = {
 }
 
 export const LOCKS_NOTICES: Notices<LocksNotice> = {
-  LEASE_EXPIRED: ({ host, clusterId, waitMs }) =>
-    `The lease of ${host} on ${clusterId} has expired. Waiting ${Math.ceil(waitMs / 1000)} s in case it's renewed.`,
+  AWAITING_LEASE: ({ host, clusterId, waitMs }) =>
+    `${host} has a lease on ${clusterId}. Waiting up to ${formatDuration(waitMs)} for it to end.`,
   CHECK_HAS_LOCK: ({ clusterId, waitMs }) =>
     `A check is using ${clusterId}. Waiting up to ${waitMs / 1000} s for it.`,
 }

@@ -36,7 +36,7 @@ export const describeLastRun = (status: RotationStatus, settings: Settings): rea
   if (summary.problems[0]?.code !== 'OWNER_MAY_BE_RUNNING') {
     return [`Its last run began on ${formatMinute(since)}, by ${user} on ${host}.`]
   }
-  if (holdsLocks) return ["It didn't pause, and it still holds its locks."]
+  if (holdsLocks) return ["It didn't pause. Its lease hasn't expired, but a lease outlives a kill."]
   if (holdsLocks === null) {
     return ["It didn't pause. Its locks can't be read, so it may be running or killed."]
   }

@@ -56,5 +56,5 @@ export type LocksProblem =
 
 /** The notices of locks. */
 export type LocksNotice =
-  | { code: 'LEASE_EXPIRED'; host: string; clusterId: ClusterId; waitMs: number }
+  | { code: 'AWAITING_LEASE'; host: string; clusterId: ClusterId; waitMs: number }
   | { code: 'CHECK_HAS_LOCK'; clusterId: ClusterId; waitMs: number }

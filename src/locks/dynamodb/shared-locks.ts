@@ -2,6 +2,7 @@ import { randomUUID } from 'node:crypto'
 import { readlinkSync } from 'node:fs'
 import { LockstepError, tryOrNull } from '../../common/errors.js'
 import type { ClusterId } from '../../common/ids.js'
+import { MAX_RESPONSE_TIMEOUT_MS } from '../../common/owner.js'
 import { plainName } from '../../common/text.js'
 import { isGone, ownIdentity } from '../../host/process-identity.js'
 import { systemUser } from '../../host/system-user.js'
@@ -9,8 +10,10 @@ import { queueForCheck, type Waiting, waitForChecks } from '../check-queue.js'
 import {
   type ClusterLocks,
   type FoundLock,
+  type IfLeased,
   type LockFinder,
   releaseOnError,
+  waitIfExpired,
 } from '../cluster-lock.js'
 import { systemLeaseClock } from '../lease-clock.js'
 import { checksIn, takeCheckLease } from './check-lease.js'
@@ -30,6 +33,9 @@ type Self = Pick<SharedHolder, 'host' | 'bootId' | 'pid' | 'startTicks' | 'pidNa
 /** An attempt fails only if another process has changed the item since it was read. */
 const MAX_ATTEMPTS = 5
 
+/** No run's lease is longer. A job that waited for a forged one would tell no one. */
+const LONGEST_WAIT_MS = MAX_RESPONSE_TIMEOUT_MS + 600_000
+
 /** The lease outlasts an HSM command even after a few missed heartbeats. */
 export const leaseTimes = (commandMs: number): LeaseTimes => ({
   commandMs,
@@ -39,14 +45,14 @@ export const leaseTimes = (commandMs: number): LeaseTimes => ({
 
 /**
  * Locks that other hosts see: one item for each cluster in a DynamoDB table, taken by conditional
- * writes. An expired lease is taken over only if it isn't renewed for two more heartbeats, because
- * the hosts' clocks may differ.
+ * writes. Unless the caller breaks it, a lease is taken over only if it has expired and wasn't
+ * renewed for two heartbeats, because the hosts' clocks may differ.
  */
 export const sharedLocks = (parts: SharedLocksParts): ClusterLocks & LockFinder => {
   const { table, times, notify = () => {}, clock = systemLeaseClock, self = thisProcess() } = parts
 
-  /** One process holds the leases of all its clusters, so one wait is enough. */
-  const silentClaims = new Set<string>()
+  /** One process holds the leases of all its clusters, so one wait or question is enough. */
+  const endedClaims = new Set<string>()
 
   const readItem = async (clusterId: ClusterId, all: ClusterId[]): Promise<LockItem | null> => {
     const item = await table.inspect(clusterId)
@@ -73,11 +79,12 @@ export const sharedLocks = (parts: SharedLocksParts): ClusterLocks & LockFinder 
     clusterId: ClusterId,
     holder: SharedHolder,
     all: ClusterId[],
+    ifLeased: IfLeased,
   ): Promise<number | null> => {
     const item = await readItem(clusterId, all)
     // This process took it, but the response was lost.
     if (item?.holder?.claim === holder.claim) return item.fence
-    if (item?.holder && !(await isDead(item, item.holder)))
+    if (item?.holder && !(await mayTake(item, item.holder, ifLeased)))
       throw await lockedError(item, item.holder, all)
     return table.take(clusterId, holder, clock.wall() + times.leaseMs, item?.holder ? item : null)
   }
@@ -87,9 +94,16 @@ export const sharedLocks = (parts: SharedLocksParts): ClusterLocks & LockFinder 
     clusterId: ClusterId,
     holder: SharedHolder,
     all: ClusterId[],
+    ifLeased: IfLeased,
   ): Promise<number> => {
     for (let attempt = 1; attempt <= MAX_ATTEMPTS; attempt += 1) {
-      const fence = await tryToTake(clusterId, holder, all)
+      // A holder that has just come first is at work, and isn't the one that the caller has meant.
+      const fence = await tryToTake(
+        clusterId,
+        holder,
+        all,
+        attempt === 1 ? ifLeased : waitIfExpired,
+      )
       if (fence !== null) return fence
     }
     throw new LockstepError({
@@ -118,17 +132,32 @@ export const sharedLocks = (parts: SharedLocksParts): ClusterLocks & LockFinder 
     }
   }
 
-  const isDead = async (item: LockItem, holder: SharedHolder): Promise<boolean> => {
+  const mayTake = async (item: LockItem, holder: SharedHolder, ifLeased: IfLeased) => {
     if (isOnThisHost(holder, self)) return isGone(holder)
-    if (clock.wall() <= item.leaseUntil) return false
-    if (silentClaims.has(holder.claim)) return true
-    const waitMs = 2 * Math.min(holder.heartbeatMs, times.heartbeatMs)
-    notify({ code: 'LEASE_EXPIRED', host: holder.host, clusterId: item.clusterId, waitMs })
-    await clock.sleep(waitMs)
-    const now = await table.get(item.clusterId)
-    if (now === null || (now.fence === item.fence && now.renewals === item.renewals))
-      silentClaims.add(holder.claim)
-    return silentClaims.has(holder.claim)
+    if (endedClaims.has(holder.claim)) return true
+    const choice = await ifLeased({ holder, hasExpired: clock.wall() > item.leaseUntil })
+    const hasEnded = choice === 'break' || (choice === 'wait' && (await awaitEnd(item, holder)))
+    if (hasEnded) endedClaims.add(holder.claim)
+    return hasEnded
+  }
+
+  /** Returns true when the lease has run out or was released, and false as soon as it's renewed. */
+  const awaitEnd = async (item: LockItem, holder: SharedHolder): Promise<boolean> => {
+    const { clusterId, leaseUntil, renewals } = item
+    const watchMs = 2 * Math.min(holder.heartbeatMs, times.heartbeatMs)
+    if (leaseUntil - clock.wall() > LONGEST_WAIT_MS) return false
+    const waitMs = Math.max(leaseUntil - clock.wall(), watchMs)
+    notify({ code: 'AWAITING_LEASE', host: holder.host, clusterId, waitMs })
+    const pollMs = times.heartbeatMs / 10
+    for (let leftMs = waitMs; leftMs > 0; leftMs -= pollMs) {
+      await clock.sleep(Math.min(pollMs, leftMs), parts.signal)
+      if (parts.signal?.aborted)
+        throw new LockstepError({ code: 'INTERRUPTED', reason: 'before-changes' })
+      const now = await table.get(clusterId)
+      if (now?.holder?.claim !== holder.claim) return true
+      if (now.renewals !== renewals) return false
+    }
+    return true
   }
 
   const tryForCheck = async (all: ClusterId[]) => {
@@ -143,7 +172,7 @@ export const sharedLocks = (parts: SharedLocksParts): ClusterLocks & LockFinder 
   }
 
   return {
-    async acquire(clusterIds, rotationId) {
+    async acquire(clusterIds, rotationId, ifLeased = waitIfExpired) {
       const since = { wall: clock.wall(), steady: clock.steady() }
       const holder: SharedHolder = {
         ...self,
@@ -155,7 +184,8 @@ export const sharedLocks = (parts: SharedLocksParts): ClusterLocks & LockFinder 
       const fences = new Map<ClusterId, number>()
       const all = [...new Set(clusterIds)].sort()
       try {
-        for (const clusterId of all) fences.set(clusterId, await take(clusterId, holder, all))
+        for (const clusterId of all)
+          fences.set(clusterId, await take(clusterId, holder, all, ifLeased))
       } catch (error) {
         await Promise.allSettled(
           [...fences].map(([clusterId, fence]) => table.free(clusterId, fence)),

@@ -7,7 +7,7 @@ import type { Problem } from '../../common/problems/problem.js'
 import { isRotationProblem } from '../../common/recorded-problems.js'
 import { plainName } from '../../common/text.js'
 import { SessionPool } from '../../hsm/session-pool.js'
-import type { HeldLock } from '../../locks/cluster-lock.js'
+import type { HeldLock, IfLeased } from '../../locks/cluster-lock.js'
 import { LoginGate } from '../../locks/failed-logins/login-gate.js'
 import type { Labels, Version } from '../../store/store.js'
 import type { RotationState } from '../history/state.js'
@@ -93,7 +93,7 @@ export const withReadingRun = async (
 /** Like `withReadingRun`, while holding the locks of the rotation's clusters. */
 export const withRun = async (
   state: RotationState,
-  options: EngineOptions,
+  options: EngineOptions & { readonly ifLeased: IfLeased },
   ports: RotationPorts,
   work: (run: Run) => Promise<void>,
 ): Promise<RotationState> => {
@@ -101,7 +101,11 @@ export const withRun = async (
   const locks: HeldLock[] = []
   try {
     return await withReadingRun(state, options, ports, async (reading) => {
-      const lock = await ports.locks.acquire(clusterIdsOf({ clusters }), rotationId)
+      const lock = await ports.locks.acquire(
+        clusterIdsOf({ clusters }),
+        rotationId,
+        options.ifLeased,
+      )
       locks.push(lock)
       const { signal, failedLogins, clock } = ports
       const gate = new LoginGate(failedLogins, { ...options, now: () => clock.now() })

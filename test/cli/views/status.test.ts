@@ -11,7 +11,7 @@ const TABLE = { lock: 'dynamodb:us-east-1/locks' }
 
 test.each([
   ['paused', { code: 'INTERRUPTED' } as Problem, {}, false, 'Its last run began on 2026-12-23'],
-  ['runs on another host', ELSEWHERE, TABLE, true, 'it still holds its locks'],
+  ['runs on another host', ELSEWHERE, TABLE, true, "Its lease hasn't expired"],
   ['lost its locks', ELSEWHERE, TABLE, false, 'most likely killed'],
   ["has locks that can't be read", ELSEWHERE, TABLE, null, 'may be running or killed'],
   ['shares no locks', ELSEWHERE, {}, false, "can't see whether it was killed"],

@@ -1,8 +1,9 @@
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { describe, expect, test } from '@jest/globals'
+import { describe, expect, jest, test } from '@jest/globals'
 import type { ClusterId, RotationId } from '../../../src/common/ids.js'
 import { ownIdentity } from '../../../src/host/process-identity.js'
+import { alwaysWait, type IfLeased } from '../../../src/locks/cluster-lock.js'
 import { type SharedLocksParts, sharedLocks } from '../../../src/locks/dynamodb/shared-locks.js'
 import type { LeaseClock } from '../../../src/locks/lease-clock.js'
 import { startLockTables } from '../../helpers/dynamodb.js'
@@ -153,6 +154,43 @@ describe('a lock in a DynamoDB table', () => {
     expect(error.code).toBe('LOCKED')
     await held.assertHeld()
     await held.release()
+  })
+
+  test('a lease is broken after one question, also if it is renewed meanwhile, and its holder stops', async () => {
+    const table = await tables.create()
+    const [mine, both] = [manualClock(), [clusterA, clusterB]]
+    const held = await locksOf(table, 'alpha', { clock: mine.clock }).acquire(both, ROTATION)
+    const renew = () => {
+      mine.pass(TIMES.leaseMs)
+      return held.assertHeld()
+    }
+    const ask = jest.fn<IfLeased>(() => renew().then(() => 'break'))
+    const taken = await locksOf(table, 'beta').acquire(both, ROTATION, ask)
+    expect(ask.mock.calls).toMatchObject([[{ holder: { host: 'alpha' }, hasExpired: false }]])
+    await expect(renew()).rejects.toMatchObject({ code: 'LOCK_LOST' })
+    await taken.release()
+  })
+
+  test("consent to break a lease doesn't cover a holder that came during the question", async () => {
+    const table = await tables.create()
+    await locksOf(table, 'alpha').acquire([clusterA], ROTATION)
+    const ask: IfLeased = async () => {
+      await locksOf(table, 'gamma').acquire([clusterA], ROTATION, async () => 'break')
+      return 'break'
+    }
+    await expect(locksOf(table, 'beta').acquire([clusterA], ROTATION, ask)).rejects.toMatchObject({
+      problem: { code: 'LOCKED', holder: { host: 'gamma' } },
+    })
+  })
+
+  test('a job waits for a lease to expire, and takes it', async () => {
+    const table = await tables.create()
+    const [clock, times] = [manualClock(), { ...TIMES, heartbeatMs: 20_000 }]
+    await locksOf(table, 'alpha').acquire([clusterA], ROTATION)
+    const job = locksOf(table, 'beta', { clock: clock.clock, times })
+    const taken = await job.acquire([clusterA], ROTATION, alwaysWait)
+    expect(clock.slept).toBe(TIMES.leaseMs)
+    await taken.release()
   })
 
   test('if many processes find an expired lease, exactly one takes it', async () => {
