@@ -11,7 +11,8 @@ const POLL_MS = 20
 
 /** Kills a rotation in a write, and compares its recovery on another host with a calm rotation. */
 export const measureRecovery = async ({ program, quick }: Bench): Promise<void> => {
-  const fleet = usualFleet(quick)
+  // Also a quick run needs a third Region, which still has the old password after the kill.
+  const fleet = { ...usualFleet(quick), hsms: [2, 2, 2] }
   print(`After kill -9 in a write, from another host, on ${formatFleet(fleet)}`)
   await using forward = await Site.open(program, fleet)
   const calm = (await forward.rotate()).seconds
@@ -26,6 +27,7 @@ export const measureRecovery = async ({ program, quick }: Bench): Promise<void> 
 const measureResume = async (site: Site, calm: number): Promise<void> => {
   await killInWrite(site)
   const pending = await site.readPassword(USER, 'AWSPENDING')
+  ok(!(await isEverywhere(site, pending)), 'the kill came too late')
 
   await using resume = new Run(site, 'resume', 'host-b', PATIENCE * calm)
   const agreed = await resume.secondsUntil(() => isEverywhere(site, pending))
