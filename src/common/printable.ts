@@ -25,6 +25,27 @@ export const formatJson = (document: object): string => {
   return json.replace(UNPRINTABLE, (character) => (character < ' ' ? character : utf16(character)))
 }
 
+/**
+ * Yields the text of `formatJson` in pieces, one for each item of an array, so that a large
+ * document is never in memory as a whole.
+ * @param key a top-level key of the document, whose value is that array
+ */
+export function* formatJsonInPieces<Key extends string>(
+  document: Readonly<Record<Key, readonly object[]>>,
+  key: Key,
+): Generator<string> {
+  const items = document[key]
+  const frame = formatJson({ ...document, [key]: [] })
+  const opening = `\n  "${key}": [`
+  const end = frame.indexOf(opening) + opening.length
+  yield frame.slice(0, end)
+  for (const [index, item] of items.entries()) {
+    const text = `\n${formatJson(item).trimEnd()}`.replaceAll('\n', '\n    ')
+    yield index < items.length - 1 ? `${text},` : `${text}\n  `
+  }
+  yield frame.slice(end)
+}
+
 const escaped = (code: number): string => {
   if (code <= 0xff) return `\\x${code.toString(16).padStart(2, '0')}`
   return code <= 0xffff ? `\\u${code.toString(16).padStart(4, '0')}` : `\\u{${code.toString(16)}}`

@@ -1,6 +1,11 @@
 import { describe, expect, test } from '@jest/globals'
 import fc from 'fast-check'
-import { formatJson, printable, printableLines } from '../../src/common/printable.js'
+import {
+  formatJson,
+  formatJsonInPieces,
+  printable,
+  printableLines,
+} from '../../src/common/printable.js'
 
 /** What could control a terminal, hide text or reverse it. */
 const UNPRINTABLE = /[\p{Cc}\p{Cf}\p{Zl}\p{Zp}\p{Co}\p{Cs}]/u
@@ -40,4 +45,13 @@ describe('text from outside', () => {
       { numRuns: 500, seed: 1 },
     )
   })
+})
+
+test.each([
+  [[]],
+  [[{ name: 'a\u202e' }]],
+  [[{ users: [{ id: 1 }] }, { users: [] }]],
+])('JSON in pieces is the same text as JSON at once, for %j', (lists: readonly object[]) => {
+  const document = { before: { lists: [] }, lists, after: null }
+  expect([...formatJsonInPieces(document, 'lists')].join('')).toBe(formatJson(document))
 })

@@ -3,6 +3,7 @@ import { formatCommand } from '../../cli/command-line.js'
 import { FamilyCommand } from '../../cli/family-command.js'
 import { clusterFlags, familyArg, hsmFlags, utilityFlag } from '../../cli/flags.js'
 import { countHsms, renderUserCounts, renderUsers } from '../../cli/views/users.js'
+import { formatJsonInPieces } from '../../common/printable.js'
 import { counted } from '../../common/text.js'
 import { whereOf } from '../../hsm/target.js'
 import { distinctUsers, findDrift } from '../../users/drift.js'
@@ -31,6 +32,12 @@ export default class UsersList extends FamilyCommand {
       }
     }
     const error = reportProblems(listing.problems, this.output)
-    return { lists: lists.map(({ target, users }) => ({ ...whereOf(target), users })), error }
+    if (!this.jsonEnabled()) return
+
+    // With CMU, the document can have 28 MB. Each piece waits until the reader has the last.
+    const rows = lists.map(({ target, users }) => ({ ...whereOf(target), users }))
+    const document = { lists: rows, error }
+    for (const piece of formatJsonInPieces(document, 'lists'))
+      await new Promise((resolve) => process.stdout.write(piece, resolve))
   }
 }
