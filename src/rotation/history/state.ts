@@ -34,8 +34,8 @@ export interface RotationState {
   clusters: readonly KnownCluster[]
   groups: readonly Group[]
   step: RotationStep
-  /** By `hsmUserKey`. Use `hsmUserOf` to read it. */
-  readonly hsmUsers: Map<string, HsmUserState>
+  /** Use `hsmUserOf` to read it. Joining the two keys would take a second for a large fleet. */
+  readonly hsmUsers: Map<HsmId, Map<UserKey, HsmUserState>>
   /** Whether each HSM answered when the last run asked it. */
   readonly answers: Map<HsmId, boolean>
   /** Whether the pending record was ever seen in the store. */
@@ -54,8 +54,6 @@ export interface RotationState {
   stopped: { readonly problems: readonly Problem[]; readonly at: string } | null
 }
 
-const hsmUserKey = (user: UserKey, hsmId: HsmId): string => `${user} ${hsmId}`
-
 const UNKNOWN: HsmUserState = { state: 'unknown', verifiedAt: null, locked: null }
 const UNCHANGED: HsmUserState = { ...UNKNOWN, state: 'unchanged' }
 
@@ -66,7 +64,7 @@ export const hsmUserOf = (
   clusterId: ClusterId,
   hsmId: HsmId,
 ): HsmUserState =>
-  state.hsmUsers.get(hsmUserKey(user, hsmId)) ??
+  state.hsmUsers.get(hsmId)?.get(user) ??
   (state.record.written.includes(clusterId) ? UNKNOWN : UNCHANGED)
 
 /** What a pending record says by itself, without a journal. */
@@ -206,7 +204,7 @@ const applyStoreAction = (state: RotationState, { action, user }: EventOf<'store
   if (action === 'promoted') state.promoted = true
   if (action === 'reverting') state.promoted = null
   if (action === 'reverted') state.promoted = false
-  if (action === 'replaced') forget(state, 'new', UNKNOWN, `${state.record.alternate?.to ?? user} `)
+  if (action === 'replaced') forget(state, 'new', UNKNOWN, state.record.alternate?.to ?? user)
 }
 
 const applyCopy = (state: RotationState, event: EventOf<'copy'>): void => {
@@ -221,7 +219,8 @@ const updateHsmUser = (
 ): void => {
   for (const hsmId of where.hsmIds) {
     const known = hsmUserOf(state, user, where.clusterId, hsmId)
-    state.hsmUsers.set(hsmUserKey(user, hsmId), change(known))
+    const users = state.hsmUsers.get(hsmId) ?? new Map<UserKey, HsmUserState>()
+    state.hsmUsers.set(hsmId, users.set(user, change(known)))
   }
 }
 
@@ -243,9 +242,7 @@ const markWritten = (state: RotationState, { clusterId, hsmIds }: Where): void =
     state.record = { ...record, written: [...record.written, clusterId] }
   if (record.utility === 'cmu') return
   const others = state.clusters.find((cluster) => cluster.clusterId === clusterId)?.hsmIds ?? []
-  for (const hsmId of others.filter((id) => !hsmIds.includes(id))) {
-    for (const user of record.users) state.hsmUsers.delete(hsmUserKey(user, hsmId))
-  }
+  for (const hsmId of others.filter((id) => !hsmIds.includes(id))) state.hsmUsers.delete(hsmId)
 }
 
 /** If only the cluster is named, it isn't known which of its HSMs answer. */
@@ -283,9 +280,12 @@ const forget = (
   state: RotationState,
   password: PasswordState,
   replacement: HsmUserState,
-  keyPrefix = '',
+  onlyUser?: UserKey,
 ): void => {
-  for (const [key, known] of state.hsmUsers) {
-    if (key.startsWith(keyPrefix) && known.state === password) state.hsmUsers.set(key, replacement)
+  for (const users of state.hsmUsers.values()) {
+    for (const [user, known] of users) {
+      const isMeant = onlyUser === undefined || user === onlyUser
+      if (isMeant && known.state === password) users.set(user, replacement)
+    }
   }
 }
