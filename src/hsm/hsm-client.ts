@@ -46,6 +46,8 @@ export interface HsmSession {
   listKeys?(target: Target): Promise<readonly TokenKey[]>
   /** Needs no login. */
   quorum(target: Target): Promise<Quorum>
+  /** Like `quorum`, for all targets at once. Only CMU has it, whose command asks every HSM. */
+  quorums?(): Promise<ReadonlyMap<TargetId, Quorum>>
   /**
    * Call it through the `LoginGate` only. If it doesn't succeed after the password was typed, and
    * every HSM answers afterward, it's `login-refused` in whatever words. Only AWS's documented

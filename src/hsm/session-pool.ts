@@ -8,7 +8,7 @@ import type { Target } from './target.js'
  * Each target has up to two sessions, so at most 24 are open. Applications need some of a cluster's
  * connections too.
  */
-const MAX_TARGETS = 12
+export const MAX_TARGETS = 12
 
 /** The sessions of one target. Each is opened when it's first needed, and kept. */
 interface TargetSessions {
@@ -95,6 +95,14 @@ export class SessionPool {
     const result = slot.queue.then(() => this.#limit(run))
     slot.queue = result.catch(() => undefined)
     return result
+  }
+
+  /** Runs `work` in one session for several targets, which isn't kept. It's only for reading. */
+  useShared<T>(targets: readonly Target[], work: (session: HsmSession) => Promise<T>): Promise<T> {
+    return this.#limit(async () => {
+      const session = await this.#open(targets)
+      return work(session).finally(() => session.close())
+    })
   }
 
   /** Starts to open a target's admin session in the background, if there is room to keep it. */

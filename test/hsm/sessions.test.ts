@@ -115,7 +115,9 @@ describe.each(['cloudhsm-cli', 'cmu'] as const)('%s', (utility) => {
       cluster: { quorum: 2 },
     })
     const session = await openAsAdmin(a, b)
-    expect(await session.quorum(b)).toEqual({ change: 2, replicate: 0 })
+    const quorum = { change: 2, replicate: 0 }
+    expect(await session.quorum(b)).toEqual(quorum)
+    if (utility === 'cmu') expect((await session.quorums?.())?.get(b.id)).toEqual(quorum)
     expect(await session.setPassword(b, APP, NEW, SEND)).toMatchObject({
       kind: 'refused',
       reason: 'quorum',

@@ -1,8 +1,8 @@
-import { expect, test } from '@jest/globals'
+import { expect, jest, test } from '@jest/globals'
 import type { UserKey } from '../../src/common/hsm-user.js'
 import { entrySchema } from '../../src/rotation/journal/events.js'
 import { secretOf } from '../world/passwords.js'
-import { Session } from '../world/session.js'
+import { RESPONSE_TIMEOUT_MS, Session } from '../world/session.js'
 import { World } from '../world/world.js'
 
 const UNCHANGED = { a1: 'old', a2: 'old', b1: 'old' }
@@ -49,6 +49,29 @@ test('a refused admin password is not tried again without --retry', async () => 
 
   world.adminPassword = 'admin'
   expect((await world.A.run('start --retry')).outcome).toBe('completed')
+})
+
+test('a start reads 24 HSMs by CMU in 12 sessions, and tells the HSMs apart', async () => {
+  const world = new World({ utility: 'cmu', clusters: [12, 12] })
+  world.hsm('b4').accounts.delete('app')
+  using open = jest.spyOn(Session, 'open')
+  const { problems } = (await world.A.run('start')).summary
+  expect(problems).toMatchObject([{ code: 'USER_MISSING', where: { hsmIds: ['hsm-b4'] } }])
+  // The other 12 are prepared for the admin.
+  expect(open).toHaveBeenCalledTimes(12 + 12)
+})
+
+test('a silent HSM in a shared session is waited for once, and hides no other', async () => {
+  const world = new World({ utility: 'cmu', clusters: [12, 12] })
+  world.hsm('b3').network = 'silent'
+  world.hsm('b4').network = 'unreachable'
+  const startedAt = world.time.now().getTime()
+  const { problems } = (await world.A.run('start')).summary
+  expect(problems).toMatchObject([
+    { code: 'HSM_NOT_RESPONDING', where: { hsmIds: ['hsm-b3'] } },
+    { code: 'HSM_UNREACHABLE', where: { hsmIds: ['hsm-b4'] } },
+  ])
+  expect(world.time.now().getTime() - startedAt).toBeLessThan(2 * RESPONSE_TIMEOUT_MS)
 })
 
 test('a start is refused with nothing stored if an HSM is silent, unless it is skipped', async () => {

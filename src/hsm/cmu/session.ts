@@ -52,20 +52,33 @@ export class CmuSession implements HsmSession {
     return this.dialog.read(this.servers.targets, () => this.servers.listUsers())
   }
 
-  quorum(target: Target): Promise<Quorum> {
-    const { serverId } = this.servers.nameOf(target)
-    const approvals = async (service: number) => {
-      const value = parseMValue(await this.servers.query(`getMValue ${service}`), service).get(
-        serverId,
-      )
+  async quorum(target: Target): Promise<Quorum> {
+    const quorumOf = await this.dialog.read([target], () => this.#readQuorums([target]))
+    return quorumOf(target)
+  }
+
+  async quorums(): Promise<ReadonlyMap<TargetId, Quorum>> {
+    const { targets } = this.servers
+    const quorumOf = await this.dialog.read(targets, () => this.#readQuorums(targets))
+    return new Map(targets.map((target) => [target.id, quorumOf(target)]))
+  }
+
+  /** It asks in global mode, because the reply in server mode isn't documented. */
+  async #readQuorums(targets: readonly Target[]): Promise<(target: Target) => Quorum> {
+    const serverOf = (target: Target) => this.servers.nameOf(target).serverId
+    const read = async (service: number) => {
+      const values = parseMValue(await this.servers.query(`getMValue ${service}`), service)
       // No value means no quorum, but only if the HSM is still there.
-      if (value === undefined) await this.servers.listUsers(target)
-      return value ?? 0
+      for (const target of targets)
+        if (!values.has(serverOf(target))) await this.servers.listUsers(target)
+      return values
     }
-    return this.dialog.read([target], async () => ({
-      change: await approvals(SERVICE.change),
-      replicate: await approvals(SERVICE.replicate),
-    }))
+    const change = await read(SERVICE.change)
+    const replicate = await read(SERVICE.replicate)
+    return (target) => ({
+      change: change.get(serverOf(target)) ?? 0,
+      replicate: replicate.get(serverOf(target)) ?? 0,
+    })
   }
 
   async login(

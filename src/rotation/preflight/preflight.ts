@@ -23,7 +23,7 @@ import {
   hasMfa,
   userProblems,
 } from '../steps/eligibility.js'
-import { inspect, isMissing } from '../steps/inspect.js'
+import { inspectUnread, isMissing } from '../steps/inspect.js'
 import { logIn } from '../steps/verify.js'
 
 /**
@@ -58,8 +58,7 @@ export const checkTargets = async (
 
   if (prepareAdmins)
     for (const state of targets.all) sessions.prepareAdmin(state.target, adminTargetsOf(run, state))
-  const unread = targets.all.filter(({ inspection, error }) => !inspection && !error)
-  await allSettled(unread.map((state) => inspect(run, state)))
+  await inspectUnread(run)
   stopIfFailed(run)
   stopAt(userProblems(record, targets.all))
 }

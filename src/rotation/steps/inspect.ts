@@ -1,9 +1,11 @@
 import { allSettled } from '../../common/all-settled.js'
 import { findUser, type HsmUser, indexByName, userOfKey } from '../../common/hsm-user.js'
 import { sharedAbortController } from '../../common/shared-abort.js'
+import { HsmFailure } from '../../hsm/hsm-client.js'
+import { MAX_TARGETS } from '../../hsm/session-pool.js'
 import { whereOf } from '../../hsm/target.js'
 import { isLocked } from '../../locks/failed-logins/login-gate.js'
-import { attemptWithRetries } from '../engine/attempt.js'
+import { attempt, attemptWithRetries } from '../engine/attempt.js'
 import type { ReadingRun } from '../engine/run.js'
 import type { TargetState } from '../engine/target-states.js'
 import type { PendingRecord } from '../record/pending-record.js'
@@ -27,16 +29,73 @@ export const inspect = (run: ReadingRun, state: TargetState): Promise<void> => {
 }
 
 /** @throws {HsmFailure} */
-export const readUsers = async (
-  { sessions, recorder, options }: ReadingRun,
-  state: TargetState,
-): Promise<void> => {
+export const readUsers = async (run: ReadingRun, state: TargetState): Promise<void> => {
   const { target } = state
-  const inspection = await sessions.use(target, async ({ user }) => {
+  const inspection = await run.sessions.use(target, async ({ user }) => {
     const session = await user()
     const users = (await session.listUsers()).get(target.id) ?? []
     return { users, quorum: await session.quorum(target) }
   })
+  await noteInspection(run, state, inspection)
+}
+
+/** Inspects every target that has neither an inspection nor an error. */
+export const inspectUnread = async (run: ReadingRun): Promise<void> => {
+  const inspectBatch = async (batch: readonly TargetState[]) => {
+    if (batch.length > 1) await inspectTogether(run, batch)
+    await allSettled(batch.filter(isUnread).map((state) => inspect(run, state)))
+  }
+  await allSettled(batchesOf(run.targets.all.filter(isUnread)).map(inspectBatch))
+}
+
+const isUnread = ({ inspection, error }: TargetState): boolean => !inspection && !error
+
+/**
+ * Each target is alone if the pool can keep a session for each. Otherwise HSMs of one cluster share
+ * a session, because starting the utility takes longer than reading.
+ */
+const batchesOf = (states: readonly TargetState[]): (readonly TargetState[])[] => {
+  const size = Math.ceil(states.length / MAX_TARGETS)
+  const batches: TargetState[][] = []
+  for (const state of states) {
+    const { clusterId } = state.target
+    const last = batches.findLast(([first]) => first?.target.clusterId === clusterId)
+    if (last !== undefined && last.length < size) last.push(state)
+    else batches.push([state])
+  }
+  return batches
+}
+
+/** One HSM's failure ends the session, so some targets may be left unread and without an error. */
+const inspectTogether = async (run: ReadingRun, states: readonly TargetState[]): Promise<void> => {
+  const targets = states.map(({ target }) => target)
+  try {
+    await run.sessions.useShared(targets, async (session) => {
+      const lists = await session.listUsers()
+      const quorums = await session.quorums?.()
+      for (const state of states) {
+        const { target } = state
+        const quorum = quorums?.get(target.id) ?? (await session.quorum(target))
+        await noteInspection(run, state, { users: lists.get(target.id) ?? [], quorum })
+      }
+    })
+  } catch (error) {
+    if (!(error instanceof HsmFailure)) throw error
+    // Otherwise a silent HSM would be waited for twice.
+    const [faulty, ...others] = states.filter(({ target }) =>
+      target.hsms.some(({ hsmId }) => error.where.hsmIds.includes(hsmId)),
+    )
+    if (faulty !== undefined && others.length === 0 && error.kind === 'not-responding')
+      await attempt(run, faulty, { retries: 0 }, () => Promise.reject(error))
+  }
+}
+
+const noteInspection = async (
+  { recorder, options }: ReadingRun,
+  state: TargetState,
+  inspection: NonNullable<TargetState['inspection']>,
+): Promise<void> => {
+  const { target } = state
   state.inspection = inspection
 
   const users = state.users.map(({ user }) => user)
