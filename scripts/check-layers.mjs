@@ -24,7 +24,7 @@ const LAYERS = {
   'src/rotation': [
     ['start.ts', 'resume.ts'],
     ['loop.ts', 'due.ts', 'conclude.ts'],
-    ['switch-back.ts'],
+    ['switch-back.ts', 'remove-record.ts'],
     ['preflight'],
     ['steps'],
     ['passwords'],

@@ -70,6 +70,7 @@ export const checkStore: Check = async (job, shared) => {
       typedPasswords: new Map(),
       noRollback: 'ask',
       discardPending: false,
+      dryRun: true,
     } as const
     const passwords = await readPasswords(store, job, given)
     await store.checkPermissions?.(passwords.map(({ user }) => user))

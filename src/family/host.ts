@@ -5,6 +5,7 @@ import type { SecretPurpose } from '../common/problems/secrets.js'
 import type { Silence } from '../common/silence.js'
 import type { UnlockQuestion } from '../locks/force-unlock.js'
 import type { RotationState } from '../rotation/history/state.js'
+import type { Summary } from '../rotation/history/summary.js'
 import type { Entry, Invocation } from '../rotation/journal/events.js'
 import type { PendingRecord } from '../rotation/record/pending-record.js'
 import type { Plan } from '../rotation/record/plan.js'
@@ -57,6 +58,11 @@ export type HostEvent = Readonly<
   | { type: 'sync-plan'; plan: SyncPlan; accounts: readonly string[] }
   /** An entry of the rotation's journal, and the state that includes it. */
   | { type: 'progress'; entry: Entry; state: RotationState }
+  /**
+   * The rotation has ended like this. The action only waits until it may remove the record, and
+   * returns at once if the signal aborts.
+   */
+  | { type: 'done'; summary: Summary; until: string }
   /** The same entries about signatures, from a replication, which has no journal. */
   | { type: 'signing'; entry: Entry }
 >

@@ -28,9 +28,9 @@ import { readBackBeforeChange } from './steps/read-back.js'
 import { setPassword } from './steps/set-password.js'
 import {
   checkpointOf,
-  discard,
   followUserInUse,
   isPromoted,
+  noteEnding,
   promote,
   readLabels,
   revert,
@@ -38,13 +38,10 @@ import {
   storePending,
 } from './steps/store-steps.js'
 import { type Job, verify } from './steps/verify.js'
-import { drain, enterGroup, waitUntil } from './steps/waits.js'
+import { announceAndWait, drain, enterGroup } from './steps/waits.js'
 
 /** The state of a run that has just become the owner. */
-type InitialState = Pick<
-  OwningRun,
-  'command' | 'ownership' | 'newPending' | 'quietAt' | 'leftOut'
-> &
+type InitialState = Pick<OwningRun, 'command' | 'ownership' | 'newPending' | 'leftOut'> &
   Pick<OwningRun['did'], 'loggedInAdmins'>
 
 /**
@@ -55,7 +52,7 @@ type InitialState = Pick<
 export const runToEnd = async (
   base: Run,
   initial: InitialState,
-  prepare?: () => Promise<void>,
+  prepare: () => Promise<void>,
 ): Promise<void> => {
   const { written } = initial.ownership.record
   const run: OwningRun = {
@@ -66,7 +63,6 @@ export const runToEnd = async (
     lagging: [],
     drainUntil: null,
     did: {
-      waited: false,
       readBack: false,
       entered: -1,
       loggedInAdmins: initial.loggedInAdmins,
@@ -78,17 +74,12 @@ export const runToEnd = async (
     },
   }
   try {
-    await prepare?.()
+    await allSettled([prepare(), readStore(run)])
     await loop(run)
   } catch (error) {
     const problems = problemsToHold(problemsOf(error))
     const byCtrlC = run.ports.signal.reason === 'SIGINT'
-    const held = {
-      problems,
-      byCtrlC,
-      quietAt: new Date(run.quietAt).toISOString(),
-      checkpoint: checkpointOf(run),
-    }
+    const held = { problems, byCtrlC, checkpoint: checkpointOf(run) }
     // If this fails too, the next owner treats the run as killed.
     const failure = await run.ownership.update({ held }).catch((other: unknown) => other)
     // What this run has seen is outdated if another one has taken over.
@@ -101,11 +92,12 @@ export const runToEnd = async (
  * state.
  */
 const FINAL_STEPS: readonly Step['step'][] = [
+  'decide',
   'keep',
   'promote',
   'revert',
   'runAfterHook',
-  'discard',
+  'end',
 ]
 
 /**
@@ -140,7 +132,7 @@ const loop = async (run: OwningRun): Promise<void> => {
         continue
       }
       await allSettled(steps.map((step) => doStep(run, step)))
-      if (steps.some(removesRecord)) return
+      if (steps[0]?.step === 'end') return
     }
     throw failures[0]
   } finally {
@@ -148,11 +140,9 @@ const loop = async (run: OwningRun): Promise<void> => {
   }
 }
 
-const removesRecord = (step: Step): boolean => step.step === 'discard' && step.user === 0
-
 const knowledgeOf = (run: OwningRun): Knowledge => {
   const { record } = run.ownership
-  const { rotationId, repair, finishing, users } = record
+  const { rotationId, repair, mixed, finishing, users } = record
   const alternate = record.alternate && {
     from: users.indexOf(record.alternate.from),
     to: users.indexOf(record.alternate.to),
@@ -160,7 +150,7 @@ const knowledgeOf = (run: OwningRun): Knowledge => {
   const back = record.direction === 'back'
   const replacing = back || isPromoted(run) ? [] : record.replacing
   return {
-    record: { id: rotationId, back, repair, finishing, alternate },
+    record: { id: rotationId, back, repair, mixed, finishing, alternate },
     store: run.labels.map(({ pending, current }, index) => ({
       pending: pending?.rotationId === rotationId && !replacing.includes(users[index] as UserKey),
       currentFrom: current?.rotationId ?? null,
@@ -229,8 +219,6 @@ const passwordOf = (run: OwningRun, user: UserKey, which: WhichPassword): Secret
 
 const doStep = async (run: OwningRun, step: Step): Promise<void> => {
   switch (step.step) {
-    case 'wait':
-      return waitForPreviousOwner(run)
     case 'store':
       return storePending(run, step.user)
     case 'readBack':
@@ -249,6 +237,10 @@ const doStep = async (run: OwningRun, step: Step): Promise<void> => {
         ...step.obstacles.map((obstacle) => problemOf(run, obstacle)),
         ...run.targets.problems,
       ])
+    case 'confirm':
+      return confirm(run)
+    case 'decide':
+      return run.ownership.update({ finishing: true })
     case 'keep':
       return keepUnverified(run, isPromoted(run))
     case 'promote':
@@ -257,19 +249,34 @@ const doStep = async (run: OwningRun, step: Step): Promise<void> => {
       return revert(run)
     case 'runAfterHook':
       return runAfterHook(run)
-    case 'discard':
-      return discard(run, step.user)
+    case 'end':
+      return noteEnding(run)
   }
 }
 
-const waitForPreviousOwner = async (run: OwningRun): Promise<void> => {
-  await waitUntil(run, run.quietAt)
+const readStore = async (run: OwningRun): Promise<void> => {
   await allSettled(secretsOf(run.ownership.record).map((_, index) => readLabels(run, index)))
   // The previous owner may have promoted the passwords after this run read the store.
   if (isPromoted(run)) {
     await run.recorder.emit({ type: 'store', user: run.ownership.firstUser, action: 'promoted' })
   } else await followUserInUse(run)
-  run.did.waited = true
+}
+
+/**
+ * Waits until no late command can arrive, and forgets what the run has seen. So it sets every
+ * password again: a login alone may miss the one HSM that such a command has reached.
+ */
+const confirm = async (run: OwningRun): Promise<void> => {
+  const { ownership, recorder, ports } = run
+  await recorder.emit({ type: 'step', step: 'confirm' })
+  if (ownership.quietAt > ports.clock.now().getTime()) {
+    // If this run is killed, the next one needn't begin the wait anew.
+    await ownership.update({ waiting: true })
+    await announceAndWait(run, 'confirmation', ownership.quietAt)
+  }
+  await ownership.update({ waiting: false, mixed: false })
+  await readStore(run)
+  run.targets.forgetPasswords()
 }
 
 const runBeforeHook = async (run: OwningRun): Promise<void> => {
@@ -295,7 +302,7 @@ const refresh = async (run: OwningRun): Promise<void> => {
   const { targets, ownership } = run
   await targets.read(ownership.record)
   await targets.arrange(ownership.record)
-  ownership.noteClusters(targets.clusters)
+  ownership.note({ clusters: targets.clusters })
   if (targets.unusable.length === 0) requireSomethingLeft(ownership.record)
   run.did.refreshed = true
 }

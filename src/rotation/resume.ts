@@ -7,6 +7,7 @@ import type { Version } from '../store/store.js'
 import { explainTooLate } from './conclude.js'
 import { heldBack } from './due.js'
 import { knownQuietAt, ranHere, readHistory } from './engine/earlier-runs.js'
+import { isMixed } from './engine/mixed.js'
 import { guardStore, Ownership, quietAfter } from './engine/ownership.js'
 import type { EngineOptions, RotationPorts } from './engine/ports.js'
 import { newOwner, type Run, stopIfInterrupted, withRun } from './engine/run.js'
@@ -17,13 +18,18 @@ import { newVersion } from './passwords/passwords.js'
 import { readInventory } from './preflight/preflight.js'
 import { leaveAlone } from './preflight/repair.js'
 import { secretsOf } from './record/alternate.js'
-import { clusterIdsOf, type PendingRecord } from './record/pending-record.js'
+import {
+  clusterIdsOf,
+  failedAfterHook,
+  isIdle,
+  type PendingRecord,
+} from './record/pending-record.js'
 import { readOwned } from './record/record-store.js'
 import { rollbackVerdict } from './record/rollback-verdict.js'
 import { clustersLeftOut, requireFit, type Scope } from './record/scope.js'
-import { requireSomethingLeft } from './record/skips.js'
+import { isClusterSkipped, requireSomethingLeft } from './record/skips.js'
 import { putResponsiveFirst } from './steps/inspect.js'
-import { announceAndWait, announceWait, waitUntil } from './steps/waits.js'
+import { announceAndWait } from './steps/waits.js'
 import { canSwitchBack } from './switch-back.js'
 
 interface ResumeRequest extends EngineOptions {
@@ -158,53 +164,53 @@ const takeOverAndWork = async (
 ): Promise<void> => {
   const { ports, recorder, targets } = run
   const { found, pending, record, changing, knownQuiet } = takeover
-  // Each takeover adds a version to the store, and a job may be killed many times before the wait
-  // is over.
-  if (request.due && knownQuiet !== null)
-    await announceAndWait(run, 'unanswered-command', knownQuiet)
+  // Each takeover adds versions to the store, and a job may be killed many times before the wait is
+  // over.
+  if (request.due && found.waiting) await announceAndWait(run, 'confirmation', knownQuiet ?? 0)
   stopIfInterrupted(run)
   await recorder.openJournal(ports.journals)
   guardStore(ports, () => readOwned(ports.store, found))
-  const ownership = await Ownership.take(run, record, pending, pending)
+  const inherited = inheritCommands(takeover, request, ports.clock.now())
+  const ownership = await Ownership.take(run, { ...record, ...inherited }, pending, pending)
   // Until now, an owner that is still running could send commands.
-  const quietAt = knownQuiet ?? quietAfter(found.owner, ports.clock.now())
+  if (knownQuiet === null)
+    ownership.note({ quietAt: new Date(quietAfter(found, ports.clock.now())).toISOString() })
 
   const newPending = async (secret: UserKey) =>
     newVersion(ports, record, await newPassword(run, request, record, secret))
   const { command, scope } = request
   const leftOut = clustersLeftOut(record, scope.clusters)
-  await runToEnd(
-    run,
-    { command, ownership, newPending, quietAt, leftOut, loggedInAdmins: false },
-    async () => {
-      await announceWait(run, 'unanswered-command', quietAt)
-      if (request.due && knownQuiet === null)
-        await waitAsPaused(run, ownership, found.owner, quietAt)
-      if (record.direction === 'back') await recorder.emit({ type: 'step', step: 'rollback' })
-      if (!changing) return
-      if (request.due) targets.begun = record.written
-      await targets.arrange(record)
-      await putResponsiveFirst(run, record)
-    },
-  )
+  const initial = { command, ownership, newPending, leftOut, loggedInAdmins: false }
+  await runToEnd(run, initial, async () => {
+    if (record.direction === 'back') await recorder.emit({ type: 'step', step: 'rollback' })
+    if (!changing) return
+    if (request.due) targets.begun = record.written
+    await targets.arrange(record)
+    await putResponsiveFirst(run, record)
+  })
 }
 
-/**
- * If this run is killed too, the next one may have no journal. The record tells it how much of the
- * wait is left.
- */
-const waitAsPaused = async (
-  run: Run,
-  ownership: Ownership,
-  killed: Owner,
-  quietAt: number,
-): Promise<void> => {
-  const problems = [{ code: 'KILLED', owner: killed }] as const
-  await ownership.update({
-    held: { problems, quietAt: new Date(quietAt).toISOString(), checkpoint: null },
+/** What the new owner's record says about the commands of earlier owners. */
+const inheritCommands = (
+  { found, record, knownQuiet }: Takeover,
+  { replacements }: ResumeRequest,
+  now: Date,
+): Partial<PendingRecord> => {
+  const isQuiet = knownQuiet !== null && knownQuiet <= now.getTime()
+  const unanswered = isIdle(found) ? found.unanswered : null
+  const mixed = isMixed({
+    isQuiet,
+    isEnding: record.finishing || (record.repair && record.direction === 'back'),
+    skipsUnanswered: unanswered?.every((id) => isClusterSkipped(record.skipped, id)) ?? false,
+    wasMixed: found.mixed,
+    wantsAnother: record.direction !== found.direction || replacements.size > 0,
+    utility: record.utility,
   })
-  await waitUntil(run, quietAt)
-  await ownership.update({ held: null })
+  const inherited = { unanswered, mixed, waiting: false }
+  if (knownQuiet !== null) return { ...inherited, quietAt: new Date(knownQuiet).toISOString() }
+  // If this run is killed before it writes the time, the next one counts with its timeout.
+  const responseTimeoutMs = Math.max(record.owner.responseTimeoutMs, found.owner.responseTimeoutMs)
+  return { ...inherited, quietAt: null, owner: { ...record.owner, responseTimeoutMs } }
 }
 
 /** What this command changes in the record. */
@@ -254,13 +260,8 @@ const requireFailedHook = async (
   found: PendingRecord,
   promoted: boolean,
 ): Promise<void> => {
-  const failed = found.held?.problems[0]
-  if (
-    failed?.code !== 'HOOK_FAILED' ||
-    failed.hook !== 'after-change' ||
-    ports.hooks['after-change']
-  )
-    return
+  const failed = failedAfterHook(found)
+  if (failed === null || ports.hooks['after-change']) return
   await recorder.emit({ type: 'finished', outcome: endingOf(found, promoted), elsewhere: false })
   throw new LockstepError({ ...failed, isMissing: true })
 }

@@ -51,7 +51,6 @@ import { rollbackVerdict } from './record/rollback-verdict.js'
 import { changingClusters, clustersLeftOut } from './record/scope.js'
 import type { Rollout } from './record/targets.js'
 import { usersWithMfa } from './steps/eligibility.js'
-import { announceWait } from './steps/waits.js'
 
 interface PlanRequest
   extends Pick<EngineOptions, 'invocation' | 'skip' | 'createMissing' | 'lockoutLimit'> {
@@ -167,12 +166,11 @@ type Prepare = (
   record: PendingRecord,
   passwords: readonly UserPasswords[],
   request: StartRequest,
-) => Promise<Pick<PendingRecord, 'knowsOld' | 'downtime' | 'written'> & Pick<Plan, 'defects'>>
+) => Promise<Pick<PendingRecord, 'knowsOld' | 'downtime'> & Pick<Plan, 'defects'>>
 
 const prepareRotation: Prepare = async (run, record, passwords, request) => ({
   knowsOld: await acceptsOld(run, passwords, request),
   downtime: clusterIdsOf({ clusters: changingClusters(record) }),
-  written: [],
   defects: [],
 })
 
@@ -180,10 +178,7 @@ const prepareRepair: Prepare = async (run, record, passwords, request) => {
   const defects = await findDefects(run, record, passwords, request.discardPending)
   await run.targets.arrange(record)
   const downtime = [...new Set(defects.map(({ where }) => where.clusterId))]
-  // A write changes nothing on the others. Noting them one by one would cost a version each.
-  const running = clusterIdsOf({ clusters: changingClusters(record) })
-  const written = running.filter((clusterId) => !downtime.includes(clusterId))
-  return { knowsOld: true, downtime, written, defects }
+  return { knowsOld: true, downtime, defects }
 }
 
 /** Refuses a start that needs an old password which isn't known. */
@@ -289,9 +284,12 @@ const storeAndWork = async (
     ...(restores !== null && { restores }),
   })
   const byUser = new Map(passwords.map((known) => [known.user, known]))
+  const mixed = quietAt > ports.clock.now().getTime()
   const ownership = await Ownership.take(
     run,
-    record,
+    mixed
+      ? { ...record, mixed, quietAt: new Date(quietAt).toISOString(), unanswered: null }
+      : record,
     pendingOf(first),
     discards ? null : first.labels.pending,
   )
@@ -304,14 +302,12 @@ const storeAndWork = async (
     command: 'start',
     ownership,
     newPending,
-    quietAt,
     leftOut,
     loggedInAdmins: true,
   } as const
-  await runToEnd(run, initial, async () => {
-    await announceWait(run, 'unanswered-command', quietAt)
-    await recorder.emit({ type: 'store', user: first.user, action: 'stored' })
-  })
+  await runToEnd(run, initial, () =>
+    recorder.emit({ type: 'store', user: first.user, action: 'stored' }),
+  )
 }
 
 /**

@@ -6,7 +6,7 @@ import { guardStore } from './engine/ownership.js'
 import { newOwner, type OwnerPorts } from './engine/run.js'
 import type { RotationRef } from './history/status.js'
 import { switchesUser, userOf } from './record/alternate.js'
-import { clusterIdsOf, type PendingRecord } from './record/pending-record.js'
+import { clusterIdsOf, NO_PROGRESS, type PendingRecord } from './record/pending-record.js'
 import { recordIn } from './record/record-store.js'
 import { hasCluster, type Scope } from './record/scope.js'
 
@@ -30,7 +30,7 @@ export interface Switch {
   /** A rollback that has paused before its first step. */
   readonly record: PendingRecord
   /**
-   * Writes that record with an owner of its own, and returns it. With the switch's owner, that run
+   * Writes that record with an owner of its own, once the switch's is removed, and returns it. With the switch's owner, that run
    * and its journal would speak for the rollback.
    * @throws {LockstepError} `TAKEN_OVER`
    */
@@ -63,7 +63,8 @@ const readSwitch = async (
   const user = ended.users[0] as UserKey
   const labels = await store.read(user)
   const { pending, current } = labels
-  if (pending !== null || current?.rotationId !== ended.rotationId) return null
+  const isOfOther = pending !== null && pending.rotationId !== ended.rotationId
+  if (isOfOther || current?.rotationId !== ended.rotationId) return null
   if (!canSwitchBack(ended, labels) || wasSwitchedBack(labels)) return null
 
   // What the switch skipped may be back, and its applications get the former user too.
@@ -73,8 +74,10 @@ const readSwitch = async (
   // Without a problem, the status of a rollback that gets no further would have no next command.
   const problems = [{ code: 'INTERRUPTED' }] as const
   // If a person's Ctrl-C ends the run before its takeover, nothing else would say so to a job.
-  const held = { problems, byCtrlC: true, quietAt: current.createdAt, checkpoint: null }
-  const record = { ...ended, direction: 'back', finishing: false, skipped, held } as const
+  const held = { problems, byCtrlC: true, checkpoint: null }
+  // The record of the switch was removed only when no command of it could arrive any more.
+  const { quietAt } = NO_PROGRESS
+  const record = { ...ended, direction: 'back', finishing: false, quietAt, skipped, held } as const
 
   const reopen: Switch['reopen'] = async (ports) => {
     const { uuid, clock } = ports

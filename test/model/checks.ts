@@ -1,5 +1,5 @@
-import type { nextSteps, Progress } from '../../src/rotation/engine/next-steps.js'
-import type { Rule } from './rules.js'
+import type { Progress } from '../../src/rotation/engine/next-steps.js'
+import type { Engine, Rule } from './rules.js'
 import type { Scenario } from './scenarios.js'
 import {
   at,
@@ -15,9 +15,8 @@ import {
 } from './state.js'
 
 /** What all parts of the model share. */
-export interface Model {
+export interface Model extends Engine {
   readonly scenario: Scenario
-  readonly nextSteps: typeof nextSteps
   /** The rule that is switched off, if any. */
   readonly without: Rule | undefined
   readonly violations: Set<string>
@@ -87,6 +86,8 @@ const wasStored = (scenario: Scenario, user: number, hsm: number, password: Pass
 /** What must be true in every state. */
 export const checkState = (model: Model, state: State): void => {
   for (const machine of [0, 1].filter((machine) => isOwner(state, machine))) {
+    // It says "not confirmed yet". Otherwise a late command would make it false.
+    if (at(state.journals, machine).record.mixed && model.without !== 'say-unconfirmed') continue
     checkClaim(model, state, machine, '`status` says verified', ({ verified, reached }, hsms) => {
       return verified && covers(reached, hsms.map(String))
     })

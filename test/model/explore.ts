@@ -1,6 +1,6 @@
-import { nextSteps } from '../../src/rotation/engine/next-steps.js'
 import { checkState, type Model } from './checks.js'
-import { compileWithout, type Rule } from './rules.js'
+import { passTime } from './late.js'
+import { engineWithout, type Rule } from './rules.js'
 import type { Scenario } from './scenarios.js'
 import { Seen } from './seen.js'
 import { clone, dropUnusedJournals, initialState, type State } from './state.js'
@@ -16,15 +16,11 @@ interface Node {
 /**
  * Tries every order of events, breadth first, so each violation comes with its shortest trace.
  * @param without a rule to switch off; then the search stops at the first violation
+ * @param wanted if given, it stops only at this violation
  */
-export const explore = (scenario: Scenario, without?: Rule) => {
+export const explore = (scenario: Scenario, without?: Rule, wanted?: string) => {
   const violations = new Set<string>()
-  const model: Model = {
-    scenario,
-    without,
-    violations,
-    nextSteps: without ? compileWithout(without) : nextSteps,
-  }
+  const model: Model = { scenario, without, violations, ...engineWithout(without) }
   const found = new Map<string, readonly string[]>()
   const collect = (node: Node, ending: readonly string[] = []) => {
     for (const violation of violations)
@@ -39,7 +35,8 @@ export const explore = (scenario: Scenario, without?: Rule) => {
     checkState(model, state)
     collect(node)
     const faultless = withoutFaults(state)
-    for (const machine of state.record && finished.add(faultless) ? [0, 1] : []) {
+    const isOpen = state.record !== null && !state.record.ended
+    for (const machine of isOpen && finished.add(faultless) ? [0, 1] : []) {
       for (const command of ['resume', 'rollback'] as const)
         collect(node, finish(model, faultless, machine, command))
     }
@@ -49,6 +46,7 @@ export const explore = (scenario: Scenario, without?: Rule) => {
       const line = change(next)
       const successor = { state: next, label: label ?? String(line), parent: node }
       collect(successor)
+      passTime(next)
       dropUnusedJournals(next)
       return seen.add(next) ? [successor] : []
     })
@@ -57,7 +55,8 @@ export const explore = (scenario: Scenario, without?: Rule) => {
   let states = 0
   const label = scenario.repairsFirst ? 'M1$ repair' : 'M1$ start'
   let level: Node[] = [{ state: initialState(scenario), label, parent: null }]
-  while (level.length > 0 && !(without && found.size > 0)) {
+  const isFound = () => (wanted === undefined ? found.size > 0 : found.has(wanted))
+  while (level.length > 0 && !(without && isFound())) {
     states += level.length
     level = level.flatMap((node) => visit(node, node.state as State))
   }

@@ -1,6 +1,6 @@
 import { expect, test } from '@jest/globals'
 import { explore } from './explore.js'
-import { RULES, type Rule } from './rules.js'
+import type { Rule } from './rules.js'
 import { SCENARIOS, type Scenario } from './scenarios.js'
 
 /** `npm run model` explores the scenarios at their full size. */
@@ -16,19 +16,78 @@ test.each(
   expect([...explore(small(name)).found]).toEqual([])
 })
 
-/** For each rule, a scenario that fails without it. */
-const FAILING: Readonly<Record<Rule, Scenario>> = {
-  wait: small('machines'),
+const CHANGED_AFTER_END = 'a late command changes an HSM after the end'
+const FALSE_STATUS = '`status` says verified: false for an HSM'
+
+/** What a command that arrives late would do without a rule: the rule, a scenario, the harm. */
+const LATE = {
+  'a promotion lands in a rollback': [
+    'decide',
+    small('lateRequests'),
+    "a late request makes a password current that an HSM doesn't have",
+  ],
+  'a write lands after a rollback': ['confirm', small('machines'), CHANGED_AFTER_END],
+  'a write lands after the resume of a rollback': [
+    'inherit-mixed',
+    small('machines', 2, 2),
+    CHANGED_AFTER_END,
+  ],
+  'a write lands after the next rotation': ['keep-record', small('lateWrites'), CHANGED_AFTER_END],
+  "a second user's password is stored after the end": [
+    'keep-record',
+    small('lateRequests'),
+    'a pending password has no record',
+  ],
+  'an unanswered syncUser spreads a change by hand': [
+    'unanswered-sync',
+    small('lateSync', 2, 0),
+    CHANGED_AFTER_END,
+  ],
+  "a killed run's syncUser spreads a change by hand": [
+    'mixed-by-cmu',
+    small('lateSync', 2),
+    CHANGED_AFTER_END,
+  ],
+  'a write lands while a rollback waits': ['say-unconfirmed', small('machines'), FALSE_STATUS],
+  'a takeover sleeps past the time that it has counted': [
+    'count-after-takeover',
+    small('machines', 2),
+    CHANGED_AFTER_END,
+  ],
+  'a write reaches an HSM that a login misses': ['set-again', small('lateOnOneHsm'), FALSE_STATUS],
+  'a write lands on a skipped cluster after its repair': [
+    'skip-keeps-record',
+    small('lateSkipped', 2, 2),
+    CHANGED_AFTER_END,
+  ],
+  'a refused write has restored the old password': [
+    'login-after-failed-rollback',
+    small('partialQuorum', 2),
+    'a rollback stops an application that has the old password',
+  ],
+} as const satisfies Record<string, readonly [Rule, Scenario, string]>
+
+test.each(Object.entries(LATE))('without its rule, %s', (_, [rule, scenario, harm]) => {
+  expect([...explore(scenario, rule, harm).found.keys()]).toContain(harm)
+})
+
+test('no rule helps if a login replaces a write, and one HSM answers it for all', () => {
+  const scenario = { ...small('partialQuorum', 2), loginChecksOneHsm: true }
+  expect([...explore(scenario).found.keys()]).toContain(FALSE_STATUS)
+})
+
+/** For each of the other rules, a scenario that fails without it. */
+const FAILING: Readonly<Record<Exclude<Rule, (typeof LATE)[keyof typeof LATE][0]>, Scenario>> = {
+  'skip-unanswered': small('lateSkipped', 2),
   owner: small('machines'),
   written: small('machines'),
-  unwritten: small('machines'),
-  finish: small('users'),
+  unwritten: small('skipped'),
+  finish: small('byHand', 2),
   'record-last': small('users'),
   'only-hook': small('hook', 2),
   groups: small('refused'),
   refresh: small('hsms'),
   repair: small('skipped'),
-  ending: small('repairUsers'),
   'cancel-repair': small('repairBlocked'),
   'pass-obstacles': small('repairBlocked'),
   'spare-applications': { ...small('repairHooks'), passwords: [0, 0] },
@@ -37,7 +96,6 @@ const FAILING: Readonly<Record<Rule, Scenario>> = {
   skipped: small('skipped', 2, 2),
   'failed-write': small('partial'),
   'login-after-failure': small('canary', 2),
-  'login-after-failed-rollback': small('partialQuorum', 2),
   keep: small('skipped'),
   'keep-replaced': small('newPassword'),
   'login-before-signing': small('quorum'),
@@ -53,6 +111,8 @@ const FAILING: Readonly<Record<Rule, Scenario>> = {
   'verify-former': small('alternateHosts', 1, 3),
 }
 
-test.each([...RULES])('the model finds a violation without the rule %s', (rule) => {
-  expect(explore(FAILING[rule], rule).found.size).toBeGreaterThan(0)
+test.each(
+  Object.entries(FAILING),
+)('the model finds a violation without the rule %s', (rule, scenario) => {
+  expect(explore(scenario, rule as Rule).found.size).toBeGreaterThan(0)
 })

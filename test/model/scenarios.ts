@@ -34,6 +34,18 @@ export interface Scenario {
    */
   readonly inUse?: boolean
   readonly applications?: boolean
+  /**
+   * A run can give up on a write that still lands. The write of a killed run can in any scenario.
+   */
+  readonly givesUp?: boolean
+  /** So can a killed run's last request to the store. */
+  readonly lateRequests?: boolean
+  /** A late write reaches only the last HSM of its target. */
+  readonly landsOnOneHsm?: boolean
+  /** The second target gets the password by `syncUser` from the first. */
+  readonly cmu?: boolean
+  /** A person can make the first user's new password current, once every HSM has it. */
+  readonly promotedByHand?: boolean
   readonly quorum?: boolean
   readonly hookFails?: boolean
   /** The store has a replica. At worst, it gets a password only when a run waits for it. */
@@ -93,6 +105,13 @@ export const SCENARIOS: Readonly<Record<string, Scenario>> = {
     quorum: true,
   },
   hook: { ...common, hookFails: true },
+  byHand: { ...common, users: 2, targets: [[0]], promotedByHand: true, commands: 1 },
+  lateRequests: { ...common, users: 2, targets: [[0]], lateRequests: true, newPassword: true },
+  lateSwitch: { ...common, users: 2, targets: [[0]], lateRequests: true, alternate: true },
+  lateWrites: { ...common, targets: [[0]], givesUp: true, repair: true, commands: 3 },
+  lateSkipped: { ...common, givesUp: true, silent: [1], repair: true },
+  lateSync: { ...common, givesUp: true, cmu: true, changed: [0] },
+  lateOnOneHsm: { ...common, targets: [[0, 1]], loginChecksOneHsm: true, landsOnOneHsm: true },
   alternate: { ...common, users: 2, alternate: true, hookFails: true, faults: 1, commands: 4 },
   alternateHosts: { ...common, users: 2, alternate: true, targets: [[0]], commands: 3 },
   alternateHsms: { ...threeHsms, users: 2, alternate: true, repair: true, commands: 1 },

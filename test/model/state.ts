@@ -1,4 +1,5 @@
 import type { Progress } from '../../src/rotation/engine/next-steps.js'
+import type { Rule } from './rules.js'
 import type { Scenario } from './scenarios.js'
 
 /**
@@ -30,6 +31,12 @@ export interface ModelRecord {
   written: number[]
   /** In a repair: the targets whose applications the hooks stop and start. */
   downtime: number[]
+  /** Whether `quietAt` has passed. In the store, it's null while its owner may send commands. */
+  isQuiet: boolean | null
+  unanswered: number[] | null
+  mixed: boolean
+  /** The store has its ending. */
+  ended: boolean
 }
 
 export interface Process {
@@ -43,7 +50,8 @@ export interface Process {
   /** The pending version and the rotation of the current one, as it read them. */
   version: string
   current: number
-  waited: boolean
+  /** It has used `syncUser`, which it does only once. */
+  synced: boolean
   readBack: boolean
   refreshed: boolean
   keptPasswords: boolean
@@ -58,15 +66,28 @@ export interface Journal {
   progress: Progress[][]
   /** The targets on which both users had the same keys. */
   compared: number[]
+  /** An earlier owner's write has landed after the login that followed a refused one. */
+  isDisturbed?: true
 }
 
-/** A write that hasn't reached the HSMs yet. `machine` is null if its process was killed. */
+/** A write that hasn't reached the HSMs yet. `machine` is null if no process waits for it. */
 export interface Command {
   machine: number | null
   user: number
   target: number
   password: Password
   hsms: number[]
+  /** It's `syncUser`, which takes the password that HSM 0 has when it arrives. */
+  isSync: boolean
+}
+
+/** A request of a killed process that hasn't reached the store yet. */
+export interface Request {
+  step: 'store' | 'promote' | 'revert'
+  user: number
+  version: Version
+  /** The rotation of the version that it expects to be current. */
+  replaces: number
 }
 
 /** The whole world as plain data: HSMs, the store and two machines. */
@@ -94,6 +115,7 @@ export interface State {
   processes: (Process | null)[]
   journals: (Journal | null)[]
   sent: Command[]
+  requests: Request[]
   /** By HSM: it was skipped, or was changed by hand after the owner's last login there. */
   excused: boolean[]
   /** With alternating users: the HSMs that were ever skipped, or that come from a backup. */
@@ -174,12 +196,22 @@ export const newProcess = (command: string): Process => ({
   session: [],
   version: '',
   current: 0,
-  waited: false,
+  synced: false,
   readBack: false,
   refreshed: false,
   keptPasswords: false,
   ranBeforeHook: false,
   ranAfterHook: false,
+})
+
+export const newProgress = (needsWrite: boolean): Progress => ({
+  reached: [],
+  verified: false,
+  needsWrite,
+  refused: false,
+  failure: null,
+  checkedFailure: false,
+  error: null,
 })
 
 export const initialState = (scenario: Scenario): State => {
@@ -206,9 +238,29 @@ export const initialState = (scenario: Scenario): State => {
     processes: [newProcess(scenario.repairsFirst ? 'repair' : 'start'), null],
     journals: [null, null],
     sent: [],
+    requests: [],
     excused: hsms.map(() => false),
     spared: [...added],
   }
+}
+
+/**
+ * Writes the record that a machine has in memory, as `Ownership` does.
+ * @param isIdle it pauses, waits or ends
+ */
+export const save = (
+  { scenario, without }: { readonly scenario: Scenario; readonly without: Rule | undefined },
+  state: State,
+  machine: number,
+  isIdle = false,
+) => {
+  const record = clone(at(state.journals, machine).record)
+  const knowsOld = scenario.current !== null
+  if (knowsOld && !record.back && !record.finishing && !isIdle)
+    record.written = [...scenario.targets.keys()]
+  // Otherwise a rollback would leave out a target that a killed run has changed.
+  if (without === 'written') record.written = []
+  state.record = isIdle ? record : { ...record, isQuiet: null, unanswered: null }
 }
 
 export const stop = (state: State, machine: number): void => {
@@ -222,6 +274,7 @@ export const stop = (state: State, machine: number): void => {
 export const dropUnusedJournals = (state: State): void => {
   for (const [machine, process] of state.processes.entries()) {
     const hasBegun = process !== null && process.phase !== 'begin'
-    if (!hasBegun && !isOwner(state, machine)) state.journals[machine] = null
+    const isOpen = isOwner(state, machine) && !state.record?.ended
+    if (!hasBegun && !isOpen) state.journals[machine] = null
   }
 }

@@ -8,6 +8,7 @@ import {
   type TargetStep,
 } from '../../src/rotation/engine/next-steps.js'
 import { checkClaim, type Model, within } from './checks.js'
+import { checkLateWrite } from './late.js'
 import {
   at,
   type Command,
@@ -18,10 +19,14 @@ import {
   keepPending,
   listed,
   type ModelRecord,
+  newProgress,
+  type Request,
   type State,
+  save,
   stop,
   storedPasswords,
   up,
+  type Version,
   wantedPasswords,
 } from './state.js'
 import { begin, own } from './takeover.js'
@@ -52,7 +57,7 @@ const neededOn = (model: Model, state: State, machine: number, target: number) =
  */
 export const nextStep = (model: Model, state: State, machine: number): Step => {
   const { record, progress, compared } = at(state.journals, machine)
-  const { waited, readBack, refreshed, keptPasswords, ranAfterHook } = at(state.processes, machine)
+  const { readBack, refreshed, keptPasswords, ranAfterHook } = at(state.processes, machine)
   const { ranBeforeHook } = at(state.processes, machine)
   const known: Knowledge = {
     record: { ...record, id: String(record.id) },
@@ -73,7 +78,6 @@ export const nextStep = (model: Model, state: State, machine: number): Step => {
     hasUnusable: false,
     did: {
       loggedInAdmins: true,
-      waited,
       readBack: readBack || !model.scenario.replica,
       refreshed,
       keptPasswords,
@@ -87,13 +91,7 @@ export const nextStep = (model: Model, state: State, machine: number): Step => {
 }
 
 /** The steps that change nothing, so the program doesn't read the record before them. */
-const READING_STEPS: readonly Step['step'][] = [
-  'wait',
-  'readBack',
-  'login',
-  'compareKeys',
-  'refresh',
-]
+const READING_STEPS: readonly Step['step'][] = ['readBack', 'login', 'compareKeys', 'refresh']
 
 const work = (model: Model, state: State, machine: number, hookFails: boolean): string => {
   const next = nextStep(model, state, machine)
@@ -101,7 +99,7 @@ const work = (model: Model, state: State, machine: number, hookFails: boolean): 
   // This machine slept, and another one took over.
   if (checksOwner && !isOwner(state, machine)) stop(state, machine)
   else if (next.step === 'runAfterHook' && hookFails && state.record) {
-    state.record.finishing = true
+    save(model, state, machine, true)
     stop(state, machine)
   } else doStep(model, state, machine, next)
   return labelOf(next)
@@ -117,15 +115,9 @@ const doStep = (model: Model, state: State, machine: number, next: Step): void =
   const process = at(state.processes, machine)
   const { record } = at(state.journals, machine)
   switch (next.step) {
-    case 'wait':
-      process.waited = state.sent.length === 0
+    case 'store':
+      secretOf(state, record, next.user).pending = newPending(state, record, next.user)
       break
-    case 'store': {
-      const secret = secretOf(state, record, next.user)
-      const password = record.repair ? secret.current.password : record.id
-      secret.pending = { id: record.id, password }
-      break
-    }
     case 'readBack':
       state.replicated = state.store.map(({ pending }) => pending?.password ?? null)
       process.readBack = true
@@ -144,10 +136,17 @@ const doStep = (model: Model, state: State, machine: number, next: Step): void =
     case 'pause':
       if (record.back && isOwner(state, machine)) checkPause(model, state, machine, next.obstacles)
       if (record.repair) checkRepairPause(model, state, machine, next.obstacles)
+      if (isOwner(state, machine)) save(model, state, machine, true)
       stop(state, machine)
       break
     case 'runBeforeHook':
       stopApplications(model, state, machine)
+      break
+    case 'confirm':
+      confirm(model, state, machine)
+      break
+    case 'decide':
+      decide(model, state, machine)
       break
     case 'keep':
       keep(model, state, machine)
@@ -163,10 +162,47 @@ const doStep = (model: Model, state: State, machine: number, next: Step): void =
       state.ranHook = true
       state.stopped = except(state.stopped, record.downtime)
       break
-    case 'discard':
-      discard(model, state, machine, next.user)
+    case 'end':
+      end(model, state, machine)
       break
   }
+}
+
+const newPending = (state: State, record: ModelRecord, user: number): Version => ({
+  id: record.id,
+  password: record.repair ? secretOf(state, record, user).current.password : record.id,
+})
+
+/** The request to the store that a process would send next, if any. */
+export const nextRequest = (model: Model, state: State, machine: number): Request | null => {
+  if (at(state.processes, machine).phase !== 'work' || !isOwner(state, machine)) return null
+  const next = nextStep(model, state, machine)
+  if (next.step !== 'store' && next.step !== 'promote' && next.step !== 'revert') return null
+  const user = 'user' in next ? next.user : 0
+  const { pending, current, previous } = at(state.store, user)
+  const store = newPending(state, at(state.journals, machine).record, user)
+  const version = { store, promote: pending, revert: previous }[next.step]
+  return version ? { step: next.step, user, version: { ...version }, replaces: current.id } : null
+}
+
+/** As `confirm` of the program. Until `quietAt`, it only writes that it waits. */
+const confirm = (model: Model, state: State, machine: number): void => {
+  const { record, progress } = at(state.journals, machine)
+  record.mixed = !record.isQuiet
+  save(model, state, machine, record.mixed)
+  if (record.mixed) return
+  at(state.processes, machine).refreshed = false
+  for (const ofUser of progress.flat()) {
+    // Otherwise a login would miss the one HSM that a late command has reached.
+    if (model.without === 'set-again') ofUser.verified = false
+    else Object.assign(ofUser, newProgress(false))
+  }
+}
+
+const decide = (model: Model, state: State, machine: number): void => {
+  checkClaim(model, state, machine, 'the outcome can become final')
+  at(state.journals, machine).record.finishing = true
+  save(model, state, machine)
 }
 
 const stopApplications = (model: Model, state: State, machine: number): void => {
@@ -198,7 +234,7 @@ const addDowntime = (model: Model, state: State, machine: number, next: TargetSt
   const { record, progress } = at(state.journals, machine)
   if (!record.repair || record.downtime.includes(next.target) || !isOwner(state, machine)) return
   record.downtime = [...record.downtime, next.target].sort()
-  if (state.record) state.record.downtime = [...record.downtime]
+  save(model, state, machine)
   if (!model.scenario.hooks) return
   at(state.processes, machine).ranBeforeHook = false
   at(at(progress, next.target), next.user).failure = null
@@ -210,7 +246,7 @@ const secretOf = ({ store }: State, { alternate }: ModelRecord, user: number) =>
 const doTargetStep = (model: Model, state: State, machine: number, next: TargetStep): void => {
   const journal = at(state.journals, machine)
   const { record } = journal
-  if (record.finishing) model.violations.add('after a failed hook, more than the hook is repeated')
+  if (record.finishing) model.violations.add('an HSM is needed after the outcome is final')
   if (record.repair && record.back) model.violations.add('a canceled repair needs an HSM')
   const isChanged = record.alternate
     ? isPromoted(state, record.id)
@@ -247,16 +283,20 @@ const revert = (model: Model, state: State, machine: number): void => {
   secret.previous = current
 }
 
-const discard = (model: Model, state: State, machine: number, user: number): void => {
+const end = (model: Model, state: State, machine: number): void => {
   const { record } = at(state.journals, machine)
-  const secret = secretOf(state, record, user)
-  if (user === 0) checkClaim(model, state, machine, '"completed" or "rolled back"')
-  secret.pending = null
+  checkClaim(model, state, machine, '"completed" or "rolled back"')
   if (record.alternate && isPromoted(state, record.id))
-    secret.current.ending = { ...record, owner: -1, written: [] }
+    at(state.store, 0).current.ending = {
+      ...record,
+      owner: -1,
+      written: [],
+      isQuiet: true,
+      unanswered: [],
+    }
   for (const hsm of record.skipped) state.excused[hsm] = true
-  if (user > 0) return
-  state.record = null
+  record.ended = true
+  save(model, state, machine, true)
   stop(state, machine)
 }
 
@@ -266,6 +306,8 @@ const checkPause = (
   machine: number,
   obstacles: readonly Obstacle[],
 ): void => {
+  // That write may have come after the last login. The next rollback sees it.
+  if (at(state.journals, machine).isDisturbed) return
   for (const { user, target, reason } of obstacles) {
     const hasOld = (hsm: number) =>
       at(state.passwords, user)[hsm] === at(state.store, user).current.password
@@ -339,9 +381,10 @@ const send = (
   const { record, progress } = at(state.journals, machine)
   const needed = (on: number) => neededOn(model, state, machine, on)
 
-  const isSet = within(model, target, listed(state)).every(
-    (hsm) => at(state.passwords, user)[hsm] === password,
-  )
+  // A late command can set it after a login was refused. No rule can help that.
+  const isSet =
+    !at(at(progress, target), user).needsWrite &&
+    within(model, target, listed(state)).every((hsm) => at(state.passwords, user)[hsm] === password)
   if (model.scenario.quorum && !record.repair && isSet && covers(up(state), needed(target))) {
     model.violations.add('approvers sign for a password that is already set')
   }
@@ -360,10 +403,13 @@ const send = (
 
   // The journal entry and the target in the record are both written before the command is sent.
   markUnknown(at(at(progress, target), user))
-  if (!record.written.includes(target)) record.written.push(target)
-  if (state.record?.owner === machine && model.without !== 'written')
-    state.record.written = [...record.written]
-  state.sent.push({ machine, user, target, password, hsms: within(model, target, process.session) })
+  record.written = [...new Set([...record.written, target])].sort()
+  if (isOwner(state, machine) && !state.record?.written.includes(target))
+    save(model, state, machine)
+  const isSync = model.scenario.cmu === true && target > 0 && !record.back && !process.synced
+  process.synced ||= isSync
+  const hsms = within(model, target, process.session)
+  state.sent.push({ machine, user, target, password, hsms, isSync })
   process.busy = true
 }
 
@@ -417,6 +463,7 @@ export type Arrival =
   | 'works, no answer'
   | 'works, a silent HSM returns'
   | 'lands late'
+  | 'lands late on the last HSM'
 
 /** A write that was sent reaches the HSMs, or doesn't. Returns the line for a trace. */
 export const deliverWrite = (
@@ -425,11 +472,8 @@ export const deliverWrite = (
   index: number,
   arrival: Arrival,
 ): string => {
-  const command = at(state.sent.splice(index, 1), 0)
+  const command = arrive(model, state, at(state.sent.splice(index, 1), 0), arrival)
   const { machine, user, target, password } = command
-  if (!storedPasswords(state, user, target, model.scenario.alternate).includes(password)) {
-    model.violations.add("an HSM can get a password that isn't in the store")
-  }
   const isPartial = arrival === 'is refused, but the first HSM takes it'
   const inUse = user === 0 && state.inUse[target] === true
   const isRefused = !isPartial && (inUse || model.scenario.refuses === password)
@@ -448,6 +492,37 @@ export const deliverWrite = (
   if (isPartial || isRefused) noteRefusal(model, state, machine, command, inUse)
   else noteAnswer(model, state, machine, command, arrival)
   return label
+}
+
+/** What a write is by the time that it arrives. */
+const arrive = (model: Model, state: State, sent: Command, arrival: Arrival): Command => {
+  const { user, target, isSync } = sent
+  if (!storedPasswords(state, user, target, model.scenario.alternate).includes(sent.password))
+    model.violations.add("an HSM can get a password that isn't in the store")
+  const password = isSync ? at(at(state.passwords, user), 0) : sent.password
+  const hsms = arrival === 'lands late on the last HSM' ? sent.hsms.slice(-1) : sent.hsms
+  const command = { ...sent, password, hsms }
+  const owner = state.journals[state.record?.owner ?? -1]
+  const hasFailure = owner?.progress[target]?.[user]?.checkedFailure
+  if (owner && hasFailure && sent.machine !== state.record?.owner) owner.isDisturbed = true
+  if (arrival.startsWith('lands late')) checkLateWrite(model, state, command)
+  return command
+}
+
+/** A run stops waiting for the answer to its write, which may still land. */
+export const giveUp = (model: Model, state: State, index: number): string => {
+  const command = at(state.sent, index)
+  const machine = command.machine as number
+  const { record } = at(state.journals, machine)
+  const earlier = record.isQuiet ? [] : record.unanswered
+  record.unanswered = earlier && [...new Set([...earlier, command.target])].sort()
+  record.isQuiet = false
+  // Otherwise it could spread what a person sets on its source after the end.
+  if (command.isSync && model.without !== 'unanswered-sync') record.mixed = true
+  at(state.processes, machine).busy = false
+  noteAnswer(model, state, machine, command, 'is lost')
+  command.machine = null
+  return `"${'AB'[command.target]} := P${command.password}" gets no answer`
 }
 
 const answering = (state: State, { hsms }: Command): number[] =>

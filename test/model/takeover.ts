@@ -2,6 +2,7 @@ import { checkClaim, type Model, within } from './checks.js'
 import {
   at,
   clone,
+  covers,
   except,
   isPromoted,
   type Journal,
@@ -9,7 +10,9 @@ import {
   listed,
   type ModelRecord,
   newProcess,
+  newProgress,
   type State,
+  save,
   switches,
   up,
 } from './state.js'
@@ -20,24 +23,17 @@ import {
 /** It names the owner from this machine's view, so that the machines can trade places. */
 const versionOf = ({ record, store }: State, machine: number) => {
   const owner = [machine, 1 - machine].indexOf(record?.owner ?? -1)
-  return JSON.stringify([record && { ...record, owner }, at(store, 0).pending])
+  return JSON.stringify([
+    record && { ...record, owner, isQuiet: record.isQuiet !== null, ended: false },
+    at(store, 0).pending,
+  ])
 }
 
 const newJournal = ({ scenario }: Model, record: ModelRecord, needsWrite: boolean): Journal => ({
   record,
   compared: [],
   progress: scenario.targets.map(() =>
-    Array.from({ length: scenario.users }, () => {
-      return {
-        reached: [],
-        verified: false,
-        needsWrite,
-        refused: false,
-        failure: null,
-        checkedFailure: false,
-        error: null,
-      }
-    }),
+    Array.from({ length: scenario.users }, () => newProgress(needsWrite)),
   ),
 })
 
@@ -48,7 +44,8 @@ const reopenSwitch = (state: State): void => {
   const { ending, ...version } = secret.current
   if (state.record || !ending || (secret.previous?.user ?? 0) !== ending.alternate?.from) return
   secret.pending = version
-  state.record = { ...clone(ending), owner: -1, back: true, finishing: false, skipped: [] }
+  const rollback = { back: true, finishing: false, skipped: [], isQuiet: true, ended: false }
+  state.record = { ...clone(ending), owner: -1, ...rollback }
   state.ranHook = false
 }
 
@@ -92,6 +89,10 @@ const beginStart = (model: Model, state: State, machine: number, skipped: number
     skipped,
     written: [],
     downtime: repair ? targetsThatRefuse(model, process.session, accepts) : [],
+    isQuiet: true,
+    unanswered: [],
+    mixed: false,
+    ended: false,
   }
   state.journals[machine] = newJournal(model, created, !repair)
   return true
@@ -108,7 +109,7 @@ const beginResume = (model: Model, state: State, machine: number, skipped: numbe
   const process = at(state.processes, machine)
   const { record } = state
   const { current } = at(state.store, 0)
-  if (!record) return false
+  if (!record || record.ended) return false
   const isTooLate = isPromoted(state, record.id) || record.finishing
   const back =
     record.back ||
@@ -119,12 +120,28 @@ const beginResume = (model: Model, state: State, machine: number, skipped: numbe
   if (model.without !== 'skipped') skipped.push(...except(record.skipped, skipped))
   // Otherwise applications that another machine has stopped would never be started.
   const downtime = model.without === 'downtime' ? [] : [...record.downtime]
-  state.journals[machine] = newJournal(
-    model,
-    { ...clone(record), owner: machine, back, finishing, downtime, skipped: skipped.sort() },
-    false,
-  )
+  const decided = { ...clone(record), owner: machine, back, finishing, downtime }
+  // A run that only finishes reads no list of HSMs, and so it skips none.
+  if (!finishing || model.without === 'skipped') decided.skipped = skipped.sort()
+  inheritCommands(model, record, decided, process.command.includes('--new-password'))
+  state.journals[machine] = newJournal(model, decided, false)
   return true
+}
+
+/** As `inheritCommands` of the program, which also has a journal to go by. */
+const inheritCommands = (model: Model, found: ModelRecord, own: ModelRecord, replaces: boolean) => {
+  const isSkipped = (target: number) => covers(own.skipped, at(model.scenario.targets, target))
+  const skipsUnanswered = found.unanswered?.every(isSkipped) ?? false
+  own.isQuiet = found.isQuiet === true
+  own.mixed = model.isMixed({
+    isQuiet: own.isQuiet,
+    isEnding: own.finishing || (own.repair && own.back),
+    skipsUnanswered,
+    wasMixed: found.mixed,
+    wantsAnother: own.back !== found.back || replaces,
+    utility: model.scenario.cmu ? 'cmu' : 'cloudhsm-cli',
+  })
+  if (own.mixed && skipsUnanswered) model.violations.add('a run waits for a cluster that it skips')
 }
 
 /** Writes the record by compare-and-set. */
@@ -144,7 +161,10 @@ export const own = (model: Model, state: State, machine: number): boolean => {
     state.excused.fill(false)
   }
   if (record.alternate) state.spared = [...new Set([...state.spared, ...record.skipped])].sort()
-  state.record = clone(record)
+  // Otherwise a run that slept before this write wouldn't wait for what the owner sent meanwhile.
+  if (state.record?.isQuiet === null && model.without !== 'count-after-takeover')
+    Object.assign(record, { isQuiet: false, unanswered: null })
+  save(model, state, machine)
   // How a run began no longer matters, and would only tell equal states apart.
   const { listed, session } = process
   state.processes[machine] = { ...newProcess(''), phase: 'work', listed, session }

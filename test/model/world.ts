@@ -1,6 +1,16 @@
 import type { Model } from './checks.js'
-import { at, clone, isPromoted, newProcess, type State, stop, switches } from './state.js'
-import { type Arrival, deliverWrite, nextStep, step } from './steps.js'
+import { deliverRequest, mayRemoveRecord, passTime, removeRecord } from './late.js'
+import {
+  at,
+  type Command,
+  clone,
+  isPromoted,
+  newProcess,
+  type State,
+  stop,
+  switches,
+} from './state.js'
+import { type Arrival, deliverWrite, giveUp, nextRequest, nextStep, step } from './steps.js'
 
 /**
  * An event. It changes a copy of the state, and returns the line for a trace unless it has a label.
@@ -16,7 +26,10 @@ export const nextEvents = (model: Model, state: State): readonly ModelEvent[] =>
   [
     ...[0, 1].flatMap((machine) => onMachine(model, state, machine)),
     ...arrivals(model, state),
+    ...lateRequests(model, state),
+    ...removal(model, state),
     ...onHsms(model, state),
+    ...inTheStore(model, state),
   ].filter(({ cost }) => cost === undefined || state[cost] > 0)
 
 const onMachine = (model: Model, state: State, machine: number): ModelEvent[] =>
@@ -32,6 +45,18 @@ const ofProcess = (model: Model, state: State, machine: number): ModelEvent[] =>
   const found: ModelEvent[] = [{ label: `${name} is killed`, cost: 'faults', change: kill }]
   if (process.busy) return found
   found.unshift({ change: (next) => step(model, next, machine) })
+  const request = model.scenario.lateRequests ? nextRequest(model, state, machine) : null
+  if (request !== null) {
+    const sendAndDie = (next: State) => {
+      next.requests.push(request)
+      kill(next)
+    }
+    found.push({
+      label: `${name} sends "${request.step}", is killed`,
+      cost: 'faults',
+      change: sendAndDie,
+    })
+  }
   if (
     model.scenario.hookFails &&
     process.phase === 'work' &&
@@ -50,6 +75,7 @@ const ofOperator = ({ scenario }: Model, state: State, machine: number): ModelEv
   // A second process while the other machine works or sleeps counts as a fault.
   const other = state.processes[1 - machine]
   if (state.rotations === 0 || (other && state.faults === 0)) return []
+  if (state.record?.ended) return []
   const commands = other || state.record ? ['resume', 'rollback'] : []
   if (scenario.alternate && commands.length === 0) commands.push('rollback')
   if (other || !state.record) commands.push('start')
@@ -68,20 +94,50 @@ const ofOperator = ({ scenario }: Model, state: State, machine: number): ModelEv
 }
 
 const arrivals = (model: Model, state: State): ModelEvent[] =>
-  state.sent.flatMap(({ machine }, index) => {
-    const outcomes: Arrival[] = machine === null ? ['lands late', 'is lost'] : ['works']
-    if (machine !== null && state.faults > 0) {
-      outcomes.push('is lost', 'works, no answer')
-      const isOfSeveral = at(state.sent, index).hsms.length > 1
-      if (model.scenario.partial && isOfSeveral)
-        outcomes.push('is refused, but the first HSM takes it')
-      if (model.scenario.returns && state.hsms.includes('silent'))
-        outcomes.push('works, a silent HSM returns')
-    }
-    return outcomes.map((arrival) => ({
-      change: (next: State) => deliverWrite(model, next, index, arrival),
+  state.sent.flatMap((command, index) => {
+    const found: ModelEvent[] = outcomesOf(model, state, command).map((arrival) => ({
+      change: (next) => deliverWrite(model, next, index, arrival),
     }))
+    if (model.scenario.givesUp && command.machine !== null)
+      found.push({ cost: 'faults', change: (next) => giveUp(model, next, index) })
+    return found
   })
+
+const outcomesOf = ({ scenario }: Model, state: State, { machine, hsms }: Command): Arrival[] => {
+  if (machine === null) {
+    return [scenario.landsOnOneHsm ? 'lands late on the last HSM' : 'lands late', 'is lost']
+  }
+  if (state.faults === 0) return ['works']
+  const outcomes: Arrival[] = ['works', 'is lost', 'works, no answer']
+  if (scenario.partial && hsms.length > 1) outcomes.push('is refused, but the first HSM takes it')
+  if (scenario.returns && state.hsms.includes('silent'))
+    outcomes.push('works, a silent HSM returns')
+  return outcomes
+}
+
+const lateRequests = (model: Model, state: State): ModelEvent[] =>
+  state.requests.flatMap(({ step }, index): ModelEvent[] => [
+    { change: (next) => deliverRequest(model, next, index) },
+    { label: `"${step}" is lost`, change: (next) => next.requests.splice(index, 1) },
+  ])
+
+const removal = (model: Model, state: State): ModelEvent[] =>
+  mayRemoveRecord(model, state) ? [{ change: (next) => removeRecord(model, next) }] : []
+
+/** Not while a run works or a write is on its way: no rule could make that safe. */
+const inTheStore = ({ scenario }: Model, state: State): ModelEvent[] => {
+  const { record, store, passwords, processes, sent } = state
+  if (!scenario.promotedByHand || !record || record.back || sent.length > 0) return []
+  const isSet = store.every(({ pending }, user) =>
+    at(passwords, user).every((password) => password === pending?.password),
+  )
+  if (!isSet || processes.some((process) => process?.phase === 'work')) return []
+  const change = (next: State) => {
+    const first = at(next.store, 0)
+    first.current = { ...(first.pending ?? first.current) }
+  }
+  return [{ label: 'a person makes the first password current', cost: 'faults', change }]
+}
 
 const onHsms = ({ scenario }: Model, state: State): ModelEvent[] => {
   const found: ModelEvent[] = []
@@ -159,6 +215,7 @@ export const withoutFaults = (state: State): State => ({
   processes: [null, null],
   journals: [null, null],
   sent: [],
+  requests: [],
   hsms: state.hsms.map((hsm) => (hsm === 'absent' ? hsm : 'up')),
 })
 
@@ -200,7 +257,9 @@ const runToEnd = (model: Model, state: State, machine: number, first: string): s
   const trace = ['all faults are over']
   let command = first
   while (state.record && trace.length < 100) {
+    passTime(state)
     if (state.sent.length > 0) trace.push(deliverWrite(model, state, 0, 'works'))
+    else if (mayRemoveRecord(model, state)) trace.push(removeRecord(model, state))
     else if (state.processes[machine]) trace.push(step(model, state, machine))
     else {
       state.processes[machine] = newProcess(command)

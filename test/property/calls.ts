@@ -13,7 +13,7 @@ export const hasOnlyRead = ({ commandLine, notDue, refusal, world }: Process): b
   return (isJob(commandLine) || switchesBack) && (notDue !== null || refusal !== null)
 }
 
-/** The command arrives just before the response timeout. */
+/** The command arrives after its process has stopped waiting for it. */
 export const isLate = ({ fault }: Call): boolean =>
   fault === 'late' || fault === 'kill-late' || fault === 'given-up'
 

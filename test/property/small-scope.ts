@@ -1,5 +1,11 @@
 import type { UtilityName } from '../../src/clusters/choose-utility.js'
-import { CALL_FAULTS, type Call, HSM_FAULTS, PROCESS_FAULTS } from '../world/process.js'
+import {
+  CALL_FAULTS,
+  type Call,
+  HSM_FAULTS,
+  PROCESS_FAULTS,
+  STORE_WRITES,
+} from '../world/process.js'
 import type { Setup } from '../world/world.js'
 import { CHANGES, type ChangeName, ONLY_BETWEEN_RUNS, OUTAGES } from './changes.js'
 import { runStory } from './run-story.js'
@@ -83,7 +89,7 @@ async function* faulted(
       ...changes,
     ]
     for (const what of faults) {
-      if (what === 'kill-late' && !isHsm) continue
+      if (what === 'kill-late' && !isHsm && !STORE_WRITES.includes(name)) continue
       yield [
         ...turns.slice(0, -1),
         { ...(turns.at(-1) as Turn), during: [{ at: '', nth: index + 1, what }] },

@@ -187,7 +187,8 @@ export class Statements {
     }
     if (outcome === 'completed' || outcome === 'rolled-back')
       this.#checkEnd(command, summary, rotation)
-    for (const row of summary.hsmUsers) {
+    const isClaim = ({ verifiedAt }: HsmUserRow) => summary.unconfirmed === null || !verifiedAt
+    for (const row of summary.hsmUsers.filter(isClaim)) {
       const wrong = row.hsmIds.find((hsmId) => !this.#isTrue(row, world.hsm(hsmId), rotation))
       if (wrong !== undefined)
         witness.report(`${command} says ${row.state} of ${wrong}, which is false`)

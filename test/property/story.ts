@@ -1,6 +1,7 @@
 import type { UtilityName } from '../../src/clusters/choose-utility.js'
 import { isCheck } from '../world/command.js'
 import { CALL_FAULTS, type Fault, HSM_FAULTS, PROCESS_FAULTS } from '../world/process.js'
+import { RESPONSE_TIMEOUT_MS } from '../world/session.js'
 import type { Setup, World } from '../world/world.js'
 import { CHANGES, type ChangeName, ONLY_BETWEEN_RUNS, OUTAGES } from './changes.js'
 
@@ -246,6 +247,9 @@ const REASONS = ['user-logged-in', 'no-such-user', 'inconsistent', 'quorum', 'bu
 export const stage = (world: World, { syncUser, nonsense }: Story, random: Random): void => {
   world.syncUser = syncUser ?? 'overwrites'
   world.latency = () => 50 + random.below(200)
+  // The next command may begin after a second.
+  const duringNextRun = () => 1000 + random.below(2000)
+  world.lateness = () => (random.oneIn(2) ? RESPONSE_TIMEOUT_MS - 1 : duringNextRun())
   world.wording = (answer, isPartial) => {
     if (nonsense === 'all' || (nonsense === 'some' && random.oneIn(2)))
       return { kind: 'failed', text: 'nonsense' }

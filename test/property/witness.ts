@@ -2,9 +2,9 @@ import type { UserKey } from '../../src/common/hsm-user.js'
 import type { Target } from '../../src/hsm/target.js'
 import type { Cluster, Hsm } from '../world/fleet.js'
 import { nameOf } from '../world/passwords.js'
-import type { Call, Process } from '../world/process.js'
+import { type Call, type Process, STORE_WRITES } from '../world/process.js'
 import { RESPONSE_TIMEOUT_MS } from '../world/session.js'
-import { MOVES_LABEL, type Observer, type World } from '../world/world.js'
+import type { Observer, World } from '../world/world.js'
 import { hasSlept, isLate, isWrite, wasAccepted } from './calls.js'
 import { Checks } from './checks.js'
 import { unverifiedBefore } from './groups.js'
@@ -32,7 +32,7 @@ export class Witness implements Observer {
   readonly #waits = new Map<string, number>()
   /** By `pid secret`: the clusters with an outdated copy, when the process last asked. */
   readonly #outdated = new Map<string, readonly string[]>()
-  /** The rotation whose record is in the store. */
+  /** The rotation that is open. */
   #open: Rotation | undefined
 
   readonly #firstHsms: readonly Hsm[]
@@ -83,9 +83,9 @@ export class Witness implements Observer {
     if (isWrite(call)) for (const hsm of hsms) this.#checkArrival(call, hsm)
     if (name === 'inventory') this.#listings.add(call)
     if (name === 'after-change') this.#checkHook(call)
-    if (result === 'done' && MOVES_LABEL.includes(name)) this.#checkStore(process)
-    if (isWrite(call) || name === 'store.state' || MOVES_LABEL.includes(name))
-      this.#checkNothingIsForgotten()
+    if (result === 'done' && STORE_WRITES.includes(name)) this.#checkStore(process)
+    if (result === 'done' && name === 'store.discard') this.#checkRemoval()
+    if (isWrite(call) || STORE_WRITES.includes(name)) this.#checkNothingIsForgotten()
   }
 
   readsBack({ pid }: Process, secret: UserKey): void {
@@ -269,7 +269,7 @@ export class Witness implements Observer {
     this.jobs.follow(process, before, now)
 
     const orphan =
-      now === undefined
+      world.storedRecord === null
         ? world.users.find((user) => world.labels(user).pending !== null)
         : undefined
     if (orphan !== undefined) this.report(`the pending password of ${orphan} has no record`)
@@ -341,18 +341,20 @@ export class Witness implements Observer {
   }
 
   #checkEnd(rotation: Rotation): void {
-    const { world } = this
     const { repair, downtime } = rotation.record
     const needsHook = !repair || downtime.length > 0
     if (needsHook && rotation.hook === null)
       this.report('the rotation ends, and --after-change never succeeded')
     if (!needsHook && rotation.hook !== null) this.report('a repair runs a hook for no cluster')
+    this.#checkStoreAtEnd(rotation)
+  }
+
+  #checkRemoval(): void {
+    const { world } = this
     const isInFlight = (call: Call) =>
       isWrite(call) && isLate(call) && call.at + RESPONSE_TIMEOUT_MS > world.time.ms
-    if (world.processes.some(({ calls }) => calls.some(isInFlight))) {
-      this.report('the rotation ends while a command may still overwrite the next one')
-    }
-    this.#checkStoreAtEnd(rotation)
+    if (world.storedRecord === null && world.processes.some(({ calls }) => calls.some(isInFlight)))
+      this.report('the record is removed while a command may still overwrite the next rotation')
   }
 
   #checkStoreAtEnd(rotation: Rotation): void {

@@ -224,6 +224,7 @@ test.each([
     typedPasswords: new Map(),
     noRollback: 'ask',
     discardPending: false,
+    dryRun: false,
   } as const
   const reading = readPasswords(world.store, scope, given)
   await expect(reading).rejects.toMatchObject({

@@ -232,19 +232,22 @@ test.each<[string, string, string, (machine: Machine) => void]>([
   ['SIGKILL', 'on one host', '', () => {}],
   ['SIGTERM', 'on one host', '', () => {}],
   ['SIGKILL', 'without journals', ' --lock table', (machine) => machine.loseJournals()],
-])('stopped by %s after two seconds %s, --due converges in few versions', async (signal, _, flags, prepare) => {
+])('stopped by %s after two seconds %s, --due converges in a few runs', async (signal, _, flags, prepare) => {
   // At each speed a run is stopped at other calls. None has time for all five clusters, one after
   // the other.
   for (const latency of [125, 140, 155]) {
     const world = await dueWorld({ clusters: [1, 1, 1, 1, 1] })
     world.latency = () => latency
     await stopEachRun(world, signal, flags, prepare)
+    expect(world.processes.length).toBeGreaterThan(1)
+    expect(world.processes.length).toBeLessThan(5)
+    // A later run has only the record to remove.
+    await world.time.pass(RESPONSE_TIMEOUT_MS + 5_000)
+    await world.A.run(`start --due${flags}`)
     expect([world.stored(), new Set(Object.values(world.passwords()))]).toEqual([
       ROTATED,
       new Set(['new']),
     ])
-    expect(world.processes.length).toBeGreaterThan(1)
-    expect(world.storeVersion).toBeLessThan(30)
   }
 })
 
@@ -259,13 +262,13 @@ test("a takeover that is killed at once doesn't make the next one wait again", a
 })
 
 test.each([
-  1, 2, 3,
-])('a --due takeover that is killed at its write %i to the store still leaves time for a late command', async (nth) => {
+  1, 2,
+])('a --due takeover that is killed at its write %i to the store still keeps the record for a late command', async (nth) => {
   const world = await dueWorld()
   world.at('setPassword cluster-b', 'kill-late')
   const [late] = (await world.A.run('start')).callsOf('setPassword cluster-b')
   world.at('store.put', 'kill-after', { nth })
   await world.B.run('start --due --lock table')
-  const [first] = (await world.B.run('start --due --lock table')).callsOf('setPassword')
-  expect(Number(first?.at) - Number(late?.at)).toBeGreaterThan(RESPONSE_TIMEOUT_MS)
+  const [removal] = (await world.B.run('start --due --lock table')).callsOf('store.discard')
+  expect(Number(removal?.at) - Number(late?.at)).toBeGreaterThan(RESPONSE_TIMEOUT_MS)
 })

@@ -112,8 +112,13 @@ const storeOf = (process: Process, store: Store): Store => {
       }
       return process.call('store.put', subject, () => store.put(user, label, version, replaces))
     },
-    promote: (user, id, replaces) =>
-      process.call('store.promote', of(user), () => store.promote(user, id, replaces)),
+    promote: (user, id, replaces) => {
+      const { pending } = process.world.store.labels(user)
+      // As in Secrets Manager, a request that is on its way compares only the label that moves.
+      const promote = () =>
+        pending?.versionId === id ? store.put(user, 'current', pending, replaces) : false
+      return process.call('store.promote', of(user), promote)
+    },
     revert: (user, id, replaces) =>
       process.call('store.revert', of(user), () => store.revert(user, id, replaces)),
     discard: (user, id) => process.call('store.discard', of(user), () => store.discard(user, id)),

@@ -39,6 +39,9 @@ export const OTHER_CALLS = [
   ],
   ...['inventory', 'confirm', 'sign', 'before-change', 'after-change'],
 ] as const
+export const STORE_WRITES: readonly string[] = ['put', 'promote', 'revert', 'discard', 'state'].map(
+  (name) => `store.${name}`,
+)
 export type CallName = (typeof HSM_CALLS)[number] | (typeof OTHER_CALLS)[number]
 
 /** One call of a port. */
@@ -66,7 +69,7 @@ export const PROCESS_FAULTS = [
   /** The call has no effect. */
   'kill-before',
   'kill-after',
-  /** The process is killed, and its command reaches the HSMs just before the response timeout. */
+  /** The process is killed, and its command reaches the HSMs or the store after `World.lateness`. */
   'kill-late',
   /** The call takes effect, and no call returns until `wake`. */
   'sleep',
@@ -82,7 +85,7 @@ export const CALL_FAULTS = [
 export const HSM_FAULTS = [
   /** The command has no effect, and the response timeout passes. */
   'lost',
-  /** The connection breaks, and the command reaches the HSMs just before the response timeout. */
+  /** The connection breaks, and the command reaches the HSMs after `World.lateness`. */
   'late',
   /** It's silent, a person presses Ctrl-C when that is announced, and it arrives like `late`. */
   'given-up',
@@ -223,10 +226,13 @@ export class Process {
     const call = this.begin(name, subject)
     if (call === null) return never()
     let result: T | undefined
-    if (!fails(call) || call.fault === 'no-answer') {
+    const arrive = async () => {
       result = await effect()
       this.world.tookEffect(call, result === false ? 'refused' : 'done')
     }
+    if (call.fault === 'kill-late' && STORE_WRITES.includes(name))
+      this.world.time.after(this.world.lateness(), () => void arrive())
+    else if (!fails(call) || call.fault === 'no-answer') await arrive()
     if (this.state !== 'running') await this.awake()
     return fails(call) ? fail() : (result as T)
   }

@@ -299,7 +299,7 @@ export class Session implements HsmSession {
       answer = effect(hsms, call)
       process.world.tookEffect(call, answer.kind === 'refused' ? answer.reason : answer.kind, hsms)
     }
-    if (ARRIVES_LATE.includes(fault)) process.world.time.after(RESPONSE_TIMEOUT_MS - 1, arrive)
+    if (ARRIVES_LATE.includes(fault)) process.world.time.after(process.world.lateness(), arrive)
     await process.world.time.wait(latency)
     if (![...ARRIVES_LATE, ...NEVER_ARRIVES].includes(fault)) arrive()
     const lost = this.#lostOf(target)

@@ -1,7 +1,7 @@
 import type { UtilityName } from '../../src/clusters/choose-utility.js'
 import type { UserKey } from '../../src/common/hsm-user.js'
 import type { Answer } from '../../src/hsm/hsm-client.js'
-import type { PendingRecord } from '../../src/rotation/record/pending-record.js'
+import type { Ending, PendingRecord } from '../../src/rotation/record/pending-record.js'
 import type { Label, Labels, Store, Version } from '../../src/store/store.js'
 import { FOREIGN } from '../helpers/mutations.js'
 import { MemoryStore } from '../helpers/stores.js'
@@ -10,6 +10,7 @@ import { Machine } from './machine.js'
 import { nameOf, secretOf } from './passwords.js'
 import { type Call, type Fault, matcher, type Process } from './process.js'
 import { Replicas } from './replicas.js'
+import { RESPONSE_TIMEOUT_MS } from './session.js'
 import { BEGINNING, VirtualTime } from './virtual-time.js'
 
 export interface Setup {
@@ -99,6 +100,8 @@ export class World {
   wording: (answer: Answer, isPartial: boolean) => Answer = (answer) => answer
   /** How many milliseconds the next command to an HSM takes. */
   latency = (): number => 100
+  /** How long a late command takes, in milliseconds. */
+  lateness = (): number => RESPONSE_TIMEOUT_MS - 1
   observer: Observer | null = null
   /** The Regions that have a replica of the store, and no cluster. */
   otherRegions: readonly string[] = []
@@ -247,9 +250,18 @@ export class World {
     return row?.passwords.map((password) => password && nameOf(password)) ?? []
   }
 
-  get record(): PendingRecord | null {
+  /** The record in the store, also if it only awaits its removal. */
+  get storedRecord(): PendingRecord | null {
     const { pending } = this.store.labels(this.userKeys[0] as UserKey)
     return (pending?.record ?? null) as PendingRecord | null
+  }
+
+  /** The record of the rotation that is open. */
+  get record(): PendingRecord | null {
+    const record = this.storedRecord
+    const ending = this.store.document.get(this.userKeys[0] as UserKey).state
+      ?.ending as Ending | null
+    return ending?.record?.owner?.runId === record?.owner?.runId ? null : record
   }
 
   /** Another tool writes a password over lockstep's, in the secret that has this user's. */

@@ -2,7 +2,7 @@ import { basename } from 'node:path'
 import { showCluster } from '../../clusters/cluster.js'
 import type { FamilyNotice, FamilyProblem, FileMistake } from '../../common/problems/family.js'
 import type { Problem } from '../../common/problems/problem.js'
-import { cutShort, formatDay, formatDuration, formatTime, nearest } from '../../common/text.js'
+import { cutShort, formatDay, formatTime, nearest } from '../../common/text.js'
 import { FAMILIES_FILE } from '../../family/file/read-families.js'
 import { type CommandLine, commandWithFile, formatCommand } from '../command-line.js'
 import type { Advice } from '../error-report.js'
@@ -258,8 +258,14 @@ export const FAMILY_NOTICES: Notices<FamilyNotice<Problem>> = {
   DISCARDS_PENDING: () => 'The pending rotation in the store is discarded first, if there is one.',
   AWAITING_START: () => 'Waiting for a rotation that is about to start.',
   MORE_STORE_WARNINGS: ({ count }) => warning(`${count} more warnings about secrets aren't shown`),
-  TAKING_OVER: ({ owner: { pid, user, host, since }, waitMs }) =>
-    `Process ${pid} of ${user}@${host} has had this rotation since ${formatTime(since)}, and may still be running. A takeover first waits ${formatDuration(waitMs)} for its last command.`,
+  TAKING_OVER: ({ owner: { pid, user, host, since } }) =>
+    `Process ${pid} of ${user}@${host} has had this rotation since ${formatTime(since)}, and may still be running. A takeover stops it before its next change.`,
+  AWAITS_LAST_ROTATION: ({ until }) =>
+    `Waiting until ${formatTime(until)}: a command of the last rotation may still reach an HSM.`,
+  RECORD_LEFT: ({ problem }, _, nested) =>
+    warning(
+      `the rotation has ended, but its record wasn't removed: ${nested(problem)[0]}\nThe next command that writes removes it.`,
+    ),
   LEFT_PAUSED: ({ until }) =>
     until === null
       ? '--due leaves this rotation as it is until an operator continues it.'

@@ -15,6 +15,7 @@ import { summarizeInterrupted } from '../progress/follow-run.js'
 import { Listeners } from '../progress/listeners.js'
 import { type Display, openDisplay } from '../tasks/display.js'
 import { terminalHost } from '../terminal-host.js'
+import { awaitingRemoval } from '../views/events.js'
 import { hookWarning, renderPreview } from '../views/plan.js'
 import { type FamilyResult, resultOfError, resultOfRun } from './results.js'
 import type { SharedScreen } from './shared-screen.js'
@@ -128,6 +129,8 @@ export class FamilyRun {
       this.#listeners.onEvent(event.entry, event.state)
     } else if (event.type === 'plan') {
       this.#showPlan(event.preview)
+    } else if (event.type === 'done') {
+      this.#output.note(awaitingRemoval(event.until))
     } else if (event.type === 'notice' && event.notice.code === 'LEFT_PAUSED') {
       this.#listeners.notifyOnlyAtEnd()
     }

@@ -21,6 +21,7 @@ import type { Output } from '../output.js'
 import { type Display, openDisplay } from '../tasks/display.js'
 import { noteWorkDone } from '../terminal/output.js'
 import { terminalHost } from '../terminal-host.js'
+import { awaitingRemoval } from '../views/events.js'
 import { type NotDueDocument, notDueDocument } from '../views/not-due.js'
 import { renderPreview } from '../views/plan.js'
 import { type Past, renderRotation } from '../views/rotation.js'
@@ -39,6 +40,8 @@ export class RunFollower {
   #state: RotationState | null = null
   /** After an interrupt, it keeps those that the run has given up. */
   #silences: readonly Silence[] = []
+  /** It's set if the result came before the action has returned. */
+  #shown: Promise<RotationDocument> | null = null
 
   constructor(
     output: Output,
@@ -55,7 +58,10 @@ export class RunFollower {
   async run(action: (family: Family) => Promise<RotationResult | NotDue>) {
     const result = await this.#follow(action)
     if (!('summary' in result)) return { preview: null, document: await this.#showNotDue(result) }
-    return { preview: result.preview, document: await this.#showRotation(result) }
+    return {
+      preview: result.preview,
+      document: await (this.#shown ?? this.#showRotation(result.summary)),
+    }
   }
 
   /** Runs an action that starts a rotation or a repair. A dry run shows and returns its plan. */
@@ -102,6 +108,11 @@ export class RunFollower {
       this.#display.countDown(event.silences)
     } else if (event.type === 'begun') {
       stopOnInterrupt(this.#stop, this.#display.note, () => this.#exitNow())
+    } else if (event.type === 'done') {
+      leaveOnInterrupt((signal) => this.#stop.abort(signal))
+      this.#shown ??= this.#showRotation(event.summary).finally(() => {
+        if (!this.#stop.signal.aborted) this.#screen.note(`\n${awaitingRemoval(event.until)}`)
+      })
     } else if (event.type === 'notice' && event.notice.code === 'LEFT_PAUSED') {
       this.#listeners.notifyOnlyAtEnd()
     }
@@ -125,8 +136,8 @@ export class RunFollower {
     await this.#display.end()
   }
 
-  async #showRotation(result: RotationResult): Promise<RotationDocument> {
-    const summary = withSilences(result.summary, this.#silences)
+  async #showRotation(ended: Summary): Promise<RotationDocument> {
+    const summary = withSilences(ended, this.#silences)
     const { line, note } = this.#screen
     const isDryRun = this.flags['dry-run']
     if (!isDryRun) noteWorkDone()

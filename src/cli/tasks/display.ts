@@ -254,6 +254,7 @@ class TaskLists {
 const stepsAfter = (name: RotationStep, { record, groups }: RotationState): RotationStep[] => {
   const steps: RotationStep[] = ['store', ...new Set(groups.map(({ stage }) => stage))]
   if (switchesUser(record)) steps.push('keys')
+  if (record.mixed) steps.push('confirm')
   steps.push('finalize')
   return steps.includes(name) ? steps.slice(steps.indexOf(name) + 1) : []
 }

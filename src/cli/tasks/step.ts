@@ -202,7 +202,7 @@ const formatVerified = (verified: readonly TargetProgress[]): string => {
 }
 
 const countPasswords = (state: RotationState): string => {
-  const isRollback = state.step === 'rollback'
+  const isRollback = state.record.direction === 'back'
   const wanted = isRollback ? ['old', 'unchanged'] : ['new']
   const users = changingUsers(state.record)
   const hsms = state.clusters.flatMap(({ clusterId, hsmIds }) =>

@@ -16,6 +16,7 @@ const TITLES: Readonly<Record<RotationStep, string>> = {
   keys: 'Keys',
   finalize: 'Finish',
   rollback: 'Rollback',
+  confirm: 'Confirm',
 }
 
 /** With this many subtasks of one step, the whole list fits on a screen of 24 rows. */
@@ -111,5 +112,7 @@ const footerOf = ({ state, count, wait, unverified }: Step): string => {
   const leftMs = Date.parse(wait.until) - Date.now()
   const hasDrained = wait.reason === 'drain' && unverified.length === 0
   if (leftMs <= 0 || hasDrained) return status
-  return `Waiting ${formatDuration(leftMs)}: ${WAITS[wait.reason]}\n${status}`
+  const waiting = `Waiting ${formatDuration(leftMs)}: ${WAITS[wait.reason]}`
+  if (wait.reason !== 'confirmation') return `${waiting}\n${status}`
+  return `${waiting}\n${status}\nThen lockstep sets and verifies it again, and finishes. Ctrl-C pauses.`
 }

@@ -4,11 +4,19 @@ import type { RotationEvent } from '../../rotation/journal/events.js'
 
 /** Why a run waits. */
 export const WAITS = {
-  'unanswered-command': 'an earlier command may still reach an HSM',
+  confirmation: 'not confirmed yet, an earlier command may still arrive',
   'bake-time': 'bake time',
   drain: 'an application is still logged in',
   replica: "a Region doesn't have the password yet",
 }
+
+/** What happens after a run has printed its result, if it has to wait. */
+export const awaitingRemoval = (until: string): string =>
+  [
+    `The work is done. Only the record stays in the store until ${formatTime(until)},`,
+    'because an earlier command may still arrive. You can press Ctrl-C: any later',
+    'command that writes removes it.',
+  ].join('\n')
 
 /** The line for a wait, a hook or a signature; null for other events. */
 export const noticeOf = (at: string, event: RotationEvent): string | null => {

@@ -56,6 +56,7 @@ export const renderRotation = (summary: Summary, context: RotationContext): stri
     ...headingOf(summary, advice, past !== undefined),
     ...(past?.lastRun ?? []),
     ...clusterPasswords(summary, { verbose, isPast: past !== undefined }, widthOf(process.stdout)),
+    ...renderUnconfirmed(summary),
     ...(next.length > 0 ? ['', ...next] : []),
     ...(next.length > 0 && applications.length > 0 ? [''] : []),
     ...applications,
@@ -64,6 +65,15 @@ export const renderRotation = (summary: Summary, context: RotationContext): stri
     paint('detail', footerOf(summary, advice)),
     ...(verbose ? detailsOf(summary, context) : []),
   ].join('\n')
+}
+
+const renderUnconfirmed = ({ unconfirmed }: Summary): readonly string[] => {
+  if (unconfirmed === null) return []
+  const { until } = unconfirmed
+  const isOver = until !== null && Date.parse(until) <= Date.now()
+  const when = until === null ? '' : ` until ${formatTime(until)}`
+  const late = isOver ? 'may have arrived since' : `may still arrive${when}`
+  return [paint('warning', 'This is not confirmed yet.'), `An earlier command ${late}.`]
 }
 
 /** @param followsAdvice whether the lines before it have named the applications */

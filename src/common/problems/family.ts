@@ -69,7 +69,11 @@ export type FamilyNotice<Inner> =
   | { code: 'LEAVES_BEHIND'; clusterId: ClusterId }
   | { code: 'PLAN_ONLY' | 'DISCARDS_PENDING' | 'AWAITING_START' }
   | { code: 'MORE_STORE_WARNINGS'; count: number }
-  | { code: 'TAKING_OVER'; owner: Owner; waitMs: number }
+  | { code: 'TAKING_OVER'; owner: Owner }
+  /** A command of the last rotation may arrive `until` then, so the next one waits. */
+  | { code: 'AWAITS_LAST_ROTATION'; until: string }
+  /** A rotation has ended, and this `problem` has kept its record from being removed. */
+  | { code: 'RECORD_LEFT'; problem: Inner }
   /** `until` is null if the rotation waits for a person. */
   | { code: 'LEFT_PAUSED'; until: string | null }
   /** The last rotation was rolled back `at` that time, and the next one isn't due yet. */

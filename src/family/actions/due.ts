@@ -17,6 +17,7 @@ import { formsByUser } from '../inputs/passwords.js'
 import { clustersOf, scheduleOf, scopeOf } from '../members.js'
 import type { Context } from '../services/services.js'
 import { NEEDED_TO_START, requireSettings, type Settings } from '../settings.js'
+import { cleanUp } from './leftovers.js'
 import { takeOverRotation } from './resume.js'
 import { openForChange, type RotateOptions, start } from './rotate.js'
 import { type RotationResult, resultOf } from './run.js'
@@ -65,7 +66,11 @@ export const rotateIfDue = async (
   const read = () => readDue(store, schedule, services.clock.now())
 
   const due = await read()
-  if (due.open === null && !due.isDue) return reportNotDue(context, store, due)
+  if (due.open === null && !due.isDue) {
+    const hasLeftover = due.secrets.some(({ pending }) => pending !== null)
+    if (hasLeftover && !options.dryRun) await cleanUp(context, store, secretsOf(schedule))
+    return reportNotDue(context, store, due)
+  }
   if (due.open === null) await requireFreeToStart(context, store, due, options.skip ?? [])
   const run =
     due.open === null

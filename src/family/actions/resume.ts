@@ -8,7 +8,7 @@ import type { RotationPorts } from '../../rotation/engine/ports.js'
 import type { RotationState } from '../../rotation/history/state.js'
 import { readStatus } from '../../rotation/history/status.js'
 import { summarize } from '../../rotation/history/summary.js'
-import { changingUsers } from '../../rotation/record/alternate.js'
+import { changingUsers, secretsOf } from '../../rotation/record/alternate.js'
 import type { PendingRecord } from '../../rotation/record/pending-record.js'
 import { type Scope, settleScope } from '../../rotation/record/scope.js'
 import { resolveSkips } from '../../rotation/record/skips.js'
@@ -19,6 +19,7 @@ import type { Store } from '../../store/store.js'
 import { fetchNewPasswords, formsByUser } from '../inputs/passwords.js'
 import type { Context } from '../services/services.js'
 import type { ForUser } from '../values.js'
+import { cleanUp, makeWay } from './leftovers.js'
 import { findLead, locate, type RotationChoice } from './locate.js'
 import {
   ask,
@@ -80,6 +81,7 @@ const continueRotation = async (
     const status = await concludeRotation({ ...rotation, command }, ports)
     const notice = unverifiedNotice(status)
     if (notice !== null) notify(notice)
+    if (!options.dryRun) await cleanUp(context, store, secretsOf(lead.secrets), status.summary)
     return { summary: status.summary, preview: null }
   }
   // A dry run must not open the switch again.
@@ -87,6 +89,7 @@ const continueRotation = async (
     notify({ code: 'WOULD_SWITCH_BACK', user: switched.record.alternate?.from ?? null })
     return { summary: (await readStatus(rotation, ports)).summary, preview: null }
   }
+  await makeWay(context, store, secretsOf(switched.record))
   await services.adopt(switched.record, scope)
   return takeOver(switched)
 }
@@ -143,10 +146,13 @@ export const takeOverRotation = async (
   const { uuid, process, clock } = services
   const stored = (await reopen?.({ uuid, process, clock, client })) ?? record
   const leased = Boolean(settings.lock)
-  return resumeRotation(
+  const state = await resumeRotation(
     { ...request, ...passwords, command, record: stored, scope, invocation, leased, due },
     { ...ports, hooks: services.hooks(store, scope), ...begin(context) },
   )
+  if (state.finished !== null && !options.dryRun)
+    await cleanUp(context, store, secretsOf(record), summarize(state))
+  return state
 }
 
 const fetchPasswords = async (

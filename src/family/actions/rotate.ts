@@ -4,7 +4,8 @@ import type { HsmUserRef, UserKey } from '../../common/hsm-user.js'
 import { Secret } from '../../common/secret.js'
 import type { Schedule } from '../../rotation/due.js'
 import type { RotationPorts } from '../../rotation/engine/ports.js'
-import { otherUser, userOf } from '../../rotation/record/alternate.js'
+import { summarize } from '../../rotation/history/summary.js'
+import { otherUser, secretsOf, userOf } from '../../rotation/record/alternate.js'
 import type { Plan } from '../../rotation/record/plan.js'
 import { startRotation } from '../../rotation/start.js'
 import type { NewPasswordForm, SecretForm } from '../../secrets/secret-form.js'
@@ -20,6 +21,7 @@ import { clustersOf, declaredIn, userKeysIn } from '../members.js'
 import type { Context } from '../services/services.js'
 import { requireSettings } from '../settings.js'
 import type { ForUser } from '../values.js'
+import { cleanUp, makeWay } from './leftovers.js'
 import {
   plan,
   prepareRotation,
@@ -108,6 +110,7 @@ export const startWith = async (
 ): Promise<EndedRun> => {
   const { settings, host, services } = context
   const { users = [] } = settings
+  const secrets = secretsOf({ users: userKeysIn(settings), alternate: settings.alternate ?? false })
 
   // A sign-in may ask a person for a code, which must not meet another prompt.
   const early = host.askSecret === undefined ? prepareRotation(context, options) : null
@@ -120,6 +123,8 @@ export const startWith = async (
   const clusters = [...clustersOf(settings), ...skipped]
   const admins = await readAdmins(context, { clusters, skip, users })
   const passwords = await fetchPasswords(context, forms, store)
+
+  if (!options.dryRun && !options.discardPending) await makeWay(context, store, secrets)
 
   const { found, request, ports } = await (early ?? prepareRotation(context, options))
   const facts = { store: store.description, admins: admins.names }
@@ -155,6 +160,7 @@ export const startWith = async (
     { ...ports, ...admins.ports, ...writing, store, confirm, ...begin(context) },
     found.finishSearch,
   )
+  if (state.finished !== null) await cleanUp(context, store, secrets, summarize(state))
   return withPreview(context, state, invocation, readWarnings)
 }
 

@@ -5,7 +5,6 @@ import type { Owner } from '../../common/owner.js'
 import type { Stage } from '../../common/stages.js'
 import { hideCommand } from '../../common/text.js'
 import { VERSION } from '../../common/version.js'
-import { SEND_WITHIN_MS } from '../../rotation/engine/ownership.js'
 import type { EngineOptions, RotationPorts } from '../../rotation/engine/ports.js'
 import type { RotationState } from '../../rotation/history/state.js'
 import { type Summary, summarize } from '../../rotation/history/summary.js'
@@ -151,6 +150,6 @@ export const ask = async (
 /** Asks the same about a process that may still be running. */
 export const askToTakeOver = async (context: Context, owner: Owner, confirmed = false) => {
   if (confirmed !== true && context.host.confirm === undefined) return null
-  context.notify({ code: 'TAKING_OVER', owner, waitMs: owner.responseTimeoutMs + SEND_WITHIN_MS })
+  context.notify({ code: 'TAKING_OVER', owner })
   return ask(context, { about: 'takeover', owner }, confirmed)
 }

@@ -20,6 +20,7 @@ const STEPS: Readonly<Record<RotationStep, string>> = {
   keys: 'Compare the keys',
   finalize: 'Finish',
   rollback: 'Rollback',
+  confirm: 'Confirm after a wait',
 }
 
 /**

@@ -11,15 +11,13 @@ import {
 } from '../history/state.js'
 import type { Entry } from '../journal/events.js'
 import type { Journals } from '../journal/journal.js'
-import { haveSameSubjects, type PendingRecord } from '../record/pending-record.js'
-import { MAX_QUIET_MS } from '../record/scope.js'
+import { haveSameSubjects, isIdle, type PendingRecord } from '../record/pending-record.js'
+import { MAX_QUIET_MS, quietAtOf } from '../record/scope.js'
 import { SEND_WITHIN_MS } from './ownership.js'
 import type { RotationPorts } from './ports.js'
 
-// A run reads earlier runs from its journal only to skip the confirmation and the wait of a
-// takeover.
-
-const TAKEOVER_EVENTS = ['store', 'record', 'stopped']
+// A run reads earlier runs from its journal only to learn that their owner has ended, and which of
+// its commands got no answer.
 
 interface History {
   readonly state: RotationState
@@ -69,44 +67,16 @@ export const ranHere = (owner: Owner, { state }: History, host: string): boolean
  *   any run can cause
  */
 export const knownQuietAt = (
-  { owner, held }: PendingRecord,
+  record: PendingRecord,
   history: History,
   { process, clock }: Pick<RotationPorts, 'process' | 'clock'>,
 ): number | null => {
-  if (held !== null) return Date.parse(held.quietAt)
-  if (!ranHere(owner, history, process.host)) return null
-  if (wasKilledInTakeover(history)) return null
-
-  const { entries } = history
-  const times = [0, ...entries.map(announcedQuietAt), ...latestArrivals(entries)]
-  const quietAt = times.reduce((latest, time) => Math.max(latest, time))
+  if (record.quietAt === null) return null
+  const recorded = quietAtOf(record, clock.now())
+  if (isIdle(record)) return recorded
+  if (!ranHere(record.owner, history, process.host)) return null
+  const quietAt = latestArrivals(history.entries).reduce((a, b) => Math.max(a, b), recorded)
   return quietAt > clock.now().getTime() + MAX_QUIET_MS ? null : quietAt
-}
-
-/**
- * A run announces its wait for another host right after its takeover. If it's killed before that,
- * no trace of the wait is left.
- */
-const wasKilledInTakeover = (history: History): boolean => {
-  let isTakingOver = false
-  for (const { event } of history.entries) {
-    if (event.type === 'run') {
-      const { held, owner } = event.record
-      isTakingOver = held === null && (isTakingOver || !ranHere(owner, history, event.owner.host))
-    } else if (!TAKEOVER_EVENTS.includes(event.type)) {
-      isTakingOver = false
-    }
-  }
-  return isTakingOver
-}
-
-/** Until when a run had to wait for the owner before it. It's 0 if the entry doesn't say. */
-const announcedQuietAt = ({ event }: Entry): number => {
-  if (event.type === 'run' && event.record.held !== null) {
-    return Date.parse(event.record.held.quietAt)
-  }
-  if (event.type === 'wait' && event.reason === 'unanswered-command') return Date.parse(event.until)
-  return 0
 }
 
 /** For each write without a clear answer: the last moment at which it can reach an HSM. */

@@ -51,6 +51,7 @@ export interface Knowledge {
     readonly id: string
     readonly back: boolean
     readonly repair: boolean
+    readonly mixed: boolean
     readonly finishing: boolean
     /** With `alternate`: the user in use before the rotation, and after it. */
     readonly alternate: { readonly from: number; readonly to: number } | null
@@ -66,7 +67,6 @@ export interface Knowledge {
   readonly hasUnusable: boolean
   /** What this run has done. `entered` is the last group that it has begun, or -1. */
   readonly did: {
-    readonly waited: boolean
     /** It has asked the store's replicas for the password that it sets. */
     readonly readBack: boolean
     readonly entered: number
@@ -92,18 +92,20 @@ export type TargetStep = {
 
 export type Step =
   | TargetStep
-  | { readonly step: 'store' | 'promote' | 'discard'; readonly user: number }
+  | { readonly step: 'store' | 'promote'; readonly user: number }
   | { readonly step: 'enter'; readonly group: number }
   | {
       readonly step:
-        | 'wait'
         | 'readBack'
         | 'logInAdmins'
         | 'runBeforeHook'
         | 'refresh'
+        | 'confirm'
+        | 'decide'
         | 'keep'
         | 'revert'
         | 'runAfterHook'
+        | 'end'
     }
   | { readonly step: 'pause'; readonly obstacles: readonly Obstacle[] }
 
@@ -122,12 +124,16 @@ export interface Obstacle {
  * whose comment says "Otherwise", and shows that this happens (`test/model/rules.ts`).
  */
 export const nextSteps = (known: Knowledge): readonly Step[] => {
-  // Otherwise the previous owner's last command could arrive after our login, and change the
-  // password again.
-  if (!known.did.waited) return [{ step: 'wait' }]
-
   const steps = needsHsms(known) ? changeSteps(known) : []
-  return steps.length > 0 ? steps : finalSteps(known)
+  if (steps.length > 0) return steps
+  // Otherwise a late command with another password could change an HSM after the end.
+  if (known.record.mixed) return [{ step: 'confirm' }]
+  if (!known.record.back && !isPromoted(known) && known.did.entered < FINALIZE)
+    return [{ step: 'enter', group: FINALIZE }]
+  // The store doesn't compare the record when it moves a label. Otherwise a late promotion could
+  // land in another run's rollback.
+  if (!known.record.finishing) return [{ step: 'decide' }]
+  return finalSteps(known)
 }
 
 const isPromoted = ({ record, store }: Knowledge): boolean =>
@@ -135,8 +141,8 @@ const isPromoted = ({ record, store }: Knowledge): boolean =>
 
 const goesBack = (known: Knowledge): boolean => {
   const { back, alternate } = known.record
-  // The first user's new password is already current, so the rotation is finished. Otherwise a
-  // rollback would restore the old one for the second user only.
+  // A person has made a new password current, so the rotation is finished. Otherwise a rollback
+  // would give a second user the password from before its old one.
   if (isPromoted(known) && alternate === null) return false
   return back
 }
@@ -145,10 +151,7 @@ const goesBack = (known: Knowledge): boolean => {
 const switchesBack = ({ record }: Knowledge): boolean => record.back && record.alternate !== null
 
 const needsHsms = (known: Knowledge): boolean => {
-  // Otherwise a repair, which promotes nothing, would store again each password that it discarded.
-  if (known.did.ranAfterHook) return false
-  // Only `afterChange` had failed. Otherwise applications would have to stop again for a password
-  // that is verified.
+  // Otherwise applications would have to stop again for a password that is verified.
   if (known.record.finishing) return false
 
   // A repair has nothing to restore. Otherwise what keeps it from ending would also keep it from
@@ -182,39 +185,31 @@ const changeSteps = (known: Knowledge): readonly Step[] => {
   // Otherwise an HSM that AWS has added from an older backup would keep the old password.
   if (!did.refreshed) return [{ step: 'refresh' }]
   if (obstacles.length > 0 || known.hasUnusable) return [{ step: 'pause', obstacles }]
-  if (!back && did.entered < FINALIZE) return [{ step: 'enter', group: FINALIZE }]
   return []
 }
 
 /** The steps that move the store's labels, and end the rotation. */
 const finalSteps = (known: Knowledge): readonly Step[] => {
-  const { record, store, did } = known
+  const { did } = known
   const back = goesBack(known)
   const promoted = isPromoted(known)
   // An earlier run has done this if it got further.
-  const mayHaveKept = did.keptPasswords || record.finishing || (promoted && !back)
+  const mayHaveKept = did.keptPasswords || (promoted && !back)
   // Otherwise the password of a skipped HSM would lose its label, and no one could log in there.
   if (!mayHaveKept) return [{ step: 'keep' }]
 
   if (back && promoted) return [{ step: 'revert' }]
   const promotions = back ? [] : promoteSteps(known)
   if (promotions.length > 0) return promotions
-  // The hook runs while the record exists, so that a later run repeats it if this one is killed.
-  if (!did.ranAfterHook) return [{ step: 'runAfterHook' }]
-
-  const others = [...store.keys()].filter((user) => user > 0 && store[user]?.pending)
-  // The record is in the first user's secret, so that one comes last. Otherwise a kill could leave
-  // another user's pending password without a record.
-  if (others.length > 0) return others.map((user) => ({ step: 'discard', user }))
-  return [{ step: 'discard', user: 0 }]
+  // The hook runs before the end, so that a later run repeats it if this one is killed.
+  return [{ step: did.ranAfterHook ? 'end' : 'runAfterHook' }]
 }
 
 const promoteSteps = ({ record, store }: Knowledge): readonly Step[] => {
   // Otherwise the previous password would be replaced by a second copy of the current one.
   if (record.repair) return []
   const unpromoted = [...store.keys()].filter((user) => store[user]?.currentFrom !== record.id)
-  // The first user goes alone: its secret has the record, so the store itself stops a run that was
-  // taken over.
+  // The first user goes alone: its secret has the record, and shows whether the rotation got here.
   if (unpromoted.includes(0)) return [{ step: 'promote', user: 0 }]
   return unpromoted.map((user) => ({ step: 'promote', user }))
 }

@@ -1,12 +1,12 @@
 import { LockstepError } from '../../common/errors.js'
 import type { UserKey } from '../../common/hsm-user.js'
 import type { ClusterId } from '../../common/ids.js'
-import type { Owner } from '../../common/owner.js'
 import type { Version } from '../../store/store.js'
 import type { WhichPassword } from '../journal/events.js'
-import type { PendingRecord } from '../record/pending-record.js'
+import { clusterIdsOf, isIdle, type PendingRecord } from '../record/pending-record.js'
 import { findEnding, readOwned, recordIn } from '../record/record-store.js'
-import type { RotationPorts } from './ports.js'
+import { changingClusters, quietAtOf } from '../record/scope.js'
+import type { EngineOptions, RotationPorts } from './ports.js'
 import type { Recorder } from './recorder.js'
 
 /**
@@ -16,11 +16,14 @@ import type { Recorder } from './recorder.js'
 export const SEND_WITHIN_MS = 5_000
 
 /**
- * When no command of an owner that loses its record now can arrive any more, in milliseconds since
- * 1970.
+ * When no command of a record's owners can arrive any more, if it's taken away from them now, in
+ * milliseconds since 1970.
  */
-export const quietAfter = ({ responseTimeoutMs }: Owner, now: Date): number =>
-  now.getTime() + responseTimeoutMs + SEND_WITHIN_MS
+export const quietAfter = (record: PendingRecord, now: Date): number => {
+  const recorded = quietAtOf(record, now)
+  if (isIdle(record) && record.quietAt !== null) return recorded
+  return Math.max(recorded, now.getTime() + record.owner.responseTimeoutMs + SEND_WITHIN_MS)
+}
 
 /**
  * One slow attempt may be a frozen process, or the first write to a cluster. After that many, the
@@ -30,7 +33,21 @@ const MAX_ATTEMPTS = 3
 
 type Change = Partial<PendingRecord>
 
-type Context = { readonly ports: RotationPorts; readonly recorder: Recorder }
+interface Context {
+  readonly ports: RotationPorts
+  readonly options: Pick<EngineOptions, 'bakeMs'>
+  readonly recorder: Recorder
+}
+
+/**
+ * The clusters that the store has as written for as long as a run works, so that the downtime needs
+ * no write for each. That must not cost a rollback its chance, and saves nothing beside a bake time.
+ */
+const writtenAhead = (record: PendingRecord, { options }: Context): readonly ClusterId[] => {
+  const { knowsOld, direction, repair, held, finishing } = record
+  if (!knowsOld || direction === 'back' || held !== null || finishing) return []
+  return options.bakeMs > 0 && !repair ? [] : clusterIdsOf({ clusters: changingClusters(record) })
+}
 
 /**
  * A process can sleep between any two requests. So before each write to the store, `check` runs
@@ -83,7 +100,7 @@ export class Ownership {
     replaces: Version | null,
   ) {
     const ownership = new Ownership(run, record)
-    await ownership.#put(record, pending, replaces)
+    await ownership.#put({}, pending, replaces)
     ownership.guard = guardStore(run.ports, () => ownership.check())
     return ownership
   }
@@ -130,18 +147,33 @@ export class Ownership {
     })
   }
 
-  /** The next write of the record includes AWS's latest list. */
-  noteClusters(clusters: PendingRecord['clusters']): void {
-    this.#record = { ...this.#record, clusters }
+  /** When no command that was sent can arrive any more, in milliseconds since 1970. */
+  get quietAt(): number {
+    return quietAtOf(this.record, this.run.ports.clock.now())
+  }
+
+  /** The next write of the record includes this change. */
+  note(change: Change): void {
+    this.#record = { ...this.#record, ...change }
+  }
+
+  /**
+   * The next write of the record says that a command to this cluster got no answer.
+   * @param arrivesBy in milliseconds since 1970
+   */
+  noteUnanswered(clusterId: ClusterId, arrivesBy: number): void {
+    const isQuiet = this.quietAt <= this.run.ports.clock.now().getTime()
+    const earlier = isQuiet ? [] : this.record.unanswered
+    this.note({
+      quietAt: new Date(Math.max(this.quietAt, arrivesBy)).toISOString(),
+      unanswered: earlier && [...new Set([...earlier, clusterId])],
+    })
   }
 
   /** The next write of the record says which password a cluster has accepted last. */
   noteLogin(clusterId: ClusterId, password: WhichPassword): void {
     const others = this.#record.accepted.filter((other) => other !== clusterId)
-    this.#record = {
-      ...this.#record,
-      accepted: password === 'new' ? [...others, clusterId] : others,
-    }
+    this.note({ accepted: password === 'new' ? [...others, clusterId] : others })
   }
 
   /**
@@ -154,12 +186,13 @@ export class Ownership {
     )
   }
 
-  /** A cluster that is noted already skips the queue, in which each update may wait for replicas. */
   async #noteWritten(clusterId: ClusterId): Promise<void> {
     if (this.record.written.includes(clusterId)) return
+    const withCluster = ({ written }: PendingRecord) => ({ written: [...written, clusterId] })
+    if (writtenAhead(this.record, this.run).includes(clusterId))
+      return this.note(withCluster(this.record))
     await this.#inTurn(async () => {
-      const { written } = this.record
-      if (!written.includes(clusterId)) await this.#change({ written: [...written, clusterId] })
+      if (!this.record.written.includes(clusterId)) await this.#change(withCluster(this.record))
     })
   }
 
@@ -171,19 +204,23 @@ export class Ownership {
 
   async #change(change: Change, pending?: Version): Promise<void> {
     const before = await this.check()
-    await this.#put({ ...this.record, ...change }, pending ?? before, before)
+    await this.#put(change, pending ?? before, before)
   }
 
-  async #put(record: PendingRecord, pending: Version, replaces: Version | null): Promise<void> {
+  async #put(change: Change, pending: Version, replaces: Version | null): Promise<void> {
     const { store, uuid, clock } = this.run.ports
+    const exact = { ...this.record, ...change }
+    const written = [...new Set([...exact.written, ...writtenAhead(exact, this.run)])]
+    const record = { ...exact, written }
     // If it kept the date of the start, `rotateIfDue` would rotate again right after a long pause.
     const version = { ...pending, versionId: uuid(), createdAt: clock.now().toISOString(), record }
     const won = await store
       .put(this.firstUser, 'pending', version, replaces?.versionId ?? null)
       .catch((error) => error)
     if (won !== true) await this.#requireStored(version, won)
-    this.#record = record
-    await this.run.recorder.emit({ type: 'record', record })
+    // Other targets may have noted something meanwhile.
+    this.note(change)
+    await this.run.recorder.emit({ type: 'record', record: this.record })
   }
 
   /**

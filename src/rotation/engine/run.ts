@@ -141,12 +141,8 @@ export interface OwningRun extends Run {
   readonly ownership: Ownership
   /** Returns the version to store for a user that needs a pending password. */
   readonly newPending: (user: UserKey) => Promise<Version>
-  /**
-   * The store, by secret, as it was read once the previous owner's commands could no longer arrive.
-   */
+  /** The store, by secret. A mixed run reads it again once no late command can change it. */
   labels: Labels[]
-  /** No command that was sent can arrive after this time, in milliseconds since 1970. */
-  quietAt: number
   /** The clusters of the settings that the record lacks. */
   readonly leftOut: readonly ClusterId[]
   /** The clusters that earlier runs may have changed. */

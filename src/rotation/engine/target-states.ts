@@ -143,6 +143,15 @@ export class TargetStates {
     })
   }
 
+  /** Every password has to be set and verified again, as in a new run, but not by `syncUser`. */
+  forgetPasswords(): void {
+    for (const state of this.all) {
+      state.inspection = null
+      for (const progress of state.users)
+        Object.assign(progress, newProgress(progress.user), { sync: 'failed' })
+    }
+  }
+
   /** Makes targets and groups from the last list. What the run has seen of a target stays. */
   async arrange(record: PendingRecord): Promise<void> {
     const unusable: TargetProblem[] = []

@@ -105,11 +105,14 @@ export const applyRecord = (state: RotationState, record: PendingRecord): void =
     state.clusters = record.clusters
     state.step = likelyStep(record)
   }
+  // A late command may have undone what was verified before it was confirmed.
+  if (state.record.mixed && !record.mixed) state.hsmUsers.clear()
   state.record = record
   state.begun = true
 }
 
-const likelyStep = ({ direction, written }: PendingRecord): RotationStep => {
+const likelyStep = ({ direction, written, waiting }: PendingRecord): RotationStep => {
+  if (waiting) return 'confirm'
   if (direction === 'back') return 'rollback'
   return written.length > 0 ? 'rollout' : 'store'
 }

@@ -8,7 +8,7 @@ import type { Store } from '../../store/store.js'
 import type { Entry } from '../journal/events.js'
 import type { Journals } from '../journal/journal.js'
 import { readBehind, subjectsOf } from '../record/behind.js'
-import { clusterIdsOf, type PendingRecord } from '../record/pending-record.js'
+import { clusterIdsOf, failedAfterHook, type PendingRecord } from '../record/pending-record.js'
 import { findEnding, findRecords, readLastEnding } from '../record/record-store.js'
 import { isWithin, type Scope } from '../record/scope.js'
 import {
@@ -238,7 +238,8 @@ const applyStored = (
     state.stopped = { problems: [], at: ending.endedAt }
   } else if (record.held !== null) {
     const at = state.stopped?.at ?? state.finished?.at ?? record.owner.since
-    state.finished = record.finishing ? { outcome: endingOf(record, promoted), at } : null
+    const isDone = record.finishing && failedAfterHook(record) !== null
+    state.finished = isDone ? { outcome: endingOf(record, promoted), at } : null
     if (!isLocal) state.stopped = { problems: record.held.problems, at }
     else
       state.stopped ??= {
@@ -252,7 +253,7 @@ const applyStored = (
       at: record.owner.since,
     }
   } else if (state.stopped?.problems.length === 0) {
-    // A run that ends well has removed its record.
+    // A run that ends well has written its ending.
     state.finished = state.stopped = null
   }
 }

@@ -61,6 +61,11 @@ export interface Summary {
    * `from`.
    */
   readonly hsmUsers: readonly HsmUserRow[]
+  /**
+   * It's set if a late command may undo what `hsmUsers` says, so that a run has to set and verify
+   * again. `until` is the last moment for such a command: UTC, ISO 8601, or null if it isn't known.
+   */
+  readonly unconfirmed: { readonly until: string | null } | null
   readonly skipped: readonly Skipped[]
   /**
    * The clusters that the hooks are for. In a repair, those that were behind or refused a login.
@@ -121,6 +126,7 @@ export const summarize = (state: RotationState, running = false): Summary => {
       new: hsmIds.filter(isNew(clusterId)).length,
     })),
     hsmUsers: users.flatMap((user) => clusters.flatMap((cluster) => rowsOf(state, user, cluster))),
+    unconfirmed: record.mixed ? { until: record.quietAt } : null,
     // A repair finds out what to skip after its first record was made.
     skipped: (outcome === 'planned' ? state.plan?.skipped : null) ?? record.skipped,
     downtime: record.downtime,

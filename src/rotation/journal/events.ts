@@ -18,7 +18,7 @@ import { groupSchema, planSchema } from '../record/plan.js'
 // What can write the state folder can write these, so the lines of a journal come in only through
 // `entrySchema`.
 
-const stepSchema = z.enum(['preflight', 'store', ...STAGES, 'keys', 'rollback'])
+const stepSchema = z.enum(['preflight', 'store', ...STAGES, 'keys', 'rollback', 'confirm'])
 export type RotationStep = z.infer<typeof stepSchema>
 
 const passwordSchema = z.enum(['new', 'old'])
@@ -144,7 +144,7 @@ const eventSchema = z.discriminatedUnion('type', [
   event('hook', { hook: z.enum(HOOKS), error: text.nullable() }),
   /** The run waits. */
   event('wait', {
-    reason: z.enum(['unanswered-command', 'bake-time', 'drain', 'replica']),
+    reason: z.enum(['confirmation', 'bake-time', 'drain', 'replica']),
     until: timeSchema,
   }),
   /** This and the next two are the `ApprovalEvent`s. */

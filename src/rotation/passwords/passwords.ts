@@ -9,7 +9,7 @@ import type { Labels, Store, Version } from '../../store/store.js'
 import type { RotationPorts } from '../engine/ports.js'
 import { otherUser, secretsOf, userOf } from '../record/alternate.js'
 import { clusterIdsOf, type PendingRecord } from '../record/pending-record.js'
-import { findRecords, readRecordFor } from '../record/record-store.js'
+import { findRecords, readOwnEnding, readRecordFor } from '../record/record-store.js'
 import { isOldTested, keepAtStart, type Starting } from './keep-passwords.js'
 import type { UserPasswords } from './user-passwords.js'
 
@@ -33,6 +33,8 @@ export interface Given {
   readonly noRollback: 'accepted' | 'ask' | 'refused'
   /** The pending versions of its users are no obstacle, whatever they say. */
   readonly discardPending: boolean
+  /** It doesn't remove the record of a rotation that has ended, so that is no obstacle either. */
+  readonly dryRun: boolean
 }
 
 /**
@@ -47,7 +49,7 @@ export const readPasswords = async (
 ): Promise<readonly UserPasswords[]> => {
   const read = async (user: UserKey): Promise<UserPasswords> => {
     const labels = await store.read(user)
-    if (!given.discardPending) await requireNoPending(store, user, labels)
+    if (!given.discardPending) await requireNoPending(store, user, labels, given.dryRun)
     requireSameClusters(record, user, labels)
     const sharing = record.alternate ? record.users : [user]
     const inUse = userOf(sharing, labels.current)
@@ -154,14 +156,16 @@ const requireFreeClusters = async (
 }
 
 /**
- * A pending version of a rotation that has ended is no obstacle. One that another tool added is.
+ * A pending version whose record was removed is no obstacle. One that another tool added is.
  */
 const requireNoPending = async (
   store: Store,
   user: UserKey,
   { pending, current }: Labels,
+  ignoresEnded = false,
 ): Promise<void> => {
   const other = await readRecordFor(store, user, pending)
+  if (ignoresEnded && other !== null && (await readOwnEnding(store, other)) !== null) return
   const isForeign =
     pending !== null && pending.rotationId === null && pending.versionId !== current?.versionId
   if (other !== null || (isForeign && pending.password !== null)) throw inProgress(other, user)

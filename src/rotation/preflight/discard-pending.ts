@@ -4,7 +4,6 @@ import { keepDiscarded, type Starting } from '../passwords/keep-passwords.js'
 import type { UserPasswords } from '../passwords/user-passwords.js'
 import type { PendingRecord } from '../record/pending-record.js'
 import { readRecordFor } from '../record/record-store.js'
-import { waitsTooLong } from '../record/scope.js'
 
 /**
  * `discardPending`, the way out of a record that can't be continued: it removes the pending
@@ -34,12 +33,7 @@ export const discardPending = async (
     if (!(await store.discard(user, labels.pending.versionId))) {
       throw new LockstepError({ code: 'TAKEN_OVER', owner: null })
     }
-    if (discarded === null || waitsTooLong(discarded, clock.now())) continue
-    const { held, owner } = discarded
-    quietAt = Math.max(
-      quietAt,
-      held === null ? quietAfter(owner, clock.now()) : Date.parse(held.quietAt),
-    )
+    if (discarded !== null) quietAt = Math.max(quietAt, quietAfter(discarded, clock.now()))
   }
   return quietAt
 }

@@ -154,7 +154,8 @@ const fieldsSchema = z.strictObject({
   direction: z.enum(['forward', 'back']),
   skipped: listOf(skippedSchema),
   /**
-   * The clusters that may have been changed. A cluster is added before its first write, and stays.
+   * The clusters that may have been changed. A cluster is added before its first write. While a run
+   * works, the store may have more of them than it has reached: see `Ownership`.
    */
   written: listOf(clusterIdSchema),
   /**
@@ -171,10 +172,22 @@ const fieldsSchema = z.strictObject({
    * become current.
    */
   replacing: listOf(userKeySchema),
-  /** Every target is verified. Only `afterChange` and removing the record are left. */
+  /**
+   * No command of an earlier owner can arrive after this time; nor of this one, if it has paused or
+   * is `waiting`. It's null in the record that takes over from an owner that may still be running,
+   * because it counts from after that write.
+   */
+  quietAt: timeSchema.nullable(),
+  /** The clusters to which those commands were sent; null if that isn't known. */
+  unanswered: listOf(clusterIdSchema).nullable(),
+  /** One of them may undo what the owner sets, so it has to set and verify again after `quietAt`. */
+  mixed: z.boolean(),
+  /** Only that is left to do, and the owner sends nothing before it writes the record again. */
+  waiting: z.boolean(),
+  /** Every target is verified, and the direction is final. No HSM is needed any more. */
   finishing: z.boolean(),
   owner: ownerSchema,
-  /** Set if the owner has paused. None of its commands can arrive after `quietAt`. */
+  /** Set if the owner has paused. */
   held: z
     .strictObject({
       problems: heldProblemsSchema,
@@ -183,7 +196,6 @@ const fieldsSchema = z.strictObject({
        * instead.
        */
       byCtrlC: z.boolean().optional(),
-      quietAt: timeSchema,
       checkpoint: checkpointSchema.nullable(),
     })
     .nullable(),
@@ -194,6 +206,15 @@ const fieldsSchema = z.strictObject({
  * the store.
  */
 export type PendingRecord = Readonly<z.infer<typeof fieldsSchema>>
+
+/** Whether the record's `quietAt` and `unanswered` cover its owner's own commands too. */
+export const isIdle = ({ held, waiting }: PendingRecord): boolean => held !== null || waiting
+
+/** The problem of a rotation whose work is done, except that `afterChange` has failed. */
+export const failedAfterHook = ({ held }: PendingRecord) => {
+  const [problem] = held?.problems ?? []
+  return problem?.code === 'HOOK_FAILED' && problem.hook === 'after-change' ? problem : null
+}
 
 /** Whether a problem names no other user or cluster than the record's, except for an admin. */
 export const isProblemOf = ({ users, clusters }: PendingRecord, problem: Problem): boolean => {
@@ -250,6 +271,7 @@ const consistencyOf = (
     written: record.written.every(isCluster),
     accepted: record.accepted.every(isCluster),
     downtime: record.downtime.every(isCluster),
+    unanswered: record.unanswered?.every(isCluster) ?? true,
     mfa: record.mfa.every(({ user }) => isUser(user)),
     replacing: record.replacing.every(isUser),
     held: held === null || held.problems.every((problem) => isProblemOf(record, problem)),
@@ -296,6 +318,10 @@ export const NO_PROGRESS = {
   downtime: [],
   mfa: [],
   replacing: [],
+  quietAt: new Date(0).toISOString(),
+  unanswered: [],
+  mixed: false,
+  waiting: false,
   finishing: false,
   held: null,
 } as const satisfies Partial<PendingRecord>

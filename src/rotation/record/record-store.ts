@@ -56,8 +56,7 @@ export const readOwned = async (store: Store, known: PendingRecord) => {
 }
 
 /**
- * The record of the rotation that a user's pending version belongs to; null if that rotation has
- * ended.
+ * The record of the rotation that a user's pending version belongs to; null if it was removed.
  * @throws {LockstepError} `RECORD_DAMAGED`
  */
 export const readRecordFor = async (store: Store, user: UserKey, pending: Version | null) => {
@@ -99,10 +98,10 @@ export const isOrphan = async (
 }
 
 /**
- * The open rotations of these users, or without any, of all users that the store lists.
+ * The records of these users, or without any, of all users that the store lists.
  * @throws {LockstepError} `RECORD_DAMAGED`
  */
-export const findRecords = async (
+export const findAllRecords = async (
   store: Store,
   users: readonly UserKey[],
 ): Promise<readonly PendingRecord[]> => {
@@ -110,6 +109,26 @@ export const findRecords = async (
   const read = async (user: UserKey) => readRecordFor(store, user, (await store.read(user)).pending)
   const records = (await Promise.all(candidates.map(read))).filter((record) => record !== null)
   return [...new Map(records.map((record) => [record.rotationId, record])).values()]
+}
+
+/**
+ * Like `findAllRecords`, but only of the rotations that are open.
+ * @throws {LockstepError} `RECORD_DAMAGED`
+ */
+export const findRecords = async (
+  store: Store,
+  users: readonly UserKey[],
+): Promise<readonly PendingRecord[]> => {
+  const records = await findAllRecords(store, users)
+  const endings = await Promise.all(records.map((record) => readOwnEnding(store, record)))
+  return records.filter((_, index) => endings[index] === null)
+}
+
+/** The ending that a record's owner has written, if any. Then the record only awaits its removal. */
+export const readOwnEnding = async (store: Store, record: PendingRecord) => {
+  const ending = record.finishing ? await readLastEnding(store, record.users[0] as UserKey) : null
+  const { rotationId, owner } = ending?.record ?? {}
+  return rotationId === record.rotationId && owner?.runId === record.owner.runId ? ending : null
 }
 
 /**

@@ -54,9 +54,13 @@ export const isWithin = (record: PendingRecord, scope: Scope): boolean =>
     record.clusters.every((cluster) => hasCluster(scope, cluster)) &&
     (record.alternate === null || scope.alternate))
 
-/** Whether a paused record asks for a longer wait than any run can have caused. */
-export const waitsTooLong = ({ held }: PendingRecord, now: Date): boolean =>
-  held !== null && Date.parse(held.quietAt) > now.getTime() + MAX_QUIET_MS
+/** Whether a record asks for a longer wait than any run can have caused. */
+export const waitsTooLong = ({ quietAt }: PendingRecord, now: Date): boolean =>
+  quietAt !== null && Date.parse(quietAt) > now.getTime() + MAX_QUIET_MS
+
+/** A record's `quietAt` in milliseconds since 1970. It's 0 if it has none, or a forged one. */
+export const quietAtOf = (record: PendingRecord, now: Date): number =>
+  record.quietAt === null || waitsTooLong(record, now) ? 0 : Date.parse(record.quietAt)
 
 /**
  * Every record passes this before a run continues it.
@@ -69,7 +73,7 @@ export const requireFit = (record: PendingRecord, scope: Scope, now: Date): void
   throw new LockstepError({
     code: 'RECORD_DAMAGED',
     user: record.users[0] as UserKey,
-    field: 'held.quietAt',
+    field: 'quietAt',
   })
 }
 

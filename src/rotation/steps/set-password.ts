@@ -242,7 +242,8 @@ const write = (
         return answer
       } finally {
         if (sentAt !== null) {
-          noteAnswer(run, job, answer, sentAt)
+          noteAnswer(job, answer)
+          if (answer.kind === 'unknown') noteUnanswered(run, target, operation, sentAt)
           await recorder.emit({ type: 'answer', user, where, answer })
         }
       }
@@ -269,11 +270,20 @@ const write = (
  * Whatever the answer says, some HSMs may have taken the write: a utility may show only one HSM's
  * refusal.
  */
-const noteAnswer = (run: OwningRun, { progress }: Job, { kind }: Answer, sentAt: number): void => {
+const noteAnswer = ({ progress }: Job, { kind }: Answer): void => {
   progress.reached = []
   progress.verified = false
   // After a failure, a login that was refused before would most likely be refused again.
   if (kind === 'done' || kind === 'unknown') progress.needsWrite = false
-  if (kind === 'unknown')
-    run.quietAt = Math.max(run.quietAt, sentAt + run.ports.client.responseTimeoutMs)
+}
+
+const noteUnanswered = (
+  { ownership, ports }: OwningRun,
+  { clusterId }: Target,
+  operation: Write['operation'],
+  sentAt: number,
+): void => {
+  ownership.noteUnanswered(clusterId, sentAt + ports.client.responseTimeoutMs)
+  // It carries whatever its source has when it arrives.
+  if (operation === 'replicate') ownership.note({ mixed: true })
 }

@@ -22,7 +22,6 @@ import {
 } from '../record/record-store.js'
 import { clustersSet, lastSetAt } from '../record/skips.js'
 import { readBackCurrent } from './read-back.js'
-import { announceAndWait } from './waits.js'
 
 const userAt = ({ ownership }: OwningRun, index: number) => ownership.record.users[index] as UserKey
 
@@ -33,11 +32,19 @@ export const readLabels = async (run: OwningRun, index: number) => {
   return labels
 }
 
-/** Only another writer can make a compare-and-set fail. */
-const requireWon = async (run: OwningRun, won: boolean): Promise<void> => {
-  if (won) return
+/**
+ * After a compare-and-set has failed. A late request of an earlier owner may have got there first,
+ * and then `nextSteps` decides from the labels again.
+ * @param isOfThisRotation whether the labels look like that
+ */
+const readAfterLoss = async (
+  run: OwningRun,
+  index: number,
+  isOfThisRotation: (labels: Labels) => boolean,
+): Promise<void> => {
   await run.ownership.check()
-  throw new LockstepError({ code: 'TAKEN_OVER', owner: null })
+  if (!isOfThisRotation(await readLabels(run, index)))
+    throw new LockstepError({ code: 'TAKEN_OVER', owner: null })
 }
 
 /** Stores a user's new password as pending, and reads it back. */
@@ -65,10 +72,12 @@ export const storePending = async (run: OwningRun, index: number): Promise<void>
   else {
     const record: RecordPointer = { firstUser: run.ownership.firstUser }
     await run.ownership.check()
-    await requireWon(
-      run,
-      await store.put(user, 'pending', { ...pending, record }, before?.versionId ?? null),
-    )
+    const replaces = before?.versionId ?? null
+    if (!(await store.put(user, 'pending', { ...pending, record }, replaces))) {
+      const isLatePut = ({ pending: now }: Labels) =>
+        now?.rotationId === rotationId && now.versionId !== replaces
+      return readAfterLoss(run, index, isLatePut)
+    }
     if (run.ownership.record.replacing.includes(user)) await run.ownership.update(done)
   }
   await readLabels(run, index)
@@ -104,11 +113,9 @@ export const promote = async (run: OwningRun, index: number): Promise<void> => {
     if (current?.rotationId === run.ownership.record.rotationId) return
     throw new LockstepError({ code: 'RECORD_DAMAGED', user, field: '' })
   }
-  await requireWon(
-    run,
-    await run.ports.store.promote(user, pending.versionId, current?.versionId ?? null),
-  )
-  await readLabels(run, index)
+  if (await run.ports.store.promote(user, pending.versionId, current?.versionId ?? null))
+    await readLabels(run, index)
+  else await readAfterLoss(run, index, (now) => now.current?.rotationId === pending.rotationId)
   await run.recorder.emit({ type: 'store', user, action: 'promoted' })
 }
 
@@ -123,8 +130,9 @@ export const revert = async (run: OwningRun): Promise<void> => {
   await keepLateClaim(run, user, await ports.store.read(user))
   await recorder.emit({ type: 'store', user, action: 'reverting' })
   await ownership.check()
-  await requireWon(run, await ports.store.revert(user, previous.versionId, current.versionId))
-  await readLabels(run, 0)
+  if (await ports.store.revert(user, previous.versionId, current.versionId))
+    await readLabels(run, 0)
+  else await readAfterLoss(run, 0, (now) => now.previous?.versionId === current.versionId)
   await recorder.emit({ type: 'store', user, action: 'reverted' })
 }
 
@@ -166,37 +174,14 @@ export const runAfterHook = async (run: OwningRun): Promise<void> => {
   )
   await recorder.emit({ type: 'hook', hook: 'after-change', error })
   if (error === null) return
-  await ownership.update({ finishing: true })
   await recorder.emit({ type: 'finished', outcome, elsewhere: false })
   throw new LockstepError({ code: 'HOOK_FAILED', hook: 'after-change', detail: error })
 }
 
-/** Removes a user's pending label. The first user's holds the record, so that ends the rotation. */
-export const discard = async (run: OwningRun, index: number): Promise<void> => {
-  if (index === 0) await noteEnding(run)
-  const labels = await readLabels(run, index)
-  const { pending } = labels
-  await run.ownership.check()
-  if (pending?.rotationId !== run.ownership.record.rotationId) return
-  const won = await run.ports.store
-    .discard(userAt(run, index), pending.versionId)
-    .catch(async (error) => {
-      // Only the answer may be lost.
-      if ((await readLabels(run, index)).pending === null) return true
-      throw error
-    })
-  await requireWon(run, won)
-  run.labels[index] = { ...labels, pending: null }
-}
-
-const noteEnding = async (run: OwningRun): Promise<void> => {
+/** Ends the rotation. Its record stays until `remove-record.ts` removes it. */
+export const noteEnding = async (run: OwningRun): Promise<void> => {
   const { ownership, ports } = run
-  // Without the record, nothing would keep the next rotation from being overwritten by a late
-  // command of this one.
-  await announceAndWait(run, 'unanswered-command', run.quietAt)
-  // A run that takes over from here must not reach another outcome than the ending says.
-  if (isPromoted(run)) await ownership.check()
-  else await ownership.update({ finishing: true })
+  await ownership.check()
   const { record, firstUser } = ownership
   const outcome = endingOf(record, isPromoted(run))
   const subjects = subjectsOf(record, run.leftOut)
@@ -218,7 +203,7 @@ const historyToNote = async (
   endedAt: string,
 ): Promise<Pick<Ending, 'rolledBackAt' | 'set'>> => {
   const last = await readLastEnding(ports.store, firstUser)
-  // A run that only removes the record sets nothing, and checks may have logged in before it.
+  // A run that only repeats the end sets nothing, and checks may have logged in before it.
   const isRepeated = last?.record.rotationId === record.rotationId && last.outcome === outcome
   const setNow = isRepeated ? [] : clustersSet(record, outcome)
   const set = [...clusterIdsOf(record), ...leftOut].flatMap((clusterId) => {

@@ -28,20 +28,18 @@ export const announceWait = async (
 }
 
 /** @throws {LockstepError} `INTERRUPTED` */
-export const waitUntil = async (run: ReadingRun, until: number): Promise<void> => {
+export const announceAndWait = async (
+  run: ReadingRun,
+  reason: WaitReason,
+  until: number,
+): Promise<void> => {
   const { clock, signal } = run.ports
+  await announceWait(run, reason, until)
   const leftMs = until - clock.now().getTime()
   if (leftMs <= 0) return
   await clock.wait(leftMs, signal)
   stopIfInterrupted(run)
 }
-
-/** @throws {LockstepError} `INTERRUPTED` */
-export const announceAndWait = (
-  run: ReadingRun,
-  reason: WaitReason,
-  until: number,
-): Promise<void> => announceWait(run, reason, until).then(() => waitUntil(run, until))
 
 /** What comes between two groups: `pauseBefore` and `bakeMs`. */
 export const enterGroup = async (run: OwningRun, index: number): Promise<void> => {

@@ -177,11 +177,11 @@ export const RUN_ROWS: RotationRows<Exclude<RunProblem, { code: 'EXTERNAL' }>> =
     next: retry('Finish the rotation'),
   },
   ROLLBACK_TOO_LATE: {
-    meaning: 'A rollback came after the new password had become current',
+    meaning: 'A rollback came after lockstep had begun to make the new password current',
     message: (_, { summary }) => {
       if (summary?.repair) return ['a repair has nothing to roll back']
       if (summary?.outcome === 'paused')
-        return ["can't roll back, because the new password is current"]
+        return ["can't roll back, because the new password is verified and becomes current"]
       return ["can't roll back, because the rotation has finished"]
     },
     next: ({ versions, lastSwitch }, situation) => {

@@ -1,0 +1,60 @@
+import { LockstepError } from '../../common/errors.js'
+import type { UserKey } from '../../common/hsm-user.js'
+import type { Summary } from '../../rotation/history/summary.js'
+import { findLeftovers, removeLeftover } from '../../rotation/remove-record.js'
+import type { Store } from '../../store/store.js'
+import type { Context } from '../services/services.js'
+
+// What each action does about the record of a rotation that has ended.
+
+/**
+ * Removes the records once they may be removed.
+ * @param onWait is told the end of a wait, in UTC and ISO 8601. Without it, nothing is waited for.
+ * @throws {LockstepError} `INTERRUPTED`, or a problem of the store
+ */
+const remove = async (
+  { services: { clock }, host: { signal } }: Context,
+  store: Store,
+  users: readonly UserKey[],
+  onWait?: (until: string) => void,
+): Promise<void> => {
+  const ports = { store, clock }
+  for (const leftover of await findLeftovers(ports, users)) {
+    const leftMs = leftover.quietAt - clock.now().getTime()
+    if (leftMs > 0) {
+      if (onWait === undefined) continue
+      onWait(new Date(leftover.quietAt).toISOString())
+      await clock.wait(leftMs, signal)
+      if (signal?.aborted)
+        throw new LockstepError({ code: 'INTERRUPTED', reason: 'before-changes' })
+    }
+    await removeLeftover(ports, leftover, users)
+  }
+}
+
+/**
+ * Before a new record is written: waits until the last rotation can't overwrite a password.
+ * @throws {LockstepError} `INTERRUPTED`, or a problem of the store
+ */
+export const makeWay = (context: Context, store: Store, users: readonly UserKey[]): Promise<void> =>
+  remove(context, store, users, (until) => context.notify({ code: 'AWAITS_LAST_ROTATION', until }))
+
+/**
+ * After an action's work. What is left can be removed by any later action, so neither an interrupt
+ * nor a problem changes the result.
+ * @param summary the result, for a host to show before a wait. Without it, nothing is waited for.
+ */
+export const cleanUp = async (
+  context: Context,
+  store: Store,
+  users: readonly UserKey[],
+  summary?: Summary,
+): Promise<void> => {
+  const onWait =
+    summary && ((until: string) => context.host.emit?.({ type: 'done', summary, until }))
+  await remove(context, store, users, onWait).catch((error) => {
+    if (!(error instanceof LockstepError)) throw error
+    if (error.code !== 'INTERRUPTED')
+      context.notify({ code: 'RECORD_LEFT', problem: error.problem })
+  })
+}
