@@ -26,12 +26,11 @@ export const measureManyUsers = async ({ program, quick }: Bench): Promise<void>
   if (spawnSync('expect', ['-v']).error) return print("  Not measured: expect isn't installed.")
 
   for (const utility of UTILITIES) {
-    await using site = await Site.open(program, { ...size, utility })
-    const ours = await site.rotate()
-    row(`by ${utility}`, seconds(ours.seconds))
-
+    await using ourSite = await Site.open(program, { ...size, utility })
     await using theirSite = await Site.open(program, { ...size, utility, hasStore: false })
-    const script = await rotateByExpect(theirSite)
+    // Side by side, because both take long and the script does little but wait.
+    const [ours, script] = await Promise.all([ourSite.rotate(), rotateByExpect(theirSite)])
+    row(`by ${utility}`, seconds(ours.seconds), `with ${ours.requests.length} requests to AWS`)
     const speed = script / ours.seconds
     const verdict = `${times(speed)} its speed ${atLeast(BARS[utility], speed)}`
     row("  the expect script's", seconds(script), verdict)

@@ -11,7 +11,7 @@ export const measureStartUp = async ({ program, quick, aws }: Bench): Promise<vo
   const env = { LOCKSTEP_STATE_DIR: join(tmpdir(), `lockstep-bench-${process.pid}`) }
   const measure = async (file: string, ...args: string[]) => {
     const runs = []
-    for (let round = 0; round < (quick ? 1 : 5); round++) runs.push(await timed(file, args, env))
+    for (let round = 0; round < (quick ? 1 : 3); round++) runs.push(await timed(file, args, env))
     return median(runs, 'seconds')
   }
 
