@@ -100,6 +100,8 @@ export type Copy = Readonly<
 export interface Wanted {
   readonly version: Version
   readonly label: 'pending' | 'current' | 'any'
+  /** Ends the wait for the Regions. Their answers then say nothing. */
+  readonly signal?: AbortSignal
 }
 
 /** What one Region answered when it was asked for a password. */

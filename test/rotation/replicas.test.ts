@@ -52,6 +52,19 @@ test.each([
   expect(world.passwords()).toEqual({ a1: 'old', a2: 'old', b1: 'old' })
 })
 
+test('a replica that is silent is named before the first change, and one that lags is not', async () => {
+  const { world } = withReplica({ pending: 20_000 })
+  expect((await world.A.run('start')).silences).toEqual([])
+
+  const failure = { kind: 'unreachable', cause: { reason: 'no-answer', ms: 8_000 } } as const
+  const problem = { code: 'STORE_UNREADABLE', reason: 'no-access', secret, failure } as const
+  const ref = { secret, region: REGION, kmsKeyId: null }
+  world.readBack = async () => [
+    { ref, hasPassword: false, hasFailed: false, problem, mayChange: true },
+  ]
+  expect((await world.A.run('start')).silences).toContainEqual({ kind: 'replica', region: REGION })
+})
+
 test("the replica in a skipped Region isn't asked", async () => {
   const { world } = withReplica({ pending: Infinity, current: Infinity })
   expect((await world.A.run(`start --skip ${REGION}`)).codes).toEqual(['HSMS_SKIPPED'])

@@ -66,6 +66,10 @@ export const portsOf = (process: Process): RotationPorts => {
         () => (world.answer === '--yes' ? true : world.answer),
         () => false,
       ),
+    onSilence: (silent) => {
+      process.silences.push(silent)
+      return () => {}
+    },
     onEvent: (entry, state) => {
       process.rotationId = state.record.rotationId
       process.events.push(entry)

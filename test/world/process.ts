@@ -1,5 +1,6 @@
 import type { FamilyCheck } from '../../src/check/verdict.js'
 import { LockstepError } from '../../src/common/errors.js'
+import type { Silent } from '../../src/common/silence.js'
 import type { NotDue } from '../../src/family/actions/due.js'
 import type { Target } from '../../src/hsm/target.js'
 import type { Summary } from '../../src/rotation/history/summary.js'
@@ -119,6 +120,8 @@ export class Process {
   state: 'running' | 'asleep' | 'killed' | 'ended' = 'running'
   readonly calls: Call[] = []
   readonly events: Entry[] = []
+  /** Those that the engine has named as silent. */
+  readonly silences: Silent[] = []
   readonly interrupt = new AbortController()
   /** Sessions, journals and locks that are open, and how the operating system closes each. */
   readonly resources = new Map<object, () => void>()

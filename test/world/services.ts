@@ -28,6 +28,7 @@ export const contextOf = (process: Process, settings: Settings): Context => {
     clock: ports.clock,
     process: ports.process,
     uuid: ports.uuid,
+    onSilence: ports.onSilence,
     get journals() {
       return hasBegun ? ports.journals : machine.journals
     },

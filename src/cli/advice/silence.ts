@@ -40,7 +40,12 @@ export const adviseSilences = (
 /** Adds those that were silent to a run that was interrupted, so that its advice can skip them. */
 export const withSilences = (summary: Summary, silences: readonly Silence[]): Summary => {
   if (summary.problems[0]?.code !== 'INTERRUPTED') return summary
-  return { ...summary, problems: [...summary.problems, ...problemsOf(silences, summary)] }
+  // The problem of a Region would say that AWS didn't list its HSMs.
+  const problems = problemsOf(
+    silences.filter(({ kind }) => kind !== 'replica'),
+    summary,
+  )
+  return { ...summary, problems: [...summary.problems, ...problems] }
 }
 
 const isAmbiguous = (silence: Silence): boolean =>

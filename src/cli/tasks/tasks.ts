@@ -50,7 +50,7 @@ export const stepTask = (step: Step, live: boolean, countdown: () => string | nu
     const whole: ListrTask = {
       task: async (_, footer) => {
         while (step.status === 'running') {
-          if (live) footer.output = [countdown() ?? [], footerOf(step)].flat().join('\n')
+          if (live) footer.output = footerOf(step, countdown())
           await step.changed()
         }
         parent.title = titleOf(step, step.result)
@@ -105,9 +105,10 @@ const hasRoom = (step: Step, target: TargetProgress): boolean =>
   Math.max(step.planned.length, step.targets.size) <= MAX_ROWS ||
   step.unverified.slice(0, MAX_ROWS).includes(target)
 
-const footerOf = ({ state, count, wait, unverified }: Step): string => {
+const footerOf = ({ state, count, wait, unverified }: Step, countdown: string | null): string => {
   const elapsedMs = Date.now() - Date.parse(state.runs.at(-1)?.owner.since ?? '')
   const status = `${count} (${formatDuration(Math.max(0, elapsedMs))})`
+  if (countdown !== null) return `${countdown}\n${status}`
   if (wait === null) return status
   const leftMs = Date.parse(wait.until) - Date.now()
   const hasDrained = wait.reason === 'drain' && unverified.length === 0

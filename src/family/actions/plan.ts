@@ -1,3 +1,4 @@
+import { isSkipped } from '../../clusters/choose-clusters.js'
 import { LockstepError } from '../../common/errors.js'
 import { type HsmUserRef, sameUser, type UserKey, userKey } from '../../common/hsm-user.js'
 import type { Notice } from '../../common/problems/problem.js'
@@ -136,7 +137,7 @@ const CACHE_MS = 3_600_000
 export const readStoreWarnings = async (
   context: Context,
   open: () => Promise<Store> | Store,
-  { clusters }: FoundClusters,
+  { clusters, skip }: FoundClusters,
   typed?: Given['typedPasswords'],
 ): Promise<readonly Notice[]> => {
   const { settings } = context
@@ -146,7 +147,8 @@ export const readStoreWarnings = async (
       users: userKeysIn(settings),
       alternate: settings.alternate ?? false,
     })
-    const regions = clusters.map(({ region }) => region)
+    // A Region that is skipped may be silent.
+    const regions = clusters.filter((one) => !isSkipped(one, skip)).map(({ region }) => region)
     const ofSecrets = (await store.warnings?.(secrets, regions, typed)) ?? []
     const all = [...ofSecrets, ...(await readStandbyWarnings(context, store))]
     const count = all.length - MAX_STORE_WARNINGS

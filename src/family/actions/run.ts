@@ -111,13 +111,13 @@ export const readAdmins = async (
 
 type CommonPorts = Pick<
   RotationPorts,
-  'clock' | 'process' | 'uuid' | 'journals' | 'onEvent' | 'signal' | 'describe'
+  'clock' | 'process' | 'uuid' | 'journals' | 'onEvent' | 'signal' | 'describe' | 'onSilence'
 >
 
 /** Tells the host that the engine begins, and returns the ports that every run has. */
 export const begin = ({ host, services }: Context): CommonPorts => {
   host.emit?.({ type: 'begun' })
-  const { clock, process, uuid, journals } = services
+  const { clock, process, uuid, journals, onSilence } = services
   const onEvent: RotationPorts['onEvent'] = (entry, state) =>
     host.emit?.({ type: 'progress', entry, state })
   return {
@@ -126,6 +126,7 @@ export const begin = ({ host, services }: Context): CommonPorts => {
     uuid,
     journals,
     onEvent,
+    onSilence,
     signal: host.signal ?? new AbortController().signal,
     ...(host.describe && { describe: host.describe.bind(host) }),
   }

@@ -9,7 +9,7 @@ import type { SignIn } from '../../aws/sign-in/credentials.js'
 import { surveyOf } from '../../check/clusters.js'
 import { urgencyFor } from '../../clusters/choose-clusters.js'
 import type { UtilityName } from '../../clusters/choose-utility.js'
-import { AwsCloudHsmApi } from '../../clusters/cloudhsm-api/aws-cloudhsm-api.js'
+import { AwsCloudHsmApi, type CallLimits } from '../../clusters/cloudhsm-api/aws-cloudhsm-api.js'
 import type { SilenceWatch } from '../../clusters/cloudhsm-api/region-api.js'
 import { type ClusterRef, type KnownCluster, refOf } from '../../clusters/cluster.js'
 import { discoverClusters } from '../../clusters/discovery/discover-clusters.js'
@@ -54,6 +54,9 @@ import { openStore } from './open-store.js'
 import type { Context, Services, SigningSubjects, StoreUse } from './services.js'
 import { readSigners } from './signers.js'
 import { sourceOf } from './source.js'
+
+/** A check changes nothing and can be repeated, so it gives a silent Region less time. */
+const CHECK_LIMITS = { placeMs: 20_000 }
 
 /**
  * The one place that opens AWS, the store, the locks and the utility. Each action gets a context of
@@ -135,8 +138,10 @@ export class OpenServices implements Services {
     return this.discoverIn(scopeForClusters(await this.readScope(), clusters))
   }
 
-  async discoverIn(scope: DiscoveryScope) {
-    const api = new AwsCloudHsmApi({ signIn: this.aws.signIn, regions: await allRegionsFor(scope) })
+  async discoverIn(scope: DiscoveryScope, limits: Partial<CallLimits> = {}) {
+    const regions = await allRegionsFor(scope)
+    const watch = this.#watchOf(clustersOf(this.settings))
+    const api = new AwsCloudHsmApi({ signIn: this.aws.signIn, regions, limits, watch })
     return discoverClusters(this.askOnce ? sharedApi(api, this.askOnce) : api, scope)
   }
 
@@ -150,7 +155,10 @@ export class OpenServices implements Services {
     const utility = this.settings.utility ?? DEFAULTS.utility
     const scope = scopeForClusters(await this.readScope(), clusters)
     const needed = urgencyFor(clusters)
-    const discovery = await this.discoverIn({ ...scope, ...needed, withEveryBackup: true })
+    const discovery = await this.discoverIn(
+      { ...scope, ...needed, withEveryBackup: true },
+      CHECK_LIMITS,
+    )
     return surveyOf(discovery, clusters, utility, this.clock.now())
   }
 

@@ -35,7 +35,7 @@ export interface Context<S extends RotationServices = RotationServices> {
  * else, so the random stories run them on a world in memory.
  */
 export interface RotationServices
-  extends Pick<RotationPorts, 'clock' | 'process' | 'uuid' | 'journals'> {
+  extends Pick<RotationPorts, 'clock' | 'process' | 'uuid' | 'journals' | 'onSilence'> {
   readonly secrets: SecretSource
   /** Makes a new password for a user. */
   generatePassword(): Secret

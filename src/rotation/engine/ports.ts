@@ -6,6 +6,7 @@ import type { ClusterId } from '../../common/ids.js'
 import type { Owner } from '../../common/owner.js'
 import type { Describe } from '../../common/recorded-problems.js'
 import type { Secret } from '../../common/secret.js'
+import type { OnSilence } from '../../common/silence.js'
 import type { Stage } from '../../common/stages.js'
 import type { HsmClient } from '../../hsm/hsm-client.js'
 import type { ClusterLocks } from '../../locks/cluster-lock.js'
@@ -59,6 +60,8 @@ export interface RotationPorts {
    * no terminal.
    */
   confirm(question: Question): Promise<boolean | null>
+  /** Is told of a replica that is silent. The client and the inventory report their own waits. */
+  readonly onSilence: OnSilence
   /** Called for each event, after `state` includes it. Must not throw. */
   onEvent(entry: Entry, state: RotationState): void
 }

@@ -12,6 +12,10 @@ import { announceWait } from './waits.js'
 const LIMIT_MS = 60_000
 /** A shorter wait isn't worth a line on the screen. */
 const QUIET_MS = 1_000
+/**
+ * The store itself gives a silent Region up after 8 s, which is close enough to the 10 s of others.
+ */
+const SILENT_MS = 8_000
 const FIRST_PAUSE_MS = 50
 const MAX_PAUSE_MS = 1_000
 
@@ -46,7 +50,8 @@ export const readBackBeforeChange = async (run: OwningRun): Promise<void> => {
     const isPromoted = labels.current?.rotationId === rotationId
     return direction === 'back' && isPromoted ? labels.previous : labels.current
   })
-  const answers = await awaitCopies(run, questions, [])
+  const silences = watchSilences(run)
+  const answers = await awaitCopies(run, questions, [], silences.update).finally(silences.end)
   stopIfInterrupted(run)
   const lacking = answers.filter(({ hasPassword }) => !hasPassword)
   if (isNew) stopAt(lacking.filter(counts).map(problemOf))
@@ -89,11 +94,35 @@ const ask = async (
   return answers.map((one) => ({ ...one, user, isElsewhere: others.includes(one.ref.region) }))
 }
 
-/** @param lagging the Regions that have had their time already, and are asked only once */
+/** Names the replicas that don't answer at all, since their Regions can still be skipped. */
+const watchSilences = ({ ports }: OwningRun) => {
+  let ends: (() => void)[] = []
+  const update = (awaited: readonly Answer[], waitedMs: number) => {
+    const silent = waitedMs < SILENT_MS ? [] : awaited.filter(isUnanswered)
+    // These end last, so that a silence that goes on stays the same one.
+    const earlier = ends
+    ends = silent.map(({ ref }) =>
+      ports.onSilence({ kind: 'replica', region: ref.region as RegionName }, LIMIT_MS - waitedMs),
+    )
+    for (const end of earlier) end()
+  }
+  return { update, end: () => update([], 0) }
+}
+
+const isUnanswered = ({ problem }: Answer): boolean =>
+  problem?.code === 'STORE_UNREADABLE' &&
+  problem.reason === 'no-access' &&
+  problem.failure.kind === 'unreachable'
+
+/**
+ * @param lagging the Regions that have had their time already, and are asked only once
+ * @param onWaiting is called before each pause
+ */
 const awaitCopies = async (
   run: OwningRun,
   questions: readonly Question[],
   lagging: readonly string[],
+  onWaiting?: (awaited: readonly Answer[], waitedMs: number) => void,
 ): Promise<readonly Answer[]> => {
   const { clock, signal } = run.ports
   const isAwaited = (answer: Answer) =>
@@ -104,12 +133,16 @@ const awaitCopies = async (
 
   const startedAt = clock.now().getTime()
   const bySecret = new Map<Question, readonly Answer[]>()
+  const askAgain = async (question: Question) => {
+    // An interrupt ends any question but the first, and then the last answers count.
+    const isFirst = !bySecret.has(question)
+    const answers = await ask(run, isFirst ? question : { ...question, signal })
+    if (isFirst || !signal.aborted) bySecret.set(question, answers)
+  }
   let open = questions
   let isAnnounced = false
   for (let pauseMs = FIRST_PAUSE_MS; ; pauseMs = Math.min(2 * pauseMs, MAX_PAUSE_MS)) {
-    await Promise.all(
-      open.map(async (question) => bySecret.set(question, await ask(run, question))),
-    )
+    await Promise.all(open.map(askAgain))
     open = open.filter((question) => bySecret.get(question)?.some(isAwaited))
     const waitedMs = clock.now().getTime() - startedAt
     if (open.length === 0 || waitedMs >= LIMIT_MS || signal.aborted)
@@ -118,6 +151,7 @@ const awaitCopies = async (
       isAnnounced = true
       await announceWait(run, 'replica', startedAt + LIMIT_MS)
     }
+    onWaiting?.([...bySecret.values()].flat().filter(isAwaited), waitedMs)
     await clock.wait(pauseMs, signal)
   }
 }

@@ -93,7 +93,7 @@ export class Copies {
   async readBack(
     primary: AwsSecret,
     user: UserKey,
-    { version, label }: Wanted,
+    { version, label, signal }: Wanted,
     regions: readonly string[],
   ): Promise<readonly ReadBack[]> {
     const name = userName(version.user ?? user)
@@ -107,7 +107,7 @@ export class Copies {
       return false
     }
     const ask = async (region: string) => {
-      const answer = this.#in(region, primary, hasPassword)
+      const answer = this.#in(region, primary, hasPassword, signal)
       const problem = await answer.then(() => null, problemOf)
       return { region, problem, hasPassword: problem === null && (await answer) }
     }
@@ -127,14 +127,22 @@ export class Copies {
   }
 
   /** @throws {LockstepError} `STORE_UNREADABLE` if the Region is silent */
-  async #in<T>(region: string, primary: AwsSecret, read: (copy: AwsSecret) => Promise<T>) {
+  async #in<T>(
+    region: string,
+    primary: AwsSecret,
+    read: (copy: AwsSecret) => Promise<T>,
+    signal?: AbortSignal,
+  ) {
     if (region === primary.region && primary.outage) throw unreadable(primary, primary.outage)
     const connecting =
       this.#connections.get(region) ?? connectTo(this.aws, { ...primary.access, region })
     this.#connections.set(region, connecting)
     const connection = await connecting
     const done = new AbortController()
-    const copy = primary.copyIn(connection, done.signal)
+    const copy = primary.copyIn(
+      connection,
+      signal ? AbortSignal.any([done.signal, signal]) : done.signal,
+    )
     try {
       return await within(SILENT_MS, () => read(copy))
     } catch (error) {
