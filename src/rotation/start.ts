@@ -266,6 +266,7 @@ const storeAndWork = async (
   const { ports, recorder, targets } = run
   await recorder.openJournal(ports.journals)
   await recorder.emit({ type: 'step', step: 'store' })
+  ports.store.reuseReadsFromNow?.()
   const leftOut = clustersLeftOut(record, familyClusters)
   const starting = { ports, lock: run.lock, leftOut }
   const quietAt = discards ? await discardPending(starting, record, passwords) : 0

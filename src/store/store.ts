@@ -80,7 +80,9 @@ export interface SecretState {
 /** What a secret gives the applications of one Region. */
 export type Copy = Readonly<
   | {
-      /** `separate`: a secret with this ARN that doesn't follow the primary, as after a promotion. */
+      /**
+       * `separate`: a secret with this ARN that doesn't follow the primary, as after a promotion.
+       */
       kind: 'primary' | 'replica' | 'separate'
       /** What AWSCURRENT has there. Both are null if it has no login. */
       user: UserKey | null
@@ -116,6 +118,9 @@ export interface ReadBack {
   readonly mayChange: boolean
 }
 
+/** After `reuseReadsFromNow`, an answer may come from a request that began this long ago. */
+export const REUSE_MS = 1_000
+
 /** Other tools write to Secrets Manager too, it has quotas, and a change takes several requests. */
 interface SecretsManagerOnly {
   /** The Regions in which the secret had a replica when it was last read, in whatever state. */
@@ -139,6 +144,12 @@ interface SecretsManagerOnly {
    * ends the change.
    */
   guardWrites(guard: () => Promise<void>): void
+  /**
+   * Forgets the labels that it has read. From now on, calls share a reading for `REUSE_MS`, also
+   * the one that read a change back. AWS's own answers may be as stale, and it compares each label
+   * that moves. So call this again after anything that has given others their turn.
+   */
+  reuseReadsFromNow(): void
   /** With these, lockstep in a hook gets no older answer than this store's last one. */
   hookVariables(): Readonly<Record<string, string>>
   /** Finds a missing permission to write. It changes nothing, but AWS logs the attempts. */
@@ -183,7 +194,7 @@ export interface Store extends Partial<SecretsManagerOnly> {
   checkWritable(users: readonly UserKey[]): Promise<void>
   /** The users that have a secret. Empty if the store can't list them. */
   users(): Promise<readonly UserKey[]>
-  /** Never answers from a cache that could be outdated. It's called before each write to an HSM. */
+  /** Asks anew, unless `reuseReadsFromNow` was called. It's called before each write to an HSM. */
   read(user: UserKey): Promise<Labels>
   /** Finds a version with or without a label. A store may forget old versions that have none. */
   find(user: UserKey, versionId: string): Promise<Version | null>

@@ -64,7 +64,9 @@ test('an empty secret gets the old password first, and the replica that the plan
   const labels = await site.aws(
     'list-secret-version-ids --query "sort(Versions[].VersionStages[])" --output text',
   )
-  expect(labels).toBe('AWSCURRENT\tAWSPREVIOUS\tLOCKSTEP_CURRENT\tLOCKSTEP_NEW\tLOCKSTEP_STATE\n')
+  expect(labels).toBe(
+    'AWSCURRENT\tAWSPREVIOUS\tLOCKSTEP_CURRENT\tLOCKSTEP_NEW\tLOCKSTEP_PROMOTED\tLOCKSTEP_STATE\n',
+  )
 })
 
 test('a failed replica stops a rotation until the printed commands have replaced it', async () => {

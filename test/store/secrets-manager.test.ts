@@ -59,6 +59,14 @@ const stages = async () =>
     .flat()
     .sort()
 
+const AFTER_ROTATION = [
+  'AWSCURRENT',
+  'AWSPREVIOUS',
+  'LOCKSTEP_CURRENT',
+  'LOCKSTEP_NEW',
+  'LOCKSTEP_PROMOTED',
+]
+
 const labelsOf = async (name: string) =>
   (await aws.send(new DescribeSecretCommand({ SecretId }))).VersionIdsToStages?.[idOf(name)]
 
@@ -99,7 +107,7 @@ test('after a rotation, applications and secretsmanager:ID#password read the new
     pin: 'app:TEST-SECRET-new',
     lockstep: expect.not.stringContaining('TEST-SECRET'),
   })
-  expect(await stages()).toEqual(['AWSCURRENT', 'AWSPREVIOUS', 'LOCKSTEP_CURRENT', 'LOCKSTEP_NEW'])
+  expect(await stages()).toEqual(AFTER_ROTATION)
   const form = parse.secret(
     `secretsmanager:${(await aws.send(new GetSecretValueCommand({ SecretId }))).ARN}#password`,
     { setting: 'password' },
@@ -326,7 +334,8 @@ test.each([
   await open().restoreCurrent?.(APP)
   expect(await open().discard(APP, idOf('new'))).toBe(true)
   expect(await currentJson()).toMatchObject({ password: `TEST-SECRET-${labels.current}` })
-  expect(await stages()).toEqual(['AWSCURRENT', 'AWSPREVIOUS', 'LOCKSTEP_CURRENT', 'LOCKSTEP_NEW'])
+  expect(await stages()).toEqual(AFTER_ROTATION.slice(0, promoted ? 5 : 4))
+  expect((await open().read(APP)).pending).toBeNull()
 })
 
 test("another tool's version to which a run has reverted isn't undone", async () => {
@@ -451,6 +460,56 @@ test('a run that loses the label between its read and its move changes nothing',
   expect(await passwordsOf(open())).toEqual({ pending: 'theirs', current: 'old' })
 })
 
+test('a rotation that has ended stays so when another version becomes current', async () => {
+  await rotate()
+  await open().put(APP, 'current', versionOf('typed'), idOf('new'))
+  expect(await passwordsOf(open())).toEqual({ current: 'typed', previous: 'new' })
+})
+
+test('with reused reads, a later rotation reads the labels once, and once after each change', async () => {
+  await open().put(APP, 'pending', versionOf('old'), null)
+  await open().promote(APP, idOf('old'), (await open().read(APP)).current?.versionId ?? null)
+  await open().discard(APP, idOf('old'))
+  const calls: unknown[] = []
+  server.intercept = (call, input, pass) => {
+    if (call !== 'GetSecretValue') calls.push(input['VersionStage'] ?? call)
+    return pass()
+  }
+  const store = open({ clock: { ...NO_WAITS, now: () => new Date(0) } })
+  store.reuseReadsFromNow?.()
+  await rotate(store)
+  expect(calls).toEqual([
+    ...['DescribeSecret', 'PutSecretValue', 'AWSPENDING', 'DescribeSecret'],
+    ...['LOCKSTEP_PROMOTED', 'AWSCURRENT', 'DescribeSecret'],
+    ...['LOCKSTEP_CURRENT', 'AWSPENDING', 'DescribeSecret'],
+  ])
+})
+
+test.each([
+  ['a second has passed', 1_000, false],
+  ['the clock was set back', -1, false],
+  ['the caller says so', 0, true],
+])("a reading isn't reused once %s", async (_, laterMs, forgets) => {
+  let now = 10_000
+  const store = open({ clock: { ...NO_WAITS, now: () => new Date(now) } })
+  store.reuseReadsFromNow?.()
+  await store.read(APP)
+  await open().put(APP, 'pending', versionOf('theirs'), null)
+  now += laterMs
+  if (forgets) store.reuseReadsFromNow?.()
+  expect((await store.read(APP)).pending?.versionId).toBe(idOf('theirs'))
+})
+
+test('a change that starts from an outdated reading loses, and the next read shows why', async () => {
+  await open().put(APP, 'pending', versionOf('first'), null)
+  const store = open({ clock: { ...NO_WAITS, now: () => new Date(0) } })
+  store.reuseReadsFromNow?.()
+  await store.read(APP)
+  await open().put(APP, 'pending', versionOf('theirs'), idOf('first'))
+  expect(await store.put(APP, 'pending', versionOf('mine'), idOf('first'))).toBe(false)
+  expect((await store.read(APP)).pending?.versionId).toBe(idOf('theirs'))
+})
+
 test('a rotation succeeds if every call arrives twice, as it does after a lost answer', async () => {
   server.intercept = (_call, _input, pass) => pass().then(pass)
   await rotate()
@@ -484,7 +543,7 @@ test('runs that end before they move a label leave one temporary label, which th
   expect(await stages()).toEqual(['AWSCURRENT', 'LOCKSTEP_NEW'])
   server.intercept = null
   await rotate()
-  expect(await stages()).toEqual(['AWSCURRENT', 'AWSPREVIOUS', 'LOCKSTEP_CURRENT', 'LOCKSTEP_NEW'])
+  expect(await stages()).toEqual(AFTER_ROTATION)
 })
 
 test.each([
@@ -613,13 +672,7 @@ const failFor = (versionId: string, __type: string) =>
 test('the kept passwords have a label of their own, and are in no version that applications read', async () => {
   await rotate()
   await open().putState(APP, stateOf('kept'), null)
-  expect(await stages()).toEqual([
-    'AWSCURRENT',
-    'AWSPREVIOUS',
-    'LOCKSTEP_CURRENT',
-    'LOCKSTEP_NEW',
-    'LOCKSTEP_STATE',
-  ])
+  expect(await stages()).toEqual([...AFTER_ROTATION, 'LOCKSTEP_STATE'])
   expect(JSON.stringify(await currentJson())).not.toContain('TEST-SECRET-kept')
 })
 

@@ -14,7 +14,7 @@ import type { Settings } from '../settings.js'
 export const hookCommands = (
   settings: Settings,
   host: Host,
-  store: Pick<Store, 'hookVariables'>,
+  store: Pick<Store, 'hookVariables' | 'reuseReadsFromNow'>,
   scope?: Scope,
 ): RotationPorts['hooks'] => {
   const hidden = Object.fromEntries(secretVariablesOf(settings).map((name) => [name, undefined]))
@@ -30,7 +30,10 @@ export const hookCommands = (
         LOCKSTEP_HOOK: name,
       }
       const run = () => runShell(command, { variables, showOutput: true, ...output })
-      return (await (host.aroundHook?.(run, name) ?? run())).error
+      const { error } = await (host.aroundHook?.(run, name) ?? run())
+      // The hook may have written the secret.
+      store.reuseReadsFromNow?.()
+      return error
     }
   const { beforeChange, afterChange } = settings
   return {

@@ -1,7 +1,7 @@
 import { LockstepError } from '../../common/errors.js'
 import type { UserKey } from '../../common/hsm-user.js'
 import type { ClusterId } from '../../common/ids.js'
-import type { Version } from '../../store/store.js'
+import { REUSE_MS, type Version } from '../../store/store.js'
 import type { WhichPassword } from '../journal/events.js'
 import { clusterIdsOf, isIdle, type PendingRecord } from '../record/pending-record.js'
 import { findEnding, readOwned, recordIn } from '../record/record-store.js'
@@ -14,6 +14,9 @@ import type { Recorder } from './recorder.js'
  * longer.
  */
 export const SEND_WITHIN_MS = 5_000
+
+/** How long a check counts after it began. The store's answer may be older than the check. */
+const CHECK_LASTS_MS = SEND_WITHIN_MS - REUSE_MS
 
 /**
  * When no command of a record's owners can arrive any more, if it's taken away from them now, in
@@ -63,7 +66,7 @@ export const guardStore = (
   const guard = async () => {
     for (
       let reads = 0;
-      reads < MAX_ATTEMPTS && clock.now().getTime() - checkedAt >= SEND_WITHIN_MS;
+      reads < MAX_ATTEMPTS && clock.now().getTime() - checkedAt >= CHECK_LASTS_MS;
       reads++
     ) {
       const startedAt = clock.now().getTime()
@@ -121,7 +124,7 @@ export class Ownership {
     for (let reads = 1; ; reads++) {
       const startedAt = clock.now().getTime()
       const { pending } = await readOwned(store, this.record)
-      if (clock.now().getTime() - startedAt < SEND_WITHIN_MS || reads === MAX_ATTEMPTS)
+      if (clock.now().getTime() - startedAt < CHECK_LASTS_MS || reads === MAX_ATTEMPTS)
         return pending
     }
   }
@@ -138,12 +141,12 @@ export class Ownership {
       await writeIntent()
       await this.#noteWritten(clusterId)
       await this.check()
-      if (clock.now().getTime() - startedAt < SEND_WITHIN_MS) return
+      if (clock.now().getTime() - startedAt < CHECK_LASTS_MS) return
     }
     throw new LockstepError({
       code: 'STORE_TOO_SLOW',
       store: store.description,
-      limitMs: SEND_WITHIN_MS,
+      limitMs: CHECK_LASTS_MS,
     })
   }
 

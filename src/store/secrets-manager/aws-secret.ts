@@ -18,6 +18,7 @@ import type { AwsFailure } from '../../common/problems/aws-failure.js'
 import type { Notify } from '../../common/problems/problem.js'
 import type { SecretRef } from '../../common/problems/store.js'
 import { Secret } from '../../common/secret.js'
+import { REUSE_MS } from '../store.js'
 import { type Checkpoint, checkpointOf, isSameState } from './checkpoints.js'
 import { parseValue, type SecretValue } from './secret-value.js'
 
@@ -27,7 +28,7 @@ const AWS_LABELS = {
   previous: 'AWSPREVIOUS',
   /**
    * Backs up AWSPENDING on the current version, from which AWS removes it when another tool adds a
-   * version.
+   * version. It means nothing once LOCKSTEP_CURRENT has joined it, which saves its removal.
    */
   promoted: 'LOCKSTEP_PROMOTED',
   /**
@@ -111,6 +112,8 @@ export class AwsSecret {
   #movedAt: number | null = null
   #saidItWaits = false
   #holders: Holders | null = null
+  /** The last request for the labels, unless this process has written since. */
+  #reading: { readonly startedAt: number; readonly holders: Promise<Holders> } | null = null
 
   constructor(
     readonly id: string,
@@ -180,7 +183,28 @@ export class AwsSecret {
     return new AwsSecret(idIn(region, this.id), { ...this.access, client, region, clock, signal })
   }
 
-  async holders(): Promise<Holders> {
+  /** Asks AWS where the labels are. */
+  holders(): Promise<Holders> {
+    const reading = { startedAt: this.aws.clock.now().getTime(), holders: this.#readHolders() }
+    this.#reading = reading
+    reading.holders.catch(() => this.forgetReading())
+    return reading.holders
+  }
+
+  /** Like `holders`, but a request that began less than `REUSE_MS` ago is enough. */
+  recentHolders(): Promise<Holders> {
+    if (this.#reading === null) return this.holders()
+    // The clock may have been set back.
+    const ageMs = this.aws.clock.now().getTime() - this.#reading.startedAt
+    return ageMs >= 0 && ageMs < REUSE_MS ? this.#reading.holders : this.holders()
+  }
+
+  /** Makes `recentHolders` ask AWS again. */
+  forgetReading(): void {
+    this.#reading = null
+  }
+
+  async #readHolders(): Promise<Holders> {
     const isFresh = (holders: Holders) =>
       [...this.#movedFrom].every(([label, from]) => holders[label] !== from)
     const holders = await this.#until(() => this.#describeFresh(), isFresh)
@@ -265,6 +289,20 @@ export class AwsSecret {
    * Compare-and-set: AWS refuses unless `from` has the label. Removes the label if `to` is null.
    */
   async move(label: Label, from: string | null, to: string | null): Promise<boolean> {
+    return this.#readBack(label, from, to, await this.#sendMove(label, from, to))
+  }
+
+  /**
+   * Like `move`, for a label that decides no race. The next move reads both back, unless a reading
+   * between the two has to show whether replicas have caught up.
+   */
+  async mark(label: 'promoted' | 'ours', from: string | null, to: string | null): Promise<void> {
+    const failure = await this.#sendMove(label, from, to)
+    if (failure !== null || this.details.ReplicationStatus?.length)
+      await this.#readBack(label, from, to, failure)
+  }
+
+  async #sendMove(label: Label, from: string | null, to: string | null) {
     const command = new UpdateSecretVersionStageCommand({
       SecretId: this.id,
       VersionStage: AWS_LABELS[label],
@@ -272,13 +310,19 @@ export class AwsSecret {
       MoveToVersionId: to ?? undefined,
     })
     await this.#awaitAllReplicas()
-    const failure = (await this.#write(command)) ?? this.#notReadBack()
+    const failure = await this.#write(command)
     this.#movedAt = this.aws.clock.now().getTime()
-    // Only the labels show the outcome: if an answer is lost, the SDK repeats the call and AWS
-    // refuses the repetition.
     this.#movedFrom.set(label, from)
+    return failure
+  }
+
+  /**
+   * Only the labels show the outcome: if an answer is lost, the SDK repeats the call and AWS
+   * refuses the repetition.
+   */
+  async #readBack(label: Label, from: string | null, to: string | null, failure: Error | null) {
     const holder = (await this.holders())[label]
-    if (holder === from) throw failure
+    if (holder === from) throw failure ?? this.#notReadBack()
     return holder === to
   }
 
@@ -438,6 +482,7 @@ export class AwsSecret {
       () => null,
       (error) => this.#failure(error, 'write'),
     )
+    this.forgetReading()
     await guarded
     return failure
   }

@@ -87,6 +87,7 @@ class SecretsManagerStore implements Store {
   readonly #warnedOf = new Set<string>()
   readonly #copies: Copies
   #guard = async () => {}
+  #reusesReads = false
 
   constructor(
     private readonly id: string,
@@ -150,9 +151,14 @@ class SecretsManagerStore implements Store {
     this.#guard = guard
   }
 
+  reuseReadsFromNow(): void {
+    this.#reusesReads = true
+    for (const secret of this.#secrets.values()) secret.forgetReading()
+  }
+
   async users(): Promise<readonly UserKey[]> {
     if (this.id.includes('{user}')) return []
-    const values = await valuesOf(this.#secret(''))
+    const values = await valuesOf(this.#toRead(''))
     const user = [values.pending, values.current, values.previous].find(
       (value) => value?.user,
     )?.user
@@ -215,7 +221,7 @@ class SecretsManagerStore implements Store {
       this.#warnOfKeys(snapshot)
       const { promoted } = snapshot.holders
       if (promoted !== version.versionId)
-        await snapshot.secret.move('promoted', promoted, version.versionId)
+        await snapshot.secret.mark('promoted', promoted, version.versionId)
       return makeCurrent(snapshot, version.versionId)
     })
   }
@@ -266,18 +272,20 @@ class SecretsManagerStore implements Store {
   discard(user: UserKey, versionId: string): Promise<boolean> {
     return this.#with(user, async (snapshot) => {
       const { secret, holders } = snapshot
-      const { pending } = snapshot.labels
+      const { pending, current } = snapshot.labels
       if (pending?.versionId !== versionId) return pending === null
       await markCurrent(snapshot)
-      if (holders.promoted !== null) await secret.move('promoted', holders.promoted, null)
-      return holders.pending === null || secret.move('pending', versionId, null)
+      if (holders.promoted !== null && holders.promoted !== current?.versionId)
+        await secret.mark('promoted', holders.promoted, null)
+      if (holders.pending !== null) return secret.move('pending', versionId, null)
+      return (await valuesOf(secret)).pending?.versionId !== versionId
     })
   }
 
   readState(user: UserKey): Promise<SecretState | null> {
     return this.#readLimit(async () => {
-      const secret = this.#secret(user)
-      const { state } = await secret.holders()
+      const secret = this.#toRead(user)
+      const { state } = await secret.recentHolders()
       return state === null ? null : stateIn(state, await secret.valueIfDecryptable(state))
     })
   }
@@ -315,7 +323,7 @@ class SecretsManagerStore implements Store {
   }
 
   async #snapshot(user: UserKey): Promise<Snapshot> {
-    const snapshot = await snapshotOf(this.#secret(user), user, this.sharing)
+    const snapshot = await snapshotOf(this.#toRead(user), user, this.sharing)
     await refuseOutdated(this.connection.aws, snapshot, this.#nameOf(snapshot.secret))
     if (!this.connection.reportsClaims) this.#warnOfClaim(snapshot)
     return snapshot
@@ -348,6 +356,13 @@ class SecretsManagerStore implements Store {
       arn: this.id.includes('{user}') ? arn.replace(/(?<=:secret:).*/, this.id) : arn,
       suffix,
     }
+  }
+
+  /** A user's secret, just before its labels are read. */
+  #toRead(user: string): AwsSecret {
+    const secret = this.#secret(user)
+    if (!this.#reusesReads) secret.forgetReading()
+    return secret
   }
 
   #secret(user: string): AwsSecret {
@@ -432,7 +447,11 @@ const markCurrent = async (snapshot: Snapshot): Promise<void> => {
 }
 
 const markAsOurs = async ({ secret, holders }: Snapshot, versionId: string): Promise<void> => {
-  if (holders.ours !== versionId) await secret.move('ours', holders.ours, versionId)
+  const { ours, promoted } = holders
+  if (ours === versionId) return
+  // Left behind, it would make that version pending again.
+  if (promoted !== null && promoted === ours) await secret.mark('promoted', promoted, null)
+  await secret.mark('ours', ours, versionId)
 }
 
 const makeCurrent = async (

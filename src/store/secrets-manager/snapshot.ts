@@ -69,16 +69,16 @@ const isSameLogin = (a: SecretValue, b: SecretValue): boolean =>
 
 /** The labeled versions. A replica may lose one with its label, just after it has listed it. */
 export const valuesOf = async (secret: AwsSecret) => {
-  const values = await readLabeled(secret)
+  const values = await readLabeled(secret, await secret.recentHolders())
   const { holders, pending, current } = values
   const isLost = (holders.pending && !pending) || (holders.current && !current)
-  return isLost ? readLabeled(secret) : values
+  return isLost ? readLabeled(secret, await secret.holders()) : values
 }
 
-const readLabeled = async (secret: AwsSecret) => {
-  const holders = await secret.holders()
+const readLabeled = async (secret: AwsSecret, holders: Holders) => {
+  const backup = holders.promoted === holders.ours ? null : holders.promoted
   const [pending, current, previous] = await Promise.all([
-    secret.value(holders.pending ?? holders.promoted),
+    secret.value(holders.pending ?? backup),
     secret.value(holders.current),
     secret.value(holders.previous),
   ])
