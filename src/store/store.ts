@@ -135,6 +135,8 @@ interface SecretsManagerOnly {
    * the primary, whose reads may be stale.
    */
   readBack(user: UserKey, wanted: Wanted, regions: readonly string[]): Promise<readonly ReadBack[]>
+  /** From now on, a replica in these Regions that doesn't catch up delays only one write. */
+  skipRegions(regions: readonly string[]): void
   /**
    * When a secret will have room for this many more versions: UTC, ISO 8601. Null if it has now.
    */

@@ -164,6 +164,14 @@ test.each([
   expect(now - startedAt).toBe(ms)
 })
 
+test('a stuck replica in a skipped Region is waited for only once', async () => {
+  server.secrets.stopReplicas(REPLICA, 'InProgress')
+  const [store, startedAt] = [open(), now]
+  store.skipRegions?.([REPLICA])
+  await rotate(store)
+  expect(now - startedAt).toBe(10_000)
+})
+
 test('reading back asks only replicas for a pending password, and the primary too for the current one', async () => {
   const store = open()
   const ask = async (label: 'pending' | 'current') => {

@@ -6,6 +6,7 @@ import type { WhichPassword } from '../journal/events.js'
 import { clusterIdsOf, isIdle, type PendingRecord } from '../record/pending-record.js'
 import { findEnding, readOwned, recordIn } from '../record/record-store.js'
 import { changingClusters, quietAtOf } from '../record/scope.js'
+import { skippedRegions } from '../record/skips.js'
 import type { EngineOptions, RotationPorts } from './ports.js'
 import type { Recorder } from './recorder.js'
 
@@ -103,6 +104,7 @@ export class Ownership {
     replaces: Version | null,
   ) {
     const ownership = new Ownership(run, record)
+    run.ports.store.skipRegions?.(skippedRegions(record))
     await ownership.#put({}, pending, replaces)
     ownership.guard = guardStore(run.ports, () => ownership.check())
     return ownership

@@ -52,6 +52,13 @@ const namedBy = (value: string, cluster: KnownCluster): Skipped[] => {
 export const isClusterSkipped = (skipped: readonly Skipped[], clusterId: ClusterId): boolean =>
   skipped.some((skip) => skip.clusterId === clusterId && skip.hsmId === null)
 
+/** The Regions whose clusters are all skipped. */
+export const skippedRegions = ({ clusters, skipped }: PendingRecord): readonly string[] => {
+  const used = clusters.filter(({ clusterId }) => !isClusterSkipped(skipped, clusterId))
+  const regions = clusters.map(({ region }) => region)
+  return regions.filter((region) => !used.some((cluster) => cluster.region === region))
+}
+
 /** The skipped HSMs of a cluster. A null among them stands for the whole cluster. */
 export const skippedIn = (skipped: readonly Skipped[], clusterId: ClusterId): (HsmId | null)[] =>
   skipped.filter((skip) => skip.clusterId === clusterId).map(({ hsmId }) => hsmId)

@@ -71,6 +71,8 @@ const STALE_PAUSE_MS = 500
 
 export interface Connection extends AwsAccess {
   readonly client: SecretsManagerClient
+  /** The Regions that the run continues without. */
+  readonly skipped?: () => readonly string[]
   readonly region: string
   readonly clock: Clock
   /** Ends the reads that are under way. */
@@ -111,6 +113,8 @@ export class AwsSecret {
   /** When this process last moved a label, in milliseconds since 1970. */
   #movedAt: number | null = null
   #saidItWaits = false
+  /** The skipped Regions whose replica was waited for in vain. They're most likely down. */
+  readonly #givenUp = new Set<string>()
   #holders: Holders | null = null
   /** The last request for the labels, unless this process has written since. */
   #reading: { readonly startedAt: number; readonly holders: Promise<Holders> } | null = null
@@ -383,6 +387,9 @@ export class AwsSecret {
     if (!this.#saidItWaits) notify?.({ code: 'REPLICA_SLOW', secret: this.ref, region })
     this.#saidItWaits = true
     await this.#awaitSync(null, until)
+    // Otherwise a lost Region would keep the applications of the others waiting at every move.
+    const skipped = this.aws.skipped?.() ?? []
+    for (const late of this.#inProgress(null)) if (skipped.includes(late)) this.#givenUp.add(late)
   }
 
   /** @param region null for all */
@@ -398,6 +405,7 @@ export class AwsSecret {
     return (this.details.ReplicationStatus ?? [])
       .filter(({ Region, Status }) => Status === 'InProgress' && (region ?? Region) === Region)
       .map(({ Region = '' }) => Region)
+      .filter((late) => !this.#givenUp.has(late))
   }
 
   #read<T>(read: SecretRead<T>): Promise<T> {

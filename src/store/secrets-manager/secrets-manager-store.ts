@@ -87,6 +87,7 @@ class SecretsManagerStore implements Store {
   readonly #warnedOf = new Set<string>()
   readonly #copies: Copies
   #guard = async () => {}
+  #skipped: readonly string[] = []
   #reusesReads = false
 
   constructor(
@@ -145,6 +146,10 @@ class SecretsManagerStore implements Store {
   hookVariables(): Readonly<Record<string, string>> {
     const checkpoints = [...this.#secrets.values()].flatMap(({ checkpoint }) => checkpoint ?? [])
     return { [CHECKPOINTS_VARIABLE]: formatCheckpoints(checkpoints) }
+  }
+
+  skipRegions(regions: readonly string[]): void {
+    this.#skipped = regions
   }
 
   guardWrites(guard: () => Promise<void>): void {
@@ -367,7 +372,9 @@ class SecretsManagerStore implements Store {
 
   #secret(user: string): AwsSecret {
     const id = idFor(this.id, user)
-    const secret = this.#secrets.get(id) ?? new AwsSecret(id, this.connection, () => this.#guard())
+    const secret =
+      this.#secrets.get(id) ??
+      new AwsSecret(id, { ...this.connection, skipped: () => this.#skipped }, () => this.#guard())
     this.#secrets.set(id, secret)
     return secret
   }
