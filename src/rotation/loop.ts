@@ -250,7 +250,8 @@ const doStep = async (run: OwningRun, step: Step): Promise<void> => {
     case 'runAfterHook':
       return runAfterHook(run)
     case 'end':
-      return noteEnding(run)
+      // The utilities quit meanwhile.
+      return allSettled([noteEnding(run), run.sessions.close()])
   }
 }
 

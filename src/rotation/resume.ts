@@ -276,7 +276,7 @@ const confirmTakeover = async (
   const answer = due ? null : await ports.confirm({ about: 'takeover', owner })
   if (answer === null) throw new LockstepError({ code: 'OWNER_MAY_BE_RUNNING', owner })
   if (!answer) throw new LockstepError({ code: 'DECLINED' })
-  ports.store.reuseReadsFromNow?.()
+  ports.store.forgetReads?.()
 }
 
 /** Asks about the process that has this rotation's lease, which needn't have its record yet. */

@@ -39,7 +39,7 @@ import {
 } from './preflight/preflight.js'
 import { findDefects, keepRunningClusters } from './preflight/repair.js'
 import { requireRoom } from './preflight/room.js'
-import { otherUser } from './record/alternate.js'
+import { otherUser, secretsOf } from './record/alternate.js'
 import {
   type Alternation,
   clusterIdsOf,
@@ -135,7 +135,9 @@ const start = async (
     await requireNothingBehind(ports.store, request.schedule, checked.skipped)
     await requireNotRolledBack(ports.store, request.schedule)
   }
-  await allSettled([checkTargets(run, checked, true), requireRoom(ports.store, checked)])
+  // The states are needed after the question, and by then the store has their versions at hand.
+  const states = secretsOf(checked).map((secret) => ports.store.readState(secret))
+  await allSettled([checkTargets(run, checked, true), requireRoom(ports.store, checked), ...states])
   await checkMore?.(run.targets.all)
   await checkAdminAndSigners(run)
   const passwords = await testClaims(run, checked, stored, request.noRollback === 'accepted')
@@ -266,7 +268,7 @@ const storeAndWork = async (
   const { ports, recorder, targets } = run
   await recorder.openJournal(ports.journals)
   await recorder.emit({ type: 'step', step: 'store' })
-  ports.store.reuseReadsFromNow?.()
+  ports.store.forgetReads?.()
   const leftOut = clustersLeftOut(record, familyClusters)
   const starting = { ports, lock: run.lock, leftOut }
   const quietAt = discards ? await discardPending(starting, record, passwords) : 0

@@ -118,7 +118,11 @@ export interface ReadBack {
   readonly mayChange: boolean
 }
 
-/** After `reuseReadsFromNow`, an answer may come from a request that began this long ago. */
+/**
+ * In a store that reuses reads, a call may build on a request that began this long ago, also on one
+ * that read a change back. AWS's own answers may be as stale, and it compares each label that
+ * moves.
+ */
 export const REUSE_MS = 1_000
 
 /** Other tools write to Secrets Manager too, it has quotas, and a change takes several requests. */
@@ -146,12 +150,8 @@ interface SecretsManagerOnly {
    * ends the change.
    */
   guardWrites(guard: () => Promise<void>): void
-  /**
-   * Forgets the labels that it has read. From now on, calls share a reading for `REUSE_MS`, also
-   * the one that read a change back. AWS's own answers may be as stale, and it compares each label
-   * that moves. So call this again after anything that has given others their turn.
-   */
-  reuseReadsFromNow(): void
+  /** Makes the next call ask AWS. It's for after anything that has given others their turn. */
+  forgetReads(): void
   /** With these, lockstep in a hook gets no older answer than this store's last one. */
   hookVariables(): Readonly<Record<string, string>>
   /** Finds a missing permission to write. It changes nothing, but AWS logs the attempts. */
@@ -196,7 +196,7 @@ export interface Store extends Partial<SecretsManagerOnly> {
   checkWritable(users: readonly UserKey[]): Promise<void>
   /** The users that have a secret. Empty if the store can't list them. */
   users(): Promise<readonly UserKey[]>
-  /** Asks anew, unless `reuseReadsFromNow` was called. It's called before each write to an HSM. */
+  /** No cache makes it older than `REUSE_MS`. It's called before each write to an HSM. */
   read(user: UserKey): Promise<Labels>
   /** Finds a version with or without a label. A store may forget old versions that have none. */
   find(user: UserKey, versionId: string): Promise<Version | null>

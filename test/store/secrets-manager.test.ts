@@ -475,8 +475,7 @@ test('with reused reads, a later rotation reads the labels once, and once after 
     if (call !== 'GetSecretValue') calls.push(input['VersionStage'] ?? call)
     return pass()
   }
-  const store = open({ clock: { ...NO_WAITS, now: () => new Date(0) } })
-  store.reuseReadsFromNow?.()
+  const store = open({ reusesReads: true, clock: { ...NO_WAITS, now: () => new Date(0) } })
   await rotate(store)
   expect(calls).toEqual([
     ...['DescribeSecret', 'PutSecretValue', 'AWSPENDING', 'DescribeSecret'],
@@ -491,19 +490,17 @@ test.each([
   ['the caller says so', 0, true],
 ])("a reading isn't reused once %s", async (_, laterMs, forgets) => {
   let now = 10_000
-  const store = open({ clock: { ...NO_WAITS, now: () => new Date(now) } })
-  store.reuseReadsFromNow?.()
+  const store = open({ reusesReads: true, clock: { ...NO_WAITS, now: () => new Date(now) } })
   await store.read(APP)
   await open().put(APP, 'pending', versionOf('theirs'), null)
   now += laterMs
-  if (forgets) store.reuseReadsFromNow?.()
+  if (forgets) store.forgetReads?.()
   expect((await store.read(APP)).pending?.versionId).toBe(idOf('theirs'))
 })
 
 test('a change that starts from an outdated reading loses, and the next read shows why', async () => {
   await open().put(APP, 'pending', versionOf('first'), null)
-  const store = open({ clock: { ...NO_WAITS, now: () => new Date(0) } })
-  store.reuseReadsFromNow?.()
+  const store = open({ reusesReads: true, clock: { ...NO_WAITS, now: () => new Date(0) } })
   await store.read(APP)
   await open().put(APP, 'pending', versionOf('theirs'), idOf('first'))
   expect(await store.put(APP, 'pending', versionOf('mine'), idOf('first'))).toBe(false)

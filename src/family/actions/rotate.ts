@@ -167,7 +167,8 @@ export const startWith = async (
 /** Opens the store for a new rotation. */
 export const openForChange = async ({ settings, services }: Context): Promise<Store> => {
   const users = userKeysIn(settings)
-  return services.storeForChange(await services.openStore({ users, mayCreate: true }), users)
+  const store = await services.openStore({ users, mayCreate: true, reusesReads: true })
+  return services.storeForChange(store, users)
 }
 
 /** Consent in advance was given by a person who hadn't seen that a rollback isn't possible. */

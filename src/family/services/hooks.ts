@@ -14,7 +14,7 @@ import type { Settings } from '../settings.js'
 export const hookCommands = (
   settings: Settings,
   host: Host,
-  store: Pick<Store, 'hookVariables' | 'reuseReadsFromNow'>,
+  store: Pick<Store, 'hookVariables' | 'forgetReads'>,
   scope?: Scope,
 ): RotationPorts['hooks'] => {
   const hidden = Object.fromEntries(secretVariablesOf(settings).map((name) => [name, undefined]))
@@ -32,7 +32,7 @@ export const hookCommands = (
       const run = () => runShell(command, { variables, showOutput: true, ...output })
       const { error } = await (host.aroundHook?.(run, name) ?? run())
       // The hook may have written the secret.
-      store.reuseReadsFromNow?.()
+      store.forgetReads?.()
       return error
     }
   const { beforeChange, afterChange } = settings

@@ -54,9 +54,10 @@ export const openStore = async (
 const openSecrets = async (
   name: string,
   settings: Settings,
-  { users, alternate = settings.alternate ?? false, reportsClaims = false, onlyReads }: StoreUse,
+  use: StoreUse,
   { aws, env, notify }: SecretSources,
 ): Promise<Store> => {
+  const { users, alternate = settings.alternate ?? false, reportsClaims = false, onlyReads } = use
   const { id, ...connection } = await connectToSecret(aws, name)
   const family = settings.name ?? null
   const options = {
@@ -65,6 +66,7 @@ const openSecrets = async (
     suffix: name.slice(id.length),
     family,
     users,
+    reusesReads: use.reusesReads,
     clusterRegions: clustersOf(settings).flatMap(({ region }) => region ?? []),
     fallback: onlyReads ? new ReplicaFallback(aws, connection, notify) : undefined,
     checkpoints: parseCheckpoints(env[CHECKPOINTS_VARIABLE]),

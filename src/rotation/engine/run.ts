@@ -107,7 +107,7 @@ export const withRun = async (
         options.ifLeased,
       )
       locks.push(lock)
-      ports.store.reuseReadsFromNow?.()
+      ports.store.forgetReads?.()
       const { signal, failedLogins, clock } = ports
       const gate = new LoginGate(failedLogins, { ...options, now: () => clock.now() })
       const approvals = ports.openApprovals({

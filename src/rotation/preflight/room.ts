@@ -9,17 +9,17 @@ import type { PendingRecord } from '../record/pending-record.js'
 // secret, a rotation could neither continue nor roll back.
 
 /**
- * One more run that pauses, and one that ends the rotation: a takeover each, each cluster once as
- * written, the pause, the kept passwords, a copy for other tools' keys, the last record and the
- * ending.
+ * One more run that pauses, and one that ends the rotation: a takeover each, two each for a
+ * confirmation, the pause, the kept passwords, a copy for other tools' keys, `finishing` and the
+ * ending. With a bake time, or without the old password, each cluster is also noted as written.
  */
-const versionsToEnd = ({ clusters }: PendingRecord): number => clusters.length + 10
+const versionsToEnd = ({ clusters }: PendingRecord): number => clusters.length + 11
 
 /**
  * What comes before: a filler, kept and typed passwords, the record, its pause, and the end of a
  * switch.
  */
-const VERSIONS_TO_BEGIN = 10
+const VERSIONS_TO_BEGIN = 9
 
 /** With less room than this, a job retries at most hourly, so that the rest lasts for the day. */
 const VERSIONS_TO_HURRY = 50

@@ -44,6 +44,8 @@ export interface SecretsOptions extends Omit<Connection, 'clock'> {
   readonly clock?: Clock
   /** The caller reports a claim itself, and needs no warning. */
   readonly reportsClaims?: boolean
+  /** Calls share a reading of the labels for `REUSE_MS`, or until `forgetReads`. */
+  readonly reusesReads?: boolean | undefined
 }
 
 const USERS_AT_ONCE = 12
@@ -88,7 +90,6 @@ class SecretsManagerStore implements Store {
   readonly #copies: Copies
   #guard = async () => {}
   #skipped: readonly string[] = []
-  #reusesReads = false
 
   constructor(
     private readonly id: string,
@@ -156,8 +157,7 @@ class SecretsManagerStore implements Store {
     this.#guard = guard
   }
 
-  reuseReadsFromNow(): void {
-    this.#reusesReads = true
+  forgetReads(): void {
     for (const secret of this.#secrets.values()) secret.forgetReading()
   }
 
@@ -366,7 +366,7 @@ class SecretsManagerStore implements Store {
   /** A user's secret, just before its labels are read. */
   #toRead(user: string): AwsSecret {
     const secret = this.#secret(user)
-    if (!this.#reusesReads) secret.forgetReading()
+    if (!this.connection.reusesReads) secret.forgetReading()
     return secret
   }
 
