@@ -18,26 +18,23 @@ export const readPasswords = async (stage: Stage) => {
     )
     // Of two users that alternate, only the one that AWSCURRENT names matters to applications.
     const onHsms = [...(await site.passwordsByHsm(labels.current?.user ?? user)).values()]
-    return {
-      user,
-      onHsms,
-      pending,
-      current,
-      previous,
-      record: labels.pending?.record as { direction?: string },
-    }
+    return { user, onHsms, pending, current, previous }
   }
   const users = await Promise.all(
     (variant.alternate ? variant.users.slice(0, 1) : variant.users).map(readUser),
   )
   const everywhere = (password: string) =>
     users.every(({ onHsms }) => onHsms.every((word) => word === password))
+  const record = await stage.openRecord()
+  const isPromoted = users.some(({ current }) => current === 'new')
   return {
     users,
     everywhere,
-    isOpen: users.some(({ pending }) => pending),
-    isPromoted: users.some(({ current }) => current === 'new'),
-    isSwitchedToRollback: users[0]?.record?.direction === 'back',
+    isOpen: record !== undefined,
+    isPromoted,
+    /** The new password is current, or its promotion may be on its way. */
+    isFinal: isPromoted || (record?.finishing === true && record.direction === 'forward'),
+    isSwitchedToRollback: record?.direction === 'back',
   }
 }
 
@@ -118,8 +115,8 @@ const falseOutcome = (stage: Stage, view: View, passwords: Passwords): string | 
   }
 }
 
-const falseRollback = (stage: Stage, { json }: View, { isPromoted }: Passwords): string | null => {
-  const isTooLate = isPromoted && !stage.variant.alternate
+const falseRollback = (stage: Stage, { json }: View, { isFinal }: Passwords): string | null => {
+  const isTooLate = isFinal && !stage.variant.alternate
   const { possible } = json.rollback
   return possible === isTooLate ? `rollback possible: ${possible}` : null
 }
@@ -137,22 +134,22 @@ export const checkContinuation = async (
   const violations = [...(await falseClaims(stage.site, ended))]
   const expectEnd = async (end: string, allowed: RegExp, password: string) => {
     if (!allowed.test(end)) violations.push(`ended with ${end}`)
-    const { users, everywhere, isOpen } = await readPasswords(stage)
+    const { users, everywhere } = await readPasswords(stage)
     if (!everywhere(password)) violations.push(`not every HSM has the ${password} password`)
-    if (isOpen) violations.push('a password is still pending')
+    if (users.some(({ pending }) => pending)) violations.push('a password is still pending')
     if (users.some(({ current }) => (current ?? 'old') !== password))
       violations.push(`the ${password} one isn't current`)
   }
 
   if (!before.isOpen && !before.isPromoted) {
-    // Host A stopped before the pending record, or after a rollback had removed it.
+    // Host A stopped before the pending record, or after a rollback had ended.
     await expectEnd(
       endOf(ended),
       /^(0 rolled-back|3 refused KILLED|3 NO_ROTATION|3 STORE_MISSING)$/,
       'old',
     )
     await expectEnd(endOf(await stage.run('start', host)), /^0 completed$/, 'new')
-  } else if (before.isPromoted && command === 'rollback' && !stage.variant.alternate) {
+  } else if (before.isFinal && command === 'rollback' && !stage.variant.alternate) {
     await expectEnd(endOf(ended), /^6 completed ROLLBACK_TOO_LATE$/, 'new')
   } else if (before.isSwitchedToRollback || command === 'rollback')
     await expectEnd(endOf(ended), /^0 rolled-back$/, 'old')

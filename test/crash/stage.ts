@@ -2,9 +2,11 @@ import { cp, lstat, readdir, readFile, rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { connectToSecret } from '../../src/aws/secrets-manager.js'
 import type { UserKey } from '../../src/common/hsm-user.js'
+import type { PendingRecord } from '../../src/rotation/record/pending-record.js'
+import { findRecords } from '../../src/rotation/record/record-store.js'
 import { CLIENT_PORT, CMU_PORT } from '../../src/simulator/hsm/protocol.js'
 import { secretsManagerStore } from '../../src/store/secrets-manager/secrets-manager-store.js'
-import type { Labels } from '../../src/store/store.js'
+import type { Labels, Store } from '../../src/store/store.js'
 import { awsContext } from '../helpers/aws-context.js'
 import { isAnyProcessUsing } from '../helpers/descendants.js'
 import { until } from '../helpers/hold.js'
@@ -171,19 +173,21 @@ export class Stage implements AsyncDisposable {
   }
 
   async stored(user: string): Promise<Labels> {
+    return (await this.#store()).read(user as UserKey)
+  }
+
+  /** The record of the open rotation. One that only awaits its removal isn't open. */
+  async openRecord(): Promise<PendingRecord | undefined> {
+    return (await findRecords(await this.#store(), this.variant.users.slice(0, 1) as UserKey[]))[0]
+  }
+
+  async #store(): Promise<Store> {
     const { site, variant } = this
-    if (variant.store === 'secretsmanager') {
-      Object.assign(process.env, site.fleet.env)
-      const arn = `arn:aws:secretsmanager:us-east-1:111122223333:secret:${SECRET_ID}`
-      const secret = await connectToSecret(awsContext(), arn, site.fleet.env)
-      return secretsManagerStore(SECRET_ID, {
-        ...secret,
-        aws: awsContext(),
-        family: null,
-        users: [],
-      }).read(user as UserKey)
-    }
-    return (await site.store()).read(user as UserKey)
+    if (variant.store === 'file') return site.store()
+    Object.assign(process.env, site.fleet.env)
+    const arn = `arn:aws:secretsmanager:us-east-1:111122223333:secret:${SECRET_ID}`
+    const secret = await connectToSecret(awsContext(), arn, site.fleet.env)
+    return secretsManagerStore(SECRET_ID, { ...secret, aws: awsContext(), family: null, users: [] })
   }
 
   /**

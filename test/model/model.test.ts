@@ -81,7 +81,7 @@ const FAILING: Readonly<Record<Exclude<Rule, (typeof LATE)[keyof typeof LATE][0]
   'skip-unanswered': small('lateSkipped', 2),
   owner: small('machines'),
   written: small('machines'),
-  unwritten: small('skipped'),
+  unwritten: small('refused'),
   finish: small('byHand', 2),
   'record-last': small('users'),
   'only-hook': small('hook', 2),

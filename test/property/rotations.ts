@@ -17,6 +17,8 @@ export interface Rotation {
   readonly previous: Map<string, string | null>
   /** Set when a password becomes current, or the record says that only the hook is left. */
   decided: 'forward' | 'back' | null
+  /** Its runs have wanted two passwords for one user. */
+  hasTurned: boolean
   /** A rollback has begun after applications had moved to the other user. */
   switchesBack: boolean
   /** The outcome that `--after-change` last succeeded with. */
@@ -42,6 +44,7 @@ export const follow = (world: World, rotations: Map<string, Rotation>): Rotation
     new: new Map(),
     previous: new Map(),
     decided: null,
+    hasTurned: false,
     switchesBack: false,
     hook: null,
     ownedUntil: new Map(),
@@ -49,6 +52,7 @@ export const follow = (world: World, rotations: Map<string, Rotation>): Rotation
   rotations.set(rotationId, rotation)
   if (record.owner.pid !== rotation.record.owner.pid) rotation.writtenEarlier = record.written
   rotation.record = record
+  rotation.hasTurned ||= record.direction === 'back' || record.replacing.length > 0
   rotation.ownedUntil.set(record.owner.pid, Number.POSITIVE_INFINITY)
   noteDecision(world, rotation)
   notePasswords(world, rotation)

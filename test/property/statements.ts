@@ -28,6 +28,12 @@ const requireRunningStart = ({ machine, summary, commandLine }: Process): void =
   throw new Error(`${commandLine} says ${summary.outcome} of a rotation that never began`)
 }
 
+/** Only a late command with another password can do harm, and `syncUser` hides which it has. */
+const waitInVain = ({ world, events }: Process, { hasTurned }: Rotation): string | null => {
+  const waits = events.some(({ event }) => event.type === 'wait' && event.reason === 'confirmation')
+  return waits && !hasTurned && world.utility !== 'cmu' ? 'a run waits in vain' : null
+}
+
 /** Compares the output of commands and of `status` with what the witness has seen. */
 export class Statements {
   /** What each command reported about a rollback since the store last changed. */
@@ -136,6 +142,7 @@ export class Statements {
       requireRunningStart(process)
       return
     }
+    witness.report(waitInVain(process, rotation))
     // A process that slept reports the store as it last read it.
     const lastRead = calls.findLast(
       ({ name, result }) => name.startsWith('store.') && result !== undefined,

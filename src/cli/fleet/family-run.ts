@@ -41,6 +41,7 @@ export class FamilyRun {
   readonly #isBrief: boolean
   #state: RotationState | null = null
   #result: FamilyResult | null = null
+  #reported: Promise<void> | null = null
 
   constructor(
     private readonly chosen: ChosenFamily,
@@ -85,7 +86,17 @@ export class FamilyRun {
   /** Rotates the family if it's due, and reports how that has ended. It never throws. */
   async run(family: Family): Promise<void> {
     const result = await this.#rotate(family).catch((error: unknown) => this.#explain(error))
-    this.#result = result
+    await this.#report(result)
+  }
+
+  /** Only the first result counts: it may have come before the action has returned. */
+  #report(result: FamilyResult): Promise<void> {
+    this.#result ??= result
+    this.#reported ??= this.#end(result)
+    return this.#reported
+  }
+
+  async #end(result: FamilyResult): Promise<void> {
     await Promise.all([this.#display.end(), this.#listeners.end(result.document, result.exitCode)])
     const ending = `Exit code ${result.exitCode}, ${result.outcome}: ${result.detail}`
     this.#output.note(`${formatTime(new Date().toISOString())} ${ending}`)
@@ -130,7 +141,9 @@ export class FamilyRun {
     } else if (event.type === 'plan') {
       this.#showPlan(event.preview)
     } else if (event.type === 'done') {
-      this.#output.note(awaitingRemoval(event.until))
+      const { summary, until } = event
+      const result = resultOfRun({ summary, preview: null }, this.settings, this.#output, false)
+      void this.#report(result).then(() => this.#output.note(awaitingRemoval(until)))
     } else if (event.type === 'notice' && event.notice.code === 'LEFT_PAUSED') {
       this.#listeners.notifyOnlyAtEnd()
     }

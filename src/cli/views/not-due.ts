@@ -25,6 +25,7 @@ export const notDueDocument = (result: NotDue, settings: Settings, line: Command
   rolledBackAt: result.rolledBackAt,
   clusters: [],
   hsmUsers: [],
+  unconfirmed: null,
   skipped: [],
   downtime: [],
   behind: result.behind,
