@@ -85,7 +85,7 @@ test.concurrent('a silent write is named with --skip, and Ctrl-C then pauses and
   await using site = await openSite({ source: 2 })
   const flags = ['--response-timeout=12', '--events=events']
   const { pid, ended } = await startWrite(site, 'die-after', flags)
-  const isOfSource = (line: string) => line.includes('"waiting"') && line.includes(US)
+  const isOfSource = (line: string) => line.includes('"type":"waiting"') && line.includes(US)
   const readEvents = () => readFile(join(site.folder, 'events'), 'utf8')
   const waiting = await until(async () => (await readEvents()).split('\n').findLast(isOfSource))
   const utilities = descendantsOf(pid)

@@ -33,18 +33,18 @@ export const readLabels = async (run: OwningRun, index: number) => {
 }
 
 /**
- * After a compare-and-set has failed. A late request of an earlier owner may have got there first,
- * and then `nextSteps` decides from the labels again.
- * @param isOfThisRotation whether the labels look like that
+ * Reads the labels after a compare-and-set. It doesn't matter whether that has won, since a late
+ * request of an earlier owner may have done the same.
+ * @throws {LockstepError} `TAKEN_OVER` unless they have moved as wanted
  */
-const readAfterLoss = async (
+const requireMoved = async (
   run: OwningRun,
   index: number,
-  isOfThisRotation: (labels: Labels) => boolean,
+  hasMoved: (labels: Labels) => boolean,
 ): Promise<void> => {
+  if (hasMoved(await readLabels(run, index))) return
   await run.ownership.check()
-  if (!isOfThisRotation(await readLabels(run, index)))
-    throw new LockstepError({ code: 'TAKEN_OVER', owner: null })
+  throw new LockstepError({ code: 'TAKEN_OVER', owner: null })
 }
 
 /** Stores a user's new password as pending, and reads it back. */
@@ -76,7 +76,8 @@ export const storePending = async (run: OwningRun, index: number): Promise<void>
     if (!(await store.put(user, 'pending', { ...pending, record }, replaces))) {
       const isLatePut = ({ pending: now }: Labels) =>
         now?.rotationId === rotationId && now.versionId !== replaces
-      return readAfterLoss(run, index, isLatePut)
+      // `nextSteps` decides again whether that password will do.
+      return requireMoved(run, index, isLatePut)
     }
     if (run.ownership.record.replacing.includes(user)) await run.ownership.update(done)
   }
@@ -101,21 +102,21 @@ export const followUserInUse = async (run: OwningRun): Promise<void> => {
 /** Makes a user's pending password current. */
 export const promote = async (run: OwningRun, index: number): Promise<void> => {
   const user = userAt(run, index)
+  const { rotationId } = run.ownership.record
+  const isCurrent = ({ current }: Labels) => current?.rotationId === rotationId
   const labels = await readLabels(run, index)
   const { pending, current } = labels
-  const isOurs = pending?.rotationId === run.ownership.record.rotationId
-  // An earlier run may have verified the pending password, and then this one has asked no HSM.
-  if (isOurs)
-    await keepLateClaim(run, user, labels, { ...labels, current: pending, previous: current })
-  await run.ownership.check()
-  if (!isOurs) {
-    // A run that was taken over may still have promoted this user.
-    if (current?.rotationId === run.ownership.record.rotationId) return
-    throw new LockstepError({ code: 'RECORD_DAMAGED', user, field: '' })
+  // A second promotion would push the old password out of the previous version.
+  if (!isCurrent(labels)) {
+    const isOurs = pending?.rotationId === rotationId
+    // An earlier run may have verified the pending password, and then this one has asked no HSM.
+    if (isOurs)
+      await keepLateClaim(run, user, labels, { ...labels, current: pending, previous: current })
+    await run.ownership.check()
+    if (!isOurs) throw new LockstepError({ code: 'RECORD_DAMAGED', user, field: '' })
+    await run.ports.store.promote(user, pending.versionId, current?.versionId ?? null)
+    await requireMoved(run, index, isCurrent)
   }
-  if (await run.ports.store.promote(user, pending.versionId, current?.versionId ?? null))
-    await readLabels(run, index)
-  else await readAfterLoss(run, index, (now) => now.current?.rotationId === pending.rotationId)
   await run.recorder.emit({ type: 'store', user, action: 'promoted' })
 }
 
@@ -130,9 +131,8 @@ export const revert = async (run: OwningRun): Promise<void> => {
   await keepLateClaim(run, user, await ports.store.read(user))
   await recorder.emit({ type: 'store', user, action: 'reverting' })
   await ownership.check()
-  if (await ports.store.revert(user, previous.versionId, current.versionId))
-    await readLabels(run, 0)
-  else await readAfterLoss(run, 0, (now) => now.previous?.versionId === current.versionId)
+  await ports.store.revert(user, previous.versionId, current.versionId)
+  await requireMoved(run, 0, (now) => now.current?.rotationId !== current.rotationId)
   await recorder.emit({ type: 'store', user, action: 'reverted' })
 }
 
