@@ -1,6 +1,6 @@
 import type { ClusterId, HsmId, RegionName } from './ids.js'
 
-/** After this long without an answer, lockstep says who is silent, and an interrupt gives it up. */
+/** After this long without an answer, an HSM is named as silent, and an interrupt gives it up. */
 export const SILENT_AFTER_MS = 10_000
 
 /** One HSM, or with no `hsmIds` a cluster of which the utility doesn't name the HSM. */

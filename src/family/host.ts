@@ -48,7 +48,7 @@ export interface Preview {
 /** What a `Host` is told. */
 export type HostEvent = Readonly<
   | { type: 'notice'; notice: Notice }
-  /** All who haven't answered for 10 s, and are still awaited. It comes again at each change. */
+  /** All who are silent for some seconds, and still awaited. It comes again at each change. */
   | { type: 'waiting'; silences: readonly Silence[] }
   /** From now on the action may change something, so stop it by the signal instead of exiting. */
   | { type: 'begun' }

@@ -11,7 +11,7 @@ import { ApiFailure, failureOf } from '../../aws/failure.js'
 import { readAll } from '../../aws/pages.js'
 import { hasCloudHsm } from '../../aws/regions.js'
 import { TimedOut } from '../../aws/timeout.js'
-import { type OnSilence, SILENT_AFTER_MS } from '../../common/silence.js'
+import type { OnSilence } from '../../common/silence.js'
 import { setAwakeTimeout } from '../../host/awake-time.js'
 import type { Cluster } from '../cluster.js'
 import type { Place, PlaceApi } from '../discovery/ports.js'
@@ -21,6 +21,12 @@ import { requireList, toBackupRecord, toCluster, toClusterBackup } from './recor
 /** The largest pages that AWS allows. Source: CloudHSM v2 API model. */
 const CLUSTERS_PER_PAGE = 25
 const BACKUPS_PER_PAGE = 50
+
+/**
+ * It's less than for an HSM, because a run has by then waited for that Region's STS and its copy of
+ * the secret.
+ */
+const SILENT_AFTER_MS = 5_000
 
 /** Who hears of a Region that is silent, and can end the wait for it. */
 export interface SilenceWatch {
