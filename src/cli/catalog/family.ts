@@ -259,7 +259,7 @@ export const FAMILY_NOTICES: Notices<FamilyNotice<Problem>> = {
   AWAITING_START: () => 'Waiting for a rotation that is about to start.',
   MORE_STORE_WARNINGS: ({ count }) => warning(`${count} more warnings about secrets aren't shown`),
   TAKING_OVER: ({ owner: { pid, user, host, since } }) =>
-    `Process ${pid} of ${user}@${host} has had this rotation since ${formatTime(since)}, and may still be running. A takeover stops it before its next change.`,
+    `Process ${pid} of ${user}@${host} has had this rotation since ${formatTime(since)}, and may still be running.`,
   AWAITS_LAST_ROTATION: ({ until }) =>
     `Waiting until ${formatTime(until)}: a command of the last rotation may still reach an HSM.`,
   RECORD_LEFT: ({ problem }, _, nested) =>

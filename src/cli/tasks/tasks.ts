@@ -2,7 +2,7 @@ import type { ListrTask } from 'listr2'
 import { printable } from '../../common/printable.js'
 import { counted, formatDuration } from '../../common/text.js'
 import type { RotationStep } from '../../rotation/journal/events.js'
-import { WAITS } from '../views/events.js'
+import { AFTER_CONFIRMATION_WAIT, WAITS } from '../views/events.js'
 import type { Step, TargetProgress } from './step.js'
 
 // The engine does the work. These tasks only wait for its steps, and say how each one ended.
@@ -115,5 +115,5 @@ const footerOf = ({ state, count, wait, unverified }: Step, countdown: string | 
   if (leftMs <= 0 || hasDrained) return status
   const waiting = `Waiting ${formatDuration(leftMs)}: ${WAITS[wait.reason]}`
   if (wait.reason !== 'confirmation') return `${waiting}\n${status}`
-  return `${waiting}\n${status}\nThen lockstep sets and verifies it again, and finishes. Ctrl-C pauses.`
+  return `${waiting}\n${status}\n${AFTER_CONFIRMATION_WAIT}`
 }

@@ -10,6 +10,10 @@ export const WAITS = {
   replica: "a Region doesn't have the password yet",
 }
 
+/** What follows the wait for a confirmation. */
+export const AFTER_CONFIRMATION_WAIT =
+  'Then lockstep sets and verifies the password again. Ctrl-C pauses.'
+
 /** What happens after a run has printed its result, if it has to wait. */
 export const awaitingRemoval = (until: string): string =>
   [
@@ -23,7 +27,8 @@ export const noticeOf = (at: string, event: RotationEvent): string | null => {
   switch (event.type) {
     case 'wait': {
       const duration = formatDuration(Date.parse(event.until) - Date.parse(at))
-      return `Waiting ${duration} (until ${formatTime(event.until)}): ${WAITS[event.reason]}`
+      const waiting = `Waiting ${duration} (until ${formatTime(event.until)}): ${WAITS[event.reason]}`
+      return event.reason === 'confirmation' ? `${waiting}\n${AFTER_CONFIRMATION_WAIT}` : waiting
     }
     case 'copy':
       return copyWarning(event)

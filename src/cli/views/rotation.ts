@@ -67,13 +67,18 @@ export const renderRotation = (summary: Summary, context: RotationContext): stri
   ].join('\n')
 }
 
-const renderUnconfirmed = ({ unconfirmed }: Summary): readonly string[] => {
+const renderUnconfirmed = ({ unconfirmed, step, direction }: Summary): readonly string[] => {
   if (unconfirmed === null) return []
   const { until } = unconfirmed
   const isOver = until !== null && Date.parse(until) <= Date.now()
   const when = until === null ? '' : ` until ${formatTime(until)}`
   const late = isOver ? 'may have arrived since' : `may still arrive${when}`
-  return [paint('warning', 'This is not confirmed yet.'), `An earlier command ${late}.`]
+  const password = direction === 'back' ? 'old' : 'new'
+  const state =
+    step === 'confirm'
+      ? `The ${password} password was verified, but is not confirmed yet.`
+      : 'What the HSMs have is not confirmed yet.'
+  return [paint('warning', state), `An earlier command ${late}.`]
 }
 
 /** @param followsAdvice whether the lines before it have named the applications */
