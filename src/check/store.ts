@@ -58,17 +58,13 @@ export const readStore = async (
     everyMs !== null && (ageMs === null || ageMs > everyMs + Math.min(GRACE_MS, everyMs / 2))
   return {
     secrets,
-    open: open === null || awaitsRemoval(open, lastEnding) ? null : open,
+    open,
     lastEnding,
     behind,
     age: { changedAt, ageMs, everyMs, isOverdue },
     isDue,
   }
 }
-
-/** The ending is written after all the work, and only the record's removal comes later. */
-const awaitsRemoval = (record: PendingRecord, ending: Ending | null): boolean =>
-  ending?.record.rotationId === record.rotationId && ending.record.direction === record.direction
 
 const readSecret = async (
   store: Store,
@@ -101,7 +97,7 @@ export const storeFindings = (
   const { secrets, behind, open } = reading
   const isEmpty = secrets.some(({ labels }) => !labels.current?.password)
   return [
-    ...secrets.flatMap(secretFindings),
+    ...secrets.flatMap((secret) => secretFindings(secret, open !== null)),
     ...behind.map((row) => error(regionOf(row.clusterId), { code: 'CLUSTER_BEHIND', ...row })),
     ...secrets.flatMap((secret) => copyFindings(secret, open)),
     ...(isEmpty || open !== null ? [] : scheduleFindings(reading)),
@@ -122,10 +118,11 @@ const dueFinding = ({ ageMs, everyMs, isOverdue }: PasswordAge): Finding => {
   return warning(null, { code: 'PASSWORD_DUE', ...facts })
 }
 
-const secretFindings = ({ user, labels, disagreeingKeys: names }: StoredSecret): Finding[] => {
-  const { current, claim, pending } = labels
+const secretFindings = (secret: StoredSecret, isRotating: boolean): Finding[] => {
+  const { user, labels, disagreeingKeys: names } = secret
+  const { current, claim } = labels
   if (claim) {
-    const facts = { hasPassword: claim.password !== null, isRotating: pending !== null }
+    const facts = { hasPassword: claim.password !== null, isRotating }
     return [error(null, { code: 'SECRET_CHANGED', user, at: claim.createdAt, ...facts })]
   }
   if (names.length > 0) return [error(null, { code: 'SECRET_KEYS_DISAGREE', user, names })]

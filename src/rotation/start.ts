@@ -279,7 +279,7 @@ const storeAndWork = async (
     if (schedule) await requireNotRolledBack(ports.store, schedule)
     await run.lock.assertHeld()
   })
-  await storeTypedPasswords(starting, record, passwords)
+  await storeTypedPasswords(starting, record, passwords, guard)
   if (schedule) await guard()
 
   const pendingOf = ({ next, restores }: UserPasswords): Version => ({

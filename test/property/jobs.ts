@@ -62,8 +62,9 @@ export class Jobs {
         .map(({ accounts }) => accounts.get(user))
         .some((account) => account?.setBy && account.password !== old.get(user))
     if (record.repair || world.inUse.some(isOther)) this.report('a job repairs')
+    if (wasOvertaken(process)) return
     if (this.#wasRolledBack) this.report("a job rotates after a person's rollback")
-    if (world.time.ms < this.#changedAt + EVERY_MS - EARLY_MS && !wasOvertaken(process))
+    if (world.time.ms < this.#changedAt + EVERY_MS - EARLY_MS)
       this.report("a job rotates a password that isn't due")
   }
 
@@ -84,16 +85,18 @@ export class Jobs {
 }
 
 /**
- * Whether another machine's whole rotation fit between a recent reading and the job's first write.
+ * Whether another machine's whole rotation fit between a recent reading and the arrival of the job's first write.
  * The machines share no lock, and the store's compare-and-set sees no pending version either time.
  */
 const wasOvertaken = (process: Process): boolean => {
   const { world } = process
   const read = process.callsOf('store.read').at(-1)
-  if (read === undefined || world.time.ms - read.at >= SEND_WITHIN_MS) return false
+  const write = process.callsOf('store.put').at(-1)
+  if (read === undefined || write === undefined || write.at - read.at >= SEND_WITHIN_MS)
+    return false
   return world.processes.some(
     (other) =>
-      other !== process && other.callsOf('store.promote').some(({ index }) => index > read.index),
+      other !== process && other.callsOf('store.discard').some(({ index }) => index > read.index),
   )
 }
 

@@ -34,6 +34,14 @@ const waitInVain = ({ world, events }: Process, { hasTurned }: Rotation): string
   return waits && !hasTurned && world.utility !== 'cmu' ? 'a run waits in vain' : null
 }
 
+/** What a run reads after it has written its ending doesn't change its result. */
+const lastReadOf = ({ calls, summary }: Process): Call | undefined => {
+  const ofStore = calls.filter(({ name, result }) => name.startsWith('store.') && result)
+  const ending =
+    summary.endedAt === null ? undefined : ofStore.findLast(({ name }) => name === 'store.state')
+  return ending ?? ofStore.at(-1)
+}
+
 /** Compares the output of commands and of `status` with what the witness has seen. */
 export class Statements {
   /** What each command reported about a rollback since the store last changed. */
@@ -144,9 +152,7 @@ export class Statements {
     }
     witness.report(waitInVain(process, rotation))
     // A process that slept reports the store as it last read it.
-    const lastRead = calls.findLast(
-      ({ name, result }) => name.startsWith('store.') && result !== undefined,
-    )?.index
+    const lastRead = lastReadOf(process)?.index
     const isStale = witness.world.processes.some(
       (other) =>
         other !== process &&

@@ -138,3 +138,11 @@ test('the downtime has one write of the record, and a pause says what was really
   const writes = resume.callsOf('store.put').filter(({ index }) => index > Number(stop?.index))
   expect(writes).toHaveLength(1)
 })
+
+test('a record that awaits its removal is no open rotation for a check of a claim', async () => {
+  const world = await killedInWrite()
+  await interrupt(await aMomentOf(world, 'resume'))
+  world.overwrite('claimed')
+  const findings = (await world.A.run('check')).check?.findings
+  expect(findings).toMatchObject([{ code: 'SECRET_CHANGED', isRotating: false }])
+})

@@ -47,11 +47,11 @@ export const OVERWRITE_SECOND_LOGIN =
 
 /** The warning of every command that reads a secret with a claim. */
 export const wordsOfClaim: SayNotice<Extract<Notice, { code: 'SECRET_CHANGED' }>> = (
-  { secret, hasPassword, isRotating },
+  { secret, hasPassword, hasPending },
   situation,
 ) => {
   const message = `another tool has changed the secret ${secret.name}\n${effectOfClaim(hasPassword)}`
-  if (isRotating) return warning(message, 'The open rotation undoes that when it ends.')
+  if (hasPending) return warning(message, 'If a rotation is open, it undoes that when it ends.')
   if (['repair', 'rotate start'].includes(situation.line.command)) return warning(message)
   return warning(
     `${message}\nThis command uses the last password that lockstep stored.`,

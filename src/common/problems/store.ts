@@ -189,7 +189,7 @@ export type StoreNotice =
   | { code: 'COPY_SEPARATE'; replica: ReplicaRef }
   /** A move of a label waits for this replica. */
   | { code: 'REPLICA_SLOW'; secret: SecretRef; region: string }
-  | { code: 'SECRET_CHANGED'; secret: SecretRef; hasPassword: boolean; isRotating: boolean }
+  | { code: 'SECRET_CHANGED'; secret: SecretRef; hasPassword: boolean; hasPending: boolean }
   /** The keys are those of other tools, and may be any text. */
   | { code: 'SECRET_KEYS_KEEP_PASSWORD'; secret: SecretRef; keys: readonly string[] }
   | { code: 'SECRET_KEYS_DISAGREE'; secret: SecretRef; keys: readonly string[] }

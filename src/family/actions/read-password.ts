@@ -4,6 +4,7 @@ import {
   type ClusterPassword,
   findClusterPassword,
 } from '../../rotation/passwords/cluster-passwords.js'
+import { findLeftovers } from '../../rotation/remove-record.js'
 import { findPassword, type StoredPassword } from '../../store/copy-password.js'
 import { findSharedSecret } from '../../store/shared-secret.js'
 import type { Label } from '../../store/store.js'
@@ -39,7 +40,17 @@ export const readPassword = async (
 ): Promise<StoredPassword> => {
   const { store, request } = await openSecret(context, options)
   const clusters = clustersOf(declaredIn(context.settings))
-  return findPassword(store, { ...request, label: options.label ?? 'current', clusters })
+  const found = await findPassword(store, {
+    ...request,
+    label: options.label ?? 'current',
+    clusters,
+  })
+  if (!found.isBeingReplaced) return found
+  // After a rollback, the pending password may only await its removal. A damaged record can't tell.
+  const ended = await findLeftovers({ store, clock: context.services.clock }, [
+    request.secret,
+  ]).catch(() => [])
+  return { ...found, isBeingReplaced: ended.length === 0 }
 }
 
 /** Reads the password that a cluster has, also if it's behind. */

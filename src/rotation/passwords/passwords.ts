@@ -240,6 +240,7 @@ export const storeTypedPasswords = async (
   run: Starting,
   record: PendingRecord,
   passwords: readonly UserPasswords[],
+  guard: () => Promise<void>,
 ): Promise<void> => {
   const { ports } = run
   const { store } = ports
@@ -258,6 +259,8 @@ export const storeTypedPasswords = async (
       rotationId: null,
       ...(rotatedAt !== undefined && { rotatedAt }),
     }
+    // The compare-and-set doesn't see a rotation that has begun while this process slept.
+    await guard()
     if (await store.put(user, 'current', typed, current?.versionId ?? null)) return
     // Two starts could each store one user's password, and both give up. Only the record decides
     // between them.

@@ -342,7 +342,7 @@ class SecretsManagerStore implements Store {
       code: 'SECRET_CHANGED',
       secret: secret.ref,
       hasPassword: claim.password !== null,
-      isRotating: pending !== null,
+      hasPending: pending !== null,
     })
   }
 
