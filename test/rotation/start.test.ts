@@ -22,6 +22,16 @@ test('a start stores, changes and verifies cluster by cluster, and then promotes
   expect(world.stored()).toEqual({ pending: null, current: 'new', previous: 'old' })
 })
 
+test("a logout that gets no answer doesn't keep applications down", async () => {
+  const world = new World({ clusters: [1, 1] })
+  world.at('logout cluster-a', 'lost', { nth: 2 })
+  const { outcome, calls } = await world.A.run('start')
+  const [stopped, started] = calls.filter(({ name }) => name.endsWith('-change'))
+  expect(outcome).toBe('completed')
+  expect(calls.some(({ name, fault }) => name === 'logout' && fault === 'lost')).toBe(true)
+  expect(Number(started?.at) - Number(stopped?.at)).toBeLessThan(RESPONSE_TIMEOUT_MS)
+})
+
 test('a wrong old password costs one failed login, and a typed one that is right replaces it', async () => {
   const world = new World({ stored: 'wrong', clusters: [1, 1, 1] })
   expect((await world.A.run('start')).codes).toEqual(['OLD_PASSWORD_REFUSED'])

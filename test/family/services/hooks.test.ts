@@ -1,6 +1,6 @@
 import { readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { expect, test } from '@jest/globals'
+import { expect, jest, test } from '@jest/globals'
 import type { Host } from '../../../src/family/host.js'
 import { hookCommands } from '../../../src/family/services/hooks.js'
 import { parseSettings } from '../../../src/family/settings.js'
@@ -15,6 +15,13 @@ const record = {
   clusters: ['a', 'b', 'c'].map((name) => ({ region: 'eu-west-1', clusterId: `cluster-${name}` })),
   ...NO_PROGRESS,
 } as unknown as PendingRecord
+
+test('after a hook, the store reads its labels anew', async () => {
+  const forgetReads = jest.fn()
+  const hooks = hookCommands({ beforeChange: 'true' }, {}, { forgetReads })
+  await hooks['before-change']?.(record, record.clusters)
+  expect(forgetReads).toHaveBeenCalled()
+})
 
 test("a hook gets the rotation's variables and lockstep's environment", async () => {
   const out = join(await newFolder(), 'env')
