@@ -1,6 +1,7 @@
 import { existsSync, mkdirSync, mkdtempSync, rmdirSync, statSync } from 'node:fs'
 import { homedir, tmpdir } from 'node:os'
 import { dirname, isAbsolute, join, resolve } from 'node:path'
+import { allSettled } from '../common/all-settled.js'
 import { LockstepError, tryOrNull } from '../common/errors.js'
 import { faultOf, UnusableFile } from './files/file-error.js'
 import { findPlace, HeldFolder } from './files/held-folder.js'
@@ -46,32 +47,19 @@ export const checkStateFolder = async (): Promise<void> => {
   if (folder.startsWith(`${NO_HOME}/`)) {
     throw new LockstepError({ code: 'STATE_UNWRITABLE', reason: 'no-home' })
   }
-  for (const path of [
-    folder,
-    join(folder, 'rotations'),
-    join(folder, 'failed-logins'),
-    locksFolder(),
-  ]) {
-    const existing = nearestExisting(path)
-    const owner = ownerLockedOut(existing)
-    if (owner !== null) {
-      throw new LockstepError({
-        code: 'STATE_UNWRITABLE',
-        reason: 'root',
-        folder,
-        path: existing,
-        owner,
-      })
-    }
-    await probeFolderOf(join(existing, 'probe')).catch((error: unknown) => {
-      throw new LockstepError({
-        code: 'STATE_UNWRITABLE',
-        reason: 'folder',
-        path: existing,
-        fault: faultOf(error),
-      })
-    })
-  }
+  const paths = [folder, join(folder, 'rotations'), join(folder, 'failed-logins'), locksFolder()]
+  const existing = new Set(paths.map(nearestExisting))
+  await allSettled([...existing].map((path) => checkPartOf(folder, path)))
+}
+
+const checkPartOf = async (folder: string, path: string): Promise<void> => {
+  const owner = ownerLockedOut(path)
+  if (owner !== null)
+    throw new LockstepError({ code: 'STATE_UNWRITABLE', reason: 'root', folder, path, owner })
+  await probeFolderOf(join(path, 'probe')).catch((error: unknown) => {
+    const fault = faultOf(error)
+    throw new LockstepError({ code: 'STATE_UNWRITABLE', reason: 'folder', path, fault })
+  })
 }
 
 const nearestExisting = (path: string): string =>

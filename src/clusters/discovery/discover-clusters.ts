@@ -36,44 +36,23 @@ const MAX_COPIES = 4
 
 /**
  * Asks all Regions of the scope at once, and groups their clusters into clones.
+ * @param onNeeded is called as soon as the scope's needed Regions have answered or failed
  * @throws {LockstepError} `NO_CREDENTIALS`; `DISCOVERY_FAILED` if no Region answered
  */
-export const discoverClusters = (api: CloudHsmApi, scope: DiscoveryScope): Promise<Discovery> =>
-  discoverRest(api, scope, [])
-
-/**
- * Like `discoverClusters`, but it returns as soon as the scope's needed Regions have answered.
- * `first` has only their clusters, and the other Regions are asked meanwhile for `whole`.
- */
-export const discoverNeededFirst = async (api: CloudHsmApi, scope: DiscoveryScope) => {
-  const places = placesOf(scope, api.regions).filter(({ region }) =>
-    scope.needed?.regions.includes(region),
-  )
-  const answers = await askAll(places, (place) => api.open(place, scope.endpointUrl), scope)
-  const backups = answers.flatMap((answer) => answer.backups)
-  return {
-    first: groupDiscovery({ ...findingsOf(answers), backups }),
-    whole: discoverRest(api, scope, answers),
-  }
-}
-
-/** @param earlier their places aren't asked again */
-const discoverRest = async (
+export const discoverClusters = async (
   api: CloudHsmApi,
   scope: DiscoveryScope,
-  earlier: readonly Answer[],
+  onNeeded?: (answers: readonly Answer[]) => void,
 ): Promise<Discovery> => {
   const inScope = placesOf(scope, api.regions)
   const places = inScope.filter(({ region }) => !scope.without?.includes(region))
   const open: Open = (place) => api.open(place, scope.endpointUrl)
   const narrowed = narrowing(inScope)
   const identities = narrowed.searchedOnly ? [] : [...groupBy(places, identityKey).values()]
-  const unasked = places.filter(({ region }) => !earlier.some((one) => one.place.region === region))
-  const [later, ...enabled] = await Promise.all([
-    askAll(unasked, open, scope),
+  const [answers, ...enabled] = await Promise.all([
+    askAll(places, open, scope, onNeeded),
     ...identities.map(([place]) => api.enabledRegions(place, scope.endpointUrl)),
   ])
-  const answers = [...earlier, ...later]
   answers.push(...(await askAll(newPlaces(answers, enabled.flat(), scope), open, scope)))
   const found = findingsOf(answers)
   if (answers.every(({ clusters }) => clusters === null)) throw noRegionAnswered(found.problems)
@@ -86,6 +65,22 @@ const discoverRest = async (
     ...discovery,
     everyBackup: [...groupBy(listed, backupKey).values()].map(([first]) => first),
   }
+}
+
+/**
+ * Like `discoverClusters`, but it returns as soon as the scope's needed Regions have answered.
+ * `first` has only their clusters, and the other Regions are still asked for `whole`.
+ */
+export const discoverNeededFirst = async (api: CloudHsmApi, scope: DiscoveryScope) => {
+  let onNeeded = (_: readonly Answer[]) => {}
+  const needed = new Promise<readonly Answer[]>((resolve) => {
+    onNeeded = resolve
+  })
+  const whole = discoverClusters(api, scope, onNeeded)
+  const first = needed.then((answers) =>
+    groupDiscovery({ ...findingsOf(answers), backups: answers.flatMap(({ backups }) => backups) }),
+  )
+  return { first: await Promise.race([first, whole]), whole }
 }
 
 const findingsOf = (answers: readonly Answer[]) => ({
@@ -122,7 +117,12 @@ const narrowing = (places: readonly Place[]): Pick<Discovery, 'searchedOnly'> =>
   return possible.every((region) => regions.includes(region)) ? {} : { searchedOnly: regions }
 }
 
-const askAll = (places: readonly Place[], open: Open, scope: DiscoveryScope): Promise<Answer[]> => {
+const askAll = (
+  places: readonly Place[],
+  open: Open,
+  scope: DiscoveryScope,
+  onNeeded?: (answers: readonly Answer[]) => void,
+): Promise<Answer[]> => {
   const limit = pLimit(CONCURRENCY)
   const requests = places.map((place) => ({
     place,
@@ -133,6 +133,8 @@ const askAll = (places: readonly Place[], open: Open, scope: DiscoveryScope): Pr
   const awaited = requests
     .filter(({ place }) => needed.regions.includes(place.region))
     .map(({ answer }) => answer)
+  // The whole search reports a failure.
+  Promise.all(awaited).then(onNeeded, () => undefined)
   const deadline = Promise.allSettled(awaited).then(
     () => new Promise((resolve) => setTimeout(resolve, needed.graceMs).unref()),
   )

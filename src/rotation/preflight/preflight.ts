@@ -51,16 +51,27 @@ export const checkTargets = async (
   record: PendingRecord,
   prepareAdmins = false,
 ): Promise<void> => {
-  const { targets, sessions } = run
+  const { targets } = run
   await targets.arrange(record)
   stopAt(targets.unusable)
   if (targets.all.length === 0) throw new LockstepError({ code: 'EVERYTHING_SKIPPED' })
 
-  if (prepareAdmins)
-    for (const state of targets.all) sessions.prepareAdmin(state.target, adminTargetsOf(run, state))
-  await inspectUnread(run)
+  const done = new AbortController()
+  const inspected = inspectUnread(run).finally(() => done.abort())
+  await allSettled(prepareAdmins ? [inspected, openAdminSessions(run, done.signal)] : [inspected])
   stopIfFailed(run)
   stopAt(userProblems(record, targets.all))
+}
+
+/** About the time of a listing, after which the admins' sessions are needed. */
+const HEAD_START_MS = 200
+
+/** The sessions that list users start first, since programs that start together slow each other. */
+const openAdminSessions = async (run: ReadingRun, tooLate: AbortSignal): Promise<void> => {
+  await run.ports.clock.wait(HEAD_START_MS, tooLate)
+  if (tooLate.aborted) return
+  for (const state of run.targets.all.filter(({ error }) => error === null))
+    run.sessions.prepareAdmin(state.target, adminTargetsOf(run, state))
 }
 
 /** Checks without a login that no signer is missing. */

@@ -185,7 +185,12 @@ interface StatePorts {
 interface StateChange {
   readonly change?: (rows: KeptRows) => void
   /** Replaces the last ending. It's written even if no row changes, in a version with this ID. */
-  readonly ending?: { readonly versionId: string; readonly json: unknown }
+  readonly ending?: {
+    readonly versionId: string
+    readonly json: unknown
+    /** Whether no version had that ID just now. */
+    readonly isNew: boolean
+  }
   /** Throws if this run may no longer write. */
   readonly guard: () => Promise<unknown>
 }
@@ -209,7 +214,8 @@ export const changeState = async (
 
     // A version never changes, and an earlier attempt may have added this one with other rows.
     const isFree =
-      ending !== undefined && (await store.findState(secret, ending.versionId)) === null
+      ending?.isNew &&
+      (attempts === 1 || (await store.findState(secret, ending.versionId)) === null)
     const versionId = isFree ? ending.versionId : uuid()
     await guard()
     const changed = { versionId, kept: rows.rows, ending: ending?.json ?? state?.ending ?? null }

@@ -181,9 +181,12 @@ export const runAfterHook = async (run: OwningRun): Promise<void> => {
 /** Ends the rotation. Its record stays until `remove-record.ts` removes it. */
 export const noteEnding = async (run: OwningRun): Promise<void> => {
   const { ownership, ports } = run
-  await ownership.check()
   const { record, firstUser } = ownership
   const outcome = endingOf(record, isPromoted(run))
+  const versionId = endingId(record.rotationId, outcome)
+  // A version never changes, and an earlier run may have added this one.
+  const earlier = ports.store.findState(firstUser, versionId)
+  await allSettled([ownership.check(), earlier])
   const subjects = subjectsOf(record, run.leftOut)
   const behind = await readBehind(ports.store, subjects)
   if (behind.length > 0) await run.recorder.emit({ type: 'behind', behind })
@@ -192,7 +195,7 @@ export const noteEnding = async (run: OwningRun): Promise<void> => {
   const endedAt = run.recorder.state.finished?.at ?? ports.clock.now().toISOString()
   const history = await historyToNote(run, outcome, endedAt)
   const json: Ending = { outcome, endedAt, record, checkpoint: checkpointOf(run), ...history }
-  const ending = { versionId: endingId(record.rotationId, outcome), json }
+  const ending = { versionId, json, isNew: (await earlier) === null }
   await changeState(ports, subjects, firstUser, { ending, guard: () => ownership.guard() })
 }
 
