@@ -6,6 +6,8 @@ import {
   type Password,
   type Request,
   type State,
+  save,
+  stop,
   wantedPasswords,
 } from './state.js'
 
@@ -41,12 +43,24 @@ export const removeRecord = ({ without }: Model, state: State): string => {
   return 'the record is removed'
 }
 
+/** The promotion of a switch gets no answer, and its run pauses. */
+export const giveUpPromotion = (model: Model, state: State, machine: number): void => {
+  const { record } = at(state.journals, machine)
+  // Otherwise it could land after the switch was canceled.
+  if (model.without !== 'unanswered-promotion')
+    Object.assign(record, { isQuiet: false, unanswered: null })
+  save(model, state, machine, true)
+  stop(state, machine)
+}
+
 /** A request reaches the store. It compares only the label that moves. */
 export const deliverRequest = (model: Model, state: State, index: number): string => {
   const { step, user, version, replaces } = at(state.requests.splice(index, 1), 0) as Request
   const secret = at(state.store, user)
   if (step === 'store') secret.pending ??= version
   else if (secret.current.id === replaces) {
+    const isFinal = !state.record || (state.record.back && state.record.finishing)
+    if (step === 'promote' && isFinal) model.violations.add('a late promotion undoes a rollback')
     if (model.scenario.alternate) secret.previous = secret.current
     secret.current = version
     const lacksIt = (hsm: number) =>

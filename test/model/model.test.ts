@@ -26,6 +26,11 @@ const LATE = {
     small('lateRequests'),
     "a late request makes a password current that an HSM doesn't have",
   ],
+  'an unanswered promotion lands after its switch was canceled': [
+    'unanswered-promotion',
+    small('lateSwitch'),
+    'a late promotion undoes a rollback',
+  ],
   'a write lands after a rollback': ['confirm', small('machines'), CHANGED_AFTER_END],
   'a write lands after the resume of a rollback': [
     'inherit-mixed',

@@ -52,6 +52,7 @@ const STEP_RULES = [
   'keep-record',
   'skip-keeps-record',
   'unanswered-sync',
+  'unanswered-promotion',
   'say-unconfirmed',
   'count-after-takeover',
   'set-again',

@@ -1,11 +1,12 @@
 import type { Model } from './checks.js'
-import { deliverRequest, mayRemoveRecord, passTime, removeRecord } from './late.js'
+import { deliverRequest, giveUpPromotion, mayRemoveRecord, passTime, removeRecord } from './late.js'
 import {
   at,
   type Command,
   clone,
   isPromoted,
   newProcess,
+  type Request,
   type State,
   stop,
   switches,
@@ -46,17 +47,17 @@ const ofProcess = (model: Model, state: State, machine: number): ModelEvent[] =>
   if (process.busy) return found
   found.unshift({ change: (next) => step(model, next, machine) })
   const request = model.scenario.lateRequests ? nextRequest(model, state, machine) : null
-  if (request !== null) {
-    const sendAndDie = (next: State) => {
-      next.requests.push(request)
-      kill(next)
-    }
-    found.push({
-      label: `${name} sends "${request.step}", is killed`,
-      cost: 'faults',
-      change: sendAndDie,
-    })
-  }
+  const sendLate = (end: string, change: (next: State) => void): ModelEvent => ({
+    label: `${name} sends "${request?.step}", ${end}`,
+    cost: 'faults',
+    change: (next) => {
+      next.requests.push(request as Request)
+      change(next)
+    },
+  })
+  if (request !== null) found.push(sendLate('is killed', kill))
+  if (request?.step === 'promote' && model.scenario.alternate)
+    found.push(sendLate('gets no answer', (next) => giveUpPromotion(model, next, machine)))
   if (
     model.scenario.hookFails &&
     process.phase === 'work' &&

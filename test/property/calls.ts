@@ -1,16 +1,18 @@
-import { isJob } from '../world/command.js'
+import { isJob, isStart } from '../world/command.js'
 import type { Hsm } from '../world/fleet.js'
 import { type Call, HSM_WRITES, type Process } from '../world/process.js'
 
 export const isWrite = ({ name }: Call): boolean => (HSM_WRITES as readonly string[]).includes(name)
 
 /**
- * Whether it has ended without a rotation: a job after reading the store, or a rollback that
- * couldn't open a switch again.
+ * Whether it has ended without a rotation: a job after reading the store, a rollback that couldn't
+ * open a switch again, or a start that couldn't remove the last record.
  */
-export const hasOnlyRead = ({ commandLine, notDue, refusal, world }: Process): boolean => {
+export const hasOnlyRead = (process: Process): boolean => {
+  const { commandLine, notDue, refusal, world } = process
   const switchesBack = world.alternates && commandLine.startsWith('rollback')
-  return (isJob(commandLine) || switchesBack) && (notDue !== null || refusal !== null)
+  const makesWay = process.foundLeftover && isStart(commandLine)
+  return (isJob(commandLine) || switchesBack || makesWay) && (notDue !== null || refusal !== null)
 }
 
 /** The command arrives after its process has stopped waiting for it. */

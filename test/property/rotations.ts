@@ -69,6 +69,9 @@ const noteDecision = (world: World, rotation: Rotation): void => {
     rotation.decided = null
     rotation.hook = null
   }
+  // A switch can still be canceled when its promotion was next.
+  if (alternate && direction === 'back' && !isCurrent && !finishing && !rotation.switchesBack)
+    rotation.decided = null
   if (isCurrent && !rotation.switchesBack) rotation.decided ??= 'forward'
   if (!isCurrent && rotation.switchesBack) rotation.decided ??= 'back'
   if (finishing) rotation.decided ??= direction

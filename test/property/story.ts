@@ -166,6 +166,7 @@ export const randomStory = (utility: UtilityName, seed: number): Story => {
       'sleep' as const,
       ...CALL_FAULTS,
       ...(isHsm ? HSM_FAULTS : []),
+      ...(at === 'store.promote' ? (['late'] as const) : []),
     ]
     return {
       at,

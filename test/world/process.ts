@@ -128,6 +128,8 @@ export class Process {
   readonly pid: number
   /** `World.storeVersion` when it began. */
   readonly storeVersion: number
+  /** When it began, the store had a record that only awaited its removal. */
+  readonly foundLeftover: boolean
   /** Milliseconds since 1970. */
   readonly startedAt: number
   /** The rotation that it works on, once it has reported that. */
@@ -142,6 +144,7 @@ export class Process {
   ) {
     this.pid = world.processes.push(this)
     this.storeVersion = world.storeVersion
+    this.foundLeftover = world.record !== world.storedRecord
     this.startedAt = world.time.ms
   }
 
@@ -233,7 +236,7 @@ export class Process {
       result = await effect()
       this.world.tookEffect(call, result === false ? 'refused' : 'done')
     }
-    if (call.fault === 'kill-late' && STORE_WRITES.includes(name))
+    if ((call.fault === 'kill-late' || call.fault === 'late') && STORE_WRITES.includes(name))
       this.world.time.after(this.world.lateness(), () => void arrive())
     else if (!fails(call) || call.fault === 'no-answer') await arrive()
     if (this.state !== 'running') await this.awake()

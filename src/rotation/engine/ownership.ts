@@ -163,15 +163,16 @@ export class Ownership {
   }
 
   /**
-   * The next write of the record says that a command to this cluster got no answer.
+   * The next write of the record says that a command got no answer.
+   * @param clusterId null for a request to the store
    * @param arrivesBy in milliseconds since 1970
    */
-  noteUnanswered(clusterId: ClusterId, arrivesBy: number): void {
+  noteUnanswered(clusterId: ClusterId | null, arrivesBy: number): void {
     const isQuiet = this.quietAt <= this.run.ports.clock.now().getTime()
     const earlier = isQuiet ? [] : this.record.unanswered
     this.note({
       quietAt: new Date(Math.max(this.quietAt, arrivesBy)).toISOString(),
-      unanswered: earlier && [...new Set([...earlier, clusterId])],
+      unanswered: earlier && clusterId && [...new Set([...earlier, clusterId])],
     })
   }
 

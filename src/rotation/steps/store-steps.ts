@@ -114,10 +114,21 @@ export const promote = async (run: OwningRun, index: number): Promise<void> => {
       await keepLateClaim(run, user, labels, { ...labels, current: pending, previous: current })
     await run.ownership.check()
     if (!isOurs) throw new LockstepError({ code: 'RECORD_DAMAGED', user, field: '' })
-    await run.ports.store.promote(user, pending.versionId, current?.versionId ?? null)
+    await run.ports.store
+      .promote(user, pending.versionId, current?.versionId ?? null)
+      .catch((error) => {
+        noteUnansweredPromotion(run)
+        throw error
+      })
     await requireMoved(run, index, isCurrent)
   }
   await run.recorder.emit({ type: 'store', user, action: 'promoted' })
+}
+
+/** It may still land, and a switch is the only rotation that can be rolled back by now. */
+const noteUnansweredPromotion = ({ ownership, ports }: OwningRun): void => {
+  if (switchesUser(ownership.record))
+    ownership.noteUnanswered(null, ports.clock.now().getTime() + ports.client.responseTimeoutMs)
 }
 
 /** Makes the former user's version current again. */
