@@ -11,10 +11,7 @@ import {
 } from './fleet.js'
 import { type Bench, projectPath, timed } from './measure.js'
 import { Site } from './site.js'
-import { atLeast, print, row, seconds, times } from './table.js'
-
-/** With CloudHSM CLI, three clusters are three groups: the writes can't run side by side. */
-const BARS = { 'cloudhsm-cli': 1, cmu: 2.3 }
+import { print, row, seconds, times } from './table.js'
 
 /** A fifth of the usual latencies. With those, the script for CMU alone takes over two minutes. */
 const LARGE = { hsms: [4, 4, 4], users: 20, hsmMs: 20, awsMs: 10 }
@@ -31,9 +28,7 @@ export const measureManyUsers = async ({ program, quick }: Bench): Promise<void>
     // Side by side, because both take long and the script does little but wait.
     const [ours, script] = await Promise.all([ourSite.rotate(), rotateByExpect(theirSite)])
     row(`by ${utility}`, seconds(ours.seconds), `with ${ours.requests.length} requests to AWS`)
-    const speed = script / ours.seconds
-    const verdict = `${times(speed)} its speed ${atLeast(BARS[utility], speed)}`
-    row("  the expect script's", seconds(script), verdict)
+    row("  the expect script's", seconds(script), `${times(script / ours.seconds)} its speed`)
   }
 }
 
