@@ -222,8 +222,10 @@ export class Dialog<Name extends string> {
       const known = waitingFor?.(this.driver.lastOutput()) ?? []
       return known.length > 0 ? known : this.#targets
     }
+    let wasSilent = false
     let endSilence = () => {}
     const call = (leftMs: number) => {
+      wasSilent = true
       endSilence = this.#beginSilence(suspects(), leftMs)
     }
     const notice = { afterMs: Math.min(SILENT_AFTER_MS, silenceMs / 3), call }
@@ -237,7 +239,8 @@ export class Dialog<Name extends string> {
       return reply
     } catch (error) {
       if (!(error instanceof NoPrompt)) throw error
-      if (error.kind === 'silent')
+      // A lost connection is tried again, but not one that the utility itself has waited for.
+      if (error.kind === 'silent' || (error.kind === 'ended' && wasSilent))
         throw await this.diagnose('not-responding', error.message, suspects())
       if (error.kind === 'ended')
         throw await this.diagnose('disconnected', error.message, suspects())

@@ -302,6 +302,13 @@ describe('cmu', () => {
     })
   })
 
+  test("an HSM that CMU itself has given up is silent, and so isn't waited for again", async () => {
+    const behaviour = { connectTimeoutMs: 3000 }
+    const { sim, a, open } = await startFleet('cmu', { responseTimeoutMs: 4500, behaviour })
+    await sim.fault('silent', '--hsm', a.id)
+    expect(await failureOf(open([a]))).toMatchObject({ kind: 'not-responding' })
+  })
+
   test('a listUsers of many HSMs names the HSM that it waits for', async () => {
     const { sim, targetsIn, open } = await startFleet('cmu', { responseTimeoutMs: 3000 })
     const targets = await targetsIn(A)

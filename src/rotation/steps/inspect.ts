@@ -85,7 +85,11 @@ const inspectTogether = async (run: ReadingRun, states: readonly TargetState[]):
     const [faulty, ...others] = states.filter(({ target }) =>
       target.hsms.some(({ hsmId }) => error.where.hsmIds.includes(hsmId)),
     )
-    if (faulty !== undefined && others.length === 0 && error.kind === 'not-responding')
+    if (
+      faulty !== undefined &&
+      others.length === 0 &&
+      ['not-responding', 'unreachable'].includes(error.kind)
+    )
       await attempt(run, faulty, { retries: 0 }, () => Promise.reject(error))
   }
 }
