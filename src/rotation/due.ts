@@ -10,7 +10,7 @@ import { secretsOf, userOf } from './record/alternate.js'
 import { behindProblem, readBehind, usersIn } from './record/behind.js'
 import { faultOfCopy } from './record/copy-faults.js'
 import type { PendingRecord, Skipped } from './record/pending-record.js'
-import { findRecords, readLastEnding } from './record/record-store.js'
+import { findOpenRecords, readLastEnding } from './record/record-store.js'
 import { hasSkips } from './record/skips.js'
 
 // The rules of `rotateIfDue`. Only the store decides, so every host gets the same answer.
@@ -34,7 +34,7 @@ export interface Schedule {
 export const readDue = async (store: Store, schedule: Schedule, now: Date) => {
   // The record first: a rotation that ends between the two reads has made its password current by
   // the second.
-  const [open = null] = await findRecords(store, secretsOf(schedule))
+  const [open = null] = await findOpenRecords(store, secretsOf(schedule))
   const [secrets, behind, lastEnding] = await Promise.all([
     Promise.all(secretsOf(schedule).map(async (user) => ({ user, ...(await store.read(user)) }))),
     readBehind(store, schedule),

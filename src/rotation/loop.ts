@@ -30,12 +30,12 @@ import {
   checkpointOf,
   followUserInUse,
   isPromoted,
-  noteEnding,
   promote,
   readLabels,
   revert,
   runAfterHook,
   storePending,
+  writeEnding,
 } from './steps/store-steps.js'
 import { type Job, verify } from './steps/verify.js'
 import { announceAndWait, drain, enterGroup } from './steps/waits.js'
@@ -251,7 +251,7 @@ const doStep = async (run: OwningRun, step: Step): Promise<void> => {
       return runAfterHook(run)
     case 'end':
       // The utilities quit meanwhile.
-      return allSettled([noteEnding(run), run.sessions.close()])
+      return allSettled([writeEnding(run), run.sessions.close()])
   }
 }
 
@@ -272,10 +272,10 @@ const confirm = async (run: OwningRun): Promise<void> => {
   await recorder.emit({ type: 'step', step: 'confirm' })
   if (ownership.quietAt > ports.clock.now().getTime()) {
     // If this run is killed, the next one needn't begin the wait anew.
-    await ownership.update({ waiting: true })
+    await ownership.update({ awaitsQuiet: true })
     await announceAndWait(run, 'confirmation', ownership.quietAt)
   }
-  await ownership.update({ waiting: false, mixed: false })
+  await ownership.update({ awaitsQuiet: false, mixed: false })
   await readStore(run)
   run.targets.forgetPasswords()
 }

@@ -34,7 +34,7 @@ import { canSwitchBack } from './switch-back.js'
 
 interface ResumeRequest extends EngineOptions {
   readonly command: 'resume' | 'rollback'
-  /** As `findRecords` returned it. */
+  /** As `findOpenRecords` returned it. */
   readonly record: PendingRecord
   /** What may change, as `settleScope` returned it. */
   readonly scope: Scope
@@ -166,7 +166,7 @@ const takeOverAndWork = async (
   const { found, pending, record, changing, knownQuiet } = takeover
   // Each takeover adds versions to the store, and a job may be killed many times before the wait is
   // over.
-  if (request.due && found.waiting) await announceAndWait(run, 'confirmation', knownQuiet ?? 0)
+  if (request.due && found.awaitsQuiet) await announceAndWait(run, 'confirmation', knownQuiet ?? 0)
   stopIfInterrupted(run)
   await recorder.openJournal(ports.journals)
   guardStore(ports, () => readOwned(ports.store, found))
@@ -206,7 +206,7 @@ const inheritCommands = (
     wantsAnother: record.direction !== found.direction || replacements.size > 0,
     utility: record.utility,
   })
-  const inherited = { unanswered, mixed, waiting: false }
+  const inherited = { unanswered, mixed, awaitsQuiet: false }
   if (knownQuiet !== null) return { ...inherited, quietAt: new Date(knownQuiet).toISOString() }
   // If this run is killed before it writes the time, the next one counts with its timeout.
   const responseTimeoutMs = Math.max(record.owner.responseTimeoutMs, found.owner.responseTimeoutMs)

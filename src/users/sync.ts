@@ -12,7 +12,7 @@ import type { RotationPorts } from '../rotation/engine/ports.js'
 import { readRotations } from '../rotation/history/history.js'
 import type { Journals } from '../rotation/journal/journal.js'
 import type { PendingRecord } from '../rotation/record/pending-record.js'
-import { findRecords } from '../rotation/record/record-store.js'
+import { findOpenRecords } from '../rotation/record/record-store.js'
 import {
   adminLogin,
   loginResult,
@@ -156,7 +156,7 @@ export const refuseOpenRotation = async (
   const records =
     store === null
       ? await openInJournals(sources)
-      : await findRecords(store, [...users, ...(await store.users())])
+      : await findOpenRecords(store, [...users, ...(await store.users())])
   const open = records.find(({ clusters }) =>
     clusters.some(({ clusterId }) => clusterIds.includes(clusterId)),
   )

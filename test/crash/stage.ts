@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import { connectToSecret } from '../../src/aws/secrets-manager.js'
 import type { UserKey } from '../../src/common/hsm-user.js'
 import type { PendingRecord } from '../../src/rotation/record/pending-record.js'
-import { findRecords } from '../../src/rotation/record/record-store.js'
+import { findOpenRecords } from '../../src/rotation/record/record-store.js'
 import { CLIENT_PORT, CMU_PORT } from '../../src/simulator/hsm/protocol.js'
 import { secretsManagerStore } from '../../src/store/secrets-manager/secrets-manager-store.js'
 import type { Labels, Store } from '../../src/store/store.js'
@@ -178,7 +178,9 @@ export class Stage implements AsyncDisposable {
 
   /** The record of the open rotation. One that only awaits its removal isn't open. */
   async openRecord(): Promise<PendingRecord | undefined> {
-    return (await findRecords(await this.#store(), this.variant.users.slice(0, 1) as UserKey[]))[0]
+    return (
+      await findOpenRecords(await this.#store(), this.variant.users.slice(0, 1) as UserKey[])
+    )[0]
   }
 
   async #store(): Promise<Store> {

@@ -26,7 +26,7 @@ const BACKUPS_PER_PAGE = 50
  * It's less than for an HSM, because a run has by then waited for that Region's STS and its copy of
  * the secret.
  */
-const SILENT_AFTER_MS = 5_000
+const REGION_SILENT_AFTER_MS = 5_000
 
 /** Who hears of a Region that is silent, and can end the wait for it. */
 export interface SilenceWatch {
@@ -48,7 +48,7 @@ export class RegionApi implements PlaceApi {
   ) {
     this.#cleanups.push(setAwakeTimeout(() => this.#giveUp(limitMs), limitMs))
     if (watch === undefined) return
-    const afterMs = Math.min(SILENT_AFTER_MS, limitMs / 3)
+    const afterMs = Math.min(REGION_SILENT_AFTER_MS, limitMs / 3)
     const beginSilence = () => {
       this.#cleanups.push(watch.onSilence({ kind: 'aws', region: place.region }, limitMs - afterMs))
       if (watch.signal === undefined) return

@@ -13,7 +13,7 @@ import type { RotationState } from '../../rotation/history/state.js'
 import { type RotationRef, stateAfter } from '../../rotation/history/status.js'
 import type { Journals } from '../../rotation/journal/journal.js'
 import type { PendingRecord } from '../../rotation/record/pending-record.js'
-import { findRecords } from '../../rotation/record/record-store.js'
+import { findOpenRecords } from '../../rotation/record/record-store.js'
 import { isWithin, requireFit, type Scope } from '../../rotation/record/scope.js'
 import type { Store } from '../../store/store.js'
 import { declaredIn, filterOf, scopeOf, userKeysIn } from '../members.js'
@@ -213,7 +213,9 @@ export const locate = async (
 const findOpenRecord = async (store: Store, users: readonly UserKey[], lead: Lead) => {
   // A record in the secret of a named user is in the way, whatever clusters it names.
   const filter = lead.filter.users.length > 0 ? { ...lead.filter, clusterIds: [] } : lead.filter
-  const records = (await findRecords(store, users)).filter((found) => matchesFilter(filter, found))
+  const records = (await findOpenRecords(store, users)).filter((found) =>
+    matchesFilter(filter, found),
+  )
   const own = records.find(({ rotationId }) => rotationId === lead.journal?.record.rotationId)
   if (own === undefined && records.length > 1) throw severalRotations(records)
   return own ?? records[0]

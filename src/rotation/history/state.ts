@@ -111,8 +111,8 @@ export const applyRecord = (state: RotationState, record: PendingRecord): void =
   state.begun = true
 }
 
-const likelyStep = ({ direction, written, waiting }: PendingRecord): RotationStep => {
-  if (waiting) return 'confirm'
+const likelyStep = ({ direction, written, awaitsQuiet }: PendingRecord): RotationStep => {
+  if (awaitsQuiet) return 'confirm'
   if (direction === 'back') return 'rollback'
   return written.length > 0 ? 'rollout' : 'store'
 }

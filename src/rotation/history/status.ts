@@ -9,7 +9,7 @@ import type { Entry } from '../journal/events.js'
 import type { Journals } from '../journal/journal.js'
 import { readBehind, subjectsOf } from '../record/behind.js'
 import { clusterIdsOf, failedAfterHook, type PendingRecord } from '../record/pending-record.js'
-import { findEnding, findRecords, readLastEnding } from '../record/record-store.js'
+import { findEnding, findOpenRecords, readLastEnding } from '../record/record-store.js'
 import { isWithin, type Scope } from '../record/scope.js'
 import {
   compareWithStore,
@@ -206,7 +206,9 @@ const readStored = async (
   { rotationId, scope }: RotationRef,
   users: readonly UserKey[],
 ): Promise<Stored | null> => {
-  const record = (await findRecords(store, users)).find((open) => open.rotationId === rotationId)
+  const record = (await findOpenRecords(store, users)).find(
+    (open) => open.rotationId === rotationId,
+  )
   if (record !== undefined) {
     const promoted = await isCurrent(store, record)
     return { record, promoted, ending: null, checkpoint: record.held?.checkpoint ?? null }

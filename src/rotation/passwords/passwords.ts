@@ -9,7 +9,7 @@ import type { Labels, Store, Version } from '../../store/store.js'
 import type { RotationPorts } from '../engine/ports.js'
 import { otherUser, secretsOf, userOf } from '../record/alternate.js'
 import { clusterIdsOf, type PendingRecord } from '../record/pending-record.js'
-import { findRecords, readOwnEnding, readRecordFor } from '../record/record-store.js'
+import { findOpenRecords, readOwnEnding, readRecordFor } from '../record/record-store.js'
 import { isOldTested, keepAtStart, type Starting } from './keep-passwords.js'
 import type { UserPasswords } from './user-passwords.js'
 
@@ -142,7 +142,7 @@ const requireFreeClusters = async (
     (other) => !record.users.some((user) => sameName(user, other)),
   )
   const read = (user: UserKey) =>
-    findRecords(store, [user]).catch((error) => {
+    findOpenRecords(store, [user]).catch((error) => {
       if (isRotationError(error)) return []
       throw error
     })

@@ -173,17 +173,17 @@ const fieldsSchema = z.strictObject({
    */
   replacing: listOf(userKeySchema),
   /**
-   * No command of an earlier owner can arrive after this time; nor of this one, if it has paused or
-   * is `waiting`. It's null in the record that takes over from an owner that may still be running,
-   * because it counts from after that write.
+   * No command of an earlier owner can arrive after this time; nor of this one, if `isIdle`. It's
+   * null in the record that takes over from an owner that may still be running, because it counts
+   * from after that write.
    */
   quietAt: timeSchema.nullable(),
   /** The clusters to which those commands were sent; null if that isn't known. */
   unanswered: listOf(clusterIdSchema).nullable(),
   /** One of them may undo what the owner sets, so it has to set and verify again after `quietAt`. */
   mixed: z.boolean(),
-  /** Only that is left to do, and the owner sends nothing before it writes the record again. */
-  waiting: z.boolean(),
+  /** The owner only waits for `quietAt`, and sends nothing before it writes the record again. */
+  awaitsQuiet: z.boolean(),
   /** Every target is verified, and the direction is final. No HSM is needed any more. */
   finishing: z.boolean(),
   owner: ownerSchema,
@@ -208,7 +208,8 @@ const fieldsSchema = z.strictObject({
 export type PendingRecord = Readonly<z.infer<typeof fieldsSchema>>
 
 /** Whether the record's `quietAt` and `unanswered` cover its owner's own commands too. */
-export const isIdle = ({ held, waiting }: PendingRecord): boolean => held !== null || waiting
+export const isIdle = ({ held, awaitsQuiet }: PendingRecord): boolean =>
+  held !== null || awaitsQuiet
 
 /** The problem of a rotation whose work is done, except that `afterChange` has failed. */
 export const failedAfterHook = ({ held }: PendingRecord) => {
@@ -321,7 +322,7 @@ export const NO_PROGRESS = {
   quietAt: new Date(0).toISOString(),
   unanswered: [],
   mixed: false,
-  waiting: false,
+  awaitsQuiet: false,
   finishing: false,
   held: null,
 } as const satisfies Partial<PendingRecord>

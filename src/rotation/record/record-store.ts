@@ -115,7 +115,7 @@ export const findAllRecords = async (
  * Like `findAllRecords`, but only of the rotations that are open.
  * @throws {LockstepError} `RECORD_DAMAGED`
  */
-export const findRecords = async (
+export const findOpenRecords = async (
   store: Store,
   users: readonly UserKey[],
 ): Promise<readonly PendingRecord[]> => {

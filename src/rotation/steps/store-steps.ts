@@ -190,7 +190,7 @@ export const runAfterHook = async (run: OwningRun): Promise<void> => {
 }
 
 /** Ends the rotation. Its record stays until `remove-record.ts` removes it. */
-export const noteEnding = async (run: OwningRun): Promise<void> => {
+export const writeEnding = async (run: OwningRun): Promise<void> => {
   const { ownership, ports } = run
   const { record, firstUser } = ownership
   const outcome = endingOf(record, isPromoted(run))
