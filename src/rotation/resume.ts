@@ -124,12 +124,13 @@ const readRecordAgain = async ({ store, clock }: RotationPorts, request: ResumeR
 const switchesBack = ({ alternate, direction }: PendingRecord): boolean =>
   alternate !== null && direction === 'back'
 
-/**
- * A switch back needs them only if the switch was made, and a canceled repair never. All else does
- * until the promotion.
- */
+/** A canceled repair has nothing to restore. */
+const isEnding = ({ finishing, repair, direction }: PendingRecord): boolean =>
+  finishing || (repair && direction === 'back')
+
+/** A switch back needs them only if the switch was made. All else does until the promotion. */
 const needsHsms = (record: PendingRecord, promoted: boolean): boolean => {
-  if (record.finishing || (record.repair && record.direction === 'back')) return false
+  if (isEnding(record)) return false
   return switchesBack(record) ? promoted : !promoted
 }
 
@@ -196,11 +197,10 @@ const inheritCommands = (
   { replacements }: ResumeRequest,
   now: Date,
 ): Partial<PendingRecord> => {
-  const isQuiet = knownQuiet !== null && knownQuiet <= now.getTime()
   const unanswered = isIdle(found) ? found.unanswered : null
   const mixed = isMixed({
-    isQuiet,
-    isEnding: record.finishing || (record.repair && record.direction === 'back'),
+    isQuiet: knownQuiet !== null && knownQuiet <= now.getTime(),
+    isEnding: isEnding(record),
     skipsUnanswered: unanswered?.every((id) => isClusterSkipped(record.skipped, id)) ?? false,
     wasMixed: found.mixed,
     wantsAnother: record.direction !== found.direction || replacements.size > 0,
@@ -273,9 +273,7 @@ const confirmTakeover = async (
 ): Promise<void> => {
   if (dryRun && !due) return
   // A job's `confirmed` was written long before, by a person who didn't know of this owner.
-  const answer = due ? null : await ports.confirm({ about: 'takeover', owner })
-  if (answer === null) throw new LockstepError({ code: 'OWNER_MAY_BE_RUNNING', owner })
-  if (!answer) throw new LockstepError({ code: 'DECLINED' })
+  requireConsent(due ? null : await ports.confirm({ about: 'takeover', owner }), owner)
   ports.store.forgetReads?.()
 }
 
@@ -288,7 +286,12 @@ const breakIfConfirmed =
     const owner = { ...record.owner, user, host, pid, since }
     const answer = await ports.confirm({ about: 'takeover', owner })
     if (answer === null && lease.hasExpired) return 'wait'
-    if (answer === null) throw new LockstepError({ code: 'OWNER_MAY_BE_RUNNING', owner })
-    if (!answer) throw new LockstepError({ code: 'DECLINED' })
+    requireConsent(answer, owner)
     return 'break'
   }
+
+/** @param answer null if no one could be asked about the takeover */
+const requireConsent = (answer: boolean | null, owner: Owner): void => {
+  if (answer === null) throw new LockstepError({ code: 'OWNER_MAY_BE_RUNNING', owner })
+  if (!answer) throw new LockstepError({ code: 'DECLINED' })
+}

@@ -141,7 +141,7 @@ export class Ownership {
     for (let attempts = 1; attempts <= MAX_ATTEMPTS; attempts++) {
       const startedAt = clock.now().getTime()
       await writeIntent()
-      await this.#noteWritten(clusterId)
+      await this.#markWritten(clusterId)
       await this.check()
       if (clock.now().getTime() - startedAt < CHECK_LASTS_MS) return
     }
@@ -165,14 +165,15 @@ export class Ownership {
   /**
    * The next write of the record says that a command got no answer.
    * @param clusterId null for a request to the store
-   * @param arrivesBy in milliseconds since 1970
+   * @param sentAt in milliseconds since 1970
    */
-  noteUnanswered(clusterId: ClusterId | null, arrivesBy: number): void {
-    const isQuiet = this.quietAt <= this.run.ports.clock.now().getTime()
-    const earlier = isQuiet ? [] : this.record.unanswered
+  noteUnanswered(clusterId: ClusterId | null, sentAt: number): void {
+    const { clock, client } = this.run.ports
+    const earlier = this.quietAt <= clock.now().getTime() ? [] : this.record.unanswered
+    const isKnown = earlier !== null && clusterId !== null
     this.note({
-      quietAt: new Date(Math.max(this.quietAt, arrivesBy)).toISOString(),
-      unanswered: earlier && clusterId && [...new Set([...earlier, clusterId])],
+      quietAt: new Date(Math.max(this.quietAt, sentAt + client.responseTimeoutMs)).toISOString(),
+      unanswered: isKnown ? [...new Set([...earlier, clusterId])] : null,
     })
   }
 
@@ -192,7 +193,8 @@ export class Ownership {
     )
   }
 
-  async #noteWritten(clusterId: ClusterId): Promise<void> {
+  /** The store has a cluster as written before a command is sent to it. */
+  async #markWritten(clusterId: ClusterId): Promise<void> {
     if (this.record.written.includes(clusterId)) return
     const withCluster = ({ written }: PendingRecord) => ({ written: [...written, clusterId] })
     if (writtenAhead(this.record, this.run).includes(clusterId))

@@ -242,8 +242,7 @@ const write = (
         return answer
       } finally {
         if (sentAt !== null) {
-          noteAnswer(job, answer)
-          if (answer.kind === 'unknown') noteUnanswered(run, target, operation, sentAt)
+          noteAnswer(run, job, { operation, sentAt }, answer)
           await recorder.emit({ type: 'answer', user, where, answer })
         }
       }
@@ -270,20 +269,18 @@ const write = (
  * Whatever the answer says, some HSMs may have taken the write: a utility may show only one HSM's
  * refusal.
  */
-const noteAnswer = ({ progress }: Job, { kind }: Answer): void => {
+const noteAnswer = (
+  { ownership }: OwningRun,
+  { state, progress }: Job,
+  { operation, sentAt }: { readonly operation: Write['operation']; readonly sentAt: number },
+  { kind }: Answer,
+): void => {
   progress.reached = []
   progress.verified = false
   // After a failure, a login that was refused before would most likely be refused again.
   if (kind === 'done' || kind === 'unknown') progress.needsWrite = false
-}
-
-const noteUnanswered = (
-  { ownership, ports }: OwningRun,
-  { clusterId }: Target,
-  operation: Write['operation'],
-  sentAt: number,
-): void => {
-  ownership.noteUnanswered(clusterId, sentAt + ports.client.responseTimeoutMs)
+  if (kind !== 'unknown') return
+  ownership.noteUnanswered(state.target.clusterId, sentAt)
   // It carries whatever its source has when it arrives.
   if (operation === 'replicate') ownership.note({ mixed: true })
 }

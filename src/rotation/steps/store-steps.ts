@@ -99,36 +99,35 @@ export const followUserInUse = async (run: OwningRun): Promise<void> => {
   await readLabels(run, 0)
 }
 
-/** Makes a user's pending password current. */
+/** Makes a user's pending password current, unless a late request of an earlier owner has. */
 export const promote = async (run: OwningRun, index: number): Promise<void> => {
   const user = userAt(run, index)
-  const { rotationId } = run.ownership.record
-  const isCurrent = ({ current }: Labels) => current?.rotationId === rotationId
+  const isCurrent = ({ current }: Labels) => current?.rotationId === run.ownership.record.rotationId
   const labels = await readLabels(run, index)
-  const { pending, current } = labels
   // A second promotion would push the old password out of the previous version.
   if (!isCurrent(labels)) {
-    const isOurs = pending?.rotationId === rotationId
-    // An earlier run may have verified the pending password, and then this one has asked no HSM.
-    if (isOurs)
-      await keepLateClaim(run, user, labels, { ...labels, current: pending, previous: current })
-    await run.ownership.check()
-    if (!isOurs) throw new LockstepError({ code: 'RECORD_DAMAGED', user, field: '' })
-    await run.ports.store
-      .promote(user, pending.versionId, current?.versionId ?? null)
-      .catch((error) => {
-        noteUnansweredPromotion(run)
-        throw error
-      })
+    await sendPromotion(run, user, labels)
     await requireMoved(run, index, isCurrent)
   }
   await run.recorder.emit({ type: 'store', user, action: 'promoted' })
 }
 
-/** It may still land, and a switch is the only rotation that can be rolled back by now. */
-const noteUnansweredPromotion = ({ ownership, ports }: OwningRun): void => {
-  if (switchesUser(ownership.record))
-    ownership.noteUnanswered(null, ports.clock.now().getTime() + ports.client.responseTimeoutMs)
+const sendPromotion = async (run: OwningRun, user: UserKey, labels: Labels): Promise<void> => {
+  const { ownership, ports } = run
+  const { pending, current } = labels
+  const isOurs = pending?.rotationId === ownership.record.rotationId
+  // An earlier run may have verified the pending password, and then this one has asked no HSM.
+  if (isOurs)
+    await keepLateClaim(run, user, labels, { ...labels, current: pending, previous: current })
+  await ownership.check()
+  if (!isOurs) throw new LockstepError({ code: 'RECORD_DAMAGED', user, field: '' })
+  try {
+    await ports.store.promote(user, pending.versionId, current?.versionId ?? null)
+  } catch (error) {
+    // It may still land, and a switch is the only rotation that can be rolled back by now.
+    if (switchesUser(ownership.record)) ownership.noteUnanswered(null, ports.clock.now().getTime())
+    throw error
+  }
 }
 
 /** Makes the former user's version current again. */
