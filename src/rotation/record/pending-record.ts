@@ -101,6 +101,7 @@ const NEVER_HELD: readonly Problem['code'][] = [
   'DECLINED',
   'HSMS_SKIPPED',
   'JOURNAL_MODIFIED',
+  'KILLED',
   'NO_ROTATION',
   'OLD_PASSWORD_REFUSED',
   'OLD_PASSWORD_UNKNOWN',
