@@ -23,7 +23,6 @@ export const openLockTable = async () => {
     env: { AWS_ENDPOINT_URL_DYNAMODB: endpoint },
     address: new URL(endpoint).host,
     stop,
-    isHeld: async () => (await held()).length > 0,
 
     /** As if the leases had run out, and the next host had already waited for a late heartbeat. */
     async expire(): Promise<void> {

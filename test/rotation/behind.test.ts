@@ -156,7 +156,7 @@ test('--discard-pending keeps the password of the rotation that it discards', as
   ])
 })
 
-test("--discard-pending waits for a killed run's last command", async () => {
+test("--discard-pending outlasts a killed run's last command", async () => {
   const world = new World()
   world.at('setPassword cluster-b', 'kill-late')
   await world.A.run('start')

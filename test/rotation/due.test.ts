@@ -251,16 +251,6 @@ test.each<[string, string, string, (machine: Machine) => void]>([
   }
 })
 
-test("a takeover that is killed at once doesn't make the next one wait again", async () => {
-  const world = new World()
-  world.at('login cluster-b new', 'kill-after')
-  await world.A.run('start')
-  world.at('store.put', 'kill-after')
-  await world.A.run('resume')
-  const { codes, events } = await world.A.run('resume')
-  expect([codes, events.filter(({ event }) => event.type === 'wait')]).toEqual([[], []])
-})
-
 test.each([
   1, 2,
 ])('a --due takeover that is killed at its write %i to the store still keeps the record for a late command', async (nth) => {

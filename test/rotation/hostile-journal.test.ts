@@ -214,15 +214,11 @@ test('without a family, users and clusters that only a journal names get into no
   expect(commands).not.toContain(FOREIGN)
 })
 
-test.each([
-  'wait',
-  'write',
-])("a forged %s doesn't make resume wait longer than a run can", async (type) => {
+test("a forged write doesn't make resume wait longer than a run can", async () => {
   const { world, entries, plant } = await stage('killed')
   const later = new Date(world.time.ms + 20 * 86_400_000).toISOString()
   const last = entries.findLast(({ event }) => event.type === 'write') as Entry
-  const wait = { at: last.at, event: { type, reason: 'unanswered-command', until: later } }
-  plant([...entries, type === 'wait' ? wait : { ...last, at: later }])
+  plant([...entries, { ...last, at: later }])
   const startedAt = world.time.ms
   expect((await world.A.run('resume')).outcome).toBe('completed')
   expect(world.time.ms - startedAt).toBeLessThan(10 * 60_000)

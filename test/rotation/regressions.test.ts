@@ -132,7 +132,8 @@ test('a rollback waits for a late command that a slow store delayed', async () =
   const world = watched({ clusters: [1] })
   slowPut(world, 8_000, (version) => recordOf(version)?.written?.length === 1)
   world.at('setPassword', 'kill-late')
-  await world.A.run('start')
+  // With a bake time, the record is written between a command's intent and its sending.
+  await world.A.run('start --bake-time 1s')
   expect((await world.A.run('rollback')).outcome).toBe('rolled-back')
   expect(await passwordsLater(world)).toEqual({ a1: 'old' })
 })

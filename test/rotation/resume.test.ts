@@ -32,11 +32,20 @@ test.each([
   ['A', 'login cluster-b new', 0],
   ['A', 'setPassword cluster-b', 1],
   ['B', 'login cluster-b new', 1],
-] as const)('machine %s, after a kill at %s, waits for %i response timeouts', async (machine, call, waited) => {
+] as const)('machine %s, after a kill at %s, keeps the record for %i response timeouts', async (machine, call, waited) => {
   const world = new World()
   world.at(call, 'kill-after')
   await world.A.run('start')
   expect(await timeouts(world, () => world[machine].run('resume'))).toEqual({ codes: [], waited })
+})
+
+test("a takeover that is killed at once doesn't make the next one wait", async () => {
+  const world = new World()
+  world.at('login cluster-b new', 'kill-after')
+  await world.A.run('start')
+  world.at('store.put', 'kill-after')
+  await world.A.run('resume')
+  expect(await timeouts(world, () => world.A.run('resume'))).toEqual({ codes: [], waited: 0 })
 })
 
 test('another machine asks before it takes over, unless the owner has paused', async () => {
