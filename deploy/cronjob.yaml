@@ -30,7 +30,7 @@ spec:
           serviceAccountName: lockstep
           automountServiceAccountToken: false
           restartPolicy: Never
-          # After SIGTERM, lockstep waits up to three minutes for the HSM's answer.
+          # After SIGTERM, lockstep finishes the current command or hook, and writes down its pause.
           terminationGracePeriodSeconds: 600
           securityContext:
             runAsNonRoot: true

@@ -12,7 +12,7 @@ import type { PendingRecord } from './record/pending-record.js'
 import { wasSwitchedBack } from './switch-back.js'
 
 /**
- * Answers a `resume` or `rollback` that finds no pending record. If the rotation has ended without
+ * Answers a `resume` or `rollback` that finds no open rotation. If the rotation has ended without
  * this host's journal saying so, it adds that.
  * @throws {LockstepError} `NO_ROTATION`
  */

@@ -30,8 +30,8 @@ export interface Switch {
   /** A rollback that has paused before its first step. */
   readonly record: PendingRecord
   /**
-   * Writes that record with an owner of its own, once the switch's is removed, and returns it. With the switch's owner, that run
-   * and its journal would speak for the rollback.
+   * Writes that record, once the switch's is removed, and returns it. It gets an owner of its own,
+   * or the switch's run and its journal would speak for the rollback.
    * @throws {LockstepError} `TAKEN_OVER`
    */
   reopen(ports: OwnerPorts): Promise<PendingRecord>

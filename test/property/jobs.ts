@@ -85,8 +85,9 @@ export class Jobs {
 }
 
 /**
- * Whether another machine's whole rotation fit between a recent reading and the arrival of the job's first write.
- * The machines share no lock, and the store's compare-and-set sees no pending version either time.
+ * Whether another machine's whole rotation fit between a recent reading and the arrival of the
+ * job's first write. The machines share no lock, and the store's compare-and-set sees no pending
+ * version either time.
  */
 const wasOvertaken = (process: Process): boolean => {
   const { world } = process

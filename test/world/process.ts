@@ -70,7 +70,9 @@ export const PROCESS_FAULTS = [
   /** The call has no effect. */
   'kill-before',
   'kill-after',
-  /** The process is killed, and its command reaches the HSMs or the store after `World.lateness`. */
+  /**
+   * The process is killed, and its command reaches the HSMs or the store after `World.lateness`.
+   */
   'kill-late',
   /** The call takes effect, and no call returns until `wake`. */
   'sleep',

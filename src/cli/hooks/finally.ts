@@ -6,7 +6,7 @@ import { rewordParseError } from '../parse-errors.js'
 
 /**
  * Reports the errors that no `BaseCommand` has caught, such as a plugin's, and ends the process.
- * Otherwise a utility that was left in the middle of a write would keep it waiting.
+ * Otherwise whatever is still open, such as a connection, would keep it running.
  */
 const hook: Hook.Finally = async ({ error, Command }) => {
   // That is `this.exit(code)`, which oclif carries out.

@@ -4,7 +4,7 @@ import * as shared from '../../cli/flags.js'
 export default class RotateForceUnlock extends FamilyCommand {
   static override summary = 'Remove the locks that a killed rotation left in the lock table.'
   static override description =
-    "Use it if you can't wait the few minutes until they expire, or if an item is damaged."
+    "Use it if an item is damaged, or if you can't wait the few minutes until they expire. To continue that rotation, you don't need it: resume and rollback take its locks over."
   static exitCodes = { 0: 'unlocked', 3: 'declined', 5: 'still running' }
   static override examples = [
     'lockstep rotate force-unlock payments',

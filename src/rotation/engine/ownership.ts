@@ -11,8 +11,8 @@ import type { EngineOptions, RotationPorts } from './ports.js'
 import type { Recorder } from './recorder.js'
 
 /**
- * A command is sent at most this long after the record was read. A new owner waits that much
- * longer.
+ * A command is sent at most this long after the record was read. A new owner's `quietAt` is that
+ * much later.
  */
 export const SEND_WITHIN_MS = 5_000
 
@@ -45,7 +45,8 @@ interface Context {
 
 /**
  * The clusters that the store has as written for as long as a run works, so that the downtime needs
- * no write for each. That must not cost a rollback its chance, and saves nothing beside a bake time.
+ * no write for each. Without the old password, that would rule out a rollback before the first
+ * change. Beside a bake time, it would save nothing.
  */
 const writtenAhead = (record: PendingRecord, { options }: Context): readonly ClusterId[] => {
   const { knowsOld, direction, repair, held, finishing } = record
@@ -55,8 +56,7 @@ const writtenAhead = (record: PendingRecord, { options }: Context): readonly Clu
 
 /**
  * A process can sleep between any two requests. So before each write to the store, `check` runs
- * again unless its last answer is so recent that the write arrives before a new owner stops
- * waiting.
+ * again unless its last answer is so recent that the write arrives before a new owner's `quietAt`.
  * @returns the guard
  */
 export const guardStore = (

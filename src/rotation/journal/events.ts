@@ -170,9 +170,7 @@ const eventSchema = z.discriminatedUnion('type', [
       z.strictObject({ clusterId: clusterIdSchema, user, since: timeSchema.nullable() }),
     ),
   }),
-  /**
-   * Nothing is left to do but to remove the pending record. `elsewhere`: another host did the work.
-   */
+  /** The work is done, though the record may still be there. `elsewhere`: another host did it. */
   event('finished', { outcome: z.enum(OUTCOMES), elsewhere: z.boolean() }),
   /** The last event of a run that wasn't killed. The first problem is the one to show. */
   event('stopped', { problems: listOf(problem) }),

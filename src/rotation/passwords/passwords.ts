@@ -33,7 +33,7 @@ export interface Given {
   readonly noRollback: 'accepted' | 'ask' | 'refused'
   /** The pending versions of its users are no obstacle, whatever they say. */
   readonly discardPending: boolean
-  /** It doesn't remove the record of a rotation that has ended, so that is no obstacle either. */
+  /** A dry run leaves the record of a rotation that has ended, and isn't stopped by it. */
   readonly dryRun: boolean
 }
 
@@ -155,9 +155,7 @@ const requireFreeClusters = async (
   if (open !== undefined) throw inProgress(open, open.users[0] as UserKey)
 }
 
-/**
- * A pending version whose record was removed is no obstacle. One that another tool added is.
- */
+/** A pending version whose record was removed is no obstacle. One that another tool added is. */
 const requireNoPending = async (
   store: Store,
   user: UserKey,

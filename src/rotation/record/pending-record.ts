@@ -181,7 +181,9 @@ const fieldsSchema = z.strictObject({
   quietAt: timeSchema.nullable(),
   /** The clusters to which those commands were sent; null if that isn't known. */
   unanswered: listOf(clusterIdSchema).nullable(),
-  /** One of them may undo what the owner sets, so it has to set and verify again after `quietAt`. */
+  /**
+   * One of them may undo what the owner sets, so it has to set and verify again after `quietAt`.
+   */
   mixed: z.boolean(),
   /** The owner only waits for `quietAt`, and sends nothing before it writes the record again. */
   awaitsQuiet: z.boolean(),

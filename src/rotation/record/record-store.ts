@@ -124,7 +124,9 @@ export const findOpenRecords = async (
   return records.filter((_, index) => endings[index] === null)
 }
 
-/** The ending that a record's owner has written, if any. Then the record only awaits its removal. */
+/**
+ * The ending that a record's owner has written, if any. Then the record only awaits its removal.
+ */
 export const readOwnEnding = async (store: Store, record: PendingRecord) => {
   const ending = record.finishing ? await readLastEnding(store, record.users[0] as UserKey) : null
   const { rotationId, owner } = ending?.record ?? {}

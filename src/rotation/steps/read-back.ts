@@ -12,9 +12,7 @@ import { announceWait } from './waits.js'
 const LIMIT_MS = 60_000
 /** A shorter wait isn't worth a line on the screen. */
 const QUIET_MS = 1_000
-/**
- * The store itself gives a silent Region up after 8 s, which is close enough to the 10 s of others.
- */
+/** After this long, the store has given up its first request to a silent Region. */
 const SILENT_MS = 8_000
 const FIRST_PAUSE_MS = 50
 const MAX_PAUSE_MS = 1_000

@@ -159,7 +159,7 @@ const undoOtherTools = async (run: OwningRun, index: number): Promise<void> => {
   if (ownership.record.repair) await ports.store.alignKeys?.(user)
 }
 
-/** If the hook fails, the record stays, so that `resume` runs it again. */
+/** If the hook fails, the rotation stays open, so that `resume` runs it again. */
 export const runAfterHook = async (run: OwningRun): Promise<void> => {
   const { ownership, recorder } = run
   const hook = run.ports.hooks['after-change']
