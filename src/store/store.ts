@@ -171,7 +171,10 @@ interface SecretsManagerOnly {
     regions: readonly string[],
     typed?: ReadonlyMap<UserKey, Secret>,
   ): Promise<readonly StoreNotice[]>
-  /** If there is a claim, gives applications the current version again. */
+  /**
+   * For the end of a rotation. If there is a claim, it gives applications the current version
+   * again. Otherwise it makes sure that this version will count beside a later claim.
+   */
   restoreCurrent(user: UserKey): Promise<void>
   /**
    * The keys that applications read, such as `pin`, whose login isn't the current one. There are

@@ -347,6 +347,50 @@ test("another tool's version to which a run has reverted isn't undone", async ()
   expect(await passwordsOf(open())).toEqual({ pending: 'record', current: 'old', previous: 'new' })
 })
 
+/** A killed owner's promotion of "new" is on its way, and another owner has written "taken". */
+const takeOverInPromotion = async () => {
+  await open().put(APP, 'current', versionOf('old'), null)
+  const pending = versionOf('new', { record: {} })
+  await open().put(APP, 'pending', pending, null)
+  const mark = { SecretId, VersionStage: 'LOCKSTEP_PROMOTED', MoveToVersionId: idOf('new') }
+  await aws.send(new UpdateSecretVersionStageCommand(mark))
+  await open().put(APP, 'pending', { ...pending, versionId: idOf('taken') }, idOf('new'))
+}
+
+test("a late promotion that overtakes the new owner's own is no claim", async () => {
+  await takeOverInPromotion()
+  intercept('UpdateSecretVersionStage', async (pass, { VersionStage }) => {
+    if (VersionStage !== 'AWSCURRENT') return pass()
+    server.intercept = null
+    await moveCurrent(idOf('old'), idOf('new'))
+    return pass()
+  })
+  await open().promote(APP, idOf('taken'), idOf('old'))
+  expect(await passwordsOf(open())).toEqual({ pending: 'new', current: 'new', previous: 'old' })
+})
+
+const promoteLate = async () => {
+  await takeOverInPromotion()
+  await moveCurrent(idOf('old'), idOf('new'))
+}
+
+const switchBack = async () => {
+  await open().put(APP, 'current', versionOf('old'), null)
+  await rotate()
+  await open().put(APP, 'pending', versionOf('record'), null)
+  await open().revert(APP, idOf('old'), idOf('new'))
+}
+
+test.each([
+  ['a late promotion', promoteLate, 'new'],
+  ['a switch back', switchBack, 'old'],
+])("another tool's version doesn't undo %s while its record stays", async (_, move, current) => {
+  await move()
+  await open().restoreCurrent?.(APP)
+  await otherToolPuts({ username: 'app', password: 'TEST-SECRET-theirs' })
+  expect(await passwordsOf(open())).toMatchObject({ current, claim: 'theirs' })
+})
+
 test('a secret that contains {} counts as empty', async () => {
   await otherToolPuts({})
   await rotate()

@@ -253,7 +253,8 @@ class SecretsManagerStore implements Store {
   restoreCurrent(user: UserKey): Promise<void> {
     return this.#with(user, async (snapshot) => {
       const { current, claim } = snapshot.labels
-      if (claim === undefined || !current?.password) return
+      if (claim === undefined) return rebasePending(snapshot)
+      if (!current?.password) return
       const won = hasPresentKeys(snapshot, await snapshot.secret.find(current.versionId))
         ? await makeCurrent(snapshot, current.versionId)
         : await addEdit(snapshot, withLogin(snapshot.template, loginOf(user, current)))
@@ -438,6 +439,18 @@ const add = (snapshot: Snapshot, version: Version): Promise<void> => {
 const addPending = async (snapshot: Snapshot, version: Version): Promise<boolean> => {
   await add(snapshot, version)
   return snapshot.secret.move('pending', snapshot.holders.pending, version.versionId)
+}
+
+/**
+ * A pending version says which one was current when it was written, and that one counts once
+ * another tool writes. A switch back or a late promotion outdates this, and the record may stay for
+ * days.
+ */
+const rebasePending = async (snapshot: Snapshot): Promise<void> => {
+  const { pending, current } = snapshot.labels
+  if (pending === null || !current?.password) return
+  if ([pending.versionId, snapshot.pending?.base].includes(current.versionId)) return
+  await addPending(snapshot, { ...pending, versionId: randomUUID() })
 }
 
 const addCurrent = async (snapshot: Snapshot, version: Version): Promise<boolean> => {

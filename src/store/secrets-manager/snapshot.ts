@@ -93,8 +93,19 @@ const readLabeled = async (secret: AwsSecret, holders: Holders) => {
 
 type Values = Awaited<ReturnType<typeof valuesOf>>
 
+/** An earlier owner's promotion may land after the next one has marked its own version. */
+const isLatePromotion = ({ holders, pending }: Values, current: SecretValue): boolean => {
+  const isPromoting = holders.promoted !== null && holders.promoted !== holders.ours
+  if (!isPromoting || !pending?.isOurs || !current.isOurs) return false
+  return (
+    current.version?.rotationId === pending.version?.rotationId && isSameLogin(current, pending)
+  )
+}
+
 /** Whether lockstep has put AWSCURRENT where it is. */
-const isAsLeft = ({ holders, pending }: Values, current: SecretValue): boolean => {
+const isAsLeft = (values: Values, current: SecretValue): boolean => {
+  const { holders, pending } = values
+  if (isLatePromotion(values, current)) return true
   const ownIds = [holders.ours, holders.promoted, pending?.isOurs ? pending.versionId : null]
   if (current.version !== null && ownIds.includes(current.versionId)) return true
   // A version without a record was never pending. It gets LOCKSTEP_CURRENT after AWSCURRENT.
