@@ -98,7 +98,7 @@ const resume = async (run: Run, request: ResumeRequest): Promise<void> => {
   if (changing) requireSomethingLeft(record)
   if (request.dryRun) return
 
-  const knownQuiet = knownQuietAt(found, history, ports)
+  const knownQuiet = await knownQuietAt(found, history, ports)
   await takeOverAndWork(run, request, { found, pending, record, changing, knownQuiet })
 
   const wantsRollback = command === 'rollback' || record.direction === 'back'

@@ -146,3 +146,21 @@ test('a record that awaits its removal is no open rotation for a check of a clai
   const findings = (await world.A.run('check')).check?.findings
   expect(findings).toMatchObject([{ code: 'SECRET_CHANGED', isRotating: false }])
 })
+
+test("a journal doesn't hide a switch's promotion that is on its way", async () => {
+  const world = new World({ users: ['app', 'app2'], alternate: true })
+  world.at('store.promote', 'kill-late')
+  await world.A.run('start')
+  expect((await world.A.run('rollback')).outcome).toBe('rolled-back')
+  await world.time.pass(RESPONSE_TIMEOUT_MS)
+  expect(world.inUse).toEqual(['app'])
+})
+
+test("a journal doesn't hide a second user's password that is on its way", async () => {
+  const world = new World({ users: ['app', 'app2'] })
+  world.at('store.put app2', 'kill-late')
+  await world.A.run('start')
+  expect((await world.A.run('resume')).outcome).toBe('completed')
+  await world.time.pass(RESPONSE_TIMEOUT_MS)
+  expect(world.stored('app2').pending).toBeNull()
+})

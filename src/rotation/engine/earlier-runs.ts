@@ -1,6 +1,7 @@
 import { LockstepError } from '../../common/errors.js'
 import type { Owner } from '../../common/owner.js'
 import { plainName } from '../../common/text.js'
+import type { Store } from '../../store/store.js'
 import { readJournalLines } from '../history/evidence.js'
 import {
   applyEntry,
@@ -11,6 +12,7 @@ import {
 } from '../history/state.js'
 import type { Entry } from '../journal/events.js'
 import type { Journals } from '../journal/journal.js'
+import { secretsOf, switchesUser } from '../record/alternate.js'
 import { haveSameSubjects, isIdle, type PendingRecord } from '../record/pending-record.js'
 import { MAX_QUIET_MS, quietAtOf } from '../record/scope.js'
 import { SEND_WITHIN_MS } from './ownership.js'
@@ -66,17 +68,30 @@ export const ranHere = (owner: Owner, { state }: History, host: string): boolean
  * @returns null if neither the record nor the journal says, or if the journal asks for more than
  *   any run can cause
  */
-export const knownQuietAt = (
+export const knownQuietAt = async (
   record: PendingRecord,
   history: History,
-  { process, clock }: Pick<RotationPorts, 'process' | 'clock'>,
-): number | null => {
+  { process, clock, store }: Pick<RotationPorts, 'process' | 'clock' | 'store'>,
+): Promise<number | null> => {
   if (record.quietAt === null) return null
   const recorded = quietAtOf(record, clock.now())
   if (isIdle(record)) return recorded
   if (!ranHere(record.owner, history, process.host)) return null
+  if (await mayAwaitStore(store, record)) return null
   const quietAt = latestArrivals(history.entries).reduce((a, b) => Math.max(a, b), recorded)
   return quietAt > clock.now().getTime() + MAX_QUIET_MS ? null : quietAt
+}
+
+/**
+ * A journal lists no requests to the store. Two of them would succeed however late they are: a
+ * further user's first pending password, and the promotion of a switch that is then rolled back.
+ */
+const mayAwaitStore = async (store: Store, record: PendingRecord): Promise<boolean> => {
+  const { rotationId, finishing, direction } = record
+  if (direction === 'back') return false
+  const secrets = await Promise.all(secretsOf(record).map((user) => store.read(user)))
+  const label = finishing && switchesUser(record) ? 'current' : 'pending'
+  return secrets.some((labels) => labels[label]?.rotationId !== rotationId)
 }
 
 /** For each write without a clear answer: the last moment at which it can reach an HSM. */
