@@ -24,7 +24,7 @@ import {
   isIdle,
   type PendingRecord,
 } from './record/pending-record.js'
-import { readOwned } from './record/record-store.js'
+import { readOpen } from './record/record-store.js'
 import { rollbackVerdict } from './record/rollback-verdict.js'
 import { clustersLeftOut, requireFit, type Scope } from './record/scope.js'
 import { isClusterSkipped, requireSomethingLeft } from './record/skips.js'
@@ -114,7 +114,7 @@ const readClusters = async (run: Run, decided: PendingRecord, request: ResumeReq
 
 /** The record was first read without the lock, and may be another one by now. */
 const readRecordAgain = async ({ store, clock }: RotationPorts, request: ResumeRequest) => {
-  const labels = await readOwned(store, request.record)
+  const labels = await readOpen(store, request.record)
   requireFit(labels.found, request.scope, clock.now())
   if (preparedFor(labels.found) !== preparedFor(request.record))
     throw new LockstepError({ code: 'TAKEN_OVER', owner: null })
@@ -170,7 +170,9 @@ const takeOverAndWork = async (
   if (request.due && found.awaitsQuiet) await announceAndWait(run, 'confirmation', knownQuiet ?? 0)
   stopIfInterrupted(run)
   await recorder.openJournal(ports.journals)
-  guardStore(ports, () => readOwned(ports.store, found))
+  const guard = guardStore(ports, () => readOpen(ports.store, found))
+  // The compare-and-set doesn't see an ending.
+  if (found.finishing) await guard()
   const inherited = inheritCommands(takeover, request, ports.clock.now())
   const ownership = await Ownership.take(run, { ...record, ...inherited }, pending, pending)
   // Until now, an owner that is still running could send commands.

@@ -1,7 +1,7 @@
 import { expect, test } from '@jest/globals'
 import { renderRotation } from '../../src/cli/views/rotation.js'
 import { lineOf } from '../helpers/command-line.js'
-import { FAMILY, familyOf } from '../world/command.js'
+import { EVERY_MS, FAMILY, familyOf } from '../world/command.js'
 import type { Process } from '../world/process.js'
 import { RESPONSE_TIMEOUT_MS } from '../world/session.js'
 import { type Setup, World } from '../world/world.js'
@@ -163,4 +163,30 @@ test("a journal doesn't hide a second user's password that is on its way", async
   expect((await world.A.run('resume')).outcome).toBe('completed')
   await world.time.pass(RESPONSE_TIMEOUT_MS)
   expect(world.stored('app2').pending).toBeNull()
+})
+
+test.each([
+  ['resume', 'lock.acquire', ['TAKEN_OVER']],
+  ['resume', 'journal.open', ['TAKEN_OVER']],
+  ['start --due', 'lock.acquire', []],
+])("%s doesn't take over a rotation that ends during its %s", async (command, call, codes) => {
+  const world = await killedInWrite()
+  world.at('after-change', 'sleep')
+  const owner = await world.A.run('resume')
+  world.at(call, 'sleep')
+  const late = await world.B.run(`${command} --lock x`)
+  owner.wake()
+  await world.time.pass(A_MOMENT_MS)
+  await late.wake().stopped()
+  expect([hasRunHook(late), late.codes]).toEqual([false, codes])
+})
+
+test('a job that finds a rotation ended once it has the lock has nothing to do', async () => {
+  const world = new World()
+  await world.time.pass(EVERY_MS)
+  world.at('lock.acquire', 'sleep')
+  const late = await world.B.run('start --due')
+  world.at('store.discard', 'kill-before')
+  await world.A.run('start --due')
+  expect((await late.wake().stopped()).outcome).toBe('not-due')
 })

@@ -40,7 +40,8 @@ export interface Given {
 /**
  * Reads the store before a start.
  * @throws {LockstepError} `ROTATION_IN_PROGRESS`, `STORE_OF_OTHER_CLUSTERS`, `OTHER_USER_IN_USE`,
- * `PASSWORD_NOT_IN_STORE`, `STORED_PASSWORD_INVALID`, `NEW_PASSWORD_MISSING`, `RECORD_DAMAGED`
+ * `PASSWORD_NOT_IN_STORE`, `STORED_PASSWORD_INVALID`, `NEW_PASSWORD_MISSING`, `RECORD_DAMAGED`,
+ * `TAKEN_OVER`
  */
 export const readPasswords = async (
   store: Store,
@@ -163,7 +164,11 @@ const requireNoPending = async (
   ignoresEnded = false,
 ): Promise<void> => {
   const other = await readRecordFor(store, user, pending)
-  if (ignoresEnded && other !== null && (await readOwnEnding(store, other)) !== null) return
+  if (other !== null && (await readOwnEnding(store, other)) !== null) {
+    if (ignoresEnded) return
+    // It has ended since this start made way.
+    throw new LockstepError({ code: 'TAKEN_OVER', owner: null })
+  }
   const isForeign =
     pending !== null && pending.rotationId === null && pending.versionId !== current?.versionId
   if (other !== null || (isForeign && pending.password !== null)) throw inProgress(other, user)

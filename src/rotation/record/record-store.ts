@@ -134,6 +134,16 @@ export const readOwnEnding = async (store: Store, record: PendingRecord) => {
 }
 
 /**
+ * Like `readOwned`, for a run that wants to take the record over.
+ * @throws {LockstepError} also `TAKEN_OVER` if its owner has ended the rotation
+ */
+export const readOpen = async (store: Store, known: PendingRecord) => {
+  const labels = await readOwned(store, known)
+  if ((await readOwnEnding(store, labels.found)) === null) return labels
+  throw new LockstepError({ code: 'TAKEN_OVER', owner: null })
+}
+
+/**
  * The ID of the state that first has an ending. Every host can compute it, and so find it when it's
  * history.
  */
