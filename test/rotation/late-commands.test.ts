@@ -190,3 +190,16 @@ test('a job that finds a rotation ended once it has the lock has nothing to do',
   await world.A.run('start --due')
   expect((await late.wake().stopped()).outcome).toBe('not-due')
 })
+
+test("a command for one user removes the others' pending passwords with the record", async () => {
+  const world = await killedInWrite({ users: ['app', 'app2'] })
+  await interrupt(await aMomentOf(world, 'resume'))
+  await world.A.run('repair --only CU:app')
+  expect(world.stored('app2').pending).toBeNull()
+})
+
+test("a rollback that is too late doesn't wait for the record's removal", async () => {
+  const world = await killedInWrite()
+  await interrupt(await aMomentOf(world, 'resume'))
+  expect((await aMomentOf(world, 'rollback')).codes).toEqual(['ROLLBACK_TOO_LATE'])
+})

@@ -3,6 +3,7 @@ import type { UserKey } from '../../common/hsm-user.js'
 import type { Summary } from '../../rotation/history/summary.js'
 import { findLeftovers, removeLeftover } from '../../rotation/remove-record.js'
 import type { Store } from '../../store/store.js'
+import { declaredIn, userKeysIn } from '../members.js'
 import type { Context } from '../services/services.js'
 
 // What each action does about the record of a rotation that has ended.
@@ -13,12 +14,14 @@ import type { Context } from '../services/services.js'
  * @throws {LockstepError} `INTERRUPTED`, or a problem of the store
  */
 const remove = async (
-  { services: { clock }, host: { signal } }: Context,
+  { settings, services: { clock }, host: { signal } }: Context,
   store: Store,
   users: readonly UserKey[],
   onWait?: (until: string) => void,
 ): Promise<void> => {
   const ports = { store, clock }
+  // The action may name fewer users than the rotation had.
+  const named = [...users, ...userKeysIn(declaredIn(settings))]
   for (const leftover of await findLeftovers(ports, users)) {
     const leftMs = leftover.quietAt - clock.now().getTime()
     if (leftMs > 0) {
@@ -28,7 +31,7 @@ const remove = async (
       if (signal?.aborted)
         throw new LockstepError({ code: 'INTERRUPTED', reason: 'before-changes' })
     }
-    await removeLeftover(ports, leftover, users)
+    await removeLeftover(ports, leftover, named)
   }
 }
 

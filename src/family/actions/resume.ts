@@ -81,8 +81,12 @@ const continueRotation = async (
     const status = await concludeRotation({ ...rotation, command }, ports)
     const notice = unverifiedNotice(status)
     if (notice !== null) notify(notice)
-    if (!options.dryRun) await cleanUp(context, store, secretsOf(lead.secrets), status.summary)
-    return { summary: status.summary, preview: null }
+    const { summary } = status
+    const secrets = secretsOf({ ...lead.secrets, users: rotation.users })
+    // A refusal must not be followed by "the work is done".
+    const isRefused = command === 'rollback' && summary.outcome === 'completed'
+    if (!options.dryRun) await cleanUp(context, store, secrets, isRefused ? undefined : summary)
+    return { summary, preview: null }
   }
   // A dry run must not open the switch again.
   if (options.dryRun) {
