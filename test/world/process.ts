@@ -40,9 +40,8 @@ export const OTHER_CALLS = [
   ],
   ...['inventory', 'confirm', 'sign', 'before-change', 'after-change'],
 ] as const
-export const STORE_WRITES: readonly string[] = ['put', 'promote', 'revert', 'discard', 'state'].map(
-  (name) => `store.${name}`,
-)
+export const MOVES_LABEL = ['store.put', 'store.promote', 'store.revert', 'store.discard']
+export const STORE_WRITES = [...MOVES_LABEL, 'store.state']
 export type CallName = (typeof HSM_CALLS)[number] | (typeof OTHER_CALLS)[number]
 
 /** One call of a port. */

@@ -8,7 +8,7 @@ import { MemoryStore } from '../helpers/stores.js'
 import { type Cluster, type Hsm, makeClusters } from './fleet.js'
 import { Machine } from './machine.js'
 import { nameOf, secretOf } from './passwords.js'
-import { type Call, type Fault, matcher, type Process } from './process.js'
+import { type Call, type Fault, MOVES_LABEL, matcher, type Process } from './process.js'
 import { Replicas } from './replicas.js'
 import { RESPONSE_TIMEOUT_MS } from './session.js'
 import { BEGINNING, VirtualTime } from './virtual-time.js'
@@ -353,7 +353,6 @@ export class World {
   }
 }
 
-export const MOVES_LABEL = ['store.put', 'store.promote', 'store.revert', 'store.discard']
 const ADDS_VERSION = ['store.put', 'store.state']
 const DAY_MS = 24 * 3_600_000
 const UNTRACED =
