@@ -4,7 +4,7 @@ import type { Silence } from '../common/silence.js'
 const GATHER_MS = 500
 
 /**
- * Returns a listener for the library's `waiting` events. It calls `announce` with all present
+ * Returns a listener for the library's `silence` events. It calls `announce` with all present
  * silences whenever one of them is new.
  */
 export const onNewSilences = (announce: (silences: readonly Silence[]) => void) => {

@@ -29,7 +29,7 @@ type Screen = Pick<Output, 'line' | 'verbose' | 'env' | 'note'> & {
  */
 export const terminalHost = (screen: Screen, own: Pick<Host, 'emit' | 'signal'> = {}): Host => {
   const { suspend = (work) => work() } = screen
-  const onWaiting = onNewSilences((silences) =>
+  const announceNew = onNewSilences((silences) =>
     screen.note(renderSilences(silences, screen.onSilences?.(silences) ?? null)),
   )
   return {
@@ -40,7 +40,7 @@ export const terminalHost = (screen: Screen, own: Pick<Host, 'emit' | 'signal'> 
       own.emit?.(event)
       const text = textOf(event, screen)
       if (text !== null) screen.note(text)
-      if (event.type === 'waiting') onWaiting(event.silences)
+      if (event.type === 'silence') announceNew(event.silences)
     },
     ...(hasTerminal() && {
       confirm: (question) => {

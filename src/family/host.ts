@@ -49,7 +49,7 @@ export interface Preview {
 export type HostEvent = Readonly<
   | { type: 'notice'; notice: Notice }
   /** All who are silent for some seconds, and still awaited. It comes again at each change. */
-  | { type: 'waiting'; silences: readonly Silence[] }
+  | { type: 'silence'; silences: readonly Silence[] }
   /** From now on the action may change something, so stop it by the signal instead of exiting. */
   | { type: 'begun' }
   /** The checks have passed. The question whether to start comes next, unless it's confirmed. */

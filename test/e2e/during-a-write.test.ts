@@ -85,14 +85,14 @@ test.concurrent('a silent write is named with --skip, and Ctrl-C then pauses and
   await using site = await openSite({ source: 2 })
   const flags = ['--response-timeout=12', '--events=events']
   const { pid, ended } = await startWrite(site, 'die-after', flags)
-  const isOfSource = (line: string) => line.includes('"type":"waiting"') && line.includes(US)
+  const isOfSource = (line: string) => line.includes('"type":"silence"') && line.includes(US)
   const readEvents = () => readFile(join(site.folder, 'events'), 'utf8')
-  const waiting = await until(async () => (await readEvents()).split('\n').findLast(isOfSource))
+  const silence = await until(async () => (await readEvents()).split('\n').findLast(isOfSource))
   const utilities = descendantsOf(pid)
   process.kill(pid, 'SIGINT')
 
   const paused = await ended
-  const [{ command }] = JSON.parse(waiting ?? '').event.next
+  const [{ command }] = JSON.parse(silence ?? '').event.next
   expect(command).toMatch(new RegExp(`^lockstep rotate resume .* --skip ${US}$`))
   expect(endOf(paused)).toBe('4 paused INTERRUPTED')
   expect(paused.json.error.next[1].command).toMatch(new RegExp(` --skip ${US}$`))

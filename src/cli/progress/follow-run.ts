@@ -102,7 +102,7 @@ export class RunFollower {
       this.#listeners.onEvent(event.entry, event.state)
     } else if (event.type === 'plan') {
       this.#display.note(renderPreview(event.preview, this.settings, this.#screen))
-    } else if (event.type === 'waiting') {
+    } else if (event.type === 'silence') {
       const givenUp = this.#stop.signal.aborted ? this.#silences : []
       this.#silences = [...new Set([...givenUp, ...event.silences])]
       this.#display.countDown(event.silences)

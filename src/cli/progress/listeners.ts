@@ -77,7 +77,7 @@ export class Listeners {
 
   /** Says in `--events` who is silent, and which command continues without them. */
   onSilences(silences: readonly Silence[], next: NextStep | null): void {
-    const event = { type: 'waiting', silences, next: next === null ? [] : [stepForOthers(next)] }
+    const event = { type: 'silence', silences, next: next === null ? [] : [stepForOthers(next)] }
     this.#log?.write({ at: new Date().toISOString(), event })
   }
 

@@ -82,7 +82,7 @@ export class OpenServices implements Services {
   readonly generatePassword = generatePassword
   readonly journals = journalDirectory()
   readonly onSilence = collectSilences((silences) =>
-    this.host.emit?.({ type: 'waiting', silences }),
+    this.host.emit?.({ type: 'silence', silences }),
   )
   readonly hostLocks: ClusterLocks & LockFinder
   readonly aws: AwsContext
