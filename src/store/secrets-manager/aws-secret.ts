@@ -73,6 +73,8 @@ export interface Connection extends AwsAccess {
   readonly client: SecretsManagerClient
   /** The Regions that the run continues without. */
   readonly skipped?: () => readonly string[]
+  /** Calls share a reading of the labels for `REUSE_MS`, or until `forgetReading`. */
+  readonly reusesReads?: boolean | undefined
   readonly region: string
   readonly clock: Clock
   /** Ends the reads that are under way. */
@@ -195,9 +197,9 @@ export class AwsSecret {
     return reading.holders
   }
 
-  /** Like `holders`, but a request that began less than `REUSE_MS` ago is enough. */
+  /** Like `holders`, but with `reusesReads` a request of the last `REUSE_MS` is enough. */
   recentHolders(): Promise<Holders> {
-    if (this.#reading === null) return this.holders()
+    if (!this.aws.reusesReads || this.#reading === null) return this.holders()
     // The clock may have been set back.
     const ageMs = this.aws.clock.now().getTime() - this.#reading.startedAt
     return ageMs >= 0 && ageMs < REUSE_MS ? this.#reading.holders : this.holders()

@@ -44,8 +44,6 @@ export interface SecretsOptions extends Omit<Connection, 'clock'> {
   readonly clock?: Clock
   /** The caller reports a claim itself, and needs no warning. */
   readonly reportsClaims?: boolean
-  /** Calls share a reading of the labels for `REUSE_MS`, or until `forgetReads`. */
-  readonly reusesReads?: boolean | undefined
 }
 
 const USERS_AT_ONCE = 12
@@ -163,7 +161,7 @@ class SecretsManagerStore implements Store {
 
   async users(): Promise<readonly UserKey[]> {
     if (this.id.includes('{user}')) return []
-    const values = await valuesOf(this.#toRead(''))
+    const values = await valuesOf(this.#secret(''))
     const user = [values.pending, values.current, values.previous].find(
       (value) => value?.user,
     )?.user
@@ -290,7 +288,7 @@ class SecretsManagerStore implements Store {
 
   readState(user: UserKey): Promise<SecretState | null> {
     return this.#readLimit(async () => {
-      const secret = this.#toRead(user)
+      const secret = this.#secret(user)
       const { state } = await secret.recentHolders()
       return state === null ? null : stateIn(state, await secret.valueIfDecryptable(state))
     })
@@ -329,7 +327,7 @@ class SecretsManagerStore implements Store {
   }
 
   async #snapshot(user: UserKey): Promise<Snapshot> {
-    const snapshot = await snapshotOf(this.#toRead(user), user, this.sharing)
+    const snapshot = await snapshotOf(this.#secret(user), user, this.sharing)
     await refuseOutdated(this.connection.aws, snapshot, this.#nameOf(snapshot.secret))
     if (!this.connection.reportsClaims) this.#warnOfClaim(snapshot)
     return snapshot
@@ -362,13 +360,6 @@ class SecretsManagerStore implements Store {
       arn: this.id.includes('{user}') ? arn.replace(/(?<=:secret:).*/, this.id) : arn,
       suffix,
     }
-  }
-
-  /** A user's secret, just before its labels are read. */
-  #toRead(user: string): AwsSecret {
-    const secret = this.#secret(user)
-    if (!this.connection.reusesReads) secret.forgetReading()
-    return secret
   }
 
   #secret(user: string): AwsSecret {
