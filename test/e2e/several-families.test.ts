@@ -12,6 +12,8 @@ const families = {
   first: testFamily('first'),
   second: testFamily('second'),
   watched: testFamily('watched'),
+  dropped: testFamily('dropped'),
+  next: testFamily('next'),
 }
 const fleet = sharedFleet(families)
 
@@ -110,6 +112,20 @@ test('SIGTERM pauses the family that runs, and no other one starts', async () =>
     { outcome: 'refused', exitCode: 130 },
   ])
   expect((await place.kept()).rotations).toHaveLength(1)
+})
+
+test("a family that waits to remove its record doesn't hold up the next", async () => {
+  const place = await job({
+    dropped: clustersOf(families.dropped),
+    next: { ...clustersOf(families.next), 'after-change': 'kill -TERM $PPID' },
+  })
+  await place.run(['doctor'])
+  const cluster = families.dropped.source.replace(/.*\//, '')
+  await fleet.fault('drop', '--operation', 'change', '--nth', '1', '--cluster', cluster)
+  const { exitCode, stderr } = await place.run([...ALL, '--parallel=1'], { ownProcess: true })
+
+  expect(stderr).toMatch(/^dropped: The work is done.*^next: .*Exit code 0, completed/ms)
+  expect(exitCode).toBe(0)
 })
 
 test("check doesn't try one password on several families", async () => {

@@ -42,6 +42,7 @@ export class FamilyRun {
   #state: RotationState | null = null
   #result: FamilyResult | null = null
   #reported: Promise<void> | null = null
+  #onDone = () => {}
 
   constructor(
     private readonly chosen: ChosenFamily,
@@ -83,8 +84,12 @@ export class FamilyRun {
     return resultOfRun({ summary, preview: null }, this.settings, this.#output, false)
   }
 
-  /** Rotates the family if it's due, and reports how that has ended. It never throws. */
-  async run(family: Family): Promise<void> {
+  /**
+   * Rotates the family if it's due, and reports how that has ended. It never throws.
+   * @param onDone is called if only the wait for its record's removal is left
+   */
+  async run(family: Family, onDone = () => {}): Promise<void> {
+    this.#onDone = onDone
     const result = await this.#rotate(family).catch((error: unknown) => this.#explain(error))
     await this.#report(result)
   }
@@ -143,7 +148,10 @@ export class FamilyRun {
     } else if (event.type === 'done') {
       const { summary, until } = event
       const result = resultOfRun({ summary, preview: null }, this.settings, this.#output, false)
-      void this.#report(result).then(() => this.#output.note(awaitingRemoval(until)))
+      void this.#report(result).then(() => {
+        this.#output.note(awaitingRemoval(until))
+        this.#onDone()
+      })
     } else if (event.type === 'notice' && event.notice.code === 'LEFT_PAUSED') {
       this.#listeners.notifyOnlyAtEnd()
     }

@@ -68,9 +68,18 @@ export const rotateFleet = async (
 
   // A person must be able to see which plan a question is about.
   const willAsk = hasTerminal() && !options.confirmed && !options.dryRun
+  const running: Promise<void>[] = []
+  // The next family's applications may be down, so it doesn't wait for the removal of a record.
+  const work = (family: Family) =>
+    new Promise<void>((onDone, onBug) => {
+      const ended = (runs[families.indexOf(family)] as FamilyRun).run(family, onDone)
+      running.push(ended)
+      ended.then(onDone, onBug)
+    })
   await pLimit(willAsk ? 1 : flags.parallel).map(inQueues(families), async (queue) => {
-    for (const family of queue) await runs[families.indexOf(family)]?.run(family)
+    for (const family of queue) await work(family)
   })
+  await Promise.all(running)
   const document = report()
   await events?.close()
   return document
