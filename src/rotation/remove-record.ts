@@ -4,7 +4,7 @@ import type { Store } from '../store/store.js'
 import { guardStore } from './engine/ownership.js'
 import type { RotationPorts } from './engine/ports.js'
 import type { PendingRecord } from './record/pending-record.js'
-import { findAllRecords, readOwnEnding, readOwned } from './record/record-store.js'
+import { findAllRecords, readEndingOf, readOwned } from './record/record-store.js'
 import { quietAtOf } from './record/scope.js'
 
 // A rotation has ended once its ending is in the store. Its record stays until no command of it can
@@ -29,7 +29,7 @@ export const findLeftovers = async (
   users: readonly UserKey[],
 ): Promise<readonly Leftover[]> => {
   const found = (await findAllRecords(store, users)).map(async (record) => {
-    const ending = await readOwnEnding(store, record)
+    const ending = await readEndingOf(store, record)
     return ending === null ? [] : { record, quietAt: quietAtOf(ending.record, clock.now()) }
   })
   return (await Promise.all(found)).flat()

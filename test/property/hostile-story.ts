@@ -3,6 +3,7 @@ import { recordSchema } from '../../src/rotation/record/pending-record.js'
 import { formatDocument, parseDocument } from '../../src/store/document.js'
 import { FOREIGN, mutationsOf } from '../helpers/mutations.js'
 import { PASSWORD_MARK } from '../world/passwords.js'
+import { RESPONSE_TIMEOUT_MS } from '../world/session.js'
 import { World } from '../world/world.js'
 import { Limits } from './limits.js'
 import { fixByHand, nextChoice, runnable } from './operator.js'
@@ -177,6 +178,8 @@ export const runHostileStory = async (story: Story): Promise<StoryResult> => {
       await run(world, limits, turn.machine, turn.command ?? 'start --due')
       world.clearFaults()
     }
+    // A forged record has lost what the real one knew about late commands.
+    await world.time.pass(RESPONSE_TIMEOUT_MS)
     world.note('the forgeries are over')
     await followAdvice(world, limits)
   } catch (error) {

@@ -1,6 +1,7 @@
 import type { PendingRecord } from '../../src/rotation/record/pending-record.js'
 import type { Hsm } from '../world/fleet.js'
 import type { World } from '../world/world.js'
+import { CLAIMED } from './changes.js'
 
 /** What the witness has seen of one rotation in the store. */
 export interface Rotation {
@@ -83,7 +84,10 @@ const notePasswords = (world: World, rotation: Rotation): void => {
     // A repair sets the current password, even if that changed while the start was
     // frozen.
     if (pending !== null) rotation.new.set(user, rotation.record.repair ? current : pending)
-    if (rotation.old.has(user)) continue
+    // Another host's repair may store a claim that every HSM accepts, in the instant of this one's
+    // start.
+    const hasMoved = rotation.record.repair && rotation.old.get(user) !== current
+    if (rotation.old.has(user) && !(hasMoved && current === CLAIMED)) continue
     rotation.old.set(user, current)
     rotation.previous.set(user, previous)
   }

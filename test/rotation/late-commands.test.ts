@@ -203,3 +203,12 @@ test("a rollback that is too late doesn't wait for the record's removal", async 
   await interrupt(await aMomentOf(world, 'resume'))
   expect((await aMomentOf(world, 'rollback')).codes).toEqual(['ROLLBACK_TOO_LATE'])
 })
+
+test('an ending counts for the new owner too, if the former one writes it in the same instant', async () => {
+  const world = new World()
+  world.at('store.find', 'sleep', { times: 2 })
+  const [former, resume] = [await world.A.run('start'), await world.B.run('resume')]
+  await former.wake().stopped()
+  await resume.wake().stopped()
+  expect([world.storedRecord, (await world.B.status()).outcome]).toEqual([null, 'completed'])
+})

@@ -237,7 +237,9 @@ export class Process {
       result = await effect()
       this.world.tookEffect(call, result === false ? 'refused' : 'done')
     }
-    if ((call.fault === 'kill-late' || call.fault === 'late') && STORE_WRITES.includes(name))
+    // A first record that is late is only a rotation that begins later, and is killed at once.
+    const mayBeLate = STORE_WRITES.includes(name) && this.world.storedRecord !== null
+    if ((call.fault === 'kill-late' || call.fault === 'late') && mayBeLate)
       this.world.time.after(this.world.lateness(), () => void arrive())
     else if (!fails(call) || call.fault === 'no-answer') await arrive()
     if (this.state !== 'running') await this.awake()

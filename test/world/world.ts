@@ -261,7 +261,9 @@ export class World {
     const record = this.storedRecord
     const ending = this.store.document.get(this.userKeys[0] as UserKey).state
       ?.ending as Ending | null
-    return ending?.record?.owner?.runId === record?.owner?.runId ? null : record
+    const { rotationId, direction } = ending?.record ?? {}
+    const isSame = rotationId === record?.rotationId && direction === record?.direction
+    return isSame && record?.finishing ? null : record
   }
 
   /** Another tool writes a password over lockstep's, in the secret that has this user's. */

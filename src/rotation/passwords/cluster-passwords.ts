@@ -5,7 +5,7 @@ import type { Secret } from '../../common/secret.js'
 import type { Credentials } from '../../store/copy-password.js'
 import type { Labels, Store } from '../../store/store.js'
 import { KeptRows, labeledPasswords } from '../record/behind.js'
-import { readOwnEnding, readRecordFor } from '../record/record-store.js'
+import { readEndingOf, readRecordFor } from '../record/record-store.js'
 import { keepPending, orphanIn } from './keep-passwords.js'
 
 interface ClusterRequest {
@@ -44,7 +44,7 @@ export const findClusterPassword = async (
   ])
   const rows = new KeptRows(state?.kept ?? [], '')
   if (record === null) keepOrphan(rows, labels, request)
-  else if (current?.rotationId !== record.rotationId && !(await readOwnEnding(store, record))) {
+  else if (current?.rotationId !== record.rotationId && !(await readEndingOf(store, record))) {
     keepPending(rows, record, secret, labels, [clusterId])
   }
 

@@ -9,7 +9,7 @@ import type { Labels, Store, Version } from '../../store/store.js'
 import type { RotationPorts } from '../engine/ports.js'
 import { otherUser, secretsOf, userOf } from '../record/alternate.js'
 import { clusterIdsOf, type PendingRecord } from '../record/pending-record.js'
-import { findOpenRecords, readOwnEnding, readRecordFor } from '../record/record-store.js'
+import { findOpenRecords, readEndingOf, readRecordFor } from '../record/record-store.js'
 import { isOldTested, keepAtStart, type Starting } from './keep-passwords.js'
 import type { UserPasswords } from './user-passwords.js'
 
@@ -164,7 +164,7 @@ const requireNoPending = async (
   ignoresEnded = false,
 ): Promise<void> => {
   const other = await readRecordFor(store, user, pending)
-  if (other !== null && (await readOwnEnding(store, other)) !== null) {
+  if (other !== null && (await readEndingOf(store, other)) !== null) {
     if (ignoresEnded) return
     // It has ended since this start made way.
     throw new LockstepError({ code: 'TAKEN_OVER', owner: null })

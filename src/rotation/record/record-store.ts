@@ -120,26 +120,27 @@ export const findOpenRecords = async (
   users: readonly UserKey[],
 ): Promise<readonly PendingRecord[]> => {
   const records = await findAllRecords(store, users)
-  const endings = await Promise.all(records.map((record) => readOwnEnding(store, record)))
+  const endings = await Promise.all(records.map((record) => readEndingOf(store, record)))
   return records.filter((_, index) => endings[index] === null)
 }
 
 /**
- * The ending that a record's owner has written, if any. Then the record only awaits its removal.
+ * The ending of a record's rotation, if it has one. Then the record only awaits its removal.
  */
-export const readOwnEnding = async (store: Store, record: PendingRecord) => {
+export const readEndingOf = async (store: Store, record: PendingRecord) => {
   const ending = record.finishing ? await readLastEnding(store, record.users[0] as UserKey) : null
-  const { rotationId, owner } = ending?.record ?? {}
-  return rotationId === record.rotationId && owner?.runId === record.owner.runId ? ending : null
+  // Not by its owner: one that was taken over may still have written it, under the same ID.
+  const { rotationId, direction } = ending?.record ?? {}
+  return rotationId === record.rotationId && direction === record.direction ? ending : null
 }
 
 /**
  * Like `readOwned`, for a run that wants to take the record over.
- * @throws {LockstepError} also `TAKEN_OVER` if its owner has ended the rotation
+ * @throws {LockstepError} also `TAKEN_OVER` if the rotation has ended
  */
 export const readOpen = async (store: Store, known: PendingRecord) => {
   const labels = await readOwned(store, known)
-  if ((await readOwnEnding(store, labels.found)) === null) return labels
+  if ((await readEndingOf(store, labels.found)) === null) return labels
   throw new LockstepError({ code: 'TAKEN_OVER', owner: null })
 }
 
