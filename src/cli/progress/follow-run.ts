@@ -109,7 +109,11 @@ export class RunFollower {
     } else if (event.type === 'begun') {
       stopOnInterrupt(this.#stop, this.#display.note, () => this.#exitNow())
     } else if (event.type === 'done') {
-      leaveOnInterrupt((signal) => this.#stop.abort(signal))
+      stopOnInterrupt(
+        this.#stop,
+        () => undefined,
+        () => this.#exitNow(),
+      )
       this.#shown ??= this.#showRotation(event.summary).finally(() => {
         if (!this.#stop.signal.aborted) this.#screen.note(`\n${awaitingRemoval(event.until)}`)
       })
