@@ -34,7 +34,10 @@ export const follow = (world: World, rotations: Map<string, Rotation>): Rotation
     for (const [pid, until] of ownedUntil)
       if (until > world.time.ms) ownedUntil.set(pid, world.time.ms)
   }
-  const { record } = world
+  const { record, storedRecord } = world
+  // A takeover can win the record in the instant after its former owner has written the ending.
+  const ended = rotations.get(storedRecord?.rotationId ?? '')
+  ended?.ownedUntil.set(Number(storedRecord?.owner.pid), Number.POSITIVE_INFINITY)
   if (record === null) return undefined
   const { rotationId } = record
   const rotation = rotations.get(rotationId) ?? {
