@@ -11,7 +11,8 @@ export const isWrite = ({ name }: Call): boolean => (HSM_WRITES as readonly stri
 export const hasOnlyRead = (process: Process): boolean => {
   const { commandLine, notDue, refusal, world } = process
   const switchesBack = world.alternates && commandLine.startsWith('rollback')
-  const makesWay = process.foundLeftover && isStart(commandLine)
+  const hadFault = process.calls.some(({ fault }) => fault !== undefined)
+  const makesWay = process.foundLeftover && isStart(commandLine) && hadFault
   return (isJob(commandLine) || switchesBack || makesWay) && (notDue !== null || refusal !== null)
 }
 

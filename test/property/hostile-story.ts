@@ -1,5 +1,5 @@
 import { LockstepError } from '../../src/common/errors.js'
-import { recordSchema } from '../../src/rotation/record/pending-record.js'
+import { NO_PROGRESS, recordSchema } from '../../src/rotation/record/pending-record.js'
 import { formatDocument, parseDocument } from '../../src/store/document.js'
 import { FOREIGN, mutationsOf } from '../helpers/mutations.js'
 import { PASSWORD_MARK } from '../world/passwords.js'
@@ -61,7 +61,8 @@ const FORGERIES: readonly Forgery[] = [
       skipped: [],
     }),
   ({ pending: { record } }, random) => {
-    record[random.pick(['repair', 'finishing', 'knowsOld', 'createMissing'])] = random.oneIn(2)
+    const flags = ['repair', 'finishing', 'knowsOld', 'createMissing', 'mixed', 'awaitsQuiet']
+    record[random.pick(flags)] = random.oneIn(2)
     record.direction = random.pick(['forward', 'back'])
   },
   ({ pending: { record } }) => {
@@ -73,12 +74,11 @@ const FORGERIES: readonly Forgery[] = [
     }
     record.held = {
       problems: [{ code: 'EXTERNAL', cause }],
-      quietAt: record.startedAt,
       checkpoint: null,
     }
   },
   ({ pending: { record } }) => {
-    record.held = { problems: [], quietAt: '2099-01-01T00:00:00.000Z', checkpoint: null }
+    record.quietAt = '2099-01-01T00:00:00.000Z'
   },
   (secret, random) => {
     const version = secret[random.pick(['pending', 'current'])] ?? secret.pending
@@ -106,34 +106,23 @@ const inventedVersion = (world: World): Json => {
     since: at,
     responseTimeoutMs: 1000,
   }
-  const record = {
-    ...{
-      rotationId,
-      family: null,
-      startedAt: at,
-      utility: world.utility,
-      clusters,
-      users: world.userKeys,
-    },
-    ...{
-      alternate: null,
-      rollout: 'all-at-once',
-      createMissing: true,
-      repair: false,
-      knowsOld: true,
-      owner,
-    },
-    ...{
-      direction: 'forward',
-      skipped: [],
-      written: [],
-      accepted: [],
-      mfa: [],
-      replacing: [],
-      finishing: false,
-    },
-    held: { problems: [], quietAt: at, checkpoint: null },
-  }
+  // It's parsed because every forgery of a record that is damaged anyway would end the same way.
+  const record = recordSchema.parse({
+    ...NO_PROGRESS,
+    rotationId,
+    family: null,
+    startedAt: at,
+    utility: world.utility,
+    clusters,
+    users: world.userKeys,
+    alternate: null,
+    rollout: 'all-at-once',
+    createMissing: true,
+    repair: false,
+    knowsOld: true,
+    owner,
+    held: { problems: [], checkpoint: null },
+  })
   return { password: `${PASSWORD_MARK}chosen`, rotationId, clusters: [], createdAt: at, record }
 }
 

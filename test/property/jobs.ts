@@ -95,10 +95,11 @@ const wasOvertaken = (process: Process): boolean => {
   const write = process.callsOf('store.put').at(-1)
   if (read === undefined || write === undefined || write.at - read.at >= SEND_WITHIN_MS)
     return false
-  return world.processes.some(
-    (other) =>
-      other !== process && other.callsOf('store.discard').some(({ index }) => index > read.index),
-  )
+  const isAfterRead = (words: string) =>
+    world.processes.some(
+      (other) => other !== process && other.callsOf(words).some(({ index }) => index > read.index),
+    )
+  return isAfterRead('store.put pending') && isAfterRead('store.discard')
 }
 
 /** It counts only if the run could still write that into the record. */

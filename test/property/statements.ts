@@ -9,7 +9,8 @@ import type { Hsm } from '../world/fleet.js'
 import type { Machine } from '../world/machine.js'
 import { nameOf, PASSWORD_MARK } from '../world/passwords.js'
 import { type Call, fails, MOVES_LABEL, type Process } from '../world/process.js'
-import { hasOnlyRead, isWrite } from './calls.js'
+import type { World } from '../world/world.js'
+import { hasOnlyRead, hasSlept, isLate, isWrite } from './calls.js'
 import { CLAIMED } from './changes.js'
 import { directionOf, type Rotation } from './rotations.js'
 import { has, type Witness } from './witness.js'
@@ -199,9 +200,12 @@ export class Statements {
     }
     if (outcome === 'completed' || outcome === 'rolled-back')
       this.#checkEnd(command, summary, rotation)
-    const isClaim = ({ verifiedAt }: HsmUserRow) => summary.unconfirmed === null || !verifiedAt
-    for (const row of summary.hsmUsers.filter(isClaim)) {
-      const wrong = row.hsmIds.find((hsmId) => !this.#isTrue(row, world.hsm(hsmId), rotation))
+    for (const row of summary.hsmUsers) {
+      const isExcused = (hsm: Hsm) =>
+        summary.unconfirmed !== null && row.verifiedAt !== null && hasOtherWriter(world, hsm, row)
+      const wrong = row.hsmIds
+        .map((hsmId) => world.hsm(hsmId))
+        .find((hsm) => !this.#isTrue(row, hsm, rotation) && !isExcused(hsm))?.id
       if (wrong !== undefined)
         witness.report(`${command} says ${row.state} of ${wrong}, which is false`)
     }
@@ -267,3 +271,9 @@ export class Statements {
     this.#promises = []
   }
 }
+
+/** Whether a late command, or a run that has slept, may have changed an HSM behind a login. */
+const hasOtherWriter = (world: World, hsm: Hsm, { user }: HsmUserRow): boolean =>
+  world.processes
+    .flatMap((process) => process.callsOf(`${hsm.id} ${user.slice(3)}`))
+    .some((call) => isWrite(call) && (isLate(call) || hasSlept(call.process)))

@@ -51,7 +51,7 @@ test.each<[string, string, Parameters<typeof forged>[0]]>([
     () => ({ alternate: { from: APP, to: 'CO:backdoor' } }),
   ],
   ['no clusters', 'RECORD_DAMAGED', () => ({ clusters: undefined })],
-  ['a wait of years', 'RECORD_DAMAGED', held({ quietAt: '2099-01-01T00:00:00.000Z' })],
+  ['a wait of years', 'RECORD_DAMAGED', () => ({ quietAt: '2099-01-01T00:00:00.000Z' })],
   ['a command', 'RECORD_DAMAGED', held({ problems: [{ code: 'EXTERNAL', cause: ADVICE }] })],
   [
     'a problem that no pause has',
