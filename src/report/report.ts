@@ -70,7 +70,7 @@ export const reportOf = ({ state, summary, evidence }: Status, context: ReportCo
       clusters.length === 0 ? context.isSimulator : clusters.some(({ isSimulator }) => isSimulator),
     warning: journalWarningOf(evidence),
     headline,
-    remarks: [logins, ...problems, ...skipsOf(summary)],
+    remarks: [logins, ...doubtsOf(summary), ...problems, ...skipsOf(summary)],
     next: context.next,
     present: {
       text: `This report shows what was known on ${formatMinute(knownAt(summary, state, runs))}. ${context.check.text}`,
@@ -211,6 +211,11 @@ const describeOtherHost = (summary: Summary, { record }: RotationState): string 
   const except = skipped.length > 0 ? ', apart from what was skipped' : ''
   return `By ${formatMinute(endedAt)}, ${logins}${except}. ${ranIt}.`
 }
+
+const doubtsOf = ({ unconfirmed }: Summary): readonly string[] =>
+  unconfirmed === null
+    ? []
+    : ['Not confirmed yet: an earlier command may change a password after its login.']
 
 const skipsOf = ({ skipped }: Summary): readonly string[] =>
   skipped.map(

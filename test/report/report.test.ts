@@ -255,3 +255,10 @@ test('the Markdown report has the next command, and escapes user names and reaso
   expect(markdown).toContain('- Reason: ask @<!-- -->ops, \\*now\\* \\<b\\>')
   expect(markdown).toContain('```sh\nlockstep rotate resume payments\n```')
 })
+
+test('a report of logins that a late command may undo says that they are not confirmed', () => {
+  const record = recordOf({ direction: 'back', mixed: true })
+  const report = reportAfter([...begin('rollback', record), ...change(A, 'old'), PAUSED])
+  expect(renderMarkdown(report)).toContain('Not confirmed yet')
+  expect(renderHtml(report)).toContain('Not confirmed yet')
+})
