@@ -136,11 +136,10 @@ const adviseStopped = (context: Context): NextStep[] => {
 
 const copyPending = (context: Context): NextStep => {
   const { reason } = context.summary.rollback
-  const isPending = reason !== 'too-late' && reason !== 'not-checked'
-  const text =
-    isPending && usesSecretsManager(context)
-      ? `${whoNeedsNew(context)} (AWSPENDING, not AWSCURRENT)`
-      : whoNeedsNew(context)
+  const mayBeCurrent = reason === 'too-late' || reason === 'not-checked'
+  const label = mayBeCurrent ? 'AWSPENDING, maybe not AWSCURRENT yet' : 'AWSPENDING, not AWSCURRENT'
+  const who = whoNeedsNew(context)
+  const text = usesSecretsManager(context) ? `${who} (${label})` : who
   return copyForEachUser(context, text, { label: 'pending', to: 'file:new-password' })
 }
 
