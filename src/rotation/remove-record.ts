@@ -4,45 +4,20 @@ import type { Store } from '../store/store.js'
 import { guardStore } from './engine/ownership.js'
 import type { RotationPorts } from './engine/ports.js'
 import type { PendingRecord } from './record/pending-record.js'
-import { findAllRecords, readEndingOf, readOwned } from './record/record-store.js'
-import { quietAtOf } from './record/scope.js'
+import { readOwned } from './record/record-store.js'
 
 // A rotation has ended once its ending is in the store. Its record stays until no command of it can
 // arrive any more, so that the next rotation isn't overwritten by one. Any command may remove it
 // then: that needs no lock, and no ownership.
-
-type Ports = Pick<RotationPorts, 'store' | 'clock'>
-
-/** The record of a rotation that has ended. */
-export interface Leftover {
-  readonly record: PendingRecord
-  /** When it may be removed, in milliseconds since 1970. */
-  readonly quietAt: number
-}
-
-/**
- * Finds the records in these users' secrets that only await their removal.
- * @throws {LockstepError} `RECORD_DAMAGED`
- */
-export const findLeftovers = async (
-  { store, clock }: Ports,
-  users: readonly UserKey[],
-): Promise<readonly Leftover[]> => {
-  const found = (await findAllRecords(store, users)).map(async (record) => {
-    const ending = await readEndingOf(store, record)
-    return ending === null ? [] : { record, quietAt: quietAtOf(ending.record, clock.now()) }
-  })
-  return (await Promise.all(found)).flat()
-}
 
 /**
  * Removes the pending labels of a rotation that has ended. It's no error if another command is
  * faster.
  * @param users those that the settings name, since a record must not choose other secrets
  */
-export const removeLeftover = async (
-  ports: Ports,
-  { record }: Leftover,
+export const removeRecord = async (
+  ports: Pick<RotationPorts, 'store' | 'clock'>,
+  record: PendingRecord,
   users: readonly UserKey[],
 ): Promise<void> => {
   const { store } = ports

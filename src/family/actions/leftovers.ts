@@ -1,7 +1,9 @@
 import { LockstepError } from '../../common/errors.js'
 import type { UserKey } from '../../common/hsm-user.js'
 import type { Summary } from '../../rotation/history/summary.js'
-import { findLeftovers, removeLeftover } from '../../rotation/remove-record.js'
+import { findRecords } from '../../rotation/record/record-store.js'
+import { quietAtOf } from '../../rotation/record/scope.js'
+import { removeRecord } from '../../rotation/remove-record.js'
 import type { Store } from '../../store/store.js'
 import { declaredIn, userKeysIn } from '../members.js'
 import type { Context } from '../services/services.js'
@@ -19,19 +21,20 @@ const remove = async (
   users: readonly UserKey[],
   onWait?: (until: string) => void,
 ): Promise<void> => {
-  const ports = { store, clock }
   // The action may name fewer users than the rotation had.
   const named = [...users, ...userKeysIn(declaredIn(settings))]
-  for (const leftover of await findLeftovers(ports, users)) {
-    const leftMs = leftover.quietAt - clock.now().getTime()
+  for (const { record, ending } of await findRecords(store, users)) {
+    if (ending === null) continue
+    const quietAt = quietAtOf(ending.record, clock.now())
+    const leftMs = quietAt - clock.now().getTime()
     if (leftMs > 0) {
       if (onWait === undefined) continue
-      onWait(new Date(leftover.quietAt).toISOString())
+      onWait(new Date(quietAt).toISOString())
       await clock.wait(leftMs, signal)
       if (signal?.aborted)
         throw new LockstepError({ code: 'INTERRUPTED', reason: 'before-changes' })
     }
-    await removeLeftover(ports, leftover, named)
+    await removeRecord({ store, clock }, record, named)
   }
 }
 

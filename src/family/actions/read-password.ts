@@ -4,7 +4,7 @@ import {
   type ClusterPassword,
   findClusterPassword,
 } from '../../rotation/passwords/cluster-passwords.js'
-import { findLeftovers } from '../../rotation/remove-record.js'
+import { findRecords } from '../../rotation/record/record-store.js'
 import { findPassword, type StoredPassword } from '../../store/copy-password.js'
 import { findSharedSecret } from '../../store/shared-secret.js'
 import type { Label } from '../../store/store.js'
@@ -47,10 +47,8 @@ export const readPassword = async (
   })
   if (!found.isBeingReplaced) return found
   // After a rollback, the pending password may only await its removal. A damaged record can't tell.
-  const ended = await findLeftovers({ store, clock: context.services.clock }, [
-    request.secret,
-  ]).catch(() => [])
-  return { ...found, isBeingReplaced: ended.length === 0 }
+  const records = await findRecords(store, [request.secret]).catch(() => [])
+  return { ...found, isBeingReplaced: records.every(({ ending }) => ending === null) }
 }
 
 /** Reads the password that a cluster has, also if it's behind. */

@@ -98,31 +98,23 @@ export const isOrphan = async (
 }
 
 /**
- * The records of these users, or without any, of all users that the store lists.
+ * The records of these users, or without any, of all users that the store lists. Each comes with
+ * its ending, which is null while its rotation is open.
  * @throws {LockstepError} `RECORD_DAMAGED`
  */
-export const findAllRecords = async (
-  store: Store,
-  users: readonly UserKey[],
-): Promise<readonly PendingRecord[]> => {
+export const findRecords = async (store: Store, users: readonly UserKey[]) => {
   const candidates = users.length > 0 ? users : await store.users()
   const read = async (user: UserKey) => readRecordFor(store, user, (await store.read(user)).pending)
   const records = (await Promise.all(candidates.map(read))).filter((record) => record !== null)
-  return [...new Map(records.map((record) => [record.rotationId, record])).values()]
+  const distinct = [...new Map(records.map((record) => [record.rotationId, record])).values()]
+  return Promise.all(
+    distinct.map(async (record) => ({ record, ending: await readEndingOf(store, record) })),
+  )
 }
 
-/**
- * Like `findAllRecords`, but only of the rotations that are open.
- * @throws {LockstepError} `RECORD_DAMAGED`
- */
-export const findOpenRecords = async (
-  store: Store,
-  users: readonly UserKey[],
-): Promise<readonly PendingRecord[]> => {
-  const records = await findAllRecords(store, users)
-  const endings = await Promise.all(records.map((record) => readEndingOf(store, record)))
-  return records.filter((_, index) => endings[index] === null)
-}
+/** Like `findRecords`, but only the records of open rotations. */
+export const findOpenRecords = async (store: Store, users: readonly UserKey[]) =>
+  (await findRecords(store, users)).filter(({ ending }) => !ending).map(({ record }) => record)
 
 /**
  * The ending of a record's rotation, if it has one. Then the record only awaits its removal.
