@@ -6,7 +6,8 @@ import { expect, test } from '@jest/globals'
 import { isRunning } from '../../src/host/process-identity.js'
 import { descendantsOf } from '../helpers/descendants.js'
 import { holdBeforeChange, until } from '../helpers/hold.js'
-import { endOf, openSite, type Site, US, US_1, US_2 } from '../helpers/site.js'
+import { EU, endOf, openSite, type Site, US, US_1, US_2, USER } from '../helpers/site.js'
+import { lockstepOnScreen } from '../helpers/terminal.js'
 import { expectCompleted, expectRolledBack } from './expectations.js'
 
 // These tests are about real time and real processes. They mostly wait, so they run side by side.
@@ -97,4 +98,21 @@ test.concurrent('a silent write is named with --skip, and Ctrl-C then pauses and
   expect(endOf(paused)).toBe('4 paused INTERRUPTED')
   expect(paused.json.error.next[1].command).toMatch(new RegExp(` --skip ${US}$`))
   await until(async () => !utilities.some((utility) => isRunning(utility.pid)))
+})
+
+test.concurrent('a terminal shows who is silent, the command that skips it, and a countdown', async () => {
+  await using site = await openSite()
+  await site.fault(`die-after --operation change --nth 1 --cluster ${EU}`)
+  const passwords = ['--current-password=env:OLD', '--new-password=env:NEW']
+  const flags = [...site.clusterFlags, ...site.resumeFlags, ...passwords, `--user=${USER}`]
+  const terminal = { env: site.env, cwd: site.folder, columns: 1000, rows: 60 }
+  const run = lockstepOnScreen(['rotate', 'start', ...flags, '--yes'], terminal)
+
+  const screen = await run.until(/press Ctrl-C and run:.*Waiting up to .* for /s)
+  const [countdown] = screen.match(/Waiting up to .* for /) ?? []
+  await run.until(new RegExp(`(?!${countdown})Waiting up to .* for `))
+  run.type('\u0003')
+  expect(await run.ended).toBe(4)
+  expect(screen).toMatch(/No answer yet from .*eu-west-1/)
+  expect(screen).toMatch(/lockstep rotate resume .*--skip/s)
 })

@@ -251,6 +251,17 @@ test.each<[string, string, string, (machine: Machine) => void]>([
   }
 })
 
+test('a job that is killed again and again while it waits to confirm adds no versions', async () => {
+  const world = await dueWorld({ utility: 'cmu' })
+  world.at('setPassword', 'kill-late')
+  await world.A.run('start --due')
+  await stopEachRun(world, 'SIGKILL', '', () => {})
+  const writers = world.processes.filter((run) => run.callsOf('store.put').length > 0)
+  expect(world.processes.length).toBeGreaterThan(10)
+  expect(writers.length).toBeLessThan(5)
+  expect(world.stored()).toEqual(ROTATED)
+})
+
 test.each([
   1, 2,
 ])('a --due takeover that is killed at its write %i to the store still keeps the record for a late command', async (nth) => {
