@@ -19,7 +19,7 @@ export const awaitingRemoval = (until: string): string =>
   [
     `The work is done. Only the record stays in the store until ${formatTime(until)},`,
     'because an earlier command may still arrive. You can press Ctrl-C: any later',
-    'command that writes removes it.',
+    'command that writes to the store removes it.',
   ].join('\n')
 
 /** The line for a wait, a hook or a signature; null for other events. */

@@ -92,8 +92,8 @@ export class TargetStates {
   /** Clusters and HSMs that are needed, but can't be targets. */
   unusable: readonly TargetProblem[] = []
   /**
-   * Clusters that a repeated run sets again all at once, so that a short run gets further than the
-   * last.
+   * Clusters that earlier runs may have changed: after a kill, usually all. A repeated run sets them
+   * at once, so that a short run gets further than the last.
    */
   begun: readonly ClusterId[] = []
   readonly #listings = new Map<ClusterId, Listing>()

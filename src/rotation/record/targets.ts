@@ -99,8 +99,8 @@ export const existingHsms = (listing: { readonly hsms: readonly Hsm[] }): readon
  * Orders the work: the first target, then a canary in another cluster, then the others.
  * @param targets the source cluster's first
  * @param isLate whether a target didn't answer when the run began. Those come last.
- * @param begun clusters that go together with the first target, because an earlier run has reached
- *   their group
+ * @param begun clusters that go together with the first target, because an earlier run may have
+ *   changed them
  */
 export const groupsOf = (
   utility: UtilityName,
