@@ -43,12 +43,14 @@ export const removeRecord = ({ without }: Model, state: State): string => {
   return 'the record is removed'
 }
 
-/** The promotion of a switch gets no answer, and its run pauses. */
-export const giveUpPromotion = (model: Model, state: State, machine: number): void => {
+/** The promotion of a switch, or a further user's password, gets no answer. Its run pauses. */
+export const giveUpRequest = (model: Model, state: State, machine: number, { step }: Request) => {
   const { record } = at(state.journals, machine)
   // Otherwise it could land after the switch was canceled.
-  if (model.without !== 'unanswered-promotion')
+  if (step === 'promote' && model.without !== 'unanswered-promotion')
     Object.assign(record, { isQuiet: false, unanswered: null })
+  // Otherwise it could land after the record was removed.
+  if (step === 'store' && model.without !== 'unanswered-put') record.isQuiet = false
   save(model, state, machine, true)
   stop(state, machine)
 }

@@ -43,6 +43,11 @@ const LATE = {
     small('lateRequests'),
     'a pending password has no record',
   ],
+  "a second user's password that got no answer is stored after the end": [
+    'unanswered-put',
+    small('lateRequests'),
+    'a pending password has no record',
+  ],
   'an unanswered syncUser spreads a change by hand': [
     'unanswered-sync',
     small('lateSync', 2, 0),

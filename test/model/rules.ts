@@ -53,6 +53,7 @@ const STEP_RULES = [
   'skip-keeps-record',
   'unanswered-sync',
   'unanswered-promotion',
+  'unanswered-put',
   'say-unconfirmed',
   'count-after-takeover',
   'set-again',

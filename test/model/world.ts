@@ -1,5 +1,5 @@
 import type { Model } from './checks.js'
-import { deliverRequest, giveUpPromotion, mayRemoveRecord, passTime, removeRecord } from './late.js'
+import { deliverRequest, giveUpRequest, mayRemoveRecord, passTime, removeRecord } from './late.js'
 import {
   at,
   type Command,
@@ -56,8 +56,8 @@ const ofProcess = (model: Model, state: State, machine: number): ModelEvent[] =>
     },
   })
   if (request !== null) found.push(sendLate('is killed', kill))
-  if (request?.step === 'promote' && model.scenario.alternate)
-    found.push(sendLate('gets no answer', (next) => giveUpPromotion(model, next, machine)))
+  if (request?.step === (model.scenario.alternate ? 'promote' : 'store'))
+    found.push(sendLate('gets no answer', (next) => giveUpRequest(model, next, machine, request)))
   if (
     model.scenario.hookFails &&
     process.phase === 'work' &&
