@@ -391,6 +391,16 @@ test.each([
   expect(await passwordsOf(open())).toMatchObject({ current, claim: 'theirs' })
 })
 
+test('AWSCURRENT on the old version is a claim, also while the record awaits its removal', async () => {
+  await open().put(APP, 'current', versionOf('old'), null)
+  await open().put(APP, 'pending', versionOf('new'), null)
+  await open().promote(APP, idOf('new'), idOf('old'))
+  await moveCurrent(idOf('new'), idOf('old'))
+  expect(await passwordsOf(open())).toMatchObject({ current: 'new', claim: 'old' })
+  await open().discard(APP, idOf('new'))
+  expect(await passwordsOf(open())).toMatchObject({ current: 'new', claim: 'old' })
+})
+
 test('a secret that contains {} counts as empty', async () => {
   await otherToolPuts({})
   await rotate()

@@ -200,7 +200,7 @@ class SecretsManagerStore implements Store {
       const holder = snapshot.labels[label]?.versionId ?? null
       if (holder === versionId || holder !== replaces) return holder === versionId
       if (label === 'current') return addCurrent(snapshot, version)
-      if (holder === null) {
+      if (snapshot.labels.pending?.rotationId !== version.rotationId) {
         await requireFitToBegin(snapshot, version)
         await markCurrent(snapshot)
       }
@@ -276,11 +276,9 @@ class SecretsManagerStore implements Store {
   discard(user: UserKey, versionId: string): Promise<boolean> {
     return this.#with(user, async (snapshot) => {
       const { secret, holders } = snapshot
-      const { pending, current } = snapshot.labels
+      const { pending } = snapshot.labels
       if (pending?.versionId !== versionId) return pending === null
       await markCurrent(snapshot)
-      if (holders.promoted !== null && holders.promoted !== current?.versionId)
-        await secret.mark('promoted', holders.promoted, null)
       if (holders.pending !== null) return secret.move('pending', versionId, null)
       return (await valuesOf(secret)).pending?.versionId !== versionId
     })
@@ -454,15 +452,15 @@ const addCurrent = async (snapshot: Snapshot, version: Version): Promise<boolean
 /** Notes which version is current, so that it keeps a label whatever other tools write. */
 const markCurrent = async (snapshot: Snapshot): Promise<void> => {
   const { current } = snapshot.labels
-  if (current?.password) await markAsOurs(snapshot, current.versionId)
+  await markAsOurs(snapshot, current?.password ? current.versionId : null)
 }
 
-const markAsOurs = async ({ secret, holders }: Snapshot, versionId: string): Promise<void> => {
+/** @param versionId null if no version has a password to mark */
+const markAsOurs = async ({ secret, holders }: Snapshot, versionId: string | null) => {
   const { ours, promoted } = holders
-  if (ours === versionId) return
-  // Left behind, it would make that version pending again.
-  if (promoted !== null && promoted === ours) await secret.mark('promoted', promoted, null)
-  await secret.mark('ours', ours, versionId)
+  // Left behind, it would make that version pending again, or count as the current one.
+  if (promoted !== null && promoted !== versionId) await secret.mark('promoted', promoted, null)
+  if (versionId !== null && ours !== versionId) await secret.mark('ours', ours, versionId)
 }
 
 const makeCurrent = async (
