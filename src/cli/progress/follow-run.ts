@@ -42,6 +42,8 @@ export class RunFollower {
   #silences: readonly Silence[] = []
   /** It's set if the result came before the action has returned. */
   #shown: Promise<RotationDocument> | null = null
+  /** The result, once it's on the screen. */
+  #document: RotationDocument | null = null
 
   constructor(
     output: Output,
@@ -149,6 +151,7 @@ export class RunFollower {
     // This sets the result apart from the progress above it.
     if (this.#state !== null && process.stderr.isTTY) note('')
     const document = showRotation(this.#screen, summary, this.settings)
+    this.#document = document
     if (isDryRun && document.error === null && document.outcome === 'paused') {
       const verb = line.command.replace('rotate ', '')
       note(`Dry run: ${verb} would continue. Logins and HSMs weren't checked.`)
@@ -170,6 +173,7 @@ export class RunFollower {
   }
 
   #exitNow(): never {
+    if (this.#document !== null) return this.#exitWith(this.#document)
     const [screen, state] = [this.#screen, this.#state]
     this.#display.release()
     if (state === null) {
@@ -180,8 +184,11 @@ export class RunFollower {
     }
     const summary = summarizeInterrupted(state)
     this.#listeners.endNow(documentOf(summary, screen.line), exitCodeOfRotation(summary))
-    const document = showRotation(screen, summary, this.settings)
-    if (screen.json) screen.logJson(document)
+    return this.#exitWith(showRotation(screen, summary, this.settings))
+  }
+
+  #exitWith(document: RotationDocument): never {
+    if (this.#screen.json) this.#screen.logJson(document)
     return process.exit()
   }
 }
