@@ -54,12 +54,10 @@ export const runToEnd = async (
   initial: InitialState,
   prepare: () => Promise<void>,
 ): Promise<void> => {
-  const { written } = initial.ownership.record
   const run: OwningRun = {
     ...base,
     ...initial,
     labels: [],
-    changedEarlier: written,
     lagging: [],
     drainUntil: null,
     did: {

@@ -27,6 +27,7 @@ export const removeRecord = async (
   try {
     // The record comes last. Otherwise a kill could leave a pending password without one.
     await Promise.all(others.filter(isNamed).map((user) => discardOther(store, record, user)))
+    if (!isNamed(first)) return
     await discard(store, first, (await readOwned(store, record)).pending.versionId)
   } catch (error) {
     if (!(error instanceof LockstepError && error.code === 'TAKEN_OVER')) throw error

@@ -8,7 +8,7 @@ import { explainTooLate } from './conclude.js'
 import { heldBack } from './due.js'
 import { knownQuietAt, ranHere, readHistory } from './engine/earlier-runs.js'
 import { isMixed } from './engine/mixed.js'
-import { guardStore, Ownership, quietAfter } from './engine/ownership.js'
+import { guardStore, Ownership } from './engine/ownership.js'
 import type { EngineOptions, RotationPorts } from './engine/ports.js'
 import { newOwner, type Run, stopIfInterrupted, withRun } from './engine/run.js'
 import { applyRecord, type RotationState, stateOf } from './history/state.js'
@@ -27,7 +27,7 @@ import {
 import { readOpen } from './record/record-store.js'
 import { rollbackVerdict } from './record/rollback-verdict.js'
 import { clustersLeftOut, requireFit, type Scope } from './record/scope.js'
-import { isClusterSkipped, requireSomethingLeft } from './record/skips.js'
+import { isClusterSkipped, requireSomethingLeft, resolveSkips } from './record/skips.js'
 import { putResponsiveFirst } from './steps/inspect.js'
 import { announceAndWait } from './steps/waits.js'
 import { canSwitchBack } from './switch-back.js'
@@ -174,10 +174,8 @@ const takeOverAndWork = async (
   // The compare-and-set doesn't see an ending.
   if (found.finishing) await guard()
   const inherited = inheritCommands(takeover, request, ports.clock.now())
-  const ownership = await Ownership.take(run, { ...record, ...inherited }, pending, pending)
-  // Until now, an owner that is still running could send commands.
-  if (knownQuiet === null)
-    ownership.note({ quietAt: new Date(quietAfter(found, ports.clock.now())).toISOString() })
+  const former = knownQuiet === null ? [found] : []
+  const ownership = await Ownership.take(run, { ...record, ...inherited }, pending, pending, former)
 
   const newPending = async (secret: UserKey) =>
     newVersion(ports, record, await newPassword(run, request, record, secret))
@@ -187,7 +185,7 @@ const takeOverAndWork = async (
   await runToEnd(run, initial, async () => {
     if (record.direction === 'back') await recorder.emit({ type: 'step', step: 'rollback' })
     if (!changing) return
-    if (request.due) targets.begun = record.written
+    if (request.due) targets.begun = request.bakeMs > 0 ? record.reached : record.written
     await targets.arrange(record)
     await putResponsiveFirst(run, record)
   })
@@ -208,11 +206,8 @@ const inheritCommands = (
     wantsAnother: record.direction !== found.direction || replacements.size > 0,
     utility: record.utility,
   })
-  const inherited = { unanswered, mixed, awaitsQuiet: false }
-  if (knownQuiet !== null) return { ...inherited, quietAt: new Date(knownQuiet).toISOString() }
-  // If this run is killed before it writes the time, the next one counts with its timeout.
-  const responseTimeoutMs = Math.max(record.owner.responseTimeoutMs, found.owner.responseTimeoutMs)
-  return { ...inherited, quietAt: null, owner: { ...record.owner, responseTimeoutMs } }
+  const quietAt = knownQuiet === null ? null : new Date(knownQuiet).toISOString()
+  return { quietAt, unanswered, mixed, awaitsQuiet: false }
 }
 
 /** What this command changes in the record. */
@@ -281,10 +276,14 @@ const confirmTakeover = async (
 
 /** Asks about the process that has this rotation's lease, which needn't have its record yet. */
 const breakIfConfirmed =
-  ({ record, dryRun }: ResumeRequest, ports: RotationPorts): IfLeased =>
+  (request: ResumeRequest, ports: RotationPorts): IfLeased =>
   async (lease) => {
+    const { record, dryRun } = request
     const { rotationId, user, host, pid, since } = lease.holder
     if (rotationId !== record.rotationId || dryRun) return waitIfExpired(lease)
+    // A command that is refused anyway must not stop a run that is at work.
+    decide(request, record, false)
+    resolveSkips(request.skip, record.clusters, record.skipped)
     const owner = { ...record.owner, user, host, pid, since }
     const answer = await ports.confirm({ about: 'takeover', owner })
     if (answer === null && lease.hasExpired) return 'wait'

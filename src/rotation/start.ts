@@ -271,7 +271,7 @@ const storeAndWork = async (
   ports.store.forgetReads?.()
   const leftOut = clustersLeftOut(record, familyClusters)
   const starting = { ports, lock: run.lock, leftOut }
-  const quietAt = discards ? await discardPending(starting, record, passwords) : 0
+  const former = discards ? await discardPending(starting, record, passwords) : []
   const first = passwords[0] as UserPasswords
   const guard = guardStore(ports, async () => {
     await readAsTested(ports.store, first)
@@ -287,15 +287,8 @@ const storeAndWork = async (
     ...(restores !== null && { restores }),
   })
   const byUser = new Map(passwords.map((known) => [known.user, known]))
-  const mixed = quietAt > ports.clock.now().getTime()
-  const ownership = await Ownership.take(
-    run,
-    mixed
-      ? { ...record, mixed, quietAt: new Date(quietAt).toISOString(), unanswered: null }
-      : record,
-    pendingOf(first),
-    discards ? null : first.labels.pending,
-  )
+  const own = former.length > 0 ? { ...record, mixed: true, unanswered: null } : record
+  const ownership = await Ownership.take(run, own, pendingOf(first), first.labels.pending, former)
 
   const newPending = async (user: UserKey) => pendingOf(byUser.get(user) as UserPasswords)
   // No HSM has a new password yet, so a login before the first write would only fail.

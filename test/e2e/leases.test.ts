@@ -37,7 +37,7 @@ const killWithLease = async (site: Site, times = leaseTimes(0)) => {
   return { run, [Symbol.asyncDispose]: () => lease.release() }
 }
 
-test("the takeover that status advises breaks another host's lease, and a dry run doesn't", async () => {
+test("the takeover that status advises breaks another host's lease, and a dry run or a typo doesn't", async () => {
   await using site = await openSite()
   await using other = await killWithLease(site)
   const { next } = (await other.run('lockstep rotate status payments')).json.error
@@ -45,6 +45,7 @@ test("the takeover that status advises breaks another host's lease, and a dry ru
 
   const unconfirmed = await other.run('lockstep rotate resume payments')
   expect(endOf(unconfirmed)).toBe('5 paused OWNER_MAY_BE_RUNNING')
+  expect(endOf(await other.run(`${command} --skip sa-east-1`))).toMatch(/ BAD_SKIP$/)
   expect(endOf(await other.run(`${command} --dry-run`))).toBe('5 paused LOCKED')
   await expectCompleted(site, await other.run(command))
 })

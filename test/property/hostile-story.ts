@@ -57,6 +57,9 @@ const FORGERIES: readonly Forgery[] = [
     Object.assign(record, {
       clusters: record.clusters.slice(0, 1),
       written: [],
+      reached: [],
+      downtime: [],
+      unanswered: [],
       accepted: [],
       skipped: [],
     }),

@@ -111,6 +111,7 @@ const OTHER_CALL_COUNTS = {
     '': 120,
     'store.read': 20,
     'store.put': 6,
+    'store.put pending batch': 1,
     'store.promote': 2,
     'store.discard': 2,
     'store.state': 2,
@@ -166,7 +167,7 @@ export const randomStory = (utility: UtilityName, seed: number): Story => {
       'sleep' as const,
       ...CALL_FAULTS,
       ...(isHsm ? HSM_FAULTS : []),
-      ...(at === 'store.promote' ? (['late'] as const) : []),
+      ...(['store.promote', 'store.put pending batch'].includes(at) ? (['late'] as const) : []),
     ]
     return {
       at,

@@ -212,3 +212,56 @@ test('an ending counts for the new owner too, if the former one writes it in the
   await resume.wake().stopped()
   expect([world.storedRecord, (await world.B.status()).outcome]).toEqual([null, 'completed'])
 })
+
+test("takeovers with a shorter timeout that are killed don't shorten the wait", async () => {
+  const world = new World()
+  world.at('setPassword cluster-b', 'given-up')
+  await world.A.run('start')
+  world.responseTimeoutMs = A_MOMENT_MS
+  for (const machine of [world.A, world.B]) {
+    world.at('setPassword', 'kill-before')
+    await machine.run('rollback')
+  }
+  await world.B.run('rollback')
+  await world.time.pass(RESPONSE_TIMEOUT_MS)
+  expect(world.passwords()).toEqual(ALL_OLD)
+})
+
+test.each([
+  'kill-before',
+  'kill-after',
+] as const)("--discard-pending doesn't forget a late command at a %s its record", async (fault) => {
+  const world = await killedInWrite()
+  world.at('store.put pending', fault)
+  await world.B.run('repair --discard-pending')
+  expect((await world.B.run('repair --discard-pending')).codes).toEqual([])
+  await world.time.pass(RESPONSE_TIMEOUT_MS)
+  expect(world.passwords()).toEqual(ALL_OLD)
+})
+
+test("--discard-pending doesn't wait for a rotation that ended long ago", async () => {
+  const world = await killedInWrite()
+  await interrupt(await aMomentOf(world, 'resume'))
+  await world.time.pass(EVERY_MS)
+  expect((await aMomentOf(world, 'start --discard-pending')).codes).toEqual([])
+})
+
+test("a second user's password that got no answer keeps the record, but no one waiting", async () => {
+  const world = new World({ users: ['app', 'app2'] })
+  world.at('store.put app2', 'late')
+  await world.A.run('start')
+  expect(hasRunHook(await aMomentOf(world, 'rollback'))).toBe(true)
+  await world.time.pass(RESPONSE_TIMEOUT_MS)
+  expect(world.stored('app2').pending).toBeNull()
+})
+
+test.each([
+  'resume',
+  'start --due',
+])('%s bakes before the clusters that a killed run had only noted', async (command) => {
+  const world = new World({ clusters: [1, 1, 1] })
+  world.at('setPassword cluster-a', 'kill-after')
+  await world.A.run('start')
+  await aMomentOf(world, `${command} --bake-time 600 --lock table`)
+  expect(world.passwords()).toEqual({ a1: 'new', b1: 'old', c1: 'old' })
+})

@@ -32,7 +32,7 @@ export const portsOf = (process: Process): RotationPorts => {
   return {
     client: {
       utility: world.utility,
-      responseTimeoutMs: RESPONSE_TIMEOUT_MS,
+      responseTimeoutMs: process.world.responseTimeoutMs,
       version: async () => '5.17.1',
       open: (targets, signal) => Session.open(process, targets, signal),
     },

@@ -102,6 +102,8 @@ export class World {
   latency = (): number => 100
   /** How long a late command takes, in milliseconds. */
   lateness = (): number => RESPONSE_TIMEOUT_MS - 1
+  /** The timeout that the next runs write into their records. */
+  responseTimeoutMs = RESPONSE_TIMEOUT_MS
   observer: Observer | null = null
   /** The Regions that have a replica of the store, and no cluster. */
   otherRegions: readonly string[] = []

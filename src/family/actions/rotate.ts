@@ -124,7 +124,12 @@ export const startWith = async (
   const admins = await readAdmins(context, { clusters, skip, users })
   const passwords = await fetchPasswords(context, forms, store)
 
-  if (!options.dryRun && !options.discardPending) await makeWay(context, store, secrets)
+  if (!options.dryRun) {
+    await makeWay(context, store, secrets).catch((error) => {
+      const isDamaged = error instanceof LockstepError && error.code === 'RECORD_DAMAGED'
+      if (!isDamaged || !options.discardPending) throw error
+    })
+  }
 
   const { found, request, ports } = await (early ?? prepareRotation(context, options))
   const facts = { store: store.description, admins: admins.names }

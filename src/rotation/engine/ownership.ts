@@ -1,6 +1,7 @@
 import { LockstepError } from '../../common/errors.js'
 import type { UserKey } from '../../common/hsm-user.js'
 import type { ClusterId } from '../../common/ids.js'
+import { MAX_RESPONSE_TIMEOUT_MS } from '../../common/owner.js'
 import { REUSE_MS, type Version } from '../../store/store.js'
 import type { WhichPassword } from '../journal/events.js'
 import { clusterIdsOf, isIdle, type PendingRecord } from '../record/pending-record.js'
@@ -96,16 +97,29 @@ export class Ownership {
   /**
    * Writes the record into the first user's pending version, by compare-and-set.
    * @param replaces the pending version that the run has read
+   * @param former the records of the owners whose commands decide `quietAt`, if `record` can't say
    */
   static async take(
     run: Context,
     record: PendingRecord,
     pending: Version,
     replaces: Version | null,
+    former: readonly PendingRecord[],
   ) {
+    const { store, clock } = run.ports
     const ownership = new Ownership(run, record)
-    run.ports.store.skipRegions?.(skippedRegions(record))
+    const quietAt = () => Math.max(...former.map((one) => quietAfter(one, clock.now())))
+    if (former.length > 0) {
+      // If this run is killed before it writes the time, the next one counts with its timeout.
+      const leftMs = quietAt() - clock.now().getTime() - SEND_WITHIN_MS
+      const longestMs = Math.max(record.owner.responseTimeoutMs, leftMs)
+      const responseTimeoutMs = Math.min(longestMs, MAX_RESPONSE_TIMEOUT_MS)
+      ownership.note({ quietAt: null, owner: { ...record.owner, responseTimeoutMs } })
+    }
+    store.skipRegions?.(skippedRegions(record))
     await ownership.#put({}, pending, replaces)
+    // Until now, an owner that is still running could send commands.
+    if (former.length > 0) ownership.note({ quietAt: new Date(quietAt()).toISOString() })
     ownership.guard = guardStore(run.ports, () => ownership.check())
     return ownership
   }
@@ -164,16 +178,16 @@ export class Ownership {
 
   /**
    * The next write of the record says that a command got no answer.
-   * @param clusterId null for a request to the store
+   * @param clusterIds those whose password it may change; null if skipping can't make it harmless
    * @param sentAt in milliseconds since 1970
    */
-  noteUnanswered(clusterId: ClusterId | null, sentAt: number): void {
+  noteUnanswered(clusterIds: readonly ClusterId[] | null, sentAt: number): void {
     const { clock, client } = this.run.ports
     const earlier = this.quietAt <= clock.now().getTime() ? [] : this.record.unanswered
-    const isKnown = earlier !== null && clusterId !== null
+    const isKnown = earlier !== null && clusterIds !== null
     this.note({
       quietAt: new Date(Math.max(this.quietAt, sentAt + client.responseTimeoutMs)).toISOString(),
-      unanswered: isKnown ? [...new Set([...earlier, clusterId])] : null,
+      unanswered: isKnown ? [...new Set([...earlier, ...clusterIds])] : null,
     })
   }
 
@@ -195,6 +209,7 @@ export class Ownership {
 
   /** The store has a cluster as written before a command is sent to it. */
   async #markWritten(clusterId: ClusterId): Promise<void> {
+    this.note({ reached: [...new Set([...this.record.reached, clusterId])] })
     if (this.record.written.includes(clusterId)) return
     const withCluster = ({ written }: PendingRecord) => ({ written: [...written, clusterId] })
     if (writtenAhead(this.record, this.run).includes(clusterId))

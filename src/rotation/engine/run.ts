@@ -146,8 +146,6 @@ export interface OwningRun extends Run {
   labels: Labels[]
   /** The clusters of the settings that the record lacks. */
   readonly leftOut: readonly ClusterId[]
-  /** The clusters that earlier runs may have changed. */
-  readonly changedEarlier: readonly ClusterId[]
   readonly did: { -readonly [Key in keyof Knowledge['did']]: Knowledge['did'][Key] }
   /** The Regions whose replica of a secret this run has waited for in vain. */
   lagging: readonly string[]

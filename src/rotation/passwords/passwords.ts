@@ -221,7 +221,8 @@ export const readAsTested = async (
   { user, labels: tested, old, typed }: UserPasswords,
 ) => {
   const labels = await store.read(user)
-  await requireNoPending(store, user, labels)
+  if (labels.pending?.versionId !== tested.pending?.versionId)
+    await requireNoPending(store, user, labels)
   const { current, claim } = labels
   const isTyped = typed && current?.rotationId === null && current.password?.equals(old as Secret)
   const isSameClaim = claim?.password?.reveal() === tested.claim?.password?.reveal()

@@ -6,11 +6,12 @@ import type { PendingRecord } from '../record/pending-record.js'
 import { readRecordFor } from '../record/record-store.js'
 
 /**
- * `discardPending`, the way out of a record that can't be continued: it removes the pending
- * versions that preflight has read. Their passwords stay in the store, and every cluster is behind
- * until a rotation has verified it.
+ * `discardPending`, the way out of a record that can't be continued. It keeps the pending passwords
+ * that preflight has read, so every cluster is behind until a rotation has verified it, and removes
+ * their versions. The first user's is left for the new record to replace: a kill between two writes
+ * would lose what it says about late commands.
  * @param record of the start that does this
- * @returns when the discarded rotation's commands can't arrive any more, in milliseconds since 1970
+ * @returns the discarded records whose commands may still arrive
  * @throws {LockstepError} `TAKEN_OVER` if a pending version has changed since
  */
 export const discardPending = async (
@@ -19,9 +20,8 @@ export const discardPending = async (
   passwords: readonly UserPasswords[],
 ) => {
   const { store, clock } = run.ports
-  let quietAt = 0
-  // The first user's last, because the others point to its record.
-  for (const known of passwords.toReversed()) {
+  const unquiet: PendingRecord[] = []
+  for (const known of passwords) {
     const { user, labels } = known
     if (labels.pending === null) continue
     const discarded = await readRecordFor(store, user, labels.pending).catch((error) => {
@@ -30,10 +30,11 @@ export const discardPending = async (
       throw error
     })
     await keepDiscarded(run, record, known, discarded?.accepted ?? [])
-    if (!(await store.discard(user, labels.pending.versionId))) {
+    if (known !== passwords[0] && !(await store.discard(user, labels.pending.versionId))) {
       throw new LockstepError({ code: 'TAKEN_OVER', owner: null })
     }
-    if (discarded !== null) quietAt = Math.max(quietAt, quietAfter(discarded, clock.now()))
+    const now = clock.now()
+    if (discarded !== null && quietAfter(discarded, now) > now.getTime()) unquiet.push(discarded)
   }
-  return quietAt
+  return unquiet
 }

@@ -159,6 +159,8 @@ const fieldsSchema = z.strictObject({
    * works, the store may have more of them than it has reached: see `Ownership`.
    */
   written: listOf(clusterIdSchema),
+  /** The clusters whose first write a run is known to have got to. They need no bake time. */
+  reached: listOf(clusterIdSchema).default([]),
   /**
    * The clusters whose last login was with the pending password. It only says which password is
    * likelier.
@@ -273,6 +275,7 @@ const consistencyOf = (
         repair === (alternate.from === alternate.to)),
     skipped: record.skipped.every(({ clusterId }) => isCluster(clusterId)),
     written: record.written.every(isCluster),
+    reached: record.reached.every(isCluster),
     accepted: record.accepted.every(isCluster),
     downtime: record.downtime.every(isCluster),
     unanswered: record.unanswered?.every(isCluster) ?? true,
@@ -318,6 +321,7 @@ export const NO_PROGRESS = {
   direction: 'forward',
   skipped: [],
   written: [],
+  reached: [],
   accepted: [],
   downtime: [],
   mfa: [],

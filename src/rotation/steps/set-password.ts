@@ -280,7 +280,7 @@ const noteAnswer = (
   // After a failure, a login that was refused before would most likely be refused again.
   if (kind === 'done' || kind === 'unknown') progress.needsWrite = false
   if (kind !== 'unknown') return
-  ownership.noteUnanswered(state.target.clusterId, sentAt)
+  ownership.noteUnanswered([state.target.clusterId], sentAt)
   // It carries whatever its source has when it arrives.
   if (operation === 'replicate') ownership.note({ mixed: true })
 }

@@ -73,7 +73,10 @@ export const storePending = async (run: OwningRun, index: number): Promise<void>
     const record: RecordPointer = { firstUser: run.ownership.firstUser }
     await run.ownership.check()
     const replaces = before?.versionId ?? null
-    if (!(await store.put(user, 'pending', { ...pending, record }, replaces))) {
+    const put = store.put(user, 'pending', { ...pending, record }, replaces)
+    // It may still land, and must find the record then.
+    put.catch(() => run.ownership.noteUnanswered([], run.ports.clock.now().getTime()))
+    if (!(await put)) {
       const isLatePut = ({ pending: now }: Labels) =>
         now?.rotationId === rotationId && now.versionId !== replaces
       // `nextSteps` decides again whether that password will do.

@@ -56,7 +56,7 @@ export const enterGroup = async (run: OwningRun, index: number): Promise<void> =
     .filter((state) => state.group < index)
     .map(({ target }) => target.clusterId)
   const wasEntered = ({ clusterId }: Target) =>
-    run.changedEarlier.includes(clusterId) && !before.includes(clusterId)
+    run.ownership.record.reached.includes(clusterId) && !before.includes(clusterId)
   const hasBaked = group === undefined || group.targets.some(wasEntered)
   const bakes = bakeMs > 0 && index > 0 && !run.ownership.record.repair
   if (bakes && !hasBaked) await bake(run, index)
