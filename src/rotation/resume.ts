@@ -283,7 +283,9 @@ const breakIfConfirmed =
     if (rotationId !== record.rotationId || dryRun) return waitIfExpired(lease)
     // A command that is refused anyway must not stop a run that is at work.
     decide(request, record, false)
-    resolveSkips(request.skip, record.clusters, record.skipped)
+    // AWS may have added an HSM that the record doesn't have.
+    const places = request.skip.filter((value) => !value.startsWith('hsm-'))
+    resolveSkips(places, record.clusters)
     const owner = { ...record.owner, user, host, pid, since }
     const answer = await ports.confirm({ about: 'takeover', owner })
     if (answer === null && lease.hasExpired) return 'wait'

@@ -288,7 +288,8 @@ const storeAndWork = async (
   })
   const byUser = new Map(passwords.map((known) => [known.user, known]))
   const own = former.length > 0 ? { ...record, mixed: true, unanswered: null } : record
-  const ownership = await Ownership.take(run, own, pendingOf(first), first.labels.pending, former)
+  const replaces = discards ? null : first.labels.pending
+  const ownership = await Ownership.take(run, own, pendingOf(first), replaces, former)
 
   const newPending = async (user: UserKey) => pendingOf(byUser.get(user) as UserPasswords)
   // No HSM has a new password yet, so a login before the first write would only fail.

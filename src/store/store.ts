@@ -150,6 +150,11 @@ interface SecretsManagerOnly {
    * ends the change.
    */
   guardWrites(guard: () => Promise<void>): void
+  /**
+   * For a rotation that ends, but whose pending version stays. From now on, a return to the old
+   * password is a claim, as it is after `discard`.
+   */
+  settleCurrent(user: UserKey): Promise<void>
   /** Makes the next call ask AWS. It's for after anything that has given others their turn. */
   forgetReads(): void
   /** With these, lockstep in a hook gets no older answer than this store's last one. */

@@ -227,12 +227,19 @@ test("takeovers with a shorter timeout that are killed don't shorten the wait", 
   expect(world.passwords()).toEqual(ALL_OLD)
 })
 
-test.each([
-  'kill-before',
-  'kill-after',
-] as const)("--discard-pending doesn't forget a late command at a %s its record", async (fault) => {
+test("a discard that is killed halfway leaves no record that lacks a user's password", async () => {
+  const world = new World({ users: ['app', 'app2'] })
+  world.at('store.promote', 'fail')
+  await world.A.run('start')
+  world.at('store.discard', 'kill-after')
+  await world.A.run('repair --discard-pending')
+  await world.A.run('resume')
+  expect(world.kept('cluster-a', 'app2')).toContain(world.passwords('app2').a1)
+})
+
+test('the record of --discard-pending inherits a late command', async () => {
   const world = await killedInWrite()
-  world.at('store.put pending', fault)
+  world.at('store.put pending', 'kill-after')
   await world.B.run('repair --discard-pending')
   expect((await world.B.run('repair --discard-pending')).codes).toEqual([])
   await world.time.pass(RESPONSE_TIMEOUT_MS)
@@ -264,4 +271,6 @@ test.each([
   await world.A.run('start')
   await aMomentOf(world, `${command} --bake-time 600 --lock table`)
   expect(world.passwords()).toEqual({ a1: 'new', b1: 'old', c1: 'old' })
+  await world.time.pass(600_000)
+  expect(world.record?.reached).toEqual(['cluster-a', 'cluster-b'])
 })

@@ -395,10 +395,20 @@ test('AWSCURRENT on the old version is a claim, also while the record awaits its
   await open().put(APP, 'current', versionOf('old'), null)
   await open().put(APP, 'pending', versionOf('new'), null)
   await open().promote(APP, idOf('new'), idOf('old'))
+  await open().settleCurrent?.(APP)
   await moveCurrent(idOf('new'), idOf('old'))
-  expect(await passwordsOf(open())).toMatchObject({ current: 'new', claim: 'old' })
-  await open().discard(APP, idOf('new'))
-  expect(await passwordsOf(open())).toMatchObject({ current: 'new', claim: 'old' })
+  const expected = { pending: 'new', current: 'new', claim: 'old' }
+  expect(await passwordsOf(open())).toMatchObject(expected)
+  await otherToolPuts({ ...(await currentJson()), host: 'edited' })
+  expect(await passwordsOf(open())).toMatchObject(expected)
+})
+
+test('a switch back succeeds if a person has moved AWSCURRENT back already', async () => {
+  await open().put(APP, 'current', versionOf('old'), null)
+  await rotate()
+  await moveCurrent(idOf('new'), idOf('old'))
+  expect(await open().revert(APP, idOf('old'), idOf('new'))).toBe(true)
+  expect(await passwordsOf(open())).toEqual({ current: 'old', previous: 'new' })
 })
 
 test('a secret that contains {} counts as empty', async () => {

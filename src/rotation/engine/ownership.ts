@@ -209,13 +209,16 @@ export class Ownership {
 
   /** The store has a cluster as written before a command is sent to it. */
   async #markWritten(clusterId: ClusterId): Promise<void> {
-    this.note({ reached: [...new Set([...this.record.reached, clusterId])] })
-    if (this.record.written.includes(clusterId)) return
-    const withCluster = ({ written }: PendingRecord) => ({ written: [...written, clusterId] })
-    if (writtenAhead(this.record, this.run).includes(clusterId))
+    const withCluster = ({ written, reached }: PendingRecord) => ({
+      written: [...new Set([...written, clusterId])],
+      reached: [...new Set([...reached, clusterId])],
+    })
+    const isStored = ({ written, reached }: PendingRecord) =>
+      written.includes(clusterId) && (reached.includes(clusterId) || this.run.options.bakeMs === 0)
+    if (isStored(this.record) || writtenAhead(this.record, this.run).includes(clusterId))
       return this.note(withCluster(this.record))
     await this.#inTurn(async () => {
-      if (!this.record.written.includes(clusterId)) await this.#change(withCluster(this.record))
+      if (!isStored(this.record)) await this.#change(withCluster(this.record))
     })
   }
 

@@ -221,8 +221,7 @@ export const readAsTested = async (
   { user, labels: tested, old, typed }: UserPasswords,
 ) => {
   const labels = await store.read(user)
-  if (labels.pending?.versionId !== tested.pending?.versionId)
-    await requireNoPending(store, user, labels)
+  await requireNoPending(store, user, labels)
   const { current, claim } = labels
   const isTyped = typed && current?.rotationId === null && current.password?.equals(old as Secret)
   const isSameClaim = claim?.password?.reveal() === tested.claim?.password?.reveal()

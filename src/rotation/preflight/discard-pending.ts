@@ -6,10 +6,9 @@ import type { PendingRecord } from '../record/pending-record.js'
 import { readRecordFor } from '../record/record-store.js'
 
 /**
- * `discardPending`, the way out of a record that can't be continued. It keeps the pending passwords
- * that preflight has read, so every cluster is behind until a rotation has verified it, and removes
- * their versions. The first user's is left for the new record to replace: a kill between two writes
- * would lose what it says about late commands.
+ * `discardPending`, the way out of a record that can't be continued: it removes the pending
+ * versions that preflight has read. Their passwords stay in the store, and every cluster is behind
+ * until a rotation has verified it.
  * @param record of the start that does this
  * @returns the discarded records whose commands may still arrive
  * @throws {LockstepError} `TAKEN_OVER` if a pending version has changed since
@@ -30,11 +29,13 @@ export const discardPending = async (
       throw error
     })
     await keepDiscarded(run, record, known, discarded?.accepted ?? [])
-    if (known !== passwords[0] && !(await store.discard(user, labels.pending.versionId))) {
-      throw new LockstepError({ code: 'TAKEN_OVER', owner: null })
-    }
     const now = clock.now()
     if (discarded !== null && quietAfter(discarded, now) > now.getTime()) unquiet.push(discarded)
+  }
+  // The record goes first. Otherwise a resume could finish without another user's password.
+  for (const { user, labels } of passwords) {
+    if (labels.pending !== null && !(await store.discard(user, labels.pending.versionId)))
+      throw new LockstepError({ code: 'TAKEN_OVER', owner: null })
   }
   return unquiet
 }

@@ -5,7 +5,7 @@ import type { Labels } from '../../store/store.js'
 import type { OwningRun } from '../engine/run.js'
 import { endingOf } from '../history/summary.js'
 import { keepLateClaim, keepReplaced } from '../passwords/keep-passwords.js'
-import { switchesUser, userOf } from '../record/alternate.js'
+import { secretsOf, switchesUser, userOf } from '../record/alternate.js'
 import { changeState, readBehind, subjectsOf } from '../record/behind.js'
 import { clustersToStart } from '../record/downtime.js'
 import {
@@ -200,6 +200,8 @@ export const writeEnding = async (run: OwningRun): Promise<void> => {
   // A version never changes, and an earlier run may have added this one.
   const earlier = ports.store.findState(firstUser, versionId)
   await allSettled([ownership.check(), earlier])
+  if (ownership.quietAt > ports.clock.now().getTime())
+    await allSettled(secretsOf(record).map(async (user) => ports.store.settleCurrent?.(user)))
   const subjects = subjectsOf(record, run.leftOut)
   const behind = await readBehind(ports.store, subjects)
   if (behind.length > 0) await run.recorder.emit({ type: 'behind', behind })

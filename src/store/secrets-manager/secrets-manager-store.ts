@@ -200,7 +200,7 @@ class SecretsManagerStore implements Store {
       const holder = snapshot.labels[label]?.versionId ?? null
       if (holder === versionId || holder !== replaces) return holder === versionId
       if (label === 'current') return addCurrent(snapshot, version)
-      if (snapshot.labels.pending?.rotationId !== version.rotationId) {
+      if (holder === null) {
         await requireFitToBegin(snapshot, version)
         await markCurrent(snapshot)
       }
@@ -261,6 +261,16 @@ class SecretsManagerStore implements Store {
     })
   }
 
+  settleCurrent(user: UserKey): Promise<void> {
+    return this.#with(user, async (snapshot) => {
+      const { pending, current } = snapshot.labels
+      // On the current version, AWSPENDING needs the backup that LOCKSTEP_CURRENT ends.
+      if (pending !== null && pending.versionId === current?.versionId)
+        await addPending(snapshot, { ...pending, versionId: randomUUID() })
+      await markCurrent(snapshot)
+    })
+  }
+
   readDisagreeingKeys(user: UserKey): Promise<readonly string[]> {
     return this.#with(user, async (snapshot) => alignedCurrent(snapshot).keys)
   }
@@ -276,9 +286,11 @@ class SecretsManagerStore implements Store {
   discard(user: UserKey, versionId: string): Promise<boolean> {
     return this.#with(user, async (snapshot) => {
       const { secret, holders } = snapshot
-      const { pending } = snapshot.labels
+      const { pending, current } = snapshot.labels
       if (pending?.versionId !== versionId) return pending === null
       await markCurrent(snapshot)
+      if (holders.promoted !== null && holders.promoted !== current?.versionId)
+        await secret.mark('promoted', holders.promoted, null)
       if (holders.pending !== null) return secret.move('pending', versionId, null)
       return (await valuesOf(secret)).pending?.versionId !== versionId
     })
@@ -452,21 +464,23 @@ const addCurrent = async (snapshot: Snapshot, version: Version): Promise<boolean
 /** Notes which version is current, so that it keeps a label whatever other tools write. */
 const markCurrent = async (snapshot: Snapshot): Promise<void> => {
   const { current } = snapshot.labels
-  await markAsOurs(snapshot, current?.password ? current.versionId : null)
+  if (current?.password) await markAsOurs(snapshot, current.versionId)
 }
 
-/** @param versionId null if no version has a password to mark */
-const markAsOurs = async ({ secret, holders }: Snapshot, versionId: string | null) => {
+const markAsOurs = async ({ secret, holders }: Snapshot, versionId: string): Promise<void> => {
   const { ours, promoted } = holders
-  // Left behind, it would make that version pending again, or count as the current one.
-  if (promoted !== null && promoted !== versionId) await secret.mark('promoted', promoted, null)
-  if (versionId !== null && ours !== versionId) await secret.mark('ours', ours, versionId)
+  if (ours === versionId) return
+  // Left behind, it would make that version pending again.
+  if (promoted !== null && promoted === ours) await secret.mark('promoted', promoted, null)
+  await secret.mark('ours', ours, versionId)
 }
 
 const makeCurrent = async (
   { secret, holders, labels }: Snapshot,
   versionId: string,
 ): Promise<boolean> => {
+  // A person has been faster.
+  if (holders.current === versionId) return true
   if (!(await secret.move('current', holders.current, versionId))) return false
   // AWSPREVIOUS has followed to the version that was AWSCURRENT. If another tool wrote it, the last
   // good one gets it.

@@ -102,10 +102,6 @@ const isLatePromotion = ({ holders, pending }: Values, current: SecretValue): bo
   )
 }
 
-/** LOCKSTEP_CURRENT stays on the old version until the record is removed, which may take days. */
-const wasMovedBack = ({ current, previous, ours, promoted }: Holders): boolean =>
-  current === ours && previous === promoted
-
 /** Whether lockstep has put AWSCURRENT where it is. */
 const isAsLeft = (values: Values, current: SecretValue): boolean => {
   const { holders, pending } = values
@@ -129,7 +125,6 @@ const findOurs = async (secret: AwsSecret, { holders, pending }: Values) => {
 /** The version that counts as current, as far as the HSMs are concerned. */
 const findLastGood = async (secret: AwsSecret, values: Values): Promise<SecretValue | null> => {
   const { current, previous } = values
-  if (previous?.isOurs && wasMovedBack(values.holders)) return previous
   if (current === null || isAsLeft(values, current)) return current
   const ours = await findOurs(secret, values)
   if (ours !== null) return ours
