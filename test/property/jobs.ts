@@ -32,6 +32,8 @@ export class Jobs {
       else this.#checkTakeover(process, now)
     }
     if (now === undefined && before !== undefined) this.#noteEnd(before)
+    // A start makes a typed password or an accepted claim current before it has a record.
+    if (now === undefined) this.#noteAge()
     if (now?.record.owner.pid === process.pid)
       this.#last = { owner: process, direction: now.record.direction }
   }
@@ -79,6 +81,9 @@ export class Jobs {
     const { record } = rotation
     const isBack = directionOf(rotation) === 'back'
     if (!record.repair) this.#wasRolledBack = isBack
+  }
+
+  #noteAge(): void {
     const dates = this.world.inUse.map((user) => dateOf(this.world.labels(user).current))
     this.#changedAt = Math.min(...dates)
   }

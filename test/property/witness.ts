@@ -333,6 +333,8 @@ export class Witness implements Observer {
 
   #checkKeys(process: Process, { record }: Rotation): void {
     if (record.alternate === null || record.repair || hasSlept(process)) return
+    // Keys are created between runs, while the last request of a killed one may be on its way.
+    if (process.callsOf('store.put').some(isLate)) return
     for (const { id, keys, hsms } of this.world.clusters) {
       const isCompared = hsms.some((hsm) => !isSkipped(record, hsm))
       if (isCompared && [...keys.values()].some((users) => users.length < 2))
