@@ -493,3 +493,11 @@ test("a repair doesn't undo a rotation by hand that came after its logins", asyn
   await world.A.run('repair')
   expect(world.stored().current).toBe(CLAIMED)
 })
+
+test("a login of the user in use that got no answer isn't repeated to compare keys", async () => {
+  const world = watched({ users: ['app', 'batch'], alternate: true })
+  await world.A.run('start --pause-before canary')
+  world.at('login cluster-a app', 'no-answer')
+  expect((await world.A.run('resume')).callsOf('login cluster-a app')).toHaveLength(1)
+  expect((await world.A.run('resume')).outcome).toBe('completed')
+})
