@@ -60,6 +60,8 @@ export class Dialog<Name extends string> {
   #queue: Promise<unknown> = Promise.resolve()
   /** The targets of the running command. */
   #targets: readonly Target[] = []
+  /** Whether the running command has been named as silent. */
+  #wasSilent = false
   #promptAt = 0
   /**
    * After a failure nothing more is typed, because the next output may belong to the failed
@@ -124,6 +126,7 @@ export class Dialog<Name extends string> {
   run<T>(targets: readonly Target[], work: () => Promise<T>): Promise<T> {
     const result = this.#queue.then(async () => {
       this.#targets = targets
+      this.#wasSilent = false
       try {
         if (this.#failure !== null) throw this.#failure
         return await work()
@@ -197,7 +200,9 @@ export class Dialog<Name extends string> {
     message: string,
     targets = this.#targets,
   ): Promise<HsmFailure> {
-    return (await this.probe(targets)) ?? this.failure(kind, message, whereAmong(targets))
+    // A lost connection is tried again, but not one that the utility itself has waited for.
+    const found = kind === 'disconnected' && this.#wasSilent ? 'not-responding' : kind
+    return (await this.probe(targets)) ?? this.failure(found, message, whereAmong(targets))
   }
 
   close(): Promise<void> {
@@ -222,10 +227,9 @@ export class Dialog<Name extends string> {
       const known = waitingFor?.(this.driver.lastOutput()) ?? []
       return known.length > 0 ? known : this.#targets
     }
-    let wasSilent = false
     let endSilence = () => {}
     const call = (leftMs: number) => {
-      wasSilent = true
+      this.#wasSilent = true
       endSilence = this.#beginSilence(suspects(), leftMs)
     }
     const notice = { afterMs: Math.min(SILENT_AFTER_MS, silenceMs / 3), call }
@@ -239,8 +243,7 @@ export class Dialog<Name extends string> {
       return reply
     } catch (error) {
       if (!(error instanceof NoPrompt)) throw error
-      // A lost connection is tried again, but not one that the utility itself has waited for.
-      if (error.kind === 'silent' || (error.kind === 'ended' && wasSilent))
+      if (error.kind === 'silent')
         throw await this.diagnose('not-responding', error.message, suspects())
       if (error.kind === 'ended')
         throw await this.diagnose('disconnected', error.message, suspects())

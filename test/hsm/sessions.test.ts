@@ -321,3 +321,12 @@ describe('cmu', () => {
     })
   })
 })
+
+test("a write that CloudHSM CLI itself has given up is silent, and so isn't waited for again", async () => {
+  const options = { responseTimeoutMs: 4500, behaviour: { cliTimeoutMs: 3000 } }
+  const { sim, a, openAsAdmin } = await startFleet('cloudhsm-cli', options)
+  const session = await openAsAdmin(a)
+  await sim.fault('silent', '--hsm', lastHsm(a))
+  const failure = await failureOf(session.setPassword(a, APP, NEW, SEND))
+  expect(failure).toMatchObject({ kind: 'not-responding' })
+})
