@@ -151,11 +151,11 @@ export const valuesToSkip = (
   return [...values]
 }
 
-/** After a problem of one HSM, "it" would hide that a whole cluster is skipped. */
+/** Says what is skipped, which after a problem of one HSM may be its whole cluster. */
 export const nameOfSkipped = ([first = '', ...others]: readonly string[]): string => {
   if (others.length > 0) return 'them'
   if (isRegionName(first)) return 'the whole Region'
-  return isClusterId(first) && !isHsmId(first) ? 'the whole cluster' : 'it'
+  return isClusterId(first) && !isHsmId(first) ? 'the whole cluster' : first
 }
 
 /** Whether every HSM of a cluster has a problem or is already skipped. */

@@ -2,7 +2,7 @@ import { basename } from 'node:path'
 import { showCluster } from '../../clusters/cluster.js'
 import type { FamilyNotice, FamilyProblem, FileMistake } from '../../common/problems/family.js'
 import type { Problem } from '../../common/problems/problem.js'
-import { cutShort, formatDay, formatTime, nearest } from '../../common/text.js'
+import { cutShort, formatDay, formatDuration, formatTime, nearest } from '../../common/text.js'
 import { FAMILIES_FILE } from '../../family/file/read-families.js'
 import { type CommandLine, commandWithFile, formatCommand } from '../command-line.js'
 import type { Advice } from '../error-report.js'
@@ -261,7 +261,10 @@ export const FAMILY_NOTICES: Notices<FamilyNotice<Problem>> = {
   TAKING_OVER: ({ owner: { pid, user, host, since } }) =>
     `Process ${pid} of ${user}@${host} has had this rotation since ${formatTime(since)}, and may still be running.`,
   AWAITS_LAST_ROTATION: ({ until }) =>
-    `Waiting until ${formatTime(until)}: a command of the last rotation may still reach an HSM.`,
+    [
+      `Waiting ${formatDuration(Math.max(0, Date.parse(until) - Date.now()))} (until ${formatTime(until)}): a command of the last`,
+      'rotation may still reach an HSM. Nothing has changed yet, and Ctrl-C cancels.',
+    ].join('\n'),
   RECORD_LEFT: ({ problem }, _, nested) =>
     warning(
       `the rotation has ended, but its record wasn't removed: ${nested(problem)[0]}\nThe next command that writes removes it.`,

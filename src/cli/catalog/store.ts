@@ -105,6 +105,7 @@ export const STORE_ROWS: Rows<StoreProblem> = {
     file: ({ path }) => [
       `the store ${path} doesn't exist`,
       'Check --store. The first rotation creates this file, on the host where it runs.',
+      'If that rotation was killed before it had created the file, start it again.',
     ],
     'no-secret': ({ secret, replicaRegions }) => {
       if (secret.id.startsWith('arn:'))

@@ -12,14 +12,14 @@ export const WAITS = {
 
 /** What follows the wait for a confirmation. */
 export const AFTER_CONFIRMATION_WAIT =
-  'Then lockstep sets and verifies the password again. Ctrl-C pauses.'
+  'Then lockstep sets and verifies the password again. Ctrl-C pauses.\nAn --after-change runs only after that.'
 
 /** What happens after a run has printed its result, if it has to wait. */
 export const awaitingRemoval = (until: string): string =>
   [
     `The work is done. Only the record stays in the store until ${formatTime(until)},`,
     'because an earlier command may still arrive. You can press Ctrl-C: any later',
-    'command that writes to the store removes it.',
+    'command that writes to the store removes it. A repair waits until then.',
   ].join('\n')
 
 /** The line for a wait, a hook or a signature; null for other events. */

@@ -25,7 +25,9 @@ export const formatDefects = ({ defects, utility }: Plan): readonly string[] => 
   return [...alike.values()].map((some) => {
     const [{ where, reason }] = some
     const hsmIds = [...new Set(some.flatMap((defect) => defect.where.hsmIds))]
-    const name = utility === 'cmu' ? cutShort(hsmIds, ', ', 1) : where.clusterId
+    // The store knows only which cluster is behind.
+    const name =
+      utility === 'cmu' && reason !== 'behind' ? cutShort(hsmIds, ', ', 1) : where.clusterId
     const users = formatUsers([...new Set(some.map(({ user }) => user))])
     return DEFECTS[reason](name, users)
   })

@@ -72,7 +72,7 @@ const renderUnconfirmed = ({ unconfirmed, step, direction }: Summary): readonly 
   const { until } = unconfirmed
   const isOver = until !== null && Date.parse(until) <= Date.now()
   const when = until === null ? '' : ` until ${formatTime(until)}`
-  const late = isOver ? 'may have arrived since' : `may still arrive${when}`
+  const late = isOver ? 'may have arrived after the last login' : `may still arrive${when}`
   const password = direction === 'back' ? 'old' : 'new'
   const state =
     step === 'confirm'

@@ -43,5 +43,5 @@ export const describeLastRun = (status: RotationStatus, settings: Settings): rea
   if (!settings.lock) {
     return ["It didn't pause. Without --lock, this host can't see whether it was killed."]
   }
-  return ["It didn't pause, and no lock of it was found. It was most likely killed."]
+  return ["It didn't pause, and isn't seen to hold a lock. It was most likely killed."]
 }

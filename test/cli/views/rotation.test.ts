@@ -84,7 +84,7 @@ test('a pause shows what stopped, one line for each cluster, and the next comman
     '',
     'Continue when the HSM is back:',
     '  lockstep rotate resume payments',
-    'Or continue without it:',
+    'Or continue without hsm-b2:',
     '  lockstep rotate resume payments --skip hsm-b2',
     'Or restore the old password everywhere:',
     '  lockstep rotate rollback payments',
