@@ -10,6 +10,9 @@ const TIMEOUTS = { connectionTimeout: 5_000, requestTimeout: 10_000 }
 const ATTEMPTS = 3
 const THROTTLED_ATTEMPTS = 6
 
+/** A call that gets no answer fails after about this long. */
+export const CALL_LIMIT_MS = ATTEMPTS * TIMEOUTS.requestTimeout
+
 /**
  * The SDK's standard retries, with more attempts if AWS throttles: it allows 50 writes a second,
  * which many users can exceed. More attempts for all errors would delay giving up on a lost Region.

@@ -8,8 +8,8 @@ import type { AwsLocation, AwsLocations } from '../aws/location.js'
 import { signInProfile } from '../aws/profiles.js'
 import { usesSimulator } from '../aws/provider.js'
 import type { AwsFailure } from '../common/problems/aws-failure.js'
+import type { SilenceWatch } from '../common/silence.js'
 import { AwsCloudHsmApi } from './cloudhsm-api/aws-cloudhsm-api.js'
-import type { SilenceWatch } from './cloudhsm-api/region-api.js'
 import {
   type Cluster,
   type ClusterRef,

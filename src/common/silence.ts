@@ -14,8 +14,8 @@ export interface Suspect {
 export type Silent =
   /** A command can need several, as `syncUser` does. Then it isn't known which one is silent. */
   | { readonly kind: 'hsm'; readonly suspects: readonly Suspect[] }
-  /** The CloudHSM API of a Region, or the replica of a secret there. */
-  | { readonly kind: 'aws' | 'replica'; readonly region: RegionName }
+  /** The CloudHSM API of a Region, the store's own secret there, or a replica of it. */
+  | { readonly kind: 'aws' | 'store' | 'replica'; readonly region: RegionName }
 
 /** A wait for an answer. It ends at `giveUpAt` at the latest: UTC, ISO 8601. */
 export type Silence = Silent & { readonly giveUpAt: string }
@@ -25,6 +25,12 @@ export type Silence = Silent & { readonly giveUpAt: string }
  * @returns the function to call when that wait has ended, in whatever way
  */
 export type OnSilence = (silent: Silent, leftMs: number) => () => void
+
+/** Who hears of a Region that is silent, and can end the wait for it. */
+export interface SilenceWatch {
+  readonly onSilence: OnSilence
+  readonly signal?: AbortSignal | undefined
+}
 
 /**
  * Collects the waits of one action. Several sessions may wait for the same HSM, which is one

@@ -5,6 +5,7 @@ import { clustersOf } from '../../family/members.js'
 import type { Settings } from '../../family/settings.js'
 import type { Summary } from '../../rotation/history/summary.js'
 import { step } from '../catalog/row.js'
+import { ifLost } from '../catalog/secret-advice.js'
 import { Situation } from '../catalog/situation.js'
 import type { CommandLine } from '../command-line.js'
 import type { NextStep } from '../error-report.js'
@@ -24,6 +25,8 @@ export const adviseSilences = (
   if (!('skip' in line.flagsOf(line.command))) return null
   const situation = new Situation(summary, line)
   const stop = process.stdin.isTTY ? 'press Ctrl-C' : 'send SIGTERM'
+  // Skipping its Region wouldn't help: only the primary can be written.
+  for (const silence of silences) if (silence.kind === 'store') return step(ifLost(silence.region))
   if (summary !== null && silences.every(isAmbiguous))
     return step(`To find out which, ${stop} and run`, situation.retryReplacing())
 
@@ -42,7 +45,7 @@ export const withSilences = (summary: Summary, silences: readonly Silence[]): Su
   if (summary.problems[0]?.code !== 'INTERRUPTED') return summary
   // The problem of a Region would say that AWS didn't list its HSMs.
   const problems = problemsOf(
-    silences.filter(({ kind }) => kind !== 'replica'),
+    silences.filter(({ kind }) => kind === 'hsm' || kind === 'aws'),
     summary,
   )
   return { ...summary, problems: [...summary.problems, ...problems] }

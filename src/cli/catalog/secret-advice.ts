@@ -104,8 +104,9 @@ export const noAccess =
     return [`can't ${action} ${formatSecret(secret)}\n${message}`, ...advice, ...ifDown]
   }
 
-const ifLost = (region: string): string =>
-  `If ${region} is lost, use the ARN of a replica: --store secretsmanager:ARN.`
+/** The way on without the Region of a secret. Its other replicas need steps too. */
+export const ifLost = (region: string): string =>
+  `If ${region} is lost, promote a replica of the secret: see docs/lost-region.md.`
 
 /** For an error of Secrets Manager. */
 export const callFailed =

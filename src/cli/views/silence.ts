@@ -3,13 +3,15 @@ import { cutShort, formatDuration, formatList } from '../../common/text.js'
 import { formatWhere } from '../../hsm/target.js'
 import { type NextStep, renderNext } from '../error-report.js'
 
+const SERVICES = { aws: 'AWS', store: 'the secret', replica: "the secret's replica" }
+
 const nameOf = (silence: Silence): string => {
   if (silence.kind === 'hsm') {
     const { suspects } = silence
     if (suspects.length > 2) return `one of ${suspects.length} HSMs`
     return formatList(suspects.map(formatWhere), 'or')
   }
-  return `${silence.kind === 'aws' ? 'AWS' : "the secret's replica"} in ${silence.region}`
+  return `${SERVICES[silence.kind]} in ${silence.region}`
 }
 
 const formatLeft = (silences: readonly Silence[]): string => {

@@ -7,8 +7,9 @@ import { ApiFailure, failureOf } from '../../aws/failure.js'
 import type { SignIn } from '../../aws/sign-in/credentials.js'
 import { LockstepError } from '../../common/errors.js'
 import type { RegionName } from '../../common/ids.js'
+import type { SilenceWatch } from '../../common/silence.js'
 import type { CloudHsmApi, Place, PlaceApi } from '../discovery/ports.js'
-import { RegionApi, type SilenceWatch } from './region-api.js'
+import { RegionApi } from './region-api.js'
 
 /** How long, and how often, one place is asked. */
 export interface CallLimits {

@@ -11,7 +11,7 @@ import { ApiFailure, failureOf } from '../../aws/failure.js'
 import { readAll } from '../../aws/pages.js'
 import { hasCloudHsm } from '../../aws/regions.js'
 import { TimedOut } from '../../aws/timeout.js'
-import type { OnSilence } from '../../common/silence.js'
+import type { SilenceWatch } from '../../common/silence.js'
 import { setAwakeTimeout } from '../../host/awake-time.js'
 import type { Cluster } from '../cluster.js'
 import type { Place, PlaceApi } from '../discovery/ports.js'
@@ -27,12 +27,6 @@ const BACKUPS_PER_PAGE = 50
  * the secret.
  */
 const REGION_SILENT_AFTER_MS = 5_000
-
-/** Who hears of a Region that is silent, and can end the wait for it. */
-export interface SilenceWatch {
-  readonly onSilence: OnSilence
-  readonly signal?: AbortSignal | undefined
-}
 
 /** The calls to one place. They share a deadline, which starts when this object is made. */
 export class RegionApi implements PlaceApi {

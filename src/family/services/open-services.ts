@@ -10,7 +10,6 @@ import { surveyOf } from '../../check/clusters.js'
 import { urgencyFor } from '../../clusters/choose-clusters.js'
 import type { UtilityName } from '../../clusters/choose-utility.js'
 import { AwsCloudHsmApi, type CallLimits } from '../../clusters/cloudhsm-api/aws-cloudhsm-api.js'
-import type { SilenceWatch } from '../../clusters/cloudhsm-api/region-api.js'
 import { type ClusterRef, type KnownCluster, refOf } from '../../clusters/cluster.js'
 import { discoverClusters } from '../../clusters/discovery/discover-clusters.js'
 import type { DiscoveryScope } from '../../clusters/discovery/ports.js'
@@ -22,7 +21,7 @@ import type { UserKey } from '../../common/hsm-user.js'
 import type { RotationId } from '../../common/ids.js'
 import type { Notify } from '../../common/problems/problem.js'
 import type { AskOnce } from '../../common/shared-answers.js'
-import { collectSilences, type Silent } from '../../common/silence.js'
+import { collectSilences, type SilenceWatch, type Silent } from '../../common/silence.js'
 import {
   checkStateFolder,
   locksFolder,
@@ -191,7 +190,8 @@ export class OpenServices implements Services {
   }
 
   openStore(use: StoreUse) {
-    return openStore(this.settings, use, this.secretSources)
+    const watch = { onSilence: this.onSilence, signal: this.host.signal }
+    return openStore(this.settings, use, this.secretSources, watch)
   }
 
   async storeForChange(store: Store, users: readonly UserKey[]) {

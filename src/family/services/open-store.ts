@@ -3,7 +3,9 @@ import { ReplicaFallback } from '../../aws/replica-fallback.js'
 import { connectToSecret } from '../../aws/secrets-manager.js'
 import { hasCode, LockstepError } from '../../common/errors.js'
 import { sameName, type UserKey } from '../../common/hsm-user.js'
+import type { RegionName } from '../../common/ids.js'
 import type { Secret } from '../../common/secret.js'
+import type { SilenceWatch } from '../../common/silence.js'
 import { absolutePath } from '../../host/folders.js'
 import { otherUser } from '../../rotation/record/alternate.js'
 import { findInvisible, findWrongLength } from '../../secrets/password.js'
@@ -18,6 +20,7 @@ import { ageCipher, type StoreKeys } from '../../store/age.js'
 import { commandStore } from '../../store/command-store.js'
 import { fileStore } from '../../store/file-store.js'
 import { CHECKPOINTS_VARIABLE, parseCheckpoints } from '../../store/secrets-manager/checkpoints.js'
+import { watchPrimary } from '../../store/secrets-manager/primary-watch.js'
 import { secretsManagerStore } from '../../store/secrets-manager/secrets-manager-store.js'
 import type { Store } from '../../store/store.js'
 import { clustersOf, PASSPHRASE_VARIABLE } from '../members.js'
@@ -35,6 +38,7 @@ export const openStore = async (
   settings: Settings,
   use: StoreUse,
   sources: SecretSources,
+  watch?: SilenceWatch,
 ): Promise<Store> => {
   requireSettings(settings, 'store')
   const { store: form, storePassphrase, storeIdentity, storeRecipients } = settings
@@ -45,7 +49,7 @@ export const openStore = async (
   const store =
     form.kind === 'command'
       ? commandStore(form.command)
-      : await openSecrets(form.id, settings, use, sources)
+      : await openSecrets(form.id, settings, use, sources, watch)
   const [user] = use.users
   await (user === undefined ? store.users() : store.read(user))
   return store
@@ -56,6 +60,7 @@ const openSecrets = async (
   settings: Settings,
   use: StoreUse,
   { aws, env, notify }: SecretSources,
+  watch: SilenceWatch | undefined,
 ): Promise<Store> => {
   const { users, alternate = settings.alternate ?? false, reportsClaims = false, onlyReads } = use
   const { id, ...connection } = await connectToSecret(aws, name)
@@ -69,6 +74,7 @@ const openSecrets = async (
     reusesReads: use.reusesReads,
     clusterRegions: clustersOf(settings).flatMap(({ region }) => region ?? []),
     fallback: onlyReads ? new ReplicaFallback(aws, connection, notify) : undefined,
+    watch: watch && watchPrimary(connection.region as RegionName, watch),
     checkpoints: parseCheckpoints(env[CHECKPOINTS_VARIABLE]),
   }
   if (users.length === 2 && id.includes('{user}')) {

@@ -20,6 +20,7 @@ import type { SecretRef } from '../../common/problems/store.js'
 import { Secret } from '../../common/secret.js'
 import { REUSE_MS } from '../store.js'
 import { type Checkpoint, checkpointOf, isSameState } from './checkpoints.js'
+import type { WatchCall } from './primary-watch.js'
 import { parseValue, type SecretValue } from './secret-value.js'
 
 const AWS_LABELS = {
@@ -81,6 +82,8 @@ export interface Connection extends AwsAccess {
   readonly signal?: AbortSignal
   /** Only for an action that doesn't write. */
   readonly fallback?: ReplicaFallback | undefined
+  /** Names this Region if it's silent. A read with `fallback` doesn't wait that long. */
+  readonly watch?: WatchCall | undefined
   /** What the run has seen whose hook has started this process. */
   readonly checkpoints?: readonly Checkpoint[]
   readonly notify?: Notify | undefined
@@ -411,9 +414,15 @@ export class AwsSecret {
   }
 
   #read<T>(read: SecretRead<T>): Promise<T> {
-    const { client, fallback, signal } = this.aws
+    const { client, fallback } = this.aws
     if (fallback !== undefined) return fallback.read(this.id, read)
-    return read(client, this.id, signal ? { abortSignal: signal } : {})
+    return this.#send((options) => read(client, this.id, options))
+  }
+
+  #send<T>(call: (options: { readonly abortSignal?: AbortSignal }) => Promise<T>): Promise<T> {
+    const { watch, signal } = this.aws
+    if (watch !== undefined) return watch((abortSignal) => call({ abortSignal }))
+    return call(signal ? { abortSignal: signal } : {})
   }
 
   /** Describes it until the answer is no older than what the run that started this process saw. */
@@ -488,7 +497,7 @@ export class AwsSecret {
     command.middlewareStack.add((next) => (request) => afterGuard().then(() => next(request)), {
       step: 'deserialize',
     })
-    const failure = await this.aws.client.send(command).then(
+    const failure = await this.#send((options) => this.aws.client.send(command, options)).then(
       () => null,
       (error) => this.#failure(error, 'write'),
     )

@@ -41,3 +41,7 @@ test('a silence gets no command if nothing would be left', () => {
   expect(commandFor([aws(US), aws(EU)], null)).toBeNull()
   expect(commandFor([aws(US), aws(EU)], begun())).toBeNull()
 })
+
+test("a silence of the store's own Region gets no --skip, which wouldn't help", () => {
+  expect(commandFor([aws(US), { kind: 'store', region: US.region }], begun())).toBeNull()
+})

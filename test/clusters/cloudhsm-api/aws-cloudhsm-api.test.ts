@@ -7,10 +7,9 @@ import {
   AwsCloudHsmApi,
   type CallLimits,
 } from '../../../src/clusters/cloudhsm-api/aws-cloudhsm-api.js'
-import type { SilenceWatch } from '../../../src/clusters/cloudhsm-api/region-api.js'
 import type { Place, PlaceApi } from '../../../src/clusters/discovery/ports.js'
 import type { RegionName } from '../../../src/common/ids.js'
-import type { OnSilence } from '../../../src/common/silence.js'
+import type { OnSilence, SilenceWatch } from '../../../src/common/silence.js'
 import { awsContext } from '../../helpers/aws-context.js'
 import { clearSettings } from '../../helpers/aws-environment.js'
 import { wordedFailure } from '../../helpers/aws-failure.js'

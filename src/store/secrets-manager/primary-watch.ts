@@ -1,0 +1,46 @@
+import { addAbortListener } from 'node:events'
+import { failureOf, toFailure } from '../../aws/failure.js'
+import { CALL_LIMIT_MS } from '../../aws/secrets-manager.js'
+import { TimedOut } from '../../aws/timeout.js'
+import type { RegionName } from '../../common/ids.js'
+import { SILENT_AFTER_MS, type SilenceWatch } from '../../common/silence.js'
+import { setAwakeTimeout } from '../../host/awake-time.js'
+
+/** The time of each call after one that stayed silent. A run then only tries to write its pause. */
+const LAST_CHANCE_MS = 2_000
+
+/** Makes one call to Secrets Manager, and may end it early. */
+export type WatchCall = <T>(send: (abortSignal: AbortSignal) => Promise<T>) => Promise<T>
+
+/**
+ * Names the Region of a secret when a call to it is silent, and from then on gives that call up at
+ * the signal. The Region is waited for only once, until it answers again.
+ */
+export const watchPrimary = (region: RegionName, watch: SilenceWatch): WatchCall => {
+  let isGivenUp = false
+  return async (send) => {
+    const call = new AbortController()
+    const patienceMs = isGivenUp ? LAST_CHANCE_MS : SILENT_AFTER_MS
+    const giveUp = () => call.abort(toFailure(new TimedOut(patienceMs)))
+    let wasSilent = false
+    const beginSilence = () => {
+      wasSilent = true
+      if (isGivenUp) return giveUp()
+      cleanups.push(watch.onSilence({ kind: 'store', region }, CALL_LIMIT_MS - patienceMs))
+      const listener = watch.signal && addAbortListener(watch.signal, giveUp)
+      cleanups.push(() => listener?.[Symbol.dispose]())
+    }
+    const cleanups = [setAwakeTimeout(beginSilence, patienceMs)]
+    try {
+      const answer = await send(call.signal)
+      isGivenUp = false
+      return answer
+    } catch (thrown) {
+      const error = call.signal.aborted ? call.signal.reason : thrown
+      isGivenUp = wasSilent && failureOf(error).kind === 'unreachable'
+      throw error
+    } finally {
+      for (const cleanup of cleanups) cleanup()
+    }
+  }
+}
