@@ -501,3 +501,14 @@ test("a login of the user in use that got no answer isn't repeated to compare ke
   expect((await world.A.run('resume')).callsOf('login cluster-a app')).toHaveLength(1)
   expect((await world.A.run('resume')).outcome).toBe('completed')
 })
+
+test("status leads on after a takeover has lost to a killed run's late write", async () => {
+  const world = watched()
+  world.at('store.put', 'kill-late', { nth: 2 })
+  await world.A.run('start')
+  world.at('journal.open', 'sleep')
+  const resume = await world.A.run('resume')
+  await world.time.pass(world.lateness() + 1)
+  expect((await resume.wake().stopped()).codes).toEqual(['TAKEN_OVER'])
+  expect((await readAdvice(resume))?.commands).toContain('resume')
+})

@@ -257,6 +257,9 @@ const applyStored = (
   } else if (state.stopped?.problems.length === 0) {
     // A run that ends well has written its ending.
     state.finished = state.stopped = null
+  } else if (state.stopped?.problems[0]?.code === 'TAKEN_OVER') {
+    // The last run has lost the record to a late write of an earlier one on this host.
+    state.stopped = { problems: [{ code: 'KILLED', owner: record.owner }], at: state.stopped.at }
   }
 }
 
