@@ -403,6 +403,19 @@ test('AWSCURRENT on the old version is a claim, also while the record awaits its
   expect(await passwordsOf(open())).toMatchObject(expected)
 })
 
+test("another tool's edit at the end of a rotation doesn't remove the record that has to stay", async () => {
+  await open().put(APP, 'current', versionOf('old'), null)
+  await open().put(APP, 'pending', versionOf('new'), null)
+  await open().promote(APP, idOf('new'), idOf('old'))
+  intercept('UpdateSecretVersionStage', async (pass) => {
+    server.intercept = null
+    await otherToolPuts({ ...(await currentJson()), host: 'edited' })
+    return pass()
+  })
+  await open().settleCurrent?.(APP)
+  expect(await passwordsOf(open())).toMatchObject({ pending: 'new', current: 'new' })
+})
+
 test('a switch back succeeds if a person has moved AWSCURRENT back already', async () => {
   await open().put(APP, 'current', versionOf('old'), null)
   await rotate()

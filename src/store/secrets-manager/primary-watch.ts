@@ -2,11 +2,12 @@ import { addAbortListener } from 'node:events'
 import { failureOf, toFailure } from '../../aws/failure.js'
 import { CALL_LIMIT_MS } from '../../aws/secrets-manager.js'
 import { TimedOut } from '../../aws/timeout.js'
+import { LockstepError } from '../../common/errors.js'
 import type { RegionName } from '../../common/ids.js'
 import { SILENT_AFTER_MS, type SilenceWatch } from '../../common/silence.js'
 import { setAwakeTimeout } from '../../host/awake-time.js'
 
-/** The time of each call after one that stayed silent. A run then only tries to write its pause. */
+/** The time of each call after one that stayed silent. It's enough for a Region that is back. */
 const LAST_CHANCE_MS = 2_000
 
 /** Makes one call to Secrets Manager, and may end it early. */
@@ -37,6 +38,8 @@ export const watchPrimary = (region: RegionName, watch: SilenceWatch): WatchCall
       return answer
     } catch (thrown) {
       const error = call.signal.aborted ? call.signal.reason : thrown
+      // That comes from a write's guard, whose own call has decided this.
+      if (error instanceof LockstepError) throw error
       isGivenUp = wasSilent && failureOf(error).kind === 'unreachable'
       throw error
     } finally {

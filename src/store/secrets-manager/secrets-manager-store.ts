@@ -264,9 +264,11 @@ class SecretsManagerStore implements Store {
   settleCurrent(user: UserKey): Promise<void> {
     return this.#with(user, async (snapshot) => {
       const { pending, current } = snapshot.labels
-      // On the current version, AWSPENDING needs the backup that LOCKSTEP_CURRENT ends.
-      if (pending !== null && pending.versionId === current?.versionId)
-        await addPending(snapshot, { ...pending, versionId: randomUUID() })
+      // LOCKSTEP_CURRENT voids the backup of AWSPENDING, so that first gets a version of its own.
+      if (pending !== null && pending.versionId === current?.versionId) {
+        const won = await addPending(snapshot, { ...pending, versionId: randomUUID() })
+        if (!won) return
+      }
       await markCurrent(snapshot)
     })
   }
