@@ -281,7 +281,7 @@ const breakIfConfirmed =
     const { record, dryRun } = request
     const { rotationId, user, host, pid, since } = lease.holder
     if (rotationId !== record.rotationId || dryRun) return waitIfExpired(lease)
-    // A command that is refused anyway must not stop a run that is at work.
+    // What the record alone refuses must not stop a run that is at work.
     decide(request, record, false)
     // AWS may have added an HSM that the record doesn't have.
     const places = request.skip.filter((value) => !value.startsWith('hsm-'))

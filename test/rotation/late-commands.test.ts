@@ -232,7 +232,7 @@ test("a discard that is killed halfway leaves no record that lacks a user's pass
   world.at('store.promote', 'fail')
   await world.A.run('start')
   world.at('store.discard', 'kill-after')
-  await world.A.run('repair --discard-pending')
+  await world.A.run('repair --discard-pending --only CU:app2 --only CU:app')
   await world.A.run('resume')
   expect(world.kept('cluster-a', 'app2')).toContain(world.passwords('app2').a1)
 })

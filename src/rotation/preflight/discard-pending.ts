@@ -3,7 +3,7 @@ import { quietAfter } from '../engine/ownership.js'
 import { keepDiscarded, type Starting } from '../passwords/keep-passwords.js'
 import type { UserPasswords } from '../passwords/user-passwords.js'
 import type { PendingRecord } from '../record/pending-record.js'
-import { readRecordFor } from '../record/record-store.js'
+import { isPointer, readRecordFor } from '../record/record-store.js'
 
 /**
  * `discardPending`, the way out of a record that can't be continued: it removes the pending
@@ -33,7 +33,8 @@ export const discardPending = async (
     if (discarded !== null && quietAfter(discarded, now) > now.getTime()) unquiet.push(discarded)
   }
   // The record goes first. Otherwise a resume could finish without another user's password.
-  for (const { user, labels } of passwords) {
+  const rank = ({ labels }: UserPasswords) => Number(isPointer(labels.pending?.record))
+  for (const { user, labels } of passwords.toSorted((a, b) => rank(a) - rank(b))) {
     if (labels.pending !== null && !(await store.discard(user, labels.pending.versionId)))
       throw new LockstepError({ code: 'TAKEN_OVER', owner: null })
   }

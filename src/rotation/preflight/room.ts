@@ -12,6 +12,7 @@ import type { PendingRecord } from '../record/pending-record.js'
  * One more run that pauses, and one that ends the rotation: a takeover each, two each for a
  * confirmation, the pause, the kept passwords, a copy for other tools' keys, `finishing` and the
  * ending. With a bake time, or without the old password, each cluster is also noted as written.
+ * A run that has nothing to confirm may need one for a record that stays.
  */
 const versionsToEnd = ({ clusters }: PendingRecord): number => clusters.length + 11
 

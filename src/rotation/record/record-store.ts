@@ -21,7 +21,8 @@ const pointerSchema = z.strictObject({ firstUser: userKeySchema })
 /** What the pending versions of the other users contain instead of the record. */
 export type RecordPointer = z.infer<typeof pointerSchema>
 
-const isPointer = (json: unknown): json is RecordPointer =>
+/** Whether a version's `record` only names the secret that has the real one. */
+export const isPointer = (json: unknown): json is RecordPointer =>
   typeof json === 'object' &&
   json !== null &&
   'firstUser' in json &&
