@@ -100,7 +100,8 @@ export const noAccess =
   (action: 'read' | 'write') =>
   ({ secret, failure }: { secret: SecretRef; failure: AwsFailure }): Words => {
     const [message, ...advice] = wordsOfFailure(failure)
-    const ifDown = failure.cause.reason === 'no-connection' ? [ifLost(secret.access.region)] : []
+    const isDown = ['no-connection', 'no-answer'].includes(failure.cause.reason)
+    const ifDown = isDown ? [ifLost(secret.access.region)] : []
     return [`can't ${action} ${formatSecret(secret)}\n${message}`, ...advice, ...ifDown]
   }
 

@@ -381,7 +381,7 @@ export const FINDING_ROWS: Rows<OwnCode> = {
     why: ({ owner, mayRun }) =>
       `${mayRun ? 'unfinished rotation' : 'killed rotation'} of ${formatMinute(owner.since)}`,
     say: ({ rotationId, owner, mayRun }, called) => [
-      `rotation ${rotationId} ${mayRun ? "isn't finished" : 'was most likely killed'}\nProcess ${owner.pid} on ${owner.host} has had it since ${formatMinute(owner.since)}, and ${mayRun ? 'may still be running' : 'no process has its locks'}.`,
+      `rotation ${rotationId} ${mayRun ? "isn't finished" : 'was killed, or cut off from the store'}\nProcess ${owner.pid} on ${owner.host} has had it since ${formatMinute(owner.since)}, and ${mayRun ? 'may still be running' : 'no process has its locks'}.`,
       ...continueSteps(called),
     ],
   },

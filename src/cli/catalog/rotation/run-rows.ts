@@ -227,7 +227,12 @@ export const RUN_ROWS: RotationRows<Exclude<RunProblem, { code: 'EXTERNAL' }>> =
       if (summary?.skipped.some(({ because }) => because))
         return adviseLeftAlone(summary, situation)
       if (summary === null || !needsRepair(summary)) return []
-      return [step('When the skipped HSMs are back, repair them', situation.repair())]
+      return [
+        step(
+          'When the skipped HSMs are back, repair them before applications log in',
+          situation.repair(),
+        ),
+      ]
     },
   },
   COPY_OUTDATED: {
