@@ -150,6 +150,8 @@ export const checkContinuation = async (
     )
     await expectEnd(endOf(await stage.run('start', host)), /^0 completed$/, 'new')
   } else if (before.isFinal && command === 'rollback' && !stage.variant.alternate) {
+    // A refusal doesn't wait for the removal of a record that had ended. The next command does.
+    if (!before.isOpen) await stage.run('resume', host)
     await expectEnd(endOf(ended), /^6 completed ROLLBACK_TOO_LATE$/, 'new')
   } else if (before.isSwitchedToRollback || command === 'rollback')
     await expectEnd(endOf(ended), /^0 rolled-back$/, 'old')
