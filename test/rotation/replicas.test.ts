@@ -101,3 +101,16 @@ test.each([
   world.readBack = async (_user, _wanted, regions) => (regions.includes(ref.region) ? [answer] : [])
   expect((await world.A.run('start')).codes).toEqual(codes)
 })
+
+test('a run that was taken over in its sleep neither waits for a replica, nor blames it', async () => {
+  const lagMs = { current: 0 }
+  const { world } = withReplica(lagMs)
+  world.at('store.promote', 'sleep')
+  const start = await world.A.run('start')
+  await world.B.run('resume')
+  lagMs.current = Infinity
+  const wokeAt = world.time.ms
+  expect((await start.wake().stopped()).codes).toEqual(['TAKEN_OVER'])
+  expect(world.time.ms - wokeAt).toBeLessThan(5_000)
+  expect((await world.A.status()).problems).toEqual([])
+})

@@ -102,6 +102,7 @@ export const applyRecord = (state: RotationState, record: PendingRecord): void =
   if (!hasRun(state, record.owner)) {
     state.hsmUsers.clear()
     state.answers.clear()
+    state.outdated = []
     state.clusters = record.clusters
     state.step = likelyStep(record)
   }
