@@ -512,3 +512,11 @@ test("status leads on after a takeover has lost to a killed run's late write", a
   expect((await resume.wake().stopped()).codes).toEqual(['TAKEN_OVER'])
   expect((await readAdvice(resume))?.commands).toContain('resume')
 })
+
+test('a replaced password that may land on the source of a syncUser is kept for every cluster', async () => {
+  const world = watched({ utility: 'cmu' })
+  world.at('setPassword hsm-a1', 'given-up')
+  await world.A.run('start')
+  await world.A.run('resume --new-password generate --pause-before canary')
+  expect(world.kept('cluster-b', 'app')).toContain('new')
+})
