@@ -48,6 +48,11 @@ const LATE = {
     small('lateRequests'),
     'a pending password has no record',
   ],
+  'a replaced password lands on the source of a syncUser': [
+    'keep-spread',
+    small('lateOnSource', 2),
+    'an HSM has a password that the store has forgotten',
+  ],
   'an unanswered syncUser spreads a change by hand': [
     'unanswered-sync',
     small('lateSync', 2, 0),

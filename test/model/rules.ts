@@ -43,6 +43,7 @@ const STEP_RULES = [
   'skipped',
   'failed-write',
   'keep-replaced',
+  'keep-spread',
   'hsm-info',
   'old-password',
   'same-current',

@@ -40,6 +40,8 @@ export interface Scenario {
   readonly givesUp?: boolean
   /** So can a killed run's last request to the store. */
   readonly lateRequests?: boolean
+  /** Ctrl-C may pause the owner between two steps. */
+  readonly pauses?: boolean
   /** A late write reaches only the last HSM of its target. */
   readonly landsOnOneHsm?: boolean
   /** The second target gets the password by `syncUser` from the first. */
@@ -111,6 +113,15 @@ export const SCENARIOS: Readonly<Record<string, Scenario>> = {
   lateWrites: { ...common, targets: [[0]], givesUp: true, repair: true, commands: 3 },
   lateSkipped: { ...common, givesUp: true, silent: [1], repair: true },
   lateSync: { ...common, givesUp: true, cmu: true, changed: [0] },
+  lateOnSource: {
+    ...common,
+    givesUp: true,
+    cmu: true,
+    newPassword: true,
+    pauses: true,
+    faults: 2,
+    commands: 1,
+  },
   lateOnOneHsm: { ...common, targets: [[0, 1]], loginChecksOneHsm: true, landsOnOneHsm: true },
   alternate: { ...common, users: 2, alternate: true, hookFails: true, faults: 1, commands: 4 },
   alternateHosts: { ...common, users: 2, alternate: true, targets: [[0]], commands: 3 },

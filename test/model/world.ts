@@ -8,6 +8,7 @@ import {
   newProcess,
   type Request,
   type State,
+  save,
   stop,
   switches,
 } from './state.js'
@@ -46,6 +47,14 @@ const ofProcess = (model: Model, state: State, machine: number): ModelEvent[] =>
   const found: ModelEvent[] = [{ label: `${name} is killed`, cost: 'faults', change: kill }]
   if (process.busy) return found
   found.unshift({ change: (next) => step(model, next, machine) })
+  const isAtWork = process.phase === 'work' && state.record?.owner === machine
+  if (model.scenario.pauses && isAtWork && !state.record?.ended) {
+    const pause = (next: State) => {
+      save(model, next, machine, true)
+      stop(next, machine)
+    }
+    found.push({ label: `${name} pauses`, cost: 'faults', change: pause })
+  }
   const request = model.scenario.lateRequests ? nextRequest(model, state, machine) : null
   const sendLate = (end: string, change: (next: State) => void): ModelEvent => ({
     label: `${name} sends "${request?.step}", ${end}`,
