@@ -3,6 +3,7 @@ import { LockstepError } from '../../src/common/errors.js'
 import type { UserKey } from '../../src/common/hsm-user.js'
 import type { Ending, PendingRecord } from '../../src/rotation/record/pending-record.js'
 import { settleScope } from '../../src/rotation/record/scope.js'
+import { readAdvice } from '../property/operator.js'
 import { scopeOf } from '../world/command.js'
 import { World } from '../world/world.js'
 
@@ -143,4 +144,13 @@ test.each([
     throw new LockstepError({ code: 'STORE_MISSING', reason: 'file', path: user })
   })
   expect((await world.B.run('rollback')).codes).toEqual([code])
+})
+
+test("the advice leads out of a rollback to a password that the store doesn't have", async () => {
+  const world = await forged(() => ({ direction: 'back', knowsOld: false }))
+  world.store.document.set(APP, { ...world.store.document.get(APP), current: null })
+  const resume = await world.B.run('resume')
+  expect(resume.codes).toEqual(['PASSWORD_NOT_IN_STORE'])
+  const lastResort = (await readAdvice(resume))?.commands.at(-1) ?? ''
+  expect((await world.B.run(lastResort)).outcome).toBe('completed')
 })

@@ -70,12 +70,12 @@ export const RECORD_ROWS: RotationRows<RecordProblem> = {
       const which = version === '' || version === 'current' ? '' : `"${version}" `
       return [`the store has no password ${which}for ${user}`]
     },
-    next: ({ user }, situation) => {
+    next: ({ user, version }, situation) => {
       const isRepair = situation.noun === 'repair'
       if (isRepair && !situation.hasBegun)
         return [step('Enter the one that your applications use', promptFor(user, situation))]
-      if (!isRepair && situation.retryCommand !== 'rotate rollback')
-        return chooseNewPassword(situation)
+      const needsOld = situation.hasBegun && version === 'old'
+      if (!isRepair && !needsOld) return chooseNewPassword(situation)
       return [
         step('Restore it in the store, then run', situation.retry()),
         step(
