@@ -2,6 +2,7 @@ import { flagsOf } from '../world/command.js'
 import { type Account, type Hsm, LOCKS_AT } from '../world/fleet.js'
 import type { Machine } from '../world/machine.js'
 import type { Call } from '../world/process.js'
+import { RESPONSE_TIMEOUT_MS } from '../world/session.js'
 import { hasSlept, isLate } from './calls.js'
 import { CLAIMED } from './changes.js'
 
@@ -76,17 +77,21 @@ const hsmsReachedBy = ({ target, process }: Call): readonly string[] => [
 ]
 
 /**
- * Whether another machine has logged in as the same user there since this process read the HSM's
- * count.
+ * Whether a login of the same user may have arrived there since this process read the HSM's count:
+ * another machine's, or a late one of an earlier run.
  */
 const isOvertaken = ({ process, user }: Call, hsm: Hsm): boolean => {
   const isThere = ({ target }: Call) => target?.id === hsm.id
   const readAt =
     process.calls.findLast((call) => call.name === 'listUsers' && isThere(call))?.at ?? 0
+  const mayBeLater = (call: Call) =>
+    isLate(call)
+      ? call.at + RESPONSE_TIMEOUT_MS > readAt
+      : call.process.machine !== process.machine && call.at >= readAt
   return process.world.processes
-    .filter(({ machine }) => machine !== process.machine)
+    .filter((other) => other !== process)
     .flatMap(({ calls }) => calls)
     .some(
-      (call) => call.name === 'login' && call.user === user && isThere(call) && call.at >= readAt,
+      (call) => call.name === 'login' && call.user === user && isThere(call) && mayBeLater(call),
     )
 }
