@@ -1,3 +1,4 @@
+import { addAbortListener } from 'node:events'
 import type { ClusterId, HsmId, RegionName } from './ids.js'
 
 /** After this long without an answer, an HSM is named as silent, and an interrupt gives it up. */
@@ -26,10 +27,28 @@ export type Silence = Silent & { readonly giveUpAt: string }
  */
 export type OnSilence = (silent: Silent, leftMs: number) => () => void
 
-/** Who hears of a Region that is silent, and can end the wait for it. */
+/** Who hears of a silence, and can end the wait. */
 export interface SilenceWatch {
   readonly onSilence: OnSilence
   readonly signal?: AbortSignal | undefined
+}
+
+/**
+ * Names a silence, and from now on calls `giveUp` at the signal.
+ * @returns the function to call when the wait has ended
+ */
+export const beginSilence = (
+  { onSilence, signal }: SilenceWatch,
+  silent: Silent,
+  leftMs: number,
+  giveUp: () => void,
+): (() => void) => {
+  const end = onSilence(silent, leftMs)
+  const listener = signal && addAbortListener(signal, giveUp)
+  return () => {
+    listener?.[Symbol.dispose]()
+    end()
+  }
 }
 
 /**

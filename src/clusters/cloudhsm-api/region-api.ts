@@ -1,4 +1,3 @@
-import { addAbortListener } from 'node:events'
 import {
   type Backup,
   type CloudHSMV2Client,
@@ -11,7 +10,7 @@ import { ApiFailure, failureOf } from '../../aws/failure.js'
 import { readAll } from '../../aws/pages.js'
 import { hasCloudHsm } from '../../aws/regions.js'
 import { TimedOut } from '../../aws/timeout.js'
-import type { SilenceWatch } from '../../common/silence.js'
+import { beginSilence, type SilenceWatch } from '../../common/silence.js'
 import { setAwakeTimeout } from '../../host/awake-time.js'
 import type { Cluster } from '../cluster.js'
 import type { Place, PlaceApi } from '../discovery/ports.js'
@@ -43,13 +42,10 @@ export class RegionApi implements PlaceApi {
     this.#cleanups.push(setAwakeTimeout(() => this.#giveUp(limitMs), limitMs))
     if (watch === undefined) return
     const afterMs = Math.min(REGION_SILENT_AFTER_MS, limitMs / 3)
-    const beginSilence = () => {
-      this.#cleanups.push(watch.onSilence({ kind: 'aws', region: place.region }, limitMs - afterMs))
-      if (watch.signal === undefined) return
-      const listener = addAbortListener(watch.signal, () => this.#giveUp(afterMs))
-      this.#cleanups.push(() => listener[Symbol.dispose]())
-    }
-    this.#cleanups.push(setAwakeTimeout(beginSilence, afterMs))
+    const silent = { kind: 'aws', region: place.region } as const
+    const giveUp = () => this.#giveUp(afterMs)
+    const begin = () => this.#cleanups.push(beginSilence(watch, silent, limitMs - afterMs, giveUp))
+    this.#cleanups.push(setAwakeTimeout(begin, afterMs))
   }
 
   describeClusters(): Promise<readonly Cluster[]> {

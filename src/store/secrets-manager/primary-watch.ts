@@ -1,10 +1,9 @@
-import { addAbortListener } from 'node:events'
 import { failureOf, toFailure } from '../../aws/failure.js'
 import { CALL_LIMIT_MS } from '../../aws/secrets-manager.js'
 import { TimedOut } from '../../aws/timeout.js'
 import { LockstepError } from '../../common/errors.js'
 import type { RegionName } from '../../common/ids.js'
-import { SILENT_AFTER_MS, type SilenceWatch } from '../../common/silence.js'
+import { beginSilence, SILENT_AFTER_MS, type SilenceWatch } from '../../common/silence.js'
 import { setAwakeTimeout } from '../../host/awake-time.js'
 
 /** The time of each call after one that stayed silent. It's enough for a Region that is back. */
@@ -24,14 +23,13 @@ export const watchPrimary = (region: RegionName, watch: SilenceWatch): WatchCall
     const patienceMs = isGivenUp ? LAST_CHANCE_MS : SILENT_AFTER_MS
     const giveUp = () => call.abort(toFailure(new TimedOut(patienceMs)))
     let wasSilent = false
-    const beginSilence = () => {
+    const onSilent = () => {
       wasSilent = true
       if (isGivenUp) return giveUp()
-      cleanups.push(watch.onSilence({ kind: 'store', region }, CALL_LIMIT_MS - patienceMs))
-      const listener = watch.signal && addAbortListener(watch.signal, giveUp)
-      cleanups.push(() => listener?.[Symbol.dispose]())
+      const leftMs = CALL_LIMIT_MS - patienceMs
+      cleanups.push(beginSilence(watch, { kind: 'store', region }, leftMs, giveUp))
     }
-    const cleanups = [setAwakeTimeout(beginSilence, patienceMs)]
+    const cleanups = [setAwakeTimeout(onSilent, patienceMs)]
     try {
       const answer = await send(call.signal)
       isGivenUp = false
