@@ -8,6 +8,7 @@ import { explainTooLate } from './conclude.js'
 import { heldBack } from './due.js'
 import { knownQuietAt, ranHere, readHistory } from './engine/earlier-runs.js'
 import { isMixed } from './engine/mixed.js'
+import { isEnding, needsHsms, switchesBack } from './engine/next-steps.js'
 import { guardStore, Ownership } from './engine/ownership.js'
 import type { EngineOptions, RotationPorts } from './engine/ports.js'
 import { newOwner, type Run, stopIfInterrupted, withRun } from './engine/run.js'
@@ -85,7 +86,7 @@ const resume = async (run: Run, request: ResumeRequest): Promise<void> => {
     held: null,
     ...decide(request, found, promoted),
   }
-  if (switchesBack(decided) && promoted && !canSwitchBack(found, labels))
+  if (switchesBack(courseOf(decided)) && promoted && !canSwitchBack(found, labels))
     throw new LockstepError({ code: 'CANNOT_ROLL_BACK' })
   // Before anything that may take long, so that the question doesn't come when the operator has
   // left.
@@ -93,7 +94,7 @@ const resume = async (run: Run, request: ResumeRequest): Promise<void> => {
   if (mayRun && !request.leased) await confirmTakeover(run, request, found.owner)
   await requireFailedHook(run, found, promoted)
 
-  const changing = needsHsms(decided, promoted)
+  const changing = needsHsms(courseOf(decided), promoted)
   const record = changing ? await readClusters(run, decided, request) : decided
   if (changing) requireSomethingLeft(record)
   if (request.dryRun) return
@@ -121,18 +122,7 @@ const readRecordAgain = async ({ store, clock }: RotationPorts, request: ResumeR
   return labels
 }
 
-const switchesBack = ({ alternate, direction }: PendingRecord): boolean =>
-  alternate !== null && direction === 'back'
-
-/** A canceled repair has nothing to restore. */
-const isEnding = ({ finishing, repair, direction }: PendingRecord): boolean =>
-  finishing || (repair && direction === 'back')
-
-/** A switch back needs them only if the switch was made. All else does until the promotion. */
-const needsHsms = (record: PendingRecord, promoted: boolean): boolean => {
-  if (isEnding(record)) return false
-  return switchesBack(record) ? promoted : !promoted
-}
+const courseOf = (record: PendingRecord) => ({ ...record, back: record.direction === 'back' })
 
 /**
  * What the locks, the admins and the utility of a run were chosen for. No owner changes it after
@@ -200,7 +190,7 @@ const inheritCommands = (
   const unanswered = isIdle(found) ? found.unanswered : null
   const mixed = isMixed({
     isQuiet: knownQuiet !== null && knownQuiet <= now.getTime(),
-    isEnding: isEnding(record),
+    isEnding: isEnding(courseOf(record)),
     skipsUnanswered: unanswered?.every((id) => isClusterSkipped(record.skipped, id)) ?? false,
     wasMixed: found.mixed,
     wantsAnother: record.direction !== found.direction || replacements.size > 0,

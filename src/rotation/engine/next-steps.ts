@@ -124,7 +124,7 @@ export interface Obstacle {
  * whose comment says "Otherwise", and shows that this happens (`test/model/rules.ts`).
  */
 export const nextSteps = (known: Knowledge): readonly Step[] => {
-  const steps = needsHsms(known) ? changeSteps(known) : []
+  const steps = needsHsms(known.record, isPromoted(known)) ? changeSteps(known) : []
   if (steps.length > 0) return steps
   // Otherwise a late command with another password could change an HSM after the end.
   if (known.record.mixed) return [{ step: 'confirm' }]
@@ -147,24 +147,33 @@ const goesBack = (known: Knowledge): boolean => {
   return back
 }
 
+/** What a rotation is doing, as its record says. */
+interface Course extends Pick<Knowledge['record'], 'back' | 'repair' | 'finishing'> {
+  readonly alternate: object | null
+}
+
 /** Whether it's a rollback that returns to the former of two alternating users. */
-const switchesBack = ({ record }: Knowledge): boolean => record.back && record.alternate !== null
+export const switchesBack = ({ back, alternate }: Course): boolean => back && alternate !== null
 
-const needsHsms = (known: Knowledge): boolean => {
+/** Whether a rotation only has to end. */
+export const isEnding = (record: Course): boolean => {
   // Otherwise applications would have to stop again for a password that is verified.
-  if (known.record.finishing) return false
-
+  if (record.finishing) return true
   // A repair has nothing to restore. Otherwise what keeps it from ending would also keep it from
   // being canceled.
-  if (known.record.repair && known.record.back) return false
+  if (record.repair && record.back) return true
+  return false
+}
 
-  const promoted = isPromoted(known)
+/** Whether a run has to set or verify a password. */
+export const needsHsms = (record: Course, promoted: boolean): boolean => {
+  if (isEnding(record)) return false
   // The former user is verified first. Otherwise applications would get a wrong password if a later
   // rotation, which was rolled back, has changed that user.
-  if (goesBack(known) && promoted) return true
+  if (switchesBack(record) && promoted) return true
   // The user in use was never changed. Otherwise a silent HSM would block a rollback that has
   // nothing to restore.
-  if (switchesBack(known) && !promoted) return false
+  if (switchesBack(record) && !promoted) return false
   return !promoted
 }
 
@@ -244,7 +253,7 @@ const openWork = (known: Knowledge): Work | null => {
 
 const needsTarget = (known: Knowledge, { hsms, written }: KnownTarget): boolean => {
   // Otherwise a rollback would wait for a silent Region that this rotation never changed.
-  if (goesBack(known) && !switchesBack(known) && !written) return false
+  if (goesBack(known) && !switchesBack(known.record) && !written) return false
   return hsms.length > 0
 }
 
@@ -330,7 +339,7 @@ const logsInFirst = (known: Knowledge, target: KnownTarget, progress: Progress):
   if (target.quorum) return true
   // The former user still has its password. Otherwise a rollback would need the admin, and fail
   // where that user is logged in.
-  if (switchesBack(known)) return true
+  if (switchesBack(known.record)) return true
   return false
 }
 
