@@ -61,6 +61,12 @@ export const attemptWithRetries = async (
   while (again) again = await attempt(run, state, counter, work)
 }
 
+/** Turns a lost connection into a failure that `attempt` doesn't try again. */
+export const withoutRetry = (error: unknown): unknown =>
+  error instanceof HsmFailure && error.kind === 'disconnected'
+    ? new HsmFailure('not-responding', error.message, error.where)
+    : error
+
 const problemOn = ({ target }: TargetState, error: unknown): Problem => {
   if (error instanceof HsmFailure) return problemOfFailure(error)
   if (error instanceof NotApproved)

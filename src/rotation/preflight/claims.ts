@@ -15,8 +15,8 @@ import { userOf } from '../record/alternate.js'
 import { usersIn } from '../record/behind.js'
 import type { PendingRecord } from '../record/pending-record.js'
 import { isMissing, readUsers } from '../steps/inspect.js'
-import { logIn } from '../steps/verify.js'
-import { problemOfLogin, stopIfFailed } from './preflight.js'
+import { logInOnce } from '../steps/verify.js'
+import { stopIfFailed } from './preflight.js'
 
 // A claim is a password that another tool wrote over lockstep's. A person may have set it on the
 // HSMs too, or it's a mistake. Only logins can tell.
@@ -121,18 +121,14 @@ const accepts = async (run: Run, state: TargetState, index: number, trial: Trial
   for (const label of Object.values(labels)) {
     if ((await run.gate.refusedAt(userOfKey(user), state.target, label)) !== null) return false
   }
-  let sent = false
-  const onSend = () => {
-    sent = true
-  }
   try {
     const job = { state, progress, user, password, which: 'old' } as const
-    if ((await logIn(run, job, progress.row, { onSend, label: labels.claim })) === 'accepted')
+    if ((await logInOnce(run, job, progress.row, { label: labels.claim })) === 'accepted')
       return true
   } catch (error) {
     // That is what applications do to a user with a wrong claim, and only a write ends it.
     if (hasCode(error, 'USER_LOCKED', 'LOCKOUT_RISK')) return false
-    throw new LockstepError(problemOfLogin(error, sent, true))
+    throw error
   }
   // lockstep's own password is tried next, and the gate goes by the count that CMU has listed.
   if (progress.row.loginFailureCount !== null) await readUsers(run, state)

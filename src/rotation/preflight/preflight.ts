@@ -3,8 +3,6 @@ import { LockstepError, stopAt } from '../../common/errors.js'
 import { type UserKey, userOfKey } from '../../common/hsm-user.js'
 import type { Problem } from '../../common/problems/problem.js'
 import { isRotationError } from '../../common/recorded-problems.js'
-import { HsmFailure } from '../../hsm/hsm-client.js'
-import { problemOfFailure } from '../../hsm/session-pool.js'
 import { type Target, whereOf } from '../../hsm/target.js'
 import { claimLabels, labelOf } from '../../locks/failed-logins/login-gate.js'
 import { attemptWithRetries } from '../engine/attempt.js'
@@ -24,7 +22,7 @@ import {
   userProblems,
 } from '../steps/eligibility.js'
 import { inspectUnread, isMissing } from '../steps/inspect.js'
-import { logIn } from '../steps/verify.js'
+import { logInOnce } from '../steps/verify.js'
 
 /**
  * Reads AWS's list, and adds it and what `skip` names to a record. Skipped Regions aren't asked.
@@ -144,21 +142,14 @@ export const checkOldPasswords = async (
     const { inUse: user, old: password } = ofUser
     const progress = state.users[indexes.get(user) ?? -1]
     if (!progress?.row || isMissing(progress.row) || password === null) return
-    let sent = false
     try {
-      const onSend = () => {
-        sent = true
-      }
       const job = { state, progress, user, password, which: 'old' } as const
-      const result = await logIn(run, job, progress.row, {
-        oneFirst: true,
-        onSend,
-        label: labelFor(ofUser),
-      })
+      const options = { oneFirst: true, label: labelFor(ofUser) }
+      const result = await logInOnce(run, job, progress.row, options)
       if (result !== 'accepted')
         noteRefusal(result === 'refused' ? state.target : result, ofUser, null)
     } catch (error) {
-      problems.push(problemOfLogin(error, sent, isStored(ofUser)))
+      problems.push(problemOfLogin(error, isStored(ofUser)))
     }
   }
 
@@ -178,15 +169,11 @@ export const checkOldPasswords = async (
  * @param stored whether the store has a current password for the user
  * @throws any other error
  */
-export const problemOfLogin = (error: unknown, sent: boolean, stored: boolean): Problem => {
-  if (isRotationError(error)) {
-    const { problem } = error
-    const isOfGate = problem.code === 'USER_LOCKED' || problem.code === 'LOCKOUT_RISK'
-    return isOfGate ? { ...problem, stored } : problem
-  }
-  // It may have been a failed login, so it isn't repeated.
-  if (sent && error instanceof HsmFailure) throw new LockstepError(problemOfFailure(error))
-  throw error
+const problemOfLogin = (error: unknown, stored: boolean): Problem => {
+  if (!isRotationError(error)) throw error
+  const { problem } = error
+  const isOfGate = problem.code === 'USER_LOCKED' || problem.code === 'LOCKOUT_RISK'
+  return isOfGate ? { ...problem, stored } : problem
 }
 
 /** Throws if the run was interrupted, or a target has an error. */

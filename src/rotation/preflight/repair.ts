@@ -2,8 +2,6 @@ import { allSettled } from '../../common/all-settled.js'
 import { hasCode, LockstepError, stopAt } from '../../common/errors.js'
 import { groupBy } from '../../common/group-by.js'
 import type { Problem } from '../../common/problems/problem.js'
-import { HsmFailure } from '../../hsm/hsm-client.js'
-import { problemOfFailure } from '../../hsm/session-pool.js'
 import { whereOf } from '../../hsm/target.js'
 import { currentLabelOf } from '../../locks/failed-logins/login-gate.js'
 import { attemptWithRetries } from '../engine/attempt.js'
@@ -15,7 +13,7 @@ import type { LeftAlone, PendingRecord } from '../record/pending-record.js'
 import type { Defect } from '../record/plan.js'
 import { changingClusters } from '../record/scope.js'
 import { inspect, isMissing } from '../steps/inspect.js'
-import { logIn } from '../steps/verify.js'
+import { logInOnce } from '../steps/verify.js'
 import { refusedEarlier, stopIfFailed } from './preflight.js'
 
 // What a repair finds out before it changes anything: which clusters are running, and on which of
@@ -126,31 +124,17 @@ const findReason = async (
   if (claim === 'accepted') return null
 
   const label = currentLabelOf(labels)
-  let sent = false
-  const onSend = () => {
-    sent = true
-  }
   try {
     const job = { state, progress, user, password, which: 'old' } as const
     const wasRefused = (await refusedEarlier(run, state.target, user, label)) !== null
-    if (!wasRefused && (await logIn(run, job, row, { label, onSend })) === 'accepted') return null
+    if (!wasRefused && (await logInOnce(run, job, row, { label })) === 'accepted') return null
     progress.needsWrite = true
     return wasRefused ? 'refused-earlier' : 'refused'
   } catch (error) {
-    return reasonOfGate(error, sent)
+    if (hasCode(error, 'USER_LOCKED')) return 'locked'
+    if (hasCode(error, 'LOCKOUT_RISK')) return 'nearly-locked'
+    throw error
   }
-}
-
-/**
- * Returns why the gate allowed no login.
- * @throws any other error
- */
-const reasonOfGate = (error: unknown, sent: boolean): Defect['reason'] => {
-  if (hasCode(error, 'USER_LOCKED')) return 'locked'
-  if (hasCode(error, 'LOCKOUT_RISK')) return 'nearly-locked'
-  // It may have been a failed login, so it isn't repeated.
-  if (sent && error instanceof HsmFailure) throw new LockstepError(problemOfFailure(error))
-  throw error
 }
 
 /** A typed password that no cluster accepts may be a typo. */

@@ -4,10 +4,9 @@ import { LockstepError, stopAt } from '../../common/errors.js'
 import { findUser, type HsmUser, type HsmUserRef, userKey } from '../../common/hsm-user.js'
 import type { Problem } from '../../common/problems/problem.js'
 import { type Answer, HsmFailure, type HsmSession } from '../../hsm/hsm-client.js'
-import { problemOfFailure } from '../../hsm/session-pool.js'
 import { type Target, whereOf } from '../../hsm/target.js'
 import type { Login } from '../../locks/failed-logins/login-gate.js'
-import { attemptWithRetries } from '../engine/attempt.js'
+import { attemptWithRetries, withoutRetry } from '../engine/attempt.js'
 import type { ReadingRun, Run } from '../engine/run.js'
 import type { TargetState } from '../engine/target-states.js'
 import { readUsers } from './inspect.js'
@@ -100,9 +99,7 @@ export const logInAdmin = async (run: Run, session: HsmSession, target: Target):
     requireClear(answer, target)
   } catch (error) {
     // A lost connection is tried again, but not with a password that no HSM has accepted yet.
-    throw mayHaveFailed && error instanceof HsmFailure
-      ? new LockstepError(problemOfFailure(error))
-      : error
+    throw mayHaveFailed ? withoutRetry(error) : error
   }
 }
 

@@ -2,15 +2,14 @@ import { hasCode, LockstepError } from '../../common/errors.js'
 import { groupBy } from '../../common/group-by.js'
 import { sameName, type UserKey, userName, userOfKey } from '../../common/hsm-user.js'
 import type { UnsharedKey } from '../../common/problems/rotation.js'
-import { HsmFailure, type HsmSession, type TokenKey } from '../../hsm/hsm-client.js'
-import { problemOfFailure } from '../../hsm/session-pool.js'
+import type { HsmSession, TokenKey } from '../../hsm/hsm-client.js'
 import { whereOf } from '../../hsm/target.js'
 import { claimLabels, labelOf } from '../../locks/failed-logins/login-gate.js'
 import { isPossiblePassword } from '../../secrets/password.js'
 import type { OwningRun } from '../engine/run.js'
 import { userOf } from '../record/alternate.js'
 import { isMissing } from './inspect.js'
-import { type Job, logIn } from './verify.js'
+import { type Job, logInOnce } from './verify.js'
 
 /**
  * A placeholder in the advice. A listing may not show the owner of a key that a third user has
@@ -69,22 +68,10 @@ const listKeys = async (run: OwningRun, job: Job, label?: string): Promise<Listi
   const wasRefused =
     label !== undefined && (await run.gate.refusedAt(progress.row, state.target, label)) !== null
   let keys: readonly TokenKey[] | undefined
-  let mayHaveFailed = false
-  const onSend = () => {
-    mayHaveFailed = !progress.verified
-  }
   const whileLoggedIn = async (session: HsmSession) => {
-    mayHaveFailed = false
     keys = await session.listKeys?.(state.target)
   }
-  try {
-    if (!wasRefused) await logIn(run, job, progress.row, { label, onSend, whileLoggedIn })
-  } catch (error) {
-    // After a lost connection the step is repeated, but a login that may have failed must not be.
-    if (mayHaveFailed && error instanceof HsmFailure)
-      throw new LockstepError(problemOfFailure(error))
-    throw error
-  }
+  if (!wasRefused) await logInOnce(run, job, progress.row, { label, whileLoggedIn })
   if (keys !== undefined) return { user, keys }
   throw new LockstepError({
     code: which === 'old' ? 'USER_IN_USE_REFUSED' : 'NOT_VERIFIED',

@@ -1,12 +1,12 @@
 import { allSettled } from '../../common/all-settled.js'
-import { LockstepError } from '../../common/errors.js'
+import { hasCode, LockstepError } from '../../common/errors.js'
 import type { HsmUser, UserKey } from '../../common/hsm-user.js'
 import type { Secret } from '../../common/secret.js'
 import { HsmFailure, type HsmSession } from '../../hsm/hsm-client.js'
 import { hasSeveralHsms, type Target, whereOf } from '../../hsm/target.js'
 import { currentLabelOf, isLocked, type Login } from '../../locks/failed-logins/login-gate.js'
 import type { Labels } from '../../store/store.js'
-import { MAX_RETRIES } from '../engine/attempt.js'
+import { MAX_RETRIES, withoutRetry } from '../engine/attempt.js'
 import type { OwningRun, Run } from '../engine/run.js'
 import type { TargetState, UserProgress } from '../engine/target-states.js'
 import type { WhichPassword } from '../journal/events.js'
@@ -127,7 +127,7 @@ const tryPassword = async (
   } catch (error) {
     // A login without an answer may have counted as failed. The next write clears that.
     if (sent) markNotSet(progress)
-    if (isDeniedByGate(error)) return 'refused'
+    if (hasCode(error, 'USER_LOCKED', 'LOCKOUT_RISK')) return 'refused'
     // The driver doesn't repeat this login, because the other HSMs may have counted it. After
     // another write it's safe.
     const isBusy =
@@ -137,9 +137,6 @@ const tryPassword = async (
   }
 }
 
-const isDeniedByGate = (error: unknown): boolean =>
-  error instanceof LockstepError && ['USER_LOCKED', 'LOCKOUT_RISK'].includes(error.problem.code)
-
 interface LoginOptions extends Pick<Login, 'onSend' | 'label'> {
   readonly oneFirst?: boolean
   readonly insteadOfWrite?: boolean
@@ -147,11 +144,36 @@ interface LoginOptions extends Pick<Login, 'onSend' | 'label'> {
 }
 
 /**
+ * Like `logIn`, for a step that is repeated after a lost connection. A login that may have failed
+ * ends those retries.
+ */
+export const logInOnce = async (
+  run: Run,
+  job: Job,
+  row: HsmUser,
+  options: Omit<LoginOptions, 'onSend'>,
+): ReturnType<typeof logIn> => {
+  let mayHaveFailed = false
+  const onSend = () => {
+    mayHaveFailed = !job.progress.verified
+  }
+  const whileLoggedIn = async (session: HsmSession) => {
+    mayHaveFailed = false
+    await options.whileLoggedIn?.(session)
+  }
+  try {
+    return await logIn(run, job, row, { ...options, onSend, whileLoggedIn })
+  } catch (error) {
+    throw mayHaveFailed ? withoutRetry(error) : error
+  }
+}
+
+/**
  * One login and logout of a rotated user.
  * @returns with `oneFirst`, the target that refused this password earlier; then no login was made
  * @throws {HsmFailure} if the login got no clear answer
  */
-export const logIn = (
+const logIn = (
   run: Run,
   job: Job,
   row: HsmUser,
