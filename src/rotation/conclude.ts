@@ -35,11 +35,7 @@ export const concludeRotation = async (
     await recorder.openJournal(ports.journals)
     if (state.finished !== null) {
       await recorder.emit({ type: 'record', record: state.record })
-      await recorder.emit({
-        type: 'finished',
-        outcome: state.finished.outcome,
-        elsewhere: local.finished === null,
-      })
+      await recorder.emit({ type: 'finished', outcome: state.finished.outcome })
     }
     await recorder.emit({ type: 'stopped', problems: state.stopped.problems })
     await recorder.close()

@@ -1,13 +1,13 @@
 import { LockstepError } from '../common/errors.js'
 import type { UserKey } from '../common/hsm-user.js'
-import type { ClusterId, RegionName } from '../common/ids.js'
+import type { RegionName } from '../common/ids.js'
 import type { Problem } from '../common/problems/problem.js'
 import { isPossiblePassword } from '../secrets/password.js'
 import type { Labels, Store, Version } from '../store/store.js'
 import type { UserPasswords } from './passwords/user-passwords.js'
 import { readNextRetryAt } from './preflight/room.js'
 import { secretsOf, userOf } from './record/alternate.js'
-import { behindProblem, readBehind, usersIn } from './record/behind.js'
+import { behindProblem, readBehind, type Subjects, usersIn } from './record/behind.js'
 import { faultOfCopy } from './record/copy-faults.js'
 import type { PendingRecord, Skipped } from './record/pending-record.js'
 import { findOpenRecords, readLastEnding } from './record/record-store.js'
@@ -18,10 +18,8 @@ import { hasSkips } from './record/skips.js'
 const HOUR_MS = 3_600_000
 
 /** A family, as far as it matters for its schedule. */
-export interface Schedule {
-  readonly users: readonly UserKey[]
+export interface Schedule extends Subjects {
   readonly alternate?: boolean
-  readonly clusterIds: readonly ClusterId[]
   /** How old its passwords may get; null without `every`. */
   readonly everyMs: number | null
 }

@@ -41,8 +41,7 @@ import { type Job, verify } from './steps/verify.js'
 import { announceAndWait, drain, enterGroup } from './steps/waits.js'
 
 /** The state of a run that has just become the owner. */
-type InitialState = Pick<OwningRun, 'command' | 'ownership' | 'newPending' | 'leftOut'> &
-  Pick<OwningRun['did'], 'loggedInAdmins'>
+type InitialState = Pick<OwningRun, 'command' | 'ownership' | 'newPending' | 'leftOut'>
 
 /**
  * Works on a rotation until it has ended. If it has to pause, it says so in the record, so that the
@@ -63,7 +62,7 @@ export const runToEnd = async (
     did: {
       readBack: false,
       entered: -1,
-      loggedInAdmins: initial.loggedInAdmins,
+      loggedInAdmins: initial.command === 'start',
       ranBeforeHook: false,
       drained: base.options.drainMs === 0,
       refreshed: false,

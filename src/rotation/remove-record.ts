@@ -1,4 +1,4 @@
-import { LockstepError } from '../common/errors.js'
+import { hasCode } from '../common/errors.js'
 import { sameName, type UserKey } from '../common/hsm-user.js'
 import type { Store } from '../store/store.js'
 import { guardStore } from './engine/ownership.js'
@@ -30,7 +30,7 @@ export const removeRecord = async (
     if (!isNamed(first)) return
     await discard(store, first, (await readOwned(store, record)).pending.versionId)
   } catch (error) {
-    if (!(error instanceof LockstepError && error.code === 'TAKEN_OVER')) throw error
+    if (!hasCode(error, 'TAKEN_OVER')) throw error
   } finally {
     store.guardWrites?.(async () => {})
   }

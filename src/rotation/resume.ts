@@ -171,7 +171,7 @@ const takeOverAndWork = async (
     newVersion(ports, record, await newPassword(run, request, record, secret))
   const { command, scope } = request
   const leftOut = clustersLeftOut(record, scope.clusters)
-  const initial = { command, ownership, newPending, leftOut, loggedInAdmins: false }
+  const initial = { command, ownership, newPending, leftOut }
   await runToEnd(run, initial, async () => {
     if (record.direction === 'back') await recorder.emit({ type: 'step', step: 'rollback' })
     if (!changing) return
@@ -254,7 +254,7 @@ const requireFailedHook = async (
 ): Promise<void> => {
   const failed = failedAfterHook(found)
   if (failed === null || ports.hooks['after-change']) return
-  await recorder.emit({ type: 'finished', outcome: endingOf(found, promoted), elsewhere: false })
+  await recorder.emit({ type: 'finished', outcome: endingOf(found, promoted) })
   throw new LockstepError({ ...failed, isMissing: true })
 }
 

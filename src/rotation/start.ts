@@ -46,7 +46,6 @@ import {
   NO_PROGRESS,
   type PendingRecord,
 } from './record/pending-record.js'
-import type { Plan } from './record/plan.js'
 import { rollbackVerdict } from './record/rollback-verdict.js'
 import { changingClusters, clustersLeftOut } from './record/scope.js'
 import type { Rollout } from './record/targets.js'
@@ -143,13 +142,11 @@ const start = async (
   const passwords = await testClaims(run, checked, stored, request.noRollback === 'accepted')
   // A claim may have changed which user is in use.
   const alternate = alternationOf(request, passwords[0] as UserPasswords, repair)
-  const tryPasswords = repair ? prepareRepair : prepareRotation
   const { defects, ...found } = await tryPasswords(run, checked, passwords, request)
   const mfa = usersWithMfa(run.targets.all)
   const record = { ...checked, ...found, ...earlyClaimsOf(passwords), alternate, mfa }
 
-  const written = record.clusters.map(({ clusterId }) => clusterId)
-  const rollback = rollbackVerdict({ ...record, written }, false)
+  const rollback = rollbackVerdict({ ...record, written: clusterIdsOf(record) }, false)
   const claims = passwords.flatMap(({ claim }) => claim ?? [])
   const ofStore = { alternate: alternate ?? false, rollback, ...(claims.length > 0 && { claims }) }
   const plan = await makePlan(run, record, { ...ofStore, defects })
@@ -163,20 +160,16 @@ const start = async (
 }
 
 /** Tries the passwords in preflight, and returns what the record and the plan say about them. */
-type Prepare = (
+const tryPasswords = async (
   run: Run,
   record: PendingRecord,
   passwords: readonly UserPasswords[],
   request: StartRequest,
-) => Promise<Pick<PendingRecord, 'knowsOld' | 'downtime'> & Pick<Plan, 'defects'>>
-
-const prepareRotation: Prepare = async (run, record, passwords, request) => ({
-  knowsOld: await acceptsOld(run, passwords, request),
-  downtime: clusterIdsOf({ clusters: changingClusters(record) }),
-  defects: [],
-})
-
-const prepareRepair: Prepare = async (run, record, passwords, request) => {
+) => {
+  if (!record.repair) {
+    const downtime = clusterIdsOf({ clusters: changingClusters(record) })
+    return { knowsOld: await acceptsOld(run, passwords, request), downtime, defects: [] }
+  }
   const defects = await findDefects(run, record, passwords, request.discardPending)
   await run.targets.arrange(record)
   const downtime = [...new Set(defects.map(({ where }) => where.clusterId))]
@@ -295,13 +288,7 @@ const storeAndWork = async (
   // No HSM has a new password yet, so a login before the first write would only fail.
   for (const progress of targets.all.flatMap(({ users }) => users))
     progress.needsWrite ||= !record.repair
-  const initial = {
-    command: 'start',
-    ownership,
-    newPending,
-    leftOut,
-    loggedInAdmins: true,
-  } as const
+  const initial = { command: 'start', ownership, newPending, leftOut } as const
   await runToEnd(run, initial, () =>
     recorder.emit({ type: 'store', user: first.user, action: 'stored' }),
   )

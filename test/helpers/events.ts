@@ -109,7 +109,6 @@ export const change = (
 export const finished = (outcome: 'completed' | 'rolled-back'): RotationEvent => ({
   type: 'finished',
   outcome,
-  elsewhere: false,
 })
 
 export const stopped = (...problems: Problem[]): RotationEvent => ({ type: 'stopped', problems })

@@ -109,7 +109,7 @@ export const change = (
 export const stop = (...problems: Problem[]): RotationEvent => ({ type: 'stopped', problems })
 
 export const finish = (outcome: 'completed' | 'rolled-back' = 'completed'): RotationEvent[] => [
-  { type: 'finished', outcome, elsewhere: false },
+  { type: 'finished', outcome },
   stop(),
 ]
 

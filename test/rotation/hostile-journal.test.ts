@@ -247,7 +247,7 @@ describe('the store overrules a journal', () => {
   test('that ends a rotation whose record is still there', async () => {
     const { entries, plant, status } = await stage('killed')
     const ending = [
-      { type: 'finished', outcome: 'completed', elsewhere: false },
+      { type: 'finished', outcome: 'completed' },
       { type: 'stopped', problems: [] },
     ]
     plant([...entries, ...ending.map((event) => ({ at: entries.at(-1)?.at, event }))])

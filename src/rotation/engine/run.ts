@@ -97,12 +97,12 @@ export const withRun = async (
   ports: RotationPorts,
   work: (run: Run) => Promise<void>,
 ): Promise<RotationState> => {
-  const { rotationId, clusters } = state.record
+  const { rotationId } = state.record
   const locks: HeldLock[] = []
   try {
     return await withReadingRun(state, options, ports, async (reading) => {
       const lock = await ports.locks.acquire(
-        clusterIdsOf({ clusters }),
+        clusterIdsOf(state.record),
         rotationId,
         options.ifLeased,
       )

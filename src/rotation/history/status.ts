@@ -91,7 +91,7 @@ export const readStatus = async (ref: RotationRef, ports: StatusPorts): Promise<
   // The store may have a checkpoint of lines that were written while it was read.
   const latest = isRunning ? await readJournalLines(journals, ref.rotationId) : journal
   const evidence = compareWithStore(latest, stored, ports.host ?? null)
-  return statusWithStore(ref, store, { stored, evidence, isAtWork })
+  return statusWithStore(ref, store, stored, evidence, isAtWork)
 }
 
 const isUsable = ({ damage, record }: JournalLines, { scope }: RotationRef): boolean =>
@@ -106,7 +106,9 @@ const readJournalStatus = async (
   if (journal.damage !== null) throw journal.damage
   const state = stateAfter(journal.entries)
   if (state === null) throw new LockstepError({ code: 'NO_ROTATION' })
-  if (!isUsable(journal, ref)) throw journalDoesNotFit(ref.rotationId, ref.scope?.family ?? null)
+  const family = ref.scope?.family ?? null
+  if (!isUsable(journal, ref))
+    throw new LockstepError({ code: 'JOURNAL_DOES_NOT_FIT', rotationId: ref.rotationId, family })
 
   if (store !== null && !isAtWork) applyNotStored(state)
   state.behind = await readBehindAtEnd(state, ref, store)
@@ -118,11 +120,9 @@ const readJournalStatus = async (
 const statusWithStore = async (
   ref: RotationRef,
   store: Store,
-  {
-    stored,
-    evidence,
-    isAtWork,
-  }: { readonly stored: Stored; readonly evidence: Evidence; readonly isAtWork: boolean },
+  stored: Stored,
+  evidence: Evidence,
+  isAtWork: boolean,
 ): Promise<Status> => {
   const state = stateAfter(evidence.entries) ?? stateOf(stored.record)
   // While a run on this host works, its journal is the best source. A frozen run may have been
@@ -169,10 +169,6 @@ const readBehindAtEnd = async (
   const own = clusterIds.length > 0 ? clusterIds : clusterIdsOf(state.record)
   return state.behind.filter(({ clusterId }) => own.includes(clusterId))
 }
-
-/** For a journal that isn't within a family's scope. */
-const journalDoesNotFit = (rotationId: RotationId, family: string | null): LockstepError =>
-  new LockstepError({ code: 'JOURNAL_DOES_NOT_FIT', rotationId, family })
 
 const isCurrent = async (store: Store, { users, rotationId }: PendingRecord): Promise<boolean> =>
   (await store.read(users[0] as UserKey)).current?.rotationId === rotationId

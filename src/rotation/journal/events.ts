@@ -170,8 +170,8 @@ const eventSchema = z.discriminatedUnion('type', [
       z.strictObject({ clusterId: clusterIdSchema, user, since: timeSchema.nullable() }),
     ),
   }),
-  /** The work is done, though the record may still be there. `elsewhere`: another host did it. */
-  event('finished', { outcome: z.enum(OUTCOMES), elsewhere: z.boolean() }),
+  /** The work is done, though the record may still be there. */
+  event('finished', { outcome: z.enum(OUTCOMES) }),
   /** The last event of a run that wasn't killed. The first problem is the one to show. */
   event('stopped', { problems: listOf(problem) }),
 ])

@@ -3,7 +3,7 @@ import { LockstepError } from '../../common/errors.js'
 import { sameName, type UserKey } from '../../common/hsm-user.js'
 import type { ClusterId } from '../../common/ids.js'
 import { MAX_RESPONSE_TIMEOUT_MS } from '../../common/owner.js'
-import type { PendingRecord } from './pending-record.js'
+import { clusterIdsOf, type PendingRecord } from './pending-record.js'
 import { isClusterSkipped } from './skips.js'
 
 // Settings decide what may change. A record only says how far a change has got.
@@ -114,7 +114,5 @@ export const clustersLeftOut = (
   clusters: readonly ClusterRef[],
 ): readonly ClusterId[] => {
   const named = new Set(clusters.map(({ clusterId }) => clusterId))
-  return [...named].filter(
-    (clusterId) => !record.clusters.some((cluster) => cluster.clusterId === clusterId),
-  )
+  return [...named].filter((clusterId) => !clusterIdsOf(record).includes(clusterId))
 }

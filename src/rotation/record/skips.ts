@@ -1,7 +1,7 @@
 import type { KnownCluster } from '../../clusters/cluster.js'
 import { LockstepError } from '../../common/errors.js'
 import { type ClusterId, type HsmId, looksLikePlace } from '../../common/ids.js'
-import type { Ending, PendingRecord, Skipped } from './pending-record.js'
+import { clusterIdsOf, type Ending, type PendingRecord, type Skipped } from './pending-record.js'
 import { rollbackVerdict } from './rollback-verdict.js'
 
 /**
@@ -93,9 +93,7 @@ export const clustersSet = (record: PendingRecord, outcome: Ending['outcome']): 
     // A rollback leaves a cluster alone that was never changed.
     return (repair ? accepted : written).includes(clusterId)
   }
-  return record.clusters
-    .map(({ clusterId }) => clusterId)
-    .filter((clusterId) => isSet(clusterId) && !isClusterSkipped(skipped, clusterId))
+  return clusterIdsOf(record).filter((id) => isSet(id) && !isClusterSkipped(skipped, id))
 }
 
 /** When any host last set a password on a cluster: UTC, ISO 8601. */

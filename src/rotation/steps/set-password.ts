@@ -1,5 +1,5 @@
 import type { Subject } from '../../approvals/approvals.js'
-import { LockstepError, stopAt } from '../../common/errors.js'
+import { LockstepError } from '../../common/errors.js'
 import { type HsmUser, userOfKey } from '../../common/hsm-user.js'
 import {
   type Answer,
@@ -22,7 +22,7 @@ import {
   rowProblem,
 } from './eligibility.js'
 import { isMissing } from './inspect.js'
-import type { Job } from './verify.js'
+import { type Job, mfaSigner } from './verify.js'
 
 /** One command that changes a user. */
 interface Write {
@@ -43,9 +43,8 @@ export const setPassword = async (run: OwningRun, job: Job): Promise<void> => {
   const { row } = progress
   const problem =
     rowProblem(user, row, target, mayCreate(run.ownership.record, user)) ??
-    adminAndSignerProblems(run, user, row, state)[0] ??
-    null
-  if (problem !== null) return stopAt([problem])
+    adminAndSignerProblems(run, user, row, state)[0]
+  if (problem !== undefined) throw new LockstepError(problem)
 
   const source = replicationSource(run, job)
   if (source !== null) return replicate(run, job, source)
@@ -97,11 +96,9 @@ const changePassword = async (run: OwningRun, job: Job, row: HsmUser): Promise<v
     await run.gate.clear(row, target)
     return
   }
-  const facts = { where: whereOf(target), user }
   if (answer.kind === 'refused' && answer.reason === 'user-logged-in') {
-    progress.failure = { code: 'USER_LOGGED_IN', ...facts }
-  } else if (!mayRetry(job))
-    progress.failure = { code: 'CHANGE_FAILED', ...facts, detail: answer.text }
+    progress.failure = { code: 'USER_LOGGED_IN', where: whereOf(target), user }
+  } else if (!mayRetry(job)) progress.failure = changeFailed(job, answer.text)
 }
 
 /** The listing may be outdated: the user was deleted, or a quorum was set. */
@@ -110,35 +107,18 @@ const mayRetry = ({ state, progress }: Job): boolean => {
   return progress.retries++ < MAX_RETRIES
 }
 
+const changeFailed = ({ state, user }: Job, detail: string) =>
+  ({ code: 'CHANGE_FAILED', where: whereOf(state.target), user, detail }) as const
+
 const retryOrFail = (job: Job, detail: string): void => {
-  if (mayRetry(job)) return
-  throw new LockstepError({
-    code: 'CHANGE_FAILED',
-    where: whereOf(job.state.target),
-    user: job.user,
-    detail,
-  })
+  if (!mayRetry(job)) throw new LockstepError(changeFailed(job, detail))
 }
 
 /** A password change drops MFA, so it's registered again. */
-const mfaToKeep = (
-  run: OwningRun,
-  { state, user, which }: Job,
-  row: HsmUser,
-): CommandOptions['mfa'] => {
-  const { target } = state
-  const recorded = run.ownership.record.mfa.find((known) => known.user === user)
+const mfaToKeep = (run: OwningRun, job: Job, row: HsmUser): CommandOptions['mfa'] => {
+  const recorded = run.ownership.record.mfa.find((known) => known.user === job.user)
   if (recorded === undefined && !hasMfa(row)) return undefined
-  const admin = run.ports.adminOf(target.clusterId).user
-  const signer = run.approvals.mfa({
-    operation: 'set-password',
-    target,
-    user: row,
-    password: which,
-    admin,
-  })
-  if (signer === undefined)
-    throw new LockstepError({ code: 'USER_NEEDS_MFA', where: whereOf(target), user })
+  const signer = mfaSigner(run, job, row, 'set-password')
   return { ...signer, isQuorumKey: recorded?.isQuorumKey === true || hasQuorumKey(row) }
 }
 

@@ -187,7 +187,7 @@ export const runAfterHook = async (run: OwningRun): Promise<void> => {
   )
   await recorder.emit({ type: 'hook', hook: 'after-change', error })
   if (error === null) return
-  await recorder.emit({ type: 'finished', outcome, elsewhere: false })
+  await recorder.emit({ type: 'finished', outcome })
   throw new LockstepError({ code: 'HOOK_FAILED', hook: 'after-change', detail: error })
 }
 
@@ -205,7 +205,7 @@ export const writeEnding = async (run: OwningRun): Promise<void> => {
   const subjects = subjectsOf(record, run.leftOut)
   const behind = await readBehind(ports.store, subjects)
   if (behind.length > 0) await run.recorder.emit({ type: 'behind', behind })
-  await run.recorder.emit({ type: 'finished', outcome, elsewhere: false })
+  await run.recorder.emit({ type: 'finished', outcome })
 
   const endedAt = run.recorder.state.finished?.at ?? ports.clock.now().toISOString()
   const history = await historyToNote(run, outcome, endedAt)

@@ -183,7 +183,7 @@ const logIn = (
     const { target } = job.state
     const where = whereOf(target)
     const { user } = job
-    const mfa = mfaForLogin(run, job, row)
+    const mfa = row.mfa ? { ...mfaSigner(run, job, row, 'login'), isQuorumKey: false } : undefined
 
     const session = await sessions.user()
     const login = { target, user: row, password: job.password, mfa, ...options }
@@ -207,11 +207,20 @@ const logIn = (
     return result === 'accepted' ? result : 'refused'
   })
 
-const mfaForLogin = (run: Run, { state: { target }, user }: Job, row: HsmUser): Login['mfa'] => {
-  if (!row.mfa) return undefined
+/**
+ * Returns the signer of a rotated user's MFA key.
+ * @throws {LockstepError} `USER_NEEDS_MFA`
+ */
+export const mfaSigner = (
+  run: Run,
+  job: Job,
+  row: HsmUser,
+  operation: 'login' | 'set-password',
+) => {
+  const { target } = job.state
   const admin = run.ports.adminOf(target.clusterId).user
-  const signer = run.approvals.mfa({ operation: 'login', target, user: row, password: null, admin })
-  if (signer === undefined)
-    throw new LockstepError({ code: 'USER_NEEDS_MFA', where: whereOf(target), user })
-  return { ...signer, isQuorumKey: false }
+  const password = operation === 'login' ? null : job.which
+  const signer = run.approvals.mfa({ operation, target, user: row, password, admin })
+  if (signer !== undefined) return signer
+  throw new LockstepError({ code: 'USER_NEEDS_MFA', where: whereOf(target), user: job.user })
 }

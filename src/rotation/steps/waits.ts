@@ -3,7 +3,6 @@ import { LockstepError } from '../../common/errors.js'
 import { STAGES } from '../../common/stages.js'
 import { type Target, whereOf } from '../../hsm/target.js'
 import { isLocked } from '../../locks/failed-logins/login-gate.js'
-import { FINALIZE } from '../engine/next-steps.js'
 import { type OwningRun, type ReadingRun, stopIfInterrupted } from '../engine/run.js'
 import type { UserProgress } from '../engine/target-states.js'
 import type { RotationEvent } from '../journal/events.js'
@@ -45,7 +44,7 @@ export const announceAndWait = async (
 export const enterGroup = async (run: OwningRun, index: number): Promise<void> => {
   const { pauseBefore, bakeMs, drainMs } = run.options
   const group = run.targets.groups[index]
-  const stage = index === FINALIZE || group === undefined ? 'finalize' : group.stage
+  const stage = group?.stage ?? 'finalize'
   // A small family may have no canary or no rollout. Then the pause comes before the next group.
   if (pauseBefore !== null && STAGES.indexOf(stage) >= STAGES.indexOf(pauseBefore)) {
     throw new LockstepError({ code: 'PAUSE_REQUESTED', before: stage })
@@ -76,8 +75,7 @@ const bake = async (run: OwningRun, nextGroup: number): Promise<void> => {
   )
   await allSettled(done.map((state) => inspect(run, state)))
   for (const { target, users } of done) {
-    for (const [index, user] of run.ownership.record.users.entries()) {
-      const row = users[index]?.row
+    for (const { user, row } of users) {
       if (!row || !isLocked(row, run.options.lockoutLimit)) continue
       throw new LockstepError({ code: 'USER_LOCKED', where: whereOf(target), user, isAdmin: false })
     }
