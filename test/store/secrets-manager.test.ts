@@ -414,6 +414,9 @@ test("another tool's edit at the end of a rotation doesn't remove the record tha
   })
   await open().settleCurrent?.(APP)
   expect(await passwordsOf(open())).toMatchObject({ pending: 'new', current: 'new' })
+  const edit = await aws.send(new GetSecretValueCommand({ SecretId }))
+  await moveCurrent(edit.VersionId, idOf('old'))
+  expect(await passwordsOf(open())).toMatchObject({ current: 'new', claim: 'old' })
 })
 
 test('a switch back succeeds if a person has moved AWSCURRENT back already', async () => {

@@ -261,16 +261,9 @@ class SecretsManagerStore implements Store {
     })
   }
 
-  settleCurrent(user: UserKey): Promise<void> {
-    return this.#with(user, async (snapshot) => {
-      const { pending, current } = snapshot.labels
-      // LOCKSTEP_CURRENT voids the backup of AWSPENDING, so that first gets a version of its own.
-      if (pending !== null && pending.versionId === current?.versionId) {
-        const won = await addPending(snapshot, { ...pending, versionId: randomUUID() })
-        if (!won) return
-      }
-      await markCurrent(snapshot)
-    })
+  async settleCurrent(user: UserKey): Promise<void> {
+    // Another tool's edit can come between the reading and the move.
+    if (!(await this.#with(user, settle))) await this.#with(user, settle)
   }
 
   readDisagreeingKeys(user: UserKey): Promise<readonly string[]> {
@@ -442,6 +435,18 @@ const add = (snapshot: Snapshot, version: Version): Promise<void> => {
 const addPending = async (snapshot: Snapshot, version: Version): Promise<boolean> => {
   await add(snapshot, version)
   return snapshot.secret.move('pending', snapshot.holders.pending, version.versionId)
+}
+
+/** Marks the current version as lockstep's. Returns false if the labels have changed meanwhile. */
+const settle = async (snapshot: Snapshot): Promise<boolean> => {
+  const { pending, current } = snapshot.labels
+  // LOCKSTEP_CURRENT voids the backup of AWSPENDING, so that first gets a version of its own.
+  if (pending !== null && pending.versionId === current?.versionId) {
+    const won = await addPending(snapshot, { ...pending, versionId: randomUUID() })
+    if (!won) return false
+  }
+  await markCurrent(snapshot)
+  return true
 }
 
 /**
