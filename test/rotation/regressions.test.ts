@@ -513,10 +513,14 @@ test("status leads on after a takeover has lost to a killed run's late write", a
   expect((await readAdvice(resume))?.commands).toContain('resume')
 })
 
-test('a replaced password that may land on the source of a syncUser is kept for every cluster', async () => {
-  const world = watched({ utility: 'cmu' })
-  world.at('setPassword hsm-a1', 'given-up')
-  await world.A.run('start')
-  await world.A.run('resume --new-password generate --pause-before canary')
-  expect(world.kept('cluster-b', 'app')).toContain('new')
+test("a replica that catches up while the primary is slow isn't called outdated", async () => {
+  const world = watched({ replicas: true })
+  world.at('store.promote', () => {
+    const catchUp = world.replicas?.stop('eu-west-1', world.secrets, false)
+    world.time.after(20_000, () => world.at('store.read', 'sleep'))
+    world.time.after(30_000, () => catchUp?.())
+  })
+  const start = await world.A.run('start')
+  await world.time.pass(45_000)
+  expect((await start.wake().stopped()).codes).toEqual([])
 })

@@ -142,9 +142,10 @@ const awaitCopies = async (
   for (let pauseMs = FIRST_PAUSE_MS; ; pauseMs = Math.min(2 * pauseMs, MAX_PAUSE_MS)) {
     await Promise.all(open.map(askAgain))
     open = open.filter((question) => bySecret.get(question)?.some(isAwaited))
+    // Before the guard, so that a slow primary doesn't use up a replica's last chance.
+    const waitedMs = clock.now().getTime() - startedAt
     // After another host's rollback, no Region will ever have this password.
     if (open.length > 0) await run.ownership.guard()
-    const waitedMs = clock.now().getTime() - startedAt
     if (open.length === 0 || waitedMs >= LIMIT_MS || signal.aborted)
       return questions.flatMap((question) => bySecret.get(question) ?? [])
     if (waitedMs >= QUIET_MS && !isAnnounced) {
