@@ -13,7 +13,13 @@ import {
   type Step,
   type TargetStep,
 } from './engine/next-steps.js'
-import { type OwningRun, problemsOf, type Run, stopIfInterrupted } from './engine/run.js'
+import {
+  labelsOfUser,
+  type OwningRun,
+  problemsOf,
+  type Run,
+  stopIfInterrupted,
+} from './engine/run.js'
 import type { TargetState, UserProgress } from './engine/target-states.js'
 import type { WhichPassword } from './journal/events.js'
 import { keepUnverified } from './passwords/keep-passwords.js'
@@ -201,13 +207,13 @@ const jobOf = (run: OwningRun, state: TargetState, index: number, which: WhichPa
  * @throws {LockstepError} `PASSWORD_NOT_IN_STORE`, `STORED_PASSWORD_INVALID`
  */
 const passwordOf = (run: OwningRun, user: UserKey, which: WhichPassword): Secret => {
-  const { repair, alternate, users } = run.ownership.record
+  const { repair } = run.ownership.record
   const labels = {
     old: isPromoted(run) ? 'previous' : 'current',
     new: repair ? 'current' : 'pending',
   } as const
   const label = labels[which]
-  const password = run.labels[alternate === null ? users.indexOf(user) : 0]?.[label]?.password
+  const password = labelsOfUser(run, user)[label]?.password
   if (!password) throw new LockstepError({ code: 'PASSWORD_NOT_IN_STORE', user, version: which })
   if (!isPossiblePassword(password))
     throw new LockstepError({ code: 'STORED_PASSWORD_INVALID', user, label })

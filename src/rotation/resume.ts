@@ -27,7 +27,7 @@ import {
 } from './record/pending-record.js'
 import { readOpen } from './record/record-store.js'
 import { rollbackVerdict } from './record/rollback-verdict.js'
-import { changingClusters, clustersLeftOut, requireFit, type Scope } from './record/scope.js'
+import { clustersLeftOut, requireFit, type Scope } from './record/scope.js'
 import { isClusterSkipped, requireSomethingLeft, resolveSkips } from './record/skips.js'
 import { putResponsiveFirst } from './steps/inspect.js'
 import { announceAndWait } from './steps/waits.js'
@@ -197,12 +197,7 @@ const inheritCommands = (
     utility: record.utility,
   })
   const quietAt = knownQuiet === null ? null : new Date(knownQuiet).toISOString()
-  // A replaced password may still land on the source of a `syncUser`, which would spread it.
-  const maySpread =
-    mixed && record.utility === 'cmu' && replacements.size > 0 && record.written.length > 0
-  const exposed = maySpread ? clusterIdsOf({ clusters: changingClusters(record) }) : []
-  const written = [...new Set([...record.written, ...exposed])]
-  return { quietAt, unanswered, mixed, awaitsQuiet: false, written }
+  return { quietAt, unanswered, mixed, awaitsQuiet: false }
 }
 
 /** What this command changes in the record. */

@@ -408,9 +408,17 @@ const send = (
     save(model, state, machine)
   const isSync = model.scenario.cmu === true && target > 0 && !record.back && !process.synced
   process.synced ||= isSync
+  // Otherwise `syncUser` could spread a replaced password to a target for which it isn't kept.
+  if (isSync && record.mixed && model.without !== 'keep-spread') keepSpread(state, user, target)
   const hsms = within(model, target, process.session)
   state.sent.push({ machine, user, target, password, hsms, isSync })
   process.busy = true
+}
+
+/** As `keepSpread` of the program. */
+const keepSpread = (state: State, user: number, target: number): void => {
+  const rows = at(state.kept, user)
+  rows[target] = [...new Set([...at(rows, target), ...at(rows, 0)])].sort()
 }
 
 const login = (

@@ -141,9 +141,6 @@ const inheritCommands = (model: Model, found: ModelRecord, own: ModelRecord, rep
     wantsAnother: own.back !== found.back || replaces,
     utility: model.scenario.cmu ? 'cmu' : 'cloudhsm-cli',
   })
-  // Otherwise `syncUser` could spread the replaced password to a target for which it isn't kept.
-  const maySpread = own.mixed && model.scenario.cmu && replaces && own.written.length > 0
-  if (maySpread && model.without !== 'keep-spread') own.written = [...model.scenario.targets.keys()]
   if (own.mixed && skipsUnanswered) model.violations.add('a run waits for a cluster that it skips')
 }
 

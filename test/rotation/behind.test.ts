@@ -250,3 +250,17 @@ test("a discarded switch doesn't put the user in use behind", async () => {
   await world.A.run('start --alternate --discard-pending --pause-before canary')
   expect([(await world.A.run('rollback')).codes, await behindIn(world)]).toEqual([[], []])
 })
+
+test('a replaced password that lands on the source of a syncUser is kept where that spreads it', async () => {
+  const world = new World({ clusters: [1, 1], utility: 'cmu' })
+  world.at('setPassword hsm-a1', 'given-up')
+  await world.A.run('start')
+  world.at('setPassword', 'kill-before')
+  await world.A.run('resume --new-password generate --skip cluster-b')
+  expect(world.kept('cluster-b', 'app')).toEqual([])
+  world.at('replicate hsm-b1', 'kill-after')
+  await world.A.run('start --discard-pending --bake-time 5m')
+  await world.time.pass(1_000)
+  expect(world.passwords()).toMatchObject({ b1: 'new' })
+  expect(world.kept('cluster-b', 'app')).toContain('new')
+})

@@ -202,7 +202,7 @@ export class Ownership {
    * @param pending another pending password for the first user
    */
   update(change: Change | ((record: PendingRecord) => Change), pending?: Version): Promise<void> {
-    return this.#inTurn(() =>
+    return this.inTurn(() =>
       this.#change(typeof change === 'function' ? change(this.record) : change, pending),
     )
   }
@@ -217,12 +217,13 @@ export class Ownership {
       written.includes(clusterId) && (reached.includes(clusterId) || this.run.options.bakeMs === 0)
     if (isStored(this.record) || writtenAhead(this.record, this.run).includes(clusterId))
       return this.note(withCluster(this.record))
-    await this.#inTurn(async () => {
+    await this.inTurn(async () => {
       if (!isStored(this.record)) await this.#change(withCluster(this.record))
     })
   }
 
-  #inTurn(update: () => Promise<void>): Promise<void> {
+  /** Runs writes to the store one at a time, since targets work in parallel. */
+  inTurn(update: () => Promise<void>): Promise<void> {
     const result = this.#updates.then(update)
     this.#updates = result.catch(() => undefined)
     return result

@@ -152,3 +152,7 @@ export interface OwningRun extends Run {
   /** When this group stops waiting for users to log out, in milliseconds since 1970. */
   drainUntil: number | null
 }
+
+/** The labels of the secret that has this user's password. Users that alternate share one. */
+export const labelsOfUser = ({ labels, ownership: { record } }: OwningRun, user: UserKey): Labels =>
+  labels[record.alternate === null ? record.users.indexOf(user) : 0] as Labels

@@ -3,7 +3,7 @@ import type { UserKey } from '../../common/hsm-user.js'
 import type { ClusterId } from '../../common/ids.js'
 import type { Secret } from '../../common/secret.js'
 import type { Labels } from '../../store/store.js'
-import type { OwningRun, Run } from '../engine/run.js'
+import { labelsOfUser, type OwningRun, type Run } from '../engine/run.js'
 import { changingUsers, secretsOf, userOf } from '../record/alternate.js'
 import {
   changeState,
@@ -152,6 +152,19 @@ export const keepReplaced = (run: OwningRun, secret: UserKey, labels: Labels): P
   return changeRows(run, secret, (rows) =>
     keepPending(rows, record, secret, labels, record.written),
   )
+}
+
+/**
+ * Before a `syncUser` of a mixed run. A late command may have given its source a password that has
+ * lost its label, and then the destination gets that one.
+ */
+export const keepSpread = (run: OwningRun, user: UserKey, from: ClusterId, to: ClusterId) => {
+  const known = labeledPasswords(labelsOfUser(run, user), [user], user)
+  const copyRow = (rows: KeptRows) => {
+    const last = rows.passwordsOf(from, user)
+    if (last !== undefined) rows.keep(to, user, known, { last })
+  }
+  return run.ownership.inTurn(() => changeRows(run, user, copyRow))
 }
 
 /** A start that has no record yet. */

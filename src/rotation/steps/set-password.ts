@@ -13,6 +13,7 @@ import type { WriteCommand } from '../../hsm/write-command.js'
 import { MAX_RETRIES } from '../engine/attempt.js'
 import type { OwningRun } from '../engine/run.js'
 import type { TargetState } from '../engine/target-states.js'
+import { keepSpread } from '../passwords/keep-passwords.js'
 import { logInAdmin, lostConnection } from './admin-login.js'
 import {
   adminAndSignerProblems,
@@ -210,6 +211,8 @@ const write = (
     const sendOnce = async (approval: CommandOptions['approval']): Promise<Answer> => {
       let sentAt: number | null = null
       const beforeSend = async (command: WriteCommand) => {
+        if (from && run.ownership.record.mixed)
+          await keepSpread(run, user, from.clusterId, target.clusterId)
         await run.ownership.beforeWrite(target.clusterId, async () => {
           await recorder.emit({ ...intent, command })
           await run.lock.assertHeld()

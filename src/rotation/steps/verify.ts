@@ -5,9 +5,8 @@ import type { Secret } from '../../common/secret.js'
 import { HsmFailure, type HsmSession } from '../../hsm/hsm-client.js'
 import { hasSeveralHsms, type Target, whereOf } from '../../hsm/target.js'
 import { currentLabelOf, isLocked, type Login } from '../../locks/failed-logins/login-gate.js'
-import type { Labels } from '../../store/store.js'
 import { MAX_RETRIES, withoutRetry } from '../engine/attempt.js'
-import type { OwningRun, Run } from '../engine/run.js'
+import { labelsOfUser, type OwningRun, type Run } from '../engine/run.js'
 import type { TargetState, UserProgress } from '../engine/target-states.js'
 import type { WhichPassword } from '../journal/events.js'
 import { loginResult, requireClear } from './admin-login.js'
@@ -86,10 +85,9 @@ const markRefusedAfterWrite = async (run: OwningRun, { state, progress }: Job): 
  * The name under which the gate remembers that the job's password was refused. A repair shares it
  * with every command that tries the current password.
  */
-const gateLabelOf = ({ ownership, labels }: OwningRun, { user, which }: Job): string => {
-  const { rotationId, repair, alternate, users } = ownership.record
-  if (!repair) return `${rotationId} ${which}`
-  return currentLabelOf(labels[alternate === null ? users.indexOf(user) : 0] as Labels)
+const gateLabelOf = (run: OwningRun, { user, which }: Job): string => {
+  const { rotationId, repair } = run.ownership.record
+  return repair ? currentLabelOf(labelsOfUser(run, user)) : `${rotationId} ${which}`
 }
 
 /** Without this, each `resume` would add another failed login. */
