@@ -74,7 +74,8 @@ export const RECORD_ROWS: RotationRows<RecordProblem> = {
       const isRepair = situation.noun === 'repair'
       if (isRepair && !situation.hasBegun)
         return [step('Enter the one that your applications use', promptFor(user, situation))]
-      const needsOld = situation.hasBegun && version === 'old'
+      const needsOld =
+        situation.retryCommand === 'rotate rollback' || (situation.hasBegun && version === 'old')
       if (!isRepair && !needsOld) return chooseNewPassword(situation)
       return [
         step('Restore it in the store, then run', situation.retry()),
