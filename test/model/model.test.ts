@@ -1,7 +1,10 @@
 import { expect, test } from '@jest/globals'
+import { useOptimizer } from '../helpers/optimizer.js'
 import { explore } from './explore.js'
 import type { Rule } from './rules.js'
 import { SCENARIOS, type Scenario } from './scenarios.js'
+
+useOptimizer()
 
 /** `npm run model` explores the scenarios at their full size. */
 const small = (name: string, faults = 1, commands = 1): Scenario => ({

@@ -1,9 +1,12 @@
 import { expect, test } from '@jest/globals'
 import { formatDocument } from '../../src/store/document.js'
 import { mutationsOf } from '../helpers/mutations.js'
+import { useOptimizer } from '../helpers/optimizer.js'
 import { World } from '../world/world.js'
 import { writeDocument } from './hostile-story.js'
 import { Limits } from './limits.js'
+
+useOptimizer()
 
 const APP = 'CU:app'
 

@@ -17,8 +17,11 @@ import type { Entry } from '../../src/rotation/journal/events.js'
 import { lineOf } from '../helpers/command-line.js'
 import { replacing } from '../helpers/journals.js'
 import { FOREIGN, mutationsOf } from '../helpers/mutations.js'
+import { useOptimizer } from '../helpers/optimizer.js'
 import { FAMILY } from '../world/command.js'
 import { World } from '../world/world.js'
+
+useOptimizer()
 
 // An account that can write the state folder of host A changes the journal, and computes new
 // hashes.

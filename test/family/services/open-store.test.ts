@@ -1,6 +1,5 @@
 import { join } from 'node:path'
-import { setFlagsFromString } from 'node:v8'
-import { afterAll, beforeAll, beforeEach, expect, test } from '@jest/globals'
+import { beforeEach, expect, test } from '@jest/globals'
 import { generateIdentity } from 'age-encryption'
 import { formatPurpose } from '../../../src/cli/catalog/secrets.js'
 import { openStore } from '../../../src/family/services/open-store.js'
@@ -8,6 +7,7 @@ import type { StoreUse } from '../../../src/family/services/services.js'
 import { parseSettings, type SettingsText } from '../../../src/family/settings.js'
 import { secretSources } from '../../helpers/aws-context.js'
 import { operatorErrorOf, shownParts, wordingInto } from '../../helpers/errors.js'
+import { useOptimizer } from '../../helpers/optimizer.js'
 import {
   APP,
   passwordsOf,
@@ -23,10 +23,8 @@ const PROMPT = { 'store-passphrase': 'prompt' }
 const VARIABLE = { 'store-passphrase': 'env:SECRET' }
 const KEYS = { 'store-recipient': [STORE_RECIPIENT], 'store-identity': 'env:SECRET' }
 
-// `npm test` turns V8's optimizer off, which speeds up short tests. Without it, scrypt takes about
-// 10 seconds.
-beforeAll(() => setFlagsFromString('--turbofan'))
-afterAll(() => setFlagsFromString('--no-turbofan'))
+// Without it, scrypt takes about 10 seconds.
+useOptimizer()
 
 let path: string
 /** The questions and notes so far. */
