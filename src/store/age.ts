@@ -96,6 +96,7 @@ const decryptionProblem = (
     return { code, reason: 'not-age', store }
   if (message.startsWith('no identity matched')) return { code: 'STORE_LOCKED', store, key }
   if (message.includes('work factor is too high')) return { code, reason: 'work-factor', store }
+  if (/malloc failure|allocation failed/.test(message)) return { code, reason: 'memory', store }
   return { code, reason: 'undecryptable', store }
 }
 

@@ -185,6 +185,10 @@ export const STORE_ROWS: Rows<StoreProblem> = {
       `${store} has a work factor that is not supported by lockstep`,
       'Encrypt it again with age.',
     ],
+    memory: ({ store }) => [
+      `there isn't enough memory to decrypt ${store}`,
+      "Raise this process's memory limit, then try again.",
+    ],
     undecryptable: ({ store }) => [`${store} is damaged`, 'Restore it from a backup.'],
     'not-a-store': ({ store }) => [`${store} doesn't contain a lockstep store`, 'Check --store.'],
     'bad-field': ({ store, field }) => [

@@ -156,7 +156,7 @@ export type StoreProblem =
   | { code: 'STORE_LOCKED'; store: string; key: 'passphrase' | 'identity' }
   | {
       code: 'STORE_MALFORMED'
-      reason: 'empty' | 'not-age' | 'work-factor' | 'undecryptable' | 'not-a-store'
+      reason: 'empty' | 'not-age' | 'work-factor' | 'memory' | 'undecryptable' | 'not-a-store'
       store: string
     }
   /** `field` is empty if the document as a whole is wrong. */
