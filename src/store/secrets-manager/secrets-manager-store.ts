@@ -261,9 +261,14 @@ class SecretsManagerStore implements Store {
     })
   }
 
-  async settleCurrent(user: UserKey): Promise<void> {
-    // Another tool's edit can come between the reading and the move.
-    if (!(await this.#with(user, settle))) await this.#with(user, settle)
+  settleCurrent(user: UserKey): Promise<void> {
+    return this.#with(user, async (snapshot) => {
+      if (await settle(snapshot)) return
+      // Another tool's edit leaves the record as it was, unlike a takeover.
+      const again = await this.#snapshot(user)
+      if (again.labels.pending?.versionId === snapshot.labels.pending?.versionId)
+        await settle(again)
+    })
   }
 
   readDisagreeingKeys(user: UserKey): Promise<readonly string[]> {
