@@ -29,7 +29,7 @@ import {
 } from './passwords/passwords.js'
 import type { UserPasswords } from './passwords/user-passwords.js'
 import { earlyClaimsOf, testClaims } from './preflight/claims.js'
-import { discardPending } from './preflight/discard-pending.js'
+import { afterDiscard, discardPending } from './preflight/discard-pending.js'
 import {
   checkAdminAndSigners,
   checkOldPasswords,
@@ -280,7 +280,7 @@ const storeAndWork = async (
     ...(restores !== null && { restores }),
   })
   const byUser = new Map(passwords.map((known) => [known.user, known]))
-  const own = former.length > 0 ? { ...record, mixed: true, unanswered: null } : record
+  const own = former.length > 0 ? afterDiscard(record, former) : record
   const replaces = discards ? null : first.labels.pending
   const ownership = await Ownership.take(run, own, pendingOf(first), replaces, former)
 

@@ -264,3 +264,23 @@ test('a replaced password that lands on the source of a syncUser is kept where t
   expect(world.passwords()).toMatchObject({ b1: 'new' })
   expect(world.kept('cluster-b', 'app')).toContain('new')
 })
+
+test("a discarded rotation's late syncUser may spread the next password, so that is kept", async () => {
+  const world = new World({ clusters: [1, 1], utility: 'cmu' })
+  world.at('replicate hsm-b1', 'given-up')
+  await world.A.run('start')
+  await world.A.run('start --discard-pending --no-rollback --pause-before canary')
+  await world.time.pass(world.lateness())
+  await world.A.run('resume --new-password generate --skip cluster-b')
+  expect(world.passwords()).toMatchObject({ b1: 'new2' })
+  expect(world.kept('cluster-b', 'app')).toContain('new2')
+})
+
+test('a rollback leaves no cluster behind for a syncUser that was never sent', async () => {
+  const world = new World({ clusters: [1, 1], utility: 'cmu' })
+  world.at('setPassword hsm-a1', 'given-up')
+  await world.A.run('start')
+  world.at('setPassword hsm-a1', () => world.at('store.state', 'no-answer'))
+  expect((await world.A.run('resume --new-password generate')).callsOf('replicate')).toEqual([])
+  expect((await world.A.run('rollback')).codes).toEqual([])
+})

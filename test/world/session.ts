@@ -185,7 +185,8 @@ export class Session implements HsmSession {
     this.#requireAdmin(from)
     const lost = this.#lostOf(from)
     if (lost !== null) await this.#fail(from, lost)
-    const origin = [...world.hsm(from.id).accounts].find(([, { id }]) => id === user.userId)
+    const source = world.hsm(from.id)
+    const origin = [...source.accounts].find(([, { id }]) => id === user.userId)
     if (origin === undefined) return refused('no-such-user')
     const [name, { id, password, mfa }] = origin
     return this.#write(
@@ -197,7 +198,11 @@ export class Session implements HsmSession {
           [...accounts].some(([other, has]) => (has.id === id) !== (other === name))
         if (world.syncUser === 'refuses' || hsms.some(isOther))
           return refused('replication-refused')
-        return world.syncUser === 'ignores' ? DONE : set(hsms, () => ({ id, password, mfa }))
+        // It carries what its source has when it arrives.
+        const carried = source.accounts.get(name)?.password ?? password
+        return world.syncUser === 'ignores'
+          ? DONE
+          : set(hsms, () => ({ id, password: carried, mfa }))
       },
     )
   }

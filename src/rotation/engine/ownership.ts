@@ -155,7 +155,7 @@ export class Ownership {
     for (let attempts = 1; attempts <= MAX_ATTEMPTS; attempts++) {
       const startedAt = clock.now().getTime()
       await writeIntent()
-      await this.#markWritten(clusterId)
+      await this.markWritten(clusterId)
       await this.check()
       if (clock.now().getTime() - startedAt < CHECK_LASTS_MS) return
     }
@@ -208,7 +208,7 @@ export class Ownership {
   }
 
   /** The store has a cluster as written before a command is sent to it. */
-  async #markWritten(clusterId: ClusterId): Promise<void> {
+  async markWritten(clusterId: ClusterId): Promise<void> {
     const withCluster = ({ written, reached }: PendingRecord) => ({
       written: [...new Set([...written, clusterId])],
       reached: [...new Set([...reached, clusterId])],

@@ -158,13 +158,15 @@ export const keepReplaced = (run: OwningRun, secret: UserKey, labels: Labels): P
  * Before a `syncUser` of a mixed run. A late command may have given its source a password that has
  * lost its label, and then the destination gets that one.
  */
-export const keepSpread = (run: OwningRun, user: UserKey, from: ClusterId, to: ClusterId) => {
+export const keepSpread = async (run: OwningRun, user: UserKey, from: ClusterId, to: ClusterId) => {
   const known = labeledPasswords(labelsOfUser(run, user), [user], user)
   const copyRow = (rows: KeptRows) => {
     const last = rows.passwordsOf(from, user)
     if (last !== undefined) rows.keep(to, user, known, { last })
   }
-  return run.ownership.inTurn(() => changeRows(run, user, copyRow))
+  // Otherwise a rollback wouldn't verify that cluster, and would leave it behind.
+  await run.ownership.markWritten(to)
+  await run.ownership.inTurn(() => changeRows(run, user, copyRow))
 }
 
 /** A start that has no record yet. */

@@ -2,7 +2,7 @@ import { LockstepError } from '../../common/errors.js'
 import { quietAfter } from '../engine/ownership.js'
 import { keepDiscarded, type Starting } from '../passwords/keep-passwords.js'
 import type { UserPasswords } from '../passwords/user-passwords.js'
-import type { PendingRecord } from '../record/pending-record.js'
+import { clusterIdsOf, type PendingRecord } from '../record/pending-record.js'
 import { isPointer, readRecordFor } from '../record/record-store.js'
 
 /**
@@ -39,4 +39,12 @@ export const discardPending = async (
       throw new LockstepError({ code: 'TAKEN_OVER', owner: null })
   }
   return unquiet
+}
+
+/** What the record of a start says about the commands of discarded rotations that may arrive. */
+export const afterDiscard = (record: PendingRecord, unquiet: readonly PendingRecord[]) => {
+  // A late `syncUser` carries what its source has by then, which may be this start's password.
+  const exposed = unquiet.flatMap(({ utility, written }) => (utility === 'cmu' ? written : []))
+  const written = clusterIdsOf(record).filter((clusterId) => exposed.includes(clusterId))
+  return { ...record, mixed: true, unanswered: null, written }
 }
