@@ -1,6 +1,6 @@
-import { addAbortListener, setMaxListeners } from 'node:events'
+import { setMaxListeners } from 'node:events'
 import { Secret } from '../common/secret.js'
-import { type OnSilence, SILENT_AFTER_MS } from '../common/silence.js'
+import { beginSilence, type OnSilence, SILENT_AFTER_MS } from '../common/silence.js'
 import { isBusyAnswer, retryBusyAnswer, retryBusyFailure } from './busy.js'
 import { type Answer, HsmFailure, type HsmFailureKind, NotUnderstood } from './hsm-client.js'
 import type { Input, Reply } from './process/output.js'
@@ -256,18 +256,16 @@ export class Dialog<Name extends string> {
    * @returns the function to call when the wait has ended
    */
   #beginSilence(targets: readonly Target[], leftMs: number): () => void {
-    const { onSilence, signal } = this.options
     const suspects = targets.map((target) => whereAmong([target]))
-    const end = onSilence({ kind: 'hsm', suspects }, leftMs)
     let isWaiting = true
     const giveUp = (failure: HsmFailure | null) => {
       if (isWaiting && failure !== null) this.#interrupt(failure)
     }
-    const listener = addAbortListener(signal, () => giveUp(this.#interrupted()))
-    if (!signal.aborted) void this.probe(targets).then(giveUp)
+    const interrupt = () => giveUp(this.#interrupted())
+    const end = beginSilence(this.options, { kind: 'hsm', suspects }, leftMs, interrupt)
+    if (!this.options.signal.aborted) void this.probe(targets).then(giveUp)
     return () => {
       isWaiting = false
-      listener[Symbol.dispose]()
       end()
     }
   }
