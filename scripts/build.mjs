@@ -50,7 +50,6 @@ const bundlePrograms = async () => {
     // With ES modules, unused parts of a package are dropped and lazy imports stay lazy.
     mainFields: ['module', 'main'],
     external: Object.keys(dependencies),
-    alias: { '@noble/hashes/scrypt.js': './scripts/native-scrypt.mjs' },
     banner: { js: REQUIRE },
     // The SDK warns about its future versions, which a user of this bundle can't install anyway.
     define: { 'process.env.AWS_SDK_JS_NODE_VERSION_SUPPORT_WARNING_DISABLED': '"true"' },

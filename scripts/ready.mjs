@@ -46,7 +46,6 @@ const [lock, ...settings] = [
   'package.json',
   'tsconfig.json',
   'scripts/build.mjs',
-  'scripts/native-scrypt.mjs',
 ].map((file) => join(root, file))
 // --include=dev overrides NODE_ENV=production.
 const install = ['ci', '--include=dev', '--prefer-offline', '--no-audit', '--no-fund']

@@ -3,6 +3,7 @@ import { LockstepError } from '../common/errors.js'
 import type { Notify } from '../common/problems/problem.js'
 import type { StoreProblem } from '../common/problems/store.js'
 import type { Secret } from '../common/secret.js'
+import { passphraseIdentity, passphraseRecipient, TooCostly } from './age-passphrase.js'
 
 /**
  * The identity is the text of an age identity file. Recipients are public keys; the default is the
@@ -23,12 +24,6 @@ export interface AgeCipher {
   decrypt(bytes: Buffer, description: string): Promise<string>
 }
 
-/**
- * Base-2 logarithm of scrypt's cost, which every write pays: about 0.15 s. The `age` program uses
- * 18; one more random character in the passphrase makes up for the difference.
- */
-const WORK_FACTOR = 15
-
 const isArmored = (bytes: Buffer): boolean =>
   /^\s*-----BEGIN AGE ENCRYPTED FILE-----/.test(bytes.toString('latin1'))
 
@@ -41,14 +36,20 @@ const countRecipients = (bytes: Buffer): number => {
   return header.match(/^-> (?!\S*-grease\b)/gm)?.length ?? 0
 }
 
-/** @throws {LockstepError} `STORE_KEYS` */
-export const ageCipher = async (keys: StoreKeys, notify?: Notify): Promise<AgeCipher> => {
+/**
+ * @param urgentWrites how many writes to prepare in the background; only a passphrase needs that
+ * @throws {LockstepError} `STORE_KEYS`
+ */
+export const ageCipher = async (
+  keys: StoreKeys,
+  notify?: Notify,
+  urgentWrites = 0,
+): Promise<AgeCipher> => {
   const encrypter = new Encrypter()
   const decrypter = new Decrypter()
   if ('passphrase' in keys) {
-    encrypter.setPassphrase(keys.passphrase.reveal())
-    encrypter.setScryptWorkFactor(WORK_FACTOR)
-    decrypter.addPassphrase(keys.passphrase.reveal())
+    encrypter.addRecipient(passphraseRecipient(keys.passphrase, urgentWrites))
+    decrypter.addIdentity(passphraseIdentity(keys.passphrase))
   } else {
     // sops separates recipients with commas.
     const recipients = keys.recipients?.flatMap((text) => text.split(','))
@@ -85,7 +86,7 @@ export const ageCipher = async (keys: StoreKeys, notify?: Notify): Promise<AgeCi
 
 /** The library's message isn't shown, because it may quote its input. */
 const decryptionProblem = (
-  { message }: Error,
+  error: Error,
   bytes: Buffer,
   store: string,
   key: 'passphrase' | 'identity',
@@ -94,9 +95,8 @@ const decryptionProblem = (
   if (bytes.length === 0) return { code, reason: 'empty', store }
   if (!isArmored(bytes) && !bytes.toString('latin1').startsWith('age-encryption.org/'))
     return { code, reason: 'not-age', store }
-  if (message.startsWith('no identity matched')) return { code: 'STORE_LOCKED', store, key }
-  if (message.includes('work factor is too high')) return { code, reason: 'work-factor', store }
-  if (/malloc failure|allocation failed/.test(message)) return { code, reason: 'memory', store }
+  if (error.message.startsWith('no identity matched')) return { code: 'STORE_LOCKED', store, key }
+  if (error instanceof TooCostly) return { code, reason: error.reason, store }
   return { code, reason: 'undecryptable', store }
 }
 

@@ -1,6 +1,8 @@
 import { expect, test } from '@jest/globals'
 import {
   armor,
+  Decrypter,
+  Encrypter,
   generateHybridIdentity,
   generateIdentity,
   identityToRecipient,
@@ -9,7 +11,11 @@ import type { Notify } from '../../src/common/problems/problem.js'
 import { Secret } from '../../src/common/secret.js'
 import { ageCipher } from '../../src/store/age.js'
 import { operatorErrorOf, shownParts, wordingInto } from '../helpers/errors.js'
+import { useOptimizer } from '../helpers/optimizer.js'
 import { STORE_IDENTITY, STORE_RECIPIENT } from '../helpers/stores.js'
+
+// Without it, age-encryption's own scrypt takes about 10 seconds.
+useOptimizer()
 
 const cipherFor = (identity: string, recipients?: string[], notify?: Notify) =>
   ageCipher({ identity: new Secret(identity), recipients }, notify)
@@ -66,4 +72,44 @@ test('fewer recipients than the file had cause a warning', async () => {
     shared,
   )
   expect(warnings).toEqual([expect.stringContaining("omits 1 of the store's recipients")])
+})
+
+const PASSPHRASE = 'TEST-SECRET-rïght'
+const withPassphrase = (urgentWrites = 0) =>
+  ageCipher({ passphrase: new Secret(PASSPHRASE) }, undefined, urgentWrites)
+
+const byLibrary = async (): Promise<Buffer> => {
+  const encrypter = new Encrypter()
+  encrypter.setPassphrase(PASSPHRASE)
+  encrypter.setScryptWorkFactor(2)
+  return Buffer.from(await encrypter.encrypt('theirs'))
+}
+
+test("lockstep and age-encryption open each other's files with a passphrase", async () => {
+  const own = await withPassphrase()
+  expect(await own.decrypt(await byLibrary(), 'store')).toBe('theirs')
+  const decrypter = new Decrypter()
+  decrypter.addPassphrase(PASSPHRASE)
+  expect(await decrypter.decrypt(await own.encrypt('ours'), 'text')).toBe('ours')
+})
+
+test('no two writes share a salt, prepared or not', async () => {
+  const own = await withPassphrase(2)
+  const files = await Promise.all(['a', 'b', 'c', 'd'].map((text) => own.encrypt(text)))
+  const salts = files.map((file) => /scrypt (\S+)/.exec(file.toString())?.[1])
+  expect(new Set(salts).size).toBe(4)
+})
+
+// With a work factor of 3 the key doesn't fit, so a header that passed would be `STORE_LOCKED`.
+test.each([
+  ['a work factor of 21', ' 21\n$1', 'work-factor'],
+  ['a leading zero', ' 03\n$1', 'undecryptable'],
+  ['a long salt', 'AA 3\n$1', 'undecryptable'],
+  ['a third argument', ' 3 3\n$1', 'undecryptable'],
+  ['a long file key', ' 3\nAAAA$1', 'undecryptable'],
+  ['a second recipient', ' 3\n$1-> other\n$1', 'undecryptable'],
+])('a passphrase file with %s is refused', async (_, replacement, reason) => {
+  const text = (await byLibrary()).toString('latin1').replace(/ 2\n(.*\n)/, replacement)
+  const decrypted = (await withPassphrase()).decrypt(Buffer.from(text, 'latin1'), 'store')
+  await expect(decrypted).rejects.toMatchObject({ problem: { code: 'STORE_MALFORMED', reason } })
 })

@@ -62,7 +62,7 @@ const continueRotation = async (
 ): Promise<RotationResult> => {
   const { services, notify } = context
   const lead = await findLead(context, options)
-  const opened = await services.openStore({ ...lead.secrets, mayCreate: false, reusesReads: true })
+  const opened = await services.openStore({ ...lead.secrets, mayCreate: false, runsEngine: true })
   const { record, ...rotation } = await locate(context, lead, opened)
   const { scope } = rotation
   const store = await services.storeForChange(opened, rotation.users)
@@ -132,14 +132,14 @@ export const takeOverRotation = async (
 
   const wholeClusters = record.skipped.filter(({ hsmId }) => hsmId === null)
   const skip = [...request.skip, ...wholeClusters.map(({ clusterId }) => clusterId)]
-  const reached = await services.reachClusters(skip)
+  const [reached, client] = await Promise.all([
+    services.reachClusters(skip),
+    services.openClient(record.utility),
+  ])
   const clusters = reached.clusters.map(refOf)
   const admins = await readAdmins(context, { clusters, skip, users: record.users.map(userOfKey) })
   const passwords = await fetchPasswords(context, options, record)
-  const [client, locks] = await Promise.all([
-    services.openClient(record.utility),
-    services.openLocks(record.utility),
-  ])
+  const locks = await services.openLocks(record.utility)
   const facts = { store: store.description, admins: admins.names }
   const invocation = invocationOf(context, options, reached, facts)
   const confirm: RotationPorts['confirm'] = async (question) =>

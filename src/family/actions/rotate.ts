@@ -172,7 +172,7 @@ export const startWith = async (
 /** Opens the store for a new rotation. */
 export const openForChange = async ({ settings, services }: Context): Promise<Store> => {
   const users = userKeysIn(settings)
-  const store = await services.openStore({ users, mayCreate: true, reusesReads: true })
+  const store = await services.openStore({ users, mayCreate: true, runsEngine: true })
   return services.storeForChange(store, users)
 }
 

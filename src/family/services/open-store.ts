@@ -30,6 +30,9 @@ import type { StoreUse } from './services.js'
 const PROMPT_ATTEMPTS = 3
 const OPTIONAL_KEY_MS = 30_000
 
+/** A run writes its record, `finishing` and the current password before applications start again. */
+const URGENT_WRITES = 3
+
 /** A copy of the file allows unlimited guesses. */
 const MIN_PASSPHRASE_LENGTH = 12
 
@@ -71,7 +74,7 @@ const openSecrets = async (
     suffix: name.slice(id.length),
     family,
     users,
-    reusesReads: use.reusesReads,
+    reusesReads: use.runsEngine,
     clusterRegions: clustersOf(settings).flatMap(({ region }) => region ?? []),
     fallback: onlyReads ? new ReplicaFallback(aws, connection, notify) : undefined,
     watch: watch && watchPrimary(connection.region as RegionName, watch),
@@ -122,7 +125,8 @@ const openFile = async (
   for (let attempt = 1; ; attempt += 1) {
     try {
       const keys = await fetchKeys(source, secrets, isNew)
-      const store = fileStore(path, await ageCipher(keys, notify))
+      const cipher = await ageCipher(keys, notify, use.runsEngine ? URGENT_WRITES : 0)
+      const store = fileStore(path, cipher)
       await store.users()
       return store
     } catch (error) {

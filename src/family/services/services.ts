@@ -125,8 +125,8 @@ export interface StoreUse {
   readonly isOptional?: boolean
   /** If it's true, the action reports a claim itself, so the store doesn't warn of one. */
   readonly reportsClaims?: boolean
-  /** If it's true, the action runs the engine, which allows for answers that are `REUSE_MS` old. */
-  readonly reusesReads?: boolean
+  /** The engine allows for answers that are `REUSE_MS` old, and applications wait for its writes. */
+  readonly runsEngine?: boolean
 }
 
 /** The clusters of a rotation, with the way to AWS's list of their HSMs. */

@@ -7,7 +7,6 @@ import type { StoreUse } from '../../../src/family/services/services.js'
 import { parseSettings, type SettingsText } from '../../../src/family/settings.js'
 import { secretSources } from '../../helpers/aws-context.js'
 import { operatorErrorOf, shownParts, wordingInto } from '../../helpers/errors.js'
-import { useOptimizer } from '../../helpers/optimizer.js'
 import {
   APP,
   passwordsOf,
@@ -22,9 +21,6 @@ const [RIGHT, WRONG] = ['TEST-SECRET-rïght', 'TEST-SECRET-wrong']
 const PROMPT = { 'store-passphrase': 'prompt' }
 const VARIABLE = { 'store-passphrase': 'env:SECRET' }
 const KEYS = { 'store-recipient': [STORE_RECIPIENT], 'store-identity': 'env:SECRET' }
-
-// Without it, scrypt takes about 10 seconds.
-useOptimizer()
 
 let path: string
 /** The questions and notes so far. */
