@@ -403,6 +403,23 @@ test('AWSCURRENT on the old version is a claim, also while the record awaits its
   expect(await passwordsOf(open())).toMatchObject(expected)
 })
 
+test('a run that is taken over at its very end moves no more labels', async () => {
+  await open().put(APP, 'current', versionOf('old'), null)
+  await open().put(APP, 'pending', versionOf('new'), null)
+  await open().promote(APP, idOf('new'), idOf('old'))
+  const labels = async () =>
+    (await aws.send(new DescribeSecretCommand({ SecretId }))).VersionIdsToStages
+  let afterTakeover: unknown
+  intercept('UpdateSecretVersionStage', async (pass) => {
+    server.intercept = null
+    await open().put(APP, 'pending', { ...versionOf('new'), versionId: idOf('taken') }, idOf('new'))
+    afterTakeover = await labels()
+    return pass()
+  })
+  await open().settleCurrent?.(APP)
+  expect(await labels()).toEqual(afterTakeover)
+})
+
 test("another tool's edit at the end of a rotation doesn't remove the record that has to stay", async () => {
   await open().put(APP, 'current', versionOf('old'), null)
   await open().put(APP, 'pending', versionOf('new'), null)
