@@ -1,29 +1,22 @@
 // Slow suites run only if a pattern matches them. `npm test -- .` runs every suite, as .ci/run
 // does.
 const SLOW = [
-  // Every printed command, pasted.
-  'e2e/advice/',
-  'e2e/faults/',
-  // Applications that sign while lockstep works.
-  'e2e/no-downtime',
+  // Whole rotations on the simulator, except for the main suite of each utility.
+  'test/e2e/(?!rotation.test|cmu.test)',
+  'test/library/',
   // Pages run in a shell, and other people's programs.
   'test/readme',
-  'e2e/aws-cli',
   'test/deploy/',
   'report/html',
-  // Each test starts Node once or more: for signals, kills and real terminals.
-  'e2e/closed-output',
-  'e2e/control-characters',
-  'e2e/due',
-  'e2e/during-a-write',
-  'e2e/interrupted',
-  'e2e/screens',
-  'e2e/secrets.test',
-  'e2e/terminals',
+  // Each test starts a program once or more: for signals, kills and real terminals.
+  'cli/program',
+  'cli/terminal-host',
+  'hsm/programs',
+  'hsm/sessions',
   'hsm/signals',
-  'simulator/cli/program',
   // One task in many variations.
-  'e2e/variants',
+  'cli/advice/table',
+  'commands/misplaced-passwords',
   'hsm/damaged-output',
   'test/model/',
   'property/every-field',
