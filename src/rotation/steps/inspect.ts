@@ -127,9 +127,6 @@ export const putResponsiveFirst = async (run: ReadingRun, record: PendingRecord)
     if (state.inspection !== null)
       void ports.clock.wait(GRACE_MS, finished.signal).then(() => finished.abort())
   })
-  // A session for `syncUser` also connects to its origin, which may turn out to be silent.
-  for (const { target } of targets.all)
-    if (!target.origin) run.sessions.prepareAdmin(target, [target])
   const graceIsOver = new Promise((resolve) => finished.signal.addEventListener('abort', resolve))
   await Promise.race([allSettled(inspections), graceIsOver]).finally(() => finished.abort())
 
