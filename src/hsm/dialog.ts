@@ -152,8 +152,16 @@ export class Dialog<Name extends string> {
     prompts: readonly Name[],
     waitingFor?: WaitingFor,
   ): Promise<Reply<Name>> {
-    const pauseMs = input.hidden ? this.#promptAt + ECHO_OFF_MS - performance.now() : 0
+    await this.#awaitEchoOff(input)
+    return this.#type(input, prompts, waitingFor)
+  }
+
+  async #awaitEchoOff({ hidden }: Input): Promise<void> {
+    const pauseMs = hidden ? this.#promptAt + ECHO_OFF_MS - performance.now() : 0
     if (pauseMs > 0) await new Promise((resolve) => setTimeout(resolve, pauseMs))
+  }
+
+  #type(input: Input, prompts: readonly Name[], waitingFor?: WaitingFor): Promise<Reply<Name>> {
     this.#requireOpen()
     this.driver.send(input)
     return this.#listen(prompts, this.options.responseMs, waitingFor)
@@ -174,9 +182,11 @@ export class Dialog<Name extends string> {
       if (answer instanceof Secret) input = { line: answer.reveal(), hidden: true }
       else input = { line: typeof answer === 'string' ? answer : await answer() }
     }
+    await this.#awaitEchoOff(input)
     this.#requireOpen()
+    // Nothing may wait after this check: the process could sleep there, and be taken over.
     await command.beforeSend()
-    return { reply: await this.enter(input, ends), answered: questions.length }
+    return { reply: await this.#type(input, ends), answered: questions.length }
   }
 
   failure(kind: HsmFailureKind, message: string, where = whereAmong(this.#targets)): HsmFailure {
