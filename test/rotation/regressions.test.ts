@@ -342,6 +342,15 @@ test('--retry tries a claim once, although the comparison of keys needs it too',
   expect(start.callsOf('login cluster-b claimed')).toHaveLength(1)
 })
 
+test("--retry doesn't spend the last login on a claim again, before the store's password", async () => {
+  const world = watched({ users: ['app', 'batch'], alternate: true })
+  world.overwrite('claimed')
+  world.hsm('a1').setByHand('claimed')
+  for (const _ of [1, 2]) await world.A.run('repair --retry')
+  expect((await world.A.run('start --retry')).codes).toEqual(['LOCKOUT_RISK'])
+  expect((await world.A.run('resume --retry --lockout-limit 6')).outcome).toBe('completed')
+})
+
 test('the rollback of a switch starts applications on a cluster that was skipped late', async () => {
   const world = watched({ users: ['app', 'batch'], alternate: true })
   await world.A.run('start --pause-before finalize')

@@ -14,7 +14,7 @@ export interface Login {
   readonly isAdmin?: boolean
   /** Names the password without revealing it, for `refusedAt`. */
   readonly label?: string | undefined
-  /** Called when the login is about to reach the HSMs. */
+  /** Called when the login is about to reach the HSMs, possibly more than once. */
   readonly onSend?: (acceptedElsewhere: boolean) => void | Promise<void>
 }
 
@@ -117,6 +117,8 @@ export class LoginGate {
       if (noted || user.loginFailureCount !== null) return
       await this.memory.update(user, target, count(+1))
       noted = true
+      // The process may have slept during that write.
+      await login.onSend?.(acceptedElsewhere)
     }
     const answer = await session.login(target, user, password, { mfa, beforeSend })
 
@@ -171,6 +173,11 @@ export class LoginGate {
     const setAtMs = Date.parse(setAt ?? '')
     const wasSetSince = setAtMs > Date.parse(refusedAt) && setAtMs <= this.options.now().getTime()
     return wasSetSince ? null : refusedAt
+  }
+
+  /** The label of the password that the target refused last, also with `retry`. */
+  async lastRefused(user: HsmUserRef, target: Target): Promise<Failures['label']> {
+    return (await this.memory.read(user, target)).label
   }
 
   /** A successful login or a password change resets the HSM's count. */

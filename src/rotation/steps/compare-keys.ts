@@ -47,9 +47,12 @@ const listKeysInUse = async (run: OwningRun, job: Job): Promise<Listing> => {
 
   const labels = claimLabels(claim)
   const password = claim.password
-  const bothRefusedAt = await run.gate.refusedAt(userOfKey(job.user), job.state.target, labels.both)
+  const login = [userOfKey(job.user), job.state.target] as const
+  const bothRefusedAt = await run.gate.refusedAt(...login, labels.both)
+  // A retry may have only one login left, so the two passwords take turns.
+  const hadItsTurn = (await run.gate.lastRefused(...login)) === labels.claim
   try {
-    if (bothRefusedAt === null && isPossiblePassword(password))
+    if (bothRefusedAt === null && !hadItsTurn && isPossiblePassword(password))
       return await listKeys(run, { ...job, password }, labels.claim)
   } catch (error) {
     if (!hasCode(error, 'USER_IN_USE_REFUSED')) throw error
