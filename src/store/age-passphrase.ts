@@ -11,7 +11,7 @@ import type { Secret } from '../common/secret.js'
  */
 const WORK_FACTOR = 15
 
-/** This one takes 1 GiB of memory. */
+/** The most that a file may ask for, which takes 1 GiB of memory. */
 const MAX_WORK_FACTOR = 20
 
 /** The length of a salt, of a file key, and of its authentication tag. */
@@ -23,7 +23,7 @@ const NONCE = Buffer.alloc(12)
 /** The salt is canonical Base64 without padding. */
 const STANZA_LINE = /^scrypt ([A-Za-z0-9+/]{21}[AQgw]) ([1-9]\d*)$/
 
-/** A key can't be derived at the cost that a file asks for. */
+/** A key can't be derived: a file asks for too much work, or this process lacks the memory. */
 export class TooCostly extends Error {
   constructor(readonly reason: 'work-factor' | 'memory') {
     super(`can't derive a key from the passphrase (${reason})`)
@@ -39,17 +39,18 @@ const deriveKey = (passphrase: Secret, salt: Buffer, workFactor: number): Promis
   })
 
 /**
- * Encrypts for a passphrase, with a new salt for each file.
- * @param ahead how many keys to derive now, one after the other, so that writes needn't wait
+ * Encrypts for a passphrase, with a new salt for each write.
+ * @param urgentWrites how many keys to derive now, one after the other, so that writes needn't wait
  */
-export const passphraseRecipient = (passphrase: Secret, ahead: number): Recipient => {
+export const passphraseRecipient = (passphrase: Secret, urgentWrites: number): Recipient => {
   const newKey = async () => {
     const salt = randomBytes(BYTES)
     return { salt, key: await deriveKey(passphrase, salt, WORK_FACTOR) }
   }
   const unused: Promise<{ salt: Buffer; key: Buffer } | null>[] = []
-  while (unused.length < ahead) {
+  while (unused.length < urgentWrites) {
     const next = Promise.resolve(unused.at(-1)).then(newKey)
+    // After a failure, the write tries for itself.
     unused.push(next.catch(() => null))
   }
   return {

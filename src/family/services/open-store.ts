@@ -30,7 +30,7 @@ import type { StoreUse } from './services.js'
 const PROMPT_ATTEMPTS = 3
 const OPTIONAL_KEY_MS = 30_000
 
-/** A run writes its record, `finishing` and the current password before applications start again. */
+/** Before `--after-change`, a run for one user writes its record, `finishing` and the promotion. */
 const URGENT_WRITES = 3
 
 /** A copy of the file allows unlimited guesses. */

@@ -125,7 +125,7 @@ export interface StoreUse {
   readonly isOptional?: boolean
   /** If it's true, the action reports a claim itself, so the store doesn't warn of one. */
   readonly reportsClaims?: boolean
-  /** The engine allows for answers that are `REUSE_MS` old, and applications wait for its writes. */
+  /** If it's true, the store reuses reads for `REUSE_MS`, and derives a passphrase's keys ahead. */
   readonly runsEngine?: boolean
 }
 
