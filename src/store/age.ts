@@ -17,7 +17,7 @@ export type StoreKeys =
 export interface AgeCipher {
   /**
    * @param previous the file that the result replaces; if that is armored, so is the result
-   * @throws {LockstepError} `STORE_KEYS`
+   * @throws {LockstepError} `STORE_KEYS`, `STORE_UNWRITABLE`
    */
   encrypt(text: string, previous?: Buffer): Promise<Buffer>
   /** @throws {LockstepError} `STORE_LOCKED`, `STORE_MALFORMED` */
@@ -64,7 +64,7 @@ export const ageCipher = async (
   }
   return {
     async encrypt(text, previous) {
-      const bytes = Buffer.from(await encrypter.encrypt(text))
+      const bytes = Buffer.from(await encrypter.encrypt(text).catch(explainEncryption))
       // age doesn't say who the recipients of a file are, so they can't be kept.
       const lost = previous === undefined ? 0 : countRecipients(previous) - countRecipients(bytes)
       if (lost > 0 && !('recipients' in keys && keys.recipients)) {
@@ -82,6 +82,11 @@ export const ageCipher = async (
       }
     },
   }
+}
+
+const explainEncryption = (error: unknown): never => {
+  if (!(error instanceof TooCostly)) throw error
+  throw new LockstepError({ code: 'STORE_UNWRITABLE', reason: 'memory' })
 }
 
 /** The library's message isn't shown, because it may quote its input. */

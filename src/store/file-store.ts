@@ -12,7 +12,6 @@ import {
 import { locksFolder, makeFolder } from '../host/folders.js'
 import { type Claim, type SocketLock, takesNoSockets, waitForLock } from '../host/socket-file.js'
 import type { AgeCipher } from './age.js'
-import { TooCostly } from './age-passphrase.js'
 import { formatDocument, parseDocument, StoreDocument } from './document.js'
 import { DocumentStore, type Medium } from './document-store.js'
 import type { Store } from './store.js'
@@ -54,9 +53,7 @@ class AgeFile implements Medium {
   }
 
   async save(document: StoreDocument): Promise<void> {
-    const bytes = await this.cipher
-      .encrypt(formatDocument(document), this.#known?.bytes)
-      .catch(lackOfMemory(this.path))
+    const bytes = await this.cipher.encrypt(formatDocument(document), this.#known?.bytes)
     const verify = async (draft: Place) => {
       if (!bytes.equals(readFileAt(draft, MAX_BYTES).bytes)) {
         throw new LockstepError({
@@ -145,12 +142,4 @@ const unwritable =
       path,
       fault: faultOf(error),
     })
-  }
-
-const lackOfMemory =
-  (path: string) =>
-  (error: unknown): never => {
-    if (!(error instanceof TooCostly)) throw error
-    const fault = { kind: 'system', errno: 'ENOMEM', syscall: 'write' } as const
-    throw new LockstepError({ code: 'STORE_UNWRITABLE', reason: 'file', path, fault })
   }

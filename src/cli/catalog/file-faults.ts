@@ -9,7 +9,6 @@ const REASONS: Readonly<Record<string, string>> = {
   EPERM: "doesn't permit this operation",
   EROFS: 'is on a read-only file system',
   ENOSPC: 'is on a full file system',
-  ENOMEM: 'needs more memory than this process may use',
   EDQUOT: 'is over its disk quota',
   ENAMETOOLONG: 'has too long a name',
   ELOOP: 'is a link to itself',

@@ -65,6 +65,10 @@ export const STORE_ROWS: Rows<StoreProblem> = {
       `can't write the store: its command ${detail}`,
       'Check the command of --store.',
     ],
+    memory: () => [
+      "there isn't enough memory to encrypt the store",
+      "Raise this process's memory limit.",
+    ],
     'no-access': noAccess('write'),
     aws: callFailed('write'),
     replica: ({ secret, primaryRegion, replicas, storeName }) => [

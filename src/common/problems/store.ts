@@ -149,6 +149,7 @@ type CopyProblem =
 export type StoreProblem =
   | AccessProblem<'STORE_UNREADABLE'>
   | AccessProblem<'STORE_UNWRITABLE'>
+  | { code: 'STORE_UNWRITABLE'; reason: 'memory' }
   | KeysProblem
   | SecretProblem
   | ProviderProblem
