@@ -5,6 +5,7 @@ import type { ClusterId } from '../../src/common/ids.js'
 import { Secret } from '../../src/common/secret.js'
 import { collectSilences, type Silence } from '../../src/common/silence.js'
 import type { Mfa } from '../../src/hsm/hsm-client.js'
+import { TerminalDriver } from '../../src/hsm/process/terminal-driver.js'
 import { runUtilitiesInProcess } from '../helpers/in-process-utilities.js'
 import { keysOf } from '../helpers/rsa-keys.js'
 import {
@@ -167,6 +168,21 @@ describe.each(['cloudhsm-cli', 'cmu'] as const)('%s', (utility) => {
     const user = { ...APP, name: 'app TEST-chosen-1' }
     await expect(session.login(a, user, NEW, SEND)).rejects.toMatchObject(NOT_TYPABLE)
     await expect(session.setPassword(a, user, NEW, SEND)).rejects.toMatchObject(NOT_TYPABLE)
+  })
+
+  test('a write is typed right after beforeSend, before any other work can run', async () => {
+    const { a, openAsAdmin } = await startFleet(utility)
+    const session = await openAsAdmin(a)
+    const send = jest.spyOn(TerminalDriver.prototype, 'send')
+    let typed = 0
+    const beforeSend = async () => {
+      send.mockClear()
+      process.nextTick(() => {
+        typed = send.mock.calls.length
+      })
+    }
+    await session.setPassword(a, APP, NEW, { beforeSend }).finally(() => send.mockRestore())
+    expect(typed).toBe(1)
   })
 
   test('if beforeSend throws, nothing is written and the session has ended', async () => {
