@@ -342,13 +342,23 @@ test('--retry tries a claim once, although the comparison of keys needs it too',
   expect(start.callsOf('login cluster-b claimed')).toHaveLength(1)
 })
 
-test("--retry doesn't spend the last login on a claim again, before the store's password", async () => {
+test("--retry doesn't spend a switch's last login on a claim again", async () => {
   const world = watched({ users: ['app', 'batch'], alternate: true })
   world.overwrite('claimed')
   world.hsm('a1').setByHand('claimed')
-  for (const _ of [1, 2]) await world.A.run('repair --retry')
-  expect((await world.A.run('start --retry')).codes).toEqual(['LOCKOUT_RISK'])
+  for (const _ of [1, 2, 3]) await world.A.run('repair --retry')
+  expect((await world.A.run('start')).codes).toEqual(['LOCKOUT_RISK'])
   expect((await world.A.run('resume --retry --lockout-limit 6')).outcome).toBe('completed')
+})
+
+test("--retry doesn't spend a preflight's last login on a claim again", async () => {
+  const world = watched({})
+  world.overwrite('claimed')
+  world.hsm('a1').setByHand('third')
+  await world.A.run('start')
+  expect((await world.A.run('start --retry')).codes).toEqual(['LOCKOUT_RISK'])
+  world.hsm('a1').setByHand('old')
+  expect((await world.A.run('start --retry --lockout-limit 6')).outcome).toBe('completed')
 })
 
 test('the rollback of a switch starts applications on a cluster that was skipped late', async () => {

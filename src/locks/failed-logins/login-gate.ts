@@ -175,9 +175,19 @@ export class LoginGate {
     return wasSetSince ? null : refusedAt
   }
 
-  /** The label of the password that the target refused last, also with `retry`. */
-  async lastRefused(user: HsmUserRef, target: Target): Promise<Failures['label']> {
-    return (await this.memory.read(user, target)).label
+  /**
+   * Whether a login would spend the last one that is allowed on the password that was refused last.
+   * Then it's another password's turn, also with `retry`, or that one would never be tried.
+   */
+  async wastesLastLogin(user: HsmUser, target: Target, label: string): Promise<boolean> {
+    const remembered = await this.memory.read(user, target)
+    const failures = user.loginFailureCount ?? remembered.refused + remembered.unanswered
+    return remembered.label === label && this.#isRisky(failures + 1)
+  }
+
+  /** After this many failed logins, another would be the last but one before the lockout. */
+  #isRisky(failures: number): boolean {
+    return failures + 1 >= this.options.lockoutLimit - 1
   }
 
   /** A successful login or a password change resets the HSM's count. */
@@ -205,7 +215,7 @@ export class LoginGate {
       user.loginFailureCount ?? remembered.refused + unanswered,
       MOST_FAILURES,
     )
-    if (failures + 1 >= lockoutLimit - 1)
+    if (this.#isRisky(failures))
       throw new LockstepError({ code: 'LOCKOUT_RISK', ...facts, failures, unanswered })
   }
 }

@@ -103,7 +103,7 @@ const testClaim = async (
 const askTargets = async (run: Run, record: PendingRecord, trial: Trial) => {
   const answers = new Map<TargetState, boolean | null>()
   const ask = async (state: TargetState) => {
-    answers.set(state, await accepts(run, state, record.users.indexOf(trial.user), trial))
+    answers.set(state, await accepts(run, state, record, trial))
   }
   const { all } = run.targets
   await allSettled(all.map((state) => attemptWithRetries(run, state, () => ask(state))))
@@ -113,14 +113,17 @@ const askTargets = async (run: Run, record: PendingRecord, trial: Trial) => {
   return { accepted: answering(true), refused: answering(false), missing: answering(null) }
 }
 
-const accepts = async (run: Run, state: TargetState, index: number, trial: Trial) => {
+const accepts = async (run: Run, state: TargetState, record: PendingRecord, trial: Trial) => {
   const { claim, user, password } = trial
-  const progress = state.users[index]
+  const progress = state.users[record.users.indexOf(user)]
   if (!progress?.row || isMissing(progress.row)) return null
   const labels = claimLabels(claim)
   for (const label of Object.values(labels)) {
     if ((await run.gate.refusedAt(userOfKey(user), state.target, label)) !== null) return false
   }
+  // Unlike a rotation, a repair can do without a login with lockstep's own password.
+  if (!record.repair && (await run.gate.wastesLastLogin(progress.row, state.target, labels.claim)))
+    return false
   try {
     const job = { state, progress, user, password, which: 'old' } as const
     if ((await logInOnce(run, job, progress.row, { label: labels.claim })) === 'accepted')

@@ -47,10 +47,10 @@ const listKeysInUse = async (run: OwningRun, job: Job): Promise<Listing> => {
 
   const labels = claimLabels(claim)
   const password = claim.password
-  const login = [userOfKey(job.user), job.state.target] as const
-  const bothRefusedAt = await run.gate.refusedAt(...login, labels.both)
-  // A retry may have only one login left, so the two passwords take turns.
-  const hadItsTurn = (await run.gate.lastRefused(...login)) === labels.claim
+  const { target } = job.state
+  const { row } = job.progress
+  const bothRefusedAt = await run.gate.refusedAt(userOfKey(job.user), target, labels.both)
+  const hadItsTurn = row !== null && (await run.gate.wastesLastLogin(row, target, labels.claim))
   try {
     if (bothRefusedAt === null && !hadItsTurn && isPossiblePassword(password))
       return await listKeys(run, { ...job, password }, labels.claim)
