@@ -52,6 +52,10 @@ export const currentLabelOf = (labels: {
 const refusalKey = (user: HsmUserRef, target: Target): string =>
   `${user.name.toLowerCase()} ${target.id}`
 
+/** The HSM's own count of failed logins, or else what lockstep remembers. */
+const failureCount = (user: HsmUser, { refused, unanswered }: Failures): number =>
+  Math.min(user.loginFailureCount ?? refused + unanswered, MOST_FAILURES)
+
 /** Makes every login of one command, so that lockstep never locks a user or an admin. */
 export class LoginGate {
   /** For each user and password: the result on the first target that gave a clear answer. */
@@ -181,7 +185,7 @@ export class LoginGate {
    */
   async wastesLastLogin(user: HsmUser, target: Target, label: string): Promise<boolean> {
     const remembered = await this.memory.read(user, target)
-    const failures = user.loginFailureCount ?? remembered.refused + remembered.unanswered
+    const failures = failureCount(user, remembered)
     return remembered.label === label && this.#isRisky(failures + 1)
   }
 
@@ -211,10 +215,7 @@ export class LoginGate {
     // between clones.
     const unanswered =
       (isAdmin && acceptedElsewhere) || user.loginFailureCount !== null ? 0 : remembered.unanswered
-    const failures = Math.min(
-      user.loginFailureCount ?? remembered.refused + unanswered,
-      MOST_FAILURES,
-    )
+    const failures = failureCount(user, { ...remembered, unanswered })
     if (this.#isRisky(failures))
       throw new LockstepError({ code: 'LOCKOUT_RISK', ...facts, failures, unanswered })
   }
