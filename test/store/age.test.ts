@@ -14,7 +14,7 @@ import { operatorErrorOf, shownParts, wordingInto } from '../helpers/errors.js'
 import { useOptimizer } from '../helpers/optimizer.js'
 import { STORE_IDENTITY, STORE_RECIPIENT } from '../helpers/stores.js'
 
-// Without it, age-encryption's own scrypt takes about 10 seconds.
+// For age-encryption's own scrypt, which is JavaScript.
 useOptimizer()
 
 const cipherFor = (identity: string, recipients?: string[], notify?: Notify) =>

@@ -54,8 +54,11 @@ const open = (options: Partial<SecretsOptions> = {}, id = SecretId) =>
 const currentJson = async () =>
   JSON.parse((await aws.send(new GetSecretValueCommand({ SecretId }))).SecretString ?? '')
 
+const labelsByVersion = async () =>
+  (await aws.send(new DescribeSecretCommand({ SecretId }))).VersionIdsToStages ?? {}
+
 const stages = async () =>
-  Object.values((await aws.send(new DescribeSecretCommand({ SecretId }))).VersionIdsToStages ?? {})
+  Object.values(await labelsByVersion())
     .flat()
     .sort()
 
@@ -67,8 +70,7 @@ const AFTER_ROTATION = [
   'LOCKSTEP_PROMOTED',
 ]
 
-const labelsOf = async (name: string) =>
-  (await aws.send(new DescribeSecretCommand({ SecretId }))).VersionIdsToStages?.[idOf(name)]
+const labelsOf = async (name: string) => (await labelsByVersion())[idOf(name)]
 
 const moveCurrent = (RemoveFromVersionId: string | undefined, MoveToVersionId: string) => {
   const move = { SecretId, VersionStage: 'AWSCURRENT', RemoveFromVersionId, MoveToVersionId }
@@ -407,17 +409,15 @@ test('a run that is taken over at its very end moves no more labels', async () =
   await open().put(APP, 'current', versionOf('old'), null)
   await open().put(APP, 'pending', versionOf('new'), null)
   await open().promote(APP, idOf('new'), idOf('old'))
-  const labels = async () =>
-    (await aws.send(new DescribeSecretCommand({ SecretId }))).VersionIdsToStages
   let afterTakeover: unknown
   intercept('UpdateSecretVersionStage', async (pass) => {
     server.intercept = null
     await open().put(APP, 'pending', { ...versionOf('new'), versionId: idOf('taken') }, idOf('new'))
-    afterTakeover = await labels()
+    afterTakeover = await labelsByVersion()
     return pass()
   })
   await open().settleCurrent?.(APP)
-  expect(await labels()).toEqual(afterTakeover)
+  expect(await labelsByVersion()).toEqual(afterTakeover)
 })
 
 test("another tool's edit at the end of a rotation doesn't remove the record that has to stay", async () => {
