@@ -44,6 +44,7 @@ const FOR_ONE_FAMILY = [
   'alternate',
   'user-mfa',
   'store',
+  'admin-store',
   'new-password',
   'current-password',
   'skip',

@@ -59,9 +59,23 @@ export const alternateFlag = {
   }),
 }
 
+export const adminStoreFlags = {
+  'second-admin': Flags.string({
+    summary: "Admin who changes the first admin's password",
+    helpValue: 'NAME',
+    helpGroup: 'client',
+  }),
+  'admin-store': Flags.string({
+    summary: "Where to keep the two admins' passwords",
+    helpValue: 'STORE',
+    helpGroup: 'client',
+  }),
+}
+
 export const adminFlags = {
   admin: listFlag({ summary: 'HSM admin who makes the change', helpValue: '[CLUSTER=]NAME' }),
   'admin-password': listFlag({ summary: "That admin's password", helpValue: '[CLUSTER=]SECRET' }),
+  ...adminStoreFlags,
 }
 
 export const passwordFlags = {

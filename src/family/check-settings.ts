@@ -59,6 +59,8 @@ export const checkSettings = (settings: Settings): void => {
   check(users?.map(userKey), USERS, { code: 'USER_MALFORMED', setting: 'user' })
   const adminKeys = admins?.map(({ value }) => userKey(value))
   check(adminKeys, USERS, { code: 'ADMIN_MALFORMED', setting: 'admin' })
+  const second = settings.secondAdmin && userKey(settings.secondAdmin)
+  check(second, userKeySchema, { code: 'ADMIN_MALFORMED', setting: 'second-admin' })
   const badCluster = { code: 'BAD_CLUSTER_REFERENCE', id: null } as const
   check(source, CLUSTER, { ...badCluster, setting: 'source' })
   check(destinations, z.array(CLUSTER), { ...badCluster, setting: 'destination' })

@@ -6,6 +6,7 @@ import type { Schedule } from '../rotation/due.js'
 import type { RotationFilter } from '../rotation/history/history.js'
 import type { Scope } from '../rotation/record/scope.js'
 import type { NewPasswordForm } from '../secrets/secret-form.js'
+import type { StoreForm } from '../store/store-form.js'
 import { requireSettings, type Settings } from './settings.js'
 
 // The clusters, users and secrets that settings name.
@@ -20,6 +21,17 @@ export const clusterIdsIn = (settings: Settings): readonly ClusterId[] =>
 
 /** The users, as they are written in every output. */
 export const userKeysIn = ({ users = [] }: Settings): readonly UserKey[] => users.map(userKey)
+
+/** Where the admins' passwords are kept, and whose: the first admin's, then the second's. */
+export const adminSecretsOf = ({
+  adminStore: store,
+  admins = [],
+  secondAdmin,
+}: Settings): { store: StoreForm; users: readonly UserKey[] } | null => {
+  const first = admins[0]?.value
+  if (store === undefined || first === undefined || secondAdmin === undefined) return null
+  return { store, users: [first, secondAdmin].map(({ name }) => userKey({ type: 'CO', name })) }
+}
 
 /** The family's own settings, without overrides. They're empty if there is no family. */
 export const declaredIn = (settings: Settings): Settings =>

@@ -17,6 +17,7 @@ export const withOverrides = (family: Settings, overrides: Settings): Settings =
     own?.filter((password) => appliesTo(overrides.users, password, family))
   const lists = {
     admins,
+    adminStore: overrides.adminStore ?? (hasOwnAdmins ? family.adminStore : undefined),
     adminPasswords: merge(ofAdmins(family.adminPasswords), overrides.adminPasswords, clusterOf),
     adminMfa: merge(ofAdmins(family.adminMfa), overrides.adminMfa, clusterOf),
     newPasswords: merge(ofUsers(family.newPasswords), overrides.newPasswords, userOf),

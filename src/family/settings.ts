@@ -43,6 +43,10 @@ export interface Settings {
   readonly admins?: readonly parse.ForCluster<HsmUserRef>[]
   /** Their passwords. By default, the host is asked. */
   readonly adminPasswords?: readonly parse.ForCluster<SecretForm>[]
+  /** The admin who changes the first one's password. `rotateAdmin` creates it if it's missing. */
+  readonly secondAdmin?: HsmUserRef
+  /** Where the two admins' passwords are kept. Once it has one, `adminPasswords` don't count. */
+  readonly adminStore?: StoreForm
   readonly newPasswords?: readonly parse.ForUser<NewPasswordForm>[]
   /** These count only until the store has a password, because a rotation outdates them. */
   readonly currentPasswords?: readonly parse.ForUser<SecretForm>[]
@@ -187,6 +191,8 @@ export const SETTINGS = {
   everyMs: one('every', parse.time),
   admins: list('admin', parse.admin),
   adminPasswords: list('admin-password', parse.forCluster(parse.secret)),
+  secondAdmin: one('second-admin', parse.adminName),
+  adminStore: one('admin-store', parse.store),
   newPasswords: list('new-password', parse.forUser(parse.newPassword)),
   currentPasswords: list('current-password', parse.forUser(parse.secret)),
   store: one('store', parse.store),

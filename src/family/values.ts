@@ -110,13 +110,17 @@ export const user: Parser<HsmUserRef> = (text, { setting }) => {
   return ref
 }
 
-/** Reads `[CLUSTER=]NAME`. The name may have its type, as in `CO:admin`. */
+/** Reads the name of an admin. It may have its type, as in `CO:admin`. */
+export const adminName: Parser<HsmUserRef> = (name, { setting }) => {
+  const value = readUserRef(name.includes(':') ? name : `CO:${name}`)
+  if (value?.type === 'CO' || value?.type === 'PCO') return value
+  throw new LockstepError({ code: 'ADMIN_MALFORMED', setting })
+}
+
+/** Reads `[CLUSTER=]NAME`. */
 export const admin: Parser<ForCluster<HsmUserRef>> = (text, place) => {
   const [scope, name] = splitAtEquals(text)
-  const value = readUserRef(name.includes(':') ? name : `CO:${name}`)
-  if (value?.type !== 'CO' && value?.type !== 'PCO') {
-    throw new LockstepError({ code: 'ADMIN_MALFORMED', setting: place.setting })
-  }
+  const value = adminName(name, place)
   return { cluster: text.includes('=') ? cluster(scope, place) : null, value }
 }
 

@@ -194,8 +194,9 @@ export class OpenServices implements Services {
     return openStore(this.settings, use, this.secretSources, watch)
   }
 
-  async storeForChange(store: Store, users: readonly UserKey[]) {
-    const { source, store: form } = this.settings
+  async storeForChange(store: Store, users: readonly UserKey[], of?: StoreUse['of']) {
+    const { source } = this.settings
+    const form = of === 'admins' ? this.settings.adminStore : this.settings.store
     const named = source === undefined ? this.#recorded.map(refOf) : clustersOf(this.settings)
     const scope = scopeForClusters(await this.readScope(), named)
     const all = [...identitiesIn(scope), ...this.#recorded].map(({ profile }) => profile)

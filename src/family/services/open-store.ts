@@ -43,10 +43,12 @@ export const openStore = async (
   sources: SecretSources,
   watch?: SilenceWatch,
 ): Promise<Store> => {
-  requireSettings(settings, 'store')
-  const { store: form, storePassphrase, storeIdentity, storeRecipients } = settings
+  const field = use.of === 'admins' ? 'adminStore' : 'store'
+  requireSettings(settings, field)
+  const { [field]: form, storePassphrase, storeIdentity, storeRecipients } = settings
   if (form.kind === 'file') return openFile(absolutePath(form.path), settings, use, sources)
-  if (storePassphrase ?? storeIdentity ?? storeRecipients) {
+  const hasFile = [settings.store, settings.adminStore].some((one) => one?.kind === 'file')
+  if (!hasFile && (storePassphrase ?? storeIdentity ?? storeRecipients)) {
     throw new LockstepError({ code: 'STORE_KEYS', reason: 'not-a-file', kind: form.kind })
   }
   const store =

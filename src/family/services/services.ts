@@ -45,7 +45,7 @@ export interface RotationServices
    * Returns the store for an action that writes it, or uses its passwords on HSMs.
    * @throws {LockstepError} as `keepApart`
    */
-  storeForChange(store: Store, users: readonly UserKey[]): Promise<Store>
+  storeForChange(store: Store, users: readonly UserKey[], of?: StoreUse['of']): Promise<Store>
   /**
    * Asks AWS for the clusters of a new rotation, and chooses their utility.
    * @throws {LockstepError} `CLONE_NOT_LISTED`, and those of the discovery
@@ -108,6 +108,8 @@ export interface Services extends RotationServices {
 
 /** What a store is opened for. */
 export interface StoreUse {
+  /** With `admins`, it's `adminStore` instead of `store`. */
+  readonly of?: 'admins'
   /** Empty if they aren't known yet. */
   readonly users: readonly UserKey[]
   /** Whether the users share a secret. By default, the settings say. */
