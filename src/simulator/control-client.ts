@@ -12,6 +12,7 @@ import type {
   FleetState,
   PasswordCheck,
 } from './server/control-server.js'
+import type { Shell } from './server/shells.js'
 
 // Every request throws `NOT_RUNNING` if no simulator runs in the folder.
 
@@ -21,12 +22,11 @@ export interface ControlFile {
   readonly host: string
   readonly port: number
   readonly token: string
-  readonly env: Readonly<Record<string, string>>
 }
 
 export const controlPath = (dir: string): string => join(dir, 'control.json')
 
-export const readControlFile = (dir: string): ControlFile => {
+const readControlFile = (dir: string): ControlFile => {
   try {
     return JSON.parse(readFileSync(controlPath(dir), 'utf8')) as ControlFile
   } catch {
@@ -69,3 +69,7 @@ export const requestCheck = (
 /** Resolves once the fault is in effect. */
 export const requestFault = (dir: string, request: FaultRequest): Promise<FaultReport> =>
   send(dir, { command: 'fault', request })
+
+/** Sets a named host up if it's new. Null is the host of the ready line. */
+export const requestShell = (dir: string, host: string | null): Promise<Shell> =>
+  send(dir, { command: 'shell', host })

@@ -5,10 +5,11 @@ import { type ControlFile, controlPath, isRunning } from './control-client.js'
 import { SimulatorError } from './errors.js'
 import type { Fleet } from './fleet/fleet.js'
 import { type AddressBlock, CONTROL_PORT, claimBlock } from './server/address-block.js'
-import { createControlServer } from './server/control-server.js'
+import { type Controlled, createControlServer } from './server/control-server.js'
 import { HsmFactory } from './server/hsm-factory.js'
+import { Shells } from './server/shells.js'
 import { Simulator } from './server/simulator.js'
-import { unusableFolder, writeWrappers } from './server/wrappers.js'
+import { unusableFolder } from './server/wrappers.js'
 
 /** The line that `lockstep-sim start` prints. */
 export interface Ready {
@@ -38,39 +39,31 @@ export interface RunningSimulator {
 export const runSimulator = async (fleet: Fleet, dir: string): Promise<RunningSimulator> => {
   await prepareFolder(dir)
   const token = randomBytes(16).toString('hex')
-  let started: Simulator | null = null
+  let started: Controlled | null = null
   const hsmCount = fleet.clusters.reduce((sum, { hsms }) => sum + hsms.length, 0)
   const block = await claimBlock(dir, hsmCount, () => createControlServer(token, () => started))
   const simulator = await startSimulator(fleet, block, dir)
-  started = simulator
-  const wrappers = writeWrappers(dir, simulator)
+  const shells = new Shells(dir, simulator)
+  started = { simulator, shells }
+
+  const wrappers = shells.install(null)
   const { managementUtility, cloudhsmCli } = wrappers
   const endpoint = simulator.endpointUrl
-  const env = {
-    AWS_ENDPOINT_URL: endpoint,
-    AWS_ACCESS_KEY_ID: fleet.accounts[0]?.accessKeyId ?? '',
-    AWS_SECRET_ACCESS_KEY: 'simulated-secret-access-key',
-    AWS_REGION: fleet.clusters[0]?.region ?? '',
-    AWS_EC2_METADATA_DISABLED: 'true',
-    // A proxy can't reach this host's loopback. If both variables are set, the lowercase one wins.
-    NO_PROXY: block.host,
-    no_proxy: block.host,
-    ...wrappers.env,
-  }
+  const env = { ...shells.awsVariables(null), ...wrappers.env }
   const control = controlPath(dir)
   const controlFile: ControlFile = {
     pid: process.pid,
     host: block.host,
     port: CONTROL_PORT,
     token,
-    env,
   }
   writeFileSync(control, JSON.stringify(controlFile), { mode: 0o600 })
   return {
     simulator,
     ready: { ready: true, endpoint, managementUtility, cloudhsmCli, env, control },
     stop: async () => {
-      for (const file of [control, ...wrappers.files]) rmSync(file, { force: true })
+      rmSync(control, { force: true })
+      shells.uninstall()
       await simulator.stop()
       await block.release()
     },

@@ -27,6 +27,17 @@ export const SWITCHES = {
   secretVersionsOverQuota: z.enum(['keep', 'refuse']).default('keep'),
   replicasHaveUnlabeled: z.boolean().default(false),
   quickLabelMoveMs: milliseconds.default(10_000),
+  promotedListedMs: milliseconds.default(1000),
+  promotedListedAfterOutage: z.boolean().default(true),
+  addListedRegion: z.enum(['refuse', 'accept']).default('refuse'),
+  removeUnlistedRegion: z.enum(['refuse', 'ignore']).default('refuse'),
+  removalDeletesPromoted: z.boolean().default(true),
+  removalMs: milliseconds.default(1000),
+  overwritesOthersReplica: z.boolean().default(false),
+  overwritesPrimary: z.boolean().default(false),
+  overwritesPromoted: z.boolean().default(true),
+  overwriteLeavesGap: z.boolean().default(true),
+  overwriteMs: milliseconds.default(1000),
 
   // Both utilities
   errorTexts: z.enum(['known', 'nonsense']).default('known'),

@@ -19,7 +19,7 @@ const commandsOf = ({ json }: Ended): string[] =>
   json.error.next.map(({ command }: { command: string }) => command)
 
 test("another host finishes with a promoted replica while the primary's Region is lost", async () => {
-  await using site = await openSecretSite()
+  await using site = await openSecretSite({ fleet: { behaviour: { promotedListedMs: 0 } } })
   const create = new CreateSecretCommand({
     Name: SecretId,
     AddReplicaRegions: [{ Region: REPLICA }],

@@ -7,7 +7,8 @@ import { createAwsEndpoint } from '../../src/simulator/aws/endpoint.js'
 import { AwsFaults } from '../../src/simulator/aws/faults.js'
 import { Secrets } from '../../src/simulator/aws/secrets.js'
 import { Accounts } from '../../src/simulator/aws/sts-and-sns.js'
-import { SWITCHES } from '../../src/simulator/switches.js'
+import { Outages } from '../../src/simulator/faults/outages.js'
+import { SWITCHES, type Switches } from '../../src/simulator/switches.js'
 
 /** A response body. With `__type`, it's an error. */
 export type Answer = Record<string, unknown>
@@ -27,6 +28,8 @@ export interface SecretsServer {
   /** For the faults of replicas and reads. */
   readonly secrets: Secrets
   readonly faults: AwsFaults
+  /** The same as the fault `region-lost --fast`, and its end. */
+  setLost(region: string, isLost: boolean): void
   client(region?: string): SecretsManagerClient
   stop(): Promise<void>
 }
@@ -35,14 +38,19 @@ export const REGION = 'eu-west-1'
 const KEY = 'AKIATESTTESTTESTTEST'
 
 /** @param now the clock by which replicas lag and reads are stale */
-export const startSecretsServer = async (now = Date.now): Promise<SecretsServer> => {
-  const secrets = new Secrets(z.object(SWITCHES).parse({}), now)
+export const startSecretsServer = async (
+  now = Date.now,
+  switches: Partial<Switches> = {},
+): Promise<SecretsServer> => {
+  const secrets = new Secrets(z.object(SWITCHES).parse(switches), now)
+  const outages = new Outages()
   const faults = new AwsFaults()
   const simulator = createAwsEndpoint({
     clusters: () => [],
     backups: () => [],
     accounts: new Accounts([{ account: '111122223333', accessKeyId: KEY }]),
     awsFaults: faults,
+    outages,
     secrets,
     messages: [],
     posesAsAws: false,
@@ -88,6 +96,10 @@ export const startSecretsServer = async (now = Date.now): Promise<SecretsServer>
     intercept: null,
     secrets,
     faults,
+    setLost: (region, isLost) => {
+      outages.set(region, null, isLost ? 'reset' : null)
+      secrets.setLost(region, isLost)
+    },
     client: (region = REGION) =>
       new SecretsManagerClient({ region, endpoint: url, credentials, maxAttempts: 1 }),
     stop: async () => {

@@ -4,7 +4,12 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { parseFault } from '../../src/simulator/cli/fault.js'
-import { requestCheck, requestFault, requestState } from '../../src/simulator/control-client.js'
+import {
+  requestCheck,
+  requestFault,
+  requestShell,
+  requestState,
+} from '../../src/simulator/control-client.js'
 import type { FaultReport } from '../../src/simulator/faults/catalog.js'
 import { parseUser } from '../../src/simulator/faults/options.js'
 import { parseFleet, readFleet } from '../../src/simulator/fleet/read-fleet.js'
@@ -21,6 +26,8 @@ export interface RunningFleet {
   readonly ready: Ready
   /** For lockstep and for AWS's clients. */
   readonly env: Readonly<Record<string, string>>
+  /** The variables of `lockstep-sim env --host NAME`, with that host's own state folder. */
+  hostEnv(name: string): Promise<Readonly<Record<string, string>>>
   /** The same as `lockstep-sim state --json`. */
   state(options?: { readonly counters?: boolean }): Promise<FleetState>
   /** The same as `lockstep-sim check --json`. @param user `CU:name` */
@@ -95,6 +102,7 @@ const fleetAt = (dir: string, ready: Ready, stop: () => Promise<void>): RunningF
   dir,
   ready,
   env: ready.env,
+  hostEnv: async (name) => (await requestShell(dir, name)).variables,
   state: ({ counters = false } = {}) => requestState(dir, counters),
   check: (user, password) => requestCheck(dir, parseUser(user), password),
   fault: async (...words) => requestFault(dir, parseFault(words).request),

@@ -86,7 +86,7 @@ export const openSite = async ({
     fault: async (words) => {
       await fleet.fault(...words.split(' '))
       const [kind = ''] = words.split(' ')
-      const where = words.match(/--(hsm|cluster|region|user) \S+/g) ?? []
+      const where = words.match(/--(hsm|cluster|region|user|host) \S+/g) ?? []
       return () => fleet.fault(kind, '--off', ...where.flatMap((flag) => flag.split(' ')))
     },
     passwordsByHsm,

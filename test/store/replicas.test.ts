@@ -33,7 +33,7 @@ const SCHEDULE = {
 
 /** Only the store's waits make time pass. */
 let now = 0
-const server = await startSecretsServer(() => now)
+const server = await startSecretsServer(() => now, { promotedListedMs: 0 })
 const aws = server.client()
 Object.assign(process.env, server.env)
 afterAll(() => server.stop())

@@ -26,7 +26,7 @@ import { messageFrom, operatorErrorOf, shownParts } from '../helpers/errors.js'
 import { type Answer, startSecretsServer } from '../helpers/secrets-server.js'
 import { APP, idOf, NO_WAITS, passwordsOf, stateOf, versionOf } from '../helpers/stores.js'
 
-const server = await startSecretsServer()
+const server = await startSecretsServer(Date.now, { promotedListedMs: 0 })
 const aws = server.client()
 Object.assign(process.env, server.env)
 afterAll(() => server.stop())

@@ -1,5 +1,7 @@
 import { randomUUID } from 'node:crypto'
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http'
+import { addressOfHost, splitAccessKey } from '../faults/hosts.js'
+import type { Outages } from '../faults/outages.js'
 import { delay } from '../network.js'
 import { type AwsCall, AwsError } from './call.js'
 import { CLOUDHSM, type CloudHsmState, listRegions } from './cloudhsm.js'
@@ -26,6 +28,7 @@ export interface AwsState extends CloudHsmState {
   readonly posesAsAws: boolean
   readonly accounts: Accounts
   readonly awsFaults: AwsFaults
+  readonly outages: Outages
   readonly secrets: Secrets
   readonly messages: SnsMessage[]
 }
@@ -79,6 +82,12 @@ const answer = async (
   const scope = readSignature(request, state.awsFaults.now())
   const delayMs = state.awsFaults.delayMs(scope.region)
   if (delayMs > 0) await delay(delayMs)
+  const { host } = splitAccessKey(scope.accessKeyId)
+  const caller = host === null ? null : addressOfHost(host)
+  if (state.outages.find(scope.region, caller) !== null) {
+    await state.outages.waitWhileSilent(scope.region, caller)
+    return null
+  }
   if (isQuery(request)) {
     return { status: 200, type: XML_TYPE, text: callQueryService(state, scope, body, requestId) }
   }

@@ -54,9 +54,8 @@ export const requestToken = (call: AwsCall): string => {
 export const regionsToRemove = ({ input }: AwsCall): readonly string[] =>
   [input['RemoveReplicaRegions'] ?? []].flat().map(String)
 
-/** A replica gets AWS's own key unless the call names one. */
 export const replicasToAdd = ({ input }: AwsCall) =>
   [input['AddReplicaRegions'] ?? []].flat().map((item) => {
-    const { Region, KmsKeyId = 'alias/aws/secretsmanager' } = item as Record<string, unknown>
-    return { region: String(Region), kmsKeyId: String(KmsKeyId) }
+    const { Region, KmsKeyId } = item as Record<string, unknown>
+    return { region: String(Region), kmsKeyId: KmsKeyId?.toString() }
   })

@@ -141,10 +141,7 @@ export const SECRETS_MANAGER: Readonly<Record<string, Operation>> = {
 
   RemoveRegionsFromReplication: (state, call) => {
     const secret = writable(state, call)
-    for (const region of regionsToRemove(call)) {
-      state.secrets.remove(secret.replicas.get(region)?.secret)
-      secret.replicas.delete(region)
-    }
+    state.secrets.removeRegions(secret, regionsToRemove(call))
     return { ARN: secret.arn, ReplicationStatus: replicationOf(secret) }
   },
 
@@ -199,8 +196,7 @@ const update = (state: State, call: AwsCall, secret: Secret, value: Value | null
 
 const replicate = ({ secrets }: State, call: AwsCall, secret: Secret) => {
   const overwrites = call.input['ForceOverwriteReplicaSecret'] === true
-  for (const { region, kmsKeyId } of replicasToAdd(call))
-    secrets.replicate(secret, region, kmsKeyId, overwrites)
+  secrets.replicate(secret, replicasToAdd(call), overwrites)
   return replicationOf(secret)
 }
 
@@ -222,10 +218,11 @@ const detailsOf = (secret: Secret) => ({
 })
 
 const replicationOf = ({ replicas }: Secret) => {
-  const all = [...replicas].map(([Region, { kmsKeyId, replication }]) => ({
+  const all = [...replicas].map(([Region, { kmsKeyId, replication, failure }]) => ({
     Region,
     KmsKeyId: kmsKeyId,
     Status: replication.status,
+    StatusMessage: failure,
   }))
   return all.length > 0 ? all : undefined
 }

@@ -1,15 +1,14 @@
+import type { NewReplica } from '../fleet/fleet.js'
 import { deriveId } from '../fleet/ids.js'
 import type { Switches } from '../switches.js'
 import { type AwsCall, AwsError, partitionOf } from './call.js'
 import { Replication } from './replication.js'
 import { invalidParameter, invalidRequest, notFound, SecretVersions } from './secret-versions.js'
+import { Timeline } from './timeline.js'
 
 type Owner = Pick<AwsCall, 'account' | 'region'>
 
-type SecretSwitches = Pick<
-  Switches,
-  'secretVersionsOverQuota' | 'replicasHaveUnlabeled' | 'quickLabelMoveMs'
->
+const DEFAULT_KEY = 'alias/aws/secretsmanager'
 
 /** One secret in one Region. */
 export interface Secret extends Owner {
@@ -21,19 +20,23 @@ export interface Secret extends Owner {
   /** Null unless it's a replica. */
   primary: Secret | null
   /** By Region. */
-  readonly replicas: Map<string, Replica>
+  replicas: Map<string, Replica>
   /** Seconds since 1970. */
   readonly createdAt: number
   /** Seconds since 1970. */
   deletedAt?: number | undefined
+  /** Its Region was removed from replication, and AWS hasn't deleted it yet. */
+  isBeingRemoved: boolean
   rotationEnabled: boolean
   kmsKeyId?: string | undefined
 }
 
 /** A Region that a primary lists. */
 export interface Replica {
-  /** Null if it couldn't be created. */
-  readonly secret: Secret | null
+  /** Null unless it was created. It may have been promoted since. */
+  secret: Secret | null
+  /** Why it couldn't be created. */
+  failure?: string
   readonly kmsKeyId: string
   readonly replication: Replication
 }
@@ -44,26 +47,37 @@ export type SecretDelay = 'replica-lag' | 'stale-reads'
 /** The secrets of all accounts and Regions, in memory. */
 export class Secrets {
   #all: Secret[] = []
+  readonly #timeline: Timeline
   /** A Region of null means every Region. */
   #delays: { readonly kind: SecretDelay; readonly region: string | null; readonly ms: number }[] =
     []
 
   constructor(
-    private readonly switches: SecretSwitches,
+    private readonly switches: Switches,
     private readonly now = Date.now,
-  ) {}
+  ) {
+    this.#timeline = new Timeline(now)
+  }
 
-  /** @returns a function that restores the current versions and labels, with replicas in sync */
+  /** @returns a function that restores the current secrets, with their replicas in sync */
   snapshot(): () => void {
-    const saved = this.#all.map((secret) => ({ secret, versions: secret.versions.copy() }))
+    const saved = this.#all.map((secret) => ({ secret, ...secret, replicas: [...secret.replicas] }))
     return () => {
-      for (const { secret, versions } of saved) secret.versions = versions.copy()
+      this.#timeline.clear()
+      this.#all = saved.map(({ secret }) => secret)
+      for (const { secret, versions, primary, replicas } of saved) {
+        secret.versions = versions
+        secret.primary = primary
+        secret.replicas = new Map(replicas)
+        secret.isBeingRemoved = false
+      }
       this.restartReplicas(null)
       for (const secret of this.#all) secret.outdated = []
     }
   }
 
   list({ account, region }: Owner): readonly Secret[] {
+    this.#timeline.advance()
     return this.#all.filter((secret) => secret.account === account && secret.region === region)
   }
 
@@ -78,7 +92,7 @@ export class Secrets {
         `The operation failed because the secret ${name} already exists.`,
       )
     }
-    const suffix = (primary?.arn ?? deriveId('secret', account, region, name)).slice(-6)
+    const suffix = suffixOf(primary?.arn ?? deriveId('secret', account, region, name))
     const secret = {
       account,
       region,
@@ -89,6 +103,7 @@ export class Secrets {
       primary,
       replicas: new Map(),
       createdAt: this.now() / 1000,
+      isBeingRemoved: false,
       rotationEnabled: false,
     }
     this.#all.push(secret)
@@ -113,8 +128,11 @@ export class Secrets {
     const versions = secret.versions.copy()
     change(versions)
     this.#replace(secret, versions, this.now())
-    for (const { replication } of secret.replicas.values())
-      replication.send({ kind, versions, sentAt: this.now() })
+    for (const [region, { replication }] of secret.replicas) {
+      // Moves that wait for a lost Region don't leave its replica stuck.
+      const isCut = this.#timeline.isAnyLost([region])
+      replication.send({ kind: isCut ? 'put' : kind, versions, sentAt: this.now() })
+    }
     this.#deliver(secret)
   }
 
@@ -122,33 +140,58 @@ export class Secrets {
     this.#all = this.#all.filter((other) => other !== secret)
   }
 
-  /** It fails if the Region has another secret of that name, unless it may overwrite it. */
-  replicate(primary: Secret, region: string, kmsKeyId: string, overwrites: boolean): void {
-    if (region === primary.region)
-      throw invalidParameter("A replica can't be in the Region of its primary.")
-    if (primary.replicas.has(region))
-      throw invalidParameter(`The secret is already replicated to ${region}.`)
-    const owner = { account: primary.account, region }
-    if (overwrites) this.remove(this.#find(owner, primary.name))
-    const replication = new Replication(this.switches.quickLabelMoveMs)
-    if (this.#find(owner, primary.name)) {
-      replication.stop('Failed')
-      primary.replicas.set(region, { secret: null, kmsKeyId, replication })
-      return
+  /** Lists the Regions at once. If a replica can't be created, its status turns `Failed` later. */
+  replicate(primary: Secret, replicas: readonly NewReplica[], overwrites: boolean): void {
+    for (const { region } of replicas) this.#checkCanAdd(primary, region)
+    for (const { region, kmsKeyId = DEFAULT_KEY } of replicas) {
+      const replication = new Replication(this.switches.quickLabelMoveMs)
+      replication.stop('InProgress')
+      const replica = { secret: null, kmsKeyId, replication }
+      primary.replicas.set(region, replica)
+      this.#whileListed(primary, region, 0, () =>
+        this.#createReplica(primary, region, replica, overwrites),
+      )
     }
-    const secret = this.create(owner, primary.name, primary)
-    secret.kmsKeyId = kmsKeyId
-    primary.replicas.set(region, { secret, kmsKeyId, replication })
-    replication.send({ kind: 'put', versions: primary.versions, sentAt: this.now() })
-    this.#deliver(primary)
   }
 
-  /** From now on, the two secrets drift apart. */
-  promote(replica: Secret): void {
-    if (replica.primary === null)
-      throw invalidRequest("Only a replica can be promoted, in the replica's Region.")
-    replica.primary.replicas.delete(replica.region)
-    replica.primary = null
+  /** The primary stops listing the Regions at once. Their secrets are deleted later. */
+  removeRegions(primary: Secret, regions: readonly string[]): void {
+    const { removeUnlistedRegion, removalDeletesPromoted, removalMs } = this.switches
+    const unlisted = regions.find((region) => !primary.replicas.has(region))
+    if (unlisted !== undefined && removeUnlistedRegion === 'refuse')
+      throw invalidParameter(`The secret isn't replicated to ${unlisted}.`)
+    const isDeleted = (copy: Secret) => copy.primary === primary || removalDeletesPromoted
+    for (const region of regions) {
+      const copy = primary.replicas.get(region)?.secret
+      primary.replicas.delete(region)
+      if (!copy || !isDeleted(copy)) continue
+      copy.isBeingRemoved = true
+      this.#timeline.after(removalMs, [region], () => {
+        copy.isBeingRemoved = false
+        if (isDeleted(copy)) this.remove(copy)
+      })
+    }
+  }
+
+  /** From now on, the two secrets drift apart. The old primary learns of it late, or never. */
+  promote(secret: Secret): void {
+    const { primary, region } = secret
+    if (primary === null)
+      throw invalidParameter("Only a replica can be promoted, in the replica's Region.")
+    secret.primary = null
+    const replica = primary.replicas.get(region)
+    if (replica?.secret !== secret) return
+    replica.replication.stop(replica.replication.status)
+    const { promotedListedAfterOutage, promotedListedMs } = this.switches
+    if (promotedListedAfterOutage && this.#timeline.isAnyLost([primary.region])) return
+    this.#whileListed(primary, region, promotedListedMs, () => primary.replicas.delete(region))
+  }
+
+  /** Nothing is replicated from or to a lost Region. It catches up when it's back. */
+  setLost(region: string, isLost: boolean): void {
+    this.#timeline.advance()
+    for (const secret of this.#all) this.#deliver(secret)
+    this.#timeline.setLost(region, isLost)
   }
 
   /** Turns a delay on, or off with 0 ms. A Region of null means every Region. */
@@ -180,7 +223,54 @@ export class Secrets {
     }
   }
 
+  #checkCanAdd(primary: Secret, region: string): void {
+    if (region === primary.region)
+      throw invalidParameter("A replica can't be in the Region of its primary.")
+    const listed = primary.replicas.get(region)
+    const wasPromoted = listed?.secret?.primary === null
+    if (listed && !(wasPromoted && this.switches.addListedRegion === 'accept'))
+      throw invalidParameter(`The secret is already replicated to ${region}.`)
+  }
+
+  /** Creates a replica, after overwriting the secret that has its name. */
+  #createReplica(primary: Secret, region: string, replica: Replica, overwrites: boolean): void {
+    const owner = { account: primary.account, region }
+    const existing = this.#find(owner, primary.name)
+    const findObstacle = () => {
+      const other = this.#find(owner, primary.name)
+      if (other === undefined) return null
+      return overwrites
+        ? obstacleToOverwrite(other, primary, this.switches)
+        : `A secret with this name already exists in ${region}.`
+    }
+    const obstacle = findObstacle()
+    if (obstacle === null && this.switches.overwriteLeavesGap) this.remove(existing)
+    this.#whileListed(primary, region, existing ? this.switches.overwriteMs : 0, (at) => {
+      const failure = obstacle ?? findObstacle()
+      if (failure !== null) {
+        replica.failure = failure
+        replica.replication.stop('Failed')
+        return
+      }
+      this.remove(this.#find(owner, primary.name))
+      replica.secret = this.create(owner, primary.name, primary)
+      replica.secret.kmsKeyId = replica.kmsKeyId
+      replica.replication.restart()
+      replica.replication.send({ kind: 'put', versions: primary.versions, sentAt: at })
+      this.#deliver(primary)
+    })
+  }
+
+  /** Runs a step later, unless the Region is removed from the primary's list first. */
+  #whileListed(primary: Secret, region: string, ms: number, step: (at: number) => void): void {
+    const replica = primary.replicas.get(region)
+    this.#timeline.after(ms, [primary.region, region], (at) => {
+      if (primary.replicas.get(region) === replica) step(at)
+    })
+  }
+
   #replicasIn(region: string | null): readonly Replica[] {
+    this.#timeline.advance()
     return this.#all
       .flatMap(({ replicas }) => [...replicas.values()])
       .filter(({ secret }) => secret !== null && (region ?? secret.region) === secret.region)
@@ -188,7 +278,7 @@ export class Secrets {
 
   #deliver(primary: Secret): void {
     for (const [region, { secret, replication }] of primary.replicas) {
-      if (secret === null) continue
+      if (secret === null || this.#timeline.isAnyLost([primary.region, region])) continue
       const lagMs = this.#delayMs('replica-lag', region)
       for (const { versions, sentAt } of replication.take(this.now() - lagMs))
         this.#arrive(secret, versions, sentAt + lagMs)
@@ -218,4 +308,22 @@ export class Secrets {
   #find(owner: Owner, id: string): Secret | undefined {
     return this.list(owner).find(({ arn, name }) => [name, arn, arn.slice(0, -7)].includes(id))
   }
+}
+
+const suffixOf = (arn: string): string => arn.slice(-6)
+
+/** Says why `ForceOverwriteReplicaSecret` fails, or returns null if it works. */
+const obstacleToOverwrite = (other: Secret, primary: Secret, switches: Switches): string | null => {
+  const { name, region } = other
+  const hasSameSuffix = suffixOf(other.arn) === suffixOf(primary.arn)
+  if (other.isBeingRemoved) return `The secret ${name} in ${region} is being deleted.`
+  if (other.primary !== null) {
+    if (hasSameSuffix && switches.overwritesOthersReplica) return null
+    return `The secret ${name} is currently replicated to ${region} with a different arn.`
+  }
+  if (other.replicas.size > 0 && !switches.overwritesPrimary)
+    return `The secret ${name} in ${region} still has replicas.`
+  if (hasSameSuffix && !switches.overwritesPromoted)
+    return `A secret with this ARN already exists in ${region}.`
+  return null
 }

@@ -1,4 +1,5 @@
 import { randomUUID } from 'node:crypto'
+import { accessKeyOfHost, splitAccessKey } from '../faults/hosts.js'
 import type { FleetAccount } from '../fleet/fleet.js'
 import { deriveAccessKey, deriveId } from '../fleet/ids.js'
 import { type AwsCall, AwsError, partitionOf } from './call.js'
@@ -26,7 +27,8 @@ export class Accounts {
   }
 
   accountOf(accessKeyId: string): string | undefined {
-    return this.#keys.find((key) => key.accessKeyId === accessKeyId)?.account
+    const { accountKey } = splitAccessKey(accessKeyId)
+    return this.#keys.find((key) => key.accessKeyId === accountKey)?.account
   }
 
   /** Null if the fleet doesn't have the account. */
@@ -51,7 +53,7 @@ export const callSts = (accounts: Accounts, call: QueryCall, requestId: string):
   })
 }
 
-const assumeRole = (accounts: Accounts, { input }: QueryCall): Xml => {
+const assumeRole = (accounts: Accounts, { input, accessKeyId: callerKey }: QueryCall): Xml => {
   const { RoleArn = '', RoleSessionName = '', DurationSeconds = '3600' } = input
   const [, partition, account, role] = ROLE_ARN.exec(RoleArn) ?? []
   if (!partition || !account || !role)
@@ -68,7 +70,7 @@ const assumeRole = (accounts: Accounts, { input }: QueryCall): Xml => {
   }
   return {
     Credentials: {
-      AccessKeyId: accessKeyId,
+      AccessKeyId: accessKeyOfHost(accessKeyId, splitAccessKey(callerKey).host),
       SecretAccessKey: `simulated-${deriveId('secret', account)}`,
       SessionToken: `simulated-${deriveId('token', account, role)}`,
       Expiration: new Date(Date.now() + Number(DurationSeconds) * 1000).toISOString(),

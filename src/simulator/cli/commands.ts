@@ -3,8 +3,8 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import {
   isRunning,
   notRunning,
-  readControlFile,
   requestCheck,
+  requestShell,
   requestState,
 } from '../control-client.js'
 import { SimulatorError, suggestNames, usageError } from '../errors.js'
@@ -72,7 +72,7 @@ const fish: typeof posix = {
 const SHELLS = new Map(Object.entries({ sh: posix, bash: posix, zsh: posix, fish }))
 
 export const env = async (args: readonly string[]): Promise<number> => {
-  const { values } = parseFlags(args, { shell: TEXT, wait: BOOLEAN })
+  const { values } = parseFlags(args, { host: TEXT, shell: TEXT, wait: BOOLEAN })
   const dir = resolve(required(values.dir, 'dir'))
   const shellName = values.shell ?? 'sh'
   const shell = SHELLS.get(shellName)
@@ -83,13 +83,11 @@ export const env = async (args: readonly string[]): Promise<number> => {
     if (!values.wait || Date.now() >= deadline) throw notRunning(dir)
     await sleep(100)
   }
-  const control = readControlFile(dir)
-  // Keeps practice rotations apart from real ones, and from those of an earlier simulator.
-  const variables = { LOCKSTEP_STATE_DIR: join(dir, `state-${control.pid}`), ...control.env }
+  const { variables, folder } = await requestShell(dir, values.host ?? null)
   const lines = [
     ...UNSET_VARIABLES.map(shell.unset),
     ...Object.entries(variables).map(([name, value]) => shell.set(name, value)),
-    shell.prependPath(dir),
+    shell.prependPath(folder),
   ]
   await print(values.json ? JSON.stringify({ env: variables }) : lines.join('\n'))
   return 0

@@ -14,6 +14,7 @@ const LIST = { type: 'string', multiple: true } as const
 const SCOPE_FLAGS = {
   hsm: ['hsm', 'cluster', 'region'],
   cluster: ['cluster', 'region'],
+  region: ['region'],
   aws: ['region'],
   secrets: ['region'],
 }
@@ -79,7 +80,7 @@ const checkOptions = (kind: FaultName, options: FaultOptions, off: boolean): voi
   )
   if (unsupported) throw usageError(`fault ${kind} doesn't accept --${unsupported}`, SEE_HELP)
   const missing = required.find((flag) => options[flag] === undefined)
-  // Of the required flags, --off needs only --user.
-  if (missing && (!off || missing === 'user'))
+  // Of the required flags, --off needs only --user and --host.
+  if (missing && (!off || missing === 'user' || missing === 'host'))
     throw usageError(`fault ${kind} needs --${missing}`, SEE_HELP)
 }

@@ -12,6 +12,7 @@ COMMANDS
     --ends-with-stdin   Stop when standard input closes
   env                   Print the variables that point a shell at the simulator
     --wait              Wait up to 30 s for the simulator to start
+    --host NAME         Act as another host, with its own state folder
     --shell NAME        sh (default), bash, zsh or fish
   state                 Show the users on every HSM
     --counters          Add counts of logins and operations to the JSON
@@ -58,6 +59,9 @@ ${formatFaults('hsm')}
 CLUSTER FAULTS (choose with --cluster or --region)
 ${formatFaults('cluster')}
 
+REGION FAULTS (choose with --region)
+${formatFaults('region')}
+
 AWS FAULTS (every Region, or choose with --region)
 ${formatFaults('aws')}
 
@@ -69,6 +73,8 @@ FLAGS
   --nth N                      Affect only the Nth matching call to each HSM
   --from N                     Affect the Nth and all later calls
   --times N                    End the fault after N calls
+  --fast                       Refuse or reset connections, so that none waits
+  --host NAME                  The host of lockstep-sim env --host NAME
   --executes                   Complete the call before the connection drops
   --counted                    Count each refusal as a failed login
   --users original             Start with the users of the fleet file

@@ -44,7 +44,12 @@ export class ClusterConnection {
     settings: Settings,
   ): Promise<ClusterConnection> {
     const connect = async (address: HsmAddress): Promise<HsmConnection[]> => {
-      const hsm = await HsmConnection.open(host, address, settings.cliTimeoutMs)
+      const hsm = await HsmConnection.open(
+        host,
+        address,
+        settings.cliTimeoutMs,
+        settings.hostAddress,
+      )
       if (typeof hsm !== 'string') {
         if (!hsm.hello.limited) return [hsm]
         hsm.close()

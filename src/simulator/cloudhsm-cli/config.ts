@@ -1,13 +1,12 @@
 import { existsSync, readFileSync } from 'node:fs'
 import { CLIENT_PORT } from '../hsm/protocol.js'
-import type { Switches } from '../switches.js'
-import type { Host } from '../utility/host.js'
+import type { Host, UtilitySettings } from '../utility/host.js'
 import type { HsmAddress } from '../utility/hsm-connection.js'
 import { fatal } from './errors.js'
 import { ASSUMED, TEXTS, UNCONFIGURED_HOSTNAME } from './texts.js'
 
 /** What the simulator writes for the wrapper script. */
-export interface Settings extends Switches {
+export interface Settings extends UtilitySettings {
   /** Replaces `/opt/cloudhsm/etc/cloudhsm-cli.cfg`. */
   readonly cliConfigPath: string
   /** As they were when the simulator started. */

@@ -1,7 +1,6 @@
 import type { HsmReply, Refusal } from '../hsm/status.js'
-import type { Switches } from '../switches.js'
 import { errorText } from '../utility/error-text.js'
-import type { Host } from '../utility/host.js'
+import type { Host, UtilitySettings } from '../utility/host.js'
 import type { Terminal } from '../utility/terminal.js'
 import type { Server } from './servers.js'
 import { ASSUMED } from './texts.js'
@@ -29,7 +28,7 @@ export class Program {
   constructor(
     readonly host: Host,
     readonly terminal: Terminal,
-    readonly settings: Switches,
+    readonly settings: UtilitySettings,
     private readonly servers: readonly Server[],
   ) {}
 

@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs'
-import type { Switches } from '../switches.js'
 import { errorText } from '../utility/error-text.js'
+import type { UtilitySettings } from '../utility/host.js'
 import { flushAndExit, type Host } from '../utility/host.js'
 import { Terminal } from '../utility/terminal.js'
 import { findCommands } from './commands/index.js'
@@ -18,7 +18,7 @@ export const run = async (
   [settingsPath = '', configPath, ...extra]: readonly string[],
 ): Promise<void> => {
   const terminal = new Terminal(host)
-  const settings = JSON.parse(readFileSync(settingsPath, 'utf8')) as Switches
+  const settings = JSON.parse(readFileSync(settingsPath, 'utf8')) as UtilitySettings
   const servers =
     configPath === undefined || extra.length > 0
       ? ASSUMED.usage('cloudhsm_mgmt_util <configuration file>')

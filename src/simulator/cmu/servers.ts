@@ -1,9 +1,8 @@
 import { existsSync, readFileSync } from 'node:fs'
 import type { HsmRequest } from '../hsm/protocol.js'
 import { type HsmReply, refused, STATUS } from '../hsm/status.js'
-import type { Switches } from '../switches.js'
 import { errorText } from '../utility/error-text.js'
-import type { Host } from '../utility/host.js'
+import type { Host, UtilitySettings } from '../utility/host.js'
 import { type HsmAddress, HsmConnection } from '../utility/hsm-connection.js'
 import { ASSUMED, TEXTS } from './texts.js'
 
@@ -36,7 +35,7 @@ export class Server {
     return this.connection?.hello.hsmId ?? ''
   }
 
-  isOwnerCertificateMissing({ ownerCertificateChecked }: Switches): boolean {
+  isOwnerCertificateMissing({ ownerCertificateChecked }: UtilitySettings): boolean {
     return ownerCertificateChecked && !existsSync(this.config.ownerCertificate)
   }
 
@@ -81,7 +80,7 @@ const parseEntry = (entry: Record<string, unknown> | null, index: number): Serve
 /** Connects in the order of the config. @returns false if a failure ends the utility */
 export const connectServers = async (
   host: Host,
-  settings: Switches,
+  settings: UtilitySettings,
   servers: readonly Server[],
 ): Promise<boolean> => {
   const print = (text: string) => host.stdout.write(text)
@@ -90,7 +89,7 @@ export const connectServers = async (
   for (const server of servers) {
     const { hostname, label, port, ownerCertificate } = server.config
     print(`Connecting to server '${label}': hostname '${hostname}', port ${port}...\n`)
-    const connection = await connect(host, server.config, settings.connectTimeoutMs)
+    const connection = await connect(host, server.config, settings)
     if (typeof connection === 'string') {
       printError(
         `Connection to server ${hostname}(${hostname}) on port ${port} failed:${connection}\n`,
@@ -115,9 +114,9 @@ export const connectServers = async (
 const connect = async (
   host: Host,
   address: HsmAddress,
-  timeoutMs: number,
+  { connectTimeoutMs, hostAddress }: UtilitySettings,
 ): Promise<HsmConnection | string> => {
-  const connection = await HsmConnection.open(host, address, timeoutMs)
+  const connection = await HsmConnection.open(host, address, connectTimeoutMs, hostAddress)
   if (typeof connection === 'string' || connection.hello.hsmType !== 'hsm2m.medium')
     return connection
   connection.close()

@@ -1,7 +1,7 @@
 import type { FaultFlag, FaultOptions } from './options.js'
 
 export interface FaultDefinition {
-  readonly target: 'hsm' | 'cluster' | 'aws' | 'secrets'
+  readonly target: 'hsm' | 'cluster' | 'region' | 'aws' | 'secrets'
   /**
    * Whether `--hsm`, `--cluster` or `--region` is required or not accepted. By default, they are
    * optional.
@@ -15,6 +15,7 @@ export interface FaultDefinition {
 
 const hsm = { target: 'hsm' } as const
 const cluster = { target: 'cluster', scope: 'required' } as const
+const region = { target: 'region', scope: 'required', optional: ['fast'] } as const
 const aws = { target: 'aws' } as const
 const secrets = { target: 'secrets' } as const
 const CALL_FLAGS = ['operation', 'nth', 'user'] as const
@@ -121,6 +122,13 @@ export const FAULTS = {
     ...cluster,
     summary: 'Create a backup dated --ms from now',
     optional: ['copy-to', 'ms'],
+  },
+
+  'region-lost': { ...region, summary: 'Silence its HSMs and APIs, and stop its replication' },
+  'region-cut-off': {
+    ...region,
+    summary: 'Silence its HSMs and APIs for one host',
+    required: ['host'],
   },
 
   throttle: { ...aws, summary: 'Throttle calls', optional: ['times'] },

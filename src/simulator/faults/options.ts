@@ -16,6 +16,8 @@ export const FAULT_FLAGS = {
   state: { type: 'string', value: 'STATE' },
   users: { type: 'string', value: 'sibling|original' },
   password: { type: 'string', value: 'SECRET' },
+  host: { type: 'string', value: 'NAME' },
+  fast: { type: 'boolean' },
   executes: { type: 'boolean' },
   counted: { type: 'boolean' },
   'aws-too': { type: 'boolean' },

@@ -7,6 +7,7 @@ import {
   type FleetCluster,
   FleetError,
   type FleetHsm,
+  type FleetSecret,
 } from './fleet.js'
 import { deriveAccessKey, deriveId } from './ids.js'
 import { mergeKeys } from './keys.js'
@@ -44,14 +45,14 @@ export const buildFleet = (file: FleetFile, folder: string): Fleet => {
     built
       .filter(({ entry }) => sources.get(entry) === source)
       .map(({ entry, cluster }) => ({ ...cluster, backupGone: entry.backupGone }))
-  const { awsDelayMs, secrets, lockoutLimit } = file
+  const { awsDelayMs, lockoutLimit } = file
   return {
     clusters,
     backups: built.flatMap(({ entry, cluster }) => backupsOf(cluster, clonesOf(entry))),
     accounts: listAccounts(file, clusters),
     latencyMs: toLatencies(file.latencyMs),
     awsDelayMs,
-    secrets,
+    secrets: listSecrets(file, clusters),
     lockoutLimit,
     switches: file.behaviour,
     folder,
@@ -189,6 +190,20 @@ const listAccounts = ({ accounts }: FleetFile, clusters: readonly FleetCluster[]
       accounts.find((entry) => entry.account === account)?.accessKeyId ??
       deriveAccessKey('AKIA', account),
   }))
+
+const listSecrets = ({ secrets }: FleetFile, [first]: readonly FleetCluster[]): FleetSecret[] => {
+  if (first === undefined) return []
+  const seen = new Set<string>()
+  return secrets.map(({ region = first.region, value, ...secret }, index) => {
+    for (const place of [{ region }, ...secret.replicas]) {
+      const copy = `${secret.name} in ${place.region}`
+      if (seen.has(copy)) throw new FleetError(`secrets[${index}]`, `${copy} is listed twice`)
+      seen.add(copy)
+    }
+    const text = typeof value === 'object' ? JSON.stringify(value) : value
+    return { ...secret, account: first.account, region, value: text }
+  })
+}
 
 const toLatencies = (latency: FleetFile['latencyMs']): Fleet['latencyMs'] => {
   const byOperation: Exclude<typeof latency, number> =

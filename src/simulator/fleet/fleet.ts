@@ -10,8 +10,7 @@ export interface Fleet {
   readonly accounts: readonly FleetAccount[]
   readonly latencyMs: Readonly<Record<Operation, number>>
   readonly awsDelayMs: number
-  /** Names of empty secrets in the first cluster's account and Region. */
-  readonly secrets: readonly string[]
+  readonly secrets: readonly FleetSecret[]
   readonly lockoutLimit: number
   readonly switches: Switches
   /** Paths in the fleet file are relative to this folder. */
@@ -84,6 +83,20 @@ export interface FleetBackup
     readonly backupId: string
     readonly copiedAt: number
   } | null
+}
+
+/** A secret that exists when the simulator starts. */
+export interface FleetSecret extends Pick<FleetCluster, 'account' | 'region'> {
+  readonly name: string
+  readonly value?: string | undefined
+  readonly kmsKeyId?: string | undefined
+  readonly replicas: readonly NewReplica[]
+}
+
+/** A replica gets AWS's own key unless it names one. */
+export interface NewReplica {
+  readonly region: string
+  readonly kmsKeyId?: string | undefined
 }
 
 /** The secret access key is never checked. */

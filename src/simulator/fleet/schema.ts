@@ -19,6 +19,7 @@ const clusterId = pattern(
   '"cluster-" and 11 to 16 characters of 2-7, a-z, A-Z',
 )
 const account = pattern(/^\d{12}$/, 'an account ID of 12 digits, in quotes')
+const region = pattern(/^[a-z]{2}(-[a-z]+)+-\d$/, 'a Region name such as eu-west-1')
 const shortText = z.string().max(32)
 const publicKey = z.string().min(1).max(8192)
 const approvals = z.int().min(0).max(8).default(0)
@@ -59,7 +60,7 @@ const hsm = object({
 
 const cluster = object({
   clusterId: clusterId.optional(),
-  region: pattern(/^[a-z]{2}(-[a-z]+)+-\d$/, 'a Region name such as eu-west-1'),
+  region,
   account: account.optional(),
   hsmType: shortText.default('hsm2m.medium'),
   hsmTypeRollbackHours: z.number().min(0).max(24).optional(),
@@ -86,6 +87,18 @@ const family = object({
   clusters: z.array(cluster).min(1),
 })
 
+const kmsKeyId = z.string().min(1).optional()
+
+const secret = object({
+  name: z.string().min(1),
+  region: region.optional(),
+  value: z
+    .union([z.string(), z.record(z.string(), z.unknown())], { error: 'must be text or a map' })
+    .optional(),
+  kmsKeyId,
+  replicas: z.array(object({ region, kmsKeyId })).default([]),
+})
+
 const latencies = object(
   Object.fromEntries(['default', ...OPERATIONS].map((key) => [key, milliseconds.optional()])),
 )
@@ -102,7 +115,9 @@ export const fleetFile = object({
     })
     .default(0),
   awsDelayMs: milliseconds.default(0),
-  secrets: z.array(z.string().min(1)).default([]),
+  secrets: z
+    .array(z.preprocess((item) => (typeof item === 'string' ? { name: item } : item), secret))
+    .default([]),
   lockoutLimit: z.int().min(1).max(1000).default(5),
   behaviour: object(SWITCHES).prefault({}),
 })

@@ -1,6 +1,7 @@
 import type { Secrets } from '../aws/secrets.js'
 import { SimulatorError, suggestNames } from '../errors.js'
 import { FAULTS, type FaultOf, type FaultReport, type FaultRequest } from '../faults/catalog.js'
+import { addressOfHost, parseHost } from '../faults/hosts.js'
 import { numberOption, parseUser } from '../faults/options.js'
 import type { FleetCluster } from '../fleet/fleet.js'
 import { CLUSTER_FAULTS } from './cluster-faults.js'
@@ -20,6 +21,7 @@ export const applyFault = async (
   const apply = {
     hsm: applyToHsms,
     cluster: applyToClusters,
+    region: applyToRegions,
     aws: applyToAws,
     secrets: applyToSecrets,
   }[FAULTS[kind].target]
@@ -52,6 +54,26 @@ const applyToClusters: Apply = async (simulator, request) => {
       clusters.map((cluster) => toggle(simulator, cluster, request.options, !request.off)),
     )
   ).flat()
+}
+
+const applyToRegions: Apply = async (simulator, request) => {
+  const { off, options } = request
+  const caller = options.host === undefined ? null : addressOfHost(parseHost(options.host))
+  const kind = options.fast ? 'reset' : 'silent'
+  const servers = selectHsms(simulator, request)
+  for (const region of new Set(regionsOf(selectClusters(simulator, request)))) {
+    const wasRefusing = simulator.outages.find(region, null) === 'reset'
+    simulator.outages.set(region, caller, off ? null : kind)
+    const forAll = simulator.outages.find(region, null)
+    simulator.secrets.setLost(region, forAll !== null)
+    for (const server of servers.filter(({ cluster }) => cluster.region === region)) {
+      // A port can't refuse only one host.
+      if (forAll === 'reset') await server.stop()
+      else if (wasRefusing) await server.start()
+      else server.resetCutConnections()
+    }
+  }
+  return servers
 }
 
 const applyToAws: Apply = async ({ awsFaults, fleet }, { off, options, regions, ...request }) => {

@@ -8,10 +8,12 @@ import type { Operation } from '../hsm/protocol.js'
 import type { User, UserName } from '../hsm/user.js'
 import { readJsonLines, sendJsonLine } from '../network.js'
 import { applyFault } from './apply-fault.js'
+import type { Shells } from './shells.js'
 import type { Simulator } from './simulator.js'
 
 export type ControlRequest =
   | { readonly command: 'ping' }
+  | { readonly command: 'shell'; readonly host: string | null }
   | { readonly command: 'state'; readonly counters: boolean }
   | { readonly command: 'check'; readonly user: UserName; readonly password: string }
   | { readonly command: 'fault'; readonly request: FaultRequest }
@@ -53,16 +55,25 @@ export interface PasswordCheck {
   }[]
 }
 
-/** @param getSimulator returns null until the simulator is ready */
-export const createControlServer = (token: string, getSimulator: () => Simulator | null): Server =>
+/** What the requests act on. */
+export interface Controlled {
+  readonly simulator: Simulator
+  readonly shells: Shells
+}
+
+/** @param getControlled returns null until the simulator is ready */
+export const createControlServer = (
+  token: string,
+  getControlled: () => Controlled | null,
+): Server =>
   createServer((socket) => {
     socket.on('error', () => undefined)
     const reply = (document: ControlReply): void => sendJsonLine(socket, document)
     readJsonLines<ControlRequest & { token: unknown }>(socket, async (request) => {
-      const simulator = getSimulator()
-      if (!simulator || !isSameToken(String(request.token), token)) return void socket.destroy()
+      const controlled = getControlled()
+      if (!controlled || !isSameToken(String(request.token), token)) return void socket.destroy()
       try {
-        reply({ ok: true, result: await execute(simulator, request) })
+        reply({ ok: true, result: await execute(controlled, request) })
       } catch (error) {
         const { code, exitCode, message, suggestions } = toSimulatorError(error)
         reply({ ok: false, error: { code, exitCode, message, suggestions } })
@@ -73,10 +84,12 @@ export const createControlServer = (token: string, getSimulator: () => Simulator
 const isSameToken = (a: string, b: string): boolean =>
   Buffer.byteLength(a) === Buffer.byteLength(b) && timingSafeEqual(Buffer.from(a), Buffer.from(b))
 
-const execute = (simulator: Simulator, request: ControlRequest): unknown => {
+const execute = ({ simulator, shells }: Controlled, request: ControlRequest): unknown => {
   switch (request.command) {
     case 'ping':
       return true
+    case 'shell':
+      return shells.open(request.host)
     case 'state':
       return stateOf(simulator, request.counters)
     case 'check':

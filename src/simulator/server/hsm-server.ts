@@ -1,4 +1,5 @@
 import { createServer, type Server, type Socket } from 'node:net'
+import type { Outages } from '../faults/outages.js'
 import type { Fleet, FleetCluster, FleetHsm } from '../fleet/fleet.js'
 import type { Hsm } from '../hsm/hsm.js'
 import {
@@ -19,6 +20,7 @@ interface HsmServerOptions extends Pick<FleetHsm, 'hsmId' | 'state'>, Pick<Fleet
   readonly address: string
   /** Addresses of the running HSMs in its cluster. */
   readonly peers: () => readonly string[]
+  readonly outages: Outages
 }
 
 /** For example `::ffff:7f10:a`. Loopback has no other IPv6 addresses, except `::1`. */
@@ -26,6 +28,9 @@ const toMappedIpv6 = (ipv4: string): string => {
   const [a = 0, b = 0, c = 0, d = 0] = ipv4.split('.').map(Number)
   return `::ffff:${((a << 8) | b).toString(16)}:${((c << 8) | d).toString(16)}`
 }
+
+const callerOf = ({ remoteAddress }: Socket): string | null =>
+  remoteAddress?.replace('::ffff:', '') ?? null
 
 const afterClose = (socket: Socket, run: () => void): void => {
   if (socket.destroyed) run()
@@ -94,7 +99,23 @@ export class HsmServer {
     for (const socket of this.#sockets) socket.destroy()
   }
 
+  /** Closes the open connections that an outage resets. */
+  resetCutConnections(): void {
+    for (const socket of this.#sockets)
+      if (this.options.outages.find(this.cluster.region, callerOf(socket)) === 'reset')
+        socket.destroy()
+  }
+
+  /** Whether an outage swallows a message. Its connection is then closed when the silence ends. */
+  #losesMessage(socket: Socket, caller: string | null): boolean {
+    const { outages } = this.options
+    if (outages.find(this.cluster.region, caller) === null) return false
+    void outages.waitWhileSilent(this.cluster.region, caller).then(() => socket.destroy())
+    return true
+  }
+
   #serve(socket: Socket): void {
+    const caller = callerOf(socket)
     const { hsm, faults } = this
     const session = hsm.openSession(socket.localPort === CLIENT_PORT)
     let isMuted = false
@@ -110,6 +131,7 @@ export class HsmServer {
     })
 
     this.#enqueue('connect', () => {
+      if (this.#losesMessage(socket, caller)) return
       this.#count('connect')
       const fault = faults.trigger('connect', null)
       if (fault?.kind === 'drop' || fault?.kind === 'refuse') socket.destroy()
@@ -119,7 +141,7 @@ export class HsmServer {
 
     const onRequest = (request: HsmRequest): void => {
       // A silent HSM doesn't execute requests either.
-      if (faults.has('silent')) return
+      if (this.#losesMessage(socket, caller) || faults.has('silent')) return
       this.#count(request.op)
       const execute = (): object => this.#execute(session, request)
       const fault = faults.trigger(request.op, 'type' in request ? keyOf(request) : null)

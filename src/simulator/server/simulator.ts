@@ -1,12 +1,15 @@
+import { randomUUID } from 'node:crypto'
 import type { Server } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import type { ReportedCluster } from '../aws/cloudhsm.js'
 import { type AwsState, createAwsEndpoint } from '../aws/endpoint.js'
 import { AwsFaults } from '../aws/faults.js'
+import { CURRENT } from '../aws/secret-versions.js'
 import { Secrets } from '../aws/secrets.js'
 import { Accounts, type SnsMessage } from '../aws/sts-and-sns.js'
 import { SimulatorError } from '../errors.js'
-import type { Fleet, FleetBackup, FleetCluster, FleetHsm } from '../fleet/fleet.js'
+import { Outages } from '../faults/outages.js'
+import type { Fleet, FleetBackup, FleetCluster, FleetHsm, FleetSecret } from '../fleet/fleet.js'
 import { deriveId } from '../fleet/ids.js'
 import { listen, stopListening } from '../network.js'
 import type { AddressBlock } from './address-block.js'
@@ -18,6 +21,7 @@ export class Simulator implements AwsState {
   readonly servers: HsmServer[] = []
   readonly accounts: Accounts
   readonly awsFaults = new AwsFaults()
+  readonly outages = new Outages()
   readonly secrets: Secrets
   readonly messages: SnsMessage[] = []
   /** States that faults have set. */
@@ -46,8 +50,7 @@ export class Simulator implements AwsState {
     }
     for (const cluster of fleet.clusters)
       for (const hsm of cluster.hsms) this.#createServer(cluster, hsm)
-    const [firstCluster] = fleet.clusters
-    if (firstCluster) for (const name of fleet.secrets) this.secrets.create(firstCluster, name)
+    for (const secret of fleet.secrets) this.#createSecret(secret)
   }
 
   /** @throws the system's error if an address is in use */
@@ -165,6 +168,18 @@ export class Simulator implements AwsState {
     }
   }
 
+  #createSecret({ name, value, kmsKeyId, replicas, ...owner }: FleetSecret): void {
+    const secret = this.secrets.create(owner, name)
+    secret.kmsKeyId = kmsKeyId
+    if (value !== undefined) {
+      const { createdAt } = secret
+      secret.versions.put({ versionId: randomUUID(), value: { SecretString: value }, createdAt }, [
+        CURRENT,
+      ])
+    }
+    this.secrets.replicate(secret, replicas, false)
+  }
+
   #createServer(cluster: FleetCluster, hsm: FleetHsm): HsmServer {
     const address = hsm.eniIp ?? this.block.address(this.#createdHsms)
     if (address === null)
@@ -178,6 +193,7 @@ export class Simulator implements AwsState {
       address,
       latencyMs: this.fleet.latencyMs,
       peers,
+      outages: this.outages,
     }
     const server = new HsmServer(cluster, this.factory.create(cluster, hsm), options)
     this.servers.push(server)

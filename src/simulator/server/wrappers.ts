@@ -1,4 +1,4 @@
-import { writeFileSync } from 'node:fs'
+import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { CONFIG_VARIABLE, type Settings } from '../cloudhsm-cli/config.js'
 import { helpOrVersion } from '../cloudhsm-cli/run.js'
@@ -9,11 +9,14 @@ import { CLIENT_PORT } from '../hsm/protocol.js'
 import { IGNORED_SIGNALS } from '../utility/host.js'
 import type { Simulator } from './simulator.js'
 
+/** The utilities of one host. */
+export type Wrappers = ReturnType<typeof writeWrappers>
+
 /**
  * Writes the shell scripts that start the simulated utilities, their settings, and CloudHSM CLI's
  * default config. The scripts need no environment variables.
  */
-export const writeWrappers = (dir: string, simulator: Simulator) => {
+export const writeWrappers = (dir: string, simulator: Simulator, hostAddress: string | null) => {
   const settingsPath = join(dir, 'programs.settings.json')
   const cliConfigPath = join(dir, 'cloudhsm-cli.cfg')
   const managementUtility = join(dir, 'cloudhsm_mgmt_util')
@@ -25,7 +28,7 @@ export const writeWrappers = (dir: string, simulator: Simulator) => {
       .serversOf(cluster)
       .map(({ address }) => ({ hostname: address, port: CLIENT_PORT })),
   }))
-  const settings = { ...simulator.fleet.switches, cliConfigPath, fleetClusters }
+  const settings = { ...simulator.fleet.switches, hostAddress, cliConfigPath, fleetClusters }
   const writeScript = (path: string, program: string, prelude = ''): void => {
     const main = join(packageRoot(), 'dist/app/simulator', program, 'main.js')
     const command = [process.execPath, main, settingsPath].map(shellQuote).join(' ')
@@ -34,6 +37,7 @@ export const writeWrappers = (dir: string, simulator: Simulator) => {
     })
   }
   try {
+    mkdirSync(dir, { recursive: true, mode: 0o700 })
     writeFileSync(settingsPath, JSON.stringify(settings))
     writeFileSync(cliConfigPath, JSON.stringify(PACKAGED_CONFIG, null, 2))
     writeScript(managementUtility, 'cmu')

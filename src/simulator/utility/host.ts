@@ -2,6 +2,7 @@ import { openSync, readFileSync, writeFileSync, writeSync } from 'node:fs'
 import { resolve } from 'node:path'
 import type { Writable } from 'node:stream'
 import { ReadStream } from 'node:tty'
+import type { Switches } from '../switches.js'
 
 /**
  * The process that a simulated utility runs in. Tests replace it to run utilities in their own
@@ -18,6 +19,12 @@ export interface Host {
   exit(code: number): void
   /** Opens the controlling terminal. @throws {Error} if there is none */
   openTerminal(): Tty
+}
+
+/** What the simulator writes for both utilities. */
+export interface UtilitySettings extends Switches {
+  /** The address to connect from. It's null unless the host has a name. */
+  readonly hostAddress: string | null
 }
 
 export interface Tty {

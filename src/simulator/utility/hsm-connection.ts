@@ -1,4 +1,4 @@
-import { connect, type Socket } from 'node:net'
+import { connect, isIPv6, type Socket } from 'node:net'
 import type { Hello, HsmRequest } from '../hsm/protocol.js'
 import type { HsmReply } from '../hsm/status.js'
 import { readJsonLines, sendJsonLine } from '../network.js'
@@ -39,9 +39,16 @@ export class HsmConnection {
     { killed }: Host,
     { hostname, port }: HsmAddress,
     timeoutMs: number,
+    hostAddress: string | null,
   ): Promise<HsmConnection | string> {
     return new Promise((resolve) => {
-      const socket = connect({ host: hostname, port, ...(killed && { signal: killed }) })
+      const prefix = isIPv6(hostname) ? '::ffff:' : ''
+      const socket = connect({
+        host: hostname,
+        port,
+        ...(hostAddress !== null && { localAddress: prefix + hostAddress }),
+        ...(killed && { signal: killed }),
+      })
       const timer = setTimeout(() => fail('ETIMEDOUT'), timeoutMs)
       const fail = (code = 'ECONNRESET'): void => {
         clearTimeout(timer)

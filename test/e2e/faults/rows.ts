@@ -138,6 +138,9 @@ export const ROWS: Readonly<Record<FaultName, readonly [Row, ...Row[]]>> = {
   ],
   'backed-up': [harmless(CLUSTER)],
 
+  'region-lost': [row(`${REGION} --fast`, NO_AWS, OFF)],
+  'region-cut-off': [harmless(`${REGION} --host another`)],
+
   throttle: [row(REGION, NO_AWS, OFF)],
   'aws-error': [row(REGION, NO_AWS, OFF)],
   'aws-html': [row(REGION, NO_AWS, OFF)],

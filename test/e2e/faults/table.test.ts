@@ -68,7 +68,9 @@ const paste = async (site: Site, commands: readonly string[]): Promise<void> => 
 
 const runRow = async (fault: string, row: Row): Promise<void> => {
   const { says, end = [], earlier, meanwhile, utility = 'cloudhsm-cli' } = row
-  await using site = await openReadySite({ destination: 2, utility })
+  // The advice says to wait until AWS has deleted a replica, and pasting doesn't.
+  const fleet = { behaviour: { removalMs: 0 } }
+  await using site = await openReadySite({ destination: 2, utility, fleet })
   if (earlier !== undefined) await CHANGES[earlier](site)
   const other = `file:${await site.write('other', 'TEST-other-1')}`
   const switchOff = await site.fault(`${fault} ${row.flags.replace('OTHER', other)}`)

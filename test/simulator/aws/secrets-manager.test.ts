@@ -182,7 +182,7 @@ describe('a secret with a replica', () => {
     const clock = { now: 0 }
     const secrets = new Secrets(z.object(SWITCHES).parse(switches), () => clock.now)
     const primary = secrets.create({ account: '111122223333', region: 'us-east-1' }, ID)
-    secrets.replicate(primary, 'eu-west-1', 'alias/hsm', false)
+    secrets.replicate(primary, [{ region: 'eu-west-1' }], false)
     const put = (versionId: string, label = 'AWSCURRENT') =>
       secrets.write(primary, 'put', (versions) =>
         versions.put({ versionId, value: { SecretString: '' }, createdAt: 0 }, [label]),
