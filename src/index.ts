@@ -2,7 +2,14 @@
 
 export type { SignerForm } from './approvals/signers.js'
 export type { Finding } from './check/findings.js'
-export type { OpenRotation, PasswordAge, Readiness, RegionCheck } from './check/result.js'
+export type {
+  ColdCluster,
+  OpenRotation,
+  PasswordAge,
+  Readiness,
+  RegionCheck,
+  RegionState,
+} from './check/result.js'
 export type { FamilyCheck } from './check/verdict.js'
 export type { ClientConfig } from './client-config/config-file.js'
 export type { Cluster, ClusterRef } from './clusters/cluster.js'

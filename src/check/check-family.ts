@@ -1,4 +1,4 @@
-import type { ClusterRef } from '../clusters/cluster.js'
+import { type ClusterRef, isEmpty } from '../clusters/cluster.js'
 import type { Clock } from '../common/clock.js'
 import { hasCode, LockstepError } from '../common/errors.js'
 import { findUser, type HsmUserRef, type UserKey, userKey, userOfKey } from '../common/hsm-user.js'
@@ -16,7 +16,7 @@ import { lastSetAt } from '../rotation/record/skips.js'
 import { hasMfa } from '../rotation/steps/eligibility.js'
 import type { Store } from '../store/store.js'
 import { type Connection, connect } from '../users/list.js'
-import { type Survey, targetsIn } from './clusters.js'
+import { coldClustersIn, type ListedCluster, type Survey, targetsIn } from './clusters.js'
 import { error, type Finding, Findings, findingOf, unknown, warning } from './findings.js'
 import { keyFindings } from './keys.js'
 import { logInOn, type Outcome, type Trial } from './logins.js'
@@ -31,6 +31,8 @@ export interface CheckRequest {
   readonly schedule: Schedule
   /** The source comes first. */
   readonly clusters: readonly ClusterRef[]
+  /** Those that the settings list as cold. */
+  readonly cold: readonly ClusterId[]
   readonly lockoutLimit: number
   readonly hasStore: boolean
   readonly login: boolean
@@ -70,6 +72,7 @@ interface Run {
   readonly ports: CheckPorts
   readonly findings: Findings
   readonly survey: Survey | null
+  readonly cold: readonly ListedCluster[]
   readonly regions: readonly RegionName[]
   readonly store: Store | null
   readonly given: GivenPasswords
@@ -92,7 +95,8 @@ export const checkFamily = async (
   findings.add(survey?.findings ?? [])
   const clusters = survey?.clusters ?? request.clusters
   const regions = [...new Set(clusters.flatMap(({ region }) => region ?? []))]
-  const run = { request, ports, findings, survey, regions, store, given }
+  const cold = coldClustersIn(survey, request.cold)
+  const run = { request, ports, findings, survey, cold, regions, store, given }
 
   const connections = await connectToClusters(run)
   const seen = await logInAndRead(run, connections).finally(() =>
@@ -100,7 +104,7 @@ export const checkFamily = async (
   )
   compareUsers(run, seen.lists, seen.reading)
   if (request.keys) compareKeys(run, seen.outcomes)
-  return judge({ ...seen, checkedAt, request, survey, regions }, findings.all)
+  return judge({ ...seen, checkedAt, request, survey, cold, regions }, findings.all)
 }
 
 const openSecrets = async (ports: CheckPorts, findings: Findings) => {
@@ -108,9 +112,11 @@ const openSecrets = async (ports: CheckPorts, findings: Findings) => {
   return { store, given: await ports.fetchPasswords(store, findings) }
 }
 
-const connectToClusters = async ({ survey, ports, findings }: Run): Promise<Connection[]> => {
+const connectToClusters = async ({ survey, cold, ports, findings }: Run): Promise<Connection[]> => {
   if (survey === null) return []
-  const listed = survey.clusters.map((cluster) => targetsIn(cluster, survey.utility))
+  const listed = survey.clusters
+    .filter((cluster) => !cold.includes(cluster))
+    .map((cluster) => targetsIn(cluster, survey.utility))
   findings.add(listed.flatMap(({ problems }) => problems.map((problem) => findingOf(problem))))
   const client = await findings.from(() => ports.openClient(survey.utility))
   if (client === null) return []
@@ -182,8 +188,16 @@ const readAndReport = async (run: Run): Promise<StoreReading | null> => {
   const reading = await findings.from(read)
   const regionOf = (id: ClusterId) =>
     (survey?.clusters ?? request.clusters).find(({ clusterId }) => clusterId === id)?.region ?? null
-  if (reading !== null) findings.add(storeFindings(reading, regionOf))
+  if (reading === null) return null
+  const behind = reading.behind.filter(({ clusterId }) => !mayBeCold(run, clusterId))
+  findings.add(storeFindings({ ...reading, behind }, regionOf))
   return reading
+}
+
+/** If AWS didn't list such a cluster, another finding says that. */
+const mayBeCold = ({ request, survey }: Run, id: ClusterId): boolean => {
+  const listing = survey?.clusters.find(({ clusterId }) => clusterId === id)?.listing
+  return request.cold.includes(id) && (listing?.kind !== 'listed' || isEmpty(listing))
 }
 
 const reportOpenRotation = async (

@@ -3,6 +3,7 @@ import { checkClones, otherClones } from '../clusters/clone-verdict.js'
 import {
   type Cluster,
   type ClusterRef,
+  isEmpty,
   type Listing,
   requireDistinctAddresses,
 } from '../clusters/cluster.js'
@@ -19,10 +20,12 @@ import { existingHsms, readListing } from '../rotation/record/targets.js'
 import { error, type Finding, findingOf, unknown, warning } from './findings.js'
 
 /** One of a family's clusters, as AWS lists it. */
-export interface ListedCluster {
+export interface ListedCluster extends Partial<Pick<Cluster, 'profile' | 'roleArn' | 'zones'>> {
   readonly clusterId: ClusterId
   readonly region: RegionName
   readonly listing: Listing
+  /** If it has no HSMs, its next one comes from the newest of these. */
+  readonly backups?: Survey['backups']
 }
 
 /** What AWS says about a family. */
@@ -59,8 +62,12 @@ export const surveyOf = (
     backups: (discovery.everyBackup ?? []).filter((backup) => isUsableBackup(backup, found)),
     findings: [
       ...clones.flatMap((clone) => lineageFindings(discovery, source as Cluster, clone)),
-      ...otherClones(discovery, refs).map(({ region, clusterId }) =>
-        error(region, { code: 'CLONE_NOT_LISTED', clusterId }),
+      ...otherClones(discovery, refs).map((clone) =>
+        error(clone.region, {
+          code: 'CLONE_NOT_LISTED',
+          clusterId: clone.clusterId,
+          ...(isEmpty(clone) && { isEmpty: true }),
+        }),
       ),
       ...gapNotices({ problems: problemsElsewhere(discovery, clusters) }).map(warn),
       ...backupFindings(discovery, clusters),
@@ -72,8 +79,19 @@ export const surveyOf = (
 const listedIn = (discovery: Discovery, ref: ClusterRef): ListedCluster => {
   const { clusterId, region } = ref
   if (region === undefined || lookForCluster(discovery, ref) !== undefined) {
-    const { state, hsms, ...cluster } = findCluster(discovery, ref)
-    return { clusterId, region: cluster.region, listing: { kind: 'listed', state, hsms } }
+    const cluster = findCluster(discovery, ref)
+    const { state, hsms, profile, roleArn, zones = [] } = cluster
+    return {
+      clusterId,
+      region: cluster.region,
+      profile,
+      ...(roleArn && { roleArn }),
+      zones,
+      listing: { kind: 'listed', state, hsms },
+      backups: (discovery.everyBackup ?? []).filter(
+        (backup) => backup.region === cluster.region && isUsableBackup(backup, [cluster]),
+      ),
+    }
   }
   const [gap] = unansweredIn(discovery, region)
   const listing: Listing = gap ? { kind: 'no-answer', failure: gap.failure } : { kind: 'not-found' }
@@ -135,3 +153,13 @@ export const targetsIn = (
 /** How many HSMs AWS lists in a cluster. It's null if AWS didn't list the cluster. */
 export const countHsms = ({ listing }: ListedCluster): number | null =>
   listing.kind === 'listed' ? existingHsms(listing).length : null
+
+/** The clusters that the settings list as cold, and AWS without HSMs. */
+export const coldClustersIn = (
+  survey: Survey | null,
+  mayBeCold: readonly ClusterId[],
+): readonly ListedCluster[] =>
+  (survey?.clusters ?? []).filter(
+    ({ clusterId, listing }) =>
+      mayBeCold.includes(clusterId) && listing.kind === 'listed' && isEmpty(listing),
+  )

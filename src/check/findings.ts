@@ -15,7 +15,7 @@ import type { DriftField } from '../users/drift.js'
 type ClusterFact =
   | { code: 'PROBLEM'; problem: Problem }
   | { code: 'NOTICE'; notice: Notice }
-  | { code: 'CLONE_NOT_LISTED'; clusterId: ClusterId }
+  | { code: 'CLONE_NOT_LISTED'; clusterId: ClusterId; isEmpty?: true }
   | { code: 'BACKUPS_NOT_LISTED'; problem: DiscoveryProblem }
 
 /** How a user differs from the source's. `partly` are clusters in which only some HSMs differ. */

@@ -5,11 +5,31 @@ import type { ClusterId, RegionName, RotationId } from '../common/ids.js'
 /** `unknown`: nothing wrong was seen, but something that was asked for couldn't be checked. */
 export type Readiness = 'ready' | 'not-ready' | 'unknown'
 
+/** `cold`: nothing is wrong, and all of the Region's clusters are cold. */
+export type RegionState = Readiness | 'cold'
+
+/** A cluster that the settings list as cold, and AWS without HSMs. */
+export interface ColdCluster {
+  readonly clusterId: ClusterId
+  readonly region: RegionName
+  /** The profile that listed it; null for the default credentials. */
+  readonly profile: string | null
+  readonly roleArn?: string
+  /** The Availability Zones in which it can have HSMs. */
+  readonly zones: readonly string[]
+  /** What its next HSM starts from. It's null if none was seen. */
+  readonly backup: RegionCheck['backup']
+  /** Whether the store says that it has missed a change. */
+  readonly isBehind: boolean
+}
+
 /** What a check saw in one Region. A column is null if it wasn't checked there. */
 export interface RegionCheck {
   readonly region: RegionName
-  readonly state: Readiness
+  readonly state: RegionState
   readonly clusters: readonly ClusterId[]
+  /** Those of them that are cold, whatever the Region's state. */
+  readonly cold: readonly ColdCluster[]
   /** How many HSMs AWS lists in those clusters, and how many of them answered. */
   readonly hsms: { readonly listed: number; readonly answered: number } | null
   /** `behind` is what the store says. No login is made there. */

@@ -3,10 +3,10 @@ import type { RegionName } from '../common/ids.js'
 import type { Schedule } from '../rotation/due.js'
 import { secretsOf } from '../rotation/record/alternate.js'
 import type { UserList } from '../users/list.js'
-import { countHsms, type Survey } from './clusters.js'
+import { countHsms, type ListedCluster, type Survey } from './clusters.js'
 import type { Finding } from './findings.js'
 import type { Outcome } from './logins.js'
-import type { OpenRotation, PasswordAge, Readiness, RegionCheck } from './result.js'
+import type { ColdCluster, OpenRotation, PasswordAge, Readiness, RegionCheck } from './result.js'
 import { copyStateIn, type StoreReading } from './store.js'
 
 /** What a check says about a family. */
@@ -35,6 +35,7 @@ export interface Seen {
     readonly keys: boolean
   }
   readonly survey: Survey | null
+  readonly cold: readonly ListedCluster[]
   readonly regions: readonly RegionName[]
   /** Of the targets that answered. */
   readonly lists: readonly UserList[]
@@ -50,7 +51,8 @@ export interface Seen {
 export const judge = (seen: Seen, findings: readonly Finding[]): FamilyCheck => {
   const { checkedAt, reading, rotation } = seen
   const regions = seen.regions.map((region) => judgeRegion(seen, region, findings))
-  const isComplete = regions.length > 0 && regions.every(({ state }) => state === 'ready')
+  const running = regions.filter(({ state }) => state !== 'cold')
+  const isComplete = running.length > 0 && running.every(({ state }) => state === 'ready')
   const state = readinessOf(findings, isComplete)
   return {
     checkedAt,
@@ -79,6 +81,9 @@ const judgeRegion = (seen: Seen, region: RegionName, all: readonly Finding[]): R
   const login = loginOf(seen, lists, outcomes, findings)
   const hasAdmins = acceptAll(lists, 1, outcomes, true)
   const keys = keysOf(seen, findings)
+  const clusters = (survey?.clusters ?? request.clusters).filter(isHere)
+  const cold = seen.cold.filter(isHere).map((cluster) => coldClusterOf(cluster, reading))
+  const isCold = cold.length === clusters.length
   const isComplete =
     hsms !== null &&
     hsms.answered === hsms.listed &&
@@ -86,20 +91,33 @@ const judgeRegion = (seen: Seen, region: RegionName, all: readonly Finding[]): R
     (!request.keys || keys === 'same') &&
     (!request.adminLogin || hasAdmins) &&
     (!request.hasStore || isSettled(reading, all))
+  const state = readinessOf(findings, isCold || isComplete)
   return {
     region,
-    state: readinessOf(findings, isComplete),
-    clusters: (survey?.clusters ?? request.clusters)
-      .filter(isHere)
-      .map(({ clusterId }) => clusterId),
+    state: isCold && state === 'ready' ? 'cold' : state,
+    clusters: clusters.map(({ clusterId }) => clusterId),
+    cold,
     hsms,
     login,
     users: usersOf(lists, findings),
-    keys,
+    keys: isCold ? null : keys,
     secret: reading && copyStateIn(reading, region),
     backup: backupOf(survey?.backups.filter(isHere) ?? [], reading?.age.changedAt ?? null),
   }
 }
+
+const coldClusterOf = (
+  { clusterId, region, profile = null, roleArn, zones = [], backups = [] }: ListedCluster,
+  reading: StoreReading | null,
+): ColdCluster => ({
+  clusterId,
+  region,
+  profile,
+  ...(roleArn && { roleArn }),
+  zones,
+  backup: backupOf(backups, reading?.age.changedAt ?? null),
+  isBehind: reading?.behind.some((row) => row.clusterId === clusterId) ?? false,
+})
 
 /** With these, applications in any Region may get another login than the one that was tried. */
 const OTHER_LOGIN: readonly Finding['code'][] = [
@@ -149,10 +167,13 @@ const loginOf = (
 }
 
 /** A cluster whose keys weren't listed may have some that all others lack. */
-const keysOf = ({ request, outcomes }: Seen, findings: readonly Finding[]): RegionCheck['keys'] => {
+const keysOf = (
+  { request, cold, outcomes }: Seen,
+  findings: readonly Finding[],
+): RegionCheck['keys'] => {
   if (findings.some(({ code }) => code.startsWith('KEYS_'))) return 'different'
   const listed = outcomes.filter(({ keys }) => keys !== undefined).length
-  const wanted = request.clusters.length * secretsOf(request.schedule).length
+  const wanted = (request.clusters.length - cold.length) * secretsOf(request.schedule).length
   return listed > 0 && listed === wanted ? 'same' : null
 }
 

@@ -40,6 +40,7 @@ const CHOOSING_FLAGS = ['all', 'parallel']
 const FOR_ONE_FAMILY = [
   'source',
   'destination',
+  'cold',
   'user',
   'alternate',
   'user-mfa',

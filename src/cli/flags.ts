@@ -37,6 +37,11 @@ export const fileFlag = {
 export const clusterFlags = {
   source: Flags.string({ summary: 'First cluster, as REGION/CLUSTER-ID', helpValue: 'CLUSTER' }),
   destination: listFlag({ summary: 'Clone of that cluster', helpValue: 'CLUSTER' }),
+  cold: listFlag({
+    summary: 'Clone that usually has no HSMs',
+    helpValue: 'CLUSTER',
+    helpGroup: 'client',
+  }),
 }
 
 export const utilityFlag = {

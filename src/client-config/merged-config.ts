@@ -6,6 +6,8 @@ import {
   type ClusterRef,
   type HsmAddresses,
   type HsmEndpoint,
+  inRegion,
+  isEmpty,
   requireDistinctAddresses,
 } from '../clusters/cluster.js'
 import { type Discovery, findCluster } from '../clusters/discovery/discovery.js'
@@ -22,6 +24,8 @@ import type { ClientConfig } from './config-file.js'
 interface GenerateRequest {
   /** The source first. */
   readonly named: readonly ClusterRef[]
+  /** Those of them that are left out while they have no HSMs. */
+  readonly cold?: readonly ClusterId[]
   readonly existing: ClientConfig | null
   readonly utility: UtilityChoice
   readonly skipInactive: boolean
@@ -52,8 +56,12 @@ export const generateConfig = (
   discovery: Discovery,
   { named, existing, ...request }: GenerateRequest,
 ): GeneratedConfig => {
-  const clusters = named.map((ref) => findCluster(discovery, ref))
-  checkClones(discovery, clusters, 'refuse')
+  const all = named.map((ref) => findCluster(discovery, ref))
+  checkClones(discovery, all, 'refuse')
+  const cold = all
+    .slice(1)
+    .filter((clone) => request.cold?.includes(clone.clusterId) && isEmpty(clone))
+  const clusters = all.filter((cluster) => !cold.includes(cluster))
   clusters.forEach(requireActive)
   requireDistinctAddresses(clusters)
   // CloudHSM CLI works with every HSM type, so its file never has to change format.
@@ -61,7 +69,7 @@ export const generateConfig = (
     request.utility === 'auto' && existing?.utility === 'cloudhsm-cli'
       ? existing.utility
       : request.utility
-  const { utility, warnings } = chooseUtility(choice, clusters)
+  const { utility, warnings } = chooseUtility(choice, all)
   if (existing !== null && existing.utility !== utility) {
     throw new LockstepError({
       code: 'CONFIG_OF_OTHER_UTILITY',
@@ -86,21 +94,31 @@ export const generateConfig = (
     )
     .map((server, serverId) => ({ serverId, ...server }))
   const byCluster = groupBy(servers, ({ clusterId }) => clusterId)
-  const updated = updatedConfig(existing ?? { utility }, byCluster)
+  const updated = withoutClusters(updatedConfig(existing ?? { utility }, byCluster), cold)
   const config = request.allowOneHsm ? allowingOneHsm(updated, clusters) : updated
   const allWarnings: Notice[] = [
     ...gapNotices(discovery),
-    ...otherClones(discovery, clusters).map(
+    ...otherClones(discovery, all).map(
       ({ clusterId, region }): Notice => ({
         code: 'CONFIG_LACKS_CLONE',
         cluster: { clusterId, region },
       }),
     ),
     ...warnings,
+    ...cold.map((cluster): Notice => ({ code: 'CLUSTER_COLD', cluster: inRegion(cluster) })),
     ...skipped.map((hsm): Notice => ({ code: 'CONFIG_LACKS_HSM', hsm })),
     ...fileWarnings(config, clusters),
   ]
   return { config, servers, skipped, warnings: allWarnings }
+}
+
+/** An emptied cluster's addresses lead nowhere. An update replaces all of CMU's servers anyway. */
+const withoutClusters = (config: ClientConfig, gone: readonly Cluster[]): ClientConfig => {
+  if (config.utility === 'cmu') return config
+  const clusters = config.document.clusters.filter(
+    ({ cluster }) => !gone.some(({ clusterId }) => clusterId === cluster.cluster_id),
+  )
+  return { ...config, document: { ...config.document, clusters } }
 }
 
 const updatedConfig = (

@@ -46,6 +46,8 @@ export interface Cluster {
   readonly certificateFingerprint: Sha256 | null
   /** PEM. */
   readonly certificate?: string
+  /** The Availability Zones in which it can have HSMs: the keys of `SubnetMapping`, sorted. */
+  readonly zones?: readonly string[]
   /** Sorted by ID. */
   readonly hsms: readonly Hsm[]
 }
@@ -96,6 +98,10 @@ export const showCluster = (cluster: ClusterInRegion): string =>
 /** A cluster that is being deleted has no HSMs, and can't come back. */
 export const isDeleted = ({ state }: Pick<Cluster, 'state'>): boolean =>
   state === 'DELETED' || state === 'DELETE_IN_PROGRESS'
+
+/** Whether a cluster only lacks HSMs. AWS leaves it ACTIVE, and restores its next HSM from a backup. */
+export const isEmpty = ({ state, hsms }: Pick<Cluster, 'state' | 'hsms'>): boolean =>
+  state === 'ACTIVE' && hsms.every(isDeleted)
 
 /** Sorts the cluster that wasn't created from a backup before its clones. */
 export const originalFirst = (a: Cluster, b: Cluster): number =>

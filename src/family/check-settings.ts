@@ -36,7 +36,7 @@ const PLAIN = [
  *   `USER_MALFORMED`, `ADMIN_MALFORMED`, `BAD_CLUSTER_REFERENCE`
  */
 export const checkSettings = (settings: Settings): void => {
-  const { name, source, destinations, users, admins } = settings
+  const { name, source, destinations, cold, users, admins } = settings
   check(name, z.string().regex(FAMILY_NAME), { code: 'BAD_FAMILY_NAME' })
   for (const field of TIMES) {
     check(settings[field], TIME, { code: 'BAD_TIME', reason: 'form', setting: SETTINGS[field].key })
@@ -64,6 +64,7 @@ export const checkSettings = (settings: Settings): void => {
   const badCluster = { code: 'BAD_CLUSTER_REFERENCE', id: null } as const
   check(source, CLUSTER, { ...badCluster, setting: 'source' })
   check(destinations, z.array(CLUSTER), { ...badCluster, setting: 'destination' })
+  check(cold, z.array(CLUSTER), { ...badCluster, setting: 'cold' })
 }
 
 const check = (value: unknown, schema: z.ZodType, problem: Problem): void => {

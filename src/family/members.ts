@@ -11,9 +11,22 @@ import { requireSettings, type Settings } from './settings.js'
 
 // The clusters, users and secrets that settings name.
 
-/** The source, then the destinations. */
-export const clustersOf = ({ source, destinations = [] }: Settings): readonly ClusterRef[] =>
-  source === undefined ? destinations : [source, ...destinations]
+/** The source, then the destinations, then the cold clones. */
+export const clustersOf = ({
+  source,
+  destinations = [],
+  cold = [],
+}: Settings): readonly ClusterRef[] => [
+  ...(source === undefined ? [] : [source]),
+  ...destinations,
+  ...cold,
+]
+
+/** The clusters that are cold whenever AWS lists them without HSMs. */
+export const coldIdsIn = (settings: Settings): readonly ClusterId[] =>
+  [settings, declaredIn(settings)].flatMap(({ cold = [] }) =>
+    cold.map(({ clusterId }) => clusterId),
+  )
 
 /** The IDs of `clustersOf`. */
 export const clusterIdsIn = (settings: Settings): readonly ClusterId[] =>

@@ -1,5 +1,7 @@
+import type { ClusterRef } from '../clusters/cluster.js'
 import { type HsmUserRef, sameUser } from '../common/hsm-user.js'
 import type { NewPasswordForm } from '../secrets/secret-form.js'
+import { clustersOf } from './members.js'
 import type { Settings } from './settings.js'
 import type { ForCluster, ForUser } from './values.js'
 
@@ -16,6 +18,8 @@ export const withOverrides = (family: Settings, overrides: Settings): Settings =
   const ofUsers = <Form extends NewPasswordForm>(own?: readonly ForUser<Form>[]) =>
     own?.filter((password) => appliesTo(overrides.users, password, family))
   const lists = {
+    destinations: overrides.destinations ?? except(family.destinations, overrides.cold),
+    cold: overrides.cold ?? except(family.cold, clustersOf(overrides)),
     admins,
     adminStore: overrides.adminStore ?? (hasOwnAdmins ? family.adminStore : undefined),
     adminPasswords: merge(ofAdmins(family.adminPasswords), overrides.adminPasswords, clusterOf),
@@ -31,6 +35,10 @@ export const withOverrides = (family: Settings, overrides: Settings): Settings =
   const merged = { ...family, ...overrides, ...lists, declared: family.declared ?? family }
   return Object.fromEntries(Object.entries(merged).filter(([, value]) => value !== undefined))
 }
+
+/** An override may move a cluster into `cold`, or out of it. */
+const except = (own: readonly ClusterRef[] | undefined, moved: readonly ClusterRef[] = []) =>
+  own?.filter(({ clusterId }) => !moved.some((other) => other.clusterId === clusterId))
 
 const clusterOf = ({ cluster }: ForCluster<unknown>): string | null => cluster?.clusterId ?? null
 

@@ -30,6 +30,8 @@ export interface Settings {
   readonly source?: ClusterRef
   /** The clones of the source. */
   readonly destinations?: readonly ClusterRef[]
+  /** The clones that usually have no HSMs. While one has some, it's a destination like any other. */
+  readonly cold?: readonly ClusterRef[]
   /** AWS's program. The default, `auto`, is CMU if all HSMs are `hsm1.medium`. */
   readonly utility?: UtilityChoice
   /** The users whose passwords change. */
@@ -185,6 +187,7 @@ type Field = Exclude<keyof Settings, 'name' | 'declared' | 'roleName'>
 export const SETTINGS = {
   source: one('source', parse.cluster),
   destinations: list('destination', parse.cluster),
+  cold: list('cold', parse.cluster),
   utility: plain('utility', z.enum(UTILITY_CHOICES)),
   users: list('user', parse.user),
   alternate: plain('alternate', z.boolean()),

@@ -156,7 +156,7 @@ const verdictOf = (summary: Summary, state: RotationState): readonly [string, st
   }
   const users = formatUsers(changingUsers(summary))
   const everywhere = total === 1 ? 'the only HSM' : `all ${formatHsms(summary)}`
-  const target = state.record.utility === 'cmu' ? 'HSM' : 'cluster'
+  const target = state.record.utility === 'cmu' ? 'HSM' : clusterNoun(summary)
   return [
     repair
       ? `The store's current password of ${users} was set on ${everywhere}.`
@@ -164,6 +164,8 @@ const verdictOf = (summary: Summary, state: RotationState): readonly [string, st
     `A login with the ${passwordOf(summary)} succeeded on each ${target}.`,
   ]
 }
+
+const clusterNoun = ({ cold }: Summary): string => (cold.length > 0 ? 'running cluster' : 'cluster')
 
 const describeOutcome = (summary: Summary): string => {
   const { outcome, direction, skipped, problems } = summary
@@ -206,7 +208,7 @@ const describeOtherHost = (summary: Summary, { record }: RotationState): string 
   if (summary.repair && outcome !== 'completed') return `${ranIt}.`
   const logins =
     outcome === 'completed'
-      ? `each cluster had accepted a login with the ${passwordOf(summary)}`
+      ? `each ${clusterNoun(summary)} had accepted a login with the ${passwordOf(summary)}`
       : 'each changed cluster had accepted a login with the old password'
   const except = skipped.length > 0 ? ', apart from what was skipped' : ''
   return `By ${formatMinute(endedAt)}, ${logins}${except}. ${ranIt}.`
@@ -217,10 +219,14 @@ const doubtsOf = ({ unconfirmed }: Summary): readonly string[] =>
     ? []
     : ['Not confirmed yet: an earlier command may change a password after its login.']
 
-const skipsOf = ({ skipped }: Summary): readonly string[] =>
-  skipped.map(
+const skipsOf = ({ skipped, cold }: Summary): readonly string[] => [
+  ...skipped.map(
     ({ clusterId, hsmId }) => `Skipped: ${hsmId === null ? clusterId : `${hsmId} of ${clusterId}`}`,
-  )
+  ),
+  ...cold.map(
+    (clusterId) => `Cold: ${clusterId} had no HSMs. Its backup keeps the passwords that it had.`,
+  ),
+]
 
 const distinct = (values: readonly (string | null)[]): string =>
   [...new Set(values)].filter((value) => value !== null).join(', ')

@@ -304,7 +304,7 @@ const runBeforeHook = async (run: OwningRun): Promise<void> => {
 
 const refresh = async (run: OwningRun): Promise<void> => {
   const { targets, ownership } = run
-  await targets.read(ownership.record)
+  ownership.note({ skipped: await targets.read(ownership.record) })
   await targets.arrange(ownership.record)
   ownership.note({ clusters: targets.clusters })
   if (targets.unusable.length === 0) requireSomethingLeft(ownership.record)

@@ -16,7 +16,7 @@ import { applyRecord, type RotationState, stateOf } from './history/state.js'
 import { endingOf } from './history/summary.js'
 import { runToEnd } from './loop.js'
 import { newVersion } from './passwords/passwords.js'
-import { readInventory } from './preflight/preflight.js'
+import { readColdClusters, readInventory } from './preflight/preflight.js'
 import { leaveAlone } from './preflight/repair.js'
 import { secretsOf } from './record/alternate.js'
 import {
@@ -95,7 +95,9 @@ const resume = async (run: Run, request: ResumeRequest): Promise<void> => {
   await requireFailedHook(run, found, promoted)
 
   const changing = needsHsms(courseOf(decided), promoted)
-  const record = changing ? await readClusters(run, decided, request) : decided
+  const record = changing
+    ? await readClusters(run, decided, request)
+    : await readColdClusters(run, decided, request)
   if (changing) requireSomethingLeft(record)
   if (request.dryRun) return
 
@@ -125,8 +127,8 @@ const readRecordAgain = async ({ store, clock }: RotationPorts, request: ResumeR
 const courseOf = (record: PendingRecord) => ({ ...record, back: record.direction === 'back' })
 
 /**
- * What the locks, the admins and the utility of a run were chosen for. No owner changes it after
- * its takeover.
+ * What the locks, the admins and the utility of a run were chosen for. After its takeover, an owner
+ * changes it only if a cold cluster was emptied or started.
  */
 const preparedFor = (record: PendingRecord): string =>
   JSON.stringify([

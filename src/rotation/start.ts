@@ -52,7 +52,7 @@ import type { Rollout } from './record/targets.js'
 import { usersWithMfa } from './steps/eligibility.js'
 
 interface PlanRequest
-  extends Pick<EngineOptions, 'invocation' | 'skip' | 'createMissing' | 'lockoutLimit'> {
+  extends Pick<EngineOptions, 'invocation' | 'skip' | 'cold' | 'createMissing' | 'lockoutLimit'> {
   readonly family: string | null
   /** The source first. Includes skipped clones. */
   readonly clusters: readonly KnownCluster[]
@@ -131,7 +131,10 @@ const start = async (
   const listed = await begin(run, { ...draft, repair, alternate: planned }, request)
   const checked = repair ? await keepRunningClusters(run, listed) : listed
   if (request.schedule) {
-    await requireNothingBehind(ports.store, request.schedule, checked.skipped)
+    // These may still be cold, and `checkTargets` names their Regions.
+    const unseen = request.cold.filter((clusterId) => run.targets.isUnanswered(clusterId))
+    const clusterIds = request.schedule.clusterIds.filter((id) => !unseen.includes(id))
+    await requireNothingBehind(ports.store, { ...request.schedule, clusterIds }, checked.skipped)
     await requireNotRolledBack(ports.store, request.schedule)
   }
   // The states are needed after the question, and by then the store has their versions at hand.

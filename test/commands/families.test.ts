@@ -96,7 +96,7 @@ test('families init writes a single profile once, and several before each cluste
   ])
 })
 
-test("families init names a clone without HSMs and a Region that didn't answer", async () => {
+test("families init lists an empty clone as cold, and names a Region that didn't answer", async () => {
   const failure = {
     operation: 'DescribeClusters',
     failure: awsFailure('unreachable', 'timed out'),
@@ -107,7 +107,7 @@ test("families init names a clone without HSMs and a Region that didn't answer",
     [],
     [{ region: 'sa-east-1', profile: null, ...failure }],
   )
-  expect(stdout).toContain(`eu-west-1/${b.clusterId} has no HSMs, and isn't included.`)
+  expect(stdout).toContain(`eu-west-1/${b.clusterId} has no HSMs, and is listed as cold.`)
   expect(stderr).toContain("sa-east-1 didn't answer: timed out")
 })
 

@@ -99,10 +99,12 @@ export const familyOf = (world: World): Settings => ({
 export const scopeOf = (world: World): Scope => scopeOfSettings(familyOf(world))
 
 const clustersOf = ({ clusters }: World, without?: string): Settings => {
-  const [source, ...destinations] = clusters
-    .filter(({ id }) => id !== without)
-    .map(({ id, region }) => ({ clusterId: id, region }))
-  return { ...(source && { source }), destinations }
+  const refsOf = (areCold: boolean) =>
+    clusters
+      .filter(({ id, mayBeCold }) => id !== without && mayBeCold === areCold)
+      .map(({ id, region }) => ({ clusterId: id, region }))
+  const [source, ...destinations] = refsOf(false)
+  return { ...(source && { source }), destinations, cold: refsOf(true) }
 }
 
 const named = (name: string): SecretForm => ({ kind: 'env', name })

@@ -20,6 +20,8 @@ export class Hsm {
   network: 'up' | 'silent' | 'unreachable' = 'up'
   /** It reports success for a password change, but keeps the old password. */
   ignoresChanges = false
+  /** If it started an emptied cluster: the HSM whose users the backups have passed on to it. */
+  ancestor: Hsm | null = null
   /**
    * The user that each client is logged in as. A client is an application or a session of lockstep.
    */
@@ -55,6 +57,10 @@ export class Cluster {
   listed = true
   /** Whether `--before-change` has run for it, and `--after-change` hasn't since. */
   isStopped = false
+  /** Whether the settings list it as cold. */
+  mayBeCold = false
+  /** The HSM that was backed up when the cluster was emptied. */
+  #last: Hsm | null = null
   /** How many admins must approve a change. */
   quorum = 0
   /** By label: the owner of each key, then the users that it's shared with. */
@@ -73,7 +79,23 @@ export class Cluster {
 
   /** Adds an HSM with the users of a sibling, or of the backup. */
   add(from: 'sibling' | 'backup' = 'sibling'): Hsm {
-    const accounts = (from === 'sibling' && this.hsms[0]?.accounts) || this.backup
+    return this.#addWith((from === 'sibling' && this.hsms[0]?.accounts) || this.backup)
+  }
+
+  /** Deletes all HSMs, which makes a backup. */
+  empty(): void {
+    this.#last = this.hsms.at(-1) ?? this.#last
+    for (const hsm of this.all) hsm.state = 'DELETED'
+  }
+
+  /** Adds an HSM with the users of that backup. */
+  start(): Hsm {
+    const hsm = this.#addWith(this.#last?.accounts ?? this.backup)
+    hsm.ancestor = this.#last?.ancestor ?? this.#last
+    return hsm
+  }
+
+  #addWith(accounts: ReadonlyMap<string, Account>): Hsm {
     const name = `${this.id.at(-1)}${this.all.length + 1}`
     const address = `10.0.${name.charCodeAt(0)}.${this.all.length + 1}` as EniIp
     const copies = new Map([...accounts].map(([user, account]) => [user, { ...account }]))

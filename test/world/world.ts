@@ -18,6 +18,8 @@ export interface Setup {
   readonly utility?: UtilityName
   /** How many HSMs each cluster has. Default: 2 and 1. */
   readonly clusters?: readonly number[]
+  /** The settings list the last cluster as cold. This says how it begins. */
+  readonly cold?: 'empty' | 'running'
   /** Crypto users, which all get rotated. Default: `app`. */
   readonly users?: readonly string[]
   /**
@@ -119,6 +121,7 @@ export class World {
   constructor({
     utility,
     clusters = [2, 1],
+    cold,
     users = ['app'],
     stored = 'old',
     alternate = false,
@@ -132,6 +135,9 @@ export class World {
     this.clusters = all.slice(0, clusters.length)
     this.outsider = all[4] as Cluster
     for (const cluster of this.clusters) cluster.quorum = quorum
+    const last = this.clusters.at(-1) as Cluster
+    last.mayBeCold = cold !== undefined
+    if (cold === 'empty') last.empty()
     this.users = users
     this.userKeys = users.map((user) => `CU:${user}` as UserKey)
     this.mfaSigners = mfa

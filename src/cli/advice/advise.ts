@@ -164,6 +164,7 @@ const hasNoHsmLeft = (
   clusterId: Where['clusterId'],
   obstacles: readonly Obstacle[],
 ): boolean => {
+  if (summary.cold.includes(clusterId)) return true
   const skipped = skippedIn(summary.skipped, clusterId)
   if (skipped.includes(null) || obstacles.some(({ where }) => where.hsmIds.length === 0))
     return true

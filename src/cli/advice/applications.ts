@@ -3,6 +3,7 @@ import { cutShort } from '../../common/text.js'
 import type { Settings } from '../../family/settings.js'
 import type { PasswordState } from '../../rotation/history/state.js'
 import type { Summary } from '../../rotation/history/summary.js'
+import { exceptCold } from '../../rotation/record/cold.js'
 import { isClusterSkipped, skippedIn } from '../../rotation/record/skips.js'
 import { step } from '../catalog/row.js'
 import { Situation } from '../catalog/situation.js'
@@ -45,7 +46,9 @@ export const adviseApplications = (
   }
   if (mayBeOutdated(summary, line)) return []
 
-  const byNeed = groupBy(summary.clusters, (cluster) => needOf(summary, cluster))
+  const byNeed = groupBy(exceptCold(summary.clusters, summary.cold), (cluster) =>
+    needOf(summary, cluster),
+  )
   const context = { summary, line, settings, byNeed }
   if (line.command === 'rotate status' && outcome !== 'paused') return adviseLater(context)
   if (repair) return [...adviseUnwritten(context), ...adviseAfterRepair(context)]
@@ -104,7 +107,9 @@ const adviseUnwritten = ({ summary }: Context): NextStep[] => {
 const adviseAfterRepair = (context: Context): NextStep[] => {
   const { summary, line } = context
   const { outcome, clusters, downtime, skipped, problems } = summary
-  const affected = clusters.filter(({ clusterId }) => downtime.includes(clusterId))
+  const affected = exceptCold(clusters, summary.cold).filter(({ clusterId }) =>
+    downtime.includes(clusterId),
+  )
   if (outcome !== 'completed') {
     const unverified = affected.filter((cluster) => cluster.new < cluster.hsms)
     if (unverified.length === 0) return []
@@ -177,7 +182,7 @@ const adviseAfterRollback = (context: Context): NextStep[] => [
 const adviseNotRolledBack = (context: Context): NextStep[] => {
   const { summary, byNeed } = context
   if (byNeed.size === 1 && byNeed.has('old')) return []
-  const cluster = summary.behind[0]?.clusterId
+  const cluster = exceptCold(summary.behind, summary.cold)[0]?.clusterId
   if (!cluster) return [step(`${whoNeedsNew(context)} until you repair.`)]
   const text = `${whoNeedsNew(context)} until you repair. To copy it`
   return [copy(context, text, { cluster, to: 'file:cluster-password' })]
@@ -234,7 +239,7 @@ const adviseAfterSwitchBack = (context: Context, { from, to }: Alternate): NextS
   const steps = [move]
 
   const { summary } = context
-  const behind = summary.clusters.filter(({ clusterId }) =>
+  const behind = exceptCold(summary.clusters, summary.cold).filter(({ clusterId }) =>
     summary.behind.some((row) => row.clusterId === clusterId),
   )
   if (behind.length > 0) {

@@ -6,6 +6,7 @@ import type {
 } from '../../common/problems/client-config.js'
 import { counted } from '../../common/text.js'
 import { EXIT } from '../exit-codes.js'
+import { LIST_AS_COLD } from './command-words.js'
 import { formatFault } from './file-faults.js'
 import { type Notices, type Rows, refused, usage, warning } from './row.js'
 
@@ -40,6 +41,7 @@ export const CLIENT_CONFIG_ROWS: Rows<ClientConfigProblem> = {
         text: 'See its HSMs',
         command: `lockstep clusters list --region ${cluster.region} --verbose`,
       },
+      state === 'ACTIVE' && LIST_AS_COLD,
     ],
   }),
   HSM_NOT_ACTIVE: refused("An HSM isn't ACTIVE", {

@@ -90,6 +90,7 @@ export const CLUSTERS_ROWS: Rows<ClustersProblem> = {
 }
 
 export const CLUSTERS_NOTICES: Notices<ClustersNotice> = {
+  CLUSTER_COLD: ({ cluster }) => `${showCluster(cluster)} is cold, and isn't included.`,
   CLONES_NOT_CHECKED: ({ problems }) =>
     warning(`Can't check for more clones: ${formatProblems(problems).join('; ')}`),
   SEARCH_NARROWED: ({ regions }) => warning(`Searched only ${regions.join(', ')} for more clones.`),

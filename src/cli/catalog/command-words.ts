@@ -35,3 +35,7 @@ export const formatClusterFlags = (clusters: readonly ClusterLocation[]): string
         `${index === 0 ? '--source' : '--destination'} ${shellWord(showClusterRef(refOf(cluster)))}`,
     )
     .join(' ')
+
+/** Advice for a cluster without HSMs that the settings don't list as cold. */
+export const LIST_AS_COLD =
+  'If it\'s a standby, list it under "cold:" in lockstep.yaml, or with --cold, instead of as a destination.'

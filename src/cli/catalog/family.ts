@@ -224,7 +224,7 @@ export const FAMILY_ROWS: Rows<FamilyProblem<{ problem: Problem }>> = {
     writePlan(situation),
   ]),
   PLAN_OUTDATED: refused('HSMs were added or removed since the plan', (problem, situation) => {
-    const { added, removed, clusters, users: user, alternate, skip } = problem
+    const { added, removed, clusters, cold, users: user, alternate, skip } = problem
     const changes = [
       ...added.map((id) => `${id} was added`),
       ...removed.map((id) => `${id} was removed`),
@@ -232,7 +232,7 @@ export const FAMILY_ROWS: Rows<FamilyProblem<{ problem: Problem }>> = {
     const [source = [], ...destination] = clusters
     return [
       `the plan is out of date: ${cutShort(changes, ', ', 1)}`,
-      writePlan(situation, { source, destination, user, alternate, skip }),
+      writePlan(situation, { source, destination, cold, user, alternate, skip }),
     ]
   }),
 }

@@ -2,6 +2,7 @@ import { showCluster } from '../../clusters/cluster.js'
 import type { UserKey } from '../../common/hsm-user.js'
 import type { Problem } from '../../common/problems/problem.js'
 import type { Summary } from '../../rotation/history/summary.js'
+import { exceptCold } from '../../rotation/record/cold.js'
 import {
   type CommandLine,
   type FlagChanges,
@@ -164,9 +165,12 @@ export class Situation {
 
   /** Another command for the clusters of this rotation. */
   onClusters(command: string, changes: FlagChanges = {}): string {
-    const [source, ...destination] = (this.subjects?.clusters ?? []).map(showCluster)
+    const { clusters: all = [], cold: coldIds = [] } = this.subjects ?? {}
+    const [source, ...destination] = exceptCold(all, coldIds).map(showCluster)
+    const cold = all.filter(({ clusterId }) => coldIds.includes(clusterId)).map(showCluster)
     const isFamily = this.line.family !== null && this.typed('plan').length === 0
-    const clusters = isFamily || source === undefined ? {} : { source, destination, plan: false }
+    const clusters =
+      isFamily || source === undefined ? {} : { source, destination, cold, plan: false }
     return formatCommand(this.line, command, { ...clusters, ...changes })
   }
 

@@ -4,6 +4,7 @@ import { firstLine } from '../../common/text.js'
 import type { CheckOptions } from '../../family/actions/check.js'
 import { explainError } from '../advice/advise.js'
 import type { CommandLine } from '../command-line.js'
+import { isAllCold } from './cold.js'
 import type { CheckedFamily } from './document.js'
 import type { Called } from './row.js'
 import { whyOf, wordFinding } from './words.js'
@@ -42,7 +43,7 @@ const notAskedFor = (options: CheckOptions, { settings }: Called): readonly stri
 
 /** A Region whose own keys were listed is `unknown` then, and no finding there says why. */
 const keysNotCompared = (regions: FamilyCheck['regions'], options: CheckOptions): string[] =>
-  options.keys && regions.some(({ keys }) => keys === null)
+  options.keys && regions.some((region) => region.keys === null && !isAllCold(region))
     ? ["keys (some clusters didn't list theirs)"]
     : []
 

@@ -41,7 +41,8 @@ export interface WordedFinding extends ErrorReport {
 
 /** A family can be ready without a login, and then a reader must not assume one. */
 export const isReadyWithoutLogin = ({ state, regions }: CheckedFamily): boolean =>
-  state === 'ready' && regions.some(({ login }) => login !== 'accepted')
+  state === 'ready' &&
+  regions.some((region) => region.state === 'ready' && region.login !== 'accepted')
 
 /** What follows "ready" in a verdict, which may be all that is read. Such findings are warnings. */
 export const withWarnings = ({ findings }: CheckedFamily): string =>

@@ -1,9 +1,10 @@
-import type { Readiness, RegionCheck } from '../../check/result.js'
+import type { Readiness, RegionCheck, RegionState } from '../../check/result.js'
 import { counted, formatDay, formatList, formatSecond } from '../../common/text.js'
 import { nextSteps, renderPage, type Sign, sign } from '../../report/html/frame.js'
 import { type Content, factList, type Markup, markup, section } from '../../report/html/markup.js'
 import { type Fact, knownFacts } from '../../report/report.js'
 import { describeAge } from './age.js'
+import { describeCold, isAllCold } from './cold.js'
 import {
   type CheckDocument,
   type CheckedFamily,
@@ -58,10 +59,11 @@ interface Label {
 const label = ({ sign: name, text }: Label): Markup =>
   markup`<b class="${name}">${sign(name)}${text}</b>`
 
-const STATES: Readonly<Record<Readiness, Label>> = {
+const STATES: Readonly<Record<RegionState, Label>> = {
   'not-ready': { sign: 'bad', text: 'not ready' },
   unknown: { sign: 'unsure', text: 'unknown' },
   ready: { sign: 'good', text: 'ready' },
+  cold: { sign: 'cold', text: 'cold' },
 }
 
 const WORST_FIRST: readonly Readiness[] = ['not-ready', 'unknown', 'ready']
@@ -73,6 +75,7 @@ const TERMS: readonly Fact[] = [
   ['ready', 'Nothing was wrong at the time of the check, in all that it looked at.'],
   ['not ready', 'At least one finding is an error.'],
   ['unknown', "Nothing wrong was seen, but something that was asked for couldn't be checked."],
+  ['cold', 'A standby without HSMs, as intended. Applications can use it only once it is started.'],
   ['Login', "A login on the Region's clusters, with the password that its applications get."],
   ['behind', 'The store says that a cluster missed a change of the password. No login was tried.'],
   ['Users', 'Whether the HSMs have the same users, and none is locked.'],
@@ -91,9 +94,10 @@ interface Verdict {
 const nameOf = ({ family }: CheckedFamily): string => family ?? 'The family'
 
 const verdictOnFamily = (family: CheckedFamily): Verdict => {
-  const { state, regions, why } = family
+  const { state, why } = family
+  const regions = family.regions.filter((region) => region.state !== 'cold')
   const name = nameOf(family)
-  const remark = state === 'ready' || why === null ? describeLogins(regions) : `Why: ${why}`
+  const remark = state === 'ready' || why === null ? describeLogins(family.regions) : `Why: ${why}`
   if (state === 'unknown') return { state, headline: `${name} couldn't be fully checked.`, remark }
   if (state === 'ready') {
     const where = counted(regions.length, 'Region')
@@ -106,8 +110,10 @@ const verdictOnFamily = (family: CheckedFamily): Verdict => {
 
 /** A family can be ready without a login, and then a reader must not assume one. */
 const describeLogins = (regions: readonly RegionCheck[]): string => {
-  const untried = regions.filter(({ login }) => login !== 'accepted').map(({ region }) => region)
-  if (untried.length === 0) return 'Each Region accepted a login with the current password.'
+  const running = regions.filter((region) => !isAllCold(region))
+  const untried = running.filter(({ login }) => login !== 'accepted').map(({ region }) => region)
+  const each = running.length < regions.length ? "Each Region that isn't cold" : 'Each Region'
+  if (untried.length === 0) return `${each} accepted a login with the current password.`
   return `No login was tried in ${formatList(untried, 'or')}.`
 }
 
@@ -190,11 +196,11 @@ const seen = (value: string | null): Content => {
 const regionTable = (regions: readonly RegionCheck[]): Markup => {
   const hasKeys = regions.some(({ keys }) => keys !== null)
   const hasSecret = regions.some(({ secret }) => secret !== null)
-  return glance(
+  const table = glance(
     regions.map((region) => ({
       Region: markup`<b>${region.region}</b>${region.clusters.map((id) => markup`<code>${id}</code>`)}`,
       State: label(STATES[region.state]),
-      'HSMs answering': hsmsCell(region),
+      'HSMs answering': isAllCold(region) ? 'no HSMs' : hsmsCell(region),
       Login: seen(region.login),
       Users: seen(region.users),
       ...(hasKeys && { Keys: seen(region.keys) }),
@@ -202,6 +208,7 @@ const regionTable = (regions: readonly RegionCheck[]): Markup => {
       'Newest backup': backupCell(region),
     })),
   )
+  return markup`${table}${describeCold(regions).map((text) => markup`<p class="note">${text}</p>`)}`
 }
 
 const hsmsCell = ({ hsms }: RegionCheck): Content => {

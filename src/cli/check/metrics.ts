@@ -1,19 +1,20 @@
+import type { RegionCheck } from '../../check/result.js'
 import { formatJson } from '../../common/printable.js'
 import type { CheckDocument, CheckedFamily } from './document.js'
 
 // The formats that feed alarms. The rules and alarms in deploy/ use these names.
 
-/** One number about a family, under its name in Prometheus and in CloudWatch. */
-interface FamilyMetric {
+/** One number about a family or a Region, under its name in Prometheus and in CloudWatch. */
+interface Metric<Subject> {
   readonly prometheus: string
   readonly cloudWatch: string
   readonly unit: 'Count' | 'Seconds'
   readonly help: string
   /** It returns null if the check didn't see it. The metric is then left out, since 0 is green. */
-  readonly read: (family: CheckedFamily) => number | null
+  readonly read: (subject: Subject) => number | null
 }
 
-const FAMILY_METRICS: readonly FamilyMetric[] = [
+const FAMILY_METRICS: readonly Metric<CheckedFamily>[] = [
   {
     prometheus: 'lockstep_ready',
     cloudWatch: 'Ready',
@@ -54,6 +55,24 @@ const FAMILY_METRICS: readonly FamilyMetric[] = [
   },
 ]
 
+const REGION_METRICS: readonly Metric<RegionCheck>[] = [
+  {
+    prometheus: 'lockstep_region_ready',
+    cloudWatch: 'RegionReady',
+    unit: 'Count',
+    help: "1 if the Region is ready, 0 if it isn't or couldn't be checked.",
+    // For a cold Region, 1 would be false, and 0 would raise an alarm.
+    read: ({ state }) => (state === 'cold' ? null : Number(state === 'ready')),
+  },
+  {
+    prometheus: 'lockstep_region_cold',
+    cloudWatch: 'RegionCold',
+    unit: 'Count',
+    help: '1 if the Region is cold, and nothing is wrong there.',
+    read: ({ state }) => (state === 'cold' ? 1 : null),
+  },
+]
+
 const secondsOf = (ms: number | null): number | null => (ms === null ? null : Math.floor(ms / 1000))
 
 /** Without a family, the source's ID tells one check from another. */
@@ -77,12 +96,15 @@ export const renderPrometheus = ({ checkedAt, families }: CheckDocument): string
       families.map((family) => ({ labels: { family: nameOf(family) }, value: read(family) })),
     ),
   )
-  const regions = families.flatMap((family) =>
-    family.regions.map(({ region, state }) => ({
-      labels: { family: nameOf(family), region },
-      value: Number(state === 'ready'),
-    })),
-  )
+  const ofRegions = REGION_METRICS.flatMap(({ prometheus, help, read }) => {
+    const samples = families.flatMap((family) =>
+      family.regions.map((row) => ({
+        labels: { family: nameOf(family), region: row.region },
+        value: read(row),
+      })),
+    )
+    return gauge(prometheus, help, samples)
+  })
   return [
     ...gauge('lockstep_check_timestamp_seconds', 'When the check began.', [
       { value: secondsOf(Date.parse(checkedAt)) },
@@ -93,11 +115,7 @@ export const renderPrometheus = ({ checkedAt, families }: CheckDocument): string
       [{ value: families.length }],
     ),
     ...ofFamilies,
-    ...gauge(
-      'lockstep_region_ready',
-      "1 if the Region is ready, 0 if it isn't or couldn't be checked.",
-      regions,
-    ),
+    ...ofRegions,
   ].join('\n')
 }
 
@@ -122,9 +140,12 @@ const formatLabels = (labels: Readonly<Record<string, string>>): string => {
 
 interface Measured {
   readonly name: string
-  readonly unit: FamilyMetric['unit']
+  readonly unit: Metric<never>['unit']
   readonly value: number | null
 }
+
+const measure = <Subject>(metrics: readonly Metric<Subject>[], subject: Subject): Measured[] =>
+  metrics.map(({ cloudWatch, unit, read }) => ({ name: cloudWatch, unit, value: read(subject) }))
 
 /**
  * Returns CloudWatch's embedded metric format, without a final newline: a line for each family and
@@ -134,15 +155,9 @@ export const renderEmf = ({ checkedAt, families }: CheckDocument): string => {
   const at = Date.parse(checkedAt)
   const events = families.flatMap((family) => {
     const Family = nameOf(family)
-    const metrics = FAMILY_METRICS.map(({ cloudWatch, unit, read }) => ({
-      name: cloudWatch,
-      unit,
-      value: read(family),
-    }))
-    const regions = family.regions.map(({ region, state }) =>
-      logEvent(at, { Family, Region: region }, [
-        { name: 'RegionReady', unit: 'Count', value: Number(state === 'ready') },
-      ]),
+    const metrics = measure(FAMILY_METRICS, family)
+    const regions = family.regions.map((row) =>
+      logEvent(at, { Family, Region: row.region }, measure(REGION_METRICS, row)),
     )
     // `State` and `Why` are no metrics. They are for the person who searches the log.
     const ofFamily = { ...logEvent(at, { Family }, metrics), State: family.state, Why: family.why }

@@ -6,6 +6,7 @@ import { renderNext } from '../error-report.js'
 import { columns, marks, paint } from '../terminal/style.js'
 import { renderTable } from '../terminal/table.js'
 import { formatAge } from './age.js'
+import { describeCold, isAllCold } from './cold.js'
 import {
   type CheckDocument,
   type CheckedFamily,
@@ -55,6 +56,7 @@ const renderFamily = (family: CheckedFamily, checkedAt: string, screen: Screen):
   ]
   const details = [
     ...findingLines(family, screen),
+    ...describeCold(regions),
     ...(notChecked.length > 0 ? [`Not checked: ${notChecked.join(', ')}`] : []),
   ]
   return [...summary, ...(details.length > 0 ? ['', ...details] : [])].join('\n')
@@ -80,7 +82,7 @@ const verdictOf = (checked: CheckedFamily): string => {
   const name = family ?? 'this family'
   const having = regions.filter((region) => region.state === state).map(({ region }) => region)
   // To name some Regions says that the others are ready.
-  const others = regions.filter((region) => region.state !== state)
+  const others = regions.filter((region) => region.state !== state && region.state !== 'cold')
   const isLocal = others.length > 0 && others.every((region) => region.state === 'ready')
   const where = having.length > 0 && isLocal ? ` in ${formatList(having)}` : ''
   if (state === 'not-ready') return `${markOf('error')} ${name} isn't ready${where}`
@@ -102,14 +104,14 @@ const regionLines = (regions: readonly RegionCheck[]): readonly string[] => {
     hasCopies && 'SECRET',
     'BACKUP',
   ]
-  const rows = regions.map(({ region, hsms, login, users, keys, secret, backup }) => [
-    region,
-    formatHsms(hsms),
-    formatCell(login),
-    formatCell(users),
-    hasKeys && formatCell(keys),
-    hasCopies && formatCell(secret),
-    formatBackup(backup),
+  const rows = regions.map((row) => [
+    row.region,
+    isAllCold(row) ? 'cold' : formatHsms(row.hsms),
+    formatCell(row.login),
+    formatCell(row.users),
+    hasKeys && formatCell(row.keys),
+    hasCopies && formatCell(row.secret),
+    formatBackup(row.backup),
   ])
   const shown = (row: readonly (string | false)[]) => row.filter((cell) => cell !== false)
   return columns([shown(head).map((title) => paint('heading', title)), ...rows.map(shown)])
@@ -198,7 +200,8 @@ const workingCounts = (families: readonly CheckedFamily[]): readonly string[] =>
   if (!all.some(wouldWork)) return []
   return [...groupBy(all, ({ region }) => region)].map(([region, checks]) => {
     const working = checks.filter(wouldWork).length
-    return `  ${region} is known to work for ${working} of ${checks.length}`
+    const cold = checks.filter(isAllCold).length
+    return `  ${region} is known to work for ${working} of ${checks.length}${cold > 0 ? `, and cold for ${cold}` : ''}`
   })
 }
 

@@ -2,7 +2,7 @@ import type { AwsFailure } from '../../common/problems/aws-failure.js'
 import type { Problem } from '../../common/problems/problem.js'
 import { clustersOf } from '../../family/members.js'
 import type { Where } from '../../hsm/target.js'
-import { awsCliAdvice } from '../catalog/command-words.js'
+import { awsCliAdvice, LIST_AS_COLD } from '../catalog/command-words.js'
 import { problemAdvice } from '../catalog/regions.js'
 import { step } from '../catalog/row.js'
 import { formatCommand } from '../command-line.js'
@@ -62,6 +62,7 @@ const wordsOfEmpty = (where: Where, called: Called): Words => {
     `${clusterId} (${region}) has no HSMs\nApplications can't use it. Its next HSM comes from a backup, which may have an older password.`,
     zones,
     step('When that HSM is ACTIVE, see what it needs', command(called, 'check')),
+    clusterId !== called.settings.source?.clusterId && step(LIST_AS_COLD),
   ]
 }
 

@@ -107,13 +107,15 @@ export const FINDING_ROWS: Rows<OwnCode> = {
   CLONE_NOT_LISTED: {
     meaning: "AWS lists a clone that the family doesn't have, so rotations refuse to start",
     why: ({ region }) => `${region} has a clone that isn't listed`,
-    say: ({ region, clusterId }, called) => {
-      const destination = [...typedValues(called.line, 'destination'), `${region}/${clusterId}`]
+    say: ({ region, clusterId, isEmpty }, called) => {
+      const flag = isEmpty ? 'cold' : 'destination'
+      const clones = [...typedValues(called.line, flag), `${region}/${clusterId}`]
+      const list = isEmpty ? '"cold:"' : 'the destinations'
       return [
         `${region}/${clusterId} is also a clone\nIt may have an older password.`,
         called.line.family === null
-          ? step('Check it too', command(called, 'check', { destination }))
-          : step('Add it to the destinations in lockstep.yaml, then run', command(called, 'check')),
+          ? step('Check it too', command(called, 'check', { [flag]: clones }))
+          : step(`Add it to ${list} in lockstep.yaml, then run`, command(called, 'check')),
       ]
     },
   },

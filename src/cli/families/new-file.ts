@@ -4,6 +4,7 @@ import { stringify } from 'yaml'
 import {
   type Cluster,
   isDeleted,
+  isEmpty,
   originalFirst,
   refOf,
   showCluster,
@@ -22,7 +23,7 @@ import type { Advice } from '../error-report.js'
 /** A family that `families init` writes. */
 export interface NewFamily {
   readonly name: string
-  /** The source first. */
+  /** The source first, and the cold ones last. */
   readonly clusters: readonly Cluster[]
 }
 
@@ -47,23 +48,20 @@ export const checkNewFile = async (path: string, name: string): Promise<void> =>
 }
 
 /**
- * One family for each group of clones, without the clusters that have no HSMs. The largest gets the
- * name.
+ * One family for each group of clones that has HSMs. The largest gets the name.
  */
 export const familiesIn = ({ clusters, families }: Discovery, name: string): readonly NewFamily[] =>
   families
-    .map(({ clusterIds }) =>
-      clusters.filter((cluster) => clusterIds.includes(cluster.clusterId) && hasHsms(cluster)),
-    )
-    .filter((members) => members.length > 0)
+    .map(({ clusterIds }) => clusters.filter((cluster) => clusterIds.includes(cluster.clusterId)))
+    .filter((members) => members.some(hasHsms))
+    .map((members) => [...members.filter(hasHsms).sort(originalFirst), ...members.filter(isEmpty)])
     .sort((a, b) => b.length - a.length)
     .map((members, index) => ({
       name: index === 0 ? name : `${name}-${index + 1}`,
-      clusters: members.sort(originalFirst),
+      clusters: members,
     }))
 
-/** Whether a cluster belongs in the new file. */
-export const hasHsms = (cluster: Cluster): boolean => cluster.hsms.length > 0 && !isDeleted(cluster)
+const hasHsms = (cluster: Cluster): boolean => !cluster.hsms.every(isDeleted) && !isDeleted(cluster)
 
 /** What to do after `families init`. */
 export const firstSteps = (path: string, family: string, hasUser: boolean) => {
@@ -122,14 +120,14 @@ const formatFile = (
   const { user, admin = 'admin', alternate, store, profile = [], accounts } = settings
   const hasOneProfile = [profile].flat().length === 1 && accounts === undefined
   const familyLines = ({ name, clusters }: NewFamily) => {
-    const [source, ...destinations] = clusters.map((cluster) =>
-      hasOneProfile ? showCluster(cluster) : showClusterRef(refOf(cluster)),
-    )
+    const show = (cluster: Cluster) =>
+      hasOneProfile ? showCluster(cluster) : showClusterRef(refOf(cluster))
+    const [source, ...destinations] = clusters.filter(hasHsms).map(show)
     return [
       `  ${yamlOf(name)}:`,
       commented(`    source: ${yamlOf(source)}`, 'changed first'),
-      ...(destinations.length === 0 ? [] : [commented('    destination:', 'its clones')]),
-      ...destinations.map((destination) => `      - ${yamlOf(destination)}`),
+      ...listLines('destination', 'its clones', destinations),
+      ...listLines('cold', 'clones that usually have no HSMs', clusters.filter(isEmpty).map(show)),
       user === undefined
         ? commented('    # user: [CU:app_crypto]', 'TODO: whose password changes')
         : commented(`    user: ${yamlOf(user)}`, 'whose password changes'),
@@ -162,6 +160,11 @@ const formatFile = (
     '',
   ].join('\n')
 }
+
+const listLines = (key: string, comment: string, values: readonly string[]): readonly string[] =>
+  values.length === 0
+    ? []
+    : [commented(`    ${key}:`, comment), ...values.map((value) => `      - ${yamlOf(value)}`)]
 
 const COMMENT_COLUMN = 32
 

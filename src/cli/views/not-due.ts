@@ -27,6 +27,7 @@ export const notDueDocument = (result: NotDue, settings: Settings, line: Command
   hsmUsers: [],
   unconfirmed: null,
   skipped: [],
+  cold: result.cold,
   downtime: [],
   behind: result.behind,
   rollback: { possible: null, reason: 'not-checked' },

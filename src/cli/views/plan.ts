@@ -5,6 +5,7 @@ import { counted, cutShort, formatDuration, formatList } from '../../common/text
 import type { Preview } from '../../family/host.js'
 import type { Settings } from '../../family/settings.js'
 import { formatWhere, type Where } from '../../hsm/target.js'
+import { coldIn, exceptCold } from '../../rotation/record/cold.js'
 import type { Skipped } from '../../rotation/record/pending-record.js'
 import type { Defect, Plan } from '../../rotation/record/plan.js'
 import type { RollbackVerdict } from '../../rotation/record/rollback-verdict.js'
@@ -176,6 +177,7 @@ const exceptionsOf = (plan: Plan, context: PlanContext): Facts => {
   ]
   if (signatures.length > 0 && !plan.repair)
     signatures.push('A rollback needs the same signatures again.')
+  const cold = coldIn(plan.skipped)
   const replicates = plan.groups.some(({ targets }) =>
     targets.some((target) => usesSyncUser(plan, target)),
   )
@@ -190,7 +192,8 @@ const exceptionsOf = (plan: Plan, context: PlanContext): Facts => {
     Creates: [...groupBy(plan.missing, ({ user }) => user)].map(
       ([user, some]) => `${user} on ${list(some)}`,
     ),
-    Skipped: plan.skipped.map(formatSkipped),
+    Cold: cold.map((clusterId) => `${clusterId} has no HSMs. Repair it when you start it.`),
+    Skipped: exceptCold(plan.skipped, cold).map(formatSkipped),
     Approvals: signatures,
     'Bake time':
       bakeMs > 0 && !plan.repair ? [`${formatDuration(bakeMs)} between the numbered steps`] : [],

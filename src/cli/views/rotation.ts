@@ -14,6 +14,7 @@ import type { Settings } from '../../family/settings.js'
 import { formatPasswordState, stateByEnding } from '../../report/user-groups.js'
 import type { HsmUserRow, Summary } from '../../rotation/history/summary.js'
 import { changingUsers, formatRotation } from '../../rotation/record/alternate.js'
+import { exceptCold } from '../../rotation/record/cold.js'
 import { skippedIn } from '../../rotation/record/skips.js'
 import { advise, type RotationDocument } from '../advice/advise.js'
 import { adviseApplications } from '../advice/applications.js'
@@ -149,7 +150,7 @@ const runningHeadline = (rotation: RotationDocument): string => {
 }
 
 const completedHeadline = (rotation: RotationDocument): string => {
-  const { clusters } = rotation
+  const clusters = exceptCold(rotation.clusters, rotation.cold)
   const { all, changed, password } = countsOf(rotation)
   const users = changingUsers(rotation)
   // A host that didn't do the work knows the outcome from the store, but saw no logins.
@@ -267,6 +268,8 @@ const rowsOfCluster = (
   { region, clusterId, hsms }: Cluster,
   { verbose, isPast }: Wording,
 ) => {
+  if (summary.cold.includes(clusterId))
+    return [[region, clusterId, 'no HSMs', isPast ? 'was cold' : 'cold']]
   const rows = summary.hsmUsers.filter((row) => row.clusterId === clusterId)
   const skipped = skippedIn(summary.skipped, clusterId)
   const rowsOf = (hsmId: HsmId) => rows.filter(({ hsmIds }) => hsmIds.includes(hsmId))

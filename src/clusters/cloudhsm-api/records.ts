@@ -58,6 +58,7 @@ export const toCluster = (aws: AwsCluster, place: Place): Cluster => {
     mode: textIn(aws.Mode),
     sourceBackupId: bareBackupId(aws.SourceBackupId),
     ...certificateIn(textIn(aws.Certificates?.ClusterCertificate)),
+    ...(aws.SubnetMapping && { zones: Object.keys(aws.SubnetMapping).sort() }),
     hsms: requireList(aws.Hsms ?? [], 'Hsms', clusterId)
       .map((hsm) => toHsm(hsm, clusterId))
       .sort((a, b) => (a.hsmId < b.hsmId ? -1 : 1)),

@@ -1,19 +1,13 @@
 import { Args, Flags } from '@oclif/core'
 import { formatJsonSchema } from '../../cli/families/json-schema.js'
-import {
-  checkNewFile,
-  familiesIn,
-  firstSteps,
-  hasHsms,
-  writeNewFile,
-} from '../../cli/families/new-file.js'
+import { checkNewFile, familiesIn, firstSteps, writeNewFile } from '../../cli/families/new-file.js'
 import { FamilyCommand } from '../../cli/family-command.js'
 import * as shared from '../../cli/flags.js'
 import { noteWorkDone } from '../../cli/terminal/output.js'
 import { renderProblems, renderSearched } from '../../cli/views/clusters.js'
 import { problemsJson } from '../../cli/views/clusters-json.js'
 import { renderNewFile } from '../../cli/views/families.js'
-import { isDeleted, showCluster } from '../../clusters/cluster.js'
+import { isDeleted, isEmpty, showCluster } from '../../clusters/cluster.js'
 import { LockstepError } from '../../common/errors.js'
 import { FAMILIES_FILE } from '../../family/file/read-families.js'
 
@@ -57,8 +51,14 @@ export default class FamiliesInit extends FamilyCommand {
       schema: formatJsonSchema(this.config.findCommand('rotate:start')?.flags),
     })
     noteWorkDone()
-    const empty = discovery.clusters.filter((cluster) => !hasHsms(cluster) && !isDeleted(cluster))
+    const included = families.flatMap(({ clusters }) => clusters)
+    const empty = discovery.clusters.filter(
+      (cluster) => !included.includes(cluster) && !isDeleted(cluster),
+    )
     const notes = [
+      ...included
+        .filter(isEmpty)
+        .map((cluster) => `${showCluster(cluster)} has no HSMs, and is listed as cold.`),
       ...empty.map((cluster) => `${showCluster(cluster)} has no HSMs, and isn't included.`),
       searched,
       ...(families.length > 1 ? [RENAME] : []),

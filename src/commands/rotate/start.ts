@@ -33,6 +33,7 @@ export default class RotateStart extends FamilyCommand {
       helpValue: 'CLUSTER',
     }),
     destination: shared.listFlag({ summary: 'Clone to change next', helpValue: 'CLUSTER' }),
+    cold: shared.clusterFlags.cold,
     ...shared.utilityFlag,
     ...shared.userFlag,
     alternate: Flags.boolean({
@@ -46,7 +47,7 @@ export default class RotateStart extends FamilyCommand {
       summary: 'Plan to carry out, if the clusters still match it',
       helpValue: 'FILE',
       helpGroup: 'pace',
-      exclusive: ['source', 'destination', 'user', 'alternate', 'rollout', 'due'],
+      exclusive: ['source', 'destination', 'cold', 'user', 'alternate', 'rollout', 'due'],
     }),
     due: Flags.boolean({
       summary: 'For schedulers: rotate only if "every" has passed, or resume',

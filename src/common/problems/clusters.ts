@@ -80,6 +80,7 @@ export type ClustersProblem =
 
 /** The notices of finding and choosing clusters. */
 export type ClustersNotice =
+  | { code: 'CLUSTER_COLD'; cluster: ClusterInRegion }
   /** The problems have one cause. */
   | { code: 'CLONES_NOT_CHECKED'; problems: readonly DiscoveryProblem[] }
   | { code: 'SEARCH_NARROWED'; regions: readonly string[] }

@@ -48,6 +48,7 @@ export type FamilyProblem<Nested> =
   | { code: 'PLAN_MALFORMED'; path: string; fault: string }
   | {
       code: 'PLAN_OUTDATED'
+      cold: readonly string[]
       added: readonly string[]
       removed: readonly string[]
       /** What a new plan needs. The source comes first. */

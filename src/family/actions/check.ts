@@ -9,7 +9,14 @@ import type { SecretForm } from '../../secrets/secret-form.js'
 import type { Store } from '../../store/store.js'
 import { chooseAdmins, fetchAdminPasswords } from '../inputs/admins.js'
 import { fetchCurrentPasswords, formsByUser, type PasswordForms } from '../inputs/passwords.js'
-import { clusterIdsIn, requireClusters, scheduleOf, scopeOf, userKeysIn } from '../members.js'
+import {
+  clusterIdsIn,
+  coldIdsIn,
+  requireClusters,
+  scheduleOf,
+  scopeOf,
+  userKeysIn,
+} from '../members.js'
 import type { Context } from '../services/services.js'
 import { DEFAULTS, requireSettings, type Settings } from '../settings.js'
 import type { ForUser } from '../values.js'
@@ -43,6 +50,7 @@ export const check = async (context: Context, options: CheckOptions): Promise<Fa
     scope: scopeOf(settings),
     schedule: scheduleOf(settings),
     clusters,
+    cold: coldIdsIn(settings),
     lockoutLimit,
     hasStore: settings.store !== undefined,
     login: options.login !== false && settings.users !== undefined,

@@ -4,7 +4,7 @@ import {
   generateConfig as mergeConfig,
 } from '../../client-config/merged-config.js'
 import type { Discovery } from '../../clusters/discovery/discovery.js'
-import { clustersOf, requireClusters } from '../members.js'
+import { clustersOf, coldIdsIn, requireClusters } from '../members.js'
 import type { Context, Services } from '../services/services.js'
 import { DEFAULTS } from '../settings.js'
 
@@ -35,6 +35,6 @@ export const generateConfig = async (
   const named = requireClusters(settings)
   const discovery = await services.discover(named)
   const utility = settings.utility ?? DEFAULTS.utility
-  const request = { named, existing, utility, skipInactive, allowOneHsm }
+  const request = { named, cold: coldIdsIn(settings), existing, utility, skipInactive, allowOneHsm }
   return { ...mergeConfig(discovery, request), discovery }
 }

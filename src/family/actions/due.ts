@@ -1,5 +1,7 @@
+import { coldClustersIn, targetsIn } from '../../check/clusters.js'
 import { isSkipped } from '../../clusters/choose-clusters.js'
 import { LockstepError } from '../../common/errors.js'
+import type { ClusterId } from '../../common/ids.js'
 import type { Problem } from '../../common/problems/problem.js'
 import {
   findWrongSecret,
@@ -10,11 +12,12 @@ import {
 } from '../../rotation/due.js'
 import { secretsOf } from '../../rotation/record/alternate.js'
 import { type Behind, behindProblem } from '../../rotation/record/behind.js'
-import type { PendingRecord } from '../../rotation/record/pending-record.js'
+import { exceptCold } from '../../rotation/record/cold.js'
+import { clusterIdsOf, type PendingRecord } from '../../rotation/record/pending-record.js'
 import { requireFit } from '../../rotation/record/scope.js'
 import type { Store } from '../../store/store.js'
 import { formsByUser } from '../inputs/passwords.js'
-import { clustersOf, scheduleOf, scopeOf } from '../members.js'
+import { clustersOf, coldIdsIn, scheduleOf, scopeOf } from '../members.js'
 import type { Context } from '../services/services.js'
 import { NEEDED_TO_START, requireSettings, type Settings } from '../settings.js'
 import { cleanUp } from './leftovers.js'
@@ -39,6 +42,8 @@ export interface NotDue {
   /** When the last rotation was rolled back. If it's set, no scheduled run starts the next one. */
   readonly rolledBackAt: string | null
   readonly behind: readonly Behind[]
+  /** Those of them that are cold, so that it's no issue. */
+  readonly cold: readonly ClusterId[]
   /**
    * What the store knows to be wrong, such as `SECRET_CHANGED`, `SECRET_KEYS_DISAGREE`,
    * `REPLICA_NOT_IN_SYNC`, `CLUSTERS_BEHIND`.
@@ -83,22 +88,36 @@ export const rotateIfDue = async (
   return now.isDue || now.open !== null ? resultOf(run) : reportNotDue(context, store, now)
 }
 
-const reportNotDue = async (
-  { settings, notify }: Context,
-  store: Store,
-  due: Due,
-): Promise<NotDue> => {
+const reportNotDue = async (context: Context, store: Store, due: Due): Promise<NotDue> => {
+  const { settings, notify } = context
   const { changedAt, dueAt, behind, secrets, lastEnding } = due
   const schedule = scheduleOf(settings)
-  const [ofSecret] = await Promise.all([
+  const [{ cold, problem: ofClusters }, ofSecret] = await Promise.all([
+    explainBehind(context, behind),
     findWrongSecret(store, secrets, placesOf(settings, due, [])),
     store.checkPending?.(secretsOf(schedule)),
   ])
   const at = lastEnding?.rolledBackAt
   if (at !== undefined) notify({ code: 'SCHEDULE_ON_HOLD', at })
   const [misfit] = secrets.flatMap((labels) => misfitsOf(labels.user, labels, schedule))
-  const problem = misfit ?? ofSecret ?? behindProblem(behind, schedule)
-  return { changedAt, dueAt, rolledBackAt: at ?? null, behind, problem }
+  const problem = misfit ?? ofSecret ?? ofClusters
+  return { changedAt, dueAt, rolledBackAt: at ?? null, behind, cold, problem }
+}
+
+/** Only AWS can say that a cluster is still cold. It's asked only if such a one is behind. */
+const explainBehind = async (
+  { settings, services }: Context,
+  behind: readonly Behind[],
+): Promise<Pick<NotDue, 'cold' | 'problem'>> => {
+  const mayBeCold = coldIdsIn(settings).filter((id) => behind.some((row) => row.clusterId === id))
+  const survey = mayBeCold.length === 0 ? null : await services.survey({ isBrief: true })
+  const cold = clusterIdsOf({ clusters: coldClustersIn(survey, mayBeCold) })
+  const unseen = (survey?.clusters ?? []).filter(
+    ({ clusterId, listing }) => mayBeCold.includes(clusterId) && listing.kind !== 'listed',
+  )
+  const running = exceptCold(behind, [...cold, ...clusterIdsOf({ clusters: unseen })])
+  const [silence = null] = unseen.flatMap((cluster) => targetsIn(cluster, 'cloudhsm-cli').problems)
+  return { cold, problem: behindProblem(running, scheduleOf(settings)) ?? silence }
 }
 
 /**
@@ -106,14 +125,17 @@ const reportNotDue = async (
  * rollback, and is left to the engine, which knows the HSMs that `skip` names.
  */
 const requireFreeToStart = async (
-  { settings }: Context,
+  context: Context,
   store: Store,
   due: Due,
   skip: readonly string[],
 ): Promise<void> => {
+  const { settings } = context
   const problem = await findWrongSecret(store, due.secrets, placesOf(settings, due, skip))
   if (problem !== null) throw new LockstepError(problem)
-  if (due.behind.length === 0) await requireNotRolledBack(store, scheduleOf(settings))
+  if (due.lastEnding?.rolledBackAt === undefined) return
+  if ((await explainBehind(context, due.behind)).problem === null)
+    await requireNotRolledBack(store, scheduleOf(settings))
 }
 
 /** The Regions of the clusters, as far as they're known without a search. */

@@ -11,6 +11,7 @@ import { type Summary, summarize } from '../../rotation/history/summary.js'
 import type { Invocation } from '../../rotation/journal/events.js'
 import { type Preview, type Question, unlessAborted } from '../host.js'
 import { adminNames, chooseAdmins, fetchAdminPasswords } from '../inputs/admins.js'
+import { coldIdsIn } from '../members.js'
 import type { Context, ReachedClusters } from '../services/services.js'
 import { DEFAULTS } from '../settings.js'
 
@@ -63,6 +64,7 @@ export const engineOptions = (
   options: RunOptions,
 ): Omit<EngineOptions, 'invocation'> => ({
   skip: options.skip ?? [],
+  cold: coldIdsIn(settings),
   pauseBefore: options.pauseBefore ?? null,
   retry: options.retry === true,
   dryRun: options.dryRun ?? false,

@@ -1,7 +1,13 @@
 import { formatAccount } from '../../aws/location.js'
 import { chooseUtility, type UtilityName } from '../../clusters/choose-utility.js'
 import { checkClones, otherClones } from '../../clusters/clone-verdict.js'
-import { type Cluster, type ClusterRef, requireDistinctAddresses } from '../../clusters/cluster.js'
+import {
+  type Cluster,
+  type ClusterRef,
+  inRegion,
+  isEmpty,
+  requireDistinctAddresses,
+} from '../../clusters/cluster.js'
 import { type Discovery, findCluster } from '../../clusters/discovery/discovery.js'
 import { unansweredIn } from '../../clusters/discovery/region-problems.js'
 import { findAccount, findLocations } from '../../clusters/open-aws.js'
@@ -20,7 +26,7 @@ import {
 } from '../../users/sync.js'
 import { chooseTargets, obstacleProblem } from '../../users/sync-plan.js'
 import { chooseAdmins, fetchAdminPasswords } from '../inputs/admins.js'
-import { declaredIn, requireClusters, requireOneUser, userKeysIn } from '../members.js'
+import { coldIdsIn, declaredIn, requireClusters, requireOneUser, userKeysIn } from '../members.js'
 import type { Context, Services } from '../services/services.js'
 import { DEFAULTS, requireSettings } from '../settings.js'
 import { ask, begin, type RunOptions } from './run.js'
@@ -164,7 +170,11 @@ const listHsms = async ({ settings, services, notify }: Context<Services>): Prom
     notify({ code: 'CLONE_NOT_INCLUDED', clusterId, region })
   }
   const { utility } = chooseUtility(settings.utility ?? DEFAULTS.utility, clusters)
-  const listings = clusters.map((cluster) => targetsIn(cluster, utility))
+  const cold = clusters.filter((one) => coldIdsIn(settings).includes(one.clusterId) && isEmpty(one))
+  for (const cluster of cold) notify({ code: 'CLUSTER_COLD', cluster: inRegion(cluster) })
+  const listings = clusters
+    .filter((cluster) => !cold.includes(cluster))
+    .map((cluster) => targetsIn(cluster, utility))
   const targets = listings.flatMap((listing) => listing.targets)
   const silent = found.filter((answer) => 'code' in answer)
   const problems = [...silent, ...listings.flatMap((listing) => listing.problems)]

@@ -7,6 +7,8 @@ import { clusterIdSchema, hsmIdSchema, regionSchema, userKeySchema } from '../..
 import { readText } from '../../host/files/decode-text.js'
 import { faultOf } from '../../host/files/file-error.js'
 import { parseDocument } from '../../host/files/parse-document.js'
+import { coldIn, exceptCold } from '../../rotation/record/cold.js'
+import { skippedSchema } from '../../rotation/record/pending-record.js'
 import type { Plan } from '../../rotation/record/plan.js'
 import { isClusterSkipped } from '../../rotation/record/skips.js'
 import { ROLLOUTS } from '../../rotation/record/targets.js'
@@ -26,7 +28,7 @@ const PlanFile = z.object({
     users: z.array(z.object({ user: userKeySchema })).min(1),
     alternate: z.unknown(),
     clusters: z.array(Cluster).min(1),
-    skipped: z.array(z.object({ clusterId: clusterIdSchema, hsmId: hsmIdSchema.nullable() })),
+    skipped: z.array(skippedSchema),
     rollout: z.enum(ROLLOUTS),
     missing: z.array(z.unknown()),
   }),
@@ -53,10 +55,12 @@ export const readSavedPlan = async (path: string): Promise<SavedPlan> => {
   if ('fault' in parsed)
     throw new LockstepError({ code: 'PLAN_MALFORMED', path, fault: parsed.fault })
   const plan = parsed.value.plan as unknown as Plan
-  const [source, ...destinations] = plan.clusters.map(refOf)
+  const { running, cold } = clustersIn(plan)
+  const [source, ...destinations] = running
   const settings = {
     ...(source && { source }),
     destinations,
+    cold,
     users: plan.users.map(({ user }) => userOfKey(user)),
     alternate: Boolean(plan.alternate),
     utility: plan.utility,
@@ -66,7 +70,16 @@ export const readSavedPlan = async (path: string): Promise<SavedPlan> => {
   return { plan, settings, skip: skipsOf(plan) }
 }
 
-const skipsOf = ({ skipped }: Plan) => skipped.map(({ clusterId, hsmId }) => hsmId ?? clusterId)
+const clustersIn = ({ clusters, skipped }: Plan) => {
+  const [all, cold] = [clusters.map(refOf), coldIn(skipped)]
+  return {
+    running: exceptCold(all, cold),
+    cold: all.filter(({ clusterId }) => cold.includes(clusterId)),
+  }
+}
+
+const skipsOf = ({ skipped }: Plan) =>
+  exceptCold(skipped, coldIn(skipped)).map(({ clusterId, hsmId }) => hsmId ?? clusterId)
 
 /**
  * Compares the HSMs of a reviewed plan with those of now. Skipped clusters don't count.
@@ -86,7 +99,8 @@ export const requireSameHsms = (reviewed: Plan | undefined, now: Plan): void => 
     code: 'PLAN_OUTDATED',
     added,
     removed,
-    clusters: reviewed.clusters.map(refOf).map(showClusterRef),
+    clusters: clustersIn(reviewed).running.map(showClusterRef),
+    cold: clustersIn(reviewed).cold.map(showClusterRef),
     users: reviewed.users.map(({ user }) => user),
     alternate: Boolean(reviewed.alternate),
     skip: skipsOf(now),

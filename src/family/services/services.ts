@@ -60,9 +60,10 @@ export interface RotationServices
   reachClusters(skip: readonly string[]): Promise<ReachedClusters>
   /**
    * Asks AWS about the family's clusters, their clones and their backups.
+   * @param options with `isBrief`, it looks neither for more clones nor for backups
    * @throws {LockstepError} as `surveyOf`, and those of the discovery
    */
-  survey(): Promise<Survey>
+  survey(options?: { readonly isBrief: boolean }): Promise<Survey>
 
   openClient(utility: UtilityName): Promise<HsmClient>
   /**

@@ -78,6 +78,8 @@ export interface EngineOptions {
   readonly invocation: Invocation
   /** IDs of HSMs, clusters (`region/` may come first) and Regions. */
   readonly skip: readonly string[]
+  /** The clusters that the settings list as cold. */
+  readonly cold: readonly ClusterId[]
   readonly createMissing: boolean
   readonly pauseBefore: Stage | null
   readonly bakeMs: number

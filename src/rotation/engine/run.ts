@@ -26,7 +26,7 @@ export type PlanPorts = Pick<
 /** A command that reads the HSMs of a rotation, and logs in to none. */
 export interface ReadingRun {
   readonly ports: PlanPorts
-  readonly options: Pick<EngineOptions, 'lockoutLimit'>
+  readonly options: Pick<EngineOptions, 'lockoutLimit' | 'cold'>
   readonly recorder: Recorder
   readonly targets: TargetStates
   readonly sessions: SessionPool
@@ -64,7 +64,7 @@ export const withReadingRun = async (
 ): Promise<RotationState> => {
   const recorder = new Recorder(state, ports)
   const sessions = new SessionPool(ports.client, ports.signal)
-  const targets = new TargetStates(ports.inventory, recorder)
+  const targets = new TargetStates(ports.inventory, recorder, options.cold)
   try {
     const found = await work({ ports, options, recorder, sessions, targets }).then(
       () => [],

@@ -5,7 +5,8 @@ import type { Problem } from '../../common/problems/problem.js'
 import type { TargetProblem } from '../../common/problems/rotation.js'
 import type { Quorum } from '../../hsm/hsm-client.js'
 import type { Target, TargetId } from '../../hsm/target.js'
-import type { PendingRecord } from '../record/pending-record.js'
+import { clustersToWatch, reviewCold } from '../record/cold.js'
+import type { PendingRecord, Skipped } from '../record/pending-record.js'
 import { isClusterSkipped } from '../record/skips.js'
 import {
   existingHsms,
@@ -102,6 +103,7 @@ export class TargetStates {
   constructor(
     private readonly inventory: RotationPorts['inventory'],
     private readonly recorder: Recorder,
+    private readonly mayBeCold: readonly ClusterId[],
   ) {}
 
   get(id: TargetId | undefined): TargetState | undefined {
@@ -113,10 +115,18 @@ export class TargetStates {
     return [...this.all.flatMap(({ error }) => error ?? []), ...this.unusable]
   }
 
-  /** Reads AWS's list. A Region that didn't answer isn't asked again. */
-  async read(record: PendingRecord): Promise<void> {
-    const asked = neededClusters(record).filter(
-      ({ clusterId }) => this.#listings.get(clusterId)?.kind !== 'no-answer',
+  /** Whether AWS didn't answer when it was asked about a cluster. */
+  isUnanswered(clusterId: ClusterId): boolean {
+    return this.#listings.get(clusterId)?.kind === 'no-answer'
+  }
+
+  /**
+   * Reads AWS's list. A Region that didn't answer isn't asked again.
+   * @returns the record's skips, with the clusters that are cold now
+   */
+  async read(record: PendingRecord, needed = neededClusters(record)): Promise<readonly Skipped[]> {
+    const asked = [...new Set([...needed, ...clustersToWatch(record, this.mayBeCold)])].filter(
+      ({ clusterId }) => !this.isUnanswered(clusterId),
     )
     for (const [clusterId, listing] of await this.inventory.list(asked))
       this.#listings.set(clusterId, listing)
@@ -126,6 +136,7 @@ export class TargetStates {
       if (listing?.kind !== 'listed') return cluster
       return { ...cluster, hsmIds: existingHsms(listing).map(({ hsmId }) => hsmId) }
     })
+    return reviewCold(record, this.mayBeCold, this.#listings)
   }
 
   /**

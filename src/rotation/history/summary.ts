@@ -6,6 +6,7 @@ import type { Problem } from '../../common/problems/problem.js'
 import type { RotationStep } from '../journal/events.js'
 import { changingUsers, switchesUser } from '../record/alternate.js'
 import { type Behind, behindProblem } from '../record/behind.js'
+import { coldIn, exceptCold } from '../record/cold.js'
 import type { Alternation, PendingRecord, Skipped } from '../record/pending-record.js'
 import { type RollbackVerdict, rollbackVerdict } from '../record/rollback-verdict.js'
 import { hsmUserOf, type PasswordState, type RotationState } from './state.js'
@@ -67,6 +68,8 @@ export interface Summary {
    */
   readonly unconfirmed: { readonly until: string | null } | null
   readonly skipped: readonly Skipped[]
+  /** The cold clusters that had no HSMs. They aren't in `skipped`, and being behind is no issue. */
+  readonly cold: readonly ClusterId[]
   /**
    * The clusters that the hooks are for. In a repair, those that were behind or refused a login.
    */
@@ -101,6 +104,9 @@ export const summarize = (state: RotationState, running = false): Summary => {
   const outcome = outcomeOf(state, running)
   const hasEnded = outcome !== 'running' && outcome !== 'paused'
   const users = changingUsers(record)
+  // A repair finds out what to skip after its first record was made.
+  const skipped = (outcome === 'planned' ? state.plan?.skipped : null) ?? record.skipped
+  const cold = coldIn(skipped)
   const isNew = (clusterId: ClusterId) => (hsmId: HsmId) =>
     users.every((user) => hsmUserOf(state, user, clusterId, hsmId).state === 'new')
   return {
@@ -127,8 +133,8 @@ export const summarize = (state: RotationState, running = false): Summary => {
     })),
     hsmUsers: users.flatMap((user) => clusters.flatMap((cluster) => rowsOf(state, user, cluster))),
     unconfirmed: record.mixed ? { until: record.quietAt } : null,
-    // A repair finds out what to skip after its first record was made.
-    skipped: (outcome === 'planned' ? state.plan?.skipped : null) ?? record.skipped,
+    skipped: exceptCold(skipped, cold),
+    cold,
     downtime: record.downtime,
     behind: state.behind,
     rollback: rollbackOf(state, outcome),
@@ -161,10 +167,11 @@ const problemsOf = (state: RotationState, running: boolean): readonly Problem[] 
   if (stopped === null)
     return running ? [] : [{ code: 'KILLED', owner: runs.at(-1)?.owner ?? record.owner }]
   if (finished === null) return stopped.problems
+  const cold = coldIn(record.skipped)
   const issue =
-    record.skipped.length > 0
+    exceptCold(record.skipped, cold).length > 0
       ? ({ code: 'HSMS_SKIPPED' } as const)
-      : behindProblem(state.behind, record)
+      : behindProblem(exceptCold(state.behind, cold), record)
   const problems = [...stopped.problems]
   if (state.outdated.length > 0) problems.push({ code: 'COPY_OUTDATED', regions: state.outdated })
   if (issue !== null) problems.push(issue)

@@ -13,7 +13,7 @@ import type { UserPasswords } from '../passwords/user-passwords.js'
 import type { PendingRecord } from '../record/pending-record.js'
 import type { Plan } from '../record/plan.js'
 import { readLastEnding } from '../record/record-store.js'
-import { lastSetAt, namesCluster, resolveSkips } from '../record/skips.js'
+import { hasSkips, isColdSkip, lastSetAt, namesCluster, resolveSkips } from '../record/skips.js'
 import { adminTargetsOf, logInAdmins } from '../steps/admin-login.js'
 import {
   type AdminAndSigners,
@@ -37,10 +37,27 @@ export const readInventory = async (
     record.clusters.some((cluster) => namesCluster(value, cluster)),
   )
   const early = resolveSkips(wholeClusters, record.clusters, record.skipped)
-  await targets.read({ ...record, skipped: early })
+  const withCold = await targets.read({ ...record, skipped: early })
   // An HSM may have been added or deleted since the record was written.
-  const skipped = resolveSkips(skip, [...targets.clusters, ...record.clusters], early)
+  const skipped = resolveSkips(skip, [...targets.clusters, ...record.clusters], withCold)
   return { ...record, clusters: targets.clusters, skipped }
+}
+
+/** The same for a run that needs no HSM. It only asks whether the cold clusters still are. */
+export const readColdClusters = async (
+  { targets }: ReadingRun,
+  record: PendingRecord,
+  { skip }: Pick<EngineOptions, 'skip'>,
+): Promise<PendingRecord> => {
+  const ofCold = record.skipped.filter(isColdSkip)
+  if (ofCold.length === 0) return record
+  const cold = record.clusters.filter(({ clusterId }) => hasSkips(ofCold, clusterId))
+  const named = skip.filter((value) => cold.some((cluster) => namesCluster(value, cluster)))
+  const early = resolveSkips(named, cold, record.skipped)
+  return {
+    ...record,
+    skipped: await targets.read({ ...record, clusters: cold, skipped: early }, []),
+  }
 }
 
 /** Checks without a login that every target answers, and has the users. */

@@ -25,11 +25,14 @@ import { ROLLOUTS } from './targets.js'
 // decided in `scope.ts`.
 
 const leftAloneSchema = z.strictObject({
-  reason: z.enum(['joining', 'no-hsms', 'not-active', 'unreachable']),
+  reason: z.enum(['joining', 'no-hsms', 'not-active', 'unreachable', 'cold', 'started']),
   hsmIds: listOf(hsmIdSchema),
 })
 
-/** Why a repair has skipped a cluster by itself, and the HSMs at fault, if they are known. */
+/**
+ * Why a run has skipped a cluster by itself, and the HSMs at fault, if they are known. A cluster is
+ * `started` if it was `cold`, and has got an HSM since.
+ */
 export type LeftAlone = Readonly<z.infer<typeof leftAloneSchema>>
 
 export const skippedSchema = z.strictObject({

@@ -30,10 +30,13 @@ export const resolveSkips = (
       throw new LockstepError({ code: 'BAD_SKIP', value: shown, known: [...new Set(known)] })
     }
     for (const { clusterId, hsmId } of named) {
-      const isKnown = skipped.some(
+      const at = skipped.findIndex(
         (other) => other.clusterId === clusterId && other.hsmId === hsmId,
       )
-      if (!isKnown) skipped.push({ clusterId, hsmId })
+      const known = skipped[at]
+      if (known === undefined) skipped.push({ clusterId, hsmId })
+      // Otherwise a run would still wait for the Region of a cold cluster.
+      else if (isColdSkip(known)) skipped[at] = { clusterId, hsmId }
     }
   }
   return skipped
@@ -52,9 +55,14 @@ const namedBy = (value: string, cluster: KnownCluster): Skipped[] => {
 export const isClusterSkipped = (skipped: readonly Skipped[], clusterId: ClusterId): boolean =>
   skipped.some((skip) => skip.clusterId === clusterId && skip.hsmId === null)
 
-/** The Regions whose clusters are all skipped. */
+/** Whether a cluster is skipped only because it is or was cold. Its Region is still asked. */
+export const isColdSkip = ({ because }: Skipped): boolean =>
+  because?.reason === 'cold' || because?.reason === 'started'
+
+/** The Regions whose clusters are all skipped. A cold one isn't: a failover may need its replica. */
 export const skippedRegions = ({ clusters, skipped }: PendingRecord): readonly string[] => {
-  const used = clusters.filter(({ clusterId }) => !isClusterSkipped(skipped, clusterId))
+  const forGood = skipped.filter((skip) => !isColdSkip(skip))
+  const used = clusters.filter(({ clusterId }) => !isClusterSkipped(forGood, clusterId))
   const regions = clusters.map(({ region }) => region)
   return regions.filter((region) => !used.some((cluster) => cluster.region === region))
 }

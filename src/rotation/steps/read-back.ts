@@ -4,7 +4,7 @@ import type { RegionName } from '../../common/ids.js'
 import type { Problem } from '../../common/problems/problem.js'
 import type { Labels, ReadBack, Version, Wanted } from '../../store/store.js'
 import { type OwningRun, stopIfInterrupted } from '../engine/run.js'
-import { changingClusters } from '../record/scope.js'
+import { skippedRegions } from '../record/skips.js'
 import { announceWait } from './waits.js'
 
 // A password is stored only once each Region returns it. AWS promises no time for that.
@@ -87,7 +87,9 @@ const ask = async (
 ): Promise<readonly Answer[]> => {
   const hasCluster = (region: string) => record.clusters.some((one) => one.region === region)
   const others = (store.replicaRegions?.(user) ?? []).filter((region) => !hasCluster(region))
-  const regions = new Set([...changingClusters(record).map(({ region }) => region), ...others])
+  const skipped = skippedRegions(record)
+  const own = record.clusters.map(({ region }) => region).filter((one) => !skipped.includes(one))
+  const regions = new Set([...own, ...others])
   const answers = (await store.readBack?.(user, wanted, [...regions])) ?? []
   return answers.map((one) => ({ ...one, user, isElsewhere: others.includes(one.ref.region) }))
 }

@@ -7,6 +7,7 @@ import { endingOf } from '../history/summary.js'
 import { keepLateClaim, keepReplaced } from '../passwords/keep-passwords.js'
 import { secretsOf, switchesUser, userOf } from '../record/alternate.js'
 import { changeState, readBehind, subjectsOf } from '../record/behind.js'
+import { coldIn, exceptCold } from '../record/cold.js'
 import { clustersToStart } from '../record/downtime.js'
 import {
   clusterIdsOf,
@@ -179,7 +180,8 @@ export const runAfterHook = async (run: OwningRun): Promise<void> => {
   const clusters = clustersToStart(ownership.record, behind)
   await ownership.check()
   const outcome = endingOf(ownership.record, isPromoted(run))
-  const hasIssues = outcome === 'completed' && (skipped.length > 0 || !isServed)
+  const missesHsms = exceptCold(skipped, coldIn(skipped)).length > 0
+  const hasIssues = outcome === 'completed' && (missesHsms || !isServed)
   const error = await hook(
     ownership.record,
     clusters,

@@ -8,6 +8,7 @@ const regionOf = (name: string, letter: string, changes: Partial<RegionCheck>): 
   region: name as RegionName,
   state: 'ready',
   clusters: [`cluster-${letter.repeat(11)}` as ClusterId],
+  cold: [],
   hsms: { listed: 2, answered: 2 },
   login: 'accepted',
   users: 'same',

@@ -50,7 +50,7 @@ test("a bug in one family is that family's result, and isn't thrown", async () =
 
 test('the row of a family that was rolled back says that no job rotates it', () => {
   const at = '2026-12-02T03:00:00Z'
-  const notDue = { changedAt: at, dueAt: at, rolledBackAt: at, behind: [], problem: null }
+  const notDue = { changedAt: at, dueAt: at, rolledBackAt: at, behind: [], cold: [], problem: null }
   const output = { line: lineOf('rotate start', [], 'payments') } as Output
   expect(resultOfRun(notDue, {}, output, false).detail).toContain(
     'rolled back, so rotate it by hand',

@@ -5,13 +5,15 @@ import type { NextStep } from '../../error-report.js'
 import { step } from '../row.js'
 import type { Situation } from '../situation.js'
 
-// The words for the clusters that a repair has skipped by itself.
+// The words for the clusters that a run has skipped by itself.
 
 const REASONS: Readonly<Record<LeftAlone['reason'], { why: string; when: string }>> = {
   joining: { why: 'is joining', when: 'When the new HSM is ACTIVE' },
   'no-hsms': { why: 'has no HSMs', when: 'When the cluster has an ACTIVE HSM' },
   'not-active': { why: "isn't ACTIVE", when: 'When it is ACTIVE' },
   unreachable: { why: "doesn't answer", when: 'When it answers again' },
+  cold: { why: 'is cold', when: 'When the cluster has an ACTIVE HSM' },
+  started: { why: 'was started meanwhile', when: 'When its HSMs are ACTIVE' },
 }
 
 /** For example "hsm-a is joining", or "it has no HSMs". */
@@ -36,7 +38,10 @@ export const adviseLeftAlone = (summary: Summary, situation: Situation): readonl
   const left = leftAloneIn(summary.skipped)
   const conditions = [...new Set(left.map(({ because }) => REASONS[because.reason].when))]
   const when = conditions.length === 1 ? conditions[0] : 'When they are running'
-  const later = step(`${when}, repair again`, situation.repair())
+  const later = step(
+    `${when}, ${summary.repair ? 'repair again' : 'repair it'}`,
+    situation.repair(),
+  )
 
   const skip = left.flatMap(({ clusterId, because: { reason, hsmIds } }) => {
     const hsms = summary.clusters.find((cluster) => cluster.clusterId === clusterId)?.hsms ?? 0

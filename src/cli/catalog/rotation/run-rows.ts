@@ -5,6 +5,7 @@ import type { Owner } from '../../../common/owner.js'
 import type { RunProblem } from '../../../common/problems/rotation.js'
 import { cutShort, formatTime } from '../../../common/text.js'
 import type { Summary } from '../../../rotation/history/summary.js'
+import { exceptCold } from '../../../rotation/record/cold.js'
 import { EXIT } from '../../exit-codes.js'
 import { type RotationRows, step } from '../row.js'
 import type { Situation } from '../situation.js'
@@ -17,8 +18,8 @@ const retry = (text: string) => (_: unknown, situation: Situation) => [
 ]
 
 /** After a rollback, a skipped HSM needs a repair only if the rotation may have changed it. */
-const needsRepair = ({ outcome, hsmUsers, behind }: Summary): boolean =>
-  behind.length > 0 ||
+const needsRepair = ({ outcome, hsmUsers, behind, cold }: Summary): boolean =>
+  exceptCold(behind, cold).length > 0 ||
   outcome === 'completed' ||
   hsmUsers.some(({ state }) => state === 'new' || state === 'unknown')
 
@@ -30,17 +31,21 @@ export const RUN_ROWS: RotationRows<Exclude<RunProblem, { code: 'EXTERNAL' }>> =
       `${cutShort(clones.map(showCluster), ', ', 1)} ${clones.length === 1 ? 'is also a clone' : 'are also clones'}`,
     ],
     next: ({ clones }, situation) => {
-      const typed = situation.typed('destination')
+      const areEmpty = clones.every(({ hsmIds }) => hsmIds.length === 0)
+      const flag = areEmpty ? 'cold' : 'destination'
+      const typed = situation.typed(flag)
       const skip = [...situation.typed('skip'), ...clones.map(({ clusterId }) => clusterId)]
-      // --destination replaces the list of a family or a plan.
+      // The flag replaces the list of a family or a plan.
       const isListedElsewhere =
         situation.typed('plan').length > 0 || (situation.line.family !== null && typed.length === 0)
       return [
         isListedElsewhere
-          ? step('Add it to the destinations in lockstep.yaml, or make a new plan.')
+          ? step(
+              `Add it to ${areEmpty ? '"cold:"' : 'the destinations'} in lockstep.yaml, or make a new plan.`,
+            )
           : step(
-              'Change it too',
-              situation.retry({ destination: [...typed, ...clones.map(showCluster)] }),
+              areEmpty ? 'It has no HSMs, so name it as cold' : 'Change it too',
+              situation.retry({ [flag]: [...typed, ...clones.map(showCluster)] }),
             ),
         step('Or leave it with the password that it has', situation.retry({ skip })),
       ]

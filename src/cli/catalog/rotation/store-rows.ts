@@ -328,7 +328,7 @@ export const RECORD_ROWS: RotationRows<RecordProblem> = {
         'Set the current password on every HSM',
         // Flags that name fewer clusters than the family would leave it behind again.
         situation.repair(
-          situation.line.family === null ? {} : { source: false, destination: false },
+          situation.line.family === null ? {} : { source: false, destination: false, cold: false },
         ),
       ),
       step(

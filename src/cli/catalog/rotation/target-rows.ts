@@ -2,6 +2,7 @@ import type { TargetProblem } from '../../../common/problems/rotation.js'
 import { cutShort } from '../../../common/text.js'
 import { formatWhere, type Where } from '../../../hsm/target.js'
 import { formatFailure } from '../aws-failures.js'
+import { LIST_AS_COLD } from '../command-words.js'
 import { type RotationRows, reason, step } from '../row.js'
 import type { Situation } from '../situation.js'
 
@@ -45,7 +46,12 @@ export const TARGET_ROWS: RotationRows<TargetProblem> = {
     message: ({ where, state }) => [
       `${where.clusterId} (${where.region}) is ${state || 'not ACTIVE'}`,
     ],
-    next: retryWhen('when the cluster and an HSM are ACTIVE'),
+    next: ({ where, state }, situation) => [
+      state === 'without HSMs' &&
+        where.clusterId !== situation.summary?.clusters[0]?.clusterId &&
+        step(LIST_AS_COLD),
+      ...retryWhen('when the cluster and an HSM are ACTIVE')(where, situation),
+    ],
   },
   HSM_NOT_ACTIVE: {
     meaning: "An HSM isn't ACTIVE",
