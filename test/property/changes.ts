@@ -26,6 +26,13 @@ const add =
     if (cluster.all.length < 6) cluster.add(from)
   }
 
+const join = (hsm: Hsm) => {
+  hsm.state = 'CREATE_IN_PROGRESS'
+  return () => {
+    if (hsm.state === 'CREATE_IN_PROGRESS') hsm.state = 'ACTIVE'
+  }
+}
+
 const remove: Change = (hsm) => {
   if (hsm.cluster.hsms.filter(({ answers }) => answers).length > 1) hsm.state = 'DELETED'
 }
@@ -83,14 +90,8 @@ export const CHANGES = {
   ...OUTAGES,
   added: add('sibling'),
   'added-from-backup': add('backup'),
-  'being-created': ({ cluster }) => {
-    if (cluster.all.length >= 6) return
-    const hsm = cluster.add('backup')
-    hsm.state = 'CREATE_IN_PROGRESS'
-    return () => {
-      if (hsm.state === 'CREATE_IN_PROGRESS') hsm.state = 'ACTIVE'
-    }
-  },
+  'being-created': ({ cluster }) =>
+    cluster.all.length < 6 ? join(cluster.add('backup')) : undefined,
   deleted: remove,
   replaced: (hsm, world, user) => {
     add('backup')(hsm, world, user)
@@ -134,7 +135,16 @@ export const CHANGES = {
   },
 } satisfies Record<string, Change>
 
-export type ChangeName = keyof typeof CHANGES
+/** What people do to a cluster that the settings list as cold. None of it is a fault. */
+export const COLD_CHANGES = {
+  'cold-emptied': ({ cluster }) => cluster.empty(),
+  'cold-started': ({ cluster }) => {
+    if (cluster.hsms.length === 0) cluster.start()
+  },
+  'cold-starting': ({ cluster }) => (cluster.hsms.length === 0 ? join(cluster.start()) : undefined),
+} satisfies Record<string, Change>
+
+export type ChangeName = keyof typeof CHANGES | keyof typeof COLD_CHANGES
 
 /** These happen only between runs. During a run, no engine could detect them in time. */
 export const ONLY_BETWEEN_RUNS: readonly ChangeName[] = [
@@ -145,3 +155,5 @@ export const ONLY_BETWEEN_RUNS: readonly ChangeName[] = [
   'key-created',
   'journals-lost',
 ]
+
+export const ALL_CHANGES: Record<ChangeName, Change> = { ...CHANGES, ...COLD_CHANGES }

@@ -6,6 +6,7 @@ import { PASSWORD_MARK } from '../world/passwords.js'
 import type { Call, Process } from '../world/process.js'
 import type { World } from '../world/world.js'
 import { hasSlept, isWrite } from './calls.js'
+import type { Listings } from './listings.js'
 
 /** The calls that change nothing but a count of failed logins. */
 const HARMLESS = /^(inventory|open|list|log(in|out)|lock\.|failedLogins\.|store\.(read|find|copy))/
@@ -40,6 +41,7 @@ export class Checks {
 
   constructor(
     private readonly world: World,
+    private readonly listings: Listings,
     private readonly report: (violation: string) => void,
   ) {}
 
@@ -131,7 +133,11 @@ export class Checks {
     const { world } = this
     const needed = process.commandLine.includes('--no-login') ? 'usable' : 'works'
     const facts = this.#facts.get(process)
-    for (const { region, hsms } of world.clusters) {
+    for (const cluster of world.clusters) {
+      const { region, hsms } = cluster
+      const saysCold = regions.some((row) => row.region === region && row.state === 'cold')
+      if (saysCold && this.listings.sawCold(process, cluster)) continue
+      if (saysCold) this.report(`a check says cold, and ${region} isn't`)
       const isReady =
         state === 'ready' || regions.some((row) => row.region === region && row.state === 'ready')
       const failing = hsms

@@ -80,6 +80,10 @@ const FORGERIES: readonly Forgery[] = [
       checkpoint: null,
     }
   },
+  ({ pending: { record } }, random, { clusters }) => {
+    const because = { reason: 'cold', hsmIds: [] }
+    record.skipped = [{ clusterId: random.pick(clusters).id, hsmId: null, because }]
+  },
   ({ pending: { record } }) => {
     record.quietAt = '2099-01-01T00:00:00.000Z'
   },

@@ -4,6 +4,7 @@ import { EVERY_MS, isJob } from '../world/command.js'
 import type { Process } from '../world/process.js'
 import type { World } from '../world/world.js'
 import { hasSlept } from './calls.js'
+import type { Listings } from './listings.js'
 import { directionOf, isSkipped, type Rotation } from './rotations.js'
 
 /** A job may rotate this much before `every` has passed, so that a daily one skips no day. */
@@ -20,6 +21,7 @@ export class Jobs {
 
   constructor(
     private readonly world: World,
+    private readonly listings: Listings,
     private readonly report: (violation: string) => void,
   ) {
     this.#changedAt = dateOf(world.labels().current)
@@ -47,6 +49,7 @@ export class Jobs {
     if (process.startedAt > this.#changedAt + EVERY_MS)
       this.report('a job is content, and the password is due')
     for (const { id } of world.clusters) {
+      if (this.listings.sawCold(process, world.cluster(id))) continue
       if (
         world.inUse.some((user) =>
           world.kept(id, user).some((kept) => kept !== world.stored(user).current),

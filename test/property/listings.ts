@@ -32,6 +32,11 @@ export class Listings {
     return this.#of(process).findLast((listing) => listing.cluster === cluster)
   }
 
+  /** Whether the settings list a cluster as cold, and the process last saw it without HSMs. */
+  sawCold(process: Process, cluster: Cluster): boolean {
+    return cluster.mayBeCold && this.last(process, cluster)?.hsms.length === 0
+  }
+
   /** Whether AWS's list has changed since the process first read it. */
   hasChanged(process: Process): boolean {
     return this.#of(process).some(({ cluster, text }) => text !== textOf(cluster))

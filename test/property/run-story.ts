@@ -7,7 +7,7 @@ import type { Cluster, Hsm } from '../world/fleet.js'
 import type { Fault, Process } from '../world/process.js'
 import { World } from '../world/world.js'
 import { hasSlept, isWrite } from './calls.js'
-import { CHANGES } from './changes.js'
+import { ALL_CHANGES } from './changes.js'
 import { runHostileStory } from './hostile-story.js'
 import {
   type Advice,
@@ -146,7 +146,7 @@ class StoryRunner {
 
   async #afterGreenCheck(): Promise<void> {
     const { world, witness } = this
-    const stopped = world.clusters.find(({ isStopped }) => isStopped)
+    const stopped = world.clusters.find(({ isStopped, isCold }) => isStopped && !isCold)
     // A process can sleep between its check of the record and its hook.
     if (stopped !== undefined && !world.processes.some(hasSlept))
       witness.report(`all is green, and applications are still stopped on ${stopped.id}`)
@@ -253,7 +253,8 @@ class StoryRunner {
       this.#conditions.some(({ hsm }) => hsm.cluster === cluster)
     // The operator skipped the only working cluster, during an outage that has ended since.
     const hasNoUsableCluster = clusters.every(
-      (cluster) => isBroken(cluster) || skips.some((skip) => namesCluster(skip, cluster)),
+      (cluster) =>
+        isBroken(cluster) || cluster.isCold || skips.some((skip) => namesCluster(skip, cluster)),
     )
     const skipsBroken = (command: string) =>
       skipsOf(command).every(
@@ -326,7 +327,7 @@ class StoryRunner {
     const hsm = world.hsm(event.hsm)
     world.note(`${change}: ${hsm.id} ${user}${lasts === undefined ? '' : `, lasts ${lasts}`}`)
     this.witness.forgetWaits()
-    const end = CHANGES[change](hsm, world, user)
+    const end = ALL_CHANGES[change](hsm, world, user)
     if (typeof end !== 'function') return
     this.#conditions.push({ event, hsm, end: end as () => void })
     if (typeof lasts === 'number')

@@ -227,7 +227,7 @@ export class Statements {
     const actual = directionOf(rotation) === 'back' ? 'rolled-back' : 'completed'
     if (!hasEnded || summary.outcome !== actual)
       witness.report(`${command} says ${summary.outcome}, which is false`)
-    const isClean = world.record === null && rotation.record.skipped.length === 0
+    const isClean = world.record === null && !witness.hasSkips(rotation)
     if (exitCodeOfRotation(summary) === 0 && !isClean)
       witness.report(`${command} exits with 0, but there are issues`)
   }

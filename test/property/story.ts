@@ -3,7 +3,7 @@ import { isCheck } from '../world/command.js'
 import { CALL_FAULTS, type Fault, HSM_FAULTS, PROCESS_FAULTS } from '../world/process.js'
 import { RESPONSE_TIMEOUT_MS } from '../world/session.js'
 import type { Setup, World } from '../world/world.js'
-import { CHANGES, type ChangeName, ONLY_BETWEEN_RUNS, OUTAGES } from './changes.js'
+import { CHANGES, type ChangeName, COLD_CHANGES, ONLY_BETWEEN_RUNS, OUTAGES } from './changes.js'
 
 /**
  * A change of the world at one HSM. It lasts for some seconds, until the faults are over, or
@@ -146,8 +146,13 @@ export const randomStory = (utility: UtilityName, seed: number): Story => {
   )
   // If every cluster were lost permanently, no rotation could finish.
   const spared = random.pick(hsms)[0]
+  const last = hsms.at(-1) as string
+  const cold =
+    last[0] !== spared && random.pick(['empty', 'empty', 'running', false, false] as const)
 
   const event = (changes: readonly ChangeName[]): Event => {
+    if (cold && random.oneIn(3))
+      return { change: random.pick(Object.keys(COLD_CHANGES) as ChangeName[]), hsm: last }
     const [change, hsm] = [random.pick(changes), random.pick(hsms)]
     const canBePermanent = change in OUTAGES && hsm[0] !== spared
     const lasts = random.pick([
@@ -189,7 +194,7 @@ export const randomStory = (utility: UtilityName, seed: number): Story => {
   // A replica that stops earlier stops the rotation, and never serves an outdated password.
   const lateLags = () =>
     random.times([0, 0, 1], (): Injection => {
-      const what = { change: 'replica-lags', hsm: hsms.at(-1) as string } as const
+      const what = { change: 'replica-lags', hsm: last } as const
       return { at: 'store.promote', nth: 1, what }
     })
   const turn = (command: string | undefined): Turn => ({
@@ -224,6 +229,7 @@ export const randomStory = (utility: UtilityName, seed: number): Story => {
       clusters,
       users,
       ...(random.oneIn(2) && { replicas: true }),
+      ...(cold && { cold }),
       ...(alternate && { alternate }),
       stored: random.oneIn(6) ? random.pick([null, null, 'outdated']) : 'old',
       quorum: random.oneIn(6) ? 2 : 0,

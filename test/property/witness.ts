@@ -40,10 +40,10 @@ export class Witness implements Observer {
   readonly #hadOld: readonly string[]
 
   constructor(readonly world: World) {
-    this.#firstHsms = world.hsms
+    this.#firstHsms = world.clusters.flatMap(({ all }) => all)
     this.#hadOld = world.users.filter((user) => world.stored(user).current === 'old')
-    this.checks = new Checks(world, (violation) => this.report(violation))
-    this.jobs = new Jobs(world, (violation) => this.report(violation))
+    this.checks = new Checks(world, this.#listings, (violation) => this.report(violation))
+    this.jobs = new Jobs(world, this.#listings, (violation) => this.report(violation))
     world.observer = this
     this.#followStore()
   }
@@ -120,12 +120,22 @@ export class Witness implements Observer {
     return this.world.hsms.flatMap((hsm) =>
       this.world.users.flatMap((user) => {
         const account = hsm.accounts.get(user)
-        // An HSM that AWS adds may come from any backup, at any time.
-        if (account === undefined || !this.#firstHsms.includes(hsm)) return []
+        // An HSM that AWS adds may come from any backup, at any time. A cold start doesn't.
+        if (account === undefined || !this.#firstHsms.includes(hsm.ancestor ?? hsm)) return []
         const { password, setBy } = account
         const isKnown = setBy !== null || (password === 'old' && this.#hadOld.includes(user))
         return isKnown && this.#stored.has(`${user} ${password}`) ? [{ hsm, user, password }] : []
       }),
+    )
+  }
+
+  /** Whether a rotation skips more than what a run, by default its last, has seen to be cold. */
+  hasSkips({ record }: Rotation, run?: Process): boolean {
+    const { world } = this
+    const process = run ?? (world.processes.find(({ pid }) => pid === record.owner.pid) as Process)
+    return record.skipped.some(
+      ({ clusterId, because }) =>
+        because?.reason !== 'cold' || !this.#listings.sawCold(process, world.cluster(clusterId)),
     )
   }
 
@@ -214,7 +224,7 @@ export class Witness implements Observer {
     const rotation = this.rotations.get(process.rotationId ?? '')
     if (rotation === undefined) throw new Error('--after-change runs without a rotation')
     if (rotation.decided === null) this.#checkHsms(process, rotation, '--after-change runs')
-    const hasIssues = rotation.record.skipped.length > 0 || this.#hasOutdatedCopy(process, rotation)
+    const hasIssues = this.hasSkips(rotation, process) || this.#hasOutdatedCopy(process, rotation)
     const completed = hasIssues ? 'completed-with-issues' : 'completed'
     const outcome = directionOf(rotation) === 'back' ? 'rolled-back' : completed
     if (detail !== outcome) this.report(`--after-change gets ${detail} instead of ${outcome}`)
@@ -231,7 +241,10 @@ export class Witness implements Observer {
       (secret) => this.#outdated.get(`${pid} ${secret}`) ?? this.#outdatedClusters(secret),
     )
     return outdated.some(
-      (id) => !record.skipped.some((skip) => skip.clusterId === id && !skip.hsmId),
+      (id) =>
+        !record.skipped.some(
+          (skip) => skip.clusterId === id && !skip.hsmId && skip.because?.reason !== 'cold',
+        ),
     )
   }
 

@@ -77,6 +77,10 @@ export class Cluster {
     return this.all.filter(({ state }) => state !== 'DELETED')
   }
 
+  get isCold(): boolean {
+    return this.mayBeCold && this.hsms.length === 0
+  }
+
   /** Adds an HSM with the users of a sibling, or of the backup. */
   add(from: 'sibling' | 'backup' = 'sibling'): Hsm {
     return this.#addWith((from === 'sibling' && this.hsms[0]?.accounts) || this.backup)
