@@ -7,6 +7,7 @@ import type { Fleet } from './fleet/fleet.js'
 import { type AddressBlock, CONTROL_PORT, claimBlock } from './server/address-block.js'
 import { type Controlled, createControlServer } from './server/control-server.js'
 import { HsmFactory } from './server/hsm-factory.js'
+import { PROVISIONING } from './server/provisioning.js'
 import { Shells } from './server/shells.js'
 import { Simulator } from './server/simulator.js'
 import { unusableFolder } from './server/wrappers.js'
@@ -44,6 +45,7 @@ export const runSimulator = async (fleet: Fleet, dir: string): Promise<RunningSi
   const block = await claimBlock(dir, hsmCount, () => createControlServer(token, () => started))
   const simulator = await startSimulator(fleet, block, dir)
   const shells = new Shells(dir, simulator)
+  simulator.onHsmsChanged = () => shells.refresh()
   started = { simulator, shells }
 
   const wrappers = shells.install(null)
@@ -90,7 +92,7 @@ const startSimulator = async (
 ): Promise<Simulator> => {
   let simulator: Simulator | undefined
   try {
-    simulator = new Simulator(fleet, block, new HsmFactory(fleet, join(dir, 'keys')))
+    simulator = new Simulator(fleet, block, new HsmFactory(fleet, join(dir, 'keys')), PROVISIONING)
     await simulator.start()
     return simulator
   } catch (error) {

@@ -38,6 +38,11 @@ export const SWITCHES = {
   overwritesPromoted: z.boolean().default(true),
   overwriteLeavesGap: z.boolean().default(true),
   overwriteMs: milliseconds.default(1000),
+  provisionMs: milliseconds.default(1000),
+  startingClusterState: z.enum(['ACTIVE', 'UPDATE_IN_PROGRESS']).default('ACTIVE'),
+  createsHsmsAtOnce: z.boolean().default(false),
+  restoresDeletedBackup: z.boolean().default(false),
+  hsmQuota: z.int().min(0).default(6),
 
   // Both utilities
   errorTexts: z.enum(['known', 'nonsense']).default('known'),

@@ -24,7 +24,8 @@ const OLD_VALUE = JSON.stringify({
 })
 
 const open = async () => {
-  const site = await openSecretSite()
+  // The advice says to wait until AWS has deleted a replica, and pasting doesn't.
+  const site = await openSecretSite({ fleet: { behaviour: { removalMs: 0 } } })
   const env = { ...site.env, PATH: process.env['PATH'], AWS_DEFAULT_REGION: PRIMARY }
   const shell = async (command: string) => (await promisify(exec)(command, { env })).stdout
   const aws = (action: string) => shell(`aws secretsmanager ${action} --secret-id ${SecretId}`)

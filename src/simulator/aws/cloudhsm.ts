@@ -9,18 +9,27 @@ import { applyFilters, invalidRequest, paginate } from './filters-and-pages.js'
 export interface ReportedCluster extends Omit<FleetCluster, 'hsms'> {
   /** Seconds since 1970. */
   readonly hsmTypeRollbackExpiration: number | null
-  readonly hsms: readonly {
-    readonly hsmId: string
-    readonly ipv4: string | null
-    readonly ipv6: string | null
-    readonly hsmType: string
-    readonly state: string
-  }[]
+  readonly hsms: readonly ReportedHsm[]
+}
+
+/** An HSM as AWS reports it now. */
+export interface ReportedHsm {
+  readonly hsmId: string
+  readonly zone: string
+  readonly ipv4: string | null
+  readonly ipv6: string | null
+  readonly hsmType: string
+  readonly state: string
+}
+
+/** A backup as AWS reports it now. */
+export interface ReportedBackup extends FleetBackup {
+  readonly state: 'CREATE_IN_PROGRESS' | 'READY' | 'PENDING_DELETION'
 }
 
 export interface CloudHsmState {
   clusters(): readonly ReportedCluster[]
-  backups(): readonly FleetBackup[]
+  backups(): readonly ReportedBackup[]
 }
 
 const CLUSTER_ID = /^cluster-[2-7a-zA-Z]{11,16}$/
@@ -29,7 +38,8 @@ const STATE = /^[A-Z_]+$/
 
 type Owner = Pick<AwsCall, 'account' | 'region'>
 
-const ownedBy = <T extends Owner>(caller: Owner, resources: readonly T[]): T[] =>
+/** Keeps the resources of the caller's account and Region. */
+export const ownedBy = <T extends Owner>(caller: Owner, resources: readonly T[]): T[] =>
   resources.filter(({ account, region }) => account === caller.account && region === caller.region)
 
 const describeClusters = (state: CloudHsmState, call: AwsCall): object => {
@@ -57,7 +67,7 @@ const describeBackups = (state: CloudHsmState, call: AwsCall): object => {
     backupIds: [BACKUP_ID, ({ backupId }) => backupId],
     sourceBackupIds: [BACKUP_ID, ({ copy }) => copy?.backupId],
     clusterIds: [CLUSTER_ID, ({ clusterId }) => clusterId],
-    states: [STATE, () => 'READY'],
+    states: [STATE, (backup) => backup.state],
     neverExpires: [/^(true|false)$/, () => 'false'],
   }).sort((a, b) => (a.createdAt - b.createdAt) * order)
   const { page, NextToken } = paginate(backups, call, ['backups', shared, order], 50)
@@ -75,7 +85,7 @@ const listTags = (state: CloudHsmState, call: AwsCall): object => {
   return { TagList: page, NextToken }
 }
 
-export const CLOUDHSM = {
+export const CLOUDHSM: Readonly<Record<string, typeof listTags>> = {
   DescribeClusters: describeClusters,
   DescribeBackups: describeBackups,
   ListTags: listTags,
@@ -102,10 +112,29 @@ const vpcOf = ({ account, region }: Owner): string => deriveHexId('vpc', account
 const toTagList = (tags: FleetCluster['tags']) =>
   Object.entries(tags).map(([Key, Value]) => ({ Key, Value }))
 
-const toClusterRecord = (cluster: ReportedCluster): object => {
-  const { account, clusterId, region } = cluster
-  const zone = (index: number): string => `${region}${'abc'[index % 3]}`
-  const subnet = (index: number): string => deriveHexId('subnet', account, zone(index))
+/** An account has one subnet in each Availability Zone. */
+export const subnetOf = (account: string, zone: string): string =>
+  deriveHexId('subnet', account, zone)
+
+/** Returns the API's `Hsm`. */
+export const toHsmRecord = (
+  { account, clusterId }: Pick<FleetCluster, 'account' | 'clusterId'>,
+  { zone, ipv4, ipv6, hsmId, hsmType, state }: ReportedHsm,
+) => ({
+  AvailabilityZone: zone,
+  ClusterId: clusterId,
+  SubnetId: subnetOf(account, zone),
+  EniId: deriveHexId('eni', clusterId, ipv4 ?? ipv6 ?? ''),
+  EniIp: ipv4 ?? undefined,
+  EniIpV6: ipv6 ?? undefined,
+  HsmId: hsmId,
+  HsmType: hsmType,
+  State: state,
+})
+
+/** Returns the API's `Cluster`. */
+export const toClusterRecord = (cluster: ReportedCluster): object => {
+  const { account, clusterId, zones } = cluster
   return {
     BackupPolicy: 'DEFAULT',
     BackupRetentionPolicy: { Type: 'DAYS', Value: '90' },
@@ -114,31 +143,22 @@ const toClusterRecord = (cluster: ReportedCluster): object => {
     HsmType: cluster.hsmType,
     HsmTypeRollbackExpiration: cluster.hsmTypeRollbackExpiration ?? undefined,
     ...(cluster.mode !== null && { Mode: cluster.mode, NetworkType: cluster.networkType }),
-    Hsms: cluster.hsms.map(({ ipv4, ipv6, hsmId, hsmType, state }, index) => ({
-      AvailabilityZone: zone(index),
-      ClusterId: clusterId,
-      SubnetId: subnet(index),
-      EniId: deriveHexId('eni', clusterId, ipv4 ?? ipv6 ?? ''),
-      EniIp: ipv4 ?? undefined,
-      EniIpV6: ipv6 ?? undefined,
-      HsmId: hsmId,
-      HsmType: hsmType,
-      State: state,
-    })),
+    Hsms: cluster.hsms.map((hsm) => toHsmRecord(cluster, hsm)),
     SecurityGroup: deriveHexId('sg', clusterId),
     SourceBackupId: cluster.sourceBackupId ?? undefined,
     State: cluster.state,
-    SubnetMapping: Object.fromEntries([0, 1, 2].map((index) => [zone(index), subnet(index)])),
+    SubnetMapping: Object.fromEntries(zones.map((zone) => [zone, subnetOf(account, zone)])),
     VpcId: vpcOf(cluster),
     Certificates: { ClusterCertificate: cluster.certificate ?? undefined },
     TagList: toTagList(cluster.tags),
   }
 }
 
-const toBackupRecord = (backup: FleetBackup): object => ({
+/** Returns the API's `Backup`. */
+export const toBackupRecord = (backup: ReportedBackup) => ({
   BackupId: backup.backupId,
   BackupArn: `arn:${partitionOf(backup.region)}:cloudhsm:${backup.region}:${backup.account}:backup/${backup.backupId}`,
-  BackupState: 'READY',
+  BackupState: backup.state,
   ClusterId: backup.clusterId,
   CreateTimestamp: backup.createdAt,
   ...(backup.copy && {

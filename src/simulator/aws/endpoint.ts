@@ -31,7 +31,11 @@ export interface AwsState extends CloudHsmState {
   readonly outages: Outages
   readonly secrets: Secrets
   readonly messages: SnsMessage[]
+  /** Finds a call of CloudHSM's API that changes the fleet. An endpoint without HSMs has none. */
+  findProvisioning?(action: string): Operation | undefined
 }
+
+type Operation = (state: AwsState, call: AwsCall) => object | Promise<object>
 
 interface CredentialScope {
   readonly accessKeyId: string
@@ -107,21 +111,24 @@ const errorReply = (error: unknown, request: IncomingMessage, requestId: string)
 
 interface JsonService {
   readonly signingName: string
-  readonly operations: Readonly<Record<string, (state: AwsState, call: AwsCall) => object>>
+  find(action: string, state: AwsState): Operation | undefined
 }
 
 /** By the prefix of `X-Amz-Target`. */
 const SERVICES: Readonly<Record<string, JsonService>> = {
-  BaldrApiService: { signingName: 'cloudhsm', operations: CLOUDHSM },
-  secretsmanager: { signingName: 'secretsmanager', operations: SECRETS_MANAGER },
+  BaldrApiService: {
+    signingName: 'cloudhsm',
+    find: (action, state) => CLOUDHSM[action] ?? state.findProvisioning?.(action),
+  },
+  secretsmanager: { signingName: 'secretsmanager', find: (action) => SECRETS_MANAGER[action] },
 }
 
-const callJsonService = (
+const callJsonService = async (
   state: AwsState,
   request: IncomingMessage,
   scope: CredentialScope,
   body: string,
-): Reply => {
+): Promise<Reply> => {
   const [, target = '', action = ''] =
     /^(\w+)\.(\w+)$/.exec(String(request.headers['x-amz-target'])) ?? []
   const fault = state.awsFaults.trigger(scope.region, action)
@@ -135,7 +142,7 @@ const callJsonService = (
   }
   if (fault) throwFault(fault, scope.region)
   const service = SERVICES[target]
-  const operation = service?.operations[action]
+  const operation = service?.find(action, state)
   if (request.method !== 'POST' || !service || !operation) {
     throw new AwsError(
       'UnknownOperationException',
@@ -143,7 +150,7 @@ const callJsonService = (
     )
   }
   const caller = authenticate(state, scope, service.signingName)
-  const whole = JSON.stringify(operation(state, { ...caller, input: parseInput(body) }))
+  const whole = JSON.stringify(await operation(state, { ...caller, input: parseInput(body) }))
   const text = fault?.kind === 'aws-truncated' ? whole.slice(0, whole.length / 2) : whole
   return { status: 200, type: JSON_TYPE, text }
 }

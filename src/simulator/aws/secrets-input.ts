@@ -1,28 +1,10 @@
 import { randomUUID } from 'node:crypto'
-import { type AwsCall, AwsError } from './call.js'
+import { type AwsCall, optional, validationError } from './call.js'
 import { CURRENT, invalidParameter, MAX_LABELS, type Value } from './secret-versions.js'
 
 // The fields of a call to Secrets Manager. Source of the limits: its API reference.
 
 const MAX_VALUE_LENGTH = 65_536
-
-export const validationError = (member: string, constraint: string): AwsError =>
-  new AwsError(
-    'ValidationException',
-    `1 validation error detected: Value at '${member}' must be ${constraint}`,
-  )
-
-export const optional = ({ input }: AwsCall, key: string): string | null => {
-  const value = input[key] ?? null
-  if (value === null || typeof value === 'string') return value
-  throw new AwsError('SerializationException', `${key} is not a string`)
-}
-
-export const required = (call: AwsCall, key: string): string => {
-  const value = optional(call, key)
-  if (!value) throw validationError(key, 'something: it must not be null')
-  return value
-}
 
 export const valueIn = (call: AwsCall): Value | null => {
   const [SecretString, SecretBinary] = [

@@ -1,4 +1,4 @@
-import type { AwsCall } from './call.js'
+import { type AwsCall, optional, required, validationError } from './call.js'
 import type { AwsFaults } from './faults.js'
 import {
   CURRENT,
@@ -9,12 +9,9 @@ import {
 } from './secret-versions.js'
 import type { Secret, Secrets } from './secrets.js'
 import {
-  optional,
   regionsToRemove,
   replicasToAdd,
   requestToken,
-  required,
-  validationError,
   valueIn,
   versionStages,
 } from './secrets-input.js'

@@ -9,7 +9,7 @@ import { ASSUMED, TEXTS, UNCONFIGURED_HOSTNAME } from './texts.js'
 export interface Settings extends UtilitySettings {
   /** Replaces `/opt/cloudhsm/etc/cloudhsm-cli.cfg`. */
   readonly cliConfigPath: string
-  /** As they were when the simulator started. */
+  /** As they were when the utility started. */
   readonly fleetClusters: readonly ConfiguredCluster[]
 }
 

@@ -21,7 +21,8 @@ export const backupsOf = (
   cluster: FleetCluster,
   clones: readonly (FleetCluster & { readonly backupGone: boolean })[],
 ): FleetBackup[] => {
-  if (cluster.hsms.length === 0 && clones.length === 0) return []
+  const hasHadHsms = cluster.hsms.length > 0 || cluster.state === 'ACTIVE'
+  if (!hasHadHsms && clones.length === 0) return []
   const { account, clusterId, hsmType, mode, region: home } = cluster
   const createdAt = cluster.createdAt + 24 * HOUR_SECONDS
   const source = {

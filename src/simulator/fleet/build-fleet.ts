@@ -9,7 +9,7 @@ import {
   type FleetHsm,
   type FleetSecret,
 } from './fleet.js'
-import { deriveAccessKey, deriveId } from './ids.js'
+import { deriveAccessKey, deriveId, zonesOf } from './ids.js'
 import { mergeKeys } from './keys.js'
 import type { FileCluster, FileFamily, FileHsm, FleetFile } from './schema.js'
 import { mergeUsers } from './users.js'
@@ -124,6 +124,7 @@ const toCluster = (
     unreadable: 'not a certificate',
   }
   const hsms = listHsms(entry)
+  const users = hsms[0]?.users ?? mergeUsers(userListsOf(entry))
   const keyLists = [
     { path: `${entry.familyPath}.keys`, keys: family.keys },
     { path: `${entry.path}.keys`, keys: entry.keys },
@@ -144,24 +145,21 @@ const toCluster = (
     quorum,
     cloningQuorum,
     tags,
+    zones: zonesOf(region),
     hsms,
-    keys: mergeKeys(keyLists, [...family.users, ...hsms.flatMap(({ users }) => users)]),
+    users,
+    keys: mergeKeys(keyLists, [...family.users, ...users, ...hsms.flatMap((hsm) => hsm.users)]),
   }
 }
 
-const listHsms = ({
-  clusterId,
-  family,
-  familyPath,
-  path,
-  hsms,
-  hsmType,
-  users,
-}: Entry): FleetHsm[] => {
-  const lists = [
-    { path: `${familyPath}.users`, users: family.users },
-    { path: `${path}.users`, users },
-  ]
+const userListsOf = ({ family, familyPath, path, users }: Entry) => [
+  { path: `${familyPath}.users`, users: family.users },
+  { path: `${path}.users`, users },
+]
+
+const listHsms = (entry: Entry): FleetHsm[] => {
+  const { clusterId, path, hsms, hsmType } = entry
+  const lists = userListsOf(entry)
   // HSMs without their own users share one list, which keeps a large fleet small.
   const sharedUsers = mergeUsers(lists)
   return (typeof hsms === 'number' ? Array<FileHsm>(hsms).fill({}) : hsms).map((hsm, index) => ({

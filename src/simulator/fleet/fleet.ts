@@ -41,7 +41,11 @@ export interface FleetCluster {
   readonly quorum: number
   readonly cloningQuorum: number
   readonly tags: Readonly<Record<string, string>>
+  /** The Availability Zones in which it has a subnet. */
+  readonly zones: readonly string[]
   readonly hsms: readonly FleetHsm[]
+  /** The users of its first HSM or, if it has none, of its backup. */
+  readonly users: readonly FleetUser[]
   readonly keys: readonly FleetKey[]
 }
 

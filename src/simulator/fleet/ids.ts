@@ -24,3 +24,7 @@ export const deriveAccessKey = (prefix: 'AKIA' | 'ASIA', account: string): strin
     .replaceAll('-', '')
     .toUpperCase()
     .slice(0, 16)
+
+/** Every Region has three Availability Zones. */
+export const zonesOf = (region: string): readonly string[] =>
+  ['a', 'b', 'c'].map((letter) => region + letter)

@@ -76,9 +76,12 @@ const applyToRegions: Apply = async (simulator, request) => {
   return servers
 }
 
-const applyToAws: Apply = async ({ awsFaults, fleet }, { off, options, regions, ...request }) => {
+const applyToAws: Apply = async (
+  { awsFaults, allClusters },
+  { off, options, regions, ...request },
+) => {
   const kind = request.kind as FaultOf<'aws'>
-  checkNames('Region', regions, regionsOf(fleet.clusters))
+  checkNames('Region', regions, regionsOf(allClusters))
   const times = numberOption(options, 'times')
   const ms = numberOption(options, 'ms', 0) ?? 0
   for (const region of regions.length === 0 ? [null] : regions) {
@@ -88,9 +91,9 @@ const applyToAws: Apply = async ({ awsFaults, fleet }, { off, options, regions, 
   return []
 }
 
-const applyToSecrets: Apply = async ({ secrets, fleet }, request) => {
+const applyToSecrets: Apply = async ({ secrets, allClusters }, request) => {
   const { regions } = request
-  checkNames('Region', regions, regionsOf(fleet.clusters))
+  checkNames('Region', regions, regionsOf(allClusters))
   for (const region of regions.length === 0 ? [null] : regions) applyIn(region, secrets, request)
   return []
 }
@@ -126,13 +129,16 @@ const selectHsms = (simulator: Simulator, request: FaultRequest): readonly HsmSe
   )
 }
 
-const selectClusters = ({ fleet }: Simulator, request: FaultRequest): readonly FleetCluster[] => {
+const selectClusters = (
+  { allClusters }: Simulator,
+  request: FaultRequest,
+): readonly FleetCluster[] => {
   const { clusters, regions } = request
-  const clusterIds = fleet.clusters.map(({ clusterId }) => clusterId)
+  const clusterIds = allClusters.map(({ clusterId }) => clusterId)
   checkNames('cluster', clusters, clusterIds)
-  checkNames('Region', regions, regionsOf(fleet.clusters))
-  if (isEverywhere(request)) return fleet.clusters
-  return fleet.clusters.filter(
+  checkNames('Region', regions, regionsOf(allClusters))
+  if (isEverywhere(request)) return allClusters
+  return allClusters.filter(
     ({ clusterId, region }) => clusters.includes(clusterId) || regions.includes(region),
   )
 }

@@ -1,4 +1,5 @@
 import { createServer, type Server, type Socket } from 'node:net'
+import type { ReportedHsm } from '../aws/cloudhsm.js'
 import type { Outages } from '../faults/outages.js'
 import type { Fleet, FleetCluster, FleetHsm } from '../fleet/fleet.js'
 import type { Hsm } from '../hsm/hsm.js'
@@ -16,6 +17,7 @@ import { delay, listen, readJsonLines, sendJsonLine, stopListening } from '../ne
 import { type ConnectionFault, ConnectionFaults } from './connection-faults.js'
 
 interface HsmServerOptions extends Pick<FleetHsm, 'hsmId' | 'state'>, Pick<Fleet, 'latencyMs'> {
+  readonly zone: string
   /** In 127/8. */
   readonly address: string
   /** Addresses of the running HSMs in its cluster. */
@@ -75,6 +77,17 @@ export class HsmServer {
 
   get isRunning(): boolean {
     return this.state === 'ACTIVE' || this.state === 'DEGRADED'
+  }
+
+  report(): ReportedHsm {
+    const { reportedId, ipv4, ipv6, hsm, state, options } = this
+    return { hsmId: reportedId, zone: options.zone, ipv4, ipv6, hsmType: hsm.hsmType, state }
+  }
+
+  /** Ends its creation. */
+  async activate(): Promise<void> {
+    this.state = 'ACTIVE'
+    await this.start()
   }
 
   /** Does nothing in a state in which a real HSM wouldn't accept connections. */

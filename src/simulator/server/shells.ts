@@ -59,10 +59,16 @@ export class Shells {
     return { variables, folder }
   }
 
+  /** Lets the utilities of all hosts know the fleet's current HSMs. */
+  refresh(): void {
+    for (const { writeSettings } of this.#wrappers.values()) writeSettings()
+  }
+
   /** Removes the utilities of all hosts. Their state folders stay. */
   uninstall(): void {
     for (const { files } of this.#wrappers.values())
       for (const file of files) rmSync(file, { force: true })
+    this.#wrappers.clear()
   }
 
   #folderOf(host: string | null): string {

@@ -1,6 +1,7 @@
 import { randomUUID } from 'node:crypto'
 import type { Server } from 'node:http'
 import type { AddressInfo } from 'node:net'
+import type { AwsCall } from '../aws/call.js'
 import type { ReportedCluster } from '../aws/cloudhsm.js'
 import { type AwsState, createAwsEndpoint } from '../aws/endpoint.js'
 import { AwsFaults } from '../aws/faults.js'
@@ -9,26 +10,35 @@ import { Secrets } from '../aws/secrets.js'
 import { Accounts, type SnsMessage } from '../aws/sts-and-sns.js'
 import { SimulatorError } from '../errors.js'
 import { Outages } from '../faults/outages.js'
-import type { Fleet, FleetBackup, FleetCluster, FleetHsm, FleetSecret } from '../fleet/fleet.js'
+import type { Fleet, FleetCluster, FleetHsm, FleetSecret } from '../fleet/fleet.js'
 import { deriveId } from '../fleet/ids.js'
 import { listen, stopListening } from '../network.js'
 import type { AddressBlock } from './address-block.js'
+import { type Backup, Backups, type Contents } from './backups.js'
 import type { HsmFactory } from './hsm-factory.js'
 import { HsmServer } from './hsm-server.js'
 
+/** A call of CloudHSM's API that changes a running fleet. */
+export type Provisioning = (simulator: Simulator, call: AwsCall) => Promise<object>
+
 /** A running fleet: its HSMs, and the AWS endpoint that reports them. */
 export class Simulator implements AwsState {
-  readonly servers: HsmServer[] = []
+  servers: HsmServer[] = []
   readonly accounts: Accounts
   readonly awsFaults = new AwsFaults()
   readonly outages = new Outages()
   readonly secrets: Secrets
   readonly messages: SnsMessage[] = []
-  /** States that faults have set. */
+  /** Those of the fleet file, and those that were restored from a backup. */
+  readonly allClusters: FleetCluster[]
+  readonly backupStore: Backups
+  /** Called after an HSM was added or removed. */
+  onHsmsChanged = (): void => undefined
+  /** States that differ from a cluster's usual one. */
   readonly clusterStates = new Map<FleetCluster, string>()
   readonly #endpoint: Server = createAwsEndpoint(this)
   readonly #startedAtSeconds = Math.floor(Date.now() / 1000)
-  #createdBackups: readonly FleetBackup[] = []
+  readonly #timers: NodeJS.Timeout[] = []
   /** Includes removed HSMs, so that an address is never reused. */
   #createdHsms = 0
 
@@ -36,7 +46,10 @@ export class Simulator implements AwsState {
     readonly fleet: Fleet,
     private readonly block: AddressBlock,
     private readonly factory: HsmFactory,
+    private readonly provisioning: Readonly<Record<string, Provisioning>>,
   ) {
+    this.allClusters = [...fleet.clusters]
+    this.backupStore = new Backups(fleet)
     this.accounts = new Accounts(fleet.accounts)
     this.secrets = new Secrets(fleet.switches)
     if (fleet.awsDelayMs > 0) {
@@ -62,6 +75,7 @@ export class Simulator implements AwsState {
   }
 
   async stop(): Promise<void> {
+    for (const timer of this.#timers) clearTimeout(timer)
     this.#endpoint.closeAllConnections()
     await Promise.all([
       stopListening(this.#endpoint),
@@ -82,75 +96,62 @@ export class Simulator implements AwsState {
   }
 
   clusters(): readonly ReportedCluster[] {
-    return this.fleet.clusters.map((cluster) => ({
+    return this.allClusters.map((cluster) => this.report(cluster))
+  }
+
+  report(cluster: FleetCluster): ReportedCluster {
+    const hsms = this.serversOf(cluster).map((server) => server.report())
+    const isStarting =
+      cluster.state === 'ACTIVE' &&
+      hsms.length > 0 &&
+      hsms.every(({ state }) => state === 'CREATE_IN_PROGRESS')
+    const usualState = isStarting ? this.fleet.switches.startingClusterState : cluster.state
+    return {
       ...cluster,
-      state: this.clusterStates.get(cluster) ?? cluster.state,
+      state: this.clusterStates.get(cluster) ?? usualState,
       hsmTypeRollbackExpiration:
         cluster.hsmTypeRollbackHours === null
           ? null
           : this.#startedAtSeconds + cluster.hsmTypeRollbackHours * 3600,
-      hsms: this.serversOf(cluster).map(({ reportedId, ipv4, ipv6, hsm, state }) => {
-        return { hsmId: reportedId, ipv4, ipv6, hsmType: hsm.hsmType, state }
-      }),
-    }))
-  }
-
-  backups(): readonly FleetBackup[] {
-    return [...this.fleet.backups, ...this.#createdBackups]
-  }
-
-  /**
-   * The new HSM gets the keys of the cluster's first HSM, and its users (`sibling`) or those of the
-   * fleet file.
-   */
-  async addHsm(
-    cluster: FleetCluster,
-    users: 'sibling' | 'original',
-    state = 'ACTIVE',
-  ): Promise<HsmServer> {
-    const [sibling] = this.serversOf(cluster)
-    const [template] = cluster.hsms
-    if (!sibling || !template) {
-      throw new SimulatorError(
-        'CLUSTER_EMPTY',
-        `${cluster.clusterId} has no HSM to copy users from`,
-      )
+      hsms,
     }
-    const hsmId = deriveId('hsm', cluster.clusterId, 'added', this.#createdHsms)
-    const server = this.#createServer(cluster, { ...template, hsmId, eniIp: null, state })
-    if (users === 'sibling') server.hsm.replaceUsers(sibling.hsm.users)
-    server.hsm.keys = new Map(sibling.hsm.keys)
-    await server.start()
+  }
+
+  backups(): readonly Backup[] {
+    return this.backupStore.all
+  }
+
+  findProvisioning(action: string) {
+    const operation = this.provisioning[action]
+    return operation && ((_state: AwsState, call: AwsCall) => operation(this, call))
+  }
+
+  /** Finishes something after `provisionMs`. With 0, it's finished when this resolves. */
+  async provision(finish: () => unknown): Promise<void> {
+    const { provisionMs } = this.fleet.switches
+    if (provisionMs === 0) await finish()
+    else this.#timers.push(setTimeout(finish, provisionMs).unref())
+  }
+
+  /** The new HSM accepts no connections, so it misses every change until it's activated. */
+  addHsm(cluster: FleetCluster, contents: Contents, zone?: string): HsmServer {
+    const { clusterId, users, hsms } = cluster
+    const { hsmType } = hsms[0] ?? cluster
+    const hsmId = deriveId('hsm', clusterId, 'added', this.#createdHsms)
+    const hsm = { hsmId, hsmType, users, eniIp: null, state: 'CREATE_IN_PROGRESS' }
+    const server = this.#createServer(cluster, hsm, zone)
+    if (contents !== null) {
+      server.hsm.replaceUsers(contents.users)
+      server.hsm.keys = new Map(contents.keys)
+    }
+    this.onHsmsChanged()
     return server
   }
 
-  createBackup(cluster: FleetCluster, secondsFromNow: number, copyToRegion?: string): void {
-    const { clusterId, region, account, hsmType, mode } = cluster
-    const createdAt = Date.now() / 1000 + secondsFromNow
-    const backupId = deriveId('backup', clusterId, 'made', this.#createdBackups.length)
-    const backup = {
-      backupId,
-      region,
-      account,
-      sharedWith: [],
-      clusterId,
-      hsmType,
-      mode,
-      createdAt,
-      copy: null,
-    }
-    this.#createdBackups = [...this.#createdBackups, backup]
-    if (copyToRegion === undefined) return
-    const copy = { region, backupId, copiedAt: createdAt }
-    const copyId = deriveId('backup', backupId, copyToRegion)
-    this.#createdBackups = [
-      ...this.#createdBackups,
-      { ...backup, backupId: copyId, region: copyToRegion, copy },
-    ]
-  }
-
-  deleteCreatedBackups({ clusterId }: FleetCluster): void {
-    this.#createdBackups = this.#createdBackups.filter((backup) => backup.clusterId !== clusterId)
+  async removeHsm(server: HsmServer): Promise<void> {
+    this.servers = this.servers.filter((other) => other !== server)
+    this.onHsmsChanged()
+    await server.stop()
   }
 
   /** @returns a function that restores all users, keys and secrets to their current state */
@@ -180,7 +181,11 @@ export class Simulator implements AwsState {
     this.secrets.replicate(secret, replicas, false)
   }
 
-  #createServer(cluster: FleetCluster, hsm: FleetHsm): HsmServer {
+  #nextZone(cluster: FleetCluster): string {
+    return cluster.zones[this.serversOf(cluster).length % cluster.zones.length] ?? ''
+  }
+
+  #createServer(cluster: FleetCluster, hsm: FleetHsm, zone = this.#nextZone(cluster)): HsmServer {
     const address = hsm.eniIp ?? this.block.address(this.#createdHsms)
     if (address === null)
       throw new SimulatorError('BLOCK_FULL', 'no address is left for another HSM')
@@ -190,6 +195,7 @@ export class Simulator implements AwsState {
     const options = {
       hsmId: hsm.hsmId,
       state: hsm.state,
+      zone,
       address,
       latencyMs: this.fleet.latencyMs,
       peers,

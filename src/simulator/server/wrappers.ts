@@ -1,4 +1,4 @@
-import { mkdirSync, writeFileSync } from 'node:fs'
+import { mkdirSync, renameSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { CONFIG_VARIABLE, type Settings } from '../cloudhsm-cli/config.js'
 import { helpOrVersion } from '../cloudhsm-cli/run.js'
@@ -21,14 +21,17 @@ export const writeWrappers = (dir: string, simulator: Simulator, hostAddress: st
   const cliConfigPath = join(dir, 'cloudhsm-cli.cfg')
   const managementUtility = join(dir, 'cloudhsm_mgmt_util')
   const cloudhsmCli = join(dir, 'cloudhsm-cli')
-  const fleetClusters = simulator.fleet.clusters.map((cluster) => ({
-    clusterId: cluster.clusterId,
-    allowsOneHsm: true,
-    servers: simulator
-      .serversOf(cluster)
-      .map(({ address }) => ({ hostname: address, port: CLIENT_PORT })),
-  }))
-  const settings = { ...simulator.fleet.switches, hostAddress, cliConfigPath, fleetClusters }
+  const settings = (): Settings => ({
+    ...simulator.fleet.switches,
+    hostAddress,
+    cliConfigPath,
+    fleetClusters: clustersOf(simulator),
+  })
+  const writeSettings = (): void => {
+    // A utility may be starting, and must not read half a file.
+    writeFileSync(`${settingsPath}.new`, JSON.stringify(settings()))
+    renameSync(`${settingsPath}.new`, settingsPath)
+  }
   const writeScript = (path: string, program: string, prelude = ''): void => {
     const main = join(packageRoot(), 'dist/app/simulator', program, 'main.js')
     const command = [process.execPath, main, settingsPath].map(shellQuote).join(' ')
@@ -38,16 +41,17 @@ export const writeWrappers = (dir: string, simulator: Simulator, hostAddress: st
   }
   try {
     mkdirSync(dir, { recursive: true, mode: 0o700 })
-    writeFileSync(settingsPath, JSON.stringify(settings))
+    writeSettings()
     writeFileSync(cliConfigPath, JSON.stringify(PACKAGED_CONFIG, null, 2))
     writeScript(managementUtility, 'cmu')
-    writeScript(cloudhsmCli, 'cloudhsm-cli', quickAnswers(settings))
+    writeScript(cloudhsmCli, 'cloudhsm-cli', quickAnswers(settings()))
   } catch (error) {
     throw unusableFolder(dir, error)
   }
   return {
     managementUtility,
     cloudhsmCli,
+    writeSettings,
     env: {
       LOCKSTEP_CMU: managementUtility,
       LOCKSTEP_CLOUDHSM_CLI: cloudhsmCli,
@@ -56,6 +60,15 @@ export const writeWrappers = (dir: string, simulator: Simulator, hostAddress: st
     files: [settingsPath, cliConfigPath, managementUtility, cloudhsmCli],
   }
 }
+
+const clustersOf = (simulator: Simulator): Settings['fleetClusters'] =>
+  simulator.allClusters.map((cluster) => ({
+    clusterId: cluster.clusterId,
+    allowsOneHsm: true,
+    servers: simulator
+      .serversOf(cluster)
+      .map(({ address }) => ({ hostname: address, port: CLIENT_PORT })),
+  }))
 
 export const unusableFolder = (dir: string, cause: unknown): SimulatorError =>
   new SimulatorError(
