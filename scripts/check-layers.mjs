@@ -27,7 +27,7 @@ const LAYERS = {
     ['switch-back.ts', 'remove-record.ts'],
     ['preflight'],
     ['steps'],
-    ['passwords'],
+    ['passwords', 'admins'],
     ['engine'],
     ['history'],
     ['journal'],

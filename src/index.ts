@@ -3,6 +3,7 @@
 export type { SignerForm } from './approvals/signers.js'
 export type { Finding } from './check/findings.js'
 export type {
+  AdminAge,
   ColdCluster,
   OpenRotation,
   PasswordAge,
@@ -40,10 +41,15 @@ export type {
 export type { DoctorOptions, PolicyOptions } from './family/actions/doctor.js'
 export type { DueOptions, NotDue } from './family/actions/due.js'
 export type { JournalSearch, RotationChoice } from './family/actions/locate.js'
-export type { ClusterPasswordOptions, PasswordOptions } from './family/actions/read-password.js'
+export type {
+  AdminPasswordOptions,
+  ClusterPasswordOptions,
+  PasswordOptions,
+} from './family/actions/read-password.js'
 export type { RepairOptions } from './family/actions/repair.js'
 export type { ResumeOptions, RollbackOptions } from './family/actions/resume.js'
 export type { RotateOptions } from './family/actions/rotate.js'
+export type { AdminOptions } from './family/actions/rotate-admin.js'
 export type { PlanOptions, RotationResult, RunOptions } from './family/actions/run.js'
 export type { RotationList, RotationStatus, StatusOptions } from './family/actions/status.js'
 export type { UnlockOptions } from './family/actions/unlock.js'
@@ -57,7 +63,7 @@ export {
   readFamilies,
   readFamily,
 } from './family/file/read-families.js'
-export type { Host, HostEvent, Preview, Question } from './family/host.js'
+export type { AdminChange, Host, HostEvent, Preview, Question } from './family/host.js'
 export { withOverrides } from './family/overrides.js'
 export {
   type ParseOptions,
@@ -70,6 +76,7 @@ export type { LockForm } from './locks/lock-form.js'
 export type { NotifyForm } from './notifications/notify-form.js'
 export type { Outbox } from './notifications/outbox.js'
 export type { Notification } from './notifications/receiver.js'
+export type { AdminPassword } from './rotation/admins/history.js'
 export type { RotationState } from './rotation/history/state.js'
 export type { Summary } from './rotation/history/summary.js'
 export type { Entry } from './rotation/journal/events.js'

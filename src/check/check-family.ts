@@ -9,6 +9,7 @@ import type { HsmClient } from '../hsm/hsm-client.js'
 import { type Target, whereOf } from '../hsm/target.js'
 import type { HeldLock } from '../locks/cluster-lock.js'
 import { type LoginGate, labelOf } from '../locks/failed-logins/login-gate.js'
+import type { StoredAdmins } from '../rotation/admins/stored-admins.js'
 import type { Schedule } from '../rotation/due.js'
 import type { PendingRecord } from '../rotation/record/pending-record.js'
 import { requireFit, type Scope } from '../rotation/record/scope.js'
@@ -16,6 +17,7 @@ import { lastSetAt } from '../rotation/record/skips.js'
 import { hasMfa } from '../rotation/steps/eligibility.js'
 import type { Store } from '../store/store.js'
 import { type Connection, connect } from '../users/list.js'
+import { adminAgeOf, adminFindings } from './admins.js'
 import { coldClustersIn, type ListedCluster, type Survey, targetsIn } from './clusters.js'
 import { error, type Finding, Findings, findingOf, unknown, warning } from './findings.js'
 import { keyFindings } from './keys.js'
@@ -38,6 +40,7 @@ export interface CheckRequest {
   readonly login: boolean
   readonly adminLogin: boolean
   readonly keys: boolean
+  readonly secondAdmin?: HsmUserRef | undefined
   adminOf(clusterId: ClusterId): HsmUserRef | undefined
 }
 
@@ -45,7 +48,9 @@ export interface CheckRequest {
 export interface GivenPasswords {
   readonly users: ReadonlyMap<UserKey, Secret>
   /** It's null if the admins aren't to log in, or their passwords couldn't be fetched. */
-  readonly adminOf: ((clusterId: ClusterId) => Pick<Trial, 'user' | 'password'>) | null
+  readonly adminOf: ((clusterId: ClusterId) => Pick<Trial, 'user' | 'password'> | null) | null
+  /** The admins' store, if it can be read. Taking the lock reads it again. */
+  readonly adminStore?: { readonly admins: StoredAdmins } | null
 }
 
 /** Everything outside that a check uses. What a method throws becomes a finding. */
@@ -104,7 +109,10 @@ export const checkFamily = async (
   )
   compareUsers(run, seen.lists, seen.reading)
   if (request.keys) compareKeys(run, seen.outcomes)
-  return judge({ ...seen, checkedAt, request, survey, cold, regions }, findings.all)
+  const checked = judge({ ...seen, checkedAt, request, survey, cold, regions }, findings.all)
+  const adminPassword =
+    request.adminLogin && adminAgeOf(given.adminStore?.admins, ports.clock.now())
+  return adminPassword ? { ...checked, adminPassword } : checked
 }
 
 const openSecrets = async (ports: CheckPorts, findings: Findings) => {
@@ -143,6 +151,7 @@ const logInAndRead = async (
     const rotation = reading && (await reportOpenRotation(run, reading))
     if (locked === 'in-use' && !reading?.open)
       run.findings.add(unknown(null, { code: 'ROTATION_RUNNING', rotationId: null }))
+    await reportAdmins(run, connections)
     if (held === null || reading?.open)
       return { reading, rotation, lists: listsOf(connections), outcomes: [] }
 
@@ -150,7 +159,7 @@ const logInAndRead = async (
     const adminOf = await findAdminsToTry(run, connections, held.gate)
     const trialsOn = (target: Target): readonly Trial[] => [
       ...(run.request.login ? userTrialsFor(run, reading, target) : []),
-      ...(adminOf === null ? [] : [{ ...adminOf(target.clusterId), isAdmin: true }]),
+      ...adminTrialsFor(adminOf, target),
     ]
     const { lockoutLimit, keys: listsKeys } = run.request
     const parts = { ...held, findings: run.findings, lockoutLimit, listsKeys, trialsOn }
@@ -267,6 +276,30 @@ const reportBlockedAdmin = async (
   }
 }
 
+const reportAdmins = async (
+  { given, ports, findings }: Run,
+  connections: readonly Connection[],
+) => {
+  if (!given.adminStore) return
+  const { admins } = given.adminStore
+  for (const { open } of admins) {
+    if (open !== null && open !== 'damaged' && (await ports.isRunning(open.rotationId)))
+      return findings.add(unknown(null, { code: 'ROTATION_RUNNING', rotationId: null }))
+  }
+  findings.add(
+    adminFindings(
+      admins,
+      listsOf(connections).map(({ target }) => target),
+    ),
+  )
+}
+
+/** There is none if the passwords of both admins are in doubt there. */
+const adminTrialsFor = (adminOf: GivenPasswords['adminOf'], { clusterId }: Target): Trial[] => {
+  const login = adminOf?.(clusterId)
+  return login ? [{ ...login, isAdmin: true }] : []
+}
+
 /** As for a rotation, a password that one cluster has refused isn't tried on the others. */
 const findAdminsToTry = async (
   { given: { adminOf }, findings }: Run,
@@ -275,8 +308,9 @@ const findAdminsToTry = async (
 ): Promise<GivenPasswords['adminOf']> => {
   if (adminOf === null) return null
   return findings.from(async () => {
-    for (const { target } of listsOf(connections))
-      await gate.checkAdmin(adminOf(target.clusterId).user, target)
+    for (const { target } of listsOf(connections)) {
+      for (const { user } of adminTrialsFor(adminOf, target)) await gate.checkAdmin(user, target)
+    }
     return adminOf
   })
 }

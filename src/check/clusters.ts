@@ -24,6 +24,8 @@ export interface ListedCluster extends Partial<Pick<Cluster, 'profile' | 'roleAr
   readonly clusterId: ClusterId
   readonly region: RegionName
   readonly listing: Listing
+  /** The time of the backup that it was created from, if AWS lists that: UTC, ISO 8601. */
+  readonly restoredFrom?: string | null
   /** If it has no HSMs, its next one comes from the newest of these. */
   readonly backups?: Survey['backups']
 }
@@ -88,6 +90,9 @@ const listedIn = (discovery: Discovery, ref: ClusterRef): ListedCluster => {
       ...(roleArn && { roleArn }),
       zones,
       listing: { kind: 'listed', state, hsms },
+      restoredFrom:
+        discovery.everyBackup?.find(({ backupId }) => backupId === cluster.sourceBackupId)
+          ?.createdAt ?? null,
       backups: (discovery.everyBackup ?? []).filter(
         (backup) => backup.region === cluster.region && isUsableBackup(backup, [cluster]),
       ),

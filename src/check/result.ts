@@ -70,3 +70,9 @@ export interface OpenRotation {
   /** When its last run began: UTC, ISO 8601. */
   readonly since: string
 }
+
+/** How old the admin's password is. The time is UTC, ISO 8601. */
+export interface AdminAge {
+  readonly changedAt: string
+  readonly ageMs: number
+}

@@ -21,6 +21,8 @@ export interface Listings {
   readonly inUse: readonly HsmUserRef[]
   /** Of two users that alternate, the other one. The next rotation creates and unlocks it. */
   readonly standby: readonly HsmUserRef[]
+  /** The next rotation of the admins does the same for this one. */
+  readonly secondAdmin?: HsmUserRef | undefined
   adminOf(clusterId: ClusterId): HsmUserRef | undefined
 }
 
@@ -77,7 +79,9 @@ const findingsOfDifference = (difference: Difference, listings: Listings): Findi
   const { lists, sourceId } = listings
   const holders = lists.filter(({ findName }) => findName(user.name)).map(({ target }) => target)
   const isInSource = holders.some(({ clusterId }) => clusterId === sourceId)
-  const isStandby = listings.standby.some((other) => sameUser(other, user))
+  const isStandby = [...listings.standby, listings.secondAdmin].some(
+    (other) => other && sameUser(other, user),
+  )
   if (isStandby && (field === 'missing' || field === 'locked')) return []
   // It may have been deleted on purpose, so no command copies it.
   if (field === 'missing' && !isInSource && lists[0]?.target.clusterId === sourceId) {

@@ -6,7 +6,14 @@ import type { UserList } from '../users/list.js'
 import { countHsms, type ListedCluster, type Survey } from './clusters.js'
 import type { Finding } from './findings.js'
 import type { Outcome } from './logins.js'
-import type { ColdCluster, OpenRotation, PasswordAge, Readiness, RegionCheck } from './result.js'
+import type {
+  AdminAge,
+  ColdCluster,
+  OpenRotation,
+  PasswordAge,
+  Readiness,
+  RegionCheck,
+} from './result.js'
 import { copyStateIn, type StoreReading } from './store.js'
 
 /** What a check says about a family. */
@@ -18,6 +25,8 @@ export interface FamilyCheck {
   readonly regions: readonly RegionCheck[]
   /** It's null without a store, or if that can't be read. Then `rotation` isn't known either. */
   readonly password: PasswordAge | null
+  /** It's there if the admin's login was asked for, and lockstep has rotated that password. */
+  readonly adminPassword?: AdminAge
   readonly rotation: OpenRotation | null
   /** The most severe come first. */
   readonly findings: readonly Finding[]

@@ -56,6 +56,8 @@ export const formatCommand = (
     if (!(name in accepted) || name in changes || NEVER_REPEATED.includes(name)) return false
     if (name === 'due' && BY_HAND.some((flag) => changes[flag])) return false
     if (command === line.command) return true
+    // `--admin` is a switch of `store get`, and takes a name elsewhere.
+    if (name in own && own[name]?.type !== accepted[name]?.type) return false
     // A command that takes only one user or admin gets it from `changes`.
     return !ONE_COMMAND.includes(name) && (isList(accepted[name]) || !isList(own[name]))
   }

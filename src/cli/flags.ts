@@ -94,8 +94,7 @@ export const passwordFlags = {
   }),
 }
 
-export const storeFlags = {
-  store: Flags.string({ summary: 'Where to keep the passwords', helpValue: 'STORE' }),
+export const storeKeyFlags = {
   'store-passphrase': Flags.string({
     summary: 'Passphrase of a file store',
     helpValue: 'SECRET',
@@ -111,6 +110,11 @@ export const storeFlags = {
     helpValue: 'SECRET',
     helpGroup: 'client',
   }),
+}
+
+export const storeFlags = {
+  store: Flags.string({ summary: 'Where to keep the passwords', helpValue: 'STORE' }),
+  ...storeKeyFlags,
 }
 
 export const rotationFlag = {

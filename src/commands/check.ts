@@ -73,6 +73,7 @@ It changes nothing, and locks no user. Without FAMILY, it checks all families.`
       helpValue: '[CLUSTER=]SECRET',
       helpGroup: 'client',
     }),
+    ...shared.adminStoreFlags,
     format: Flags.option({
       summary: 'By default, the extension of --out decides',
       options: FORMATS,

@@ -40,6 +40,7 @@ export default class Repair extends FamilyCommand {
     const options = {
       ...shared.runOptions(flags),
       discardPending: flags['discard-pending'],
+      adminPasswords: this.overrides.adminPasswords,
       currentPasswords: this.overrides.currentPasswords,
     }
     const follower = new RunFollower(this.output, settings, flags)

@@ -45,8 +45,13 @@ export const leastPolicy = async (
   const roles = places.flatMap(({ roleArn }) => roleArn ?? [])
   // Users that alternate share the first one's secret. lockstep reads the second one's too, to
   // notice if their order has changed.
-  const stored = await secretArns(storeSecrets(job, family, job.users), job)
-  const written = readOnly ? [] : await secretArns(storeSecrets(job, family, secretsOf(job)), job)
+  const stored = await secretArns(storeSecrets(job.store, family, job.users), job)
+  const written = readOnly
+    ? []
+    : await secretArns(storeSecrets(job.store, family, secretsOf(job)), job)
+  // A job logs in as the admins, and never changes them.
+  const adminIds = storeSecrets(job.adminStore, family, job.adminStore?.users ?? [])
+  const ofAdmins = readOnly ? [] : await secretArns(adminIds, job)
   const read = await secretArns(passwordSecrets(job, storeKeys, readOnly), job)
   const tables = job.lock === null ? [] : [await arnOf(job, 'dynamodb', 'table/', job.lock)]
   const clusterIds = job.clusters.map(({ clusterId }) => clusterId)
@@ -65,9 +70,10 @@ export const leastPolicy = async (
     allow('FindRegions', 'account', ['ListRegions'], inRegions ? [] : ['*']),
     allow('ReadStore', 'secretsmanager', READ_STORE, stored),
     allow('WriteStore', 'secretsmanager', WRITE_STORE, written),
+    allow('ReadAdminStore', 'secretsmanager', READ_STORE, ofAdmins),
     // DescribeSecret tells a replica from another secret of the same name.
     allow('ReadPasswords', 'secretsmanager', ['DescribeSecret', 'GetSecretValue'], read),
-    allowKeys('DecryptSecrets', 'Decrypt', [...stored, ...read]),
+    allowKeys('DecryptSecrets', 'Decrypt', [...stored, ...ofAdmins, ...read]),
     allowKeys('EncryptSecrets', 'GenerateDataKey', written),
     { ...allow('ShareLocks', 'dynamodb', ['GetItem', 'UpdateItem'], tables), ...ownItems },
     allow('Notify', 'sns', ['Publish'], readOnly ? [] : topics),
@@ -124,7 +130,7 @@ const secretIds = (forms: readonly SecretForm[]): readonly string[] =>
   forms.flatMap((form) => (form.kind === 'secretsmanager' ? form.id : []))
 
 const storeSecrets = (
-  { store }: Job,
+  store: Job['store' | 'adminStore'],
   family: string | null,
   users: readonly UserKey[],
 ): readonly string[] => {

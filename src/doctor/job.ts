@@ -37,6 +37,12 @@ export interface Job {
   readonly newPasswords: ReadonlyMap<UserKey, NewPassword>
   /** `open` returns null if a rotation would prompt for the key. */
   readonly store: { readonly form: StoreForm; readonly open: () => Promise<Store | null> } | null
+  /** `isFilled` says whether it has the admin's password, or null if that would take a prompt. */
+  readonly adminStore: {
+    readonly form: StoreForm
+    readonly users: readonly UserKey[]
+    readonly isFilled: () => Promise<boolean | null>
+  } | null
   readonly lock: LockForm | null
   readonly notifying: Notifying
   /** Whether a rotation would have a person to ask. */

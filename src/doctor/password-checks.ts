@@ -16,6 +16,7 @@ import { type Check, type Job, type JobSecret, orNull } from './job.js'
 export const checkSecrets: Check = (job, shared) =>
   Promise.all(
     job.secrets.map(async (secret) => {
+      if (secret.purpose.kind === 'admin-password') return checkAdminPassword(job, secret)
       if (secret.unlessStored === undefined) return checkSecret(job, secret)
       const store = await orNull(shared.store)
       if (await hasPasswords(store, secret.unlessStored))
@@ -27,6 +28,18 @@ export const checkSecrets: Check = (job, shared) =>
         : finding
     }),
   )
+
+const checkAdminPassword = async (job: Job, secret: JobSecret): Promise<Finding> => {
+  try {
+    const isFilled = await job.adminStore?.isFilled()
+    if (isFilled === null) return notChecked({ code: 'STORE_NOT_OPENED' })
+    return isFilled
+      ? ok({ code: 'SECRET_STORED', purpose: secret.purpose })
+      : checkSecret(job, secret)
+  } catch (error) {
+    return failure(caught(error))
+  }
+}
 
 const hasPasswords = async (
   store: Store | null,

@@ -28,6 +28,7 @@ import * as passwords from './actions/read-password.js'
 import { type RepairOptions, repair } from './actions/repair.js'
 import { type ResumeOptions, type RollbackOptions, resume, rollback } from './actions/resume.js'
 import { type RotateOptions, rotate } from './actions/rotate.js'
+import { type AdminOptions, rotateAdmin } from './actions/rotate-admin.js'
 import type { PlanOptions, RotationResult } from './actions/run.js'
 import {
   awaitStart,
@@ -123,6 +124,11 @@ export class Family {
     return rotateIfDue(this.#open(), options)
   }
 
+  /** Has the two admins change each other's password, or continues that. It works on any host. */
+  async rotateAdmin(options: AdminOptions = {}): Promise<RotationResult> {
+    return rotateAdmin(this.#open(), options)
+  }
+
   /** Makes every running cluster accept the store's current passwords. */
   async repair(options: RepairOptions = {}): Promise<RotationResult> {
     return repair(this.#open(), options)
@@ -178,6 +184,11 @@ export class Family {
   /** Reads the password that one cluster has, also if it's behind. */
   async readClusterPassword(options: passwords.ClusterPasswordOptions): Promise<ClusterPassword> {
     return passwords.readClusterPassword(this.#open(), options)
+  }
+
+  /** Reads an admin's password from the admins' store: the current one, or that of a time. */
+  async readAdminPassword(options: passwords.AdminPasswordOptions = {}) {
+    return passwords.readAdminPassword(this.#open(), options)
   }
 
   /** Lists the users of every HSM. It needs no login. */

@@ -1,4 +1,6 @@
 import { LockstepError } from '../common/errors.js'
+import type { UserKey } from '../common/hsm-user.js'
+import type { ClusterId } from '../common/ids.js'
 import type { Owner } from '../common/owner.js'
 import type { Notice, Problem } from '../common/problems/problem.js'
 import type { SecretPurpose } from '../common/problems/secrets.js'
@@ -43,6 +45,15 @@ export interface Preview {
   /** Where the clusters, the store and the lock table are, and which hooks will run. */
   readonly invocation: Invocation
   readonly warnings: readonly Notice[]
+  /** The changes of admins that the same question covers, in their order. */
+  readonly admins?: readonly AdminChange[]
+}
+
+/** One admin sets the password of the other, and creates it where it's missing. */
+export interface AdminChange {
+  readonly user: UserKey
+  readonly by: UserKey
+  readonly clusterIds: readonly ClusterId[]
 }
 
 /** What a `Host` is told. */

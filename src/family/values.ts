@@ -1,4 +1,5 @@
 import { resolve } from 'node:path'
+import * as z from 'zod'
 import type { SignerForm } from '../approvals/signers.js'
 import { isRoleArn } from '../aws/access.js'
 import { checkEndpoint } from '../aws/endpoint.js'
@@ -228,4 +229,11 @@ export const responseTimeout: Parser<number> = (text, place) => {
   const ms = time(text, place)
   if (ms > 0 && ms <= MAX_RESPONSE_TIMEOUT_MS) return ms
   throw new LockstepError({ code: 'BAD_TIME', reason: 'response-timeout', setting: place.setting })
+}
+
+/** Reads a time in ISO 8601, or a day as its beginning in UTC. */
+export const date = (text: string): Date => {
+  if (z.union([z.iso.date(), z.iso.datetime({ offset: true })]).safeParse(text).success)
+    return new Date(text)
+  throw new LockstepError({ code: 'BAD_DATE' })
 }

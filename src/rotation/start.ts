@@ -68,6 +68,10 @@ interface StartRequest extends PlanRequest, EngineOptions, Given {
    * behind.
    */
   readonly familyClusters: readonly ClusterRef[]
+  /** Whether the user is one of the family's two admins. */
+  readonly ofAdmin?: true | undefined
+  /** If it returns true after the question, the run ends like a dry run. */
+  readonly endsAtConsent?: (() => boolean) | undefined
   /** With `rotateIfDue`. */
   readonly schedule?: Schedule | undefined
 }
@@ -105,7 +109,8 @@ export const startRotation = (
   ports: RotationPorts,
   checkMore?: TargetCheck,
 ): Promise<RotationState> => {
-  const draft = { ...draftRecord(request, ports), repair: request.repair }
+  const { repair, ofAdmin } = request
+  const draft = { ...draftRecord(request, ports), repair, ...(ofAdmin && { ofAdmin }) }
   const ifLeased = request.schedule ? alwaysWait : waitIfExpired
   return withRun(stateOf(draft), { ...request, ifLeased }, ports, (run) =>
     start(run, draft, request, checkMore),
@@ -159,6 +164,7 @@ const start = async (
     throw new LockstepError({ code: answer === null ? 'CONFIRMATION_REQUIRED' : 'DECLINED' })
   stopIfInterrupted(run)
 
+  if (request.endsAtConsent?.()) return
   await storeAndWork(run, record, passwords, request)
 }
 
@@ -246,7 +252,8 @@ const acceptsOld = async (
   passwords: readonly UserPasswords[],
   request: StartRequest,
 ): Promise<boolean> => {
-  if (passwords.some(({ old }) => old === null)) return false
+  // An admin is never rolled back, so its old password isn't worth a login that may fail.
+  if (request.ofAdmin || passwords.some(({ old }) => old === null)) return false
   const problems = await checkOldPasswords(
     run,
     passwords.filter(({ claim }) => claim !== 'accepted'),

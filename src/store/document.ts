@@ -94,6 +94,8 @@ export const discard =
     return secret.pending.versionId === versionId ? { ...secret, pending: null } : null
   }
 
+const withoutPasswords = ({ history: _, ...state }: SecretState) => ({ ...state, kept: [] })
+
 export const putState =
   (state: SecretState, replaces: string | null): Change =>
   (secret) => {
@@ -101,7 +103,7 @@ export const putState =
     if (holder === state.versionId) return secret
     if (holder !== replaces) return null
     const archived =
-      secret.state === null ? secret.archived : [{ ...secret.state, kept: [] }, ...secret.archived]
+      secret.state === null ? secret.archived : [withoutPasswords(secret.state), ...secret.archived]
     return { ...secret, state, archived: archived.slice(0, MAX_ARCHIVED) }
   }
 

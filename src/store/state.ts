@@ -19,17 +19,23 @@ const keptSchema = listOf(
 const stateSchema = z.strictObject({
   versionId: z.string(),
   kept: keptSchema.nullable(),
+  history: listOf(
+    z.strictObject({ password: passwordSchema, since: timeSchema.nullable() }),
+  ).exactOptional(),
   ending: z.unknown(),
 })
 
 /** A value for `JSON.stringify` that contains the passwords. */
-export const revealState = ({ versionId, kept, ending }: SecretState): object => ({
+export const revealState = ({ versionId, kept, history, ending }: SecretState): object => ({
   versionId,
   kept:
     kept?.map((row) => ({
       ...row,
       passwords: row.passwords.map((known) => known?.reveal() ?? null),
     })) ?? null,
+  ...(history && {
+    history: history.map(({ password, since }) => ({ password: password.reveal(), since })),
+  }),
   ending,
 })
 

@@ -65,6 +65,13 @@ export interface KeptPasswords {
   readonly passwords: readonly (Secret | null)[]
 }
 
+/** A password that was once the current one. */
+export interface DatedPassword {
+  readonly password: Secret
+  /** UTC, ISO 8601; null if it's older than the store. */
+  readonly since: string | null
+}
+
 /**
  * What a secret keeps apart from what applications read. In Secrets Manager it's the version
  * LOCKSTEP_STATE.
@@ -73,6 +80,8 @@ export interface SecretState {
   readonly versionId: string
   /** Null if the version is damaged, or its key is gone. */
   readonly kept: readonly KeptPasswords[] | null
+  /** An admin's earlier passwords, which backups have. The oldest comes first. */
+  readonly history?: readonly DatedPassword[]
   /** JSON that belongs to the rotation engine, or null. It has no secrets. */
   readonly ending: unknown
 }

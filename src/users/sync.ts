@@ -170,7 +170,7 @@ export const refuseOpenRotation = async (
 
 const openInJournals = async ({ journals, notify }: Sources): Promise<readonly PendingRecord[]> =>
   (await readRotations(journals, notify))
-    .filter(({ begun, finished }) => begun && !finished)
+    .filter(({ begun, finished, record }) => begun && !finished && !record.ofAdmin)
     .map(({ record }) => record)
 
 /** Runs a plan of `users sync`, as the admin of each cluster. */

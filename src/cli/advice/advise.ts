@@ -74,7 +74,10 @@ const explain = (problem: Problem, situation: Situation, verbose = true): ErrorR
   const offersRollback = extras.rollback !== false && situation.offersRollback
   const next = [
     ...resolveAdvice(advice, (flags) => situation.retryReplacing(flags)),
-    summary !== null && !isRotationProblem(problem) && stepAfterFix(problem.code, situation),
+    summary !== null &&
+      !isRotationProblem(problem) &&
+      problem.code !== 'ADMIN_PASSWORD_NEEDED' &&
+      stepAfterFix(problem.code, situation),
     obstacles.length > 0 && skipStep(obstacles, situation),
     offersRollback && step(rollbackTextOf(summary), situation.onRotation('rotate rollback')),
   ].filter((step) => step !== false)
@@ -124,7 +127,7 @@ export const valuesToSkip = (
   situation: Situation,
 ): readonly string[] => {
   const { summary, retryCommand } = situation
-  if (summary === null) return []
+  if (summary === null || !situation.maySkip) return []
   const byCluster = groupBy(obstacles, ({ where }) => where.clusterId)
   const isUnusable = ({ clusterId }: Pick<Where, 'clusterId'>) =>
     hasNoHsmLeft(summary, clusterId, byCluster.get(clusterId) ?? [])
@@ -132,7 +135,8 @@ export const valuesToSkip = (
   const mustKeepOne =
     !situation.hasBegun ||
     (retryCommand !== 'rotate rollback' && summary.rollback.possible !== false)
-  if (mustKeepOne && summary.clusters.every(isUnusable)) return []
+  // An admin's repair has only the clusters that are behind, and the users come after it.
+  if (mustKeepOne && !summary.ofAdmin && summary.clusters.every(isUnusable)) return []
 
   const values = new Set(
     obstacles.flatMap(({ where }): readonly string[] => {

@@ -37,6 +37,7 @@ export const adviseApplications = (
   settings: Settings,
 ): NextStep[] => {
   const { outcome, repair, problems, alternate } = summary
+  if (summary.ofAdmin) return adviseAfterAdmin(summary, line)
   if (problems[0]?.code === 'OWNER_MAY_BE_RUNNING' && alternate === null && !repair) {
     return [
       step(
@@ -302,4 +303,16 @@ const formatPlaces = ({ clusters: all }: Summary, clusters: readonly Cluster[]):
     all.every((other) => other.region !== region || clusters.includes(other))
   const names = clusters.map(({ region, clusterId }) => (isWhole(region) ? region : clusterId))
   return cutShort([...new Set(names)], ', ', 3)
+}
+
+/** No application logs in as an admin, but people do. */
+const adviseAfterAdmin = (summary: Summary, line: CommandLine): NextStep[] => {
+  if (summary.repair) return []
+  if (summary.outcome !== 'completed')
+    return [step("Applications aren't affected, and other commands work meanwhile.")]
+  const command = new Situation(summary, line).adminPassword({ to: 'file:admin-password' })
+  return [
+    step("Every command now reads the admins' passwords from admin-store."),
+    step('If you need it yourself', command),
+  ]
 }

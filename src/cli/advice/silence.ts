@@ -24,6 +24,7 @@ export const adviseSilences = (
 ): NextStep | null => {
   if (!('skip' in line.flagsOf(line.command))) return null
   const situation = new Situation(summary, line)
+  if (!situation.maySkip) return null
   const stop = process.stdin.isTTY ? 'press Ctrl-C' : 'send SIGTERM'
   // Skipping its Region wouldn't help: only the primary can be written.
   for (const silence of silences) if (silence.kind === 'store') return step(ifLost(silence.region))

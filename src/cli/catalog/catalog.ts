@@ -9,6 +9,7 @@ import { isRotationProblem } from '../../common/recorded-problems.js'
 import { type CommandLine, NO_LINE } from '../command-line.js'
 import { type NextStep, renderNext, renderWarning } from '../error-report.js'
 import { EXIT, type ExitCode } from '../exit-codes.js'
+import { ADMINS_NOTICES, ADMINS_ROWS } from './admins.js'
 import { APPROVALS_ROWS } from './approvals.js'
 import { AWS_ROWS } from './aws.js'
 import { CLIENT_CONFIG_NOTICES, CLIENT_CONFIG_ROWS } from './client-config.js'
@@ -48,6 +49,7 @@ import { USERS_ROWS } from './users.js'
 
 /** The rows of the problems that any command may have. */
 export const GENERAL_ROWS: Rows<GeneralProblem> = {
+  ...ADMINS_ROWS,
   ...APPROVALS_ROWS,
   ...AWS_ROWS,
   ...CLIENT_CONFIG_ROWS,
@@ -83,6 +85,7 @@ export const ROTATION_ROWS: RotationRows<RotationProblem> = {
 }
 
 const NOTICES: Notices<Notice> = {
+  ...ADMINS_NOTICES,
   ...CLIENT_CONFIG_NOTICES,
   ...CLUSTERS_NOTICES,
   ...FAMILY_NOTICES,

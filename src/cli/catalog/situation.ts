@@ -1,5 +1,6 @@
 import { showCluster } from '../../clusters/cluster.js'
 import type { UserKey } from '../../common/hsm-user.js'
+import { userName } from '../../common/hsm-user.js'
 import type { Problem } from '../../common/problems/problem.js'
 import type { Summary } from '../../rotation/history/summary.js'
 import { exceptCold } from '../../rotation/record/cold.js'
@@ -75,6 +76,7 @@ export class Situation {
   get retryCommand(): string {
     const { summary, line } = this
     if (summary === null) return line.command
+    if (summary.ofAdmin) return summary.repair ? 'repair' : 'rotate admin'
     if (!this.hasBegun) return STARTS.includes(line.command) ? line.command : 'rotate start'
     const rollsBack = summary.direction === 'back' || line.command === 'rotate rollback'
     return rollsBack && summary.rollback.possible !== false ? 'rotate rollback' : 'rotate resume'
@@ -83,6 +85,7 @@ export class Situation {
   /** Whether to advise a rollback as an alternative. */
   get offersRollback(): boolean {
     const { summary } = this
+    if (summary?.ofAdmin) return false
     const isOpen = summary?.outcome === 'paused' || summary?.outcome === 'running'
     return isOpen && summary.rollback.possible === true && this.retryCommand !== 'rotate rollback'
   }
@@ -158,9 +161,37 @@ export class Situation {
    * password.
    */
   onRotation(command: string, changes: FlagChanges = {}): string {
+    if (this.summary?.ofAdmin) {
+      const { rotation: _, ...others } = changes
+      const skip = this.summary.repair && this.typed('skip')
+      return this.onAdmins(this.retryCommand, { skip, ...others })
+    }
     const isNamed = this.line.family === null || this.typed('rotation').length > 0
     const rotation = isNamed && (this.summary?.rotationId ?? false)
     return formatCommand(this.line, command, { rotation, ...ONE_RUN, ...changes })
+  }
+
+  /** A command that changes the admins, whose store has their passwords by now. */
+  onAdmins(command: string, changes: FlagChanges = {}): string {
+    const dropped = { 'admin-password': false, 'discard-pending': false, skip: false }
+    return this.command(command, { ...ONE_RUN, ...dropped, ...changes })
+  }
+
+  /** The command that copies the admin's password. There, `--admin` is a switch. */
+  adminPassword(changes: FlagChanges): string {
+    const user = this.typed('admin').map((name) => `CO:${userName(name)}`)
+    return this.command('store get', {
+      admin: true,
+      user,
+      alternate: false,
+      store: false,
+      ...changes,
+    })
+  }
+
+  /** Whether the command that continues can skip anything. */
+  get maySkip(): boolean {
+    return this.retryCommand !== 'rotate admin'
   }
 
   /** Another command for the clusters of this rotation. */
@@ -206,7 +237,7 @@ export class Situation {
   /** With a family, the settings name the users. Others can write what the summary is made from. */
   #userFlags(): FlagChanges {
     const { subjects, line } = this
-    if (line.family !== null || !subjects) return {}
+    if (line.family !== null || !subjects || subjects.ofAdmin) return {}
     return { user: subjects.users, ...(subjects.alternate && { alternate: true }) }
   }
 

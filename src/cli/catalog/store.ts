@@ -242,7 +242,10 @@ export const STORE_ROWS: Rows<StoreProblem> = {
       return [
         `can't read the new password back in ${replica.region}\n${message}`,
         ...(isDenied ? advice : []),
-        { text: 'To continue without that Region and its clusters', flags: { skip } },
+        situation.maySkip && {
+          text: 'To continue without that Region and its clusters',
+          flags: { skip },
+        },
       ]
     },
     late: ({ replica }) => [

@@ -11,7 +11,7 @@ import { whyOf, wordFinding } from './words.js'
 
 /** Words the check of one family. */
 export const checkedFamily = (
-  { state, regions, password, rotation, findings }: FamilyCheck,
+  { state, regions, password, adminPassword, rotation, findings }: FamilyCheck,
   options: CheckOptions,
   called: Called,
 ): CheckedFamily => {
@@ -26,6 +26,7 @@ export const checkedFamily = (
     ],
     regions,
     password,
+    ...(adminPassword && { adminPassword }),
     rotation,
     findings: findings.map((finding) => wordFinding(finding, called)),
     notChecked: [...notAskedFor(options, called), ...keysNotCompared(regions, options)],

@@ -1,5 +1,11 @@
 import type { Severity } from '../../check/findings.js'
-import type { OpenRotation, PasswordAge, Readiness, RegionCheck } from '../../check/result.js'
+import type {
+  AdminAge,
+  OpenRotation,
+  PasswordAge,
+  Readiness,
+  RegionCheck,
+} from '../../check/result.js'
 import type { RegionName } from '../../common/ids.js'
 import { counted } from '../../common/text.js'
 import type { ErrorReport } from '../error-report.js'
@@ -25,6 +31,8 @@ export interface CheckedFamily {
   readonly regions: readonly RegionCheck[]
   /** It's null without a store, or if that can't be read. Then `rotation` isn't known either. */
   readonly password: PasswordAge | null
+  /** It's there if the admin's login was asked for, and lockstep has rotated that password. */
+  readonly adminPassword?: AdminAge
   readonly rotation: OpenRotation | null
   /** The most severe come first. */
   readonly findings: readonly WordedFinding[]

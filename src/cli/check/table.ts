@@ -52,6 +52,7 @@ const renderFamily = (family: CheckedFamily, checkedAt: string, screen: Screen):
           `  Password age: ${formatAge(password.ageMs, password.everyMs)}, changed on ${formatDay(password.changedAt)}`,
         ]
       : []),
+    ...adminAgeLines(family),
     ...(regions.some(({ backup }) => backup?.hasOlderPasswords) ? [OLDER_BACKUP] : []),
   ]
   const details = [
@@ -61,6 +62,13 @@ const renderFamily = (family: CheckedFamily, checkedAt: string, screen: Screen):
   ]
   return [...summary, ...(details.length > 0 ? ['', ...details] : [])].join('\n')
 }
+
+const adminAgeLines = ({ adminPassword: age }: CheckedFamily): readonly string[] =>
+  age === undefined
+    ? []
+    : [
+        `  Admin's password age: ${formatAge(age.ageMs, null)}, changed on ${formatDay(age.changedAt)}`,
+      ]
 
 const OLDER_BACKUP = '  * older than the password: repair a cluster that you restore from it'
 

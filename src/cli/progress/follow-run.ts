@@ -76,7 +76,11 @@ export class RunFollower {
       const show = json ? note : log
       show(renderPreview(preview, this.settings, this.#screen))
     }
-    return { ...document, plan: preview?.plan ?? null }
+    return {
+      ...document,
+      plan: preview?.plan ?? null,
+      ...(preview?.admins && { admins: preview.admins }),
+    }
   }
 
   async #follow<Result>(action: (family: Family) => Promise<Result>): Promise<Result> {
@@ -153,7 +157,7 @@ export class RunFollower {
     const document = showRotation(this.#screen, summary, this.settings)
     this.#document = document
     if (isDryRun && document.error === null && document.outcome === 'paused') {
-      const verb = line.command.replace('rotate ', '')
+      const verb = summary.ofAdmin ? line.command : line.command.replace('rotate ', '')
       note(`Dry run: ${verb} would continue. Logins and HSMs weren't checked.`)
       process.exitCode = EXIT.done
     }

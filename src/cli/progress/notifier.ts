@@ -59,6 +59,7 @@ export class Notifier {
       this.#isSimulator ||= event.invocation.locations.clusters.some(
         ({ isSimulator }) => isSimulator,
       )
+    if (event.type === 'run') this.#ownsRecord = false
     if (event.type === 'record' && !this.#ownsRecord) {
       this.#ownsRecord = true
       const beginnings = state.record.repair ? REPAIR_BEGINNINGS : BEGINNINGS

@@ -2,7 +2,7 @@ import { type AwsLocations, formatAccount } from '../../aws/location.js'
 import { groupBy } from '../../common/group-by.js'
 import { formatUsers } from '../../common/hsm-user.js'
 import { counted, cutShort, formatDuration, formatList } from '../../common/text.js'
-import type { Preview } from '../../family/host.js'
+import type { AdminChange, Preview } from '../../family/host.js'
 import type { Settings } from '../../family/settings.js'
 import { formatWhere, type Where } from '../../hsm/target.js'
 import { coldIn, exceptCold } from '../../rotation/record/cold.js'
@@ -22,6 +22,7 @@ interface PlanContext {
   readonly store: string
   /** The names of those that will run. */
   readonly hooks?: readonly string[]
+  readonly adminChanges?: Preview['admins']
   readonly bakeMs?: number | undefined
   readonly verbose?: boolean | undefined
 }
@@ -44,12 +45,12 @@ const CLAIMS = {
 
 /** The plan with its warnings. */
 export const renderPreview = (
-  { plan, invocation, warnings }: Preview,
+  { plan, invocation, warnings, admins }: Preview,
   { bakeMs }: Settings,
   { line, verbose }: Pick<Output, 'line' | 'verbose'>,
 ): string =>
   [
-    renderPlan(plan, { ...invocation, bakeMs, verbose }),
+    renderPlan(plan, { ...invocation, adminChanges: admins, bakeMs, verbose }),
     ...warnings.map((warning) => formatNotice(warning, line)),
   ].join('\n')
 
@@ -76,7 +77,7 @@ export const renderPlan = (plan: Plan, context: PlanContext): string => {
     }),
   )
   return [
-    `${plan.repair ? 'Repair: ' : ''}${whoGets(plan)} ${password} on ${counted(hsms, 'HSM')}:`,
+    `${plan.repair ? 'Repair: ' : ''}${whoGets(plan, context)} ${password} on ${counted(hsms, 'HSM')}:`,
     ...columns(order),
     '',
     ...factLines(exceptionsOf(plan, context)),
@@ -127,8 +128,8 @@ export const hookWarning = ({ locations, hooks = [] }: PlanContext): readonly st
   ]
 }
 
-const whoGets = ({ alternate, users }: Plan): string => {
-  const names = users.map(({ user }) => user)
+const whoGets = ({ alternate, users, repair }: Plan, { adminChanges }: PlanContext): string => {
+  const names = (adminChanges && !repair ? adminChanges : users).map(({ user }) => user)
   if (alternate === true) return "The user that isn't in use gets"
   return alternate
     ? `${alternate.to} gets`
@@ -175,7 +176,7 @@ const exceptionsOf = (plan: Plan, context: PlanContext): Facts => {
     ),
     ...plan.users.filter(({ mfa }) => mfa).map(({ user }) => `${user} signs its logins (MFA)`),
   ]
-  if (signatures.length > 0 && !plan.repair)
+  if (signatures.length > 0 && !plan.repair && !context.adminChanges)
     signatures.push('A rollback needs the same signatures again.')
   const cold = coldIn(plan.skipped)
   const replicates = plan.groups.some(({ targets }) =>
@@ -184,6 +185,9 @@ const exceptionsOf = (plan: Plan, context: PlanContext): Facts => {
   return {
     Secret: (plan.claims ?? []).map((verdict) => CLAIMS[verdict]),
     Found: plan.repair ? formatDefects(plan) : [],
+    Admins: (context.adminChanges ?? []).map((change, index) =>
+      formatAdminChange(change, index, plan),
+    ),
     syncUser: replicates ? SYNC_USER : [],
     Users:
       users.length > 2 || plan.alternate === true
@@ -200,7 +204,19 @@ const exceptionsOf = (plan: Plan, context: PlanContext): Facts => {
     Utility: verbose ? [`${plan.utility} ${plan.utilityVersion ?? ''}`.trim()] : [],
     ...downtimeOf(plan, context),
     Rollback: [formatRollback(plan)],
+    ...(context.adminChanges && !plan.repair && OF_ADMIN_ROTATION),
   }
+}
+
+const OF_ADMIN_ROTATION: Facts = {
+  'Bake time': [],
+  Downtime: ['none, and no hook runs; people must log out as these admins'],
+  Rollback: ['none: if it stops, one admin still works, and you run it again'],
+}
+
+const formatAdminChange = ({ user, by, clusterIds }: AdminChange, index: number, plan: Plan) => {
+  const change = `${index === 0 ? 'first' : 'then'} ${by} sets ${user}`
+  return plan.repair ? `${change} on ${cutShort(clusterIds)}` : change
 }
 
 const formatSkipped = ({ clusterId, hsmId, because }: Skipped): string =>

@@ -52,7 +52,8 @@ export const renderRotation = (summary: Summary, context: RotationContext): stri
   const applications = renderNext(
     next.length === 0 ? new Situation(summary, line).complete(needs) : needs,
   )
-  const mayBeStopped = summary.outcome === 'paused' && context.settings.beforeChange
+  const mayBeStopped =
+    summary.outcome === 'paused' && !summary.ofAdmin && context.settings.beforeChange
   return [
     ...headingOf(summary, advice, past !== undefined),
     ...(past?.lastRun ?? []),

@@ -7,7 +7,11 @@ import { FamilyCommand } from '../../cli/family-command.js'
 import * as shared from '../../cli/flags.js'
 import { leaveOnInterrupt } from '../../cli/interrupts.js'
 import { noteWorkDone } from '../../cli/terminal/output.js'
+import { tryOrNull } from '../../common/errors.js'
+import { formatMinute } from '../../common/text.js'
+import type { SettingsText } from '../../family/settings.js'
 import * as parse from '../../family/values.js'
+import type { AdminPassword } from '../../rotation/admins/history.js'
 import { type Credentials, copyPassword, parseDestination } from '../../store/copy-password.js'
 
 export default class StoreGet extends FamilyCommand {
@@ -47,15 +51,37 @@ export default class StoreGet extends FamilyCommand {
       max: 999,
       dependsOn: ['cluster'],
     }),
+    admin: Flags.boolean({ summary: "Copy the admin's password", exclusive: ['label', 'cluster'] }),
+    at: Flags.custom<string, shared.Readable>()({
+      summary: 'With --admin: the password of that time, in UTC',
+      helpValue: 'DATE',
+      dependsOn: ['admin'],
+      isReadable: (text) => tryOrNull(() => parse.date(text)) !== null,
+    }),
+    'admin-store': shared.adminStoreFlags['admin-store'],
     force: Flags.boolean({ summary: 'Replace an existing file' }),
     ...shared.awsFlags,
     ...shared.fileFlag,
   }
 
+  /** Here, `--admin` is a switch and no setting. */
+  protected override get givenText(): SettingsText {
+    return { ...super.givenText, admin: undefined }
+  }
+
+  /** A backup that was made during a rotation may already have the next password. */
+  #noteEnd({ until }: AdminPassword): void {
+    if (until === null) return
+    this.note(
+      `It was current until ${formatMinute(until)}. If the cluster refuses it, copy the next:`,
+    )
+    this.note(`  ${formatCommand(this.line, 'store get', { at: until, force: true })}`)
+  }
+
   async run() {
     const { args, flags } = await this.parse(StoreGet)
     const family = await this.open(args.family)
-    const needed = { ...flags, store: family.settings.store }
+    const needed = { ...flags, store: flags.admin || family.settings.store }
     this.requireFlags(needed, 'store', 'to')
     const { to, force, label, candidate = 1 } = needed
     const destination = parseDestination(to)
@@ -70,6 +96,19 @@ export default class StoreGet extends FamilyCommand {
       noteWorkDone()
       if (!this.jsonEnabled()) this.note(`Copied ${what} to ${to}`)
       if (warning !== null) this.note(formatNotice(warning, this.line))
+    }
+
+    if (flags.admin) {
+      const at = flags.at === undefined ? undefined : parse.date(flags.at)
+      const found = await family.readAdminPassword({ owner, at })
+      const { user, since, until } = found
+      await copy(found, `${until === null ? 'the current' : 'an earlier'} password of ${user}`)
+      this.#noteEnd(found)
+      if (found.isBeingReplaced)
+        this.note(
+          "A change of this admin isn't finished, so HSMs may refuse it. Use the other one.",
+        )
+      return { user, since, until, to }
     }
 
     if (flags.cluster === undefined) {

@@ -1,3 +1,4 @@
+import type { AdminsNotice, AdminsProblem } from './admins.js'
 import type { ApprovalsProblem } from './approvals.js'
 import type { AwsProblem } from './aws.js'
 import type { ClientConfigNotice, ClientConfigProblem } from './client-config.js'
@@ -19,6 +20,7 @@ import type { UsersProblem } from './users.js'
 
 /** A problem that any command may have. Records and journals don't keep its facts. */
 export type GeneralProblem =
+  | AdminsProblem
   | ApprovalsProblem
   | AwsProblem
   | ClientConfigProblem
@@ -45,6 +47,7 @@ export type Problem = Readonly<RotationProblem | GeneralProblem>
 
 /** Something that the operator should know, and that doesn't stop the command. */
 export type Notice = Readonly<
+  | AdminsNotice
   | ClientConfigNotice
   | ClustersNotice
   | FamilyNotice<Problem>

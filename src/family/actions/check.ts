@@ -1,13 +1,15 @@
-import { type CheckPorts, checkFamily, type GivenPasswords } from '../../check/check-family.js'
+import { type CheckPorts, checkFamily } from '../../check/check-family.js'
 import { type Findings, unknown } from '../../check/findings.js'
 import type { FamilyCheck } from '../../check/verdict.js'
+import { hasCode, LockstepError } from '../../common/errors.js'
 import type { ClusterId } from '../../common/ids.js'
 import { LoginGate } from '../../locks/failed-logins/login-gate.js'
 import { secretsOf, userOf } from '../../rotation/record/alternate.js'
 import { usersIn } from '../../rotation/record/behind.js'
 import type { SecretForm } from '../../secrets/secret-form.js'
 import type { Store } from '../../store/store.js'
-import { chooseAdmins, fetchAdminPasswords } from '../inputs/admins.js'
+import { AdminStore } from '../inputs/admin-store.js'
+import { chooseAdmins } from '../inputs/admins.js'
 import { fetchCurrentPasswords, formsByUser, type PasswordForms } from '../inputs/passwords.js'
 import {
   clusterIdsIn,
@@ -21,6 +23,7 @@ import type { Context } from '../services/services.js'
 import { DEFAULTS, requireSettings, type Settings } from '../settings.js'
 import type { ForUser } from '../values.js'
 import { requireUsers } from './plan.js'
+import { fetchConfiguredAdmins } from './run.js'
 
 /** What holds for one check. */
 export interface CheckOptions {
@@ -56,10 +59,15 @@ export const check = async (context: Context, options: CheckOptions): Promise<Fa
     login: options.login !== false && settings.users !== undefined,
     adminLogin: options.adminLogin === true,
     keys: options.keys === true,
+    secondAdmin: settings.secondAdmin,
     adminOf: (clusterId: ClusterId) => adminOf(settings, clusterId),
   }
-  const forms = chooseForms(context, options, request.login)
+  const forms = request.login ? chooseForms(context, options) : null
 
+  // Settings that lack the admin are a mistake, not a finding.
+  const hasOtherSource = Boolean(settings.adminStore ?? host.askSecret)
+  if (request.adminLogin) chooseAdmins(settings, { used: clusters, all: clusters }, hasOtherSource)
+  let adminStore: AdminStore | null = null
   const ports: CheckPorts = {
     clock: services.clock,
     signal: host.signal ?? new AbortController().signal,
@@ -67,11 +75,19 @@ export const check = async (context: Context, options: CheckOptions): Promise<Fa
     survey: () => services.survey(),
     openClient: (utility) => services.openClient(utility),
     openStore: () => openStore(context),
-    fetchPasswords: (store, findings) => fetchPasswords(context, forms, store, findings),
+    fetchPasswords: async (store, findings) => {
+      const admins = await findings.from(() => fetchAdmins(context, request.adminLogin))
+      adminStore = admins?.adminStore ?? null
+      const fetchUsers = async (all: PasswordForms<SecretForm>) =>
+        fetchCurrentPasswords(await neededForms(context, all, store, findings), services)
+      const users = forms && (await findings.from(() => fetchUsers(forms)))
+      return { users: users ?? new Map(), adminOf: admins?.adminOf ?? null, adminStore }
+    },
     lock: async (utility) => {
       // A person sees a failed login. A job that forgot it would repeat it until the user is locked.
       if (host.askSecret === undefined) services.requireLastingState()
-      const { locks, failedLogins } = await services.openLocks(utility)
+      const locking = await services.openLocks(utility)
+      const { locks, failedLogins } = adminStore?.follow(locking) ?? locking
       const now = () => services.clock.now()
       const gate = new LoginGate(failedLogins, { lockoutLimit, retry: options.retry === true, now })
       return { gate, lock: await locks.acquireForCheck(clusterIdsIn(settings)) }
@@ -94,43 +110,29 @@ const openStore = async ({ settings, services }: Context): Promise<Store | null>
   return services.storeForChange(await services.openStore(use), users)
 }
 
-/** Where the passwords come from that the store doesn't give. */
-interface Forms {
-  /** It's null if the users don't log in. */
-  readonly users: PasswordForms<SecretForm> | null
-  readonly admins: ReturnType<typeof chooseAdmins> | null
-}
-
-const chooseForms = ({ settings, host }: Context, options: CheckOptions, login: boolean): Forms => {
-  const { users = [] } = settings
-  const clusters = requireClusters(settings)
-  const canAsk = host.askSecret !== undefined
+/** Where the users' passwords come from, unless the store gives them. */
+const chooseForms = ({ settings }: Context, options: CheckOptions): PasswordForms<SecretForm> => {
   // With a store, the family's own setting is for its first rotation, and no application reads it.
   const own = settings.store === undefined ? settings.currentPasswords : undefined
-  const given = options.currentPasswords ?? own
-  return {
-    users: login ? formsByUser('current-password', given, users) : null,
-    admins: options.adminLogin
-      ? chooseAdmins(settings, { used: clusters, all: clusters }, canAsk)
-      : null,
-  }
+  return formsByUser('current-password', options.currentPasswords ?? own, settings.users ?? [])
 }
 
-const fetchPasswords = async (
-  context: Context,
-  forms: Forms,
-  store: Store | null,
-  findings: Findings,
-): Promise<GivenPasswords> => {
-  const { services } = context
-  const { admins, users: ofUsers } = forms
-  const adminOf =
-    admins && (await findings.from(() => fetchAdminPasswords(admins, services.secrets)))
-  const fetchUsers = async (all: PasswordForms<SecretForm>) =>
-    fetchCurrentPasswords(await neededForms(context, all, store, findings), services)
-  const users = ofUsers && (await findings.from(() => fetchUsers(ofUsers)))
-  return { users: users ?? new Map(), adminOf }
+const fetchAdmins = async (context: Context, logsIn: boolean) => {
+  if (!logsIn) return { adminStore: await findIfReadable(context), adminOf: null }
+  const adminStore = await AdminStore.find(context)
+  if (adminStore !== null)
+    return { adminStore, adminOf: (clusterId: ClusterId) => adminStore.loginOn(clusterId) }
+  const all = requireClusters(context.settings)
+  const { adminOf } = await fetchConfiguredAdmins(context, { used: all, all })
+  return { adminStore, adminOf }
 }
+
+/** The role of a check usually may not read the admins' store. */
+const findIfReadable = (context: Context): Promise<AdminStore | null> =>
+  AdminStore.find(context, { mayPrompt: false, isOptional: true }).catch((error: unknown) => {
+    if (error instanceof LockstepError && !hasCode(error, 'INTERRUPTED')) return null
+    throw error
+  })
 
 /** Of two users that alternate, only the one in use logs in. */
 const neededForms = async (

@@ -3,6 +3,7 @@ import { type UserKey, userKey } from '../../common/hsm-user.js'
 import type { ClusterId } from '../../common/ids.js'
 import { type AccessPolicy, leastPolicy } from '../../doctor/access-policy.js'
 import type { Job, JobSecret } from '../../doctor/job.js'
+import { orNull } from '../../doctor/job.js'
 import { type Diagnosis, runChecks } from '../../doctor/run-checks.js'
 import { LoginGate } from '../../locks/failed-logins/login-gate.js'
 import type { NewPassword } from '../../rotation/passwords/passwords.js'
@@ -13,6 +14,7 @@ import { listedAdmin } from '../../rotation/steps/admin-login.js'
 import { requireNewPassword, requireTypable } from '../../secrets/password.js'
 import { isSecretForm, type NewPasswordForm } from '../../secrets/secret-form.js'
 import type { Store } from '../../store/store.js'
+import { AdminStore, requireAdmins } from '../inputs/admin-store.js'
 import { type ClusterAdmin, chooseAdmins } from '../inputs/admins.js'
 import { formsByUser } from '../inputs/passwords.js'
 import { clustersOf, userKeysIn } from '../members.js'
@@ -61,7 +63,15 @@ const readJob = async (context: Context<Services>, options: DoctorOptions): Prom
   const next = formsByUser('new-password', settings.newPasswords ?? GENERATE, users)
   const placeholder = (source: NewPasswordForm): NewPassword =>
     source.kind === 'store' ? source : services.generatePassword()
+  let found: Promise<AdminStore | null> | undefined
+  const findAdmins = () => {
+    found ??= AdminStore.find(context, { mayPrompt: false, isOptional: true })
+    return found
+  }
+  const isFilled = () => findAdmins().then((stored) => stored !== null, nullIfPrompted)
+  const { adminStore = null } = settings
   return {
+    adminStore: adminStore && { form: adminStore, users: requireAdmins(settings), isFilled },
     sources: services.secretSources,
     aws: services.aws,
     discover: (scope) => services.discoverIn(scope),
@@ -77,7 +87,8 @@ const readJob = async (context: Context<Services>, options: DoctorOptions): Prom
     notifying: { forms: settings.notify ?? [], key: settings.notifySecret ?? null },
     canAsk: host.askSecret !== undefined,
     plan: async () => {
-      const checkAdmin = admins.length === 0 ? undefined : await adminCheck(context, admins)
+      const stored = await orNull(findAdmins())
+      const checkAdmin = admins.length === 0 ? undefined : await adminCheck(context, admins, stored)
       const quiet = { ...context, host: {}, settings: { ...settings, users, rollout: ALL_AT_ONCE } }
       return plan(quiet, {}, checkAdmin)
     },
@@ -96,17 +107,19 @@ const openWithoutPrompt = ({ settings, services }: Context): Promise<Store | nul
       isOptional: true,
       reportsClaims: true,
     })
-    .catch((error: unknown) => {
-      const problem = error instanceof LockstepError ? error.problem : null
-      if (problem?.code === 'STORE_KEYS' && problem.reason === 'no-key' && problem.wouldAsk)
-        return null
-      throw error
-    })
+    .catch(nullIfPrompted)
+
+const nullIfPrompted = (error: unknown): null => {
+  const problem = error instanceof LockstepError ? error.problem : null
+  if (problem?.code === 'STORE_KEYS' && problem.reason === 'no-key' && problem.wouldAsk) return null
+  throw error
+}
 
 /** What would stop a start before the admin's first login. */
 const adminCheck = async (
   { settings, services }: Context<Services>,
   admins: readonly ClusterAdmin[],
+  stored: AdminStore | null,
 ): Promise<TargetCheck> => {
   const { users = [], lockoutLimit = DEFAULTS.lockoutLimit } = settings
   const openApprovals = await services.readSigners({
@@ -117,12 +130,14 @@ const adminCheck = async (
   // Nothing is signed, so there is no rotation to name or report to.
   const run = { rotationId: null, signal: AbortSignal.abort(), onEvent: async () => undefined }
   const approvals = openApprovals(run)
-  const gate = new LoginGate(await services.openFailedLogins(), {
+  const failedLogins = await services.openFailedLogins()
+  const gate = new LoginGate(stored?.sinceLastSet(failedLogins) ?? failedLogins, {
     lockoutLimit,
     now: services.clock.now,
   })
   const adminOf = (clusterId: ClusterId) =>
-    admins.find(({ cluster }) => cluster.clusterId === clusterId) as ClusterAdmin
+    stored?.logins([clusterId]).adminOf(clusterId) ??
+    (admins.find(({ cluster }) => cluster.clusterId === clusterId) as ClusterAdmin)
   return async (targets) => {
     checkSigners({ approvals, ports: { adminOf } }, targets)
     for (const { target, inspection } of targets) {

@@ -56,8 +56,11 @@ export const cleanUp = async (
   users: readonly UserKey[],
   summary?: Summary,
 ): Promise<void> => {
+  // An admin's run is followed by others, which a late command with the same password can't harm.
   const onWait =
-    summary && ((until: string) => context.host.emit?.({ type: 'done', summary, until }))
+    summary && !summary.ofAdmin
+      ? (until: string) => context.host.emit?.({ type: 'done', summary, until })
+      : undefined
   await remove(context, store, users, onWait).catch((error) => {
     if (!(error instanceof LockstepError)) throw error
     if (error.code !== 'INTERRUPTED')

@@ -1,5 +1,7 @@
 import { type HsmUserRef, type UserKey, userKey, userOfKey } from '../../common/hsm-user.js'
 import type { ClusterId } from '../../common/ids.js'
+import { type AdminPassword, passwordAt } from '../../rotation/admins/history.js'
+import { readStoredAdmin } from '../../rotation/admins/stored-admins.js'
 import {
   type ClusterPassword,
   findClusterPassword,
@@ -8,8 +10,10 @@ import { findRecords } from '../../rotation/record/record-store.js'
 import { findPassword, type StoredPassword } from '../../store/copy-password.js'
 import { findSharedSecret } from '../../store/shared-secret.js'
 import type { Label } from '../../store/store.js'
+import { OF_ADMINS } from '../inputs/admin-store.js'
 import { clustersOf, declaredIn, requireOneUser, userKeysIn } from '../members.js'
 import type { Context } from '../services/services.js'
+import { requireSettings } from '../settings.js'
 
 /** Whose password to read. */
 interface PasswordOwner {
@@ -59,6 +63,27 @@ export const readClusterPassword = async (
   const { store, request } = await openSecret(context, options)
   const { clusterId, candidate = 1 } = options
   return findClusterPassword(store, { ...request, clusterId, candidate })
+}
+
+/** Which password of an admin to read. */
+export interface AdminPasswordOptions {
+  /** The default is the first admin. */
+  readonly owner?: HsmUserRef | undefined
+  /** When it was current. The default is now. */
+  readonly at?: Date | undefined
+}
+
+/** Reads a password from the admins' store. `isBeingReplaced` says that HSMs may have a newer one. */
+export const readAdminPassword = async (
+  { settings, services }: Context,
+  { owner = settings.admins?.[0]?.value, at }: AdminPasswordOptions,
+): Promise<AdminPassword & { readonly isBeingReplaced: boolean }> => {
+  requireSettings(settings, 'adminStore')
+  const user = userKey({ ...requireOneUser({ users: owner ? [owner] : [] }), type: 'CO' })
+  const use = { ...OF_ADMINS, users: [user], mayCreate: false, onlyReads: true }
+  const admin = await readStoredAdmin(await services.openStore(use), user)
+  const found = passwordAt(admin, at)
+  return { ...found, isBeingReplaced: found.until === null && admin.open !== null }
 }
 
 const openSecret = async ({ settings, services }: Context, { owner }: PasswordOwner) => {

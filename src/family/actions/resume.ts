@@ -16,6 +16,7 @@ import { resumeRotation } from '../../rotation/resume.js'
 import { findSwitch, type Switch } from '../../rotation/switch-back.js'
 import type { NewPasswordForm } from '../../secrets/secret-form.js'
 import type { Store } from '../../store/store.js'
+import type { AdminLogins } from '../inputs/admin-store.js'
 import { fetchNewPasswords, formsByUser } from '../inputs/passwords.js'
 import type { Context } from '../services/services.js'
 import type { ForUser } from '../values.js'
@@ -115,13 +116,15 @@ interface OpenRotation {
   readonly reopen?: Switch['reopen']
   /** Whether a scheduler repeats this run. */
   readonly due?: boolean
+  /** If its user is one of the two admins: the logins of the other. Then no hook runs. */
+  readonly otherAdmin?: AdminLogins
 }
 
 /** Fetches the secrets, and runs the engine on a rotation that is in the store. */
 export const takeOverRotation = async (
   context: Context,
   options: ResumeOptions,
-  { command, record, store, reopen, due = false, ...named }: OpenRotation,
+  { command, record, store, reopen, due = false, otherAdmin, ...named }: OpenRotation,
 ): Promise<RotationState> => {
   const { settings, services } = context
   const askAboutScope = () => ask(context, { about: 'scope', record })
@@ -137,10 +140,11 @@ export const takeOverRotation = async (
     services.openClient(record.utility),
   ])
   const clusters = reached.clusters.map(refOf)
-  const admins = await readAdmins(context, { clusters, skip, users: record.users.map(userOfKey) })
+  const users = otherAdmin ? null : record.users.map(userOfKey)
+  const admins = await readAdmins(context, { clusters, skip, users }, otherAdmin)
   const passwords = await fetchPasswords(context, options, record)
-  const locks = await services.openLocks(record.utility)
-  const facts = { store: store.description, admins: admins.names }
+  const locks = admins.follow(await services.openLocks(record.utility))
+  const facts = { store: store.description, admins: admins.names, ofAdmin: record.ofAdmin }
   const invocation = invocationOf(context, options, reached, facts)
   const confirm: RotationPorts['confirm'] = async (question) =>
     question.about !== 'takeover' || askToTakeOver(context, question.owner, options.confirmed)
@@ -152,7 +156,7 @@ export const takeOverRotation = async (
   const leased = Boolean(settings.lock)
   const state = await resumeRotation(
     { ...request, ...passwords, command, record: stored, scope, invocation, leased, due },
-    { ...ports, hooks: services.hooks(store, scope), ...begin(context) },
+    { ...ports, hooks: otherAdmin ? {} : services.hooks(store, scope), ...begin(context) },
   )
   if (state.finished !== null && !options.dryRun)
     await cleanUp(context, store, secretsOf(record), summarize(state))

@@ -7,9 +7,11 @@ import type { RotationPorts } from '../../rotation/engine/ports.js'
 import { summarize } from '../../rotation/history/summary.js'
 import { otherUser, secretsOf, userOf } from '../../rotation/record/alternate.js'
 import type { Plan } from '../../rotation/record/plan.js'
-import { startRotation } from '../../rotation/start.js'
+import { startRotation, type TargetCheck } from '../../rotation/start.js'
 import type { NewPasswordForm, SecretForm } from '../../secrets/secret-form.js'
 import type { Store } from '../../store/store.js'
+import type { Preview } from '../host.js'
+import type { AdminLogins } from '../inputs/admin-store.js'
 import {
   fetchCurrentPasswords,
   fetchNewPasswords,
@@ -31,7 +33,7 @@ import {
   withPreview,
 } from './plan.js'
 import {
-  ask,
+  askToStart,
   askToTakeOver,
   begin,
   type EndedRun,
@@ -97,15 +99,33 @@ export const start = async (
   return startWith(context, options, { forms, repair: false }, scheduled)
 }
 
-/** The settings that are needed only if there is no person to ask. */
-export const unprompted = ({ host }: Context) =>
-  host.askSecret === undefined ? (['adminPasswords'] as const) : []
+/** The settings that are needed only if there is no person to ask, and no store to read. */
+export const unprompted = ({ host, settings }: Context) =>
+  host.askSecret === undefined && settings.adminStore === undefined
+    ? (['adminPasswords'] as const)
+    : []
+
+/** A new rotation or repair. All that is optional is for an action that has several runs. */
+export interface Work {
+  readonly forms: Forms
+  readonly repair: boolean
+  /** The user is one of the two admins, so no hook runs. */
+  readonly ofAdmin?: true
+  readonly store?: Store
+  readonly logins?: AdminLogins | undefined
+  /** It runs before the first login, and what it throws stops the run. */
+  readonly checkMore?: TargetCheck
+  /** It replaces `askToStart`. The run has the locks meanwhile. */
+  readonly consent?: (preview: Preview) => Promise<boolean | null>
+  /** If it returns true after the consent, the run ends like a dry run. */
+  readonly endsAtConsent?: () => boolean
+}
 
 /** What a new rotation and a repair both do, once their settings are checked. */
 export const startWith = async (
   context: Context,
   options: RotateOptions,
-  { forms, repair }: { readonly forms: Forms; readonly repair: boolean },
+  { forms, repair, ofAdmin, ...work }: Work,
   scheduled?: Scheduled,
 ): Promise<EndedRun> => {
   const { settings, host, services } = context
@@ -117,11 +137,15 @@ export const startWith = async (
   early?.catch(() => undefined)
 
   // These may prompt, so they run one at a time, in the same order as for a resume.
-  const store = scheduled?.store ?? (await openForChange(context))
+  const store = work.store ?? scheduled?.store ?? (await openForChange(context))
   const skip = options.skip ?? []
   const skipped = skip.map(readClusterRef).filter((ref) => ref !== null)
   const clusters = [...clustersOf(settings), ...skipped]
-  const admins = await readAdmins(context, { clusters, skip, users })
+  const admins = await readAdmins(
+    context,
+    { clusters, skip, users: ofAdmin ? null : users },
+    work.logins,
+  )
   const passwords = await fetchPasswords(context, forms, store)
 
   if (!options.dryRun) {
@@ -132,7 +156,7 @@ export const startWith = async (
   }
 
   const { found, request, ports } = await (early ?? prepareRotation(context, options))
-  const facts = { store: store.description, admins: admins.names }
+  const facts = { store: store.description, admins: admins.names, ofAdmin }
   const invocation = invocationOf(context, options, found, facts)
   // Only the question needs them, so they are read beside the checks.
   const ofStore = readStoreWarnings(context, () => store, found, passwords.typedPasswords)
@@ -145,17 +169,18 @@ export const startWith = async (
     if (question.about === 'takeover')
       return askToTakeOver(context, question.owner, options.confirmed)
     requireSameHsms(options.reviewed, question.plan)
-    const warnings = await readWarnings()
-    host.emit?.({ type: 'plan', preview: { plan: question.plan, invocation, warnings } })
-    if (options.discardPending === true) context.notify({ code: 'DISCARDS_PENDING' })
-    return ask(context, question, options.confirmed)
+    const preview = { plan: question.plan, invocation, warnings: await readWarnings() }
+    return work.consent?.(preview) ?? askToStart(context, preview, options)
   }
-  const writing = { ...(await services.openLocks(found.utility)), hooks: services.hooks(store) }
+  const locking = admins.follow(await services.openLocks(found.utility))
+  const writing = { ...locking, hooks: ofAdmin ? {} : services.hooks(store) }
   const state = await startRotation(
     {
       ...request,
       ...passwords,
       repair,
+      ofAdmin,
+      endsAtConsent: work.endsAtConsent,
       invocation,
       familyClusters: clustersOf(declaredIn(settings)),
       noRollback: consentToNoRollback(context, options),
@@ -163,7 +188,7 @@ export const startWith = async (
       schedule: scheduled?.schedule,
     },
     { ...ports, ...admins.ports, ...writing, store, confirm, ...begin(context) },
-    found.finishSearch,
+    (targets) => found.finishSearch().then(() => work.checkMore?.(targets)),
   )
   if (state.finished !== null) await cleanUp(context, store, secrets, summarize(state))
   return withPreview(context, state, invocation, readWarnings)

@@ -10,7 +10,8 @@ import type { RotationState } from '../../rotation/history/state.js'
 import { type Summary, summarize } from '../../rotation/history/summary.js'
 import type { Invocation } from '../../rotation/journal/events.js'
 import { type Preview, type Question, unlessAborted } from '../host.js'
-import { adminNames, chooseAdmins, fetchAdminPasswords } from '../inputs/admins.js'
+import { type AdminLogins, AdminStore } from '../inputs/admin-store.js'
+import { adminNames, chooseAdmins, fetchAdminPasswords, type Involved } from '../inputs/admins.js'
 import { coldIdsIn } from '../members.js'
 import type { Context, ReachedClusters } from '../services/services.js'
 import { DEFAULTS } from '../settings.js'
@@ -79,36 +80,57 @@ export const invocationOf = (
   { settings }: Context,
   options: PlanOptions,
   { identities, locations }: ReachedClusters,
-  { store, admins }: Pick<Invocation, 'store' | 'admins'>,
+  { store, admins, ofAdmin }: Pick<Invocation, 'store' | 'admins'> & { ofAdmin?: true | undefined },
 ): Invocation => ({
   version: VERSION,
   store: hideCommand(store),
   admins,
   identities,
-  locations,
-  hooks: [
-    ...(settings.beforeChange ? (['before-change'] as const) : []),
-    ...(settings.afterChange ? (['after-change'] as const) : []),
-  ],
+  locations: ofAdmin ? { ...locations, store: null } : locations,
+  hooks: ofAdmin
+    ? []
+    : [
+        ...(settings.beforeChange ? (['before-change'] as const) : []),
+        ...(settings.afterChange ? (['after-change'] as const) : []),
+      ],
   reason: options.reason?.trim() || null,
   ticket: options.ticket?.trim() || null,
 })
 
-/** Reads who makes the change and who approves it, and fetches the admins' passwords. */
+/**
+ * Reads who makes the change and who approves it, and fetches the admins' passwords.
+ * @param given the logins, if the action has chosen them itself
+ */
 export const readAdmins = async (
-  { settings, host, services }: Context,
+  context: Context,
   subjects: {
     readonly clusters: readonly ClusterRef[]
     readonly skip: readonly string[]
-    readonly users: readonly HsmUserRef[]
+    /** Null if none of the family's users logs in. */
+    readonly users: readonly HsmUserRef[] | null
   },
+  given?: AdminLogins,
 ) => {
+  const { settings, host, services } = context
   const { clusters, skip, users } = subjects
   const used = clusters.filter((cluster) => !isSkipped(cluster, skip))
-  const admins = chooseAdmins(settings, { used, all: clusters }, host.askSecret !== undefined)
+  const stored =
+    given ?? (await AdminStore.find(context))?.logins(used.map(({ clusterId }) => clusterId))
+  const involved = { used, all: clusters }
+  const admins = chooseAdmins(settings, involved, Boolean(stored ?? host.askSecret))
   const openApprovals = await services.readSigners({ clusters, admins, users })
+  const { adminOf, ...logins } = stored ?? (await fetchConfiguredAdmins(context, involved))
+  return { ...logins, ports: { openApprovals, adminOf } }
+}
+
+/** Fetches the admins' passwords from where the settings say. */
+export const fetchConfiguredAdmins = async (
+  { settings, host, services }: Context,
+  involved: Involved,
+): Promise<AdminLogins> => {
+  const admins = chooseAdmins(settings, involved, host.askSecret !== undefined)
   const adminOf = await fetchAdminPasswords(admins, services.secrets)
-  return { names: adminNames(admins), ports: { openApprovals, adminOf } }
+  return { names: adminNames(admins), adminOf, follow: (locking) => locking }
 }
 
 type CommonPorts = Pick<
@@ -148,6 +170,17 @@ export const ask = async (
   const confirm = host.confirm?.bind(host)
   if (confirm === undefined) return null
   return (await unlessAborted(host.signal, () => confirm(question))) === true
+}
+
+/** Shows a plan, and asks the same about it. */
+export const askToStart = (
+  context: Context,
+  preview: Preview,
+  options: RunOptions & { readonly discardPending?: boolean | undefined },
+): Promise<boolean | null> => {
+  context.host.emit?.({ type: 'plan', preview })
+  if (options.discardPending === true) context.notify({ code: 'DISCARDS_PENDING' })
+  return ask(context, { about: 'start', plan: preview.plan }, options.confirmed)
 }
 
 /** Asks the same about a process that may still be running. */

@@ -25,11 +25,11 @@ import {
   type SyncPorts,
 } from '../../users/sync.js'
 import { chooseTargets, obstacleProblem } from '../../users/sync-plan.js'
-import { chooseAdmins, fetchAdminPasswords } from '../inputs/admins.js'
+import type { Locking } from '../inputs/admin-store.js'
 import { coldIdsIn, declaredIn, requireClusters, requireOneUser, userKeysIn } from '../members.js'
 import type { Context, Services } from '../services/services.js'
 import { DEFAULTS, requireSettings } from '../settings.js'
-import { ask, begin, type RunOptions } from './run.js'
+import { ask, begin, type RunOptions, readAdmins } from './run.js'
 
 /** The users of each cluster or, with CMU, of each HSM. */
 export interface UserListing extends UserLists {
@@ -87,11 +87,12 @@ const openSyncPorts = async (
 ): Promise<SyncPorts> => {
   const { settings, host, services, notify } = context
   const all = requireClusters(settings)
-  const used = all.filter((ref) => targets.some(({ clusterId }) => clusterId === ref.clusterId))
-  const admins = chooseAdmins(settings, { used, all }, host.askSecret !== undefined)
-  const openApprovals = await services.readSigners({ clusters: all, admins, users: null })
-  const { gate, locks } = await openGate(context, client.utility, retry)
-  const adminOf = await fetchAdminPasswords(admins, services.secrets)
+  const isUsed = (id: string) => targets.some(({ clusterId }) => clusterId === id)
+  const skip = all.map(({ clusterId }) => clusterId).filter((id) => !isUsed(id))
+  const admins = await readAdmins(context, { clusters: all, skip, users: null })
+  const { openApprovals, adminOf } = admins.ports
+  const locking = admins.follow(await services.openLocks(client.utility))
+  const { gate, locks } = openGate(context, locking, retry)
   // These users' secrets may have a pending record.
   const users = userKeysIn(
     declaredIn(settings).users === undefined ? settings : declaredIn(settings),
@@ -129,8 +130,11 @@ const openStoreIfAny = async (
   })
 }
 
-const openGate = async ({ settings, services }: Context, utility: UtilityName, retry = false) => {
-  const { locks, failedLogins } = await services.openLocks(utility)
+const openGate = (
+  { settings, services }: Context,
+  { locks, failedLogins }: Locking,
+  retry = false,
+) => {
   const { lockoutLimit = DEFAULTS.lockoutLimit } = settings
   return {
     locks,

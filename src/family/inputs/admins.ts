@@ -20,7 +20,7 @@ export interface ClusterAdmin {
 }
 
 /** The clusters that an action involves. */
-interface Involved {
+export interface Involved {
   /** Those that need an admin. */
   readonly used: readonly ClusterRef[]
   /** Those that the settings may name. */

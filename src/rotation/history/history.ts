@@ -42,7 +42,8 @@ export const matchesFilter = (
 ): boolean =>
   rotationId !== null
     ? rotationId === record.rotationId
-    : (clusterIds.length === 0 ||
+    : !record.ofAdmin &&
+      (clusterIds.length === 0 ||
         record.clusters.some(({ clusterId }) => clusterIds.includes(clusterId))) &&
       (users.length === 0 ||
         record.users.some((user) => users.some((name) => sameName(name, user))))

@@ -45,6 +45,8 @@ export interface Summary {
   readonly direction: 'forward' | 'back'
   /** It sets the store's current password again, so `new` and `old` both mean that one. */
   readonly repair: boolean
+  /** Its user is one of the two admins. The action that began it also continues it. */
+  readonly ofAdmin?: true
   readonly outcome: Outcome
   readonly step: RotationStep
   readonly startedAt: string
@@ -120,6 +122,7 @@ export const summarize = (state: RotationState, running = false): Summary => {
     },
     direction: state.promoted && record.alternate === null ? 'forward' : record.direction,
     repair: record.repair,
+    ...(record.ofAdmin && { ofAdmin: true }),
     outcome,
     step: state.step,
     startedAt: record.startedAt,

@@ -4,7 +4,7 @@ import { sameName, type UserKey } from '../../common/hsm-user.js'
 import type { ClusterId } from '../../common/ids.js'
 import type { Secret } from '../../common/secret.js'
 import { isPossiblePassword } from '../../secrets/password.js'
-import type { KeptPasswords, Labels, Store, Version } from '../../store/store.js'
+import type { DatedPassword, KeptPasswords, Labels, Store, Version } from '../../store/store.js'
 import { secretsOf, userOf } from './alternate.js'
 import { type Alternation, clusterIdsOf, type PendingRecord } from './pending-record.js'
 import { isOrphan } from './record-store.js'
@@ -182,8 +182,11 @@ interface StatePorts {
   uuid(): string
 }
 
-interface StateChange {
+/** What `changeState` changes. */
+export interface StateChange {
   readonly change?: (rows: KeptRows) => void
+  /** Replaces an admin's earlier passwords. */
+  readonly history?: readonly DatedPassword[]
   /** Replaces the last ending. It's written even if no row changes, in a version with this ID. */
   readonly ending?: {
     readonly versionId: string
@@ -203,14 +206,14 @@ export const changeState = async (
   { store, uuid, clock }: StatePorts,
   subjects: Subjects,
   secret: UserKey,
-  { change, ending, guard }: StateChange,
+  { change, ending, guard, ...replaced }: StateChange,
 ): Promise<void> => {
   for (let attempts = 1; attempts <= MAX_ATTEMPTS; attempts++) {
     const state = await store.readState(secret)
     const rows = new KeptRows(state?.kept ?? [], clock.now().toISOString())
     if (state?.kept === null) keepAllAsUnknown(rows, subjects, secret)
     change?.(rows)
-    if (!rows.isChanged && ending === undefined) return
+    if (!rows.isChanged && !replaced.history?.length && ending === undefined) return
 
     // A version never changes, and an earlier attempt may have added this one with other rows.
     const isFree =
@@ -218,7 +221,13 @@ export const changeState = async (
       (attempts === 1 || (await store.findState(secret, ending.versionId)) === null)
     const versionId = isFree ? ending.versionId : uuid()
     await guard()
-    const changed = { versionId, kept: rows.rows, ending: ending?.json ?? state?.ending ?? null }
+    const changed = {
+      ...state,
+      ...replaced,
+      versionId,
+      kept: rows.rows,
+      ending: ending?.json ?? state?.ending ?? null,
+    }
     if (await store.putState(secret, changed, state?.versionId ?? null)) return
   }
   throw new LockstepError({ code: 'TAKEN_OVER', owner: null })

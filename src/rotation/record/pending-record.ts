@@ -148,6 +148,8 @@ const fieldsSchema = z.strictObject({
   createMissing: z.boolean(),
   /** It sets the store's current password again, and promotes nothing. */
   repair: z.boolean(),
+  /** Its user is one of the family's two admins, who change each other. It only goes forward. */
+  ofAdmin: z.literal(true).exactOptional(),
   /** Every target accepted the store's current passwords in preflight. */
   knowsOld: z.boolean(),
   /**
@@ -276,6 +278,7 @@ const consistencyOf = (
         isUser(alternate.from) &&
         isUser(alternate.to) &&
         repair === (alternate.from === alternate.to)),
+    ofAdmin: !record.ofAdmin || users.every((user) => user.startsWith('CO:')),
     skipped: record.skipped.every(({ clusterId }) => isCluster(clusterId)),
     written: record.written.every(isCluster),
     reached: record.reached.every(isCluster),

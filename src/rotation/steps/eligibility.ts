@@ -40,7 +40,7 @@ export const userProblems = (
     const rowOn = (state: TargetState) => state.users[index]?.row ?? null
     // The store's current password shows that the name isn't a typo.
     const mayBeGone = (record.repair && record.createMissing) || record.alternate?.to === user
-    if (!mayBeGone && targets.every((state) => rowOn(state) === null)) {
+    if (!mayBeGone && !record.ofAdmin && targets.every((state) => rowOn(state) === null)) {
       const listed = targets[0]?.inspection?.users ?? []
       const sameNamed = listed.filter((row) => sameName(row.name, name)).map(userKey)
       const similar = [...new Set([...sameNamed, ...nearest(user, listed.map(userKey))])]

@@ -47,7 +47,8 @@ export const RUN_ROWS: RotationRows<Exclude<RunProblem, { code: 'EXTERNAL' }>> =
               areEmpty ? 'It has no HSMs, so name it as cold' : 'Change it too',
               situation.retry({ [flag]: [...typed, ...clones.map(showCluster)] }),
             ),
-        step('Or leave it with the password that it has', situation.retry({ skip })),
+        situation.maySkip &&
+          step('Or leave it with the password that it has', situation.retry({ skip })),
       ]
     },
   },
@@ -143,7 +144,7 @@ export const RUN_ROWS: RotationRows<Exclude<RunProblem, { code: 'EXTERNAL' }>> =
       return [hasBegun ? 'another process took over' : 'another process has just changed the store']
     },
     next: (_, situation) => [
-      situation.hasBegun
+      situation.hasBegun && !situation.summary?.ofAdmin
         ? step('See how far it got', situation.onRotation('rotate status'))
         : step('Try again', situation.retry()),
     ],
@@ -242,15 +243,24 @@ export const RUN_ROWS: RotationRows<Exclude<RunProblem, { code: 'EXTERNAL' }>> =
   },
   COPY_OUTDATED: {
     meaning: "The rotation has ended, and a Region's copy of the secret lacks the current password",
-    message: ({ regions }) => [
+    message: ({ regions }, { summary }) => [
       `the secret in ${cutShort(regions, ', ', 1)} didn't serve the current password`,
-      'Applications that read it there would lock the user. Keep them stopped until it does.',
+      summary?.ofAdmin
+        ? 'A failover to that Region would need it.'
+        : 'Applications that read it there would lock the user. Keep them stopped until it does.',
     ],
     next: (_, situation) => [
-      step(
-        'See whether it has caught up, and how to replace a stuck replica',
-        situation.onClusters('check', { 'no-login': true, 'current-password': false }),
-      ),
+      situation.summary?.ofAdmin
+        ? step(
+            'When AWS lists that replica as in sync, run',
+            situation.summary.outcome === 'paused'
+              ? situation.retry()
+              : situation.check({ 'admin-login': true }),
+          )
+        : step(
+            'See whether it has caught up, and how to replace a stuck replica',
+            situation.onClusters('check', { 'no-login': true, 'current-password': false }),
+          ),
     ],
   },
   JOURNAL_MODIFIED: {

@@ -190,6 +190,7 @@ export const USER_ROWS: RotationRows<UserProblem> = {
       "AWS can't change the password of a logged-in user.",
     ],
     next: ({ where, user }, situation) => {
+      if (situation.summary?.ofAdmin) return [step('End that session, then run', situation.retry())]
       const inUse = situation.summary?.alternate?.inUse ?? user
       const application = `the application in ${where.region}`
       const text =

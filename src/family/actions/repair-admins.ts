@@ -1,0 +1,245 @@
+import { LockstepError } from '../../common/errors.js'
+import { type UserKey, userOfKey } from '../../common/hsm-user.js'
+import type { ClusterId } from '../../common/ids.js'
+import type { Problem } from '../../common/problems/problem.js'
+import type { Secret } from '../../common/secret.js'
+import {
+  candidatesOn,
+  certainOn,
+  currentOf,
+  isBehindOn,
+  isNewTo,
+  otherAdmin,
+  type StoredAdmin,
+} from '../../rotation/admins/stored-admins.js'
+import type { KeptRows } from '../../rotation/record/behind.js'
+import { clusterIdsOf } from '../../rotation/record/pending-record.js'
+import type { Plan } from '../../rotation/record/plan.js'
+import { hasSkips, lastSetAt } from '../../rotation/record/skips.js'
+import { isPossiblePassword } from '../../secrets/password.js'
+import type { AdminChange, Preview } from '../host.js'
+import { type AdminLogins, AdminStore } from '../inputs/admin-store.js'
+import { clusterIdsIn, clustersOf } from '../members.js'
+import type { Context } from '../services/services.js'
+import type { Settings } from '../settings.js'
+import {
+  asPaused,
+  changeAdmin,
+  changeAdminState,
+  continueAdmin,
+  hasEnded,
+  openIn,
+  requireUnchanged,
+} from './admin-runs.js'
+import type { RotateOptions, Work } from './rotate.js'
+import { askToStart, fetchConfiguredAdmins, type RotationResult } from './run.js'
+
+/** What holds for one repair. `currentPasswords` are for users that the store has none for. */
+export interface RepairOptions
+  extends Omit<RotateOptions, 'noRollback' | 'reviewed' | 'pauseBefore'> {
+  /** Those that name a cluster are tried there instead of what `adminStore` has, as after a restore. */
+  readonly adminPasswords?: Settings['adminPasswords']
+}
+
+/** Runs the repair of the family's users. */
+export type RepairUsers = (
+  options: RepairOptions,
+  work: Pick<Work, 'logins' | 'consent' | 'endsAtConsent'>,
+) => Promise<RotationResult>
+
+/**
+ * A repair in a family whose admins are in their store. The users' checks come first, because they
+ * find the running clusters and try the admin's login. If one of those is behind for the admins,
+ * that run ends with its question, and the users get another after the admins.
+ */
+export class RepairWithAdmins {
+  /** The first admin's password on clusters for which it doesn't come from the store. */
+  readonly #unrecorded = new Map<ClusterId, Secret>()
+  /** Most repairs change no admin, and need no permission to. */
+  #isWritable = false
+
+  constructor(
+    private readonly context: Context,
+    private readonly options: RepairOptions,
+    private stored: AdminStore,
+  ) {}
+
+  /** Returns the result of the users' repair, or of the run that has stopped before it. */
+  async run(repairUsers: RepairUsers): Promise<RotationResult> {
+    const { context, options } = this
+    const unfinished = await this.#continueOpen()
+    if (unfinished !== null) return unfinished
+    if (this.#isRotating) context.notify({ code: 'ADMINS_NOT_REPAIRED' })
+    await this.#findUnrecorded()
+
+    let changes: readonly AdminChange[] = []
+    const consent = async (preview: Preview) => {
+      changes = this.#changesFor(preview.plan)
+      const answer = await askToStart(context, { ...preview, admins: changes }, options)
+      if (answer === true) await this.#record(runningIn(preview.plan))
+      return answer
+    }
+    const endsAtConsent = () => changes.length > 0
+    const checked = await repairUsers(options, { logins: this.#logins(), consent, endsAtConsent })
+    const { summary, preview } = checked
+    if (summary.outcome !== 'planned' || preview === null) return this.#explainRefusal(checked)
+    if (options.dryRun)
+      return { summary, preview: { ...preview, admins: this.#changesFor(preview.plan) } }
+
+    for (const change of changes) {
+      const stopped = await this.#repairAdmin(change)
+      if (stopped !== null) return stopped
+    }
+    context.notify({ code: 'ADMINS_REPAIRED' })
+    const work = { logins: this.#logins(), consent: async () => true }
+    const result = await repairUsers({ ...options, retry: false }, work)
+    return { ...result, preview: { ...preview, admins: changes } }
+  }
+
+  get #isRotating(): boolean {
+    return openIn(this.stored.admins, 'rotation').length > 0
+  }
+
+  get #adminOptions(): RepairOptions {
+    return { ...this.options, discardPending: false }
+  }
+
+  async #openForWriting(): Promise<void> {
+    if (this.#isWritable) return
+    this.stored = await AdminStore.open(this.context, { mayCreate: false, runsEngine: true })
+    this.#isWritable = true
+  }
+
+  /** Returns null once no repair of an admin is open. */
+  async #continueOpen(): Promise<RotationResult | null> {
+    if (this.options.dryRun || openIn(this.stored.admins, 'repair').length === 0) return null
+    await this.#openForWriting()
+    for (const admin of openIn(this.stored.admins, 'repair')) {
+      const result = await continueAdmin(this.context, this.stored, this.#adminOptions, admin)
+      if (!(await hasEnded(this.stored, result))) return asPaused(result)
+    }
+    return null
+  }
+
+  /** A cluster that is new to the store gets one try with the current password. */
+  async #findUnrecorded(): Promise<void> {
+    const { context, stored } = this
+    const [first] = stored.admins
+    const all = clustersOf(context.settings)
+    const adminPasswords =
+      this.options.adminPasswords?.filter(({ cluster }) => cluster !== null) ?? []
+    const used = all.filter((one) =>
+      adminPasswords.some(({ cluster }) => cluster?.clusterId === one.clusterId),
+    )
+    const settings = { ...context.settings, adminPasswords }
+    const { adminOf } = await fetchConfiguredAdmins({ ...context, settings }, { used, all })
+    for (const cluster of all) {
+      const { clusterId } = cluster
+      const hasLogin = stored.loginOn(clusterId) !== null
+      const guess = !hasLogin && isNewTo(first, clusterId) ? currentOf(first) : null
+      const password = used.includes(cluster) ? adminOf(clusterId).password : guess
+      if (password === null || !isPossiblePassword(password)) continue
+      // The same command may be run again, after an earlier one has recorded the password.
+      const isRecorded = candidatesOn(first, clusterId).some((known) => known?.equals(password))
+      if (!hasLogin || !isRecorded) this.#unrecorded.set(clusterId, password)
+    }
+  }
+
+  #logins(): AdminLogins {
+    const { user } = this.stored.admins[0]
+    return {
+      ...this.stored.logins(clusterIdsIn(this.context.settings)),
+      adminOf: (clusterId) => {
+        const password = this.#unrecorded.get(clusterId)
+        const login = password
+          ? { user: userOfKey(user), password }
+          : this.stored.loginOn(clusterId)
+        if (login !== null) return login
+        const facts = { user, clusterId, wasRefused: false, backupAt: null }
+        throw new LockstepError({ code: 'ADMIN_PASSWORD_NEEDED', ...facts })
+      },
+    }
+  }
+
+  /** On each cluster, the admin that can log in sets the other one, and is then set through it. */
+  #changesFor(plan: Plan): readonly AdminChange[] {
+    const { admins } = this.stored
+    const [first, second] = admins
+    if (this.#isRotating || currentOf(second) === null) return []
+    const hasFirst = (id: ClusterId) => this.#unrecorded.has(id) || certainOn(first, id) !== null
+    const changeOf = (admin: StoredAdmin, among: readonly ClusterId[]) => ({
+      user: admin.user,
+      by: otherAdmin(admins, admin.user).user,
+      clusterIds: among.filter((id) => this.#unrecorded.has(id) || isBehindOn(admin, id)),
+    })
+    const running = runningIn(plan)
+    return [
+      changeOf(second, running.filter(hasFirst)),
+      changeOf(first, running),
+      changeOf(
+        second,
+        running.filter((id) => !hasFirst(id)),
+      ),
+    ].filter(({ clusterIds }) => clusterIds.length > 0)
+  }
+
+  /** Stores the passwords that these clusters have just accepted, so that any host can continue. */
+  async #record(running: readonly ClusterId[]): Promise<void> {
+    const accepted = [...this.#unrecorded].filter(([clusterId]) => running.includes(clusterId))
+    const { admins } = this.stored
+    const [first, second] = admins
+    // The first admin's open rotation depends on what the store says about the second.
+    if (accepted.length === 0 || first.open !== null) return
+    await this.#openForWriting()
+    await requireUnchanged(this.stored, admins)
+    const changeRows = (user: UserKey, change: (rows: KeptRows) => void) =>
+      changeAdminState(this.context, this.stored, user, { change })
+    await changeRows(second.user, (rows) => {
+      for (const [clusterId] of accepted) rows.keep(clusterId, second.user, [], { last: [null] })
+    })
+    await changeRows(first.user, (rows) => {
+      for (const [clusterId, password] of accepted) {
+        rows.forget(clusterId, first.user)
+        rows.keep(clusterId, first.user, [password])
+      }
+    })
+    await this.stored.refresh()
+    for (const [clusterId] of accepted) this.#unrecorded.delete(clusterId)
+  }
+
+  /** Returns null unless it has stopped. */
+  async #repairAdmin({ user, clusterIds }: AdminChange): Promise<RotationResult | null> {
+    await this.#openForWriting()
+    const { context, stored, options } = this
+    if (stored.admins.some(({ open }) => open !== null))
+      throw new LockstepError({ code: 'TAKEN_OVER', owner: null })
+    const others = clusterIdsIn(context.settings).filter((id) => !clusterIds.includes(id))
+    // It skips only whole clusters, and doesn't know the HSMs of those.
+    const skip = [...(options.skip ?? []).filter((value) => !value.startsWith('hsm-')), ...others]
+    const own = { ...this.#adminOptions, skip }
+    const result = await changeAdmin(context, stored, own, { user, repair: true })
+    const isWhole = clusterIds.every((id) => !hasSkips(result.summary.skipped, id))
+    return (await hasEnded(stored, result)) && isWhole ? null : asPaused(result)
+  }
+
+  /** A cluster that refuses the stored password most likely comes from an older backup. */
+  async #explainRefusal({ summary, preview }: RotationResult): Promise<RotationResult> {
+    const [refusal] = summary.problems
+    if (summary.outcome !== 'refused' || refusal?.code !== 'ADMIN_LOGIN_FAILED')
+      return { summary, preview }
+    const { clusterId } = refusal.where
+    const [first] = this.stored.admins
+    // Once lockstep has set the admin there, the cluster's first backup says nothing.
+    const wasSet = lastSetAt(first.ending, clusterId) !== undefined
+    const survey = wasSet ? null : await this.context.services.survey().catch(() => null)
+    const backupAt =
+      survey?.clusters.find((one) => one.clusterId === clusterId)?.restoredFrom ?? null
+    const facts = { user: first.user, clusterId, wasRefused: true, backupAt }
+    const problem: Problem = { code: 'ADMIN_PASSWORD_NEEDED', ...facts }
+    return { summary: { ...summary, problems: [problem] }, preview }
+  }
+}
+
+/** An admin is changed only on whole clusters. */
+const runningIn = (plan: Plan): readonly ClusterId[] =>
+  clusterIdsOf(plan).filter((clusterId) => !hasSkips(plan.skipped, clusterId))

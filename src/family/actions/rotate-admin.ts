@@ -1,0 +1,153 @@
+import { LockstepError } from '../../common/errors.js'
+import type { ClusterId } from '../../common/ids.js'
+import {
+  currentOf,
+  isHalfway,
+  otherAdmin,
+  type StoredAdmin,
+} from '../../rotation/admins/stored-admins.js'
+import type { KeptRows } from '../../rotation/record/behind.js'
+import { clusterIdsOf } from '../../rotation/record/pending-record.js'
+import { isClusterSkipped } from '../../rotation/record/skips.js'
+import type { Preview } from '../host.js'
+import { type AdminLogins, AdminStore } from '../inputs/admin-store.js'
+import { clusterIdsIn, requireClusters } from '../members.js'
+import type { Context } from '../services/services.js'
+import {
+  asPaused,
+  changeAdmin,
+  changeAdminState,
+  continueAdmin,
+  hasEnded,
+  openIn,
+} from './admin-runs.js'
+import type { RotateOptions } from './rotate.js'
+import { askToStart, fetchConfiguredAdmins, type RotationResult } from './run.js'
+
+/** What holds for one rotation of the admins. `skip` is refused. */
+export type AdminOptions = Omit<
+  RotateOptions,
+  'pauseBefore' | 'currentPasswords' | 'noRollback' | 'reviewed'
+>
+
+/**
+ * Gives the second admin a new password through the first, then the first through the second. If
+ * an earlier call has stopped, it does what is left. The result is that of its last rotation.
+ * @throws {LockstepError} `BAD_ADMINS`, `ADMINS_UNFINISHED`, `ADMIN_RECORD_UNUSABLE`
+ */
+export const rotateAdmin = async (
+  context: Context,
+  options: AdminOptions,
+): Promise<RotationResult> => {
+  if (options.skip?.length) throw new LockstepError({ code: 'BAD_ADMINS', reason: 'skip' })
+  requireClusters(context.settings)
+  const stored = await AdminStore.open(context, { mayCreate: true, runsEngine: true })
+  const [first, second] = stored.admins
+  const [repaired] = openIn(stored.admins, 'repair')
+  if (repaired !== undefined && !options.discardPending)
+    throw new LockstepError({ code: 'ADMINS_UNFINISHED', user: repaired.user, isRepair: true })
+
+  const [open = repaired] = openIn(stored.admins, 'rotation')
+  const next = open ?? (isHalfway(stored.admins) ? first : second)
+  const result =
+    open === undefined || options.discardPending
+      ? await askAndRotate(context, stored, options, next)
+      : await continueAdmin(context, stored, options, open)
+  if (next === first || result.summary.outcome !== 'completed') return result
+
+  // A Region that lacks the second admin's password would have none for a failover.
+  const isServed = result.summary.problems.every(({ code }) => code !== 'COPY_OUTDATED')
+  if (!(await hasEnded(stored, result)) || !isServed) return asPaused(result)
+  return { ...(await rotateFirst(context, stored, options, first)), preview: result.preview }
+}
+
+/** @param before the first admin, as it was when the action began */
+const rotateFirst = async (
+  context: Context,
+  stored: AdminStore,
+  given: AdminOptions,
+  before: StoredAdmin,
+) => {
+  const [first] = stored.admins
+  const options = { ...given, discardPending: false }
+  if (first.ending?.record.rotationId !== before.ending?.record.rotationId)
+    throw new LockstepError({ code: 'TAKEN_OVER', owner: null })
+  if (first.open !== null) return continueAdmin(context, stored, options, first)
+  const result = await changeAdmin(context, stored, options, { user: first.user, repair: false })
+  return result.summary.outcome === 'refused' ? asPaused(result) : result
+}
+
+/** Shows the plan for this admin and any after it, asks, and rotates this one. */
+const askAndRotate = async (
+  context: Context,
+  stored: AdminStore,
+  options: AdminOptions,
+  next: StoredAdmin,
+) => {
+  const { admins } = stored
+  const [first] = admins
+  const all = requireClusters(context.settings)
+  const isEmpty = next !== first && currentOf(first) === null
+  const logins = isEmpty ? await fetchConfiguredAdmins(context, { used: all, all }) : undefined
+
+  const withAdmins = (preview: Preview): Preview => {
+    const { plan } = preview
+    const clusterIds = clusterIdsOf(plan).filter((id) => !isClusterSkipped(plan.skipped, id))
+    const users = [...new Set([next.user, first.user])]
+    const changes = users.map((user) => ({ user, by: otherAdmin(admins, user).user, clusterIds }))
+    return { ...preview, admins: changes }
+  }
+  const consent = async (preview: Preview) => {
+    const answer = await askToStart(context, withAdmins(preview), options)
+    if (answer === true && logins !== undefined) await storeConfigured(context, stored, logins)
+    return answer
+  }
+  await stored.store.checkWritable(admins.map(({ user }) => user))
+  const work = { user: next.user, repair: false, logins, consent }
+  const { summary, preview } = await changeAdmin(context, stored, options, work)
+  return { summary, preview: preview && withAdmins(preview) }
+}
+
+/** Stores the settings' passwords, once every running cluster has accepted its own. */
+const storeConfigured = async (context: Context, stored: AdminStore, { adminOf }: AdminLogins) => {
+  const { uuid, clock } = context.services
+  const [{ user, labels }] = await stored.refresh()
+  const takenOver = new LockstepError({ code: 'TAKEN_OVER', owner: null })
+  if (labels.current?.password) throw takenOver
+  const clusters = clusterIdsIn(context.settings)
+  const { password } = adminOf(clusters[0] as ClusterId)
+  const change = (rows: KeptRows) => {
+    for (const clusterId of clusters) {
+      const own = adminOf(clusterId).password
+      rows.forget(clusterId, user)
+      if (!own.equals(password)) rows.keep(clusterId, user, [own])
+    }
+  }
+  // The rows come first, because the settings no longer count once there is a current version.
+  await changeAdminState(context, stored, user, { change })
+  const createdAt = clock.now().toISOString()
+  const version = { versionId: uuid(), password, rotationId: null, clusters, createdAt }
+  if (!(await stored.store.put(user, 'current', version, labels.current?.versionId ?? null)))
+    throw takenOver
+}
+
+/**
+ * Finishes the open rotation of an admin without the skipped Regions. They are then behind, and the
+ * other admin's password is still certain there. It begins no rotation of the other admin.
+ * @returns null if none is open
+ */
+export const endAdminRotation = async (
+  context: Context,
+  options: Omit<AdminOptions, 'discardPending'>,
+): Promise<RotationResult | null> => {
+  const found = await AdminStore.find(context)
+  if (found === null || openIn(found.admins, 'rotation').length === 0) return null
+  const stored = await AdminStore.open(context, { mayCreate: false, runsEngine: true })
+  let result: RotationResult | null = null
+  // A promoted replica may lack the ending of the second admin's rotation, and so have two.
+  for (const admin of openIn(stored.admins, 'rotation')) {
+    result = await continueAdmin(context, stored, options, admin)
+    if (!(await hasEnded(stored, result))) break
+  }
+  return result
+}
