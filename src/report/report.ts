@@ -8,6 +8,7 @@ import type { Status } from '../rotation/history/status.js'
 import type { Summary } from '../rotation/history/summary.js'
 import type { Entry, Invocation } from '../rotation/journal/events.js'
 import { changingUsers, formatRotation } from '../rotation/record/alternate.js'
+import { exceptCold } from '../rotation/record/cold.js'
 import { type DescribeProblem, type Incident, incidentsOf } from './incidents.js'
 import { journalWarningOf } from './journal-text.js'
 import { eventsOf, millisecondsBetween, type RecordedRun, runsOf } from './runs.js'
@@ -132,8 +133,10 @@ const countIn = (summary: Summary, ...states: PasswordState[]): number => {
 }
 
 /** A cluster has no HSMs in the journal if its Region never answered. */
-const formatHsms = (summary: Summary): string =>
-  counted(countHsms(summary), summary.clusters.some(({ hsms }) => hsms === 0) ? 'known HSM' : 'HSM')
+const formatHsms = (summary: Summary): string => {
+  const hasUnknown = exceptCold(summary.clusters, summary.cold).some(({ hsms }) => hsms === 0)
+  return counted(countHsms(summary), hasUnknown ? 'known HSM' : 'HSM')
+}
 
 const passwordOf = ({ repair }: Summary): string =>
   repair ? "store's current password" : 'new password'
