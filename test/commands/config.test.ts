@@ -182,3 +182,11 @@ test("an update of CMU's file keeps its settings and lists the HSMs by server ID
   expect(JSON.parse(await text())).toEqual({ ...before, servers })
   expect((await generate([replaced, b].map(hsm1), '--check')).exitCode).toBe(0)
 })
+
+test('config generate drops a cold cluster from the file once it is emptied', async () => {
+  const flags = [`--source=${a.clusterId}`, `--cold=${b.clusterId}`, `--out=${out}`]
+  await run(['config', 'generate', ...flags], new MemoryClusterSource([a, b]))
+  expect(await addresses()).toContain('10.2.0.2')
+  await run(['config', 'generate', ...flags], new MemoryClusterSource([a, { ...b, hsms: [] }]))
+  expect(await addresses()).toEqual(['10.1.0.2', '10.1.0.3'])
+})

@@ -76,3 +76,8 @@ test("the family's MFA signers aren't asked for other admins or users", () => {
   expect(settings.adminMfa).toBeUndefined()
   expect(settings.userMfa).toBeUndefined()
 })
+
+test('an override moves a cluster into the cold ones, or out of them', () => {
+  expect(overridden({ destination: B }, { cold: B }).destinations).toEqual([])
+  expect(overridden({ cold: B }, { destination: B }).cold).toEqual([])
+})
