@@ -71,6 +71,12 @@ export const failureOf = (error: unknown): AwsFailure => {
 export const toFailure = (error: unknown): ApiFailure =>
   error instanceof ApiFailure ? error : new ApiFailure(failureOf(error), error)
 
+/** Whether a Region is silent or broken. A refusal is an answer, and no reason to ask another. */
+export const isOutage = (error: unknown): boolean => {
+  const status = (error as SdkError).$metadata?.httpStatusCode ?? 0
+  return status >= 500 || failureOf(error).kind === 'unreachable'
+}
+
 const kindOf = ({ name, code = '' }: SdkError): AwsFailure['kind'] => {
   const byName = KINDS.find(([, names]) => names.test(name))
   if (byName !== undefined) return byName[0]

@@ -5,12 +5,11 @@ import {
   GetSecretValueCommand,
   type SecretsManagerClient,
 } from '@aws-sdk/client-secrets-manager'
-import type { MetadataBearer } from '@smithy/types'
 import type { AwsFailure } from '../common/problems/aws-failure.js'
 import type { Notify } from '../common/problems/problem.js'
 import { type AwsAccess, idIn } from './access.js'
 import type { AwsContext } from './context.js'
-import { failureOf } from './failure.js'
+import { failureOf, isOutage } from './failure.js'
 import { connectTo } from './secrets-manager.js'
 import { TimedOut } from './timeout.js'
 
@@ -128,12 +127,6 @@ export class ReplicaFallback {
 const isLinkedTo = (region: string, details: DescribeSecretResponse): boolean =>
   details.PrimaryRegion === region ||
   (details.ReplicationStatus ?? []).some(({ Region }) => Region === region)
-
-/** A refusal is an answer, and a replica must not be a way around it. */
-const isOutage = (error: unknown): boolean => {
-  const status = (error as Partial<MetadataBearer>).$metadata?.httpStatusCode ?? 0
-  return status >= 500 || failureOf(error).kind === 'unreachable'
-}
 
 const pause = (ms: number, signal: AbortSignal): Promise<void> =>
   sleep(ms, undefined, { signal }).catch(() => undefined)

@@ -1,4 +1,5 @@
 import { SignIn } from '../aws/sign-in/credentials.js'
+import { StsRegions } from '../aws/sign-in/sts-regions.js'
 import type { FamilyCheck } from '../check/verdict.js'
 import type { Discovery } from '../clusters/discovery/discovery.js'
 import type { ClusterId, RotationId } from '../common/ids.js'
@@ -43,6 +44,7 @@ import { forceUnlock, type UnlockOptions } from './actions/unlock.js'
 import * as users from './actions/users.js'
 import { checkSettings } from './check-settings.js'
 import type { Host } from './host.js'
+import { regionsIn } from './members.js'
 import { openContext } from './services/open-services.js'
 import type { Settings } from './settings.js'
 
@@ -51,7 +53,7 @@ import type { Settings } from './settings.js'
  * no state with other families.
  */
 export const openFamily = (settings: Settings, host: Host = {}): Family =>
-  new Family(settings, host, signInFor(host), new SharedAnswers())
+  new Family(settings, host, signInFor(host, [settings]), new SharedAnswers())
 
 /**
  * Opens several families that sign in to AWS together, so that an MFA code is entered once. Checks
@@ -64,17 +66,20 @@ export const openFamilies = (
   host: Host = {},
   hostOf: (settings: Settings, index: number) => Host = () => host,
 ): readonly Family[] => {
-  const signIn = signInFor(host)
+  const signIn = signInFor(host, all)
   const answers = new SharedAnswers()
   return all.map(
     (settings, index) => new Family(settings, hostOf(settings, index), signIn, answers),
   )
 }
 
-const signInFor = (host: Host): SignIn => {
+const signInFor = (host: Host, families: readonly Settings[]): SignIn => {
   // The host's signal doesn't end this question, because a run needs AWS to record its pause.
   const ask = host.askSecret?.bind(host)
-  return new SignIn(ask && (async (device) => new Secret(await ask({ kind: 'mfa-code', device }))))
+  return new SignIn(
+    ask && (async (device) => new Secret(await ask({ kind: 'mfa-code', device }))),
+    new StsRegions(families.flatMap(regionsIn)),
+  )
 }
 
 /**

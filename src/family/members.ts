@@ -32,6 +32,13 @@ export const coldIdsIn = (settings: Settings): readonly ClusterId[] =>
 export const clusterIdsIn = (settings: Settings): readonly ClusterId[] =>
   clustersOf(settings).map(({ clusterId }) => clusterId)
 
+/** The family's Regions, as far as they are known without asking AWS. */
+export const regionsIn = (settings: Settings): readonly string[] => {
+  const clusters = [settings, declaredIn(settings)].flatMap(clustersOf)
+  const named = clusters.map(({ region }) => region).filter((region) => region !== undefined)
+  return [...new Set([...named, ...(settings.regions ?? [])])]
+}
+
 /** The users, as they are written in every output. */
 export const userKeysIn = ({ users = [] }: Settings): readonly UserKey[] => users.map(userKey)
 

@@ -5,6 +5,7 @@ import { afterAll, beforeEach, describe, expect, jest, test } from '@jest/global
 import nock from 'nock'
 import { NoAccess } from '../../src/aws/failure.js'
 import { SignIn } from '../../src/aws/sign-in/credentials.js'
+import { StsRegions } from '../../src/aws/sign-in/sts-regions.js'
 import { Secret } from '../../src/common/secret.js'
 import { clearSettings } from '../helpers/aws-environment.js'
 import { wordedFailure } from '../helpers/aws-failure.js'
@@ -198,5 +199,94 @@ describe('a profile with an MFA device', () => {
     expect((await typing('TEST-SECRET-1', () => failureOf('other'))).message).toContain(
       'must have six digits',
     )
+  })
+})
+
+describe("while a Region's STS is down", () => {
+  const ROLE = `role_arn = ${ACCOUNT}:role/Hsm\n`
+  const refusal = (code: string) =>
+    `<ErrorResponse><Error><Code>${code}</Code><Message>no</Message></Error></ErrorResponse>`
+  const grant = (action: string, key: string) => `<${action}Response><${action}Result><Credentials>
+    <AccessKeyId>${key}</AccessKeyId><SecretAccessKey>TEST-SECRET-role</SecretAccessKey>
+    </Credentials></${action}Result></${action}Response>`
+  const NEVER_MS = 600_000
+
+  /** A Region's keys have its name as their ID. It returns the requests so far. */
+  const serve = (regions: Record<string, 'grants' | 'silent' | [number, string]>) => {
+    const requests: string[] = []
+    for (const [region, answer] of Object.entries(regions)) {
+      nock(`https://sts.${region}.amazonaws.com`)
+        .persist()
+        .post('/')
+        .reply(async (_, body) => {
+          const action = new URLSearchParams(body as string).get('Action') ?? ''
+          requests.push(`${region} ${action}`)
+          if (answer === 'silent') return new Promise<never>(() => {})
+          return answer === 'grants'
+            ? [200, grant(action, region)]
+            : [answer[0], refusal(answer[1])]
+        })
+    }
+    const patienceMs = Object.values(regions).includes('silent') ? 20 : NEVER_MS
+    const sts = new StsRegions(['us-gov-west-1', ...Object.keys(regions)], patienceMs)
+    aws = new SignIn(async () => new Secret('123456'), sts)
+    return requests
+  }
+
+  beforeEach(async () => {
+    process.env['AWS_MAX_ATTEMPTS'] = '1'
+    await writeFile(join(home, 'token'), 'TEST-SECRET-token')
+    await configure(`
+[profile keys]\n${KEYS}
+[profile role]\n${ROLE}source_profile = keys
+[profile mfa]\n${ROLE}source_profile = keys\nmfa_serial = ${ACCOUNT}:mfa/me
+[profile host]\n${ROLE}credential_source = Environment
+[profile web]\n${ROLE}web_identity_token_file = ${home}/token`)
+  })
+
+  test.each(['role', 'host', 'web'])('the profile "%s" signs in at the next one', async (name) => {
+    Object.assign(process.env, { AWS_ACCESS_KEY_ID: 'AKIAENV', AWS_SECRET_ACCESS_KEY: 'x' })
+    serve({ 'us-east-1': 'silent', 'eu-west-1': 'grants' })
+    expect((await signIn(name)).accessKeyId).toBe('eu-west-1')
+  })
+
+  test('a web identity in the environment signs in at the next one', async () => {
+    process.env['AWS_WEB_IDENTITY_TOKEN_FILE'] = join(home, 'token')
+    process.env['AWS_ROLE_ARN'] = `${ACCOUNT}:role/Hsm`
+    serve({ 'us-east-1': 'silent', 'eu-west-1': 'grants' })
+    expect((await signIn(null)).accessKeyId).toBe('eu-west-1')
+  })
+
+  test('an MFA code goes only to the Region that answers', async () => {
+    const requests = serve({ 'us-east-1': 'silent', 'eu-west-1': 'grants' })
+    await signIn('mfa')
+    expect(requests.filter((line) => line.endsWith('AssumeRole'))).toEqual(['eu-west-1 AssumeRole'])
+  })
+
+  test('a chain of roles asks a Region that fails or is turned off only once', async () => {
+    const requests = serve({
+      'us-east-1': [503, 'ServiceUnavailable'],
+      'us-west-2': [403, 'RegionDisabledException'],
+      'eu-west-1': 'grants',
+    })
+    await aws.credentialsFor({ profile: 'role', roleArn: `${ACCOUNT}:role/Next` })()
+    const regions = requests.map((line) => line.split(' ')[0])
+    expect(regions).toEqual(['us-east-1', 'us-west-2', 'eu-west-1', 'eu-west-1'])
+  })
+
+  test.each([
+    ['first', { 'us-east-1': [403, 'AccessDenied'], 'eu-west-1': 'grants' }],
+    ['next', { 'us-east-1': 'silent', 'eu-west-1': [403, 'AccessDenied'] }],
+  ] as [
+    string,
+    Parameters<typeof serve>[0],
+  ][])('a refusal by the %s Region is final', async (_, regions) => {
+    serve(regions)
+    await expect(signIn('role')).rejects.toMatchObject({ why: { reason: 'role-denied' } })
+  })
+
+  test("if all Regions fail, the error is the first one's", async () => {
+    serve({ 'us-east-1': [503, 'ServiceUnavailable'], 'eu-west-1': [500, 'InternalFailure'] })
+    expect((await failureOf('role')).message).toContain('ServiceUnavailable')
   })
 })

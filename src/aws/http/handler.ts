@@ -37,6 +37,8 @@ export class AwsHttpHandler {
     private readonly env: NodeJS.ProcessEnv = process.env,
     private readonly timeouts: Timeouts = { connectionTimeout: 5_000 },
     private readonly caBundles = new CaBundles(),
+    /** It aborts every request, for the SDK's credential providers, which take no signal. */
+    private readonly abortSignal?: AbortSignal,
   ) {}
 
   async handle(
@@ -49,7 +51,8 @@ export class AwsHttpHandler {
       if (request.protocol === 'https:' || route.proxy?.url.protocol === 'https:') {
         route.caBundle = await this.caBundles.read(this.profile, this.env)
       }
-      const { response } = await this.#send(request, route, options)
+      const aborting = this.abortSignal && { ...options, abortSignal: this.abortSignal }
+      const { response } = await this.#send(request, route, aborting ?? options)
       if (options?.ignoreBody) response.body.resume()
       else response.body = await readBody(response.body, this.timeouts.requestTimeout)
       this.failure = null

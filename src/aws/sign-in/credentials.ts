@@ -1,9 +1,10 @@
-import type { AssumeRoleRequest } from '@aws-sdk/client-sts'
+import { type AssumeRoleRequest, GetCallerIdentityCommand, STSClient } from '@aws-sdk/client-sts'
 import {
   fromEnv,
   fromIni,
   fromNodeProviderChain,
   fromTemporaryCredentials,
+  fromTokenFile,
 } from '@aws-sdk/credential-providers'
 import type { AwsCredentialIdentity as Credentials } from '@smithy/types'
 import type { FailureCause } from '../../common/problems/aws-failure.js'
@@ -24,6 +25,7 @@ import {
 import { regionFor } from '../regions.js'
 import { within } from '../timeout.js'
 import { fromCredentialProcess } from './credential-process.js'
+import { StsRegions } from './sts-regions.js'
 
 type Provider = () => Promise<Credentials>
 
@@ -52,7 +54,10 @@ export class SignIn {
   #lastPrompt: Promise<unknown> = Promise.resolve()
 
   /** @param askMfaCode is absent if no person can be asked */
-  constructor(private readonly askMfaCode?: AskMfaCode) {}
+  constructor(
+    private readonly askMfaCode?: AskMfaCode,
+    private readonly sts = new StsRegions(),
+  ) {}
 
   /** Returns the provider of an identity. It throws `NoAccess`. */
   credentialsFor(access: AwsAccess): Provider {
@@ -67,17 +72,14 @@ export class SignIn {
     const { profile, region, endpointUrl, roleArn, externalId } = access
     const context: Attempt = {
       access: { profile, region, endpointUrl },
-      handler: new AwsHttpHandler(profile, process.env, undefined, this.caBundles),
+      caBundles: this.caBundles,
+      sts: this.sts,
       ask: (device) => this.#ask(device),
     }
-    try {
-      if (roleArn === undefined) return await baseCredentials(context)
-      const base = await this.credentialsFor(context.access)()
-      const role = { RoleArn: roleArn, RoleSessionName: 'lockstep', ExternalId: externalId }
-      return await assumeRole(base, role, context)
-    } finally {
-      context.handler.destroy()
-    }
+    if (roleArn === undefined) return baseCredentials(context)
+    const base = await this.credentialsFor(context.access)()
+    const role = { RoleArn: roleArn, RoleSessionName: 'lockstep', ExternalId: externalId }
+    return assumeRole(base, role, context)
   }
 
   /** Two profiles may need a code at the same time, and a terminal shows one prompt at a time. */
@@ -93,7 +95,7 @@ export class SignIn {
  * identity.
  */
 const baseCredentials = async (context: Attempt): Promise<Credentials> => {
-  const { access, handler } = context
+  const { access } = context
   const profiles = await readProfiles()
   const selected = selectedProfile(access.profile)
   if (selected !== null && profiles[selected] === undefined)
@@ -104,12 +106,14 @@ const baseCredentials = async (context: Attempt): Promise<Credentials> => {
   if (Object.keys(profiles[profile] ?? {}).some((key) => CREDENTIAL_SETTINGS.test(key))) {
     return fromProfile(profile, context)
   }
-  const chain = fromNodeProviderChain({ profile, clientConfig: { requestHandler: handler } })
-  return within(STEP_MS, () => chain()).catch((cause: Error) => {
-    throw (
-      handler.failure ??
-      new NoAccess({ reason: 'no-credentials', message: awsErrorOf(cause).message }, { cause })
-    )
+  const load: Step = (clientConfig) => fromNodeProviderChain({ profile, clientConfig })()
+  const roleArn = process.env['AWS_WEB_IDENTITY_TOKEN_FILE'] && process.env['AWS_ROLE_ARN']
+  const loading = roleArn
+    ? runAtSts(load, context, await regionFor({ profile, roleArn }))
+    : run(load, context)
+  return loading.catch((cause: Error) => {
+    if (cause instanceof NoAccess) throw cause
+    throw new NoAccess({ reason: 'no-credentials', message: awsErrorOf(cause).message }, { cause })
   })
 }
 
@@ -136,10 +140,38 @@ const STEP_MS = 60_000
 
 interface Attempt {
   readonly access: AwsAccess
-  readonly handler: AwsHttpHandler
+  readonly caBundles: CaBundles
+  readonly sts: StsRegions
   /** Resolves to undefined if no person can be asked. */
   ask(device: string): Promise<Secret | undefined>
 }
+
+/** One step of a sign-in, which gets the options for its client. */
+type Step<T = Credentials> = (client: {
+  requestHandler: AwsHttpHandler
+  region?: string
+}) => Promise<T>
+
+/** @throws {NoAccess} if a request got no response, or else the step's own error */
+const run = async <T>(
+  step: Step<T>,
+  { access, caBundles }: Attempt,
+  region?: string,
+  done?: AbortSignal,
+): Promise<T> => {
+  const requestHandler = new AwsHttpHandler(access.profile, process.env, undefined, caBundles, done)
+  try {
+    return await within(STEP_MS, () => step({ requestHandler, ...(region && { region }) }))
+  } catch (error) {
+    throw requestHandler.failure ?? error
+  } finally {
+    requestHandler.destroy()
+  }
+}
+
+/** Like `run`, for a step that calls STS and may be repeated in another Region. */
+const runAtSts = <T>(step: Step<T>, context: Attempt, home: string): Promise<T> =>
+  context.sts.ask(home, (region, done) => run(step, context, region, done))
 
 type Role = AssumeRoleRequest & { readonly RoleArn: string; readonly RoleSessionName: string }
 
@@ -185,32 +217,57 @@ const fromProfile = async (
   if (command !== undefined && !hasKeys && profile['web_identity_token_file'] === undefined) {
     return fromCredentialProcess(name, command, STEP_MS)
   }
-  const load = fromIni({ profile: name, clientConfig: { requestHandler: context.handler } })
-  return within(STEP_MS, () => load()).catch((error: Error) => {
-    throw context.handler.failure ?? signInError(error, name, profile)
+  const loading =
+    RoleArn === undefined || hasKeys
+      ? run((clientConfig) => fromIni({ profile: name, clientConfig })(), context)
+      : roleOfHost(name, profile, RoleArn, context)
+  return loading.catch((error: Error) => {
+    throw error instanceof NoAccess ? error : signInError(error, name, profile)
   })
+}
+
+/** Assumes the role of a profile that has a `credential_source` or a web identity. */
+const roleOfHost = async (name: string, profile: Profile, roleArn: string, context: Attempt) => {
+  const { web_identity_token_file: webIdentityTokenFile, region } = profile
+  const roleSessionName = profile['role_session_name'] || 'lockstep'
+  // For a web identity, `fromIni` would drop the client's options.
+  const load: Step = (clientConfig) =>
+    webIdentityTokenFile === undefined
+      ? fromIni({ profile: name, clientConfig })()
+      : fromTokenFile({ webIdentityTokenFile, roleArn, roleSessionName, clientConfig })()
+  return runAtSts(load, context, await regionFor({ profile: name, region }))
 }
 
 /** @throws {NoAccess} */
 const assumeRole = async (
   base: Credentials,
   role: Role,
-  { access, handler }: Attempt,
+  context: Attempt,
 ): Promise<Credentials> => {
   const { TokenCode: code, ...params } = role
-  const load = fromTemporaryCredentials({
-    masterCredentials: base,
-    params,
-    ...(code !== undefined && { mfaCodeProvider: async () => code }),
-    clientConfig: {
-      ...(await endpointOptions('sts', access)),
-      region: await regionFor({ ...access, roleArn: role.RoleArn }),
-      requestHandler: handler,
-    },
-  })
-  return within(STEP_MS, () => load()).catch((cause: Error) => {
-    throw handler.failure ?? new NoAccess(explainRole(cause, role), { name: cause.name, cause })
-  })
+  const endpoint = await endpointOptions('sts', context.access)
+  const home = await regionFor({ ...context.access, roleArn: role.RoleArn })
+  const assume: Step = (client) =>
+    fromTemporaryCredentials({
+      masterCredentials: base,
+      params,
+      ...(code !== undefined && { mfaCodeProvider: async () => code }),
+      clientConfig: { ...endpoint, ...client },
+    })()
+  const probe: Step<string | undefined> = async (client) => {
+    const sts = new STSClient({ ...endpoint, ...client, credentials: base })
+    await sts.send(new GetCallerIdentityCommand({}))
+    return client.region
+  }
+  try {
+    if (code === undefined || context.sts.choicesFor(home).length === 1)
+      return await runAtSts(assume, context, home)
+    // A code works once, and a Region that is failing may use it up without an answer.
+    return await run(assume, context, await runAtSts(probe, context, home))
+  } catch (cause) {
+    if (cause instanceof NoAccess) throw cause
+    throw new NoAccess(explainRole(cause as Error, role), { name: (cause as Error).name, cause })
+  }
 }
 
 const explainRole = (thrown: Error, { RoleArn }: Role): FailureCause => {

@@ -99,7 +99,7 @@ export class OpenServices implements Services {
     private readonly askOnce?: AskOnce,
   ) {
     const source = sourceOf(settings, {
-      discoverIn: (scope) => this.discoverIn(scope),
+      discoverIn: (scope, limits) => this.discoverIn(scope, limits),
       readScope: () => this.readScope(),
       recorded: () => this.#recorded,
     })

@@ -1,17 +1,22 @@
 import { type AwsResource, accountOf, type Identity } from '../../aws/access.js'
 import type { Source } from '../../aws/context.js'
 import { readProfiles } from '../../aws/profiles.js'
+import type { CallLimits } from '../../clusters/cloudhsm-api/aws-cloudhsm-api.js'
 import type { Cluster, ClusterRef, KnownCluster } from '../../clusters/cluster.js'
-import { findCluster } from '../../clusters/discovery/discovery.js'
+import { type Discovery, findCluster } from '../../clusters/discovery/discovery.js'
 import type { DiscoveryScope } from '../../clusters/discovery/ports.js'
 import { identitiesIn, scopeForClusters } from '../../clusters/discovery/scope.js'
 import { hasCode, LockstepError } from '../../common/errors.js'
-import { clustersOf, declaredIn } from '../members.js'
+import { regionsIn } from '../members.js'
 import type { Settings } from '../settings.js'
 import type { Services } from './services.js'
 
+/** For the source's Region, if there is a way to go on without its answer. */
+const BRIEFLY = { placeMs: 3_000 }
+
 /** What is known besides the settings. */
-interface Known extends Pick<Services, 'readScope' | 'discoverIn'> {
+interface Known extends Pick<Services, 'readScope'> {
+  discoverIn(scope: DiscoveryScope, limits: Partial<CallLimits>): Promise<Discovery>
   /** The clusters of the rotation that the action is about, as far as they are known yet. */
   recorded(): readonly KnownCluster[]
 }
@@ -26,8 +31,13 @@ export const sourceOf = (settings: Settings, known: Known): Source => {
     known.recorded().find(({ clusterId }) => named === undefined || clusterId === named.clusterId)
   let listed: Promise<Cluster> | undefined
   const lookUp = (ref: ClusterRef) => {
-    listed ??= known.readScope().then((scope) => findSource(known, scope, ref))
+    listed ??= findSource(known, ref, {})
     return listed
+  }
+  let glanced: Promise<Cluster> | undefined
+  const glanceAt = (ref: ClusterRef) => {
+    glanced ??= listed ?? findSource(known, ref, BRIEFLY)
+    return glanced
   }
 
   const region = async () => {
@@ -43,7 +53,8 @@ export const sourceOf = (settings: Settings, known: Known): Source => {
     if (first !== undefined && candidates.length === 1) return first
     if (named === undefined) return inAccountOf(resource, candidates, null)
     try {
-      const { profile, roleArn } = await lookUp(named)
+      const hasFallback = roleFor(resource, candidates) !== undefined
+      const { profile, roleArn } = await (hasFallback ? glanceAt(named) : lookUp(named))
       const isSources = (other: Identity) => other.profile === profile && other.roleArn === roleArn
       return candidates.find(isSources) ?? { profile }
     } catch (error) {
@@ -52,10 +63,12 @@ export const sourceOf = (settings: Settings, known: Known): Source => {
       return inAccountOf(resource, candidates, error)
     }
   }
-  const clusters = [...clustersOf(settings), ...clustersOf(declaredIn(settings))]
-  const all = [...new Set([...clusters.flatMap((cluster) => cluster.region ?? []), ...regions])]
+  const all = regionsIn(settings)
   return { endpointUrl: settings.endpointUrl ?? undefined, region, identity, regions: () => all }
 }
+
+const roleFor = ({ account }: AwsResource, candidates: readonly Identity[]) =>
+  candidates.find(({ roleArn }) => roleArn && accountOf(roleArn) === account)
 
 /** @throws {LockstepError} `IDENTITY_UNKNOWN` unless a role is in the resource's account */
 const inAccountOf = (
@@ -63,7 +76,7 @@ const inAccountOf = (
   candidates: readonly Identity[],
   error: LockstepError | null,
 ): Identity => {
-  const found = candidates.find(({ roleArn }) => roleArn && accountOf(roleArn) === resource.account)
+  const found = roleFor(resource, candidates)
   if (found !== undefined) return found
   const facts = { code: 'IDENTITY_UNKNOWN', resource: resource.id } as const
   if (error === null) throw new LockstepError({ ...facts, reason: 'no-source' })
@@ -91,11 +104,12 @@ const findCandidates = async (
 const prefer = <T>(all: T[], isBetter: (item: T) => boolean): T[] =>
   all.some(isBetter) ? all.filter(isBetter) : all
 
-const findSource = async (known: Known, wide: DiscoveryScope, ref: ClusterRef) => {
+const findSource = async (known: Known, ref: ClusterRef, limits: Partial<CallLimits>) => {
+  const wide = await known.readScope()
   const inRegion = ref.region && {
     regions: [ref.region],
     targets: wide.targets.map((target) => ({ ...target, regions: [] })),
   }
   const scope = scopeForClusters({ ...wide, ...inRegion }, [ref])
-  return findCluster(await known.discoverIn(scope), ref)
+  return findCluster(await known.discoverIn(scope, limits), ref)
 }

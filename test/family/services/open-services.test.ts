@@ -115,6 +115,8 @@ test("with an accounts file, the source's role is used, or the role in the ARN's
     roleArn,
     externalId: 'x1',
   })
+  // Only the first can do without the Region's answer.
+  expect(discover.mock.calls.map(([, limits]) => limits)).toEqual([{ placeMs: 3_000 }, {}])
 })
 
 test.each([
