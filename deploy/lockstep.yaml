@@ -2,7 +2,7 @@
 version: 1
 families:
   payments:
-    # The scheduled check assumes role/lockstep-check in the same account.
+    # The scheduled check assumes role/lockstep-check in the same account, and people may assume role/lockstep-dr.
     role-arn: arn:aws:iam::444455556666:role/lockstep
     source: us-east-1/cluster-aaaaaaaaaaa
     destination: [eu-west-1/cluster-bbbbbbbbbbb]
@@ -12,6 +12,9 @@ families:
     current-password: secretsmanager:hsm-admin/payments#app_a
 defaults:
   admin: admin
+  second-admin: admin2
+  # `lockstep rotate admin` fills it. It's outside hsm/, which the check can read and the daily job can write.
+  admin-store: secretsmanager:hsm-admin/{family}/{user}
   # AWS can't change the password of a logged-in user. Without this, before-change has to stop your applications.
   alternate: true
   new-password: generate

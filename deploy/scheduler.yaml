@@ -170,6 +170,7 @@ Resources:
                   aws:PrincipalArn:
                     - !Sub arn:${AWS::Partition}:iam::444455556666:role/lockstep
                     - !Sub arn:${AWS::Partition}:iam::444455556666:role/lockstep-check
+                    - !Sub arn:${AWS::Partition}:iam::444455556666:role/lockstep-dr
                 ForAllValues:StringEquals: { dynamodb:LeadingKeys: [cluster-aaaaaaaaaaa, cluster-bbbbbbbbbbb] }
 
   Topic:
@@ -190,7 +191,10 @@ Resources:
             Resource: !Ref Topic
             Condition:
               StringEquals: { aws:PrincipalOrgID: !Ref OrganizationId }
-              ArnLike: { aws:PrincipalArn: !Sub 'arn:${AWS::Partition}:iam::*:role/lockstep' }
+              ArnLike:
+                aws:PrincipalArn:
+                  - !Sub arn:${AWS::Partition}:iam::*:role/lockstep
+                  - !Sub arn:${AWS::Partition}:iam::*:role/lockstep-dr
           - Sid: Alarm
             Effect: Allow
             Principal: { Service: cloudwatch.amazonaws.com }

@@ -20,10 +20,13 @@ export interface PolicyScope {
   readonly storeKeys: readonly SecretForm[]
   /** Whether it's only for checks. They still write the lock table. */
   readonly readOnly: boolean
+  /** Whether it also moves the secrets' primaries, and writes the admins' store. */
+  readonly dr: boolean
 }
 
 const READ_STORE = ['DescribeSecret', 'ListSecretVersionIds', 'GetSecretValue']
 const WRITE_STORE = ['PutSecretValue', 'UpdateSecretVersionStage']
+const DETACH_REPLICAS = ['StopReplicationToReplica', 'RemoveRegionsFromReplication']
 
 /**
  * The least that a job needs. Sources: AWS Service Authorization Reference (the CloudHSM calls have
@@ -33,7 +36,7 @@ const WRITE_STORE = ['PutSecretValue', 'UpdateSecretVersionStage']
  */
 export const leastPolicy = async (
   job: Job,
-  { family, storeKeys, readOnly }: PolicyScope,
+  { family, storeKeys, readOnly, dr }: PolicyScope,
 ): Promise<AccessPolicy> => {
   const scope = scopeForClusters(job.scope, job.clusters)
   const places = placesOf(scope, await allRegionsFor(scope))
@@ -73,15 +76,31 @@ export const leastPolicy = async (
     allow('ReadAdminStore', 'secretsmanager', READ_STORE, ofAdmins),
     // DescribeSecret tells a replica from another secret of the same name.
     allow('ReadPasswords', 'secretsmanager', ['DescribeSecret', 'GetSecretValue'], read),
-    allowKeys('DecryptSecrets', 'Decrypt', [...stored, ...ofAdmins, ...read]),
-    allowKeys('EncryptSecrets', 'GenerateDataKey', written),
+    allowKeys('DecryptSecrets', ['Decrypt'], [...stored, ...ofAdmins, ...read]),
+    allowKeys('EncryptSecrets', ['GenerateDataKey'], written),
     { ...allow('ShareLocks', 'dynamodb', ['GetItem', 'UpdateItem'], tables), ...ownItems },
     allow('Notify', 'sns', ['Publish'], readOnly ? [] : topics),
+    ...(dr ? allowRecovery(written, ofAdmins) : []),
   ]
   return {
     Version: '2012-10-17',
     Statement: statements.filter(({ Resource }) => Resource.length > 0),
   }
+}
+
+/** Source: AWS Secrets Manager API Reference, ReplicateSecretToRegions. */
+const allowRecovery = (ofUsers: readonly string[], ofAdmins: readonly string[]) => {
+  const secrets = [...ofUsers, ...ofAdmins]
+  const regions = [...new Set(secrets.map((arn) => parseResource(arn).region))].sort()
+  return [
+    allow('WriteAdminStore', 'secretsmanager', WRITE_STORE, ofAdmins),
+    allow('DetachReplicas', 'secretsmanager', DETACH_REPLICAS, secrets),
+    {
+      ...allow('AddReplicas', 'secretsmanager', ['ReplicateSecretToRegions'], secrets),
+      Condition: { 'ForAllValues:StringEquals': { 'secretsmanager:AddReplicaRegions': regions } },
+    },
+    allowKeys('EncryptCopies', ['Encrypt', 'GenerateDataKey'], secrets),
+  ]
 }
 
 const allow = (
@@ -100,13 +119,13 @@ const allow = (
  * For customer managed keys. Source: AWS Secrets Manager User Guide, "Secret encryption and
  * decryption".
  */
-const allowKeys = (Sid: string, action: string, secrets: readonly string[]) => {
+const allowKeys = (Sid: string, actions: readonly string[], secrets: readonly string[]) => {
   const keys = secrets.map((arn) => arn.replace(/:secretsmanager:(.*?):secret:.*/, ':kms:$1:key/*'))
   const StringLike = {
     'kms:ViaService': 'secretsmanager.*',
     'kms:EncryptionContext:SecretARN': [...new Set(secrets)],
   }
-  return { ...allow(Sid, 'kms', [action], keys), Condition: { StringLike } }
+  return { ...allow(Sid, 'kms', actions, keys), Condition: { StringLike } }
 }
 
 /**
@@ -142,7 +161,7 @@ const storeSecrets = (
 
 /**
  * AWS adds a hyphen and six characters to a secret's name. An ARN that ends like that may or may
- * not have them. It includes the replicas in the clusters' Regions: lockstep reads the store's back,
+ * not have them. It includes the replicas in the family's Regions: lockstep reads the store's back,
  * and reads any secret there if its primary doesn't answer.
  */
 const secretArns = async (ids: readonly string[], job: Job): Promise<readonly string[]> => {
@@ -153,7 +172,7 @@ const secretArns = async (ids: readonly string[], job: Job): Promise<readonly st
       `${arn}-??????`,
     ]
   })
-  const regions = job.clusters.flatMap(({ region }) => region ?? [])
+  const { regions } = job.aws
   return (await Promise.all(arns))
     .flat()
     .flatMap((arn) => [arn, ...regions.map((region) => arnIn(region, arn))])

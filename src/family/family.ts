@@ -222,7 +222,7 @@ export class Family {
     return doctor(this.#open(settings), options)
   }
 
-  /** Returns the least IAM policy that the family's rotations need, or its checks. */
+  /** Returns the least IAM policy for the family's rotations, checks or disaster recovery. */
   async accessPolicy(options: PolicyOptions = {}): Promise<AccessPolicy> {
     return accessPolicy(this.#open(), options)
   }

@@ -449,6 +449,18 @@ test("--print-policy --read-only without a store allows the users' passwords, bu
   ])
 })
 
+test("--print-policy --dr covers the source's Region, the secret's own and those to search", async () => {
+  const all = await statements(
+    '--dr',
+    '--source=us-east-1/cluster-aaaaaaaaaaa',
+    '--region=eu-west-1',
+    '--store=secretsmanager:arn:aws:secretsmanager:us-east-2:111122223333:secret:hsm',
+  )
+  expect(all.at(-2).Condition['ForAllValues:StringEquals']).toEqual({
+    'secretsmanager:AddReplicaRegions': ['eu-west-1', 'us-east-1', 'us-east-2'],
+  })
+})
+
 test('--role-name replaces the name of every role, and keeps its account', async () => {
   const accounts = await place.write(
     'accounts.yaml',

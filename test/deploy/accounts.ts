@@ -57,7 +57,8 @@ export const startAccounts = async () => {
       AddReplicaRegions,
     }),
   )
-  await secrets.send(new CreateSecretCommand({ Name: STORE, AddReplicaRegions }))
+  for (const Name of [STORE, 'hsm-admin/payments/admin', 'hsm-admin/payments/admin2'])
+    await secrets.send(new CreateSecretCommand({ Name, AddReplicaRegions }))
   const iam = await startPolicies(fleet.ready.endpoint, table.endpoint)
   return {
     fleet,
@@ -88,10 +89,10 @@ export const startAccounts = async () => {
 
 /** A call must pass the templates' policies, the one that doctor prints, and the table's. */
 const startPolicies = async (aws: string, dynamodb: string) => {
-  const { rotate, check, ofTable } = await readPolicies()
+  const { rotate, check, recover, ofTable } = await readPolicies()
   const isAllowed = (call: Call) => {
     const role = call.role ?? call.resource
-    const job = [rotate, check].find((policies) => policies.role === role)
+    const job = [rotate, check, recover].find((policies) => policies.role === role)
     if (job === undefined) return false
     const policies = [call.role === null ? job.ofTask : job.ofMember, job.printed]
     if (call.action.startsWith('dynamodb:')) policies.push(ofTable)

@@ -26,7 +26,11 @@ beforeEach(async () => {
 })
 afterEach(async () => {
   await accounts.stop()
-  expect(accounts.denied).toEqual([])
+  // A check only tries the admins' store, and accepts a denial.
+  const unexpected = accounts.denied.filter(
+    ({ role, resource }) => role !== CHECK_ROLE || !resource.includes(':hsm-admin/payments/'),
+  )
+  expect(unexpected).toEqual([])
 })
 
 const ROTATED = { username: 'app_b', accepted: [true, true, true, true] }

@@ -13,6 +13,8 @@ export interface Call {
   readonly resource: string
   /** The key of a DynamoDB item. */
   readonly key?: string | undefined
+  /** The Regions in which it adds replicas. */
+  readonly replicas?: readonly string[]
 }
 
 type Patterns = string | readonly string[]
@@ -23,15 +25,18 @@ export const matches = (patterns: Patterns, value: string): boolean => {
   return new RegExp(`^(${anyOf})$`).test(value)
 }
 
-/** Whether one of the statements allows a call. It knows two conditions, and ignores others. */
+/** Whether one of the statements allows a call. It knows three conditions, and ignores others. */
 export const allows = (statements: readonly Document[], call: Call): boolean =>
   statements.some(({ Action, Resource, Condition }) => {
     const keys = Condition?.['ForAllValues:StringEquals']?.['dynamodb:LeadingKeys'] ?? '*'
+    const regions =
+      Condition?.['ForAllValues:StringEquals']?.['secretsmanager:AddReplicaRegions'] ?? '*'
     const roles = Condition?.ArnLike?.['aws:PrincipalArn'] ?? '*'
     return (
       matches(Action, call.action) &&
       matches(Resource, call.resource) &&
       matches(roles, call.role ?? '') &&
+      (call.replicas ?? []).every((region) => matches(regions, region)) &&
       // As in IAM, ForAllValues holds for a call that has no key.
       (call.key === undefined || matches(keys, call.key))
     )
@@ -100,8 +105,9 @@ const readCall = (role: string | null, headers: IncomingHttpHeaders, body: strin
     return { role, action: `${service}:${Action}`, resource: RoleArn ?? TopicArn }
   }
   const action = `${service}:${String(headers['x-amz-target']).split('.')[1]}`
-  const { SecretId, TableName = '*', Key } = JSON.parse(body)
+  const { SecretId, TableName = '*', Key, AddReplicaRegions = [] } = JSON.parse(body)
   if (SecretId === undefined) return { role, action, resource: TableName, key: Key?.clusterId.S }
   const named = `arn:aws:secretsmanager:${region}:${role?.split(':')[4]}:secret:${SecretId}-AbCdEf`
-  return { role, action, resource: SecretId.startsWith('arn:') ? SecretId : named }
+  const replicas = AddReplicaRegions.map(({ Region }: Document) => Region)
+  return { role, action, resource: SecretId.startsWith('arn:') ? SecretId : named, replicas }
 }

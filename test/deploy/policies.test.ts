@@ -2,9 +2,17 @@ import { expect, test } from '@jest/globals'
 import { lockstep, projectPath } from '../helpers/lockstep.js'
 import { tempFolders } from '../helpers/temp-folder.js'
 import { startAccounts } from './accounts.js'
-import type { Document } from './files.js'
+import { type Document, deployFile } from './files.js'
 import { allows, matches } from './iam.js'
-import { CHECK_ROLE, CLUSTER_IDS, LOCK_TABLE, ROTATE_ROLE, readPolicies } from './policies.js'
+import {
+  CHECK_ROLE,
+  CLUSTER_IDS,
+  DR_ROLE,
+  LOCK_TABLE,
+  REGIONS,
+  ROTATE_ROLE,
+  readPolicies,
+} from './policies.js'
 
 const newFolder = tempFolders()
 
@@ -18,6 +26,7 @@ const outside = (patterns: string | string[], values: string | string[]): string
 test.each([
   'rotate',
   'check',
+  'recover',
 ] as const)('the roles that %s allow the actions that doctor prints, and no others', async (job) => {
   const { ofTask, ofMember, printed } = (await readPolicies())[job]
   const allowed = [...ofTask, ...ofMember]
@@ -42,6 +51,8 @@ test("the table and the topic, in another account, allow what the member's role 
     ShareLocks: ofTable[0].Action,
     Notify: ofTopic[0].Action,
   })
+  for (const { Condition } of [ofTable[0], ofTopic[0]])
+    expect(outside(Condition.ArnLike['aws:PrincipalArn'], [ROTATE_ROLE, DR_ROLE])).toEqual([])
 })
 
 test("every policy allows only the items of the account's own clusters in the lock table", async () => {
@@ -57,31 +68,59 @@ test("every policy allows only the items of the account's own clusters in the lo
   )
 })
 
-test.each([
-  'us-east-1',
-  'eu-west-1',
-])("in %s, only the role that rotates reads the admin's secret and writes the store", async (region) => {
-  const { rotate, check } = await readPolicies()
-  const secret = `arn:aws:secretsmanager:${region}:444455556666:secret`
-  const calls = [
-    ['GetSecretValue', 'hsm-admin/payments'],
-    ['PutSecretValue', 'hsm/payments/app_a'],
-    ['UpdateSecretVersionStage', 'hsm/payments/app_a'],
-  ].map(([action, name]) => ({
-    role: null,
-    action: `secretsmanager:${action}`,
-    resource: `${secret}:${name}-AbCdEf`,
-  }))
-  const allowedBy = (policy: readonly Document[]) => calls.filter((call) => allows(policy, call))
-  expect([rotate.ofMember, rotate.printed].map(allowedBy)).toEqual([calls, calls])
-  expect([check.ofMember, check.printed].map(allowedBy)).toEqual([[], []])
+const JOBS = ['check', 'rotate', 'recover'] as const
+const READ = ['DescribeSecret', 'GetSecretValue']
+const WRITE = ['PutSecretValue', 'UpdateSecretVersionStage']
+const MOVE = [
+  'StopReplicationToReplica',
+  'ReplicateSecretToRegions',
+  'RemoveRegionsFromReplication',
+]
+
+const callTo = (name: string, action: string, region: string) => ({
+  role: null,
+  action: `secretsmanager:${action}`,
+  resource: `arn:aws:secretsmanager:${region}:444455556666:secret:${name}-AbCdEf`,
 })
 
-test("the check's task can't assume the role that rotates", async () => {
-  const { ofTask } = (await readPolicies()).check
+test.each([
+  ['hsm/payments/app_a', READ, [...JOBS]],
+  ['hsm/payments/app_a', WRITE, ['rotate', 'recover']],
+  ['hsm/payments/app_a', MOVE, ['recover']],
+  ['hsm-admin/payments/admin2', READ, ['rotate', 'recover']],
+  ['hsm-admin/payments/admin2', [...WRITE, ...MOVE], ['recover']],
+  ['hsm-admin/payments', READ, ['rotate', 'recover']],
+  ['hsm-admin/payments', [...WRITE, ...MOVE], []],
+])('in every Region, %s allows %j only to the roles that %j', async (name, actions, jobs) => {
+  const policies = await readPolicies()
+  const calls = REGIONS.flatMap((region) => actions.map((action) => callTo(name, action, region)))
+  for (const call of calls) {
+    expect(JOBS.filter((job) => allows(policies[job].ofMember, call))).toEqual(jobs)
+    expect(JOBS.filter((job) => allows(policies[job].printed, call))).toEqual(jobs)
+  }
+})
+
+test("a secret can be replicated only to the family's Regions", async () => {
+  const { ofMember, printed } = (await readPolicies()).recover
+  const call = callTo('hsm/payments/app_a', 'ReplicateSecretToRegions', 'eu-west-1')
+  for (const policy of [ofMember, printed]) {
+    expect(allows(policy, { ...call, replicas: REGIONS })).toBe(true)
+    expect(allows(policy, { ...call, replicas: ['us-east-1', 'sa-east-1'] })).toBe(false)
+  }
+})
+
+test("the member's roles are the same in whichever Region their stack is", () => {
+  expect(deployFile('member-role.yaml')).not.toContain('AWS::Region')
+})
+
+test.each([
+  'check',
+  'rotate',
+] as const)('the task to %s can assume only its own role', async (job) => {
+  const { ofTask, role } = (await readPolicies())[job]
   const mayAssume = (resource: string) =>
     allows(ofTask, { role: null, action: 'sts:AssumeRole', resource })
-  expect([ROTATE_ROLE, CHECK_ROLE].filter(mayAssume)).toEqual([CHECK_ROLE])
+  expect([ROTATE_ROLE, CHECK_ROLE, DR_ROLE].filter(mayAssume)).toEqual([role])
 })
 
 test("an operator's commands make no call that is denied, but the check's role gets no admin's password", async () => {
@@ -95,6 +134,7 @@ test("an operator's commands make no call that is denied, but the check's role g
   const run = (line: string) => lockstep(line.split(' '), { env })
   try {
     expect((await run('rotate start payments --yes')).exitCode).toBe(0)
+    expect((await run(`rotate admin payments --yes --role-arn ${DR_ROLE}`)).exitCode).toBe(0)
     expect((await run('rotate status payments')).exitCode).toBe(0)
     expect((await run('rotate force-unlock payments')).exitCode).toBe(0)
     expect((await run('doctor payments --verbose')).stdout).toContain(

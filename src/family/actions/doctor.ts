@@ -40,16 +40,21 @@ export const doctor = async (
 export interface PolicyOptions {
   /** The policy for checks: it can't write the store, or read the admin's password. */
   readonly readOnly?: boolean
+  /**
+   * The policy for people: it also allows a failover, a failback and rotating the admins.
+   * `readOnly` overrides it.
+   */
+  readonly dr?: boolean
 }
 
-/** Returns the least IAM policy that the family's rotations need, or its checks. */
+/** Returns the least IAM policy for the family's rotations, checks or disaster recovery. */
 export const accessPolicy = async (
   context: Context<Services>,
-  { readOnly = false }: PolicyOptions,
+  { readOnly = false, dr = false }: PolicyOptions,
 ): Promise<AccessPolicy> => {
   const { name = null, storePassphrase, storeIdentity } = context.settings
   const storeKeys = [storePassphrase, storeIdentity].filter((form) => form !== undefined)
-  return leastPolicy(await readJob(context, {}), { family: name, storeKeys, readOnly })
+  return leastPolicy(await readJob(context, {}), { family: name, storeKeys, readOnly, dr })
 }
 
 /** It refuses the settings that a start would refuse. */
