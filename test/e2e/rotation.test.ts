@@ -24,6 +24,7 @@ test('a rotation changes one user on every HSM, stores the password and prints t
     schemaVersion: 1,
     repair: false,
     unconfirmed: null,
+    cold: [],
     downtime: [expect.any(String), expect.any(String)],
     alternate: null,
     rotationId: expect.stringMatching(/^r-\d{8}-\d{6}-\w{4}$/),

@@ -106,6 +106,7 @@ test("a cluster whose Region is silent isn't taken for cold, nor for behind", as
   world.cluster('c').listed = false
   expect(statesOf(await world.A.run('check'))).toEqual(['ready', 'ready', 'unknown'])
   expect((await world.A.run('start --due')).notDue?.problem?.code).toBe('REGION_NOT_RESPONDING')
+  expect((await world.A.run('start --due --skip ap-southeast-2')).callsOf('inventory')).toEqual([])
   await world.time.pass(EVERY_MS)
   expect((await world.A.run('start --due')).codes).toEqual(['REGION_NOT_RESPONDING'])
 })

@@ -74,7 +74,7 @@ export const rotateIfDue = async (
   if (due.open === null && !due.isDue) {
     const hasLeftover = due.secrets.some(({ pending }) => pending !== null)
     if (hasLeftover && !options.dryRun) await cleanUp(context, store, secretsOf(schedule))
-    return reportNotDue(context, store, due)
+    return reportNotDue(context, store, due, options.skip)
   }
   if (due.open === null) await requireFreeToStart(context, store, due, options.skip ?? [])
   const run =
@@ -85,15 +85,22 @@ export const rotateIfDue = async (
   if (hasOwnRun || stopped?.problems[0]?.code !== 'TAKEN_OVER') return resultOf(run)
   // Another run may have done the work before this one had the lock.
   const now = await read()
-  return now.isDue || now.open !== null ? resultOf(run) : reportNotDue(context, store, now)
+  return now.isDue || now.open !== null
+    ? resultOf(run)
+    : reportNotDue(context, store, now, options.skip)
 }
 
-const reportNotDue = async (context: Context, store: Store, due: Due): Promise<NotDue> => {
+const reportNotDue = async (
+  context: Context,
+  store: Store,
+  due: Due,
+  skip?: readonly string[],
+): Promise<NotDue> => {
   const { settings, notify } = context
   const { changedAt, dueAt, behind, secrets, lastEnding } = due
   const schedule = scheduleOf(settings)
   const [{ cold, problem: ofClusters }, ofSecret] = await Promise.all([
-    explainBehind(context, behind),
+    explainBehind(context, behind, skip),
     findWrongSecret(store, secrets, placesOf(settings, due, [])),
     store.checkPending?.(secretsOf(schedule)),
   ])
@@ -108,9 +115,13 @@ const reportNotDue = async (context: Context, store: Store, due: Due): Promise<N
 const explainBehind = async (
   { settings, services }: Context,
   behind: readonly Behind[],
+  skip: readonly string[] = [],
 ): Promise<Pick<NotDue, 'cold' | 'problem'>> => {
-  const mayBeCold = coldIdsIn(settings).filter((id) => behind.some((row) => row.clusterId === id))
-  const survey = mayBeCold.length === 0 ? null : await services.survey({ isBrief: true })
+  const asked = clustersOf(settings).filter((cluster) => !isSkipped(cluster, skip))
+  const mayBeCold = clusterIdsOf({ clusters: asked })
+    .filter((id) => coldIdsIn(settings).includes(id))
+    .filter((id) => behind.some((row) => row.clusterId === id))
+  const survey = mayBeCold.length === 0 ? null : await services.survey(asked)
   const cold = clusterIdsOf({ clusters: coldClustersIn(survey, mayBeCold) })
   const unseen = (survey?.clusters ?? []).filter(
     ({ clusterId, listing }) => mayBeCold.includes(clusterId) && listing.kind !== 'listed',
@@ -134,7 +145,7 @@ const requireFreeToStart = async (
   const problem = await findWrongSecret(store, due.secrets, placesOf(settings, due, skip))
   if (problem !== null) throw new LockstepError(problem)
   if (due.lastEnding?.rolledBackAt === undefined) return
-  if ((await explainBehind(context, due.behind)).problem === null)
+  if ((await explainBehind(context, due.behind, skip)).problem === null)
     await requireNotRolledBack(store, scheduleOf(settings))
 }
 

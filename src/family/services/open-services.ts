@@ -149,14 +149,14 @@ export class OpenServices implements Services {
     return findClusters(aws, this.settings, skip, this.clock.now())
   }
 
-  async survey({ isBrief } = { isBrief: false }) {
-    const clusters = requireClusters(this.settings)
+  async survey(only?: readonly ClusterRef[]) {
+    const clusters = only ?? requireClusters(this.settings)
     const utility = this.settings.utility ?? DEFAULTS.utility
     const scope = scopeForClusters(await this.readScope(), clusters)
     const needed = urgencyFor(clusters)
-    const regions = (isBrief && needed.needed?.regions) || scope.regions
+    const regions = (only && needed.needed?.regions) || scope.regions
     const discovery = await this.discoverIn(
-      { ...scope, ...needed, regions, withEveryBackup: !isBrief },
+      { ...scope, ...needed, regions, withEveryBackup: only === undefined },
       CHECK_LIMITS,
     )
     return surveyOf(discovery, clusters, utility, this.clock.now())

@@ -60,10 +60,10 @@ export interface RotationServices
   reachClusters(skip: readonly string[]): Promise<ReachedClusters>
   /**
    * Asks AWS about the family's clusters, their clones and their backups.
-   * @param options with `isBrief`, it looks neither for more clones nor for backups
+   * @param only with it, only the Regions of these clusters are asked, and not for every backup
    * @throws {LockstepError} as `surveyOf`, and those of the discovery
    */
-  survey(options?: { readonly isBrief: boolean }): Promise<Survey>
+  survey(only?: readonly ClusterRef[]): Promise<Survey>
 
   openClient(utility: UtilityName): Promise<HsmClient>
   /**
