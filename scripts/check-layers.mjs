@@ -10,6 +10,7 @@ const LAYERS = {
     ['cli'],
     ['index.ts'],
     ['family'],
+    ['dr'],
     ['doctor', 'check'],
     ['report', 'users', 'notifications'],
     ['rotation'],

@@ -33,6 +33,7 @@ export type { Silence } from './common/silence.js'
 export type { Stage } from './common/stages.js'
 export type { AccessPolicy } from './doctor/access-policy.js'
 export type { Diagnosis } from './doctor/run-checks.js'
+export type { RecoveryPlan, RecoveryResult, SecretPlan, TaskResult } from './dr/recovery.js'
 export type { CheckOptions } from './family/actions/check.js'
 export type {
   ConfigOptions,
@@ -65,6 +66,8 @@ export {
 } from './family/file/read-families.js'
 export type { AdminChange, Host, HostEvent, Preview, Question } from './family/host.js'
 export { withOverrides } from './family/overrides.js'
+export type { FailbackOptions } from './family/recovery/failback.js'
+export type { FailoverOptions } from './family/recovery/failover.js'
 export {
   type ParseOptions,
   parseSettings,

@@ -36,6 +36,14 @@ export const arnIn = (region: string, arn: string): string =>
 export const idIn = (region: string, id: string): string =>
   id.startsWith('arn:') ? arnIn(region, id) : id
 
+/** The identity and the endpoint of something that has more, such as a client. */
+export const accessOf = ({ profile, roleArn, externalId, endpointUrl }: AwsAccess): AwsAccess => ({
+  profile,
+  endpointUrl,
+  ...(roleArn && { roleArn }),
+  ...(externalId && { externalId }),
+})
+
 /** What a problem keeps of an access. */
 export const callerIn = ({ profile, roleArn, region, endpointUrl }: AwsAccess): AwsCaller => ({
   profile,

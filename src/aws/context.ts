@@ -1,4 +1,5 @@
 import { LockstepError } from '../common/errors.js'
+import type { RegionName } from '../common/ids.js'
 import type { AwsAccess, AwsResource, Identity } from './access.js'
 import type { SignIn } from './sign-in/credentials.js'
 
@@ -19,6 +20,11 @@ export interface Source {
  * can fall back to another account.
  */
 export class AwsContext {
+  /** The Regions that a person has declared lost. Nothing waits long for them. */
+  readonly lost = new Set<RegionName>()
+  /** The Regions in which Secrets Manager hasn't answered this action's last question. */
+  readonly silent = new Set<string>()
+
   constructor(
     readonly signIn: SignIn,
     private readonly source: Source,

@@ -5,6 +5,7 @@ import {
   GetSecretValueCommand,
   type SecretsManagerClient,
 } from '@aws-sdk/client-secrets-manager'
+import type { RegionName } from '../common/ids.js'
 import type { AwsFailure } from '../common/problems/aws-failure.js'
 import type { Notify } from '../common/problems/problem.js'
 import { type AwsAccess, idIn } from './access.js'
@@ -72,15 +73,17 @@ export class ReplicaFallback {
       (error: unknown) => (isOutage(error) ? failureOf(error) : null),
     )
     const silence = this.outage ?? failureOf(new TimedOut(this.patienceMs))
-    const silent = pause(this.outage === null ? this.patienceMs : 0, signal).then(() => silence)
+    const wasSilent = this.outage !== null || this.aws.silent.has(this.home.region)
+    const silent = pause(wasSilent ? 0 : this.patienceMs, signal).then(() => silence)
     const outage = await Promise.race([failed, silent])
     if (outage === null) return false
 
     const search = this.#findReplica(id, signal)
     const replica = await Promise.race([search, failed.then((failure) => failure && search)])
     if (replica === null) return false
-    if (this.outage === null) {
-      const { region } = this.home
+    const { region } = this.home
+    // The command has said already that the Region is lost.
+    if (this.outage === null && !this.aws.lost.has(region as RegionName)) {
       this.notify({ code: 'READ_FROM_REPLICA', id, region, replica: replica.region })
     }
     this.outage = outage

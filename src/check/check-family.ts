@@ -41,6 +41,8 @@ export interface CheckRequest {
   readonly adminLogin: boolean
   readonly keys: boolean
   readonly secondAdmin?: HsmUserRef | undefined
+  /** The open rotation is the caller's own. It has set the current password, and only waits. */
+  readonly isInRun?: boolean
   adminOf(clusterId: ClusterId): HsmUserRef | undefined
 }
 
@@ -194,11 +196,15 @@ const readAndReport = async (run: Run): Promise<StoreReading | null> => {
   const { store, request, regions, ports, findings, survey } = run
   if (store === null) return null
   const read = () => readStore(store, request.schedule, regions, ports.clock.now())
-  const reading = await findings.from(read)
+  const found = await findings.from(read)
+  const reading = found && request.isInRun ? { ...found, open: null } : found
   const regionOf = (id: ClusterId) =>
     (survey?.clusters ?? request.clusters).find(({ clusterId }) => clusterId === id)?.region ?? null
   if (reading === null) return null
-  const behind = reading.behind.filter(({ clusterId }) => !mayBeCold(run, clusterId))
+  const isChecked = (id: ClusterId) => request.clusters.some(({ clusterId }) => clusterId === id)
+  const behind = reading.behind.filter(
+    ({ clusterId }) => isChecked(clusterId) && !mayBeCold(run, clusterId),
+  )
   findings.add(storeFindings({ ...reading, behind }, regionOf))
   return reading
 }
@@ -246,7 +252,7 @@ const hasMoved = async (
   { store, request, ports, findings }: Run,
   before: StoreReading,
 ): Promise<boolean> => {
-  if (store === null) return false
+  if (store === null || request.isInRun) return false
   const now = await findings.from(() => readStore(store, request.schedule, [], ports.clock.now()))
   if (now === null) return false
   if (JSON.stringify(now.open) !== JSON.stringify(before.open)) return true

@@ -16,6 +16,8 @@ type ClusterFact =
   | { code: 'PROBLEM'; problem: Problem }
   | { code: 'NOTICE'; notice: Notice }
   | { code: 'CLONE_NOT_LISTED'; clusterId: ClusterId; isEmpty?: true }
+  /** `answers`: CloudHSM's API does there. */
+  | { code: 'REGION_LOST'; answers: boolean }
   | { code: 'BACKUPS_NOT_LISTED'; problem: DiscoveryProblem }
 
 /** How a user differs from the source's. `partly` are clusters in which only some HSMs differ. */
@@ -134,6 +136,7 @@ const WRONG: readonly Problem['code'][] = [
   'ADMIN_NOT_FOUND',
   'CLUSTER_NOT_ACTIVE',
   'CLUSTER_NOT_FOUND',
+  'COPY_DETACHED',
   'HSM_NOT_ACTIVE',
   'HSM_NOT_RESPONDING',
   'HSM_UNREACHABLE',

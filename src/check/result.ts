@@ -5,8 +5,8 @@ import type { ClusterId, RegionName, RotationId } from '../common/ids.js'
 /** `unknown`: nothing wrong was seen, but something that was asked for couldn't be checked. */
 export type Readiness = 'ready' | 'not-ready' | 'unknown'
 
-/** `cold`: nothing is wrong, and all of the Region's clusters are cold. */
-export type RegionState = Readiness | 'cold'
+/** `cold`: nothing is wrong, and all of the Region's clusters are cold. A `lost` one isn't checked. */
+export type RegionState = Readiness | 'cold' | 'lost'
 
 /** A cluster that the settings list as cold, and AWS without HSMs. */
 export interface ColdCluster {

@@ -139,6 +139,7 @@ const COPY_CODES = {
 const copyFindings = (secret: StoredSecret, open: PendingRecord | null): Finding[] =>
   [...secret.copies].flatMap(([region, copy]) => {
     if (copy.kind === 'unreadable') return [findingOf(copy.problem, region)]
+    if (copy.kind === 'separate' && copy.detached) return [findingOf(copy.detached, region)]
     const fault = faultOfCopy(copy, secret, open)
     if (fault !== null) return [error(region, { code: COPY_CODES[fault], copy: copy.ref })]
     return copy.kind === 'none' ? [warning(region, { code: 'NO_REPLICA', copy: copy.ref })] : []

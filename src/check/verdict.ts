@@ -2,9 +2,11 @@ import type { ClusterRef } from '../clusters/cluster.js'
 import type { RegionName } from '../common/ids.js'
 import type { Schedule } from '../rotation/due.js'
 import { secretsOf } from '../rotation/record/alternate.js'
+import { clusterIdsOf } from '../rotation/record/pending-record.js'
 import type { UserList } from '../users/list.js'
 import { countHsms, type ListedCluster, type Survey } from './clusters.js'
 import type { Finding } from './findings.js'
+import { error } from './findings.js'
 import type { Outcome } from './logins.js'
 import type {
   AdminAge,
@@ -209,4 +211,38 @@ const backupOf = (backups: Survey['backups'], changedAt: string | null): RegionC
   if (newest === undefined) return null
   const isOlder = changedAt === null ? null : Date.parse(newest.createdAt) < Date.parse(changedAt)
   return { ...newest, hasOlderPasswords: isOlder }
+}
+
+/**
+ * Adds the lost Regions to a check of the others. The family isn't ready until its failback.
+ * @param lost by Region, whether it answers again
+ * @param clusters all of the family's
+ */
+export const withLostRegions = (
+  check: FamilyCheck,
+  lost: ReadonlyMap<RegionName, boolean>,
+  clusters: readonly ClusterRef[],
+): FamilyCheck => {
+  if (lost.size === 0) return check
+  const unseen = { hsms: null, login: null, users: null, keys: null, secret: null, backup: null }
+  const rows = [...lost.keys()].map((region): RegionCheck => {
+    const here = clusters.filter((cluster) => cluster.region === region)
+    return {
+      region,
+      state: 'lost',
+      clusters: clusterIdsOf({ clusters: here }),
+      cold: [],
+      ...unseen,
+    }
+  })
+  const placeOf = ({ region }: RegionCheck) => clusters.findIndex((one) => one.region === region)
+  const findings = [...lost].map(([region, answers]) =>
+    error(region, { code: 'REGION_LOST', answers }),
+  )
+  return {
+    ...check,
+    state: 'not-ready',
+    regions: [...check.regions, ...rows].sort((first, second) => placeOf(first) - placeOf(second)),
+    findings: [...findings, ...check.findings],
+  }
 }

@@ -86,6 +86,15 @@ export abstract class FamilyCommand extends BaseCommand {
   }
 
   /**
+   * Like `readSettings`, for a command that works only on a whole family.
+   * @throws {LockstepError} `FAMILY_REQUIRED`
+   */
+  protected async readFamily(name: string | undefined): Promise<Settings> {
+    if (name === undefined) throw new LockstepError({ code: 'FAMILY_REQUIRED' })
+    return this.readSettings(name)
+  }
+
+  /**
    * For a command that takes `[FAMILY...]`: the named families, or all if there is no name. Each
    * has its settings with the flags' overrides, or its mistakes in `lockstep.yaml`. There is at
    * least one.
@@ -213,7 +222,7 @@ export abstract class FamilyCommand extends BaseCommand {
 }
 
 const mayLackFamily = (problem: Problem): boolean => {
-  if (problem.code === 'NO_ROTATION') return true
+  if (problem.code === 'NO_ROTATION' || problem.code === 'FAMILY_REQUIRED') return true
   if (problem.code !== 'FLAG_MISSING' || problem.reason !== 'settings') return false
   return problem.settings[0] === 'source' || problem.settings[0] === 'store'
 }

@@ -352,6 +352,11 @@ export const runFlags = {
   ...lockFlag,
 }
 
+const { skip: _skip, ...ofWholeRun } = runFlags
+
+/** A failover and a failback take the clusters, users and stores only from the family. */
+export const recoveryFlags = { ...adminFlags, ...storeKeyFlags, ...ofWholeRun }
+
 /** The flags of one run, as the library takes them. */
 export const runOptions = (flags: {
   readonly yes: boolean

@@ -79,6 +79,8 @@ const wordsOf = (question: Question): string => {
     case 'start':
       if (question.plan.repair) return 'Repair?'
       return question.plan.rollback.possible === false ? NO_ROLLBACK : 'Change the password?'
+    case 'recovery':
+      return question.plan.action === 'failover' ? 'Fail over?' : 'Fail back?'
     case 'sync':
       return NO_ROLLBACK
     case 'takeover':

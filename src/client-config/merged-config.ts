@@ -26,6 +26,8 @@ interface GenerateRequest {
   readonly named: readonly ClusterRef[]
   /** Those of them that are left out while they have no HSMs. */
   readonly cold?: readonly ClusterId[]
+  /** The family's clusters in lost Regions. An existing config loses them. */
+  readonly lost?: readonly ClusterRef[]
   readonly existing: ClientConfig | null
   readonly utility: UtilityChoice
   readonly skipInactive: boolean
@@ -58,9 +60,9 @@ export const generateConfig = (
 ): GeneratedConfig => {
   const all = named.map((ref) => findCluster(discovery, ref))
   checkClones(discovery, all, 'refuse')
-  const cold = all
-    .slice(1)
-    .filter((clone) => request.cold?.includes(clone.clusterId) && isEmpty(clone))
+  const empty = all.filter((clone) => request.cold?.includes(clone.clusterId) && isEmpty(clone))
+  // A config needs one cluster that runs.
+  const cold = empty.length < all.length ? empty : []
   const clusters = all.filter((cluster) => !cold.includes(cluster))
   clusters.forEach(requireActive)
   requireDistinctAddresses(clusters)
@@ -94,7 +96,10 @@ export const generateConfig = (
     )
     .map((server, serverId) => ({ serverId, ...server }))
   const byCluster = groupBy(servers, ({ clusterId }) => clusterId)
-  const updated = withoutClusters(updatedConfig(existing ?? { utility }, byCluster), cold)
+  const updated = withoutClusters(updatedConfig(existing ?? { utility }, byCluster), [
+    ...cold,
+    ...(request.lost ?? []),
+  ])
   const config = request.allowOneHsm ? allowingOneHsm(updated, clusters) : updated
   const allWarnings: Notice[] = [
     ...gapNotices(discovery),
@@ -112,8 +117,11 @@ export const generateConfig = (
   return { config, servers, skipped, warnings: allWarnings }
 }
 
-/** An emptied cluster's addresses lead nowhere. An update replaces all of CMU's servers anyway. */
-const withoutClusters = (config: ClientConfig, gone: readonly Cluster[]): ClientConfig => {
+/** These clusters' addresses lead nowhere. An update replaces all of CMU's servers anyway. */
+const withoutClusters = (
+  config: ClientConfig,
+  gone: readonly Pick<Cluster, 'clusterId'>[],
+): ClientConfig => {
   if (config.utility === 'cmu') return config
   const clusters = config.document.clusters.filter(
     ({ cluster }) => !gone.some(({ clusterId }) => clusterId === cluster.cluster_id),

@@ -8,20 +8,15 @@ import { Secret } from '../common/secret.js'
 import { type AskOnce, SharedAnswers } from '../common/shared-answers.js'
 import type { AccessPolicy } from '../doctor/access-policy.js'
 import type { Diagnosis } from '../doctor/run-checks.js'
+import type { RecoveryResult } from '../dr/recovery.js'
 import { openReceivers } from '../notifications/open-receivers.js'
 import { Outbox } from '../notifications/outbox.js'
 import type { ClusterPassword } from '../rotation/passwords/cluster-passwords.js'
 import type { SecretForm } from '../secrets/secret-form.js'
 import type { StoredPassword } from '../store/copy-password.js'
-import { type CheckOptions, check } from './actions/check.js'
+import { type CheckOptions, check, SHORT_TIMEOUT_MS } from './actions/check.js'
 import * as clusters from './actions/clusters.js'
-import {
-  accessPolicy,
-  type DoctorOptions,
-  doctor,
-  type PolicyOptions,
-  SHORT_TIMEOUT_MS,
-} from './actions/doctor.js'
+import { accessPolicy, type DoctorOptions, doctor, type PolicyOptions } from './actions/doctor.js'
 import { type DueOptions, type NotDue, rotateIfDue } from './actions/due.js'
 import { type JournalSearch, type RotationChoice, searchJournals } from './actions/locate.js'
 import { plan } from './actions/plan.js'
@@ -45,6 +40,10 @@ import * as users from './actions/users.js'
 import { checkSettings } from './check-settings.js'
 import type { Host } from './host.js'
 import { regionsIn } from './members.js'
+import type { FailbackOptions } from './recovery/failback.js'
+import { failback } from './recovery/failback.js'
+import type { FailoverOptions } from './recovery/failover.js'
+import { failover } from './recovery/failover.js'
 import { openContext } from './services/open-services.js'
 import type { Settings } from './settings.js'
 
@@ -110,8 +109,7 @@ export class Family {
 
   /** Finds out whether the applications of each Region would work right now. It changes nothing. */
   async check(options: CheckOptions = {}): Promise<FamilyCheck> {
-    const settings = { responseTimeoutMs: SHORT_TIMEOUT_MS, ...this.settings }
-    return check(this.#open(settings, this.#answers.join(this)), options)
+    return check(this.#open(this.settings, this.#answers.join(this)), options)
   }
 
   /** Finds out what a rotation would do. It needs no password. */
@@ -147,6 +145,16 @@ export class Family {
   /** Restores the old password of a rotation that has stopped, or switches back to a user. */
   async rollback(options: RollbackOptions = {}): Promise<RotationResult> {
     return rollback(this.#open(), options)
+  }
+
+  /** Makes the family work without the Regions that are lost. If it stops, call it again. */
+  async failover(options: FailoverOptions): Promise<RecoveryResult> {
+    return failover(this.#open(), options)
+  }
+
+  /** Takes the lost Regions back. If it stops, call it again. */
+  async failback(options: FailbackOptions = {}): Promise<RecoveryResult> {
+    return failback(this.#open(), options)
   }
 
   /** Says which HSM has which password, from the store and this host's journal. */

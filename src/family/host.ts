@@ -5,6 +5,7 @@ import type { Owner } from '../common/owner.js'
 import type { Notice, Problem } from '../common/problems/problem.js'
 import type { SecretPurpose } from '../common/problems/secrets.js'
 import type { Silence } from '../common/silence.js'
+import type { RecoveryEvent, RecoveryPlan } from '../dr/recovery.js'
 import type { UnlockQuestion } from '../locks/force-unlock.js'
 import type { RotationState } from '../rotation/history/state.js'
 import type { Summary } from '../rotation/history/summary.js'
@@ -76,6 +77,7 @@ export type HostEvent = Readonly<
   | { type: 'done'; summary: Summary; until: string }
   /** The same entries about signatures, from a replication, which has no journal. */
   | { type: 'signing'; entry: Entry }
+  | RecoveryEvent
 >
 
 /** What a `Host` is asked. */
@@ -86,6 +88,8 @@ export type Question = Readonly<
   | { about: 'takeover'; owner: Owner }
   /** No family says what may change. Consent in advance never answers this. */
   | { about: 'scope'; record: PendingRecord }
+  /** A yes also takes over from any other run on the family's clusters. */
+  | { about: 'recovery'; plan: RecoveryPlan }
   /** A replication can't be rolled back. */
   | { about: 'sync'; plan: SyncPlan }
   /** Whether the process that has a lock has stopped. */

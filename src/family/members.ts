@@ -1,7 +1,8 @@
+import { parseResource } from '../aws/access.js'
 import type { ClusterRef } from '../clusters/cluster.js'
 import { LockstepError } from '../common/errors.js'
 import { type HsmUserRef, type UserKey, userKey } from '../common/hsm-user.js'
-import type { ClusterId, RotationId } from '../common/ids.js'
+import type { ClusterId, RegionName, RotationId } from '../common/ids.js'
 import type { Schedule } from '../rotation/due.js'
 import type { RotationFilter } from '../rotation/history/history.js'
 import type { Scope } from '../rotation/record/scope.js'
@@ -27,6 +28,16 @@ export const coldIdsIn = (settings: Settings): readonly ClusterId[] =>
   [settings, declaredIn(settings)].flatMap(({ cold = [] }) =>
     cold.map(({ clusterId }) => clusterId),
   )
+
+/** The Regions that the settings give the clusters, the stores and the lock table. */
+export const regionsUsedBy = (settings: Settings): readonly RegionName[] => {
+  const { store, adminStore, lock } = settings
+  const secrets = [store, adminStore].map((form) =>
+    form?.kind === 'secretsmanager' ? parseResource(form.id) : null,
+  )
+  const all = [...clustersOf(settings), ...secrets, lock].flatMap((place) => place?.region ?? [])
+  return [...new Set(all)] as RegionName[]
+}
 
 /** The IDs of `clustersOf`. */
 export const clusterIdsIn = (settings: Settings): readonly ClusterId[] =>

@@ -52,7 +52,10 @@ import type { Rollout } from './record/targets.js'
 import { usersWithMfa } from './steps/eligibility.js'
 
 interface PlanRequest
-  extends Pick<EngineOptions, 'invocation' | 'skip' | 'cold' | 'createMissing' | 'lockoutLimit'> {
+  extends Pick<
+    EngineOptions,
+    'invocation' | 'skip' | 'cold' | 'lost' | 'createMissing' | 'lockoutLimit'
+  > {
   readonly family: string | null
   /** The source first. Includes skipped clones. */
   readonly clusters: readonly KnownCluster[]

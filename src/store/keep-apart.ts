@@ -3,6 +3,7 @@ import type { AwsContext } from '../aws/context.js'
 import { findProvider, type Provider } from '../aws/provider.js'
 import { LockstepError } from '../common/errors.js'
 import type { UserKey } from '../common/hsm-user.js'
+import { override } from '../common/override.js'
 import type { Store, Version } from './store.js'
 
 // A rehearsal may use the real cluster IDs and the real lockstep.yaml, so nothing else tells the
@@ -78,11 +79,5 @@ const marking = (
     put: (user, label, version, replaces) =>
       store.put(user, label, { ...version, provider }, replaces),
   }
-  return new Proxy(store, {
-    get(_, name) {
-      const member = Reflect.get(Object.hasOwn(overrides, name) ? overrides : store, name)
-      // Private fields can't be reached through a proxy.
-      return typeof member === 'function' ? member.bind(store) : member
-    },
-  })
+  return override(store, overrides)
 }

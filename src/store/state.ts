@@ -1,6 +1,7 @@
 import * as z from 'zod'
 import { clusterIdSchema, listOf, timeSchema, userKeySchema } from '../common/schemas.js'
 import { Secret } from '../common/secret.js'
+import { noteSchema } from './note.js'
 import type { SecretState } from './store.js'
 
 // How every kind of store writes down the state of a secret.
@@ -23,10 +24,11 @@ const stateSchema = z.strictObject({
     z.strictObject({ password: passwordSchema, since: timeSchema.nullable() }),
   ).exactOptional(),
   ending: z.unknown(),
+  note: z.unknown().optional(),
 })
 
 /** A value for `JSON.stringify` that contains the passwords. */
-export const revealState = ({ versionId, kept, history, ending }: SecretState): object => ({
+export const revealState = ({ versionId, kept, history, ending, note }: SecretState): object => ({
   versionId,
   kept:
     kept?.map((row) => ({
@@ -37,6 +39,7 @@ export const revealState = ({ versionId, kept, history, ending }: SecretState): 
     history: history.map(({ password, since }) => ({ password: password.reveal(), since })),
   }),
   ending,
+  note,
 })
 
 /**
@@ -45,5 +48,9 @@ export const revealState = ({ versionId, kept, history, ending }: SecretState): 
 export const parseState = (versionId: string, json: unknown): SecretState => {
   const { data } = stateSchema.safeParse(json)
   // A copy of an earlier state would hide what has fallen behind since.
-  return data?.versionId === versionId ? data : { versionId, kept: null, ending: null }
+  if (data?.versionId !== versionId) return { versionId, kept: null, ending: null }
+  // A damaged note must not cost the passwords.
+  const { note: unchecked, ...state } = data
+  const note = noteSchema.safeParse(unchecked).data
+  return note === undefined ? state : { ...state, note }
 }

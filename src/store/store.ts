@@ -1,9 +1,12 @@
 import type { Provider } from '../aws/provider.js'
 import type { UserKey } from '../common/hsm-user.js'
-import type { ClusterId, RotationId } from '../common/ids.js'
+import type { ClusterId, RegionName, RotationId } from '../common/ids.js'
 import type { Problem } from '../common/problems/problem.js'
 import type { ReplicaRef, StoreNotice } from '../common/problems/store.js'
 import type { Secret } from '../common/secret.js'
+import type { Where } from '../hsm/target.js'
+import type { Note } from './note.js'
+import type { Replication, Sighting } from './sightings.js'
 
 /** In Secrets Manager: AWSPENDING, AWSCURRENT and AWSPREVIOUS. */
 export type Label = 'pending' | 'current' | 'previous'
@@ -84,6 +87,8 @@ export interface SecretState {
   readonly history?: readonly DatedPassword[]
   /** JSON that belongs to the rotation engine, or null. It has no secrets. */
   readonly ending: unknown
+  /** It's absent until the first failover. */
+  readonly note?: Note | undefined
 }
 
 /** What a secret gives the applications of one Region. */
@@ -99,7 +104,9 @@ export type Copy = Readonly<
       /** Whether a key such as `pin` has a login there that the primary no longer has. */
       hasOutdatedKeys: boolean
       /** What the primary says about it. It's null for the primary, or if that didn't answer. */
-      replication: 'in-sync' | 'in-progress' | 'failed' | null
+      replication: Replication | null
+      /** `COPY_DETACHED`, if it's separate and was once a copy of this very secret. */
+      detached?: Problem
       ref: ReplicaRef
     }
   /** With `failed`, the primary lists a replica that AWS couldn't create, or that can't be read. */
@@ -134,8 +141,42 @@ export interface ReadBack {
  */
 export const REUSE_MS = 1_000
 
+/**
+ * One secret in all Regions of its family, for a failover or a failback. A change may take effect
+ * although it throws, and one of the replication may fail after it has returned.
+ */
+export interface SecretCopies {
+  readonly name: string
+  /** The Region that the settings give it. */
+  readonly home: RegionName
+  /** Asks all Regions at once. Home comes first, and then the family's order. */
+  look(): Promise<readonly Sighting[]>
+  /** When a copy got its newest version, in milliseconds since 1970. */
+  changedAt(region: RegionName): Promise<number>
+  /** Like `Store.readState`, in one Region. */
+  readState(region: RegionName): Promise<SecretState | null>
+  /** Like `Store.putState`, in one Region. */
+  putState(region: RegionName, state: SecretState, replaces: string | null): Promise<boolean>
+  /** Gives a copy that follows none the labeled versions of another, except for the state. */
+  copyVersions(from: RegionName, to: RegionName): Promise<void>
+  /** Makes a replica a secret of its own. */
+  promote(region: RegionName): Promise<void>
+  /** Deletes what the Region has under this name, and replicates the primary there. */
+  addReplica(primary: RegionName, region: RegionName, kmsKeyId: string | null): Promise<void>
+  /** Takes a Region off a primary's list. That may delete the copy there, even a promoted one. */
+  removeReplica(primary: RegionName, region: RegionName): Promise<void>
+}
+
 /** Other tools write to Secrets Manager too, it has quotas, and a change takes several requests. */
 interface SecretsManagerOnly {
+  /** It reads nothing, so it works without the primary. */
+  copiesOf(user: UserKey): SecretCopies
+  /**
+   * Comes before each login and write on a cluster. A failover that this host can't see in its
+   * primary shows in the copy of that cluster's Region, if there is one.
+   * @throws {LockstepError} `COPY_NOT_RESPONDING`, `STORE_OUTDATED`
+   */
+  requireAuthority(user: UserKey, where: Where): Promise<void>
   /** The Regions in which the secret had a replica when it was last read, in whatever state. */
   replicaRegions(user: UserKey): readonly string[]
   /**

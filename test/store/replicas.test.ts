@@ -265,7 +265,7 @@ const openToRead = (client = server.client(), patienceMs = 600_000) => {
   const notices: string[] = []
   const home = { client, region: PRIMARY, profile: null }
   const fallback = new ReplicaFallback(ofFamily, home, ({ code }) => notices.push(code), patienceMs)
-  return { store: open({ client, fallback }), notices }
+  return { store: open({ client, waitFor: () => ({ fallback }) }), notices }
 }
 
 test('if the primary fails, a replica gives the labels and the state, with one warning', async () => {

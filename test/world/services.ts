@@ -29,6 +29,9 @@ export const contextOf = (process: Process, settings: Settings): Context => {
     process: ports.process,
     uuid: ports.uuid,
     onSilence: ports.onSilence,
+    lost: new Set(),
+    isAnswering: async () => false,
+    hasLockTable: async () => Boolean(settings.lock),
     get journals() {
       return hasBegun ? ports.journals : machine.journals
     },
@@ -48,10 +51,12 @@ export const contextOf = (process: Process, settings: Settings): Context => {
       return { ...reach, clusters, skip, utility: world.utility, finishSearch: async () => [] }
     },
     survey: async () => {
-      const known = clusterIdsIn(settings).map((clusterId) => {
-        const { region } = world.cluster(clusterId)
-        return { clusterId, region, profile: null, account: null, hsmIds: [] }
-      })
+      const known = clusterIdsIn(settings)
+        .map((clusterId) => {
+          const { region } = world.cluster(clusterId)
+          return { clusterId, region, profile: null, account: null, hsmIds: [] }
+        })
+        .filter(({ region }) => !services.lost.has(region))
       const listings = await ports.inventory.list(known)
       const clusters = known.map(({ clusterId, region }) => {
         return {

@@ -141,7 +141,10 @@ export const valuesToSkip = (
   const values = new Set(
     obstacles.flatMap(({ where }): readonly string[] => {
       const isSilent = obstacles.some((other) => {
-        return other.code === 'REGION_NOT_RESPONDING' && other.where.region === where.region
+        return (
+          ['REGION_NOT_RESPONDING', 'COPY_NOT_RESPONDING'].includes(other.code) &&
+          other.where.region === where.region
+        )
       })
       if (
         isSilent &&

@@ -157,6 +157,12 @@ const adviseLeftBehind = (context: Context): NextStep[] => {
   const cluster = context.byNeed.get('old')?.[0]?.clusterId
   if (context.summary.outcome !== 'completed' || !cluster) return adviseUnchanged(context)
   const places = placesThatNeed(context, 'old')
+  const isLost = (id: string) =>
+    context.summary.skipped.some(
+      ({ clusterId, because }) => clusterId === id && because?.reason === 'lost',
+    )
+  if (context.byNeed.get('old')?.every(({ clusterId }) => isLost(clusterId)))
+    return [step(`Keep applications in ${places} stopped until the failback.`)]
   const text = usesSecretsManager(context)
     ? `Until you repair, applications in ${places} need an earlier password, not AWSCURRENT`
     : `Until you repair, applications in ${places} need an earlier password`

@@ -4,8 +4,8 @@ import type { Silence } from '../../common/silence.js'
 import { clustersOf } from '../../family/members.js'
 import type { Settings } from '../../family/settings.js'
 import type { Summary } from '../../rotation/history/summary.js'
+import { toFailOver } from '../catalog/dr-advice.js'
 import { step } from '../catalog/row.js'
-import { ifLost } from '../catalog/secret-advice.js'
 import { Situation } from '../catalog/situation.js'
 import type { CommandLine } from '../command-line.js'
 import type { NextStep } from '../error-report.js'
@@ -27,7 +27,13 @@ export const adviseSilences = (
   if (!situation.maySkip) return null
   const stop = process.stdin.isTTY ? 'press Ctrl-C' : 'send SIGTERM'
   // Skipping its Region wouldn't help: only the primary can be written.
-  for (const silence of silences) if (silence.kind === 'store') return step(ifLost(silence.region))
+  for (const silence of silences)
+    if (silence.kind === 'store')
+      return toFailOver(
+        `If ${silence.region} is lost, ${stop} and run`,
+        [silence.region],
+        situation,
+      )
   if (summary !== null && silences.every(isAmbiguous))
     return step(`To find out which, ${stop} and run`, situation.retryReplacing())
 

@@ -15,6 +15,7 @@ import { AWS_ROWS } from './aws.js'
 import { CLIENT_CONFIG_NOTICES, CLIENT_CONFIG_ROWS } from './client-config.js'
 import { CLUSTERS_NOTICES, CLUSTERS_ROWS } from './clusters.js'
 import { COMMAND_LINE_ROWS } from './command-line.js'
+import { DR_NOTICES, DR_ROWS } from './dr.js'
 import { FAMILY_NOTICES, FAMILY_ROWS } from './family.js'
 import { HOST_ROWS } from './host.js'
 import { HSM_ROWS } from './hsm.js'
@@ -55,6 +56,7 @@ export const GENERAL_ROWS: Rows<GeneralProblem> = {
   ...CLIENT_CONFIG_ROWS,
   ...CLUSTERS_ROWS,
   ...COMMAND_LINE_ROWS,
+  ...DR_ROWS,
   ...FAMILY_ROWS,
   ...HOST_ROWS,
   ...HSM_ROWS,
@@ -88,6 +90,7 @@ const NOTICES: Notices<Notice> = {
   ...ADMINS_NOTICES,
   ...CLIENT_CONFIG_NOTICES,
   ...CLUSTERS_NOTICES,
+  ...DR_NOTICES,
   ...FAMILY_NOTICES,
   ...JOURNAL_NOTICES,
   ...LOCKS_NOTICES,

@@ -8,6 +8,7 @@ import type {
 import { counted, cutShort } from '../../common/text.js'
 import type { Advice } from '../error-report.js'
 import { formatFailure, wordsOfFailure } from './aws-failures.js'
+import { ifAnyLost } from './dr-advice.js'
 import { formatCloneFact, formatDoubt } from './lineage.js'
 import { formatProblems, problemAdvice } from './regions.js'
 import { type Notices, type Rows, refused, warning } from './row.js'
@@ -39,7 +40,7 @@ export const CLUSTERS_ROWS: Rows<ClustersProblem> = {
     'one-region': ({ failure }) => [formatFailure(failure)],
   }),
   CLUSTER_NOT_FOUND: refused("AWS answered, but doesn't list the cluster", {
-    'not-discovered': ({ ref, region, searched, problems, similarRef }) => {
+    'not-discovered': ({ ref, region, searched, problems, similarRef }, situation) => {
       const isItsRegionSearched = region !== null && searched.includes(region)
       const isCertain = problems.length === 0 && (region === null || isItsRegionSearched)
       return [
@@ -49,6 +50,7 @@ export const CLUSTERS_ROWS: Rows<ClustersProblem> = {
         !isItsRegionSearched && `Searched ${cutShort(searched)}.`,
         ...formatProblems(problems),
         ...problemAdvice(problems),
+        ...ifAnyLost(problems, situation),
         similarRef !== null && `Did you mean ${similarRef}?`,
         { text: 'See your clusters', command: 'lockstep clusters list' },
       ]

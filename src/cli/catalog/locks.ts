@@ -10,6 +10,7 @@ import { formatDuration, formatList, shellWord } from '../../common/text.js'
 import type { Advice } from '../error-report.js'
 import { wordsOfFailure } from './aws-failures.js'
 import { awsCliAdvice, formatFlags } from './command-words.js'
+import { ifLost, mayBeOutage } from './dr-advice.js'
 import { formatFault } from './file-faults.js'
 import { locked, type Notices, type Rows, refused, type Words } from './row.js'
 import type { Situation } from './situation.js'
@@ -75,6 +76,7 @@ export const LOCKS_ROWS: Rows<LocksProblem> = {
         failure.kind === 'denied'
           ? 'Allow dynamodb:GetItem and UpdateItem on the table, for the items of these clusters.'
           : withoutTable('If its Region is down', situation),
+        mayBeOutage(failure) && ifLost(table.replace(/\/.*/, ''), situation),
       ]
     },
   ),

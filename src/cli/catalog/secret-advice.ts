@@ -11,7 +11,9 @@ import { isPlainId } from '../../common/schemas.js'
 import type { Advice } from '../error-report.js'
 import { wordsOfFailure } from './aws-failures.js'
 import { awsCliAdvice } from './command-words.js'
+import { ifLost, mayBeOutage } from './dr-advice.js'
 import type { Words } from './row.js'
+import type { Situation } from './situation.js'
 
 /** Advice to run a command of the AWS CLI on a secret. */
 export const onSecret = (
@@ -98,22 +100,20 @@ export const formatSecret = ({ id, access }: SecretRef): string =>
 /** For a request that didn't reach Secrets Manager. */
 export const noAccess =
   (action: 'read' | 'write') =>
-  ({ secret, failure }: { secret: SecretRef; failure: AwsFailure }): Words => {
+  (
+    { secret, failure }: { secret: SecretRef; failure: AwsFailure },
+    situation: Situation,
+  ): Words => {
     const [message, ...advice] = wordsOfFailure(failure)
-    const isDown = ['no-connection', 'no-answer'].includes(failure.cause.reason)
-    const ifDown = isDown ? [ifLost(secret.access.region)] : []
+    const ifDown = mayBeOutage(failure) ? [ifLost(secret.access.region, situation)] : []
     return [`can't ${action} ${formatSecret(secret)}\n${message}`, ...advice, ...ifDown]
   }
-
-/** The way on without the Region of a secret. Its other replicas need steps too. */
-export const ifLost = (region: string): string =>
-  `If ${region} is lost, promote a replica of the secret: see docs/lost-region.md.`
 
 /** For an error of Secrets Manager. */
 export const callFailed =
   (action: 'read' | 'write') =>
-  ({ secret, error }: { secret: SecretRef; error: SecretError }): Words => {
-    const [reason, ...advice] = wordsOfError(error, secret.access.region, action)
+  ({ secret, error }: { secret: SecretRef; error: SecretError }, situation: Situation): Words => {
+    const [reason, ...advice] = wordsOfError(error, ifLost(secret.access.region, situation), action)
     return [`can't ${action} ${formatSecret(secret)}\n${reason}`, ...advice]
   }
 
@@ -131,7 +131,7 @@ const PERMISSIONS = {
 
 const wordsOfError = (
   { name, message, isClients }: SecretError,
-  region: string,
+  ifDown: Advice,
   action: 'read' | 'write',
 ): Words => {
   if (name === 'AccessDeniedException') return [`Access denied: ${message}`, ...PERMISSIONS[action]]
@@ -144,5 +144,5 @@ const wordsOfError = (
   const reason = message === '' ? name : `${name}: ${message}`
   if (/^(De|En)cryptionFailure/.test(name)) return [reason, 'Check that its KMS key is enabled.']
   if (isClients) return [reason]
-  return [reason, ifLost(region)]
+  return [reason, ifDown]
 }

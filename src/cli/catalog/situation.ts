@@ -75,17 +75,22 @@ export class Situation {
    */
   get retryCommand(): string {
     const { summary, line } = this
-    if (summary === null) return line.command
+    if (summary === null || this.#isRecovery) return line.command
     if (summary.ofAdmin) return summary.repair ? 'repair' : 'rotate admin'
     if (!this.hasBegun) return STARTS.includes(line.command) ? line.command : 'rotate start'
     const rollsBack = summary.direction === 'back' || line.command === 'rotate rollback'
     return rollsBack && summary.rollback.possible !== false ? 'rotate rollback' : 'rotate resume'
   }
 
+  /** A failover and a failback continue their own runs. */
+  get #isRecovery(): boolean {
+    return this.line.command.startsWith('dr ')
+  }
+
   /** Whether to advise a rollback as an alternative. */
   get offersRollback(): boolean {
     const { summary } = this
-    if (summary?.ofAdmin) return false
+    if (summary?.ofAdmin || this.#isRecovery) return false
     const isOpen = summary?.outcome === 'paused' || summary?.outcome === 'running'
     return isOpen && summary.rollback.possible === true && this.retryCommand !== 'rotate rollback'
   }

@@ -4,8 +4,18 @@ import type { ReplicaRef, StoreNotice, StoreProblem } from '../../common/problem
 import { counted, cutShort, shellWord } from '../../common/text.js'
 import type { Advice } from '../error-report.js'
 import { formatIdentity } from './command-words.js'
+import { ifLost, toFailBack } from './dr-advice.js'
 import { formatFault, formatWriteFault, isErrno } from './file-faults.js'
-import { locked, type Notices, type Rows, refused, usage, type Words, warning } from './row.js'
+import {
+  locked,
+  type Notices,
+  type Rows,
+  refused,
+  step,
+  usage,
+  type Words,
+  warning,
+} from './row.js'
 import {
   addReplica,
   callFailed,
@@ -71,16 +81,10 @@ export const STORE_ROWS: Rows<StoreProblem> = {
     ],
     'no-access': noAccess('write'),
     aws: callFailed('write'),
-    replica: ({ secret, primaryRegion, replicas, storeName }) => [
+    replica: ({ secret, primaryRegion, storeName }, situation) => [
       `the secret ${secret.name} (${secret.access.region}) is a read-only replica`,
       storeIn('Use its primary', primaryRegion, storeName),
-      ...replicas.map((replica) =>
-        onSecret(
-          replica,
-          `Only if ${primaryRegion} is lost, promote the replica`,
-          'stop-replication-to-replica',
-        ),
-      ),
+      ifLost(primaryRegion, situation),
     ],
     'rotation-enabled': ({ secret }) => [
       `AWS's automatic rotation is on for the secret ${secret.name}`,
@@ -246,6 +250,7 @@ export const STORE_ROWS: Rows<StoreProblem> = {
           text: 'To continue without that Region and its clusters',
           flags: { skip },
         },
+        !isDenied && ifLost(replica.region, situation),
       ]
     },
     late: ({ replica }) => [
@@ -284,11 +289,13 @@ export const STORE_ROWS: Rows<StoreProblem> = {
   ),
   STORE_OUTDATED: refused(
     "A replica of the store's secret was promoted",
-    ({ secret, promoted, storeName }) => [
-      `the replica of the secret ${secret.name} in ${promoted.access.region} was promoted`,
-      `So the secret in ${secret.access.region} may have an outdated password.`,
-      storeIn('Use the promoted one, also in lockstep.yaml', promoted.access.region, storeName),
-      onSecret(promoted, 'Only if the promoted one was never used, delete it', 'delete-secret'),
+    ({ secret, promoted, storeName }, situation) => [
+      `the secret ${secret.name} has a second primary in ${promoted}\nThe one in ${secret.access.region} may have an outdated password.`,
+      situation.line.family === null
+        ? storeIn('Name the family, or use the other one', promoted, storeName)
+        : step('If another host has just failed over, see what is left to do', situation.check()),
+      toFailBack('If every Region works, make them one again', situation),
+      ifLost(secret.access.region, situation),
     ],
   ),
   FOREIGN_PENDING: refused(

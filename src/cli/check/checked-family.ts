@@ -44,7 +44,8 @@ const notAskedFor = (options: CheckOptions, { settings }: Called): readonly stri
 
 /** A Region whose own keys were listed is `unknown` then, and no finding there says why. */
 const keysNotCompared = (regions: FamilyCheck['regions'], options: CheckOptions): string[] =>
-  options.keys && regions.some((region) => region.keys === null && !isAllCold(region))
+  options.keys &&
+  regions.some((region) => region.keys === null && !isAllCold(region) && region.state !== 'lost')
     ? ["keys (some clusters didn't list theirs)"]
     : []
 

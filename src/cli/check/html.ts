@@ -64,6 +64,7 @@ const STATES: Readonly<Record<RegionState, Label>> = {
   unknown: { sign: 'unsure', text: 'unknown' },
   ready: { sign: 'good', text: 'ready' },
   cold: { sign: 'cold', text: 'cold' },
+  lost: { sign: 'bad', text: 'lost' },
 }
 
 const WORST_FIRST: readonly Readiness[] = ['not-ready', 'unknown', 'ready']
@@ -76,6 +77,7 @@ const TERMS: readonly Fact[] = [
   ['not ready', 'At least one finding is an error.'],
   ['unknown', "Nothing wrong was seen, but something that was asked for couldn't be checked."],
   ['cold', 'A standby without HSMs, as intended. Applications can use it only once it is started.'],
+  ['lost', "The family has failed over without this Region, so it wasn't checked."],
   ['Login', "A login on the Region's clusters, with the password that its applications get."],
   ['behind', 'The store says that a cluster missed a change of the password. No login was tried.'],
   ['Users', 'Whether the HSMs have the same users, and none is locked.'],

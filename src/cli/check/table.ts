@@ -86,7 +86,10 @@ const workingLines = ({ state, regions }: CheckedFamily): readonly string[] => {
 }
 
 const verdictOf = (checked: CheckedFamily): string => {
-  const { family, state, regions } = checked
+  const { family, state } = checked
+  const regions = checked.regions.map((region) =>
+    region.state === 'lost' ? { ...region, state: 'not-ready' } : region,
+  )
   const name = family ?? 'this family'
   const having = regions.filter((region) => region.state === state).map(({ region }) => region)
   // To name some Regions says that the others are ready.
@@ -100,7 +103,8 @@ const verdictOf = (checked: CheckedFamily): string => {
   return `${marks().ok} ${name} is ready${withWarnings(checked)}`
 }
 
-const regionLines = (regions: readonly RegionCheck[]): readonly string[] => {
+/** The table of one family. */
+export const regionLines = (regions: readonly RegionCheck[]): readonly string[] => {
   const hasKeys = regions.some(({ keys }) => keys !== null)
   const hasCopies = regions.some(({ secret }) => secret !== null)
   const head = [
@@ -114,7 +118,7 @@ const regionLines = (regions: readonly RegionCheck[]): readonly string[] => {
   ]
   const rows = regions.map((row) => [
     row.region,
-    isAllCold(row) ? 'cold' : formatHsms(row.hsms),
+    formatHsms(row),
     formatCell(row.login),
     formatCell(row.users),
     hasKeys && formatCell(row.keys),
@@ -125,7 +129,10 @@ const regionLines = (regions: readonly RegionCheck[]): readonly string[] => {
   return columns([shown(head).map((title) => paint('heading', title)), ...rows.map(shown)])
 }
 
-const formatHsms = (hsms: RegionCheck['hsms']): string => {
+const formatHsms = (region: RegionCheck): string => {
+  if (region.state === 'lost') return paint('failed', 'lost')
+  if (isAllCold(region)) return 'cold'
+  const { hsms } = region
   if (hsms === null) return '-'
   const { listed, answered } = hsms
   return listed > 0 && answered === listed
@@ -146,7 +153,10 @@ const formatCell = (value: RegionCheck['login' | 'users' | 'secret']): string =>
 }
 
 /** Findings that have the same advice share it. */
-const findingLines = ({ family, findings }: CheckedFamily, screen: Screen): readonly string[] => {
+export const findingLines = (
+  { family, findings }: CheckedFamily,
+  screen: Screen,
+): readonly string[] => {
   const shown = screen.verbose ? findings : findings.slice(0, SHOWN)
   const groups = groupBy(shown, ({ code, message, next }) =>
     JSON.stringify([code, detailsOf(message), next]),

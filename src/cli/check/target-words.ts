@@ -3,6 +3,7 @@ import type { Problem } from '../../common/problems/problem.js'
 import { clustersOf } from '../../family/members.js'
 import type { Where } from '../../hsm/target.js'
 import { awsCliAdvice, LIST_AS_COLD } from '../catalog/command-words.js'
+import { ifLost, mayBeOutage } from '../catalog/dr-advice.js'
 import { problemAdvice } from '../catalog/regions.js'
 import { step } from '../catalog/row.js'
 import { formatCommand } from '../command-line.js'
@@ -40,7 +41,12 @@ const regionSteps = (failure: AwsFailure | undefined, where: Where, called: Call
   const place = { region: where.region, profile: profilesOf(where, called)[0] ?? null, named: true }
   const cures = failure ? problemAdvice([{ ...place, operation: 'DescribeClusters', failure }]) : []
   const again = cures.length > 0 ? 'Then check again' : 'When the Region is back, check again'
-  return [...resolveAdvice(cures), step(again, command(called, 'check'))]
+  const isDown = failure === undefined || mayBeOutage(failure)
+  return [
+    ...resolveAdvice(cures),
+    step(again, command(called, 'check')),
+    ...(isDown ? [ifLost(where.region, called)] : []),
+  ]
 }
 
 const notFoundSteps = (where: Where, called: Called): NextStep[] => [

@@ -9,6 +9,7 @@ import { formatWhere } from '../../hsm/target.js'
 import type { DriftField } from '../../users/drift.js'
 import { errorOf } from '../advice/advise.js'
 import { formatWarning, headlineOf } from '../catalog/catalog.js'
+import { toFailBack } from '../catalog/dr-advice.js'
 import { formatProblems, problemAdvice } from '../catalog/regions.js'
 import { step } from '../catalog/row.js'
 import {
@@ -104,6 +105,16 @@ const STOP_APPLICATION = 'Stop the application that uses a wrong password'
 
 /** The words of each finding that isn't a problem or a warning of other commands too. */
 export const FINDING_ROWS: Rows<OwnCode> = {
+  REGION_LOST: {
+    meaning: 'The family has failed over without this Region, which may answer again by now',
+    say: ({ region, answers }, called) =>
+      answers
+        ? [
+            `${region} is lost, but answers again\nIts clusters and its secret may have other passwords, so keep its applications stopped.`,
+            toFailBack('Take it back', called),
+          ]
+        : [`${region} is lost`, toFailBack('When it answers again, take it back', called)],
+  },
   CLONE_NOT_LISTED: {
     meaning: "AWS lists a clone that the family doesn't have, so rotations refuse to start",
     why: ({ region }) => `${region} has a clone that isn't listed`,

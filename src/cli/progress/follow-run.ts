@@ -207,10 +207,13 @@ export const summarizeInterrupted = (state: RotationState): Summary =>
   })
 
 /** The list is redrawn only if nothing else writes to the terminal. */
-const displayFor = ({ json, note }: Output, hasEvents = false): Display => {
+export const isLive = ({ json }: Output, hasEvents = false): boolean => {
   const isTerminal = process.stdout.isTTY && process.stderr.isTTY && process.env['TERM'] !== 'dumb'
-  return openDisplay({ live: isTerminal && !json && !hasEvents, write: note })
+  return isTerminal && !json && !hasEvents
 }
+
+const displayFor = (output: Output, hasEvents = false): Display =>
+  openDisplay({ live: isLive(output, hasEvents), write: output.note })
 
 /** Prints a rotation for people, sets the exit code, and returns the JSON. */
 export const showRotation = (

@@ -9,7 +9,7 @@ import type { CommandLine } from '../command-line.js'
 import type { NextStep } from '../error-report.js'
 import type { NotDueDocument } from '../views/not-due.js'
 import { type EventLog, openEventLog } from './event-log.js'
-import { type FinalDocument, Notifier } from './notifier.js'
+import { type AnyDocument, type FinalDocument, Notifier } from './notifier.js'
 
 /** The flags that say who follows a run. */
 export interface ListenerFlags {
@@ -77,7 +77,11 @@ export class Listeners {
 
   /** Says in `--events` who is silent, and which command continues without them. */
   onSilences(silences: readonly Silence[], next: NextStep | null): void {
-    const event = { type: 'silence', silences, next: next === null ? [] : [stepForOthers(next)] }
+    this.write({ type: 'silence', silences, next: next === null ? [] : [stepForOthers(next)] })
+  }
+
+  /** Adds an event to `--events` that no journal has. */
+  write(event: { readonly type: string; readonly [fact: string]: unknown }): void {
     this.#log?.write({ at: new Date().toISOString(), event })
   }
 
@@ -92,6 +96,16 @@ export class Listeners {
     // A run that isn't due has something to say only if the store knows of something wrong.
     const news = 'dueAt' in document ? error && { error } : document
     if (news) this.#notify((notifier) => notifier.end(news, exitCode))
+    await this.#close(document, exitCode)
+  }
+
+  /** The same for a command that isn't one run, and has its own event and text. */
+  async endAs(event: string, text: string, document: AnyDocument, exitCode: number): Promise<void> {
+    this.#notify((notifier) => notifier.endAs(event, text, document, exitCode))
+    await this.#close(document, exitCode)
+  }
+
+  async #close(document: AnyDocument, exitCode: number): Promise<void> {
     const outboxes = this.#outboxes.map((outbox) => outbox.end())
     await Promise.all([this.#endLog(document, exitCode), ...outboxes])
   }
@@ -102,7 +116,7 @@ export class Listeners {
     for (const outbox of this.#outboxes) outbox.close()
   }
 
-  #endLog(document: FinalDocument | NotDueDocument, exitCode: number) {
+  #endLog(document: AnyDocument, exitCode: number) {
     const log = this.#log
     this.#log = null
     const event = { type: 'ended', exitCode, document: forOthers(document) }

@@ -1,6 +1,7 @@
 import { randomUUID } from 'node:crypto'
 import { hostname } from 'node:os'
 import { formatUsers } from '../../common/hsm-user.js'
+import { hideCommand } from '../../common/text.js'
 import type { Notification } from '../../notifications/receiver.js'
 import type { RotationState } from '../../rotation/history/state.js'
 import { summarize } from '../../rotation/history/summary.js'
@@ -15,6 +16,9 @@ import { headlineOfRotation } from '../views/rotation.js'
 
 /** What a command prints with `--json`. */
 export type FinalDocument = RotationDocument | { readonly error: ErrorReport }
+
+/** What the JSON of every command has. */
+export type AnyDocument = { readonly error: ErrorReport | null }
 
 const BEGINNINGS = {
   start: ['started', 'Started the rotation'],
@@ -96,7 +100,11 @@ export class Notifier {
     this.#notify(event, sentences.filter(Boolean).join('. '), document, { exitCode })
   }
 
-  #notify(event: string, text: string, document: FinalDocument, more: object = {}): void {
+  endAs(event: string, text: string, document: AnyDocument, exitCode: number): void {
+    this.#notify(event, hideCommand(text), forOthers(document), { exitCode })
+  }
+
+  #notify(event: string, text: string, document: AnyDocument, more: object = {}): void {
     // With many users, `hsmUsers` is larger than an SNS message may be.
     const { hsmUsers: _hsmUsers, ...facts } = { ...WITHOUT_ROTATION, ...document }
     const family = this.line.family ?? facts.family

@@ -4,6 +4,7 @@ import type { AwsProblem } from './aws.js'
 import type { ClientConfigNotice, ClientConfigProblem } from './client-config.js'
 import type { ClustersNotice, ClustersProblem } from './clusters.js'
 import type { CommandLineProblem } from './command-line.js'
+import type { DrNotice, DrProblem } from './dr.js'
 import type { FamilyNotice, FamilyProblem } from './family.js'
 import type { HostProblem } from './host.js'
 import type { HsmProblem } from './hsm.js'
@@ -26,6 +27,7 @@ export type GeneralProblem =
   | ClientConfigProblem
   | ClustersProblem
   | CommandLineProblem
+  | DrProblem<{ problem: Problem }>
   | FamilyProblem<{ problem: Problem }>
   | HostProblem
   | HsmProblem
@@ -50,6 +52,7 @@ export type Notice = Readonly<
   | AdminsNotice
   | ClientConfigNotice
   | ClustersNotice
+  | DrNotice
   | FamilyNotice<Problem>
   | JournalNotice
   | LocksNotice

@@ -52,6 +52,7 @@ const stored = z.boolean().optional()
 const TARGET_PROBLEMS = [
   at(['REGION_NOT_RESPONDING'], { detail: text, failure }),
   at(['HSM_UNREACHABLE', 'HSM_NOT_RESPONDING', 'HSM_BUSY', 'HSMS_CHANGED'], { detail: text }),
+  at(['COPY_NOT_RESPONDING'], { isDenied: z.boolean() }),
   at(['CLUSTER_NOT_FOUND'], {}),
   /** `state` is AWS's word, or `without HSMs`. */
   at(['CLUSTER_NOT_ACTIVE', 'HSM_NOT_ACTIVE'], { state: text }),

@@ -92,7 +92,7 @@ type SecretProblem = { secret: SecretRef } & (
   | { code: 'STORE_NOT_READ_BACK'; reason: 'secret' }
   | { code: 'STORE_STALE' }
   | { code: 'STORE_OTHER_USER'; user: UserKey }
-  | { code: 'STORE_OUTDATED'; promoted: SecretRef; storeName: StoreName }
+  | { code: 'STORE_OUTDATED'; promoted: string; storeName: StoreName }
   | { code: 'FOREIGN_PENDING'; versionId: string }
   | { code: 'STORE_UNWRITABLE'; reason: 'rotation-enabled' | 'value-too-large' }
   | { code: 'STORE_UNWRITABLE'; reason: 'state-too-large'; versionId: string }
@@ -101,7 +101,6 @@ type SecretProblem = { secret: SecretRef } & (
       code: 'STORE_UNWRITABLE'
       reason: 'replica'
       primaryRegion: string
-      replicas: readonly SecretRef[]
       storeName: StoreName
     }
 )

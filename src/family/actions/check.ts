@@ -1,8 +1,11 @@
 import { type CheckPorts, checkFamily } from '../../check/check-family.js'
 import { type Findings, unknown } from '../../check/findings.js'
 import type { FamilyCheck } from '../../check/verdict.js'
+import { withLostRegions } from '../../check/verdict.js'
 import { hasCode, LockstepError } from '../../common/errors.js'
+import type { UserKey } from '../../common/hsm-user.js'
 import type { ClusterId } from '../../common/ids.js'
+import type { HeldLock } from '../../locks/cluster-lock.js'
 import { LoginGate } from '../../locks/failed-logins/login-gate.js'
 import { secretsOf, userOf } from '../../rotation/record/alternate.js'
 import { usersIn } from '../../rotation/record/behind.js'
@@ -22,6 +25,7 @@ import {
 import type { Context } from '../services/services.js'
 import { DEFAULTS, requireSettings, type Settings } from '../settings.js'
 import type { ForUser } from '../values.js'
+import { learnLost, withoutLost } from './lost.js'
 import { requireUsers } from './plan.js'
 import { fetchConfiguredAdmins } from './run.js'
 
@@ -39,11 +43,26 @@ export interface CheckOptions {
   readonly currentPasswords?: readonly ForUser<SecretForm>[] | undefined
 }
 
+/** The response timeout of `doctor` and `check`, which shouldn't wait minutes for a silent HSM. */
+export const SHORT_TIMEOUT_MS = 20_000
+
 /**
  * Finds out whether the applications of each Region would work right now. It changes nothing.
  * @throws {LockstepError} only for settings that make no sense; all else is a finding
  */
-export const check = async (context: Context, options: CheckOptions): Promise<FamilyCheck> => {
+export const check = (context: Context, options: CheckOptions): Promise<FamilyCheck> =>
+  checkWith(context, options, false)
+
+/** The same for a run that has set the current password, and waits with its locks. */
+export const checkInRun = (context: Context): Promise<FamilyCheck> => checkWith(context, {}, true)
+
+const OWN_LOCK: HeldLock = { assertHeld: async () => undefined, release: async () => undefined }
+
+const checkWith = async (
+  context: Context,
+  options: CheckOptions,
+  isInRun: boolean,
+): Promise<FamilyCheck> => {
   const { settings, host, services } = context
   const clusters = requireClusters(settings)
   if (options.currentPasswords !== undefined || options.keys) requireSettings(settings, 'users')
@@ -52,7 +71,7 @@ export const check = async (context: Context, options: CheckOptions): Promise<Fa
   const request = {
     scope: scopeOf(settings),
     schedule: scheduleOf(settings),
-    clusters,
+    isInRun,
     cold: coldIdsIn(settings),
     lockoutLimit,
     hasStore: settings.store !== undefined,
@@ -68,13 +87,20 @@ export const check = async (context: Context, options: CheckOptions): Promise<Fa
   const hasOtherSource = Boolean(settings.adminStore ?? host.askSecret)
   if (request.adminLogin) chooseAdmins(settings, { used: clusters, all: clusters }, hasOtherSource)
   let adminStore: AdminStore | null = null
+  // Only the store says which Regions not to wait for. If it can't be read, that becomes a finding.
+  const opening = openStore(context)
+  const store = await opening.catch(() => null)
+  const left = withoutLost(context, clusters)
+  const lost = [...services.lost].map(
+    async (region) => [region, await services.isAnswering(region)] as const,
+  )
   const ports: CheckPorts = {
     clock: services.clock,
     signal: host.signal ?? new AbortController().signal,
-    host: settings.lock ? null : services.process.host,
+    host: (await services.hasLockTable()) ? null : services.process.host,
     survey: () => services.survey(),
-    openClient: (utility) => services.openClient(utility),
-    openStore: () => openStore(context),
+    openClient: (utility) => services.openClient(utility, SHORT_TIMEOUT_MS),
+    openStore: () => opening,
     fetchPasswords: async (store, findings) => {
       const admins = await findings.from(() => fetchAdmins(context, request.adminLogin))
       adminStore = admins?.adminStore ?? null
@@ -89,12 +115,25 @@ export const check = async (context: Context, options: CheckOptions): Promise<Fa
       const locking = await services.openLocks(utility)
       const { locks, failedLogins } = adminStore?.follow(locking) ?? locking
       const now = () => services.clock.now()
-      const gate = new LoginGate(failedLogins, { lockoutLimit, retry: options.retry === true, now })
-      return { gate, lock: await locks.acquireForCheck(clusterIdsIn(settings)) }
+      const gate = new LoginGate(failedLogins, {
+        lockoutLimit,
+        retry: options.retry === true,
+        now,
+        requireAuthority: (where) =>
+          store?.requireAuthority?.(userKeysIn(settings)[0] as UserKey, where),
+      })
+      return {
+        gate,
+        lock: isInRun ? OWN_LOCK : await locks.acquireForCheck(clusterIdsIn(settings)),
+      }
     },
     isRunning: (rotationId) => services.isRunning(rotationId),
   }
-  return checkFamily(request, ports)
+  const [checked, ...answers] = await Promise.all([
+    checkFamily({ ...request, clusters: left }, ports),
+    ...lost,
+  ])
+  return withLostRegions(checked, new Map(answers), clusters)
 }
 
 const adminOf = ({ admins = [] }: Settings, clusterId: ClusterId) => {
@@ -102,12 +141,16 @@ const adminOf = ({ admins = [] }: Settings, clusterId: ClusterId) => {
   return (own ?? admins.find(({ cluster }) => cluster === null))?.value
 }
 
-const openStore = async ({ settings, services }: Context): Promise<Store | null> => {
+const openStore = async (context: Context): Promise<Store | null> => {
+  const { settings, services } = context
   if (settings.store === undefined) return null
   requireSettings(settings, 'users')
   const users = userKeysIn(settings)
   const use = { users, mayCreate: false, reportsClaims: true, onlyReads: true }
-  return services.storeForChange(await services.openStore(use), users)
+  const store = await services.storeForChange(await services.openStore(use), users)
+  // A finding says it, instead of a notice.
+  await learnLost({ ...context, notify: () => undefined }, store)
+  return store
 }
 
 /** Where the users' passwords come from, unless the store gives them. */

@@ -7,6 +7,7 @@ import type { Discovery } from '../../clusters/discovery/discovery.js'
 import { clustersOf, coldIdsIn, requireClusters } from '../members.js'
 import type { Context, Services } from '../services/services.js'
 import { DEFAULTS } from '../settings.js'
+import { learnLostIfStored, withoutLost } from './lost.js'
 
 /** Lists the clusters of every Region that the settings search, and groups the clones. */
 export const discover = ({ settings, services }: Context<Services>): Promise<Discovery> =>
@@ -29,12 +30,24 @@ export interface MergedConfig extends GeneratedConfig {
 
 /** Builds the client config that lists the HSMs of all clones. It writes nothing. */
 export const generateConfig = async (
-  { settings, services }: Context<Services>,
+  context: Context<Services>,
   { existing = null, skipInactive = false, allowOneHsm }: ConfigOptions,
 ): Promise<MergedConfig> => {
-  const named = requireClusters(settings)
+  const { settings, services } = context
+  const all = requireClusters(settings)
+  await learnLostIfStored(context)
+  const named = withoutLost(context, all)
+  const lost = all.filter((cluster) => !named.includes(cluster))
   const discovery = await services.discover(named)
   const utility = settings.utility ?? DEFAULTS.utility
-  const request = { named, cold: coldIdsIn(settings), existing, utility, skipInactive, allowOneHsm }
+  const request = {
+    named,
+    lost,
+    cold: coldIdsIn(settings),
+    existing,
+    utility,
+    skipInactive,
+    allowOneHsm,
+  }
   return { ...mergeConfig(discovery, request), discovery }
 }

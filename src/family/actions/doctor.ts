@@ -21,20 +21,23 @@ import { clustersOf, userKeysIn } from '../members.js'
 import type { Context, Services } from '../services/services.js'
 import { DEFAULTS, type Settings } from '../settings.js'
 import type { ForUser } from '../values.js'
+import { learnLostIfStored, withoutLost } from './lost.js'
 import { plan } from './plan.js'
 import { GENERATE, type RotateOptions } from './rotate.js'
 
 /** What the rotation that `doctor` prepares for will be given. */
 export type DoctorOptions = Pick<RotateOptions, 'currentPasswords'>
 
-/** The response timeout of `doctor` and `check`, which shouldn't wait minutes for a silent HSM. */
-export const SHORT_TIMEOUT_MS = 20_000
-
 /** Runs every check that needs no login. It changes nothing but the state folder. */
 export const doctor = async (
   context: Context<Services>,
   options: DoctorOptions,
-): Promise<Diagnosis> => runChecks(await readJob(context, options))
+): Promise<Diagnosis> => {
+  const job = await readJob(context, options)
+  await learnLostIfStored(context)
+  const lock = (await context.services.hasLockTable()) ? job.lock : null
+  return runChecks({ ...job, clusters: withoutLost(context, job.clusters), lock })
+}
 
 /** Which policy `accessPolicy` returns. */
 export interface PolicyOptions {

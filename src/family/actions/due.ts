@@ -21,6 +21,7 @@ import { clustersOf, coldIdsIn, scheduleOf, scopeOf } from '../members.js'
 import type { Context } from '../services/services.js'
 import { NEEDED_TO_START, requireSettings, type Settings } from '../settings.js'
 import { cleanUp } from './leftovers.js'
+import { refuseWhileLost } from './lost.js'
 import { takeOverRotation } from './resume.js'
 import { openForChange, type RotateOptions, start } from './rotate.js'
 import { type RotationResult, resultOf } from './run.js'
@@ -68,6 +69,8 @@ export const rotateIfDue = async (
   services.requireLastingState()
   const schedule = scheduleOf(settings)
   const store = await openForChange(context)
+  // It doesn't resume either: a failover that was killed has yet to roll that rotation back.
+  refuseWhileLost(context)
   const read = () => readDue(store, schedule, services.clock.now())
 
   const due = await read()

@@ -16,7 +16,7 @@ import type { Context } from '../services/services.js'
  * @throws {LockstepError} `INTERRUPTED`, or a problem of the store
  */
 const remove = async (
-  { settings, services: { clock }, host: { signal } }: Context,
+  { settings, services: { clock }, host: { signal }, recovery }: Context,
   store: Store,
   users: readonly UserKey[],
   onWait?: (until: string) => void,
@@ -29,8 +29,10 @@ const remove = async (
     const leftMs = quietAt - clock.now().getTime()
     if (leftMs > 0) {
       if (onWait === undefined) continue
-      onWait(new Date(quietAt).toISOString())
-      await clock.wait(leftMs, signal)
+      const until = new Date(quietAt).toISOString()
+      await recovery?.beforeQuietWait?.(until, false)
+      onWait(until)
+      await clock.wait(quietAt - clock.now().getTime(), signal)
       if (signal?.aborted)
         throw new LockstepError({ code: 'INTERRUPTED', reason: 'before-changes' })
     }

@@ -12,12 +12,14 @@ import {
 import type { RotationState } from '../../rotation/history/state.js'
 import { type RotationRef, stateAfter } from '../../rotation/history/status.js'
 import type { Journals } from '../../rotation/journal/journal.js'
+import { secretsOf } from '../../rotation/record/alternate.js'
 import type { PendingRecord } from '../../rotation/record/pending-record.js'
 import { findOpenRecords } from '../../rotation/record/record-store.js'
 import { isWithin, requireFit, type Scope } from '../../rotation/record/scope.js'
 import type { Store } from '../../store/store.js'
 import { declaredIn, filterOf, scopeOf, userKeysIn } from '../members.js'
 import type { Context } from '../services/services.js'
+import { learnLost } from './lost.js'
 
 // Which rotation an action means. The store decides; this host's journals only help to find it.
 
@@ -187,7 +189,7 @@ export const locate = async (
   const { filter, scope, misfit, problems } = lead
   const listed = filter.users.length === 0 && store !== null ? await store.users() : []
   const users = [...new Set([...lead.secrets.users, ...listed])]
-  const record = store === null ? undefined : await findOpenRecord(store, users, lead)
+  const record = store === null ? undefined : await findOpenRecord(context, store, users, lead)
   if (record !== undefined) {
     if (settings.name !== undefined) requireFit(record, scope, services.clock.now())
     await services.adopt(record, scope)
@@ -210,7 +212,13 @@ export const locate = async (
   return { record, rotationId, scope, users: record?.users ?? users, clusterIds: filter.clusterIds }
 }
 
-const findOpenRecord = async (store: Store, users: readonly UserKey[], lead: Lead) => {
+const findOpenRecord = async (
+  context: Context,
+  store: Store,
+  users: readonly UserKey[],
+  lead: Lead,
+) => {
+  await learnLost(context, store, secretsOf({ ...lead.secrets, users }))
   // A record in the secret of a named user is in the way, whatever clusters it names.
   const filter = lead.filter.users.length > 0 ? { ...lead.filter, clusterIds: [] } : lead.filter
   const records = (await findOpenRecords(store, users)).filter((found) =>

@@ -13,6 +13,7 @@ import type { Preview } from '../host.js'
 import { clustersOf, declaredIn, requireClusters, userKeysIn } from '../members.js'
 import type { Context, FoundClusters } from '../services/services.js'
 import { DEFAULTS, requireSettings, type Settings } from '../settings.js'
+import { learnLostIfStored, skipLost } from './lost.js'
 import {
   begin,
   type EndedRun,
@@ -34,8 +35,9 @@ export const plan = async (
 ): Promise<RotationResult> => {
   const { settings, services } = context
   requireUsers(settings)
+  const failedOver = await learnLostIfStored(context)
   const { found, request, ports } = await prepareRotation(context, options)
-  const store = settings.store === undefined ? '' : formatStoreForm(settings.store)
+  const store = failedOver?.description ?? (settings.store ? formatStoreForm(settings.store) : '')
   const invocation = invocationOf(context, options, found, { store, admins: [] })
   const state = await planRotation(
     { ...request, invocation },
@@ -82,7 +84,7 @@ export const requireUsers = (settings: Settings): readonly HsmUserRef[] => {
 export const prepareRotation = async (context: Context, options: PlanOptions) => {
   const { settings, services } = context
   const { name = null, alternate = false, rollout = DEFAULTS.rollout } = settings
-  const found = await services.findClusters(options.skip ?? [])
+  const found = await services.findClusters(skipLost(context, options.skip))
   const { clusters, skip, utility, inventory } = found
   if (alternate && utility === 'cmu') {
     throw new LockstepError({ code: 'CANNOT_ALTERNATE', reason: 'cmu' })

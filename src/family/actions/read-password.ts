@@ -14,6 +14,7 @@ import { OF_ADMINS } from '../inputs/admin-store.js'
 import { clustersOf, declaredIn, requireOneUser, userKeysIn } from '../members.js'
 import type { Context } from '../services/services.js'
 import { requireSettings } from '../settings.js'
+import { learnLost } from './lost.js'
 
 /** Whose password to read. */
 interface PasswordOwner {
@@ -86,7 +87,8 @@ export const readAdminPassword = async (
   return { ...found, isBeingReplaced: found.until === null && admin.open !== null }
 }
 
-const openSecret = async ({ settings, services }: Context, { owner }: PasswordOwner) => {
+const openSecret = async (context: Context, { owner }: PasswordOwner) => {
+  const { settings, services } = context
   // In a family whose users alternate, its first user names the secret, whatever overrides it.
   const isPair = settings.alternate && settings.name !== undefined
   const users = userKeysIn(isPair ? declaredIn(settings) : settings)
@@ -96,5 +98,6 @@ const openSecret = async ({ settings, services }: Context, { owner }: PasswordOw
     userKey(requireOneUser({ users: (await store.users()).map(userOfKey) }))
   const shared = users.length === 0 ? null : await findSharedSecret(store, users.slice(0, 1), users)
   const secret = shared?.user ?? users[0] ?? (await onlyStored())
+  await learnLost(context, store, [secret])
   return { store, request: { secret, wanted: owner && userKey(owner) } }
 }

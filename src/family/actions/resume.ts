@@ -22,6 +22,7 @@ import type { Context } from '../services/services.js'
 import type { ForUser } from '../values.js'
 import { cleanUp, makeWay } from './leftovers.js'
 import { findLead, locate, type RotationChoice } from './locate.js'
+import { hooksWithoutLost, skipLost } from './lost.js'
 import {
   ask,
   askToTakeOver,
@@ -126,10 +127,13 @@ export const takeOverRotation = async (
   options: ResumeOptions,
   { command, record, store, reopen, due = false, otherAdmin, ...named }: OpenRotation,
 ): Promise<RotationState> => {
-  const { settings, services } = context
+  const { services } = context
   const askAboutScope = () => ask(context, { about: 'scope', record })
   const scope = await settleScope(record, named.scope, services.clock.now(), askAboutScope)
-  const request = engineOptions(context, options)
+  const request = engineOptions(context, {
+    ...options,
+    skip: skipLost(context, options.skip, record.clusters),
+  })
   // A mistyped value must not leave a switch open.
   if (reopen) resolveSkips(request.skip, record.clusters)
 
@@ -153,10 +157,14 @@ export const takeOverRotation = async (
 
   const { uuid, process, clock } = services
   const stored = (await reopen?.({ uuid, process, clock, client })) ?? record
-  const leased = Boolean(settings.lock)
+  const leased = await services.hasLockTable()
   const state = await resumeRotation(
     { ...request, ...passwords, command, record: stored, scope, invocation, leased, due },
-    { ...ports, hooks: otherAdmin ? {} : services.hooks(store, scope), ...begin(context) },
+    {
+      ...ports,
+      hooks: otherAdmin ? {} : hooksWithoutLost(context, services.hooks(store, scope)),
+      ...begin(context),
+    },
   )
   if (state.finished !== null && !options.dryRun)
     await cleanUp(context, store, secretsOf(record), summarize(state))

@@ -21,6 +21,7 @@ import {
   hasEnded,
   openIn,
 } from './admin-runs.js'
+import { learnLost, learnLostIfStored, refuseWhileLost } from './lost.js'
 import type { RotateOptions } from './rotate.js'
 import { askToStart, fetchConfiguredAdmins, type RotationResult } from './run.js'
 
@@ -43,6 +44,10 @@ export const rotateAdmin = async (
   requireClusters(context.settings)
   const stored = await AdminStore.open(context, { mayCreate: true, runsEngine: true })
   const [first, second] = stored.admins
+  // A file of the admins has no note.
+  await learnLost(context, stored.store, [first.user, second.user])
+  await learnLostIfStored(context)
+  refuseWhileLost(context)
   const [repaired] = openIn(stored.admins, 'repair')
   if (repaired !== undefined && !options.discardPending)
     throw new LockstepError({ code: 'ADMINS_UNFINISHED', user: repaired.user, isRepair: true })

@@ -24,6 +24,7 @@ import type { Context } from '../services/services.js'
 import { requireSettings } from '../settings.js'
 import type { ForUser } from '../values.js'
 import { cleanUp, makeWay } from './leftovers.js'
+import { hooksWithoutLost, learnLost, skipLost } from './lost.js'
 import {
   plan,
   prepareRotation,
@@ -138,7 +139,7 @@ export const startWith = async (
 
   // These may prompt, so they run one at a time, in the same order as for a resume.
   const store = work.store ?? scheduled?.store ?? (await openForChange(context))
-  const skip = options.skip ?? []
+  const skip = skipLost(context, options.skip)
   const skipped = skip.map(readClusterRef).filter((ref) => ref !== null)
   const clusters = [...clustersOf(settings), ...skipped]
   const admins = await readAdmins(
@@ -155,7 +156,9 @@ export const startWith = async (
     })
   }
 
-  const { found, request, ports } = await (early ?? prepareRotation(context, options))
+  // The early search didn't know what is lost.
+  const prepared = services.lost.size === 0 ? early : null
+  const { found, request, ports } = await (prepared ?? prepareRotation(context, options))
   const facts = { store: store.description, admins: admins.names, ofAdmin }
   const invocation = invocationOf(context, options, found, facts)
   // Only the question needs them, so they are read beside the checks.
@@ -173,7 +176,10 @@ export const startWith = async (
     return work.consent?.(preview) ?? askToStart(context, preview, options)
   }
   const locking = admins.follow(await services.openLocks(found.utility))
-  const writing = { ...locking, hooks: ofAdmin ? {} : services.hooks(store) }
+  const writing = {
+    ...locking,
+    hooks: ofAdmin ? {} : hooksWithoutLost(context, services.hooks(store)),
+  }
   const state = await startRotation(
     {
       ...request,
@@ -194,11 +200,16 @@ export const startWith = async (
   return withPreview(context, state, invocation, readWarnings)
 }
 
-/** Opens the store for a new rotation. */
-export const openForChange = async ({ settings, services }: Context): Promise<Store> => {
+/** Opens the store for a new rotation, and learns which Regions are lost. */
+export const openForChange = async (context: Context): Promise<Store> => {
+  const { settings, services } = context
   const users = userKeysIn(settings)
   const store = await services.openStore({ users, mayCreate: true, runsEngine: true })
-  return services.storeForChange(store, users)
+  const [guarded] = await Promise.all([
+    services.storeForChange(store, users),
+    learnLost(context, store),
+  ])
+  return guarded
 }
 
 /** Consent in advance was given by a person who hadn't seen that a rollback isn't possible. */

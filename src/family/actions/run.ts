@@ -1,3 +1,4 @@
+import { parseResource } from '../../aws/access.js'
 import { isSkipped } from '../../clusters/choose-clusters.js'
 import type { ClusterRef } from '../../clusters/cluster.js'
 import type { HsmUserRef } from '../../common/hsm-user.js'
@@ -13,7 +14,7 @@ import { type Preview, type Question, unlessAborted } from '../host.js'
 import { type AdminLogins, AdminStore } from '../inputs/admin-store.js'
 import { adminNames, chooseAdmins, fetchAdminPasswords, type Involved } from '../inputs/admins.js'
 import { coldIdsIn } from '../members.js'
-import type { Context, ReachedClusters } from '../services/services.js'
+import type { Context, ReachedClusters, Recovery } from '../services/services.js'
 import { DEFAULTS } from '../settings.js'
 
 // What the actions that run the engine have in common.
@@ -61,11 +62,12 @@ export const resultOf = ({ state, preview }: EndedRun): RotationResult => ({
 
 /** The engine's options, except for the invocation. */
 export const engineOptions = (
-  { settings }: Context,
+  { settings, services }: Context,
   options: RunOptions,
 ): Omit<EngineOptions, 'invocation'> => ({
   skip: options.skip ?? [],
   cold: coldIdsIn(settings),
+  lost: [...services.lost],
   pauseBefore: options.pauseBefore ?? null,
   retry: options.retry === true,
   dryRun: options.dryRun ?? false,
@@ -74,6 +76,9 @@ export const engineOptions = (
   drainMs: settings.drainMs ?? 0,
   lockoutLimit: settings.lockoutLimit ?? DEFAULTS.lockoutLimit,
 })
+
+const regionOfStore = (description: string): string | null =>
+  parseResource(description.replace(/^secretsmanager:/, '')).region
 
 /** How a run was called, for its journal. */
 export const invocationOf = (
@@ -139,12 +144,13 @@ type CommonPorts = Pick<
 >
 
 /** Tells the host that the engine begins, and returns the ports that every run has. */
-export const begin = ({ host, services }: Context): CommonPorts => {
+export const begin = ({ host, services, recovery }: Context): CommonPorts & Recovery => {
   host.emit?.({ type: 'begun' })
   const { clock, process, uuid, journals, onSilence } = services
   const onEvent: RotationPorts['onEvent'] = (entry, state) =>
     host.emit?.({ type: 'progress', entry, state })
   return {
+    ...recovery,
     clock,
     process,
     uuid,

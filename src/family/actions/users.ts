@@ -12,9 +12,11 @@ import { type Discovery, findCluster } from '../../clusters/discovery/discovery.
 import { unansweredIn } from '../../clusters/discovery/region-problems.js'
 import { findAccount, findLocations } from '../../clusters/open-aws.js'
 import { hasCode, LockstepError } from '../../common/errors.js'
+import type { UserKey } from '../../common/hsm-user.js'
 import type { Problem } from '../../common/problems/problem.js'
 import type { TargetProblem } from '../../common/problems/rotation.js'
-import type { Target } from '../../hsm/target.js'
+import type { Target, Where } from '../../hsm/target.js'
+import type { GateOptions } from '../../locks/failed-logins/login-gate.js'
 import { LoginGate } from '../../locks/failed-logins/login-gate.js'
 import { readListing } from '../../rotation/record/targets.js'
 import { type ListedHsms, listUsers as readUsers, type UserLists } from '../../users/list.js'
@@ -29,6 +31,7 @@ import type { Locking } from '../inputs/admin-store.js'
 import { coldIdsIn, declaredIn, requireClusters, requireOneUser, userKeysIn } from '../members.js'
 import type { Context, Services } from '../services/services.js'
 import { DEFAULTS, requireSettings } from '../settings.js'
+import { learnLostIfStored, withoutLost } from './lost.js'
 import { ask, begin, type RunOptions, readAdmins } from './run.js'
 
 /** The users of each cluster or, with CMU, of each HSM. */
@@ -92,12 +95,16 @@ const openSyncPorts = async (
   const admins = await readAdmins(context, { clusters: all, skip, users: null })
   const { openApprovals, adminOf } = admins.ports
   const locking = admins.follow(await services.openLocks(client.utility))
-  const { gate, locks } = openGate(context, locking, retry)
   // These users' secrets may have a pending record.
   const users = userKeysIn(
     declaredIn(settings).users === undefined ? settings : declaredIn(settings),
   )
   const store = await openStoreIfAny(context, users)
+  const requireAuthority = (where: Where) => store?.requireAuthority?.(users[0] as UserKey, where)
+  const { gate, locks } = openGate(context, locking, {
+    retry: retry === true,
+    requireAuthority,
+  })
 
   const { clock, journals, signal, describe } = begin(context)
   const approvals = openApprovals({
@@ -133,14 +140,14 @@ const openStoreIfAny = async (
 const openGate = (
   { settings, services }: Context,
   { locks, failedLogins }: Locking,
-  retry = false,
+  options: Pick<GateOptions, 'retry' | 'requireAuthority'>,
 ) => {
   const { lockoutLimit = DEFAULTS.lockoutLimit } = settings
   return {
     locks,
     gate: new LoginGate(failedLogins, {
       lockoutLimit,
-      retry: retry === true,
+      ...options,
       now: services.clock.now,
     }),
   }
@@ -163,8 +170,11 @@ interface Hsms extends ListedHsms {
 }
 
 /** Reads AWS's list of the family's clusters. One that can't be used doesn't hide the others. */
-const listHsms = async ({ settings, services, notify }: Context<Services>): Promise<Hsms> => {
-  const refs = requireClusters(settings)
+const listHsms = async (context: Context<Services>): Promise<Hsms> => {
+  const { settings, services, notify } = context
+  const all = requireClusters(settings)
+  await learnLostIfStored(context)
+  const refs = withoutLost(context, all)
   const discovery = await services.discover(refs)
   const found = refs.map((ref) => silenceOf(discovery, ref) ?? findCluster(discovery, ref))
   const clusters = found.filter((answer) => 'hsms' in answer)

@@ -6,6 +6,7 @@ import { readAccounts } from '../../aws/accounts-file.js'
 import { AwsContext } from '../../aws/context.js'
 import { usesSimulator } from '../../aws/provider.js'
 import type { SignIn } from '../../aws/sign-in/credentials.js'
+import { within } from '../../aws/timeout.js'
 import { surveyOf } from '../../check/clusters.js'
 import { urgencyFor } from '../../clusters/choose-clusters.js'
 import type { UtilityName } from '../../clusters/choose-utility.js'
@@ -15,10 +16,10 @@ import { discoverClusters } from '../../clusters/discovery/discover-clusters.js'
 import type { DiscoveryScope } from '../../clusters/discovery/ports.js'
 import { allRegionsFor, identitiesIn, scopeForClusters } from '../../clusters/discovery/scope.js'
 import { sharedApi } from '../../clusters/discovery/shared-api.js'
-import { openAws } from '../../clusters/open-aws.js'
+import { awsInventory, openAws } from '../../clusters/open-aws.js'
 import { systemClock } from '../../common/clock.js'
 import type { UserKey } from '../../common/hsm-user.js'
-import type { RotationId } from '../../common/ids.js'
+import type { RegionName, RotationId } from '../../common/ids.js'
 import type { Notify } from '../../common/problems/problem.js'
 import type { AskOnce } from '../../common/shared-answers.js'
 import { collectSilences, type SilenceWatch, type Silent } from '../../common/silence.js'
@@ -39,6 +40,7 @@ import { simulatorFailures } from '../../locks/failed-logins/failures.js'
 import { machineLocks } from '../../locks/machine-locks.js'
 import { journalDirectory } from '../../rotation/journal/journal-directory.js'
 import type { PendingRecord } from '../../rotation/record/pending-record.js'
+import { clusterIdsOf } from '../../rotation/record/pending-record.js'
 import type { Scope } from '../../rotation/record/scope.js'
 import { generatePassword } from '../../secrets/password.js'
 import { type SecretSources, secretSource } from '../../secrets/secret-source.js'
@@ -56,6 +58,9 @@ import { sourceOf } from './source.js'
 
 /** A check changes nothing and can be repeated, so it gives a silent Region less time. */
 const CHECK_LIMITS = { placeMs: 20_000 }
+
+/** How long a lost Region has to show that it answers again. */
+const LOST_MS = 2_000
 
 /**
  * The one place that opens AWS, the store, the locks and the utility. Each action gets a context of
@@ -86,7 +91,8 @@ export class OpenServices implements Services {
   readonly hostLocks: ClusterLocks & LockFinder
   readonly aws: AwsContext
   readonly secretSources: SecretSources
-  readonly #table: LockTable | null
+  #table: LockTable | null
+  #tableTrial: Promise<void> | undefined
   #scope: Promise<DiscoveryScope> | undefined
   /** The clusters of the adopted rotation. */
   #recorded: readonly KnownCluster[] = []
@@ -114,6 +120,25 @@ export class OpenServices implements Services {
 
   // AWS
 
+  get lost() {
+    return this.aws.lost
+  }
+
+  async isAnswering(region: RegionName) {
+    const clusters = clustersOf(this.settings).filter((cluster) => cluster.region === region)
+    if (clusters.length === 0) return !this.aws.silent.has(region)
+    const inventory = awsInventory(await this.openAws(clusters))
+    const known = clusters.map(({ clusterId, profile = null }) => ({
+      clusterId,
+      region,
+      profile,
+      account: null,
+      hsmIds: [],
+    }))
+    const listings = await within(LOST_MS, () => inventory.list(known)).catch(() => null)
+    return [...(listings?.values() ?? [])].some(({ kind }) => kind !== 'no-answer')
+  }
+
   readScope(): Promise<DiscoveryScope> {
     this.#scope ??= readScope(this.settings)
     return this.#scope
@@ -126,7 +151,9 @@ export class OpenServices implements Services {
   /** Nothing waits long for a Region that has none of the clusters. */
   #watchOf(clusters: readonly ClusterRef[]): SilenceWatch {
     const isNeeded = (silent: Silent) =>
-      silent.kind === 'aws' && clusters.some(({ region }) => region === silent.region)
+      silent.kind === 'aws' &&
+      !this.lost.has(silent.region) &&
+      clusters.some(({ region }) => region === silent.region)
     return {
       signal: this.host.signal,
       onSilence: (silent, leftMs) => (isNeeded(silent) ? this.onSilence(silent, leftMs) : () => {}),
@@ -141,16 +168,21 @@ export class OpenServices implements Services {
     const regions = await allRegionsFor(scope)
     const watch = this.#watchOf(clustersOf(this.settings))
     const api = new AwsCloudHsmApi({ signIn: this.aws.signIn, regions, limits, watch })
-    return discoverClusters(this.askOnce ? sharedApi(api, this.askOnce) : api, scope)
+    return discoverClusters(this.askOnce ? sharedApi(api, this.askOnce) : api, {
+      ...scope,
+      without: [...this.lost],
+    })
   }
 
   async findClusters(skip: readonly string[]) {
     const aws = await this.openAws(requireClusters(this.settings))
-    return findClusters(aws, this.settings, skip, this.clock.now())
+    return findClusters(aws, await this.#settingsInUse(), skip, this.clock.now())
   }
 
   async survey(only?: readonly ClusterRef[]) {
-    const clusters = only ?? requireClusters(this.settings)
+    const clusters =
+      only ??
+      requireClusters(this.settings).filter(({ region }) => !region || !this.lost.has(region))
     const utility = this.settings.utility ?? DEFAULTS.utility
     const scope = scopeForClusters(await this.readScope(), clusters)
     const needed = urgencyFor(clusters)
@@ -174,7 +206,12 @@ export class OpenServices implements Services {
 
   async reachClusters(skip: readonly string[]) {
     const aws = await this.openAws(this.#recorded.map(refOf))
-    return reachClusters(aws, this.settings, this.#recorded, skip)
+    return reachClusters(aws, await this.#settingsInUse(), this.#recorded, skip)
+  }
+
+  /** A plan and a journal must not name a lock table that is lost. */
+  async #settingsInUse(): Promise<Settings> {
+    return (await this.hasLockTable()) ? this.settings : { ...this.settings, lock: null }
   }
 
   usesSimulator() {
@@ -213,8 +250,26 @@ export class OpenServices implements Services {
     return this.#locksFor(0)
   }
 
+  async hasLockTable() {
+    const { lock } = this.settings
+    if (lock && this.lost.has(lock.region as RegionName)) this.#tableTrial ??= this.#tryTable()
+    await this.#tableTrial
+    return this.#table !== null
+  }
+
+  async #tryTable() {
+    const table = this.#table as LockTable
+    const [clusterId] = [
+      ...clusterIdsIn(this.settings),
+      ...clusterIdsOf({ clusters: this.#recorded }),
+    ]
+    if (clusterId === undefined || (await table.answersWithin(LOST_MS, clusterId))) return
+    this.#table = null
+    this.notify({ code: 'LOCK_TABLE_LOST', table: table.name })
+  }
+
   async openLocks(utility: UtilityName) {
-    await checkStateFolder()
+    await Promise.all([checkStateFolder(), this.hasLockTable()])
     const timeoutMs = this.settings.responseTimeoutMs ?? responseTimeoutMs(utility)
     return { locks: this.#locksFor(timeoutMs), failedLogins: await this.openFailedLogins() }
   }
@@ -228,6 +283,7 @@ export class OpenServices implements Services {
   }
 
   async openFailedLogins() {
+    await this.hasLockTable()
     const files = new FailureFiles(join(stateDirectory(), 'failed-logins'))
     const counts = this.#table === null ? files : sharedFailures(this.#table, files)
     return (await this.usesSimulator()) ? simulatorFailures(counts) : counts
@@ -238,6 +294,7 @@ export class OpenServices implements Services {
   }
 
   async isRunning(rotationId: RotationId) {
+    await this.hasLockTable()
     const recorded = this.#recorded.map(({ clusterId }) => clusterId)
     const locks = await this.lockFinder
       .find(rotationId, [...clusterIdsIn(this.settings), ...recorded])
@@ -250,11 +307,11 @@ export class OpenServices implements Services {
 
   // The utility, and the operator's own programs
 
-  openClient(utility: UtilityName) {
+  openClient(utility: UtilityName, timeoutMs?: number) {
     return openClient({
       utility,
       askOnce: this.askOnce,
-      responseTimeoutMs: this.settings.responseTimeoutMs,
+      responseTimeoutMs: this.settings.responseTimeoutMs ?? timeoutMs,
       onSilence: this.onSilence,
     })
   }

@@ -19,11 +19,12 @@ import {
 import { ageCipher, type StoreKeys } from '../../store/age.js'
 import { commandStore } from '../../store/command-store.js'
 import { fileStore } from '../../store/file-store.js'
+import type { Connection } from '../../store/secrets-manager/aws-secret.js'
 import { CHECKPOINTS_VARIABLE, parseCheckpoints } from '../../store/secrets-manager/checkpoints.js'
 import { watchPrimary } from '../../store/secrets-manager/primary-watch.js'
 import { secretsManagerStore } from '../../store/secrets-manager/secrets-manager-store.js'
 import type { Store } from '../../store/store.js'
-import { clustersOf, PASSPHRASE_VARIABLE } from '../members.js'
+import { clustersOf, declaredIn, PASSPHRASE_VARIABLE } from '../members.js'
 import { requireSettings, type Settings } from '../settings.js'
 import type { StoreUse } from './services.js'
 
@@ -55,6 +56,7 @@ export const openStore = async (
     form.kind === 'command'
       ? commandStore(form.command)
       : await openSecrets(form.id, settings, use, sources, watch)
+  if (use.readsLater) return store
   const [user] = use.users
   await (user === undefined ? store.users() : store.read(user))
   return store
@@ -77,12 +79,17 @@ const openSecrets = async (
     family,
     users,
     reusesReads: use.runsEngine,
-    clusterRegions: clustersOf(settings).flatMap(({ region }) => region ?? []),
-    fallback: onlyReads ? new ReplicaFallback(aws, connection, notify) : undefined,
-    watch: watch && watchPrimary(connection.region as RegionName, watch),
+    clusterRegions: [settings, declaredIn(settings)]
+      .flatMap(clustersOf)
+      .flatMap(({ region }) => region ?? []),
+    readsIn: use.readsIn,
+    waitFor: (primary: Connection) => ({
+      fallback: onlyReads ? new ReplicaFallback(aws, primary, notify) : undefined,
+      watch: watch && watchPrimary(primary.region as RegionName, watch),
+    }),
     checkpoints: parseCheckpoints(env[CHECKPOINTS_VARIABLE]),
   }
-  if (users.length === 2 && id.includes('{user}')) {
+  if (users.length === 2 && id.includes('{user}') && !use.readsLater) {
     await requireSameOrder(secretsManagerStore(id, options), users, alternate)
   }
   return secretsManagerStore(id, { ...options, alternate, notify, reportsClaims })

@@ -8,7 +8,7 @@ import type { Discovery } from '../../clusters/discovery/discovery.js'
 import type { DiscoveryScope } from '../../clusters/discovery/ports.js'
 import type { Aws } from '../../clusters/open-aws.js'
 import type { HsmUserRef, UserKey } from '../../common/hsm-user.js'
-import type { RotationId } from '../../common/ids.js'
+import type { RegionName, RotationId } from '../../common/ids.js'
 import type { Notice, Notify } from '../../common/problems/problem.js'
 import type { Secret } from '../../common/secret.js'
 import type { HsmClient } from '../../hsm/hsm-client.js'
@@ -28,7 +28,12 @@ export interface Context<S extends RotationServices = RotationServices> {
   readonly services: S
   /** Sends a notice to the host. */
   readonly notify: Notify
+  /** It's set for the actions of a failover or a failback, which says itself what is lost. */
+  readonly recovery?: Recovery
 }
+
+/** What a failover or a failback adds to its runs. */
+export type Recovery = Pick<RotationPorts, 'beforeQuietWait' | 'afterVerify'>
 
 /**
  * The outside world of a family's rotations, opened when it's needed. The actions decide everything
@@ -37,6 +42,13 @@ export interface Context<S extends RotationServices = RotationServices> {
 export interface RotationServices
   extends Pick<RotationPorts, 'clock' | 'process' | 'uuid' | 'journals' | 'onSilence'> {
   readonly secrets: SecretSource
+  /**
+   * The Regions that the action does without. AWS isn't asked for their clusters, and a lock table
+   * there is used only if it answers at once.
+   */
+  readonly lost: Set<RegionName>
+  /** Whether CloudHSM's API answers in a lost Region within moments. */
+  isAnswering(region: RegionName): Promise<boolean>
   /** Makes a new password for a user. */
   generatePassword(): Secret
   /** Opens the store and reads it once, so that a wrong name or key is found at once. */
@@ -65,12 +77,15 @@ export interface RotationServices
    */
   survey(only?: readonly ClusterRef[]): Promise<Survey>
 
-  openClient(utility: UtilityName): Promise<HsmClient>
+  /** @param timeoutMs the response timeout, if the settings have none */
+  openClient(utility: UtilityName, timeoutMs?: number): Promise<HsmClient>
   /**
    * The locks of the clusters, and the counts of failed logins.
    * @throws {LockstepError} `STATE_UNWRITABLE`
    */
   openLocks(utility: UtilityName): Promise<Pick<RotationPorts, 'locks' | 'failedLogins'>>
+  /** Whether the action uses a lock table. One in a lost Region counts only if it answers. */
+  hasLockTable(): Promise<boolean>
   /** @throws {LockstepError} `STATE_NOT_PREPARED` unless failed logins outlive this process */
   requireLastingState(): void
   /**
@@ -124,6 +139,10 @@ export interface StoreUse {
    * replica, which may be outdated.
    */
   readonly onlyReads?: boolean
+  /** If it's true, secrets aren't read yet, since their primary may be lost. */
+  readonly readsLater?: boolean
+  /** For the plan of a recovery: by a secret's name, the Region whose copy is read. */
+  readonly readsIn?: ReadonlyMap<string, RegionName>
   /** If it's true, the action can do without the store: it doesn't wait long for a key. */
   readonly isOptional?: boolean
   /** If it's true, the action reports a claim itself, so the store doesn't warn of one. */

@@ -9,6 +9,7 @@ import { type AwsAccess, callerIn } from '../../aws/access.js'
 import { clientOptions } from '../../aws/client-options.js'
 import type { AwsContext } from '../../aws/context.js'
 import { failureOf, toFailure } from '../../aws/failure.js'
+import { within } from '../../aws/timeout.js'
 import { LockstepError } from '../../common/errors.js'
 import type { ClusterId } from '../../common/ids.js'
 import type { AwsCaller } from '../../common/problems/aws.js'
@@ -52,6 +53,20 @@ export class LockTable {
   async get(clusterId: ClusterId): Promise<LockItem | null> {
     const item = await this.inspect(clusterId)
     return item && this.#requireIntact(item)
+  }
+
+  /** Whether its Region works. A refusal is an answer. */
+  async answersWithin(ms: number, clusterId: ClusterId): Promise<boolean> {
+    const error = await within(ms, () => this.inspect(clusterId)).then(
+      () => null,
+      (error) => error,
+    )
+    if (!(error instanceof LockstepError)) return error === null
+    const { problem } = error
+    return (
+      problem.code !== 'LOCK_UNREACHABLE' ||
+      !['unreachable', 'failed'].includes(problem.failure.kind)
+    )
   }
 
   /** Like `get`, but it returns a damaged item too. */

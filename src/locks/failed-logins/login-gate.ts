@@ -2,6 +2,7 @@ import { LockstepError } from '../../common/errors.js'
 import { type HsmUser, type HsmUserRef, userKey } from '../../common/hsm-user.js'
 import type { Secret } from '../../common/secret.js'
 import type { Answer, CommandOptions, HsmSession } from '../../hsm/hsm-client.js'
+import type { Where } from '../../hsm/target.js'
 import { hasSeveralHsms, type Target, whereOf } from '../../hsm/target.js'
 import { type FailedLogins, type Failures, MOST_FAILURES, NO_FAILURES } from './failures.js'
 
@@ -56,6 +57,15 @@ const refusalKey = (user: HsmUserRef, target: Target): string =>
 const failureCount = (user: HsmUser, { refused, unanswered }: Failures): number =>
   Math.min(user.loginFailureCount ?? refused + unanswered, MOST_FAILURES)
 
+/** What holds for all logins of one command. */
+export interface GateOptions {
+  readonly lockoutLimit: number
+  readonly retry?: boolean
+  now(): Date
+  /** What it throws keeps a login from being made. */
+  requireAuthority?(where: Where): Promise<void> | undefined
+}
+
 /** Makes every login of one command, so that lockstep never locks a user or an admin. */
 export class LoginGate {
   /** For each user and password: the result on the first target that gave a clear answer. */
@@ -65,11 +75,7 @@ export class LoginGate {
 
   constructor(
     private readonly memory: FailedLogins,
-    private readonly options: {
-      readonly lockoutLimit: number
-      readonly retry?: boolean
-      now(): Date
-    },
+    private readonly options: GateOptions,
   ) {}
 
   /**
@@ -107,6 +113,7 @@ export class LoginGate {
    */
   async login(session: HsmSession, login: Login, acceptedElsewhere = false): Promise<Answer> {
     const { target, user, password, mfa } = login
+    await this.options.requireAuthority?.(whereOf(target))
     await this.check(login, acceptedElsewhere)
 
     const count = (unanswered: number) => (failures: Failures) => ({

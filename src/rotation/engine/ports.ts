@@ -60,6 +60,14 @@ export interface RotationPorts {
    * no terminal.
    */
   confirm(question: Question): Promise<boolean | null>
+  /**
+   * Comes before a wait for late commands, if the clusters should have the current password by now.
+   * @param until UTC, ISO 8601
+   * @param isUnconfirmed the run still has its locks and its record, and will verify again
+   */
+  beforeQuietWait?(until: string, isUnconfirmed: boolean): Promise<void>
+  /** Comes after the labels have moved, and before each Region is asked for the current password. */
+  afterVerify?(record: PendingRecord): Promise<void>
   /** Is told of a replica that is silent. The client and the inventory report their own waits. */
   readonly onSilence: OnSilence
   /** Called for each event, after `state` includes it. Must not throw. */
@@ -80,6 +88,8 @@ export interface EngineOptions {
   readonly skip: readonly string[]
   /** The clusters that the settings list as cold. */
   readonly cold: readonly ClusterId[]
+  /** The Regions that `skip` has because they're lost. */
+  readonly lost: readonly string[]
   readonly createMissing: boolean
   readonly pauseBefore: Stage | null
   readonly bakeMs: number

@@ -109,7 +109,12 @@ export const withRun = async (
       locks.push(lock)
       ports.store.forgetReads?.()
       const { signal, failedLogins, clock } = ports
-      const gate = new LoginGate(failedLogins, { ...options, now: () => clock.now() })
+      const gate = new LoginGate(failedLogins, {
+        ...options,
+        now: () => clock.now(),
+        requireAuthority: (where) =>
+          ports.store.requireAuthority?.(state.record.users[0] as UserKey, where),
+      })
       const approvals = ports.openApprovals({
         describe: ports.describe,
         rotationId,

@@ -13,7 +13,14 @@ import type { UserPasswords } from '../passwords/user-passwords.js'
 import type { PendingRecord } from '../record/pending-record.js'
 import type { Plan } from '../record/plan.js'
 import { readLastEnding } from '../record/record-store.js'
-import { hasSkips, isColdSkip, lastSetAt, namesCluster, resolveSkips } from '../record/skips.js'
+import {
+  hasSkips,
+  isColdSkip,
+  lastSetAt,
+  markLost,
+  namesCluster,
+  resolveSkips,
+} from '../record/skips.js'
 import { adminTargetsOf, logInAdmins } from '../steps/admin-login.js'
 import {
   type AdminAndSigners,
@@ -31,12 +38,13 @@ import { logInOnce } from '../steps/verify.js'
 export const readInventory = async (
   { targets }: ReadingRun,
   record: PendingRecord,
-  { skip }: Pick<EngineOptions, 'skip'>,
+  { skip, lost }: Pick<EngineOptions, 'skip' | 'lost'>,
 ): Promise<PendingRecord> => {
   const wholeClusters = skip.filter((value) =>
     record.clusters.some((cluster) => namesCluster(value, cluster)),
   )
-  const early = resolveSkips(wholeClusters, record.clusters, record.skipped)
+  const named = resolveSkips(wholeClusters, record.clusters, record.skipped)
+  const early = markLost(named, record.clusters, lost)
   const withCold = await targets.read({ ...record, skipped: early })
   // An HSM may have been added or deleted since the record was written.
   const skipped = resolveSkips(skip, [...targets.clusters, ...record.clusters], withCold)

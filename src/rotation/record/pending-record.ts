@@ -25,7 +25,7 @@ import { ROLLOUTS } from './targets.js'
 // decided in `scope.ts`.
 
 const leftAloneSchema = z.strictObject({
-  reason: z.enum(['joining', 'no-hsms', 'not-active', 'unreachable', 'cold', 'started']),
+  reason: z.enum(['joining', 'no-hsms', 'not-active', 'unreachable', 'cold', 'started', 'lost']),
   hsmIds: listOf(hsmIdSchema),
 })
 

@@ -42,6 +42,19 @@ export const resolveSkips = (
   return skipped
 }
 
+/** Gives the skips of clusters in lost Regions their reason, since only a failback ends them. */
+export const markLost = (
+  skipped: readonly Skipped[],
+  clusters: readonly KnownCluster[],
+  lost: readonly string[],
+): readonly Skipped[] =>
+  skipped.map((skip) => {
+    const { region = '' } = clusters.find(({ clusterId }) => clusterId === skip.clusterId) ?? {}
+    return skip.hsmId === null && lost.includes(region)
+      ? { ...skip, because: { reason: 'lost', hsmIds: [] } }
+      : skip
+  })
+
 /** Whether a value of `skip` names the whole cluster. */
 export const namesCluster = (value: string, { region, clusterId }: KnownCluster): boolean =>
   value === region || value.split('/').at(-1) === clusterId

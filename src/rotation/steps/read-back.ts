@@ -160,6 +160,7 @@ const awaitCopies = async (
 }
 
 const problemOf = ({ ref, hasFailed, problem }: Answer): Problem => {
+  if (problem?.code === 'COPY_DETACHED') return problem
   if (hasFailed) return { code: 'REPLICA_BEHIND', reason: 'failed', replica: ref }
   if (problem?.code === 'STORE_UNREADABLE')
     return { code: 'REPLICA_BEHIND', reason: 'unreadable', replica: ref, cause: problem }

@@ -214,6 +214,7 @@ const write = (
         if (from && run.ownership.record.mixed)
           await keepSpread(run, user, from.clusterId, target.clusterId)
         await run.ownership.beforeWrite(target.clusterId, async () => {
+          await ports.store.requireAuthority?.(run.ownership.firstUser, where)
           await recorder.emit({ ...intent, command })
           await run.lock.assertHeld()
         })

@@ -170,6 +170,7 @@ export const runAfterHook = async (run: OwningRun): Promise<void> => {
   run.did.ranAfterHook = true
   // First, because the hook may restart applications.
   await allSettled(run.labels.map((_, index) => undoOtherTools(run, index)))
+  await run.ports.afterVerify?.(ownership.record)
   const isServed = await readBackCurrent(run)
   const { repair, downtime, skipped } = ownership.record
   if (hook === undefined || (repair && downtime.length === 0)) return

@@ -18,6 +18,8 @@ import type { AwsFailure } from '../../common/problems/aws-failure.js'
 import type { Notify } from '../../common/problems/problem.js'
 import type { SecretRef } from '../../common/problems/store.js'
 import { Secret } from '../../common/secret.js'
+import { KMS_KEY } from '../note.js'
+import type { Replication } from '../sightings.js'
 import { REUSE_MS } from '../store.js'
 import { type Checkpoint, checkpointOf, isSameState } from './checkpoints.js'
 import type { WatchCall } from './primary-watch.js'
@@ -70,10 +72,23 @@ const SYNC_NOTICE_MS = 2_000
 const STALE_ATTEMPTS = 30
 const STALE_PAUSE_MS = 500
 
+const REPLICATION = { InSync: 'in-sync', InProgress: 'in-progress', Failed: 'failed' } as const
+
+/** The version that fills an empty secret. */
+const FILLER_ID = '00000000-0000-4000-8000-000000000000'
+
+const AWS_KEY = /alias\/aws\/secretsmanager$/
+
+/** Returns null for AWS's own key, which needn't be named. */
+export const ownKmsKey = (key = ''): string | null =>
+  KMS_KEY.test(key) && !AWS_KEY.test(key) ? key : null
+
 export interface Connection extends AwsAccess {
   readonly client: SecretsManagerClient
   /** The Regions that the run continues without. */
   readonly skipped?: () => readonly string[]
+  /** The Regions whose replicas aren't waited for at all. */
+  readonly ignored?: ReadonlySet<string>
   /** Calls share a reading of the labels for `REUSE_MS`, or until `forgetReading`. */
   readonly reusesReads?: boolean | undefined
   readonly region: string
@@ -100,10 +115,6 @@ export type Holders = Readonly<Record<Label, string | null>>
 export class AwsSecret {
   /** The last answer of `DescribeSecret`. */
   details: DescribeSecretResponse = {}
-  /**
-   * The Regions of former replicas that are gone or can't be read, so that each is asked only once.
-   */
-  readonly notPromoted = new Set<string>()
   /**
    * Versions never change. Null: it has a label but no value, which `RotateSecret` can leave
    * behind.
@@ -145,6 +156,23 @@ export class AwsSecret {
     return PrimaryRegion === this.region ? null : PrimaryRegion
   }
 
+  /** What the ARNs of all its copies have in common. */
+  get identity(): string {
+    return (this.details.ARN ?? '').split(':').slice(4).join(':')
+  }
+
+  get kmsKeyId(): string | null {
+    return ownKmsKey(this.details.KmsKeyId)
+  }
+
+  /** What it says about its replicas, by Region. */
+  get replication(): ReadonlyMap<string, Replication> {
+    const { ReplicationStatus: all = [] } = this.details
+    return new Map(
+      all.map(({ Region = '', Status = 'Failed' }) => [Region, REPLICATION[Status] ?? 'failed']),
+    )
+  }
+
   /** The Regions of the replicas that get its versions. */
   get replicas(): readonly string[] {
     const { ReplicationStatus: all = [] } = this.details
@@ -169,27 +197,14 @@ export class AwsSecret {
     return this.#holders && checkpointOf(this.details.ARN ?? '', this.#holders, newestAt)
   }
 
-  /** The identity that reaches it, and its Region. */
-  get access(): AwsAccess {
-    const { profile, roleArn, externalId, endpointUrl, region } = this.aws
-    return {
-      profile,
-      endpointUrl,
-      region,
-      ...(roleArn && { roleArn }),
-      ...(externalId && { externalId }),
-    }
-  }
-
   /** The secret as a fact of a problem. */
   get ref(): SecretRef {
     return { id: this.id, name: this.name, access: { ...callerIn(this.aws), region: this.region } }
   }
 
   /** The same secret in the Region of another client. */
-  copyIn({ client, region }: Pick<Connection, 'client' | 'region'>, signal: AbortSignal) {
-    const { clock } = this.aws
-    return new AwsSecret(idIn(region, this.id), { ...this.access, client, region, clock, signal })
+  copyIn(connection: Connection, signal: AbortSignal) {
+    return new AwsSecret(idIn(connection.region, this.id), { ...connection, signal })
   }
 
   /** Asks AWS where the labels are. */
@@ -292,6 +307,36 @@ export class AwsSecret {
     const failure = await this.#write(new PutSecretValueCommand(put))
     if (failure !== null) throw failure
     if (!(await this.value(versionId))?.text.equals(new Secret(text))) throw this.#notReadBack()
+  }
+
+  /**
+   * Gives an empty secret a version with only the user's name. AWS makes the first one AWSCURRENT,
+   * and applications must get neither a pending password nor the state.
+   */
+  fill(userName: string): Promise<void> {
+    return this.add(FILLER_ID, JSON.stringify({ username: userName.toLowerCase() }))
+  }
+
+  /** @throws {LockstepError} `REPLICATION_REFUSED` */
+  async changeReplication(
+    action: 'promote' | 'add' | 'remove',
+    region: string,
+    send: (client: SecretsManagerClient) => Promise<unknown>,
+  ): Promise<void> {
+    await send(this.aws.client).catch((error: unknown) => {
+      const facts = { action, region, secret: this.ref, failure: failureOf(error) }
+      throw new LockstepError({ code: 'REPLICATION_REFUSED', ...facts })
+    })
+  }
+
+  /** The error for a read that didn't reach it. */
+  unreadable(failure: AwsFailure): LockstepError {
+    return new LockstepError({
+      code: 'STORE_UNREADABLE',
+      reason: 'no-access',
+      secret: this.ref,
+      failure,
+    })
   }
 
   /**
@@ -410,7 +455,7 @@ export class AwsSecret {
     return (this.details.ReplicationStatus ?? [])
       .filter(({ Region, Status }) => Status === 'InProgress' && (region ?? Region) === Region)
       .map(({ Region = '' }) => Region)
-      .filter((late) => !this.#givenUp.has(late))
+      .filter((late) => !this.#givenUp.has(late) && !this.aws.ignored?.has(late))
   }
 
   #read<T>(read: SecretRead<T>): Promise<T> {

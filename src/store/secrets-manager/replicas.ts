@@ -1,25 +1,16 @@
 import type { AwsContext } from '../../aws/context.js'
 import { failureOf } from '../../aws/failure.js'
-import { connectTo } from '../../aws/secrets-manager.js'
 import { TimedOut, within } from '../../aws/timeout.js'
 import { LockstepError } from '../../common/errors.js'
 import { sameName, type UserKey, userName } from '../../common/hsm-user.js'
-import type { AwsFailure } from '../../common/problems/aws-failure.js'
 import type { Problem } from '../../common/problems/problem.js'
 import type { ReplicaRef, StoreNotice } from '../../common/problems/store.js'
 import type { Copy, ReadBack, Wanted } from '../store.js'
 import type { AwsSecret, Label } from './aws-secret.js'
+import { ownKmsKey } from './aws-secret.js'
+import { type Connect, SILENT_MS } from './regional-secret.js'
 import { alignKeys } from './secret-text.js'
 import type { SecretValue } from './secret-value.js'
-
-const REPLICATION = { InSync: 'in-sync', InProgress: 'in-progress', Failed: 'failed' } as const
-
-/** A key's ID, ARN or alias. It gets into a command that is printed. */
-const KMS_KEY = /^[\w:/-]{1,2048}$/
-const AWS_KEY = /alias\/aws\/secretsmanager$/
-
-/** The SDK would try for half a minute. */
-const SILENT_MS = 8_000
 
 /** Where a password may be, the likeliest first. A replica may lack a version without a label. */
 const LABELS: Readonly<Record<Wanted['label'], readonly Label[]>> = {
@@ -30,11 +21,10 @@ const LABELS: Readonly<Record<Wanted['label'], readonly Label[]>> = {
 
 /** Reads the copies that a store's secrets have in each Region. */
 export class Copies {
-  readonly #connections = new Map<string, ReturnType<typeof connectTo>>()
-
   /** @param sharing the two users that alternate, if any. A PIN may name either. */
   constructor(
     private readonly aws: AwsContext,
+    private readonly connect: Connect,
     private readonly sharing: readonly UserKey[],
   ) {}
 
@@ -43,8 +33,7 @@ export class Copies {
     // If the primary fails meanwhile, its own Region's copy shows that.
     await primary.awaitReplica(region).catch(problemOf)
     const ref = replicaRef(primary, region)
-    const status = listedIn(primary, region)?.Status
-    const replication = (status && REPLICATION[status]) ?? null
+    const replication = primary.replication.get(region) ?? null
     try {
       return await this.#in(region, primary, async (copy) => {
         const [current] = await Promise.all([copy.served('current'), copy.holders()])
@@ -53,7 +42,9 @@ export class Copies {
         const hasOutdatedKeys = !!current?.login && lacksCorrection(current, primary, this.sharing)
         const kind = kindOf(copy, primary)
         const place = kind === 'separate' ? separateRef(primary, copy) : ref
-        return { kind, user, password, hasOutdatedKeys, replication, ref: place }
+        const seen = { kind, user, password, hasOutdatedKeys, replication, ref: place }
+        if (kind !== 'separate' || copy.identity !== primary.identity) return seen
+        return { ...seen, detached: this.#detached(primary, region) }
       })
     } catch (error) {
       const problem = problemOf(error)
@@ -82,6 +73,8 @@ export class Copies {
     const replicas: ReplicaRef[] = []
     for (const [index, region] of unlisted.entries()) {
       const copy = copies[index]
+      // The rotation stops for that one.
+      if (copy?.kind === 'separate' && copy.detached) continue
       if (copy?.kind === 'separate') warnings.push({ code: 'COPY_SEPARATE', replica: copy.ref })
       else replicas.push(replicaRef(primary, region))
     }
@@ -89,12 +82,16 @@ export class Copies {
     return warnings
   }
 
-  /** Implements `Store.readBack`. */
+  /**
+   * Implements `Store.readBack`.
+   * @param detached the Regions whose copy doesn't follow the primary
+   */
   async readBack(
     primary: AwsSecret,
     user: UserKey,
     { version, label, signal }: Wanted,
     regions: readonly string[],
+    detached: readonly string[],
   ): Promise<readonly ReadBack[]> {
     const name = userName(version.user ?? user)
     const isWanted = (value: SecretValue | null) => {
@@ -112,18 +109,37 @@ export class Copies {
       return { region, problem, hasPassword: problem === null && (await answer) }
     }
 
-    const asked = regions.filter((region) => listedIn(primary, region) !== undefined)
+    // A failback gives a detached copy the password only after its repair.
+    const hasCopy = (region: string) =>
+      detached.includes(region) ? label !== 'any' : primary.replication.has(region)
+    const asked = regions.filter(hasCopy)
     if (label === 'current') asked.push(primary.region)
     const answers = await Promise.all(asked.map(ask))
     // A replica may have failed since, or a person may have removed it.
     if (answers.some((answer) => !answer.hasPassword)) await primary.holders()
     return answers
-      .filter(({ region }) => region === primary.region || listedIn(primary, region) !== undefined)
+      .filter(({ region }) => region === primary.region || hasCopy(region))
       .map(({ region, ...answer }) => {
+        const ref = replicaRef(primary, region)
+        if (detached.includes(region)) {
+          const problem = this.#detached(primary, region)
+          return { ...answer, ref, problem, hasFailed: false, mayChange: false }
+        }
         const hasFailed = listedIn(primary, region)?.Status === 'Failed'
         const mayChange = !hasFailed && !isDenied(answer.problem)
-        return { ...answer, ref: replicaRef(primary, region), hasFailed, mayChange }
+        return { ...answer, ref, hasFailed, mayChange }
       })
+  }
+
+  #detached(primary: AwsSecret, region: string): Problem {
+    return {
+      code: 'COPY_DETACHED',
+      name: primary.name,
+      region,
+      primary: primary.primaryRegion ?? primary.region,
+      lost: [...this.aws.lost],
+      hasFailed: primary.replication.get(region) === 'failed',
+    }
   }
 
   /** @throws {LockstepError} `STORE_UNREADABLE` if the Region is silent */
@@ -133,11 +149,8 @@ export class Copies {
     read: (copy: AwsSecret) => Promise<T>,
     signal?: AbortSignal,
   ) {
-    if (region === primary.region && primary.outage) throw unreadable(primary, primary.outage)
-    const connecting =
-      this.#connections.get(region) ?? connectTo(this.aws, { ...primary.access, region })
-    this.#connections.set(region, connecting)
-    const connection = await connecting
+    if (region === primary.region && primary.outage) throw primary.unreadable(primary.outage)
+    const connection = await this.connect(region)
     const done = new AbortController()
     const copy = primary.copyIn(
       connection,
@@ -146,7 +159,7 @@ export class Copies {
     try {
       return await within(SILENT_MS, () => read(copy))
     } catch (error) {
-      throw error instanceof TimedOut ? unreadable(copy, failureOf(error)) : error
+      throw error instanceof TimedOut ? copy.unreadable(failureOf(error)) : error
     } finally {
       done.abort()
     }
@@ -177,10 +190,7 @@ const replicaRef = (
   primary: AwsSecret,
   region: string,
   key = listedIn(primary, region)?.KmsKeyId ?? '',
-): ReplicaRef => {
-  const isOwnKey = KMS_KEY.test(key) && !AWS_KEY.test(key)
-  return { secret: primary.ref, region, kmsKeyId: isOwnKey ? key : null }
-}
+): ReplicaRef => ({ secret: primary.ref, region, kmsKeyId: ownKmsKey(key) })
 
 const kindOf = (copy: AwsSecret, primary: AwsSecret): 'primary' | 'replica' | 'separate' => {
   // The store's setting may name a replica.
@@ -189,16 +199,14 @@ const kindOf = (copy: AwsSecret, primary: AwsSecret): 'primary' | 'replica' | 's
   return copy.primaryRegion === home ? 'replica' : 'separate'
 }
 
-const unreadable = ({ ref }: AwsSecret, failure: AwsFailure): LockstepError =>
-  new LockstepError({ code: 'STORE_UNREADABLE', reason: 'no-access', secret: ref, failure })
-
 /** @throws the error itself if it's a bug */
 const problemOf = (error: unknown): Problem => {
   if (error instanceof LockstepError) return error.problem
   throw error
 }
 
-const isDenied = (problem: Problem | null): boolean =>
+/** Whether a read has failed for lack of a permission. */
+export const isDenied = (problem: Problem | null): boolean =>
   problem?.code === 'STORE_UNREADABLE' &&
   problem.reason === 'aws' &&
   problem.error.name === 'AccessDeniedException'

@@ -1,13 +1,8 @@
-import { arnIn } from '../../aws/access.js'
-import type { AwsContext } from '../../aws/context.js'
-import { connectToSecret } from '../../aws/secrets-manager.js'
-import { within } from '../../aws/timeout.js'
-import { systemClock } from '../../common/clock.js'
 import { LockstepError } from '../../common/errors.js'
 import { type UserKey, userName } from '../../common/hsm-user.js'
 import type { StoreName, StoreNotice } from '../../common/problems/store.js'
 import type { Secret } from '../../common/secret.js'
-import { AwsSecret, OWN_LABELS } from './aws-secret.js'
+import { type AwsSecret, OWN_LABELS } from './aws-secret.js'
 import { alignKeys, keysThatKeep, replaceLogin } from './secret-text.js'
 import type { Snapshot } from './snapshot.js'
 
@@ -17,64 +12,17 @@ import type { Snapshot } from './snapshot.js'
 const MAX_LABELS = 20
 const MAX_BYTES = 65_536
 
-/** The SDK would try for half a minute, and a rollback or a read in an outage must not wait. */
-const SILENT_MS = 4_000
-
 /** @throws {LockstepError} `STORE_UNWRITABLE` */
 export const refuseReplicas = (secrets: readonly AwsSecret[], storeName: StoreName): void => {
-  const replicas = secrets.filter(({ primaryRegion }) => primaryRegion !== null)
-  const [first] = replicas
+  const first = secrets.find(({ primaryRegion }) => primaryRegion !== null)
   if (!first?.primaryRegion) return
   throw new LockstepError({
     code: 'STORE_UNWRITABLE',
     reason: 'replica',
     secret: first.ref,
     primaryRegion: first.primaryRegion,
-    replicas: replicas.map(({ ref }) => ref),
     storeName,
   })
-}
-
-/**
- * A primary that comes back has missed what was written to a promoted replica, and would undo it on
- * the HSMs. This asks the former replicas, which it no longer lists.
- * @throws {LockstepError} `STORE_OUTDATED`
- */
-export const refuseOutdated = async (
-  aws: AwsContext,
-  { secret, replicas }: Snapshot,
-  storeName: StoreName,
-): Promise<void> => {
-  const harmless = [secret.region, ...secret.replicas, ...secret.notPromoted]
-  const former = replicas.filter((region) => !harmless.includes(region))
-  await refusePromoted(aws, secret, former, storeName)
-  for (const region of former) secret.notPromoted.add(region)
-}
-
-/**
- * Asks the secret's copy in each of these Regions whether it's still a replica. One that doesn't
- * answer isn't known to be promoted.
- * @throws {LockstepError} `STORE_OUTDATED`
- */
-export const refusePromoted = async (
-  aws: AwsContext,
-  secret: AwsSecret,
-  regions: readonly string[],
-  storeName: StoreName,
-): Promise<void> => {
-  const ask = async (region: string) => {
-    const name = `${arnIn(region, secret.details.ARN ?? '')}${storeName.suffix}`
-    const { id, ...connection } = await connectToSecret(aws, name)
-    const describe = async (signal: AbortSignal) => {
-      const copy = new AwsSecret(id, { ...connection, clock: systemClock, signal })
-      await copy.holders()
-      return copy.primaryRegion === null ? copy.ref : null
-    }
-    return within(SILENT_MS, describe).catch(() => null)
-  }
-  const promoted = (await Promise.all(regions.map(ask))).find((ref) => ref !== null)
-  if (promoted === undefined) return
-  throw new LockstepError({ code: 'STORE_OUTDATED', secret: secret.ref, promoted, storeName })
 }
 
 /** @throws {LockstepError} `FOREIGN_PENDING` */

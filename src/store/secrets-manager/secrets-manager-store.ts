@@ -1,14 +1,21 @@
 import { randomUUID } from 'node:crypto'
 import pLimit from 'p-limit'
+import { accessOf, idIn } from '../../aws/access.js'
 import type { AwsContext } from '../../aws/context.js'
+import { connectTo } from '../../aws/secrets-manager.js'
 import { type Clock, systemClock } from '../../common/clock.js'
 import { LockstepError } from '../../common/errors.js'
 import { readUserRef, type UserKey, userName } from '../../common/hsm-user.js'
+import type { RegionName } from '../../common/ids.js'
 import type { StoreName, StoreNotice } from '../../common/problems/store.js'
 import type { Secret } from '../../common/secret.js'
+import type { Where } from '../../hsm/target.js'
+import { notedPrimary } from '../sightings.js'
 import type { Copy, Labels, SecretState, Store, Version, Wanted } from '../store.js'
+import { Authority } from './authority.js'
 import { AwsSecret, type Connection } from './aws-secret.js'
 import { CHECKPOINTS_VARIABLE, formatCheckpoints } from './checkpoints.js'
+import { type Connect, RegionalSecret } from './regional-secret.js'
 import { Copies } from './replicas.js'
 import {
   alignedCurrent,
@@ -17,8 +24,6 @@ import {
   refuseLargeState,
   refuseLargeValue,
   refuseOtherTools,
-  refuseOutdated,
-  refusePromoted,
   refuseReplicas,
 } from './secret-checks.js'
 import { type Login, replaceLogin } from './secret-text.js'
@@ -32,7 +37,7 @@ import {
 } from './secret-value.js'
 import { isOtherUser, type Snapshot, snapshotOf, usersOf, valuesOf } from './snapshot.js'
 
-export interface SecretsOptions extends Omit<Connection, 'clock'> {
+export interface SecretsOptions extends Omit<Connection, 'clock' | 'fallback' | 'watch'> {
   /** Reaches the secret's replicas. */
   readonly aws: AwsContext
   readonly family: string | null
@@ -42,6 +47,10 @@ export interface SecretsOptions extends Omit<Connection, 'clock'> {
   /** What follows the ID in the store's setting. */
   readonly suffix?: string
   readonly clock?: Clock
+  /** By a secret's name, the Region to read it in, even if that copy has a rival. */
+  readonly readsIn?: ReadonlyMap<string, RegionName> | undefined
+  /** Says how to wait for a primary in the Region of this connection. */
+  readonly waitFor?: (primary: Connection) => Pick<Connection, 'fallback' | 'watch'>
   /** The caller reports a claim itself, and needs no warning. */
   readonly reportsClaims?: boolean
 }
@@ -50,9 +59,6 @@ const USERS_AT_ONCE = 12
 
 /** What a record and a state may grow by until their rotation has ended. */
 const SPARE_BYTES = 8192
-
-/** The version that fills an empty secret. It has only the username. */
-const FILLER_ID = '00000000-0000-4000-8000-000000000000'
 
 /**
  * One secret in AWS Secrets Manager for each user, or for two that alternate. The secrets must
@@ -79,7 +85,13 @@ export const secretsManagerStore = (id: string, options: SecretsOptions): Store 
 }
 
 class SecretsManagerStore implements Store {
+  /** By the ID that the settings give a secret. */
+  readonly #opening = new Map<string, Promise<Authority>>()
+  /** The primaries that were found, by the same ID. */
   readonly #secrets = new Map<string, AwsSecret>()
+  /** Both are by Region. */
+  readonly #connections = new Map<string, Promise<Connection>>()
+  readonly #primaries = new Map<string, Connection>()
   readonly #limit = pLimit(USERS_AT_ONCE)
   /** The guard reads while changes wait for it. */
   readonly #readLimit = pLimit(USERS_AT_ONCE)
@@ -94,7 +106,7 @@ class SecretsManagerStore implements Store {
     private readonly sharing: readonly UserKey[],
     private readonly connection: Connection & SecretsOptions,
   ) {
-    this.#copies = new Copies(connection.aws, sharing)
+    this.#copies = new Copies(connection.aws, this.#connect, sharing)
   }
 
   /** Names Region and account once AWS has answered. */
@@ -112,10 +124,19 @@ class SecretsManagerStore implements Store {
     const secrets = snapshots.map(({ secret }) => secret)
     refuseReplicas(secrets, this.#nameOf(secrets[0]))
     snapshots.forEach(refuseOtherTools)
-    // AWS lists a promoted replica for minutes, and after an outage maybe for longer.
-    await this.#limit.map(secrets, (secret) =>
-      refusePromoted(this.connection.aws, secret, secret.replicas, this.#nameOf(secret)),
-    )
+    await this.#limit.map(users, async (user) => (await this.#open(user)).refuseRivals())
+  }
+
+  copiesOf(user: string): RegionalSecret {
+    const { aws, region, clusterRegions = [] } = this.connection
+    // lockstep's policy doesn't cover a Region that is only searched for clones.
+    const regions = new Set([region, ...(clusterRegions.length > 0 ? clusterRegions : aws.regions)])
+    const id = idFor(this.id, user)
+    return new RegionalSecret(id, [...regions] as RegionName[], userName(user), aws, this.#connect)
+  }
+
+  async requireAuthority(user: UserKey, where: Where): Promise<void> {
+    await (await this.#open(user)).requireIn(where)
   }
 
   async checkPermissions(users: readonly UserKey[]): Promise<void> {
@@ -161,7 +182,7 @@ class SecretsManagerStore implements Store {
 
   async users(): Promise<readonly UserKey[]> {
     if (this.id.includes('{user}')) return []
-    const values = await valuesOf(this.#secret(''))
+    const values = await valuesOf(await this.#secret(''))
     const user = [values.pending, values.current, values.previous].find(
       (value) => value?.user,
     )?.user
@@ -173,19 +194,27 @@ class SecretsManagerStore implements Store {
   }
 
   replicaRegions(user: UserKey): readonly string[] {
-    return (this.#secret(user).details.ReplicationStatus ?? []).flatMap(({ Region = [] }) => Region)
+    const listed = this.#secrets.get(idFor(this.id, user))?.replication.keys() ?? []
+    return this.#withoutLost([...listed])
   }
 
   readCopy(user: UserKey, region: string): Promise<Copy> {
-    return this.#readLimit(() => this.#copies.read(this.#secret(user), region))
+    return this.#readLimit(async () => this.#copies.read(await this.#secret(user), region))
   }
 
   readBack(user: UserKey, wanted: Wanted, regions: readonly string[]) {
-    return this.#readLimit(() => this.#copies.readBack(this.#secret(user), user, wanted, regions))
+    return this.#readLimit(async () => {
+      const { primary, detached } = await this.#open(user)
+      return this.#copies.readBack(primary, user, wanted, this.#withoutLost(regions), detached)
+    })
+  }
+
+  #withoutLost(regions: readonly string[]): readonly string[] {
+    return regions.filter((region) => !this.connection.aws.lost.has(region as RegionName))
   }
 
   async find(user: UserKey, versionId: string): Promise<Version | null> {
-    const value = await this.#limit(() => this.#secret(user).findInHistory(versionId))
+    const value = await this.#limit(async () => (await this.#secret(user)).findInHistory(versionId))
     return value && !isOtherUser(value, usersOf(user, this.sharing, [value])) ? value.version : null
   }
 
@@ -298,14 +327,14 @@ class SecretsManagerStore implements Store {
 
   readState(user: UserKey): Promise<SecretState | null> {
     return this.#readLimit(async () => {
-      const secret = this.#secret(user)
+      const secret = await this.#secret(user)
       const { state } = await secret.recentHolders()
       return state === null ? null : stateIn(state, await secret.valueIfDecryptable(state))
     })
   }
 
   async findState(user: UserKey, versionId: string): Promise<SecretState | null> {
-    const value = await this.#limit(() => this.#secret(user).findInHistory(versionId))
+    const value = await this.#limit(async () => (await this.#secret(user)).findInHistory(versionId))
     return value && stateIn(versionId, value)
   }
 
@@ -324,7 +353,7 @@ class SecretsManagerStore implements Store {
   }
 
   async fullUntil(user: UserKey, versions: number): Promise<string | null> {
-    const roomAt = await this.#limit(() => this.#secret(user).roomAt(versions))
+    const roomAt = await this.#limit(async () => (await this.#secret(user)).roomAt(versions))
     return roomAt > Date.now() ? new Date(roomAt).toISOString() : null
   }
 
@@ -337,8 +366,9 @@ class SecretsManagerStore implements Store {
   }
 
   async #snapshot(user: UserKey): Promise<Snapshot> {
-    const snapshot = await snapshotOf(this.#secret(user), user, this.sharing)
-    await refuseOutdated(this.connection.aws, snapshot, this.#nameOf(snapshot.secret))
+    const authority = await this.#open(user)
+    const snapshot = await snapshotOf(authority.primary, user, this.sharing)
+    if (!this.connection.readsIn) await authority.refuseFormerReplicas(snapshot.replicas)
     if (!this.connection.reportsClaims) this.#warnOfClaim(snapshot)
     return snapshot
   }
@@ -365,33 +395,61 @@ class SecretsManagerStore implements Store {
   #nameOf(secret: AwsSecret | undefined): StoreName {
     const { suffix = '' } = this.connection
     const arn = secret?.details.ARN
-    if (arn === undefined || this.id.startsWith('arn:')) return { arn: this.id, suffix }
+    if (arn === undefined || this.id.startsWith('arn:'))
+      return { arn: idIn(secret?.region ?? this.connection.region, this.id), suffix }
     return {
       arn: this.id.includes('{user}') ? arn.replace(/(?<=:secret:).*/, this.id) : arn,
       suffix,
     }
   }
 
-  #secret(user: string): AwsSecret {
+  async #secret(user: string): Promise<AwsSecret> {
+    return (await this.#open(user)).primary
+  }
+
+  /** A store keeps the primary that it has found, so that all its reads fit together. */
+  #open(user: string): Promise<Authority> {
     const id = idFor(this.id, user)
-    const secret =
-      this.#secrets.get(id) ??
-      new AwsSecret(id, { ...this.connection, skipped: () => this.#skipped }, () => this.#guard())
-    this.#secrets.set(id, secret)
-    return secret
+    const opening = this.#opening.get(id) ?? this.#findPrimary(this.copiesOf(user))
+    this.#opening.set(id, opening)
+    return opening
+  }
+
+  async #findPrimary(copies: RegionalSecret): Promise<Authority> {
+    const { aws, clock, waitFor, readsIn } = this.connection
+    const region = readsIn?.get(copies.name) ?? notedPrimary(await copies.glance(), copies.home)
+    const plain = await this.#connect(region)
+    const connection = this.#primaries.get(region) ?? {
+      ...this.connection,
+      ...plain,
+      ...waitFor?.(plain),
+      ignored: aws.lost,
+      skipped: () => this.#skipped,
+    }
+    this.#primaries.set(region, connection)
+    const primary = new AwsSecret(idIn(region, copies.id), connection, () => this.#guard())
+    this.#secrets.set(copies.id, primary)
+    return new Authority(primary, copies, clock, () => this.#nameOf(primary))
+  }
+
+  readonly #connect: Connect = (region) => {
+    const { aws, clock, client } = this.connection
+    const access = { ...accessOf(this.connection), region }
+    const connect = async () =>
+      region === this.connection.region
+        ? { ...access, client, clock }
+        : { ...(await connectTo(aws, access)), clock }
+    const connecting = this.#connections.get(region) ?? connect()
+    this.#connections.set(region, connecting)
+    return connecting
   }
 }
 
 const idFor = (id: string, user: string): string =>
   id.replaceAll('{user}', userName(user).toLowerCase())
 
-/**
- * AWS makes the first version of a secret AWSCURRENT, and applications must not get a pending
- * password.
- */
 const fillIfEmpty = async ({ secret, user, holders }: Snapshot): Promise<void> => {
-  if (holders.current !== null) return
-  await secret.add(FILLER_ID, JSON.stringify({ username: userName(user).toLowerCase() }))
+  if (holders.current === null) await secret.fill(userName(user))
 }
 
 const textOf = ({ secret, user, labels, template }: Snapshot, version: Version): string =>

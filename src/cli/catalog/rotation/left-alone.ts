@@ -2,6 +2,7 @@ import { cutShort } from '../../../common/text.js'
 import type { Summary } from '../../../rotation/history/summary.js'
 import type { LeftAlone, Skipped } from '../../../rotation/record/pending-record.js'
 import type { NextStep } from '../../error-report.js'
+import { toFailBack } from '../dr-advice.js'
 import { step } from '../row.js'
 import type { Situation } from '../situation.js'
 
@@ -12,6 +13,7 @@ const REASONS: Readonly<Record<LeftAlone['reason'], { why: string; when: string 
   'no-hsms': { why: 'has no HSMs', when: 'When the cluster has an ACTIVE HSM' },
   'not-active': { why: "isn't ACTIVE", when: 'When it is ACTIVE' },
   unreachable: { why: "doesn't answer", when: 'When it answers again' },
+  lost: { why: 'is lost', when: 'When it answers again' },
   cold: { why: 'is cold', when: 'When the cluster has an ACTIVE HSM' },
   started: { why: 'was started meanwhile', when: 'When its HSMs are ACTIVE' },
 }
@@ -35,7 +37,18 @@ export const describeLeftAlone = ({ skipped, clusters }: Summary): readonly stri
 
 /** The repair that ends it, and one for now if only some HSMs of a cluster are at fault. */
 export const adviseLeftAlone = (summary: Summary, situation: Situation): readonly NextStep[] => {
-  const left = leftAloneIn(summary.skipped)
+  const all = leftAloneIn(summary.skipped)
+  const left = all.filter(({ because }) => because.reason !== 'lost')
+  if (left.length === all.length) return adviseRepair(left, summary, situation)
+  const failBack = toFailBack('When every Region answers again, fail back', situation)
+  return [...(left.length > 0 ? adviseRepair(left, summary, situation) : []), failBack]
+}
+
+const adviseRepair = (
+  left: ReturnType<typeof leftAloneIn>,
+  summary: Summary,
+  situation: Situation,
+): readonly NextStep[] => {
   const conditions = [...new Set(left.map(({ because }) => REASONS[because.reason].when))]
   const when = conditions.length === 1 ? conditions[0] : 'When they are running'
   const later = step(

@@ -3,6 +3,7 @@ import { cutShort } from '../../../common/text.js'
 import { formatWhere, type Where } from '../../../hsm/target.js'
 import { formatFailure } from '../aws-failures.js'
 import { LIST_AS_COLD } from '../command-words.js'
+import { ifLost, mayBeOutage } from '../dr-advice.js'
 import { type RotationRows, reason, step } from '../row.js'
 import type { Situation } from '../situation.js'
 
@@ -29,7 +30,29 @@ export const TARGET_ROWS: RotationRows<TargetProblem> = {
       `can't get the list of HSMs from AWS in ${where.region}`,
       reason(failure === undefined ? detail : formatFailure(failure)),
     ],
-    next: retryWhen('when the Region is back'),
+    next: (problem, situation) => [
+      ...retryWhen('when the Region is back')(problem, situation),
+      (problem.failure === undefined || mayBeOutage(problem.failure)) &&
+        ifLost(problem.where.region, situation),
+    ],
+  },
+  COPY_NOT_RESPONDING: {
+    meaning: "A Region's copy of the secret can't be read, so its clusters aren't used",
+    skip: true,
+    message: ({ where, isDenied }) => [
+      `${isDenied ? 'no access to' : 'no answer from'} the copy of the secret in ${where.region}`,
+      "Only that copy would show a failover, so lockstep doesn't log in there.",
+    ],
+    next: (problem, situation) =>
+      problem.isDenied
+        ? retryWhen('with secretsmanager:DescribeSecret and GetSecretValue in that Region')(
+            problem,
+            situation,
+          )
+        : [
+            ...retryWhen('when Secrets Manager answers')(problem, situation),
+            ifLost(problem.where.region, situation),
+          ],
   },
   CLUSTER_NOT_FOUND: {
     meaning: "AWS answered, but doesn't list the cluster",

@@ -1,0 +1,115 @@
+import type { DrNotice, DrProblem } from '../../common/problems/dr.js'
+import type { Problem } from '../../common/problems/problem.js'
+import { formatList, formatMinute } from '../../common/text.js'
+import { renderNext, resolveAdvice } from '../error-report.js'
+import { wordsOfFailure } from './aws-failures.js'
+import { formatLost, toFailBack, toFailOver } from './dr-advice.js'
+import { type Notices, needsPerson, type Rows, refused, step, usage, warning } from './row.js'
+
+const ACTIONS = {
+  promote: 'promote the replica of',
+  add: 'add a replica of',
+  remove: 'remove the replica of',
+}
+
+export const DR_ROWS: Rows<DrProblem<{ problem: Problem }>> = {
+  BAD_LOST_REGION: usage("`--lost` names a Region that the family doesn't have, or all of them", {
+    unknown: ({ region, known }) => [
+      `the family has nothing in ${region}`,
+      `Give --lost one of its Regions: ${formatList(known, 'or')}.`,
+    ],
+    all: ({ lost }, situation) => [
+      `no cluster is left without ${formatList(lost)}`,
+      'Restore a cluster from a backup in another Region, and add it to the family.',
+      toFailBack('Or, if all Regions answer again, end the earlier failover', situation),
+    ],
+  }),
+  FAMILY_REQUIRED: usage('The command works only on a family of `lockstep.yaml`', () => [
+    'the family is missing',
+    step('Name one from lockstep.yaml. To write that file, run', 'lockstep families init'),
+  ]),
+  REGIONS_NOT_NAMED: usage('A failover needs the Region of each cluster', () => [
+    "the family has a cluster without its Region\nA lost Region can't say which clusters it has.",
+    'Write each cluster as REGION/CLUSTER-ID in lockstep.yaml.',
+  ]),
+  RECOVERY_BLOCKED: refused(
+    'Several things keep a failover or a failback from beginning',
+    ({ problems }, situation, nested) => {
+      const parts = problems.map((problem, index) => {
+        const [message, ...advice] = nested(problem)
+        const next = renderNext(resolveAdvice(advice, (flags) => situation.retry(flags)))
+        return [`${index + 1}. ${message}`, ...next].join('\n')
+      })
+      return [
+        [`${problems.length} things are in the way, and nothing was changed`, ...parts].join('\n'),
+        step('When all are fixed, run', situation.retry()),
+      ]
+    },
+  ),
+  NO_COPY_LEFT: refused('A secret has no replica outside the lost Regions', ({ name }) => [
+    `found no replica of the secret ${name} outside the lost Regions`,
+    'Create a secret in a Region that is left, and name it by its ARN in lockstep.yaml. See "Without a replica" in docs/disaster-recovery.md.',
+  ]),
+  HOME_SECRET_GONE: refused(
+    'The secret that a failback returns to was deleted or replaced',
+    ({ name, region }) => [
+      `the secret ${name} in ${region} was deleted, or replaced by a new one`,
+      'If it\'s scheduled for deletion, restore it with "aws secretsmanager restore-secret".',
+      'Otherwise, name the present primary by its ARN in lockstep.yaml, and fail back again.',
+    ],
+  ),
+  PRIMARY_NOT_CONFIRMED: refused(
+    "AWS doesn't show the primary that a failover or a failback has made",
+    ({ name }) => [
+      `the secret ${name} doesn't have the primary that this run has chosen\nAWS may be slow to show it, or another host is failing over or back.`,
+    ],
+  ),
+  REPLICATION_REFUSED: refused(
+    "AWS didn't promote, add or remove a replica",
+    ({ action, secret, region, failure }, situation) => {
+      const [message, ...advice] = wordsOfFailure(failure)
+      return [
+        `can't ${ACTIONS[action]} ${secret.name} in ${region}\n${message}`,
+        ...advice,
+        failure.kind === 'denied' &&
+          step(
+            'Use a role that has this policy',
+            situation.command('doctor', { 'print-policy': true, dr: true }),
+          ),
+      ]
+    },
+  ),
+  COPY_DETACHED: refused(
+    "A failover or a failback has yet to make a Region's copy a replica",
+    ({ name, region, primary, lost, hasFailed }, situation) => [
+      `the secret ${name} in ${region} doesn't follow the one in ${primary}\nApplications there get no new password.`,
+      hasFailed &&
+        `AWS's replication has failed. "aws secretsmanager describe-secret" in ${primary} has the reason, such as a KMS key. If AWS refuses to overwrite that copy, see docs/disaster-recovery.md.`,
+      lost.length > 0
+        ? toFailOver('Make it a replica', lost, situation)
+        : toFailBack('Make it a replica', situation),
+    ],
+  ),
+  REGION_LOST: needsPerson(
+    "A Region is lost, so no schedule rotates, and the admins can't be rotated",
+    ({ lost }, situation) => [
+      `${formatLost(lost)}, so nothing was started`,
+      toFailBack('When every Region answers again, fail back', situation),
+    ],
+  ),
+  REGION_NOT_BACK: refused(
+    'A failback needs every Region to answer',
+    ({ region, cause }, situation, nested) => [
+      `can't fail back without ${region}\n${cause === null ? "A cluster there stopped answering, or isn't ACTIVE." : `Reason: ${nested(cause)[0]}`}`,
+      toFailBack('When that is fixed, run', situation),
+    ],
+  ),
+}
+
+export const DR_NOTICES: Notices<DrNotice> = {
+  FAILED_OVER: ({ lost, at }) => `${formatLost(lost)} (failover of ${formatMinute(at)}).`,
+  LOCK_TABLE_LOST: ({ table }) =>
+    warning(
+      `continuing without the lock table ${table}\nFailed logins are counted only on this host, so work from one.`,
+    ),
+}

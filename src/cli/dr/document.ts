@@ -1,0 +1,162 @@
+import type { FamilyCheck } from '../../check/verdict.js'
+import { formatList, formatTime } from '../../common/text.js'
+import { isRecovered, type RecoveryPlan, type RecoveryResult } from '../../dr/recovery.js'
+import { advise, errorOf } from '../advice/advise.js'
+import { toFailBack } from '../catalog/dr-advice.js'
+import { step } from '../catalog/row.js'
+import { checkedFamily } from '../check/checked-family.js'
+import { adviseColdStart } from '../check/cold.js'
+import type { CheckedFamily } from '../check/document.js'
+import type { Called } from '../check/row.js'
+import { findingLines, regionLines } from '../check/table.js'
+import { formatCommand } from '../command-line.js'
+import { type ErrorReport, type NextStep, renderError, renderNext } from '../error-report.js'
+import { EXIT, type ExitCode } from '../exit-codes.js'
+import { marks, paint } from '../terminal/style.js'
+
+/** The JSON of `dr failover` and `dr failback`. */
+export interface RecoveryDocument extends Pick<RecoveryResult, 'outcome' | 'tasks'> {
+  readonly schemaVersion: 1
+  readonly family: string | null
+  readonly plan: Omit<RecoveryPlan, 'before'>
+  /** The Regions in which the last check has logged in, and found nothing wrong. */
+  readonly ready: readonly string[]
+  /** The IDs of its rollbacks and repairs, for `lockstep report`. */
+  readonly rotations: readonly string[]
+  /** As in `lockstep check`. */
+  readonly check: CheckedFamily | null
+  /** What to do besides what `error` and the findings say. */
+  readonly next: readonly NextStep[]
+  readonly error: ErrorReport | null
+}
+
+/** Words the result of a failover or a failback. */
+export const recoveryDocument = (result: RecoveryResult, called: Called): RecoveryDocument => {
+  const { outcome, tasks, runs, check } = result
+  const { before: _before, ...plan } = result.plan
+  return {
+    schemaVersion: 1,
+    family: called.line.family,
+    outcome,
+    plan,
+    tasks,
+    ready: check === null ? [] : readyIn(check),
+    rotations: runs.filter((run) => run.outcome !== 'refused').map(({ rotationId }) => rotationId),
+    check: check && checkedFamily(check, {}, asCheck(called)),
+    next: check !== null && plan.action === 'failover' ? stepsAfterFailover(check, called) : [],
+    error: errorIn(result, called),
+  }
+}
+
+/** A failover exits with 6 while a cluster is cold, since applications can't move there yet. */
+export const exitCodeOfRecovery = ({
+  outcome,
+  plan,
+  problems,
+  check,
+}: RecoveryResult): ExitCode => {
+  if (outcome === 'planned') return EXIT.done
+  if (check === null) return EXIT.paused
+  const isDone =
+    plan.action === 'failback'
+      ? check.state === 'ready'
+      : isRecovered(check) && check.regions.every(({ cold }) => cold.length === 0)
+  return isDone && problems.length === 0 ? EXIT.done : EXIT.issues
+}
+
+/** The Regions in which a check has logged in, and found nothing wrong. */
+export const readyIn = ({ regions }: FamilyCheck): readonly string[] =>
+  regions.filter(({ state }) => state === 'ready').map(({ region }) => region)
+
+/** A finding's repair must not skip what this run has skipped. */
+const asCheck = ({ line, settings }: Called): Called => ({
+  settings,
+  line: { ...line, flags: line.flags.filter(({ name }) => name !== 'skip' && name !== 'retry') },
+})
+
+const again = ({ line }: Called): string => formatCommand(line, line.command, { retry: false })
+
+const errorIn = (
+  { problems: [problem], runs }: RecoveryResult,
+  called: Called,
+): ErrorReport | null => {
+  if (problem === undefined) return null
+  const run = runs.find(({ problems }) => problems[0] === problem)
+  const error = (run && advise(run, called.line)) ?? errorOf(problem, called.line)
+  if (error.next.some(({ command }) => command?.startsWith(`lockstep ${called.line.command} `)))
+    return error
+  return { ...error, next: [...error.next, step('Then continue', again(called))] }
+}
+
+const coldSteps = ({ regions }: FamilyCheck, called: Called): readonly NextStep[] => {
+  const cold = regions.flatMap((region) => region.cold)
+  if (cold.length === 0) return []
+  return [
+    ...cold.flatMap((cluster) => [
+      step(`${cluster.clusterId} (${cluster.region}) is cold. If you need it, start it.`),
+      ...adviseColdStart(cluster),
+    ]),
+    step('Before applications log in there, run', again(called)),
+  ]
+}
+
+const stepsAfterFailover = (check: FamilyCheck, called: Called): readonly NextStep[] => [
+  ...coldSteps(check, called),
+  toFailBack('When every Region answers again, and before its applications start', called),
+]
+
+/** The result in one line, without a period. */
+export const headlineOfRecovery = ({ family, outcome, plan, ready }: RecoveryDocument): string => {
+  if (outcome === 'stopped') return `The ${plan.action} of ${family} has stopped`
+  const done = plan.action === 'failover' ? 'has failed over' : 'has failed back'
+  const hasChanged = plan.tasks.includes('primary')
+  return `${family} ${hasChanged ? done : 'needed no failback'}: ${formatReady(ready)}`
+}
+
+const formatReady = (regions: readonly string[]): string => {
+  if (regions.length === 0) return 'no Region is ready yet'
+  return `${formatList(regions)} ${regions.length === 1 ? 'is' : 'are'} ready`
+}
+
+/** The result for people. */
+export const renderRecovery = (document: RecoveryDocument, called: Called): string => {
+  const { check, error, next, ready } = document
+  const findings = (check?.findings ?? []).filter(
+    ({ code }) => code !== 'REGION_LOST' && code !== error?.code,
+  )
+  const isClean = error === null && findings.every(({ severity }) => severity === 'warning')
+  const mark = isClean ? marks().ok : paint('warning', '!')
+  const sections = [
+    [
+      `${ready.length === 0 ? marks().failed : mark} ${headlineOfRecovery(document)}`,
+      ...(check ? regionLines(check.regions) : []),
+    ],
+    check ? findingLines({ ...check, findings }, { line: called.line, verbose: false }) : [],
+    error ? [renderError(error)] : [],
+    renderNext(next),
+  ]
+  return sections
+    .filter((lines) => lines.length > 0)
+    .map((lines) => lines.join('\n'))
+    .join('\n\n')
+}
+
+/** What a failover says before it waits for late commands. */
+export const renderEarlyCheck = (
+  check: FamilyCheck,
+  until: string,
+  isUnconfirmed: boolean,
+  called: Called,
+): string => {
+  const ready = readyIn(check)
+  const waits = isUnconfirmed
+    ? `An earlier command may still arrive until ${formatTime(until)}. Then lockstep verifies the password again${called.settings.afterChange ? ', and only then runs --after-change' : ''}.`
+    : `The repair waits until ${formatTime(until)}, because an earlier command may still arrive.`
+  return [
+    ready.length === 0
+      ? `${marks().failed} ${formatReady(ready)}`
+      : `${marks().ok} ${formatReady(ready)}: a login with the current password succeeded`,
+    waits,
+    ...(ready.length === 0 ? renderNext(coldSteps(check, called)) : []),
+  ].join('\n')
+}

@@ -1,0 +1,26 @@
+import { RecoveryFollower } from '../../cli/dr/follow-recovery.js'
+import { FamilyCommand } from '../../cli/family-command.js'
+import * as shared from '../../cli/flags.js'
+
+export default class DrFailback extends FamilyCommand {
+  static override summary = 'Take a lost Region back.'
+  static override description =
+    "Repairs its clusters, brings its secrets up to date, makes the home Region's the primaries again, and checks. Every Region must answer. Asks first. If it stops, run it again on any host."
+  static exitCodes = {
+    0: 'every Region is ready or cold',
+    3: 'nothing changed',
+    4: 'stopped',
+    6: 'done with issues',
+  }
+  static override examples = ['lockstep dr failback payments']
+  static override args = shared.familyArg
+  static override flags = shared.recoveryFlags
+
+  async run() {
+    const { args, flags } = await this.parse(DrFailback)
+    const settings = await this.readFamily(args.family)
+    const options = { ...shared.runOptions(flags), adminPasswords: this.overrides.adminPasswords }
+    const follower = new RecoveryFollower(this.output, settings, flags)
+    return follower.run((family) => family.failback(options))
+  }
+}

@@ -1,0 +1,163 @@
+import type { FamilyCheck } from '../../check/verdict.js'
+import { isSkipped } from '../../clusters/choose-clusters.js'
+import { allSettled } from '../../common/all-settled.js'
+import { LockstepError } from '../../common/errors.js'
+import type { RegionName } from '../../common/ids.js'
+import { unlinked } from '../../dr/link-copies.js'
+import { makePrimary } from '../../dr/make-primary.js'
+import type { RecoveryPlan, RecoveryResult, SecretPlan } from '../../dr/recovery.js'
+import { copiesAmong } from '../../store/sightings.js'
+import { check, checkInRun } from '../actions/check.js'
+import { lostIn } from '../actions/lost.js'
+import { clustersOf, regionsUsedBy } from '../members.js'
+import type { Context, Recovery } from '../services/services.js'
+import {
+  type ChosenSecret,
+  lookAtStores,
+  Obstacles,
+  type Surveyed,
+  survey,
+  troubleIn,
+} from './survey.js'
+import { type RecoveryOptions, recoveryContext, Tasks } from './tasks.js'
+
+/** What holds for one failover. */
+export interface FailoverOptions extends RecoveryOptions {
+  /** The Regions to do without. Those of an earlier failover stay lost until the failback. */
+  readonly lost: readonly RegionName[]
+}
+
+/**
+ * Makes the family work without some Regions.
+ * @throws {LockstepError} what is in the way, before anything has changed
+ */
+export const failover = async (
+  outer: Context,
+  options: FailoverOptions,
+): Promise<RecoveryResult> => {
+  const context = recoveryContext(outer)
+  const { settings, services } = context
+  if (options.lost.length === 0)
+    throw new LockstepError({ code: 'FLAG_MISSING', reason: 'settings', settings: ['lost'] })
+  giveUp(context, options.lost)
+  const stores = await lookAtStores(context)
+  giveUp(context, lostIn(stores.notes, settings))
+
+  const obstacles = new Obstacles()
+  const surveyed = await survey(context, stores.secrets, options.skip, obstacles)
+  obstacles.stop()
+
+  const plan = planOf(context, surveyed, options.skip ?? [])
+  const { regions: lost, skip } = plan
+  const tasks = new Tasks(context, plan, options, { beforeQuietWait: checkOnce(context) })
+  const move = async ({ copies, from }: ChosenSecret) => {
+    await makePrimary(copies, from, lost, services)
+    await tasks.link(copies, { primary: from, without: lost })
+  }
+  return tasks.run({
+    primary: () => allSettled([...surveyed.secrets.map(move), tasks.note(stores.document, lost)]),
+    rotation: () => tasks.endRotation(skip),
+    repair: async () => {
+      // A host that is only cut off may have begun one since the plan.
+      await tasks.endRotation(skip)
+      await tasks.repair(skip)
+    },
+  })
+}
+
+/** @throws {LockstepError} `BAD_LOST_REGION` */
+const giveUp = ({ settings, services }: Context, regions: readonly RegionName[]): void => {
+  const known = regionsUsedBy(settings)
+  for (const region of regions) {
+    if (!known.includes(region))
+      throw new LockstepError({ code: 'BAD_LOST_REGION', reason: 'unknown', region, known })
+    services.lost.add(region)
+  }
+  const lost = [...services.lost]
+  if (clustersOf(settings).every((cluster) => isSkipped(cluster, lost)))
+    throw new LockstepError({ code: 'BAD_LOST_REGION', reason: 'all', lost })
+}
+
+const planOf = (
+  { settings, services }: Context,
+  surveyed: Surveyed,
+  asked: readonly string[],
+): RecoveryPlan => {
+  const { secrets, rotation, before } = surveyed
+  const lost = regionsUsedBy(settings).filter((region) => services.lost.has(region))
+  const avoiding = [...asked, ...placesInTrouble(surveyed, lost, asked)]
+  // If no other cluster runs, the run itself says which HSM to skip, or what to wait for.
+  const skip = runningRegions(before, avoiding).length > 0 ? avoiding : asked
+  const repairs = runningRegions(before, skip)
+  return {
+    action: 'failover',
+    regions: lost,
+    secrets: secrets.map((secret) => planForSecret(secret, lost)),
+    rotation,
+    repairs,
+    skip,
+    tasks: [
+      'primary',
+      ...(rotation ? (['rotation'] as const) : []),
+      ...(repairs.length > 0 ? (['repair'] as const) : []),
+      'check',
+    ],
+    before,
+  }
+}
+
+/** The clusters and Regions that would keep a rollback or a repair from ending in the others. */
+const placesInTrouble = (
+  { secrets, before }: Surveyed,
+  lost: readonly RegionName[],
+  asked: readonly string[],
+): readonly string[] => {
+  const clusters = troubleIn(before)
+    .filter(({ where }) => !where.hsmIds.some((hsmId) => asked.includes(hsmId)))
+    .map(({ where }) => where.clusterId)
+  const regions = secrets
+    .flatMap(({ sightings }) => sightings.filter(({ kind }) => kind === 'silent'))
+    .map(({ region }) => region)
+    .filter(
+      (region) => !lost.includes(region) && before.regions.some((one) => one.region === region),
+    )
+  return [...new Set([...regions, ...clusters])]
+}
+
+const runningRegions = ({ regions }: FamilyCheck, skip: readonly string[]): readonly RegionName[] =>
+  regions
+    .filter(({ state }) => state !== 'lost')
+    .filter(({ region, clusters, cold }) =>
+      clusters.some(
+        (clusterId) =>
+          !isSkipped({ clusterId, region }, skip) &&
+          !cold.some((one) => one.clusterId === clusterId),
+      ),
+    )
+    .map(({ region }) => region)
+
+const planForSecret = (
+  { copies, sightings, from }: ChosenSecret,
+  lost: readonly RegionName[],
+): SecretPlan => ({
+  name: copies.name,
+  from,
+  primary: from,
+  promotes: copiesAmong(sightings).some(
+    ({ region, follows }) => region === from && follows !== null,
+  ),
+  replaces: unlinked(copies, sightings, from)
+    .filter(({ kind, region }) => kind !== 'silent' && !lost.includes(region))
+    .map(({ region }) => region),
+})
+
+/** Applications needn't wait minutes to learn that they can log in. */
+const checkOnce = (context: Context): NonNullable<Recovery['beforeQuietWait']> => {
+  let hasChecked = false
+  return async (until, isUnconfirmed) => {
+    if (hasChecked) return
+    hasChecked = true
+    const seen = await (isUnconfirmed ? checkInRun(context) : check(context, {}))
+    context.host.emit?.({ type: 'early-check', check: seen, until, isUnconfirmed })
+  }
+}

@@ -1,0 +1,189 @@
+import type { FamilyCheck } from '../../check/verdict.js'
+import { hasCode, LockstepError } from '../../common/errors.js'
+import type { UserKey } from '../../common/hsm-user.js'
+import type { RegionName } from '../../common/ids.js'
+import { override } from '../../common/override.js'
+import type { Problem } from '../../common/problems/problem.js'
+import { choosePrimary } from '../../dr/choose-primary.js'
+import type { RecoveryPlan } from '../../dr/recovery.js'
+import { secretsOf } from '../../rotation/record/alternate.js'
+import type { PendingRecord } from '../../rotation/record/pending-record.js'
+import { findOpenRecords } from '../../rotation/record/record-store.js'
+import { rollbackVerdict } from '../../rotation/record/rollback-verdict.js'
+import { requireFit } from '../../rotation/record/scope.js'
+import type { Note } from '../../store/note.js'
+import { highestNote, type Sighting } from '../../store/sightings.js'
+import type { SecretCopies, Store } from '../../store/store.js'
+import { check } from '../actions/check.js'
+import { skipLost } from '../actions/lost.js'
+import { readAdmins } from '../actions/run.js'
+import { adminSecretsOf, clustersOf, scheduleOf, scopeOf, userKeysIn } from '../members.js'
+import type { Context, StoreUse } from '../services/services.js'
+
+// What a recovery finds out before its question. It changes nothing.
+
+/** A secret in Secrets Manager that lockstep writes. */
+export interface SeenSecret {
+  readonly user: UserKey
+  /** Applications don't read those of the admins. */
+  readonly isOfAdmin: boolean
+  readonly copies: SecretCopies
+  readonly sightings: readonly Sighting[]
+}
+
+/** The same with the Region whose copy has the passwords that count. */
+export interface ChosenSecret extends SeenSecret {
+  readonly from: RegionName
+}
+
+/** The family's stores in all Regions. */
+export interface SeenStores {
+  /** The admins' come first, since other commands learn from the rest what is lost. */
+  readonly secrets: readonly SeenSecret[]
+  /** The family's store, if it has no Regions. */
+  readonly document: Store | null
+  readonly notes: readonly (Note | null | undefined)[]
+}
+
+/** Collects all that is in the way, so that the operator doesn't meet one obstacle in each run. */
+export class Obstacles {
+  readonly all: Problem[] = []
+
+  /** Returns null if the part has a problem. */
+  async from<T>(part: () => Promise<T>): Promise<T | null> {
+    try {
+      return await part()
+    } catch (error) {
+      if (!(error instanceof LockstepError) || hasCode(error, 'INTERRUPTED')) throw error
+      this.all.push(error.problem, ...error.others)
+      return null
+    }
+  }
+
+  /** @throws {LockstepError} the only problem, or `RECOVERY_BLOCKED` */
+  stop(): void {
+    const problems = [...new Map(this.all.map((one) => [JSON.stringify(one), one])).values()]
+    const [first] = problems
+    if (first === undefined) return
+    throw new LockstepError(problems.length === 1 ? first : { code: 'RECOVERY_BLOCKED', problems })
+  }
+}
+
+/** Asks every Region for its copies. It needs no primary. */
+export const lookAtStores = async ({ settings, services }: Context): Promise<SeenStores> => {
+  const open = async (use: Pick<StoreUse, 'of' | 'users' | 'alternate'>) => {
+    const store = await services.openStore({ ...use, mayCreate: true, readsLater: true })
+    return services.storeForChange(store, use.users, use.of)
+  }
+  const lookAt = (store: Store, users: readonly UserKey[], isOfAdmin: boolean) =>
+    users.map(async (user): Promise<SeenSecret[]> => {
+      const copies = store.copiesOf?.(user)
+      return copies ? [{ user, isOfAdmin, copies, sightings: await copies.look() }] : []
+    })
+
+  const users = secretsOf(scheduleOf(settings))
+  const store = await open({ users: userKeysIn(settings) })
+  const admins = adminSecretsOf(settings)
+  const ofAdmins =
+    admins?.store.kind === 'secretsmanager'
+      ? lookAt(
+          await open({ of: 'admins', users: admins.users, alternate: false }),
+          admins.users,
+          true,
+        )
+      : []
+  const secrets = (await Promise.all([...ofAdmins, ...lookAt(store, users, false)])).flat()
+  const document = store.copiesOf === undefined ? store : null
+  const states = await Promise.all(users.map((user) => document?.readState(user)))
+  const notes = [
+    ...secrets.map(({ sightings }) => highestNote(sightings)),
+    ...states.map((state) => state?.note),
+  ]
+  return { secrets, document, notes }
+}
+
+/** What a recovery has to work with. */
+export interface Surveyed {
+  readonly secrets: readonly ChosenSecret[]
+  readonly rotation: RecoveryPlan['rotation']
+  readonly before: FamilyCheck
+}
+
+/** Chooses the copies, and looks at the open rotation, the admins' passwords and the clusters. */
+export const survey = async (
+  context: Context,
+  seen: readonly SeenSecret[],
+  skip: readonly string[] | undefined,
+  obstacles: Obstacles,
+): Promise<Surveyed> => {
+  const { settings, services } = context
+  const choose = async (secret: SeenSecret) => {
+    const from = await obstacles.from(() =>
+      choosePrimary(secret.copies, secret.sightings, [...services.lost]),
+    )
+    return from === null ? [] : [{ ...secret, from }]
+  }
+  const secrets = (await Promise.all(seen.map(choose))).flat()
+  const hasAll = (isOfAdmin: boolean) =>
+    seen.every(
+      (one) => one.isOfAdmin !== isOfAdmin || secrets.some(({ copies }) => copies === one.copies),
+    )
+
+  const reading = readingFrom(context, secrets)
+  const clusters = clustersOf(settings)
+  const subjects = { clusters, skip: skipLost(context, skip), users: settings.users ?? [] }
+  // It may prompt, so nothing runs beside it.
+  if (hasAll(true)) await obstacles.from(() => readAdmins(reading, subjects))
+  const { store: _store, adminStore: _adminStore, ...withoutStores } = settings
+  const [rotation, before] = await Promise.all([
+    hasAll(false) ? obstacles.from(() => findRotation(reading)) : null,
+    check({ ...context, settings: withoutStores }, { login: false }),
+  ])
+  return { secrets, rotation, before }
+}
+
+/** A context whose stores read the chosen copies, which needn't be primaries yet. */
+export const readingFrom = (context: Context, secrets: readonly ChosenSecret[]): Context => {
+  const { services } = context
+  const readsIn = new Map(secrets.map(({ copies, from }) => [copies.name, from]))
+  const openStore = (use: StoreUse) => services.openStore({ ...use, readsIn, reportsClaims: true })
+  return { ...context, services: override(services, { openStore }) }
+}
+
+/** The family's open rotation or repair, and how a recovery ends it. */
+export const findRotation = async ({
+  settings,
+  services,
+}: Context): Promise<RecoveryPlan['rotation']> => {
+  const store = await services.openStore({
+    users: userKeysIn(settings),
+    mayCreate: true,
+    reportsClaims: true,
+  })
+  const [record] = await findOpenRecords(store, secretsOf(scheduleOf(settings)))
+  if (record === undefined) return null
+  requireFit(record, scopeOf(settings), services.clock.now())
+  const { rotationId, repair, held, owner, users } = record
+  const { current } = await store.read(users[0] as UserKey)
+  const command = commandFor(record, current?.rotationId === rotationId)
+  return { rotationId, repair, command, owner: held === null ? owner : null }
+}
+
+/** Applications have the current password, so the clusters get that one if they can. */
+const commandFor = (record: PendingRecord, isPromoted: boolean): 'resume' | 'rollback' => {
+  if (record.direction === 'back') return 'rollback'
+  if (record.repair || record.finishing || isPromoted) return 'resume'
+  return rollbackVerdict(record, false).possible ? 'rollback' : 'resume'
+}
+
+/** Why clusters can't be used, as far as a check without a login has seen. */
+export const troubleIn = ({ findings, regions }: FamilyCheck) => {
+  const isComplete = (region: RegionName) => {
+    const hsms = regions.find((seen) => seen.region === region)?.hsms
+    return Boolean(hsms?.listed && hsms.answered === hsms.listed)
+  }
+  return findings
+    .flatMap((finding) => (finding.code === 'PROBLEM' ? [finding.problem] : []))
+    .filter((problem) => 'where' in problem)
+    .filter(({ where }) => !isComplete(where.region))
+}

@@ -1,0 +1,236 @@
+import type { FamilyCheck } from '../../check/verdict.js'
+import { allSettled } from '../../common/all-settled.js'
+import { LockstepError, stopAt } from '../../common/errors.js'
+import type { RegionName } from '../../common/ids.js'
+import { override } from '../../common/override.js'
+import type { Problem } from '../../common/problems/problem.js'
+import type { Secret } from '../../common/secret.js'
+import { type Linking, linkCopies } from '../../dr/link-copies.js'
+import { noteLost } from '../../dr/make-primary.js'
+import type { RecoveryPlan, RecoveryResult, TaskName, TaskResult } from '../../dr/recovery.js'
+import { isRecovered } from '../../dr/recovery.js'
+import { problemsOf } from '../../rotation/engine/run.js'
+import type { Summary } from '../../rotation/history/summary.js'
+import { secretsOf } from '../../rotation/record/alternate.js'
+import type { SecretCopies, Store } from '../../store/store.js'
+import { check } from '../actions/check.js'
+import { requireUsers } from '../actions/plan.js'
+import { repair } from '../actions/repair.js'
+import type { RepairOptions } from '../actions/repair-admins.js'
+import { resume, rollback } from '../actions/resume.js'
+import { endAdminRotation } from '../actions/rotate-admin.js'
+import { ask, type RotationResult, type RunOptions } from '../actions/run.js'
+import { clustersOf, scheduleOf } from '../members.js'
+import type { Context, Recovery, RotationServices, StoreUse } from '../services/services.js'
+import { requireSettings } from '../settings.js'
+import { findRotation } from './survey.js'
+
+// What a failover and a failback share: they ask once, and then run the ordinary actions.
+
+/** What holds for one failover or failback. */
+export type RecoveryOptions = Omit<RunOptions, 'pauseBefore'> &
+  Pick<RepairOptions, 'adminPasswords'>
+
+/**
+ * The context of a recovery's actions.
+ * @throws {LockstepError} `FLAG_MISSING`, `REGIONS_NOT_NAMED`
+ */
+export const recoveryContext = (context: Context): Context => {
+  const { settings, services } = context
+  requireSettings(settings, 'source', 'users', 'admins', 'store')
+  requireUsers(settings)
+  if (clustersOf(settings).some(({ region }) => region === undefined))
+    throw new LockstepError({ code: 'REGIONS_NOT_NAMED' })
+
+  const openLocks: RotationServices['openLocks'] = async (utility) => {
+    const { locks, failedLogins } = await services.openLocks(utility)
+    // A host in the lost Region may have a lease, with or without a record.
+    const acquire: typeof locks.acquire = (ids, rotationId) =>
+      locks.acquire(ids, rotationId, async () => 'break')
+    return { failedLogins, locks: override(locks, { acquire }) }
+  }
+  return {
+    ...context,
+    settings: { ...settings, bakeMs: 0 },
+    // No scheduler repeats a recovery's check.
+    services: override(services, {
+      ...askingOnce(services),
+      openLocks,
+      requireLastingState: () => undefined,
+    }),
+    recovery: {},
+  }
+}
+
+/** Each action would ask again for the admin's password, and for the key of a file. */
+const askingOnce = (
+  services: RotationServices,
+): Pick<RotationServices, 'secrets' | 'openStore'> => {
+  const fetched = new Map<string, Secret>()
+  const documents = new Map<StoreUse['of'], Store>()
+  return {
+    secrets: {
+      async resolve(form, purpose) {
+        const key = JSON.stringify([form, purpose])
+        const secret = fetched.get(key) ?? (await services.secrets.resolve(form, purpose))
+        fetched.set(key, secret)
+        return secret
+      },
+    },
+    async openStore(use) {
+      const store = documents.get(use.of) ?? (await services.openStore(use))
+      // A store in Secrets Manager stays with the primary that it has found.
+      if (store.copiesOf === undefined) documents.set(use.of, store)
+      return store
+    },
+  }
+}
+
+/** With these, a run has ended. The last check says what is left of them. */
+const ISSUES: readonly Problem['code'][] = [
+  'HSMS_SKIPPED',
+  'CLUSTERS_BEHIND',
+  'COPY_OUTDATED',
+  'ROLLBACK_TOO_LATE',
+]
+
+/** Carries out a plan, and collects its result. */
+export class Tasks {
+  readonly context: Context
+  readonly #tasks: TaskResult[] = []
+  readonly #runs: Summary[] = []
+  readonly #unlinked: Problem[] = []
+  #check: FamilyCheck | null = null
+
+  constructor(
+    context: Context,
+    private readonly plan: RecoveryPlan,
+    private readonly options: RecoveryOptions,
+    recovery: Recovery,
+  ) {
+    this.context = { ...context, recovery }
+  }
+
+  /**
+   * Shows the plan, asks, and runs its tasks until one stops.
+   * @throws {LockstepError} `CONFIRMATION_REQUIRED`, `DECLINED`
+   */
+  async run(
+    work: Readonly<Record<Exclude<TaskName, 'check'>, () => Promise<unknown>>>,
+  ): Promise<RecoveryResult> {
+    const { context, plan, options } = this
+    if (options.dryRun) return this.#result('planned')
+    context.host.emit?.({ type: 'recovery-plan', plan })
+    const onlyChecks = plan.tasks.every((name) => name === 'check')
+    const answer =
+      onlyChecks || (await ask(context, { about: 'recovery', plan }, options.confirmed))
+    if (!answer)
+      throw new LockstepError({ code: answer === null ? 'CONFIRMATION_REQUIRED' : 'DECLINED' })
+
+    context.host.emit?.({ type: 'begun' })
+    for (const name of plan.tasks) {
+      const problems = await this.#time(
+        name,
+        name === 'check' ? () => this.#checkLast() : work[name],
+      )
+      if (problems.length > 0) return this.#result('stopped', problems)
+    }
+    return this.#result('completed')
+  }
+
+  async #time(name: TaskName, work: () => Promise<unknown>): Promise<readonly Problem[]> {
+    const { host, services } = this.context
+    if (host.signal?.aborted) return [{ code: 'INTERRUPTED' }]
+    const [startedAt, unlinked] = [services.clock.now().getTime(), this.#unlinked.length]
+    const problems = await work().then(() => [], problemsOf)
+    const hasIssues =
+      this.#unlinked.length > unlinked || (this.#check !== null && !isRecovered(this.#check))
+    const completed = hasIssues ? 'completed-with-issues' : 'completed'
+    const ms = services.clock.now().getTime() - startedAt
+    const task = { name, outcome: problems.length > 0 ? 'stopped' : completed, ms } as const
+    this.#tasks.push(task)
+    host.emit?.({ type: 'task-ended', task })
+    return problems
+  }
+
+  #result(outcome: RecoveryResult['outcome'], stops: readonly Problem[] = []): RecoveryResult {
+    const problems = [...stops, ...this.#unlinked]
+    return {
+      outcome,
+      plan: this.plan,
+      tasks: this.#tasks,
+      runs: this.#runs,
+      problems,
+      check: this.#check,
+    }
+  }
+
+  async #checkLast(): Promise<void> {
+    this.#check = await check(this.context, {})
+  }
+
+  /** Ends the rotation that is open by now, without what `skip` names. */
+  async endRotation(skip: readonly string[]): Promise<void> {
+    const open = await findRotation(this.context)
+    if (open === null) return
+    const end = open.command === 'rollback' ? rollback : resume
+    this.#requireEnded(
+      await end(this.context, { ...this.#runOptions(skip), rotationId: open.rotationId }),
+    )
+  }
+
+  /** Repairs the clusters that `skip` leaves. */
+  async repair(skip: readonly string[]): Promise<Summary> {
+    const ofAdmin = await endAdminRotation(this.context, this.#runOptions(skip))
+    if (ofAdmin !== null) this.#requireEnded(ofAdmin)
+    return this.#requireEnded(await repair(this.context, this.#runOptions(skip)))
+  }
+
+  #runOptions(skip: readonly string[]): RecoveryOptions {
+    const {
+      reason = `${this.plan.action} of ${this.plan.regions.join(', ')}`,
+      ticket,
+      retry,
+    } = this.options
+    return {
+      confirmed: true,
+      skip,
+      reason,
+      ticket,
+      retry,
+      adminPasswords: this.options.adminPasswords,
+    }
+  }
+
+  #requireEnded({ summary }: RotationResult): Summary {
+    this.#runs.push(summary)
+    const hasEnded = summary.outcome === 'completed' || summary.outcome === 'rolled-back'
+    stopAt(summary.problems.filter(({ code }) => !hasEnded || !ISSUES.includes(code)))
+    return summary
+  }
+
+  /** Makes a secret's other copies replicas. What is left is an issue, and stops nothing. */
+  async link(secret: SecretCopies, linking: Pick<Linking, 'primary' | 'without'>): Promise<void> {
+    this.#unlinked.push(...(await this.tryToLink(secret, linking)))
+  }
+
+  /** The same, for a caller that links again later. */
+  tryToLink(secret: SecretCopies, linking: Pick<Linking, 'primary' | 'without'>) {
+    const { host, services } = this.context
+    return linkCopies(secret, {
+      ...linking,
+      isUrgent: this.plan.action === 'failover',
+      clock: services.clock,
+      signal: host.signal,
+      onWait: (regions) => host.emit?.({ type: 'linking', name: secret.name, regions }),
+    })
+  }
+
+  /** Writes the notes of a store that has no Regions, if the family has such a one. */
+  async note(document: Store | null, lost: readonly RegionName[]): Promise<void> {
+    const { settings, services } = this.context
+    if (document === null) return
+    const secrets = secretsOf(scheduleOf(settings))
+    await allSettled(secrets.map((user) => noteLost(document, user, lost, services)))
+  }
+}
