@@ -1,4 +1,5 @@
 import { parseResource } from '../../aws/access.js'
+import type { AwsLocations } from '../../aws/location.js'
 import { isSkipped } from '../../clusters/choose-clusters.js'
 import type { ClusterRef } from '../../clusters/cluster.js'
 import type { HsmUserRef } from '../../common/hsm-user.js'
@@ -77,8 +78,11 @@ export const engineOptions = (
   lockoutLimit: settings.lockoutLimit ?? DEFAULTS.lockoutLimit,
 })
 
-const regionOfStore = (description: string): string | null =>
-  parseResource(description.replace(/^secretsmanager:/, '')).region
+/** After a failover, the primary isn't in the Region that the settings say. */
+const locatePrimary = ({ store }: AwsLocations, description: string): AwsLocations['store'] => {
+  const { region } = parseResource(description.replace(/^secretsmanager:/, ''))
+  return store && { ...store, region: region ?? store.region }
+}
 
 /** How a run was called, for its journal. */
 export const invocationOf = (
@@ -91,7 +95,7 @@ export const invocationOf = (
   store: hideCommand(store),
   admins,
   identities,
-  locations: ofAdmin ? { ...locations, store: null } : locations,
+  locations: { ...locations, store: ofAdmin ? null : locatePrimary(locations, store) },
   hooks: ofAdmin
     ? []
     : [
