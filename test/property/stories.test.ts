@@ -1,4 +1,5 @@
 import { expect, test } from '@jest/globals'
+import { runAdminStory } from './admin-story.js'
 import { runStory } from './run-story.js'
 import { randomStory } from './story.js'
 
@@ -12,4 +13,11 @@ test.each([
     // To read a story: npm run soak -- --utility UTILITY --seed SEED --cases 1
     expect({ seed, violations }).toEqual({ seed, violations: [] })
   }
+})
+
+test.each([
+  'cloudhsm-cli',
+  'cmu',
+] as const)('each cluster keeps an admin in 15 random stories with %s', async (utility) => {
+  for (let seed = 1; seed <= 15; seed += 1) await runAdminStory(utility, seed)
 })

@@ -1,12 +1,14 @@
 import type { FamilyCheck } from '../../src/check/verdict.js'
+import { LockstepError } from '../../src/common/errors.js'
 import { type HsmUserRef, type UserKey, userOfKey } from '../../src/common/hsm-user.js'
-import type { RotationId } from '../../src/common/ids.js'
+import type { ClusterId, RotationId } from '../../src/common/ids.js'
 import type { Stage } from '../../src/common/stages.js'
 import { check } from '../../src/family/actions/check.js'
 import { type NotDue, rotateIfDue } from '../../src/family/actions/due.js'
 import { repair } from '../../src/family/actions/repair.js'
 import { resume, rollback } from '../../src/family/actions/resume.js'
 import { rotate } from '../../src/family/actions/rotate.js'
+import { endAdminRotation, rotateAdmin } from '../../src/family/actions/rotate-admin.js'
 import type { RunOptions } from '../../src/family/actions/run.js'
 import { scopeOf as scopeOfSettings } from '../../src/family/members.js'
 import { withOverrides } from '../../src/family/overrides.js'
@@ -35,6 +37,7 @@ const SWITCHES = [
   'yes',
   'due',
   'no-login',
+  'admin-login',
 ]
 const VALUES = [
   'without',
@@ -92,6 +95,8 @@ export const familyOf = (world: World): Settings => ({
   adminPasswords: [{ cluster: null, value: named(world.adminPassword) }],
   newPasswords: [{ user: null, value: { kind: 'generate' } }],
   store: { kind: 'command', command: 'memory' },
+  ...(world.adminStore &&
+    parseSettings({ 'second-admin': 'admin2', 'admin-store': 'command:admins' })),
   beforeChange: 'stop',
   afterChange: 'start',
 })
@@ -101,6 +106,7 @@ export const scopeOf = (world: World): Scope => scopeOfSettings(familyOf(world))
 const clustersOf = ({ clusters }: World, without?: string): Settings => {
   const refsOf = (areCold: boolean) =>
     clusters
+      .filter(({ isInFamily }) => isInFamily)
       .filter(({ id, mayBeCold }) => id !== without && mayBeCold === areCold)
       .map(({ id, region }) => ({ clusterId: id, region }))
   const [source, ...destinations] = refsOf(false)
@@ -131,6 +137,8 @@ export const runCommand = async (process: Process): Promise<Summary | NotDue | F
     discardPending: flags.has('discard-pending'),
     currentPasswords: overrides.currentPasswords,
     newPasswords: overrides.newPasswords,
+    adminLogin: flags.has('admin-login'),
+    adminPasswords: flags.get('admin-password')?.map(adminPasswordOf),
   }
   if (command === 'check') return check(context, { ...options, login: !flags.has('no-login') })
   const action = flags.has('due') ? rotateIfDue : ACTIONS[command ?? '']
@@ -139,7 +147,21 @@ export const runCommand = async (process: Process): Promise<Summary | NotDue | F
   return 'summary' in result ? result.summary : result
 }
 
-const ACTIONS: Readonly<Record<string, typeof rotate>> = { start: rotate, repair, resume, rollback }
+const ACTIONS: Readonly<Record<string, typeof rotate>> = {
+  start: rotate,
+  repair,
+  resume,
+  rollback,
+  admin: rotateAdmin,
+  'end-admin': async (...call) =>
+    (await endAdminRotation(...call)) ?? Promise.reject(new LockstepError({ code: 'NO_ROTATION' })),
+}
+
+/** Reads `CLUSTER=env:NAME`. */
+const adminPasswordOf = (text: string) => {
+  const [clusterId, name = ''] = text.split('=env:')
+  return { cluster: { clusterId: clusterId as ClusterId }, value: named(name) }
+}
 
 type Flags = ReturnType<typeof flagsOf>
 

@@ -4,6 +4,9 @@ import type { ClusterId, EniIp, HsmId, RegionName } from '../../src/common/ids.j
 /** The number of failed logins that locks a user. */
 export const LOCKS_AT = 5
 
+/** The names of the first admin and the second. */
+export const ADMINS = ['admin', 'admin2']
+
 /** One user on one HSM. */
 export interface Account {
   id: number
@@ -59,6 +62,8 @@ export class Cluster {
   isStopped = false
   /** Whether the settings list it as cold. */
   mayBeCold = false
+  /** Whether the settings list it at all. */
+  isInFamily = true
   /** The HSM that was backed up when the cluster was emptied. */
   #last: Hsm | null = null
   /** How many admins must approve a change. */

@@ -5,6 +5,7 @@ import type { UserKey } from '../../src/common/hsm-user.js'
 import type { RotationPorts } from '../../src/rotation/engine/ports.js'
 import type { Journals } from '../../src/rotation/journal/journal.js'
 import type { Copy, Store } from '../../src/store/store.js'
+import type { MemoryStore } from '../helpers/stores.js'
 import { locksOf } from './locks.js'
 import { nameOf, secretOf } from './passwords.js'
 import { fails, never, type Process } from './process.js'
@@ -82,7 +83,8 @@ const UNREADABLE: Copy = {
   problem: { code: 'STORE_UNREADABLE', reason: 'command', detail: 'no answer' },
 }
 
-const storeOf = (process: Process, store: Store): Store => {
+/** A store as one process sees it. */
+export const storeOf = (process: Process, store: MemoryStore): Store => {
   const of = (user: UserKey) => ({ user: user.slice(3) })
   const { replicas } = process.world
   return {
@@ -117,7 +119,7 @@ const storeOf = (process: Process, store: Store): Store => {
       return process.call('store.put', subject, () => store.put(user, label, version, replaces))
     },
     promote: (user, id, replaces) => {
-      const { pending } = process.world.store.labels(user)
+      const { pending } = store.labels(user)
       // As in Secrets Manager, a request that is on its way compares only the label that moves.
       const promote = () =>
         pending?.versionId === id ? store.put(user, 'current', pending, replaces) : false

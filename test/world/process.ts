@@ -1,5 +1,6 @@
 import type { FamilyCheck } from '../../src/check/verdict.js'
 import { LockstepError } from '../../src/common/errors.js'
+import type { UserKey } from '../../src/common/hsm-user.js'
 import type { Silent } from '../../src/common/silence.js'
 import type { NotDue } from '../../src/family/actions/due.js'
 import type { Target } from '../../src/hsm/target.js'
@@ -238,7 +239,8 @@ export class Process {
       this.world.tookEffect(call, result === false ? 'refused' : 'done')
     }
     // A first record that is late is only a rotation that begins later, and is killed at once.
-    const mayBeLate = STORE_WRITES.includes(name) && this.world.storedRecord !== null
+    const ofAdmin = this.world.adminStore?.labels(`CO:${subject.user}` as UserKey).pending
+    const mayBeLate = STORE_WRITES.includes(name) && Boolean(ofAdmin ?? this.world.storedRecord)
     if ((call.fault === 'kill-late' || call.fault === 'late') && mayBeLate)
       this.world.time.after(this.world.lateness(), () => void arrive())
     else if (!fails(call) || call.fault === 'no-answer') await arrive()

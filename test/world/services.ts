@@ -6,7 +6,7 @@ import type { Context, RotationServices } from '../../src/family/services/servic
 import type { Settings } from '../../src/family/settings.js'
 import type { Store } from '../../src/store/store.js'
 import { secretOf } from './passwords.js'
-import { portsOf } from './ports.js'
+import { portsOf, storeOf } from './ports.js'
 import type { Process } from './process.js'
 
 /**
@@ -37,10 +37,18 @@ export const contextOf = (process: Process, settings: Settings): Context => {
     },
     secrets: { resolve: async (form) => secretOf(form.kind === 'env' ? form.name : '') },
     generatePassword: () => {
+      if (process.commandLine.startsWith('admin')) return secretOf(world.generatePassword())
       generated ??= world.generatePassword()
       return secretOf(generated)
     },
-    openStore: async () => withReadsOf(() => (hasBegun ? ports.store : world.store), ports.store),
+    openStore: async ({ of, onlyReads }) => {
+      if (of === undefined || world.adminStore === null)
+        return withReadsOf(() => (hasBegun ? ports.store : world.store), ports.store)
+      // Like Secrets Manager with `{user}`, it can't list its users.
+      const store = { ...storeOf(process, world.adminStore), users: async () => [] }
+      const refuse = () => Promise.reject(new Error("the admins' store was opened for reading"))
+      return onlyReads ? { ...store, put: refuse, putState: refuse, discard: refuse } : store
+    },
     storeForChange: async (store) => store,
     findClusters: async (skip) => {
       const clusters = clusterIdsIn(settings).map((clusterId) => {

@@ -14,7 +14,7 @@ import {
   type WriteOptions,
 } from '../../src/hsm/hsm-client.js'
 import { type Target, type TargetId, whereOf } from '../../src/hsm/target.js'
-import { type Account, type Hsm, LOCKS_AT } from './fleet.js'
+import { type Account, ADMINS, type Hsm, LOCKS_AT } from './fleet.js'
 import { nameOf } from './passwords.js'
 import { type Call, type CallName, never, type Process, type Subject } from './process.js'
 
@@ -229,7 +229,9 @@ export class Session implements HsmSession {
 
   #requireAdmin(target: Target): void {
     if (
-      target.hsms.every(({ hsmId }) => this.process.world.hsm(hsmId).logins.get(this) === 'admin')
+      target.hsms.every(({ hsmId }) =>
+        ADMINS.includes(this.process.world.hsm(hsmId).logins.get(this) ?? ''),
+      )
     )
       return
     throw new Error(`the admin isn't logged in to ${target.id}`)
@@ -408,7 +410,7 @@ const rowOf = (name: string, hsms: readonly Hsm[], isCmu: boolean): HsmUser => {
     ...(accounts.some((account) => account.mfa !== mfa) ? ['mfa'] : []),
   ]
   return {
-    type: name === 'admin' ? 'CO' : 'CU',
+    type: ADMINS.includes(name) ? 'CO' : 'CU',
     name,
     userId: isCmu ? id : null,
     mofnPubKey: false,

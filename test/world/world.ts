@@ -27,6 +27,8 @@ export interface Setup {
    * the HSMs have.
    */
   readonly stored?: string | null
+  /** The settings have the second admin `admin2`, which no HSM has yet, and an empty store for both. */
+  readonly admins?: boolean
   /** The two users alternate in one secret. */
   readonly alternate?: boolean
   /** The store has a replica in every Region. */
@@ -68,6 +70,7 @@ interface Trigger {
 export class World {
   readonly time = new VirtualTime()
   readonly store = new MemoryStore()
+  readonly adminStore: MemoryStore | null
   readonly A = new Machine(this, 'A')
   readonly B = new Machine(this, 'B')
   readonly utility: UtilityName
@@ -122,6 +125,7 @@ export class World {
     utility,
     clusters = [2, 1],
     cold,
+    admins = false,
     users = ['app'],
     stored = 'old',
     alternate = false,
@@ -138,6 +142,7 @@ export class World {
     const last = this.clusters.at(-1) as Cluster
     last.mayBeCold = cold !== undefined
     if (cold === 'empty') last.empty()
+    this.adminStore = admins ? new MemoryStore() : null
     this.users = users
     this.userKeys = users.map((user) => `CU:${user}` as UserKey)
     this.mfaSigners = mfa

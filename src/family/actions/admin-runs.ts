@@ -96,13 +96,14 @@ const refuseKeys = (admins: StoredAdmins, targets: readonly TargetState[]): void
 /** Changes the state of an admin's secret, in a run that has the locks and no record yet. */
 export const changeAdminState = (
   { settings, services: { uuid, clock } }: Context,
-  { store }: AdminStore,
+  stored: AdminStore,
   user: UserKey,
   change: Pick<StateChange, 'change' | 'history'>,
 ): Promise<void> => {
-  const guard = async () => {}
+  const { store, admins } = stored
+  const guard = () => requireUnchanged(stored, admins)
   // An earlier run of this action may have left its own.
-  store.guardWrites?.(guard)
+  store.guardWrites?.(async () => {})
   const subjects = { users: [user], clusterIds: clusterIdsIn(settings) }
   return changeState({ store, uuid, clock }, subjects, user, { ...change, guard })
 }
