@@ -408,6 +408,17 @@ test('--print-policy allows only what the flags need, and calls no AWS service',
   ])
 })
 
+test("--print-policy lets a job only read the admins' store, and a check not even that", async () => {
+  const admins = ['--admin=a', '--second-admin=b', '--admin-store=secretsmanager:admins/{user}']
+  const flags = ['--region=eu-west-1', ...admins]
+  expect(await statements(...flags)).toMatchObject([
+    { Sid: 'FindClusters' },
+    { Sid: 'ReadAdminStore' },
+    { Sid: 'DecryptSecrets' },
+  ])
+  expect(await statements('--read-only', ...flags)).toMatchObject([{ Sid: 'FindClusters' }])
+})
+
 test("--print-policy in GovCloud uses that partition, the source's Region and the role's account", async () => {
   const role = 'arn:aws-us-gov:iam::111122223333:role/Hsm'
   const secret = 'arn:aws-us-gov:secretsmanager:us-gov-east-1:444455556666:secret:admin-AbCdEf'

@@ -313,7 +313,7 @@ const formatPlaces = ({ clusters: all }: Summary, clusters: readonly Cluster[]):
 
 /** No application logs in as an admin, but people do. */
 const adviseAfterAdmin = (summary: Summary, line: CommandLine): NextStep[] => {
-  if (summary.repair) return []
+  if (summary.repair || line.command !== 'rotate admin') return []
   if (summary.outcome !== 'completed')
     return [step("Applications aren't affected, and other commands work meanwhile.")]
   const command = new Situation(summary, line).adminPassword({ to: 'file:admin-password' })

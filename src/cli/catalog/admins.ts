@@ -1,5 +1,5 @@
 import type { AdminsNotice, AdminsProblem } from '../../common/problems/admins.js'
-import { formatMinute, formatTime } from '../../common/text.js'
+import { formatMinute } from '../../common/text.js'
 import { EXIT } from '../exit-codes.js'
 import { type Notices, type Rows, refused, step, usage, warning } from './row.js'
 
@@ -58,7 +58,7 @@ export const ADMINS_ROWS: Rows<AdminsProblem> = {
     ({ user, clusterId, wasRefused, backupAt }, situation) => {
       const file = `file:admin-password-${clusterId}`
       const others = situation.typed('admin-password').filter((one) => !one.includes(clusterId))
-      const at = backupAt === null ? 'YYYY-MM-DD' : formatTime(backupAt)
+      const at = backupAt ?? 'YYYY-MM-DD'
       return [
         wasRefused
           ? `${clusterId} has rejected the login of ${user}\nlockstep tries no other password by itself, because failed logins lock the admin.`

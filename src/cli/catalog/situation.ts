@@ -166,7 +166,7 @@ export class Situation {
    * password.
    */
   onRotation(command: string, changes: FlagChanges = {}): string {
-    if (this.summary?.ofAdmin) {
+    if (this.summary?.ofAdmin && !changes['watch']) {
       const { rotation: _, ...others } = changes
       const skip = this.summary.repair && this.typed('skip')
       return this.onAdmins(this.retryCommand, { skip, ...others })

@@ -14,19 +14,14 @@ import { clusterIdsOf, type PendingRecord } from '../../rotation/record/pending-
 import { changingClusters, requireFit } from '../../rotation/record/scope.js'
 import { hasMfa, hasQuorumKey } from '../../rotation/steps/eligibility.js'
 import type { AdminStore } from '../inputs/admin-store.js'
-import { clusterIdsIn, declaredIn, scopeOf } from '../members.js'
+import { asOnlyUser } from '../inputs/admin-store.js'
+import { clusterIdsIn, scopeOf } from '../members.js'
 import type { Context } from '../services/services.js'
 import { takeOverRotation } from './resume.js'
 import { type RotateOptions, startWith, type Work } from './rotate.js'
 import { type RotationResult, type RunOptions, resultOf } from './run.js'
 
 // An admin is changed by an ordinary rotation or repair, in which it's the family's only user.
-
-const asOnlyUser = (context: Context, user: UserKey): Context => {
-  const own = { users: [userOfKey(user)], alternate: false, createMissing: true, bakeMs: 0 }
-  const declared = { ...declaredIn(context.settings), ...own }
-  return { ...context, settings: { ...context.settings, ...own, declared, newPasswords: [] } }
-}
 
 /** A new rotation or repair of one admin. Without `consent`, it was given before. */
 interface AdminWork extends Pick<Work, 'repair' | 'logins' | 'consent'> {
@@ -124,7 +119,7 @@ export const continueAdmin = async (
   const scope = scopeOf(context.settings)
   await context.services.adopt(record, scope)
   const by = otherAdmin(stored.admins, user).user
-  context.notify({ code: 'CHANGING_ADMIN', user, by, isRepair: record.repair })
+  if (!options.dryRun) context.notify({ code: 'CHANGING_ADMIN', user, by, isRepair: record.repair })
   const isLeftOut = changingClusters(record).every((one) => isSkipped(one, options.skip ?? []))
   const state = await takeOverRotation(context, options, {
     // A repair whose clusters are all skipped can only be canceled.

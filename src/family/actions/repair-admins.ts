@@ -37,7 +37,10 @@ import { askToStart, fetchConfiguredAdmins, type RotationResult } from './run.js
 /** What holds for one repair. `currentPasswords` are for users that the store has none for. */
 export interface RepairOptions
   extends Omit<RotateOptions, 'noRollback' | 'reviewed' | 'pauseBefore'> {
-  /** Those that name a cluster are tried there instead of what `adminStore` has, as after a restore. */
+  /**
+   * Those that name a cluster are tried there if `adminStore` has no certain password for it, as
+   * after a restore. With `retry`, they are also tried instead of one.
+   */
   readonly adminPasswords?: Settings['adminPasswords']
 }
 
@@ -128,9 +131,10 @@ export class RepairWithAdmins {
     const all = clustersOf(context.settings)
     const adminPasswords =
       this.options.adminPasswords?.filter(({ cluster }) => cluster !== null) ?? []
-    const used = all.filter((one) =>
-      adminPasswords.some(({ cluster }) => cluster?.clusterId === one.clusterId),
-    )
+    // Otherwise a flag that is left in a script would cost a failed login.
+    const used = all
+      .filter(({ clusterId }) => this.options.retry || !stored.loginOn(clusterId))
+      .filter((one) => adminPasswords.some(({ cluster }) => cluster?.clusterId === one.clusterId))
     const settings = { ...context.settings, adminPasswords }
     const { adminOf } = await fetchConfiguredAdmins({ ...context, settings }, { used, all })
     for (const cluster of all) {

@@ -10,9 +10,10 @@ import type { OnEntry } from '../../rotation/journal/journal.js'
 import type { Checkpoint } from '../../rotation/record/pending-record.js'
 import type { Store } from '../../store/store.js'
 import type { HostEvent } from '../host.js'
-import { clusterIdsIn } from '../members.js'
-import type { Context, Services } from '../services/services.js'
-import { findLead, locate, type RotationChoice } from './locate.js'
+import { asOnlyUser, OF_ADMINS } from '../inputs/admin-store.js'
+import { adminSecretsOf, clusterIdsIn } from '../members.js'
+import type { Context, Services, StoreUse } from '../services/services.js'
+import { findLead, locate, type RotationChoice, searchJournals } from './locate.js'
 
 /** Which rotation to read, and how. */
 export interface StatusOptions extends RotationChoice {
@@ -33,6 +34,20 @@ export interface RotationStatus extends Status {
 
 /** Reads the journal and the locks, and the store if it can be opened. It changes nothing. */
 export const status = async (context: Context, options: StatusOptions): Promise<RotationStatus> => {
+  const journals = options.journals ?? (await searchJournals(context, options.rotationId))
+  const choice = { ...options, journals }
+  const { ofAdmin, users = [] } = journals.state?.record ?? {}
+  // A journal only chooses between the two admins of the settings.
+  const admin = ofAdmin && adminSecretsOf(context.settings)?.users.find((own) => own === users[0])
+  if (admin === undefined) return statusIn(context, choice)
+  return statusIn(asOnlyUser(context, admin), choice, OF_ADMINS)
+}
+
+const statusIn = async (
+  context: Context,
+  options: StatusOptions,
+  which: Pick<StoreUse, 'of'> = {},
+): Promise<RotationStatus> => {
   const { settings, services, notify } = context
   const lead = await findLead(context, options)
   const { journal } = lead
@@ -49,10 +64,10 @@ export const status = async (context: Context, options: StatusOptions): Promise<
     }
     return { ...(await readStatus(located, ports)), storeCompared: store !== null, holdsLocks }
   }
-  if (settings.store === undefined) return read(null)
+  if (settings.store === undefined && which.of === undefined) return read(null)
   try {
     const mayPrompt = options.mayPrompt !== false || journal === null
-    const use = { ...lead.secrets, mayCreate: false, mayPrompt, onlyReads: true }
+    const use = { ...lead.secrets, ...which, mayCreate: false, mayPrompt, onlyReads: true }
     return await read(await services.openStore(use))
   } catch (error) {
     if (journal === null || !isOutage(error)) throw error

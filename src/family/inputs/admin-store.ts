@@ -16,7 +16,7 @@ import type { RotationPorts } from '../../rotation/engine/ports.js'
 import { lastSetAt } from '../../rotation/record/skips.js'
 import type { Store } from '../../store/store.js'
 import { formatStoreForm, type StoreForm } from '../../store/store-form.js'
-import { adminSecretsOf, userKeysIn } from '../members.js'
+import { adminSecretsOf, declaredIn, userKeysIn } from '../members.js'
 import type { Context, StoreUse } from '../services/services.js'
 import { requireSettings, type Settings } from '../settings.js'
 
@@ -156,4 +156,11 @@ export const requireAdmins = (settings: Settings): readonly UserKey[] => {
   const [reason] = faults.find(([, applies]) => applies) ?? []
   if (reason !== undefined) throw new LockstepError({ code: 'BAD_ADMINS', reason })
   return users
+}
+
+/** The context of a rotation of this admin. */
+export const asOnlyUser = (context: Context, user: UserKey): Context => {
+  const own = { users: [userOfKey(user)], alternate: false, createMissing: true, bakeMs: 0 }
+  const declared = { ...declaredIn(context.settings), ...own }
+  return { ...context, settings: { ...context.settings, ...own, declared, newPasswords: [] } }
 }
