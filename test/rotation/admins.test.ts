@@ -186,3 +186,15 @@ test('the store gives the password that the admin had at any time', async () => 
   )
   expect(found).toEqual(['admin', 'new2', 'new4', 'new6'])
 })
+
+test.each([
+  'repair',
+  'repair --skip cluster-b',
+])("%s cancels an admin's repair whose cluster is cold again", async (command) => {
+  const world = await startedCold()
+  world.at('setPassword admin', 'kill-after')
+  await world.A.run('repair')
+  world.cluster('b').empty()
+  expect((await world.B.run(command)).outcome).toBe('completed')
+  expect((await world.B.run('admin')).codes).toEqual([])
+})

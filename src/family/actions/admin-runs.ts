@@ -1,4 +1,3 @@
-import { isSkipped } from '../../clusters/choose-clusters.js'
 import { hasCode, LockstepError } from '../../common/errors.js'
 import { findUser, type UserKey, userOfKey } from '../../common/hsm-user.js'
 import { historyOf } from '../../rotation/admins/history.js'
@@ -11,7 +10,7 @@ import type { TargetState } from '../../rotation/engine/target-states.js'
 import { summarize } from '../../rotation/history/summary.js'
 import { changeState, type StateChange } from '../../rotation/record/behind.js'
 import { clusterIdsOf, type PendingRecord } from '../../rotation/record/pending-record.js'
-import { changingClusters, requireFit } from '../../rotation/record/scope.js'
+import { requireFit } from '../../rotation/record/scope.js'
 import { hasMfa, hasQuorumKey } from '../../rotation/steps/eligibility.js'
 import type { AdminStore } from '../inputs/admin-store.js'
 import { asOnlyUser } from '../inputs/admin-store.js'
@@ -120,16 +119,15 @@ export const continueAdmin = async (
   await context.services.adopt(record, scope)
   const by = otherAdmin(stored.admins, user).user
   if (!options.dryRun) context.notify({ code: 'CHANGING_ADMIN', user, by, isRepair: record.repair })
-  const isLeftOut = changingClusters(record).every((one) => isSkipped(one, options.skip ?? []))
-  const state = await takeOverRotation(context, options, {
-    // A repair whose clusters are all skipped can only be canceled.
-    command: record.repair && isLeftOut && !record.finishing ? 'rollback' : 'resume',
-    record,
-    scope,
-    store: stored.store,
-    otherAdmin: stored.logins(clusterIdsOf(record), user),
-  })
-  return { summary: summarize(state), preview: null }
+  const logins = stored.logins(clusterIdsOf(record), user)
+  const takeOver = async (command: 'resume' | 'rollback') => {
+    const rotation = { command, record, scope, store: stored.store, otherAdmin: logins }
+    return { summary: summarize(await takeOverRotation(context, options, rotation)), preview: null }
+  }
+  const resumed = await takeOver('resume')
+  // A repair whose clusters are all skipped, or cold again, can only be canceled.
+  const isEmpty = resumed.summary.problems[0]?.code === 'EVERYTHING_SKIPPED'
+  return record.repair && isEmpty ? takeOver('rollback') : resumed
 }
 
 const requireUsable = (
