@@ -85,25 +85,6 @@ test('a failed replica stops a rotation until the printed commands have replaced
   expect((await site.application(REPLICA)).password).toBe(NEW_PASSWORD)
 })
 
-test('a replica can be read, and written once the printed command has promoted it', async () => {
-  await using site = await open()
-  const create = `create-secret --name ${SecretId} --secret-string '${OLD_VALUE}' --add-replica-regions Region=${REPLICA}`
-  const { ARN } = JSON.parse(await site.shell(`aws secretsmanager ${create}`))
-  const store = `--store=secretsmanager:${ARN.replace(PRIMARY, REPLICA)}`
-  const get = await site.run([
-    'store',
-    'get',
-    'payments',
-    store,
-    `--to=command:grep -qx ${OLD_PASSWORD}`,
-  ])
-  const refused = await site.rotate('start', NEW, store)
-  expect([get.exitCode, endOf(refused)]).toEqual([0, '3 refused STORE_UNWRITABLE'])
-  await site.paste(refused)
-  expect(endOf(await site.rotate('start', NEW, store))).toBe('0 completed')
-  expect(await site.read(REPLICA)).toMatchObject({ password: NEW_PASSWORD, host: 'hsm.example' })
-})
-
 test.each([
   ['delete-secret', 'STORE_MISSING'],
   ['rotate-secret', 'STORE_UNWRITABLE'],

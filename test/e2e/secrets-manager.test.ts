@@ -6,63 +6,38 @@ import {
   CreateSecretCommand,
   GetSecretValueCommand,
   PutSecretValueCommand,
-  StopReplicationToReplicaCommand,
 } from '@aws-sdk/client-secrets-manager'
 import { expect, test } from '@jest/globals'
 import { OLD_PASSWORD } from '../helpers/families.js'
 import type { Ended } from '../helpers/lockstep.js'
 import { NEW, OLD, openSecretSite, PRIMARY, REPLICA, SecretId } from '../helpers/secret-site.js'
 import { endOf } from '../helpers/site.js'
-import { NEW_PASSWORD } from '../helpers/workplace.js'
 
 const commandsOf = ({ json }: Ended): string[] =>
   json.error.next.map(({ command }: { command: string }) => command)
 
-test("another host finishes with a promoted replica while the primary's Region is lost", async () => {
-  await using site = await openSecretSite({ fleet: { behaviour: { promotedListedMs: 0 } } })
+test("without the primary's Region, a status reads a replica, and a writer names the failover", async () => {
+  await using site = await openSecretSite()
   const create = new CreateSecretCommand({
     Name: SecretId,
     AddReplicaRegions: [{ Region: REPLICA }],
   })
   const arn = (await site.client().send(create)).ARN?.replace(PRIMARY, REPLICA)
-  const store = `--store=secretsmanager:${arn}`
-  const onB = (...args: string[]) =>
-    site.run(['rotate', ...args, 'payments', store, '--json'], site.machineB)
+  const onB = (...args: string[]) => site.run(['rotate', ...args, '--json'], site.machineB)
   const started = await site.rotate('start', OLD, NEW, '--pause-before=canary')
   expect(started.stderr).not.toContain('replica')
-  const faults = [
-    await site.fault(`unreachable --region ${PRIMARY}`),
-    await site.fault(`aws-error --region ${PRIMARY}`),
-  ]
+  await site.fault(`aws-error --region ${PRIMARY}`)
 
-  const status = await site.run(['rotate', 'status', 'payments', '--json'], site.machineB)
+  const status = await onB('status', 'payments')
   expect(endOf(status)).toBe('4 paused PAUSE_REQUESTED')
   expect(status.stderr).toContain(`from its replica in ${REPLICA}`)
-  const writer = await site.run(['rotate', 'resume', 'payments', '--json'], site.machineB)
+  const failover = `lockstep dr failover payments --lost ${PRIMARY}`
+  const writer = await onB('resume', 'payments')
   expect(endOf(writer)).toBe('3 STORE_UNREADABLE')
-  const refused = await onB('resume', `--skip=${PRIMARY}`)
-  expect(endOf(refused)).toBe('4 paused STORE_UNWRITABLE')
-  expect(commandsOf(refused)).toContain(
-    `aws secretsmanager stop-replication-to-replica --secret-id ${arn} --region ${REPLICA}`,
-  )
-  expect([await site.passwords(), (await site.application(REPLICA)).password]).toEqual([
-    'new old',
-    OLD_PASSWORD,
-  ])
-
-  await site.client(REPLICA).send(new StopReplicationToReplicaCommand({ SecretId }))
-  expect(endOf(await onB('resume', `--skip=${PRIMARY}`))).toBe('6 completed HSMS_SKIPPED')
-  expect([await site.passwords(), (await site.application(REPLICA)).password]).toEqual([
-    'new new',
-    NEW_PASSWORD,
-  ])
-
-  for (const end of faults) await end()
-  const outdated = await site.rotate('rollback')
-  expect([endOf(outdated), await site.passwords()]).toEqual(['3 STORE_OUTDATED', 'new new'])
-  expect(commandsOf(outdated).join()).toContain(
-    `--store 'secretsmanager:arn:aws:secretsmanager:${REPLICA}:`,
-  )
+  expect(commandsOf(writer)).toEqual([failover])
+  const onReplica = await onB('resume', 'payments', `--store=secretsmanager:${arn}`)
+  expect(endOf(onReplica)).toBe('4 paused STORE_UNWRITABLE')
+  expect(commandsOf(onReplica)).toContain(failover)
 })
 
 test('a rollback restores the old password on the HSMs and in AWSCURRENT, although a person replaced it', async () => {

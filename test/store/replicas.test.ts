@@ -11,14 +11,17 @@ import { readStore, storeFindings } from '../../src/check/store.js'
 import { formatNotice } from '../../src/cli/catalog/catalog.js'
 import type { UserKey } from '../../src/common/hsm-user.js'
 import type { RegionName } from '../../src/common/ids.js'
+import type { Where } from '../../src/hsm/target.js'
 import { findWrongSecret, readDue } from '../../src/rotation/due.js'
 import { secretSource } from '../../src/secrets/secret-source.js'
+import { noteSchema } from '../../src/store/note.js'
 import { parseCheckpoints } from '../../src/store/secrets-manager/checkpoints.js'
 import {
   type SecretsOptions,
   secretsManagerStore,
 } from '../../src/store/secrets-manager/secrets-manager-store.js'
 import type { Store } from '../../src/store/store.js'
+import { REUSE_MS } from '../../src/store/store.js'
 import { awsContext, secretSources } from '../helpers/aws-context.js'
 import { REGION as PRIMARY, startSecretsServer } from '../helpers/secrets-server.js'
 import { APP, idOf, passwordsOf, stateOf, versionOf } from '../helpers/stores.js'
@@ -110,17 +113,10 @@ test('a promoted replica is a separate secret', async () => {
   expect(await copyIn(REPLICA, store)).toBe('separate old null')
 })
 
-test('after a promotion, the plan warns of each copy that stays behind, and says how it follows', async () => {
-  const third = 'ap-southeast-2'
-  await replicate(third, 'alias/third')
-  await server.client(REPLICA).send(new StopReplicationToReplicaCommand({ SecretId }))
-  const promoted = open({ region: REPLICA, client: server.client(REPLICA) })
-  expect(await promoted.warnings([APP], [PRIMARY, REPLICA, third])).toEqual([
-    { code: 'COPY_SEPARATE', replica: expect.not.objectContaining({ followsAnother: true }) },
-    {
-      code: 'COPY_SEPARATE',
-      replica: expect.objectContaining({ region: third, followsAnother: true }),
-    },
+test('the plan warns of another secret that has the same name', async () => {
+  await server.client(OTHER).send(new CreateSecretCommand({ Name: SecretId }))
+  expect(await open().warnings([APP], [PRIMARY, REPLICA, OTHER])).toMatchObject([
+    { code: 'COPY_SEPARATE', replica: { region: OTHER } },
   ])
 })
 
@@ -357,4 +353,70 @@ test("a primary that still lists a promoted replica can't be written", async () 
   await server.client(REPLICA).send(new StopReplicationToReplicaCommand({ SecretId }))
   server.intercept = async (_call, _input, pass) => ({ ...(await pass()), ...listed })
   await expect(open().checkWritable([APP])).rejects.toMatchObject({ code: 'STORE_OUTDATED' })
+})
+
+const openInFamily = () => open({ clusterRegions: [PRIMARY, REPLICA, OTHER] })
+
+const clusterIn = (region: string) =>
+  ({ region, clusterId: 'cluster-aaaaaaaaaaa', hsmIds: [] }) as unknown as Where
+
+/** Gives the secret of this Region a note that names it, and the password `new`. */
+const takeOverIn = async (region: string) => {
+  const there = open({ region, client: server.client(region) })
+  const facts = { counter: 1, primary: region, lost: [PRIMARY], replicas: [] }
+  const note = noteSchema.parse({ ...facts, at: '2026-12-01T00:00:00Z', user: 'ops', host: 'b' })
+  await there.putState(APP, { versionId: idOf('note'), kept: [], ending: null, note }, null)
+  const { current } = await there.read(APP)
+  await there.put(APP, 'current', versionOf('new'), current?.versionId ?? null)
+}
+
+const failOver = async () => {
+  await server.client(REPLICA).send(new StopReplicationToReplicaCommand({ SecretId }))
+  await takeOverIn(REPLICA)
+}
+
+test('the copy with the highest note is the store, also while the old primary answers', async () => {
+  await failOver()
+  const store = openInFamily()
+  expect(await passwordsOf(store)).toMatchObject({ current: 'new' })
+  await expect(store.checkWritable([APP])).resolves.toBeUndefined()
+})
+
+test("a note in another secret of the same name doesn't count", async () => {
+  await server.client(OTHER).send(new CreateSecretCommand({ Name: SecretId }))
+  await takeOverIn(OTHER)
+  expect(await passwordsOf(openInFamily())).toMatchObject({ current: 'old' })
+})
+
+test('a store that was opened before a failover may no longer change the other Regions', async () => {
+  const store = openInFamily()
+  await store.read(APP)
+  await store.requireAuthority(APP, clusterIn(REPLICA))
+  await failOver()
+  now += REUSE_MS
+  await expect(store.requireAuthority(APP, clusterIn(REPLICA))).rejects.toMatchObject({
+    code: 'STORE_OUTDATED',
+  })
+})
+
+test("a Region that doesn't answer is off limits only if it has a replica", async () => {
+  failIn(REPLICA, 'region-denied')
+  failIn(OTHER, 'region-denied')
+  const store = openInFamily()
+  await store.read(APP)
+  await expect(store.requireAuthority(APP, clusterIn(REPLICA))).rejects.toMatchObject({
+    code: 'COPY_NOT_RESPONDING',
+  })
+  await expect(store.requireAuthority(APP, clusterIn(OTHER))).resolves.toBeUndefined()
+})
+
+test("a replica that still follows the old primary doesn't pass for having the password", async () => {
+  await replicate(OTHER)
+  await failOver()
+  const store = openInFamily()
+  await store.read(APP)
+  const answers = await store.readBack(APP, { version: versionOf('new'), label: 'current' }, [
+    OTHER,
+  ])
+  expect(answers[0]).toMatchObject({ hasPassword: false, problem: { code: 'COPY_DETACHED' } })
 })

@@ -659,7 +659,6 @@ test.each([
   [{ __type: 'ResourceNotFoundException' }, 'create-secret --name'],
   [{ DeletedDate: 1 }, 'restore-secret --secret-id'],
   [{ RotationEnabled: true }, 'cancel-rotate-secret --secret-id'],
-  [{ PrimaryRegion: 'us-east-1' }, 'stop-replication-to-replica --secret-id'],
 ])('a secret described with %j is refused with the command that fixes it', async (details, command) => {
   intercept('DescribeSecret', async (pass) => ({ ...(await pass()), ...details }))
   const { next } = await operatorErrorOf(() => open().checkWritable([APP]))
@@ -696,7 +695,7 @@ test("the store's description names the secret's Region and account", async () =
     [`${SecretId}/{user}`, pattern],
     [pattern, pattern],
   ]) {
-    const store = open({ client: server.client('us-east-1') }, id)
+    const store = open({ client: server.client('us-east-1'), region: 'us-east-1' }, id)
     await store.read(APP)
     expect(store.description).toBe(`secretsmanager:${description}`)
   }

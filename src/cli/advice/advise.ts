@@ -56,6 +56,9 @@ export const documentOf = (summary: Summary, line: CommandLine): RotationDocumen
   return { ...facts, error: advise(summary, line) }
 }
 
+/** These would stop a rollback too. */
+const NEEDS_STORE = ['STORE_UNREADABLE', 'STORE_UNWRITABLE', 'STORE_OUTDATED']
+
 const explain = (problem: Problem, situation: Situation, verbose = true): ErrorReport => {
   const { summary } = situation
   const [message, ...advice] = wordsFor(problem, situation)
@@ -71,7 +74,8 @@ const explain = (problem: Problem, situation: Situation, verbose = true): ErrorR
     (other) => other !== headlineOf(problem),
   )
 
-  const offersRollback = extras.rollback !== false && situation.offersRollback
+  const offersRollback =
+    extras.rollback !== false && situation.offersRollback && !NEEDS_STORE.includes(codeOf(problem))
   const next = [
     ...resolveAdvice(advice, (flags) => situation.retryReplacing(flags)),
     summary !== null &&

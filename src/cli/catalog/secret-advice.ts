@@ -52,14 +52,12 @@ export const copyIsSeparate = (copy: ReplicaRef): readonly [string, ...Advice[]]
   const { secret, region } = copy
   const home = secret.access.region
   const there = { ...secret, id: idIn(region, secret.id), access: { ...secret.access, region } }
-  const detach = 'stop-replication-to-replica'
   const remove = `remove-regions-from-replication --remove-replica-regions ${region}`
   const onlyIf = `Only if ${home} has the right password`
   const overwrite = `${replicateTo(copy)} --force-overwrite-replica-secret`
   return [
     `the secret ${secret.name} in ${region} isn't a replica of the one in ${home}\nApplications there get no new password, and then lock the user.`,
     onSecret(there, 'It may have a newer password, so see when it was changed', 'describe-secret'),
-    ...(copy.followsAnother ? [onSecret(there, 'Detach it from its old primary', detach)] : []),
     ...(copy.hasFailedTry
       ? [onSecret(secret, `${onlyIf}, remove the failed replica`, remove)]
       : []),

@@ -323,7 +323,7 @@ export const FINDING_ROWS: Rows<OwnCode> = {
     ],
   },
   COPY_SEPARATE: {
-    meaning: "A Region's copy of the secret doesn't follow the primary, as after a promotion",
+    meaning: 'A Region has another secret of the same name, instead of a replica',
     why: ({ region }) => `the secret in ${region} isn't a replica`,
     say: ({ copy }) => {
       const [message, ...advice] = copyIsSeparate(copy)

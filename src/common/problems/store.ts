@@ -23,8 +23,6 @@ export interface ReplicaRef {
   readonly region: string
   /** Null for AWS's own key, or if there is no replica. */
   readonly kmsKeyId: string | null
-  /** It's set if the secret there is a replica of another primary. AWS overwrites no such one. */
-  readonly followsAnother?: true
   /** It's set if the primary lists a failed try to replicate over that secret. It blocks the next. */
   readonly hasFailedTry?: true
 }

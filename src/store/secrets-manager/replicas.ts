@@ -182,7 +182,6 @@ const listedIn = (primary: AwsSecret, region: string) =>
 /** A replica that takes its place should get the same KMS key. */
 const separateRef = (primary: AwsSecret, copy: AwsSecret): ReplicaRef => ({
   ...replicaRef(primary, copy.region, copy.details.KmsKeyId),
-  ...(copy.primaryRegion !== null && { followsAnother: true }),
   ...(listedIn(primary, copy.region)?.Status === 'Failed' && { hasFailedTry: true }),
 })
 

@@ -42,6 +42,8 @@ test('a silence gets no command if nothing would be left', () => {
   expect(commandFor([aws(US), aws(EU)], begun())).toBeNull()
 })
 
-test("a silence of the store's own Region gets no --skip, which wouldn't help", () => {
-  expect(commandFor([aws(US), { kind: 'store', region: US.region }], begun())).toBeNull()
+test("a silence of the store's own Region gets the failover, since --skip wouldn't help", () => {
+  expect(commandFor([aws(US), { kind: 'store', region: US.region }], begun())).toBe(
+    'lockstep dr failover payments --lost us-east-1',
+  )
 })

@@ -75,6 +75,15 @@ const withRecord = (fields: object) => (version: Version) => ({
 })
 const withControlCharacter = () => ({ password: new Secret('TEST-old-1\rlogout') })
 
+const useReplicatedSecret = async (site: Stage) => {
+  const aws = secretsManagerOf(site)
+  const SecretString = JSON.stringify({ username: 'app_crypto', password: OLD_PASSWORD })
+  const AddReplicaRegions = [{ Region: 'eu-west-1' }]
+  await aws.send(new CreateSecretCommand({ Name: 'hsm/app', SecretString, AddReplicaRegions }))
+  aws.destroy()
+  await writeFamily(site, { store: 'secretsmanager:hsm/app', 'store-identity': undefined })
+}
+
 /** The store has what lockstep can't use. */
 export const STORE_SCENES: readonly Scene[] = [
   {
@@ -142,14 +151,18 @@ export const STORE_SCENES: readonly Scene[] = [
     results: ['3 old old'],
   },
   {
+    code: 'COPY_NOT_RESPONDING',
+    stage: async (site) => {
+      await useReplicatedSecret(site)
+      await site.fault('action-denied --action DescribeSecret --region eu-west-1')
+      return site.run(['rotate', 'start', ...FAMILY, '--yes'])
+    },
+    results: [GENERATED, '6 other old'],
+  },
+  {
     code: 'COPY_OUTDATED',
     stage: async (site) => {
-      const aws = secretsManagerOf(site)
-      const SecretString = JSON.stringify({ username: 'app_crypto', password: OLD_PASSWORD })
-      const AddReplicaRegions = [{ Region: 'eu-west-1' }]
-      await aws.send(new CreateSecretCommand({ Name: 'hsm/app', SecretString, AddReplicaRegions }))
-      aws.destroy()
-      await writeFamily(site, { store: 'secretsmanager:hsm/app', 'store-identity': undefined })
+      await useReplicatedSecret(site)
       // The hook runs after the replica has returned the pending password.
       const simulator = `node ${projectPath('bin/lockstep-sim.js')}`
       const fail = `${simulator} fault replica-failed --region eu-west-1 --dir ${site.fleet.dir}`
