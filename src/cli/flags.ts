@@ -355,7 +355,19 @@ export const runFlags = {
 const { skip: _skip, ...ofWholeRun } = runFlags
 
 /** A failover and a failback take the clusters, users and stores only from the family. */
-export const recoveryFlags = { ...adminFlags, ...storeKeyFlags, ...ofWholeRun }
+export const recoveryFlags = {
+  ...adminFlags,
+  'current-password': listFlag({
+    summary: 'The password to set, if the store has none',
+    helpValue: '[USER=]SECRET',
+  }),
+  ...storeKeyFlags,
+  ...ofWholeRun,
+  'discard-pending': Flags.boolean({
+    summary: "Replace a rotation whose record can't be used",
+    helpGroup: 'failures',
+  }),
+}
 
 /** The flags of one run, as the library takes them. */
 export const runOptions = (flags: {

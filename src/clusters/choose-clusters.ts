@@ -24,7 +24,8 @@ export const isSkipped = (
   skip: readonly string[],
 ): boolean =>
   skip.some(
-    (value) => value === cluster.region || readClusterRef(value)?.clusterId === cluster.clusterId,
+    (value) =>
+      value === cluster.region || (readClusterRef(value)?.clusterId ?? value) === cluster.clusterId,
   )
 
 /**

@@ -23,6 +23,8 @@ const DOES_THE_WORK: Readonly<Record<string, string>> = {
   doctor: 'rotate start',
   'rotate plan': 'rotate start',
   repair: 'rotate start',
+  'dr failover': 'rotate start',
+  'dr failback': 'rotate start',
   'rotate status': 'rotate resume',
   report: 'rotate resume',
 }
@@ -75,7 +77,7 @@ export class Situation {
    */
   get retryCommand(): string {
     const { summary, line } = this
-    if (summary === null || this.#isRecovery) return line.command
+    if (summary === null || this.isRecovery) return line.command
     if (summary.ofAdmin) return summary.repair ? 'repair' : 'rotate admin'
     if (!this.hasBegun) return STARTS.includes(line.command) ? line.command : 'rotate start'
     const rollsBack = summary.direction === 'back' || line.command === 'rotate rollback'
@@ -83,14 +85,14 @@ export class Situation {
   }
 
   /** A failover and a failback continue their own runs. */
-  get #isRecovery(): boolean {
+  get isRecovery(): boolean {
     return this.line.command.startsWith('dr ')
   }
 
   /** Whether to advise a rollback as an alternative. */
   get offersRollback(): boolean {
     const { summary } = this
-    if (summary?.ofAdmin || this.#isRecovery) return false
+    if (summary?.ofAdmin || this.isRecovery) return false
     const isOpen = summary?.outcome === 'paused' || summary?.outcome === 'running'
     return isOpen && summary.rollback.possible === true && this.retryCommand !== 'rotate rollback'
   }
@@ -142,9 +144,10 @@ export class Situation {
    */
   retry(changes: FlagChanges = {}, toAdd: readonly string[] = []): string {
     const { retryCommand } = this
-    if (this.hasBegun) return this.onRotation(retryCommand, changes)
     const needed = [...toAdd, ...Object.keys(changes).filter((flag) => changes[flag] !== false)]
     const fits = needed.every((flag) => flag in this.line.flagsOf(retryCommand))
+    if (this.hasBegun)
+      return this.onRotation(this.isRecovery && !fits ? 'rotate resume' : retryCommand, changes)
     return this.command(
       fits ? retryCommand : (DOES_THE_WORK[retryCommand] ?? retryCommand),
       changes,

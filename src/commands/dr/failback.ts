@@ -19,7 +19,12 @@ export default class DrFailback extends FamilyCommand {
   async run() {
     const { args, flags } = await this.parse(DrFailback)
     const settings = await this.readFamily(args.family)
-    const options = { ...shared.runOptions(flags), adminPasswords: this.overrides.adminPasswords }
+    const options = {
+      ...shared.runOptions(flags),
+      discardPending: flags['discard-pending'],
+      currentPasswords: this.overrides.currentPasswords,
+      adminPasswords: this.overrides.adminPasswords,
+    }
     const follower = new RecoveryFollower(this.output, settings, flags)
     return follower.run((family) => family.failback(options))
   }

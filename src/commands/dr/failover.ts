@@ -29,6 +29,8 @@ export default class DrFailover extends FamilyCommand {
     const options = {
       ...shared.runOptions(flags),
       lost,
+      discardPending: flags['discard-pending'],
+      currentPasswords: this.overrides.currentPasswords,
       adminPasswords: this.overrides.adminPasswords,
     }
     const follower = new RecoveryFollower(this.output, settings, flags)

@@ -25,7 +25,7 @@ import {
 import type { Context } from '../services/services.js'
 import { DEFAULTS, requireSettings, type Settings } from '../settings.js'
 import type { ForUser } from '../values.js'
-import { learnLost, withoutLost } from './lost.js'
+import { isLost, learnLost } from './lost.js'
 import { requireUsers } from './plan.js'
 import { fetchConfiguredAdmins } from './run.js'
 
@@ -90,7 +90,7 @@ const checkWith = async (
   // Only the store says which Regions not to wait for. If it can't be read, that becomes a finding.
   const opening = openStore(context)
   const store = await opening.catch(() => null)
-  const left = withoutLost(context, clusters)
+  const left = clusters.filter((cluster) => !isLost(context, cluster))
   const lost = [...services.lost].map(
     async (region) => [region, await services.isAnswering(region)] as const,
   )
@@ -130,11 +130,23 @@ const checkWith = async (
     isRunning: (rotationId) => services.isRunning(rotationId),
   }
   const [checked, ...answers] = await Promise.all([
-    checkFamily({ ...request, clusters: left }, ports),
+    left.length === 0
+      ? nothingSeen(services.clock.now())
+      : checkFamily({ ...request, clusters: left }, ports),
     ...lost,
   ])
   return withLostRegions(checked, new Map(answers), clusters)
 }
+
+/** If all clusters are lost, that is all there is to say. */
+const nothingSeen = (now: Date): FamilyCheck => ({
+  checkedAt: now.toISOString(),
+  state: 'unknown',
+  regions: [],
+  password: null,
+  rotation: null,
+  findings: [],
+})
 
 const adminOf = ({ admins = [] }: Settings, clusterId: ClusterId) => {
   const own = admins.find(({ cluster }) => cluster?.clusterId === clusterId)

@@ -4,6 +4,7 @@ import type { UserKey } from '../../common/hsm-user.js'
 import type { RegionName } from '../../common/ids.js'
 import type { RotationPorts } from '../../rotation/engine/ports.js'
 import { secretsOf } from '../../rotation/record/alternate.js'
+import type { PendingRecord } from '../../rotation/record/pending-record.js'
 import type { Note } from '../../store/note.js'
 import type { Store } from '../../store/store.js'
 import { clustersOf, declaredIn, regionsUsedBy, scheduleOf } from '../members.js'
@@ -71,7 +72,8 @@ export const refuseWhileLost = ({ services: { lost } }: Context): void => {
 
 type Located = Pick<ClusterRef, 'region'>
 
-const isLost = ({ services }: Context, { region }: Located): boolean =>
+/** Whether the action does without a cluster's Region. */
+export const isLost = ({ services }: Context, { region }: Located): boolean =>
   region !== undefined && services.lost.has(region)
 
 /**
@@ -101,6 +103,12 @@ export const skipLost = (
 export const hooksWithoutLost = (
   context: Context,
   hooks: RotationPorts['hooks'],
+): RotationPorts['hooks'] => hooksStarting(hooks, (region) => !isLost(context, { region }))
+
+/** Hooks that start applications only in some Regions. */
+export const hooksStarting = (
+  hooks: RotationPorts['hooks'],
+  mayStart: (region: RegionName, record: PendingRecord) => boolean,
 ): RotationPorts['hooks'] => {
   const start = hooks['after-change']
   if (start === undefined) return hooks
@@ -109,7 +117,7 @@ export const hooksWithoutLost = (
     'after-change': (record, on, outcome) =>
       start(
         record,
-        on.filter((cluster) => !isLost(context, cluster)),
+        on.filter(({ region }) => mayStart(region, record)),
         outcome,
       ),
   }

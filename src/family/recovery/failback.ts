@@ -1,6 +1,7 @@
 import { allSettled } from '../../common/all-settled.js'
 import { LockstepError, stopAt } from '../../common/errors.js'
 import type { RegionName } from '../../common/ids.js'
+import { override } from '../../common/override.js'
 import type { Problem } from '../../common/problems/problem.js'
 import { unlinked } from '../../dr/link-copies.js'
 import { bringHome, makePrimary } from '../../dr/make-primary.js'
@@ -9,14 +10,15 @@ import { secretsOf, userOf } from '../../rotation/record/alternate.js'
 import { changeState, labeledPasswords, usersIn } from '../../rotation/record/behind.js'
 import type { PendingRecord } from '../../rotation/record/pending-record.js'
 import { copiesAmong, isDetached } from '../../store/sightings.js'
-import { lostIn } from '../actions/lost.js'
+import { hooksStarting, lostIn } from '../actions/lost.js'
 import { openForChange } from '../actions/rotate.js'
 import { clustersOf, regionsUsedBy, scheduleOf } from '../members.js'
-import type { Context } from '../services/services.js'
+import type { Context, RotationServices } from '../services/services.js'
 import {
   type ChosenSecret,
   lookAtStores,
   Obstacles,
+  runningRegions,
   type SeenSecret,
   type Surveyed,
   survey,
@@ -43,7 +45,7 @@ export const failback = async (
   const lost = lostIn(stores.notes, settings)
 
   const obstacles = new Obstacles()
-  const surveyed = await survey(context, stores.secrets, [], obstacles)
+  const surveyed = await survey(context, stores.secrets, options, obstacles)
   const plan = planOf(context, surveyed, lost)
   const { regions: returning } = plan
   for (const problem of troubleIn(surveyed.before)) {
@@ -54,12 +56,19 @@ export const failback = async (
 
   const { secrets } = surveyed
   const afterVerify = async (record: PendingRecord) => {
-    if (!record.repair || record.direction === 'back') return
-    const repaired = returning.filter((region) => !skipsRunningCluster(record, region))
+    const repaired = returning.filter((region) => hasRepaired(record, region))
+    if (repaired.length === 0) return
     const own = secrets.filter(({ user }) => record.users.includes(user))
     await allSettled(own.map((secret) => serveIn(tasks, secret, repaired)))
   }
-  const tasks = new Tasks(context, plan, options, { afterVerify })
+  // Until then, their applications would log in with an outdated password, and lock the user.
+  const hooks: RotationServices['hooks'] = (...use) =>
+    hooksStarting(
+      services.hooks(...use),
+      (region, record) => !returning.includes(region) || hasRepaired(record, region),
+    )
+  const guarded = { ...context, services: override(services, { hooks }) }
+  const tasks = new Tasks(guarded, plan, options, { afterVerify })
   // No run can write a secret that has two primaries.
   const settle = () =>
     allSettled(secrets.map(({ copies, from }) => makePrimary(copies, from, lost, services)))
@@ -76,7 +85,7 @@ export const failback = async (
     },
     repair: async () => {
       await settle()
-      await repairReturning(tasks, returning)
+      await repairReturning(tasks, plan)
     },
     primary: async () => {
       await allSettled(secrets.map(move))
@@ -165,13 +174,19 @@ const without = async (
 }
 
 /** @throws {LockstepError} `REGION_NOT_BACK` unless their running clusters are verified */
-const repairReturning = async (tasks: Tasks, returning: readonly RegionName[]): Promise<void> => {
+const repairReturning = async (
+  tasks: Tasks,
+  { regions: returning, before }: RecoveryPlan,
+): Promise<void> => {
   const { context } = tasks
   const schedule = scheduleOf(context.settings)
   const store = await openForChange(context)
   const labels = await Promise.all(secretsOf(schedule).map((secret) => store.read(secret)))
   // A password that a person has set meanwhile counts if the clusters that were running accept it.
-  if (labels.some(({ claim }) => claim !== undefined))
+  if (
+    labels.some(({ claim }) => claim !== undefined) &&
+    runningRegions(before, returning).length > 0
+  )
     await without(context, returning, () => tasks.repair([]))
 
   await markBehind(context, returning)
@@ -208,6 +223,10 @@ const markBehind = async (context: Context, regions: readonly RegionName[]): Pro
     }),
   )
 }
+
+/** Whether a run that is ending has verified the current password on a Region's running clusters. */
+const hasRepaired = (record: PendingRecord, region: RegionName): boolean =>
+  record.repair && record.direction === 'forward' && !skipsRunningCluster(record, region)
 
 const skipsRunningCluster = (
   {

@@ -1,4 +1,3 @@
-import type { FamilyCheck } from '../../check/verdict.js'
 import { isSkipped } from '../../clusters/choose-clusters.js'
 import { allSettled } from '../../common/all-settled.js'
 import { LockstepError } from '../../common/errors.js'
@@ -15,6 +14,7 @@ import {
   type ChosenSecret,
   lookAtStores,
   Obstacles,
+  runningRegions,
   type Surveyed,
   survey,
   troubleIn,
@@ -44,7 +44,7 @@ export const failover = async (
   giveUp(context, lostIn(stores.notes, settings))
 
   const obstacles = new Obstacles()
-  const surveyed = await survey(context, stores.secrets, options.skip, obstacles)
+  const surveyed = await survey(context, stores.secrets, options, obstacles)
   obstacles.stop()
 
   const plan = planOf(context, surveyed, options.skip ?? [])
@@ -123,18 +123,6 @@ const placesInTrouble = (
     )
   return [...new Set([...regions, ...clusters])]
 }
-
-const runningRegions = ({ regions }: FamilyCheck, skip: readonly string[]): readonly RegionName[] =>
-  regions
-    .filter(({ state }) => state !== 'lost')
-    .filter(({ region, clusters, cold }) =>
-      clusters.some(
-        (clusterId) =>
-          !isSkipped({ clusterId, region }, skip) &&
-          !cold.some((one) => one.clusterId === clusterId),
-      ),
-    )
-    .map(({ region }) => region)
 
 const planForSecret = (
   { copies, sightings, from }: ChosenSecret,

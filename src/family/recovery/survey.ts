@@ -1,4 +1,5 @@
 import type { FamilyCheck } from '../../check/verdict.js'
+import { isSkipped } from '../../clusters/choose-clusters.js'
 import { hasCode, LockstepError } from '../../common/errors.js'
 import type { UserKey } from '../../common/hsm-user.js'
 import type { RegionName } from '../../common/ids.js'
@@ -16,6 +17,7 @@ import { highestNote, type Sighting } from '../../store/sightings.js'
 import type { SecretCopies, Store } from '../../store/store.js'
 import { check } from '../actions/check.js'
 import { skipLost } from '../actions/lost.js'
+import type { RepairOptions } from '../actions/repair.js'
 import { readAdmins } from '../actions/run.js'
 import { adminSecretsOf, clustersOf, scheduleOf, scopeOf, userKeysIn } from '../members.js'
 import type { Context, StoreUse } from '../services/services.js'
@@ -113,7 +115,7 @@ export interface Surveyed {
 export const survey = async (
   context: Context,
   seen: readonly SeenSecret[],
-  skip: readonly string[] | undefined,
+  options: RepairOptions,
   obstacles: Obstacles,
 ): Promise<Surveyed> => {
   const { settings, services } = context
@@ -131,12 +133,12 @@ export const survey = async (
 
   const reading = readingFrom(context, secrets)
   const clusters = clustersOf(settings)
-  const subjects = { clusters, skip: skipLost(context, skip), users: settings.users ?? [] }
+  const subjects = { clusters, skip: skipLost(context, options.skip), users: settings.users ?? [] }
   // It may prompt, so nothing runs beside it.
   if (hasAll(true)) await obstacles.from(() => readAdmins(reading, subjects))
   const { store: _store, adminStore: _adminStore, ...withoutStores } = settings
   const [rotation, before] = await Promise.all([
-    hasAll(false) ? obstacles.from(() => findRotation(reading)) : null,
+    hasAll(false) ? obstacles.from(() => findRotation(reading, options)) : null,
     check({ ...context, settings: withoutStores }, { login: false }),
   ])
   return { secrets, rotation, before }
@@ -150,11 +152,17 @@ export const readingFrom = (context: Context, secrets: readonly ChosenSecret[]):
   return { ...context, services: override(services, { openStore }) }
 }
 
-/** The family's open rotation or repair, and how a recovery ends it. */
-export const findRotation = async ({
-  settings,
-  services,
-}: Context): Promise<RecoveryPlan['rotation']> => {
+/**
+ * The family's open rotation or repair, and how a recovery ends it. With `discardPending`, a record
+ * that can't be used is left to the repair.
+ */
+export const findRotation = (context: Context, { discardPending }: RepairOptions) =>
+  readRotation(context).catch((error: unknown) => {
+    if (discardPending && hasCode(error, 'RECORD_DAMAGED', 'RECORD_DOES_NOT_FIT')) return null
+    throw error
+  })
+
+const readRotation = async ({ settings, services }: Context): Promise<RecoveryPlan['rotation']> => {
   const store = await services.openStore({
     users: userKeysIn(settings),
     mayCreate: true,
@@ -187,3 +195,19 @@ export const troubleIn = ({ findings, regions }: FamilyCheck) => {
     .filter((problem) => 'where' in problem)
     .filter(({ where }) => !isComplete(where.region))
 }
+
+/** The Regions that have a cluster which isn't lost, cold or skipped. */
+export const runningRegions = (
+  { regions }: FamilyCheck,
+  skip: readonly string[],
+): readonly RegionName[] =>
+  regions
+    .filter(({ state }) => state !== 'lost')
+    .filter(({ region, clusters, cold }) =>
+      clusters.some(
+        (clusterId) =>
+          !isSkipped({ clusterId, region }, skip) &&
+          !cold.some((one) => one.clusterId === clusterId),
+      ),
+    )
+    .map(({ region }) => region)

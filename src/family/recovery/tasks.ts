@@ -19,7 +19,7 @@ import { repair } from '../actions/repair.js'
 import type { RepairOptions } from '../actions/repair-admins.js'
 import { resume, rollback } from '../actions/resume.js'
 import { endAdminRotation } from '../actions/rotate-admin.js'
-import { ask, type RotationResult, type RunOptions } from '../actions/run.js'
+import { ask, type RotationResult } from '../actions/run.js'
 import { clustersOf, scheduleOf } from '../members.js'
 import type { Context, Recovery, RotationServices, StoreUse } from '../services/services.js'
 import { requireSettings } from '../settings.js'
@@ -28,8 +28,7 @@ import { findRotation } from './survey.js'
 // What a failover and a failback share: they ask once, and then run the ordinary actions.
 
 /** What holds for one failover or failback. */
-export type RecoveryOptions = Omit<RunOptions, 'pauseBefore'> &
-  Pick<RepairOptions, 'adminPasswords'>
+export type RecoveryOptions = RepairOptions
 
 /**
  * The context of a recovery's actions.
@@ -121,6 +120,8 @@ export class Tasks {
     const { context, plan, options } = this
     if (options.dryRun) return this.#result('planned')
     context.host.emit?.({ type: 'recovery-plan', plan })
+    if (options.discardPending && plan.rotation === null)
+      context.notify({ code: 'DISCARDS_PENDING' })
     const onlyChecks = plan.tasks.every((name) => name === 'check')
     const answer =
       onlyChecks || (await ask(context, { about: 'recovery', plan }, options.confirmed))
@@ -171,12 +172,13 @@ export class Tasks {
 
   /** Ends the rotation that is open by now, without what `skip` names. */
   async endRotation(skip: readonly string[]): Promise<void> {
-    const open = await findRotation(this.context)
+    const open = await findRotation(this.context, this.options)
     if (open === null) return
-    const end = open.command === 'rollback' ? rollback : resume
-    this.#requireEnded(
-      await end(this.context, { ...this.#runOptions(skip), rotationId: open.rotationId }),
-    )
+    const options = { ...this.#runOptions(skip), rotationId: open.rotationId }
+    const result = await (open.command === 'rollback' ? rollback : resume)(this.context, options)
+    // A repair that has none of its clusters left can only be canceled.
+    const isLeftOut = open.repair && result.summary.problems[0]?.code === 'EVERYTHING_SKIPPED'
+    this.#requireEnded(isLeftOut ? await rollback(this.context, options) : result)
   }
 
   /** Repairs the clusters that `skip` leaves. */
@@ -187,19 +189,9 @@ export class Tasks {
   }
 
   #runOptions(skip: readonly string[]): RecoveryOptions {
-    const {
-      reason = `${this.plan.action} of ${this.plan.regions.join(', ')}`,
-      ticket,
-      retry,
-    } = this.options
-    return {
-      confirmed: true,
-      skip,
-      reason,
-      ticket,
-      retry,
-      adminPasswords: this.options.adminPasswords,
-    }
+    const { action, regions } = this.plan
+    const { reason = `${action} of ${regions.join(', ')}` } = this.options
+    return { ...this.options, confirmed: true, skip, reason }
   }
 
   #requireEnded({ summary }: RotationResult): Summary {

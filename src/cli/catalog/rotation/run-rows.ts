@@ -72,7 +72,11 @@ export const RUN_ROWS: RotationRows<Exclude<RunProblem, { code: 'EXTERNAL' }>> =
   EVERYTHING_SKIPPED: {
     meaning: '`--skip` leaves no HSM',
     message: () => ['no HSM is left after --skip'],
-    next: (_, situation) => [step('Run without --skip', situation.retryReplacing({ skip: false }))],
+    next: (_, situation) => [
+      situation.hasBegun || situation.has('skip') || !situation.summary?.cold.length
+        ? step('Run without --skip', situation.retryReplacing({ skip: false }))
+        : step('Start a cold cluster, then run', situation.retryReplacing()),
+    ],
   },
   CONFIRMATION_REQUIRED: {
     meaning: 'There is no terminal to ask on, and no `--yes`',

@@ -22,10 +22,11 @@ const promptFor = (user: UserKey, situation: Situation) =>
   })
 
 /** It names nothing that the record has, so it changes only what the settings name. */
-const discardAndRepair = ({ line }: Situation) =>
+const discardAndRepair = ({ line, isRecovery }: Situation) =>
   step(
     "Discard it, and set the store's current password, only for the users and clusters that you name",
-    formatCommand(line, 'repair', { 'discard-pending': true }),
+    // A repair needs the primary, and a Region that isn't lost.
+    formatCommand(line, isRecovery ? line.command : 'repair', { 'discard-pending': true }),
   )
 
 const NOT_ACCEPTED = {
@@ -141,7 +142,7 @@ export const RECORD_ROWS: RotationRows<RecordProblem> = {
       const skip = alternate ? missing.map(({ clusterId }) => clusterId) : []
       const changes = { 'no-rollback': !alternate, ...(skip.length > 0 && { skip }) }
       const rotation =
-        situation.line.command === 'repair'
+        situation.noun === 'repair'
           ? situation.startAgain('generate', changes)
           : situation.retry(changes)
       return [
