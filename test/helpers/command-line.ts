@@ -6,8 +6,10 @@ const MANIFEST = new URL('../../../oclif.manifest.json', import.meta.url)
 const { commands }: Interfaces.Manifest = JSON.parse(readFileSync(MANIFEST, 'utf8'))
 
 /** The name of a command of `test/world`, as lockstep has it. */
-export const commandNamed = (word: string): string =>
-  ['repair', 'check'].includes(word) ? word : `rotate ${word}`
+export const commandNamed = (word: string): string => {
+  if (word.startsWith('fail')) return `dr ${word}`
+  return ['repair', 'check'].includes(word) ? word : `rotate ${word}`
+}
 
 /**
  * A typed command, with the flags that the built commands declare.

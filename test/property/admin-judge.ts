@@ -1,9 +1,12 @@
 import { advise, errorOf } from '../../src/cli/advice/advise.js'
 import type { UserKey } from '../../src/common/hsm-user.js'
-import { ADMINS, type Hsm, LOCKS_AT } from '../world/fleet.js'
+import { isRecovery } from '../world/command.js'
+import { ADMINS, type Cluster, type Hsm, LOCKS_AT } from '../world/fleet.js'
 import { nameOf } from '../world/passwords.js'
 import type { Call, Process } from '../world/process.js'
 import type { Observer, World } from '../world/world.js'
+import { judgeEndWhileLost, judgeWhileLost } from './lost-regions.js'
+import { errorOfRecovery } from './operator.js'
 
 /** The passwords that the admins' store has for a cluster, the current one first. */
 export const storedFor = ({ adminStore }: World, admin: string, clusterId?: string): string[] => {
@@ -20,7 +23,13 @@ export class AdminJudge implements Observer {
     world.observer = this
   }
 
-  sent(): void {}
+  report(violation: string | null): void {
+    if (violation !== null) this.violations.add(violation)
+  }
+
+  sent(call: Call): void {
+    this.report(judgeWhileLost(call))
+  }
 
   waits(): void {}
 
@@ -45,12 +54,29 @@ export class AdminJudge implements Observer {
     return known.some((one) => hsms.every(({ accounts }) => accounts.get(admin)?.password === one))
   }
 
+  /** Without further faults, a failover must make all other running Regions work. */
+  async failOver(lost: Cluster): Promise<void> {
+    const { world } = this
+    world.clearFaults()
+    for (const process of world.processes) await process.wake().stopped()
+    for (const cluster of world.clusters) if (cluster !== lost) cluster.recover()
+    await this.#follow(`failover --lost ${lost.region}`)
+    const { check } = world.processes.at(-1)?.recovery ?? {}
+    for (const { region, isCold, hsms } of world.clusters) {
+      if (isCold || world.lost.includes(region)) continue
+      const isReady = check?.regions.some((row) => row.region === region && row.state === 'ready')
+      if (!isReady || hsms.some((hsm) => hsm.account().password !== world.stored().current))
+        this.report(`${region} isn't ready after the failover`)
+    }
+  }
+
   /** Once the faults are over, the advice must lead to two admins that work everywhere. */
   async recover(): Promise<void> {
     const { world } = this
     world.clearFaults()
     for (const process of world.processes) await process.wake().stopped()
     for (const cluster of world.clusters) cluster.recover()
+    if (world.lost.length > 0) await this.#follow('failback')
     if (world.record !== null) await this.#follow('resume')
     await this.#follow('admin')
     for (const cluster of world.clusters) if (cluster.isCold) cluster.start()
@@ -70,7 +96,10 @@ export class AdminJudge implements Observer {
   async #follow(goal: string): Promise<void> {
     let command = goal
     for (let runs = 0; runs < 6; runs++) {
-      const next = adviceOf(await this.world.B.run(command))
+      const process = await this.world.B.run(command)
+      this.world.note(`${process.outcome} ${process.codes}`)
+      this.report(judgeEndWhileLost(process))
+      const next = adviceOf(process)
       if (next === null && command.startsWith(goal)) return
       command = next ?? goal
     }
@@ -97,9 +126,10 @@ export const adviceOf = (process: Process): string | null => {
   const line = { command, family: 'payments', flags: [], flagsOf: () => FLAGS }
   const { refusal } = process
   if (['completed', 'rolled-back'].includes(process.outcome)) return null
-  const report = refusal ? errorOf(refusal.problem, line) : advise(process.summary, line)
+  const ofRun = () => (refusal ? errorOf(refusal.problem, line) : advise(process.summary, line))
+  const report = isRecovery(verb) ? errorOfRecovery(process) : ofRun()
   const advised = report?.next.find((step) => step.command !== null)?.command ?? 'nothing'
-  return advised.replace(/^lockstep (rotate )?| payments/g, '')
+  return advised.replace(/^lockstep (rotate |dr )?| payments/g, '')
 }
 
 const FLAGS = { retry: {}, 'lockout-limit': {} } as never

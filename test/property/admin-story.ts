@@ -52,6 +52,7 @@ export const runAdminStory = async (utility: UtilityName, seed: number): Promise
   const judge = new AdminJudge(world)
   try {
     for (let turns = 2 + random.below(7); turns > 0; turns--) await takeTurn(world, random)
+    if (random.oneIn(3)) await loseRegion(world, random, judge)
     await judge.recover()
     // This throws the bug of any process.
     for (const process of world.processes) void process.refusal
@@ -81,12 +82,27 @@ const changeWorld = async (world: World, random: Random): Promise<void> => {
   }
 }
 
-const takeTurn = async (world: World, random: Random): Promise<void> => {
+const takeTurn = async (world: World, random: Random, commands = COMMANDS): Promise<void> => {
   await changeWorld(world, random)
   if (random.oneIn(3)) for (const process of world.processes) process.wake()
-  const process = await random.pick([world.A, world.B]).run(random.pick(COMMANDS))
+  const process = await random.pick([world.A, world.B]).run(random.pick(commands))
   if (process.state === 'ended' && !process.commandLine.startsWith('check'))
     world.note(`${process.outcome} ${process.codes}`)
+}
+
+/** A Region is lost during a command. The failback may be begun, and is left to the judge. */
+const loseRegion = async (world: World, random: Random, judge: AdminJudge): Promise<void> => {
+  const lost = random.pick(world.clusters)
+  const failover = `failover --lost ${lost.region}`
+  await changeWorld(world, random)
+  world.note(`${lost.region} will be lost`)
+  world.at('setPassword', () => lost.loseRegion(), { nth: 1 + random.below(5) })
+  await world.A.run(random.pick(['admin', 'admin', 'repair', 'start']))
+  for (let turns = random.below(3); turns > 0; turns--) await takeTurn(world, random, [failover])
+  await judge.failOver(lost)
+  const meanwhile = ['admin', 'start', 'start --due', 'repair', 'check --admin-login', failover]
+  for (let turns = random.below(5); turns > 0; turns--)
+    await takeTurn(world, random, [...meanwhile, 'failback', 'failback'])
 }
 
 const startOrEmpty = (world: World, cluster: Cluster): void => {

@@ -10,6 +10,7 @@ export const isWrite = ({ name }: Call): boolean => (HSM_WRITES as readonly stri
  */
 export const hasOnlyRead = (process: Process): boolean => {
   const { commandLine, notDue, refusal, world } = process
+  if (refusal?.code === 'REGION_LOST') return true
   const switchesBack = world.alternates && commandLine.startsWith('rollback')
   const hadFault = process.calls.some(({ fault }) => fault !== undefined)
   const makesWay = process.foundLeftover && isStart(commandLine) && hadFault

@@ -1,6 +1,6 @@
 import type { Finding } from '../../src/check/findings.js'
 import type { FamilyCheck } from '../../src/check/verdict.js'
-import { isCheck } from '../world/command.js'
+import { isCheck, isRecovery } from '../world/command.js'
 import { type Account, type Hsm, LOCKS_AT } from '../world/fleet.js'
 import { PASSWORD_MARK } from '../world/passwords.js'
 import type { Call, Process } from '../world/process.js'
@@ -46,6 +46,11 @@ export class Checks {
   ) {}
 
   sent(call: Call): void {
+    if (isRecovery(call.process.commandLine) && call.name === 'inventory') {
+      // Each of its checks begins here.
+      this.#facts.delete(call.process)
+      this.#look(call.process)
+    }
     if (!isCheck(call.process.commandLine)) return
     this.#look(call.process)
     if (!HARMLESS.test(call.name)) this.report(`a check calls ${call.name}`)
@@ -55,7 +60,8 @@ export class Checks {
 
   tookEffect(call: Call, hsms: readonly Hsm[]): void {
     const { name, process, user = '', password } = call
-    if (isCheck(process.commandLine)) this.#look(process)
+    if (isCheck(process.commandLine) || (isRecovery(process.commandLine) && hsms.length > 0))
+      this.#look(process)
     if (isWrite(call)) this.#forgetRefusals(hsms, user)
     if (name !== 'login') return
     for (const hsm of hsms) {
@@ -71,7 +77,11 @@ export class Checks {
   judge(process: Process): void {
     const result = process.check
     if (process.resources.size > 0) this.report('a check leaves a session or a lock open')
-    if (result === null) return
+    if (result !== null) this.judgeResult(process, result)
+  }
+
+  /** Call it when a process has the result of a check. */
+  judgeResult(process: Process, result: FamilyCheck): void {
     this.#look(process)
     if (JSON.stringify(result).includes(PASSWORD_MARK)) this.report('a check shows a password')
     if (result.state !== 'ready' && result.findings.length === 0)

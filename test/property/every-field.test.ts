@@ -5,6 +5,7 @@ import { useOptimizer } from '../helpers/optimizer.js'
 import { World } from '../world/world.js'
 import { writeDocument } from './hostile-story.js'
 import { Limits } from './limits.js'
+import { judgeEndWhileLost } from './lost-regions.js'
 
 useOptimizer()
 
@@ -48,4 +49,26 @@ test.each([
   }
   expect(violations).toEqual([])
   expect(runs).toBeGreaterThan(2000)
+})
+
+test('whatever a field of a note is changed to, a check shows what is skipped, and a failback ends it', async () => {
+  const original = new World({ clusters: [1, 1] })
+  await original.A.run('failover --lost eu-west-1')
+  const json = JSON.parse(formatDocument(original.store.document))
+  const { state } = json.users[APP]
+
+  for (const { name, document: note } of mutationsOf(state.note)) {
+    const world = new World({ clusters: [1, 1] })
+    writeDocument(world, {
+      ...json,
+      users: { [APP]: { ...json.users[APP], state: { ...state, note } } },
+    })
+    const limits = new Limits(world)
+    for (const command of ['check', 'failback']) {
+      const process = await world.B.run(command)
+      const wrong = limits.adviceOf(process, original.time.ms) ?? judgeEndWhileLost(process)
+      if (wrong !== null) limits.report(JSON.stringify(wrong))
+    }
+    expect([name, limits.violations, world.lost]).toEqual([name, [], []])
+  }
 })

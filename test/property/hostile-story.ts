@@ -6,6 +6,7 @@ import { PASSWORD_MARK } from '../world/passwords.js'
 import { RESPONSE_TIMEOUT_MS } from '../world/session.js'
 import { World } from '../world/world.js'
 import { Limits } from './limits.js'
+import { judgeEndWhileLost } from './lost-regions.js'
 import { fixByHand, nextChoice, runnable } from './operator.js'
 import type { StoryResult } from './story.js'
 import { Random, type Story, stage, type Turn } from './story.js'
@@ -95,6 +96,21 @@ const FORGERIES: readonly Forgery[] = [
   (secret, random) => void mutate(secret.state, random),
 ]
 
+const forgeNote: Forgery = (secret, random, world) => {
+  const regions = [...world.clusters, world.outsider].map(({ region }) => region)
+  const note = {
+    counter: random.pick([1, 1e12]),
+    primary: random.pick([null, ...regions]),
+    lost: [...regions, `${FOREIGN}-east-1`].filter(() => random.oneIn(2)),
+    replicas: [],
+    at: world.time.now().toISOString(),
+    user: FOREIGN,
+    host: FOREIGN,
+  }
+  world.note(`a forged note calls ${note.lost} lost`)
+  secret.state = { kept: [], ending: null, ...secret.state, versionId: world.uuid(), note }
+}
+
 /** A paused rotation of the family that no one has started. */
 const inventedVersion = (world: World): Json => {
   const at = world.time.now().toISOString()
@@ -159,6 +175,7 @@ const forge = (world: World, random: Random): void => {
   )
   const index = random.below(FORGERIES.length)
   FORGERIES[index]?.(secret, random, world)
+  if (random.oneIn(6)) forgeNote(secret, random, world)
   world.note(`forgery ${index}: ${JSON.stringify(secret.pending.record)}`)
   writeDocument(world, json)
 }
@@ -177,7 +194,13 @@ export const runHostileStory = async (story: Story): Promise<StoryResult> => {
     // A forged record has lost what the real one knew about late commands.
     await world.time.pass(RESPONSE_TIMEOUT_MS)
     world.note('the forgeries are over')
-    await followAdvice(world, limits)
+    if (world.lost.length > 0) {
+      const violation = judgeEndWhileLost((await run(world, limits, 'B', 'check')).process)
+      if (violation !== null) limits.report(violation)
+      await followAdvice(world, limits, 'failback')
+    }
+    await followAdvice(world, limits, 'start')
+    if (limits.violations.length === 0) checkWhole(world, limits)
   } catch (error) {
     limits.report(`an error is thrown: ${error instanceof Error ? error.stack : error}`)
   }
@@ -203,24 +226,23 @@ const run = async (world: World, limits: Limits, machine: 'A' | 'B', command: st
   return { process, advice: advice && runnable(advice) }
 }
 
-/** Runs what lockstep advises, until a start completes. */
-const followAdvice = async (world: World, limits: Limits): Promise<void> => {
+/** Runs what lockstep advises, until this command completes. */
+const followAdvice = async (world: World, limits: Limits, goal: string): Promise<void> => {
   const tried = new Map<string, number>()
-  let command = 'start'
+  let command = goal
   for (let commands = 0; limits.violations.length === 0; commands += 1) {
     const { process, advice } = await run(world, limits, 'A', command)
-    if (advice === null && command.startsWith('start') && process.outcome === 'completed')
-      return checkWhole(world, limits)
+    if (advice === null && command.startsWith(goal) && process.outcome === 'completed') return
     if (commands === MAX_COMMANDS) limits.report(`the operator is stuck at ${advice?.code}`)
     if (advice === null) {
-      command = 'start'
+      command = goal
       continue
     }
     fixByHand(world, advice)
     const choices = advice.commands.filter(
       (next) => !next.includes('--skip') && !next.startsWith('status'),
     )
-    command = nextChoice(tried, advice.code, choices) ?? 'start'
+    command = nextChoice(tried, advice.code, choices) ?? goal
   }
 }
 

@@ -7,10 +7,11 @@ import { parseSettings } from '../../src/family/settings.js'
 import type { Summary } from '../../src/rotation/history/summary.js'
 import { commandNamed, lineOf } from '../helpers/command-line.js'
 import { FOREIGN } from '../helpers/mutations.js'
-import { FAMILY, familyOf } from '../world/command.js'
+import { FAMILY, familyOf, isRecovery } from '../world/command.js'
 import type { Machine } from '../world/machine.js'
 import type { Call, Process } from '../world/process.js'
 import type { Observer, World } from '../world/world.js'
+import { errorOfRecovery } from './operator.js'
 
 /**
  * The longest wait that a record may cause: the longest response timeout, and some room for clocks.
@@ -56,6 +57,11 @@ export class Limits implements Observer {
     if (this.world.time.ms - startedAt > MAX_RUN_MS) this.report('a run waits for hours')
     const [command = '', ...flags] = process.commandLine.split(' ')
     if (command === 'check') return this.#readCheck(process, flags)
+    if (isRecovery(command)) {
+      const error = errorOfRecovery(process)
+      this.#checkSteps(command, error?.next ?? [])
+      return error
+    }
     const { notDue } = process
     if (notDue === null) return this.#read(process.refusal ?? process.summary, command, flags)
     return notDue.problem && this.#read(new LockstepError(notDue.problem), command, flags)

@@ -1,10 +1,11 @@
 import type { FamilyCheck } from '../../src/check/verdict.js'
 import { advise, errorOf } from '../../src/cli/advice/advise.js'
 import { wordFinding } from '../../src/cli/check/words.js'
+import { recoveryDocument } from '../../src/cli/dr/document.js'
 import type { ErrorReport } from '../../src/cli/error-report.js'
 import type { Summary } from '../../src/rotation/history/summary.js'
 import { commandNamed, lineOf } from '../helpers/command-line.js'
-import { FAMILY, familyOf } from '../world/command.js'
+import { FAMILY, familyOf, isRecovery } from '../world/command.js'
 import type { Hsm } from '../world/fleet.js'
 import type { Process } from '../world/process.js'
 import type { World } from '../world/world.js'
@@ -21,7 +22,7 @@ export interface Advice {
 }
 
 const PRINTED = new RegExp(
-  `(?:^|; )lockstep (?:rotate )?(check|start|repair|resume|rollback|status) ${FAMILY}(.*)$`,
+  `(?:^|; )lockstep (?:rotate |dr )?(failover|failback|check|start|repair|resume|rollback|status) ${FAMILY}(.*)$`,
 )
 
 const adviceOf = (summary: Summary, command: string, flags: readonly string[]): Advice | null => {
@@ -37,7 +38,16 @@ export const runnable = (advice: Pick<ErrorReport, 'code' | 'next'>): Advice => 
         ?.slice(1)
         .join('') ?? [],
   )
+  for (const command of commands.filter(isRecovery)) requireFlags(command)
   return { code: advice.code, commands, text: advice.next.map(({ text }) => text).join('\n') }
+}
+
+/** The world would take any flag. */
+const requireFlags = (commandLine: string): void => {
+  const [verb = '', ...words] = commandLine.split(' ')
+  const { command, flags, flagsOf } = lineOf(commandNamed(verb), words)
+  const unknown = flags.find(({ name }) => !(name in flagsOf(command)))
+  if (unknown) throw new Error(`the advice gives ${command} the unknown flag --${unknown.name}`)
 }
 
 /** The advice of the worst finding. */
@@ -46,6 +56,26 @@ export const adviceOfCheck = ({ world, commandLine }: Process, check: FamilyChec
   const [worst] = check.findings
   if (worst === undefined) return { code: 'no finding', commands: [] }
   return runnable(wordFinding(worst, { line, settings: familyOf(world) }))
+}
+
+/** The error of a failover or a failback that has ended. */
+export const errorOfRecovery = ({
+  world,
+  commandLine,
+  refusal,
+  recovery,
+}: Process): ErrorReport | null => {
+  const [command = '', ...flags] = commandLine.split(' ')
+  const line = lineOf(commandNamed(command), flags, FAMILY)
+  if (refusal !== null) return errorOf(refusal.problem, line)
+  return recovery && recoveryDocument(recovery, { line, settings: familyOf(world) }).error
+}
+
+/** Its advice. One that hasn't ended is simply run again. */
+export const adviceOfRecovery = (process: Process): Advice | null => {
+  if (process.state !== 'ended') return { code: 'RUNNING', commands: [process.commandLine] }
+  const error = errorOfRecovery(process)
+  return error && runnable(error)
 }
 
 /** The advice of a command. If it printed none, or points to `status`, the advice of `status`. */
@@ -130,8 +160,8 @@ export const fixByHand = (world: World, { code, commands, text = '' }: Advice): 
   const mustCreate = code === 'USER_NOT_FOUND' || text.includes('Create it there, then')
   const mustUnlock = code === 'USER_LOCKED' && commands[0]?.includes('--retry') === true
   const [, setOn] = /set it on (\S+) with AWS's utility/.exec(text) ?? []
-  if (code === 'KEYS_NOT_SHARED') shareKeys(world)
-  if (code === 'USER_DIFFERS') registerMfa(world)
+  if (text.includes('Start a cold cluster')) world.clusters.find(({ isCold }) => isCold)?.start()
+  FIXES[code]?.(world)
   for (const hsm of world.hsms) {
     if (STOP_APPLICATION.includes(code)) hsm.logins.delete('application')
     if (mustUnlock) unlockUsers(hsm)
@@ -152,6 +182,11 @@ const registerMfa = ({ hsms, mfaSigners }: World): void => {
 
 const shareKeys = ({ clusters, users }: World): void => {
   for (const { keys } of clusters) for (const key of keys.keys()) keys.set(key, users)
+}
+
+const FIXES: Readonly<Record<string, (world: World) => void>> = {
+  KEYS_NOT_SHARED: shareKeys,
+  USER_DIFFERS: registerMfa,
 }
 
 const createMissingUsers = (hsm: Hsm): void => {

@@ -2,16 +2,18 @@ import type { Finding } from '../../src/check/findings.js'
 import type { FamilyCheck } from '../../src/check/verdict.js'
 import type { Problem } from '../../src/common/problems/problem.js'
 import { isClusterSkipped } from '../../src/rotation/record/skips.js'
-import { flagsOf, isCheck, isStart } from '../world/command.js'
+import { flagsOf, isCheck, isRecovery, isStart } from '../world/command.js'
 import type { Cluster, Hsm } from '../world/fleet.js'
 import type { Fault, Process } from '../world/process.js'
 import { World } from '../world/world.js'
 import { hasSlept, isWrite } from './calls.js'
 import { ALL_CHANGES } from './changes.js'
 import { runHostileStory } from './hostile-story.js'
+import { judgeEndWhileLost } from './lost-regions.js'
 import {
   type Advice,
   adviceOfCheck,
+  adviceOfRecovery,
   fixByHand,
   needlessStop,
   nextChoice,
@@ -19,7 +21,7 @@ import {
   STOP_APPLICATION,
 } from './operator.js'
 import { Statements } from './statements.js'
-import type { StoryResult } from './story.js'
+import type { Disaster, StoryResult } from './story.js'
 import {
   type Event,
   type Injection,
@@ -60,6 +62,7 @@ export const runStory = async (story: Story): Promise<StoryResult> => {
   try {
     for (const turns of story.rotations)
       if (witness.violations.length === 0) await runner.rotate(turns)
+    if (story.disaster) await runner.survive(story.disaster)
     if (story.recovers && witness.violations.length === 0) await runner.recover()
   } catch (error) {
     witness.report(`an error is thrown: ${error instanceof Error ? error.stack : error}`)
@@ -108,9 +111,62 @@ class StoryRunner {
     await this.#finish()
   }
 
+  /** Loses Regions, fails over, and fails back. */
+  async survive({ losses, afterward }: Disaster): Promise<void> {
+    const left = this.world.clusters.find(({ region }) =>
+      losses.every((loss) => loss.region !== region),
+    )
+    for (const { region, turns, meanwhile } of losses) {
+      await this.#runTurns(turns)
+      this.#endConditions(({ hsm }) => this.world.hsm(hsm).cluster === left)
+      await this.#complete(`failover --lost ${region}`)
+      await this.#runTurns(meanwhile)
+    }
+    this.#endConditions(() => true)
+    await this.#runTurns(afterward)
+    this.#endConditions(() => true)
+    await this.#complete('failback')
+  }
+
+  async #runTurns(turns: readonly Turn[]): Promise<void> {
+    for (const turn of turns) {
+      const command = this.#commandOf(turn, undefined)
+      if (command !== undefined && this.witness.violations.length === 0)
+        await this.#runTurn(turn, command)
+    }
+  }
+
+  /** Like `#finish`, for a failover or a failback. */
+  async #complete(goal: string): Promise<void> {
+    const { world, witness } = this
+    await this.#endFaults()
+    const [verb = ''] = goal.split(' ')
+    const tried = new Map<string, number>()
+    let command = goal
+    for (let commands = 0; witness.violations.length === 0; commands += 1) {
+      const { outcome } = await this.#run(this.#random.pick(MACHINES), command)
+      if (command.startsWith(verb) && outcome === 'completed') return
+      const advice = this.#advice ?? { code: 'no advice', commands: [] }
+      if (commands === MAX_COMMANDS) return witness.report(`the ${verb} is stuck at ${advice.code}`)
+      fixByHand(world, advice)
+      const choices = outcome === 'completed' || outcome === 'rolled-back' ? [] : advice.commands
+      const useful = this.#usefulCommands(choices.filter((next) => !/^(status|check)/.test(next)))
+      command = nextChoice(tried, advice.code, useful) ?? goal
+    }
+  }
+
+  async #endFaults(): Promise<void> {
+    this.world.note('the faults are over')
+    this.#endConditions(({ lasts }) => lasts !== 'permanent')
+    for (const sleeper of this.#open) {
+      await this.#wake(sleeper).stopped()
+      await this.#check(sleeper)
+    }
+  }
+
   /** Returns undefined if there is no advice to follow, or no rotation yet to continue. */
   #commandOf(turn: Turn, advised: string | undefined): string | undefined {
-    if (isCheck(turn.command ?? '')) return turn.command
+    if (isCheck(turn.command ?? '') || isRecovery(turn.command ?? '')) return turn.command
     const { commands = [] } = this.#advice ?? {}
     const command =
       advised ?? turn.command ?? (commands.length > 0 ? this.#random.pick(commands) : undefined)
@@ -208,13 +264,7 @@ class StoryRunner {
    */
   async #finish(): Promise<void> {
     const { world, witness } = this
-    world.note('the faults are over')
-    this.#endConditions(({ lasts }) => lasts !== 'permanent')
-    for (const sleeper of this.#open) {
-      await this.#wake(sleeper).stopped()
-      await this.#check(sleeper)
-    }
-
+    await this.#endFaults()
     const tried = new Map<string, number>()
     for (let commands = 0; witness.violations.length === 0; commands += 1) {
       if (this.#hasEnded()) return
@@ -286,6 +336,7 @@ class StoryRunner {
 
   async #check(process: Process): Promise<void> {
     if (process.state !== 'asleep') this.#open.delete(process)
+    if (process.state === 'ended') this.witness.report(judgeEndWhileLost(process))
     if (isCheck(process.commandLine)) return this.#judgeCheck(process)
     const codes = process.state === 'ended' ? process.codes : []
     this.world.note(
@@ -293,7 +344,9 @@ class StoryRunner {
     )
     await this.#statements.check(process)
     this.#last = process
-    this.#advice = await readAdvice(process)
+    this.#advice = isRecovery(process.commandLine)
+      ? adviceOfRecovery(process)
+      : await readAdvice(process)
     const { record, decided } = this.witness.rotation ?? {}
     const wasRollback =
       process.state === 'ended' &&

@@ -5,10 +5,11 @@ import type { HsmUserRow, Summary } from '../../src/rotation/history/summary.js'
 import { entryParser } from '../../src/rotation/journal/entry-parser.js'
 import { findClusterPassword } from '../../src/rotation/passwords/cluster-passwords.js'
 import { readBehind } from '../../src/rotation/record/behind.js'
+import { isRecovery } from '../world/command.js'
 import type { Hsm } from '../world/fleet.js'
 import type { Machine } from '../world/machine.js'
 import { nameOf, PASSWORD_MARK } from '../world/passwords.js'
-import { type Call, fails, MOVES_LABEL, type Process } from '../world/process.js'
+import { type Call, fails, MOVES_LABEL, type Process, STORE_WRITES } from '../world/process.js'
 import type { World } from '../world/world.js'
 import { hasOnlyRead, hasSlept, isLate, isWrite } from './calls.js'
 import { CLAIMED } from './changes.js'
@@ -62,7 +63,8 @@ export class Statements {
   async check(process: Process): Promise<void> {
     const { world } = this.witness
     if (process.notDue?.problem === null) this.witness.jobs.judgeIdle(process)
-    if (process.state === 'ended' && !hasOnlyRead(process)) this.#checkCommand(process)
+    if (isRecovery(process.commandLine)) this.#checkRecovery(process)
+    else if (process.state === 'ended' && !hasOnlyRead(process)) this.#checkCommand(process)
     if (world.record === null) await this.#checkBehind()
     if (this.isThorough) await this.#checkJournals(process.machine)
     const owner = this.witness.rotation?.record.owner
@@ -127,6 +129,18 @@ export class Statements {
     }
   }
 
+  #checkRecovery(process: Process): void {
+    const { witness } = this
+    const { state, resources, recovery, refusal, calls } = process
+    if (state !== 'ended') return
+    if (resources.size > 0) witness.report('a recovery leaves a session, a journal or a lock open')
+    if (refusal !== null && calls.some((call) => isWrite(call) || STORE_WRITES.includes(call.name)))
+      witness.report('a recovery is refused, but has begun')
+    if (this.isThorough && JSON.stringify(recovery).includes(PASSWORD_MARK))
+      witness.report('a recovery shows a password')
+    if (recovery?.check) witness.checks.judgeResult(process, recovery.check)
+  }
+
   #checkCommand(process: Process): void {
     const { witness } = this
     const { summary, calls } = process
@@ -189,9 +203,7 @@ export class Statements {
     const { witness } = this
     const { world } = witness
     const { outcome } = summary
-    const start = world.processes.find(
-      ({ rotationId }) => rotationId === summary.rotationId,
-    ) as Process
+    const start = world.processes.find(({ pid }) => pid === rotation.starter) as Process
     if (
       outcome === 'planned' ||
       (outcome === 'refused' && (knowsStore || !hasUnconfirmedRecord(start)))

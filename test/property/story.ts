@@ -1,5 +1,6 @@
 import type { UtilityName } from '../../src/clusters/choose-utility.js'
 import { isCheck } from '../world/command.js'
+import { REGIONS } from '../world/fleet.js'
 import { CALL_FAULTS, type Fault, HSM_FAULTS, PROCESS_FAULTS } from '../world/process.js'
 import { RESPONSE_TIMEOUT_MS } from '../world/session.js'
 import type { Setup, World } from '../world/world.js'
@@ -40,6 +41,22 @@ export interface Turn {
   readonly during?: readonly Injection[]
 }
 
+/** The loss of one Region. */
+export interface Loss {
+  readonly region: string
+  /** It's lost before or during the first. After the last, a failover has to complete. */
+  readonly turns: readonly Turn[]
+  /** What people and jobs do then. */
+  readonly meanwhile: readonly Turn[]
+}
+
+/** Regions are lost in turn, and come back together. */
+export interface Disaster {
+  readonly losses: readonly Loss[]
+  /** All Regions answer again. After the last turn, a failback has to complete. */
+  readonly afterward: readonly Turn[]
+}
+
 /**
  * After the turns of each rotation, the faults are over, and the operator follows the advice to the
  * end.
@@ -56,6 +73,8 @@ export interface Story {
   /** In the end, all faults are over, and the operator follows checks until one is green. */
   readonly recovers?: true
   readonly rotations: readonly (readonly Turn[])[]
+  /** It follows the rotations. */
+  readonly disaster?: Disaster
 }
 
 /** Choices that are the same for the same seed (mulberry32). */
@@ -222,7 +241,7 @@ export const randomStory = (utility: UtilityName, seed: number): Story => {
   ]
   const checks = () => random.times([0, 0, 1, 3], () => turn(random.pick(CHECKS)))
 
-  return {
+  const story: Story = {
     seed,
     setup: {
       utility,
@@ -246,6 +265,59 @@ export const randomStory = (utility: UtilityName, seed: number): Story => {
     ]),
     ...random.pick([{}, { nonsense: 'some' }, { nonsense: 'all' }] as const),
     ...random.pick([{ hostile: true }, ...Array(7).fill({ recovers: true })]),
+  }
+  if (story.hostile || clusters.length === 1 || !random.oneIn(5)) return story
+  const disaster = randomDisaster(random, clusters.length, turn, start)
+  return { ...story, rotations: story.rotations.slice(1, 2), disaster }
+}
+
+const randomDisaster = (
+  random: Random,
+  size: number,
+  turn: (command: string | undefined) => Turn,
+  start: () => string,
+): Disaster => {
+  const anyOf = (counts: readonly number[], ...likely: string[]) =>
+    random.times(counts, () =>
+      turn(
+        random.pick([
+          ...likely,
+          start(),
+          random.pick(['check', JOB, 'resume', 'rollback', undefined]),
+        ]),
+      ),
+    )
+  const lossOf = (index: number): Loss => {
+    const region = REGIONS[index] as string
+    const failover = `failover --lost ${region}`
+    const what = { change: 'region-lost', hsm: `${'abcd'[index]}1`, lasts: 'permanent' } as const
+    const [at, maxCalls] = random.pick([
+      ['', 1],
+      ['', 150],
+      ['setPassword', size],
+      ['setPassword', size],
+      ['store.promote', 1],
+    ] as const)
+    const hit = turn(random.pick([start(), 'start', 'start', 'repair']))
+    // If the command ends earlier, the operator gives up a Region that answers.
+    const during = [
+      ...(hit.during ?? []).slice(random.below(3)),
+      { at, nth: 1 + random.below(maxCalls), what },
+    ]
+    return {
+      region,
+      turns: [
+        { ...hit, during },
+        ...anyOf([0, 1, 1, 2, 3], failover, failover, failover, failover),
+      ],
+      meanwhile: anyOf([0, 1, 2], 'start', random.pick(['check', failover, 'failback'])),
+    }
+  }
+  const first = random.below(size)
+  const second = size > 2 && random.oneIn(2) ? [(first + 1 + random.below(size - 1)) % size] : []
+  return {
+    losses: [first, ...second].map(lossOf),
+    afterward: anyOf([0, 1, 2, 3], 'failback', 'failback', 'failback'),
   }
 }
 

@@ -1,5 +1,7 @@
+import type { FamilyCheck } from '../../src/check/verdict.js'
 import type { UserKey } from '../../src/common/hsm-user.js'
 import type { Target } from '../../src/hsm/target.js'
+import { isRecovery } from '../world/command.js'
 import type { Cluster, Hsm } from '../world/fleet.js'
 import { nameOf } from '../world/passwords.js'
 import { type Call, type Process, STORE_WRITES } from '../world/process.js'
@@ -11,6 +13,7 @@ import { unverifiedBefore } from './groups.js'
 import { Jobs } from './jobs.js'
 import { Listings } from './listings.js'
 import { Logins } from './logins.js'
+import { judgeWhileLost } from './lost-regions.js'
 import { directionOf, follow, isSkipped, type Rotation, usersOf, wantedOf } from './rotations.js'
 
 /** A command may be sent for this long after the record was read. */
@@ -61,6 +64,7 @@ export class Witness implements Observer {
 
   sent(call: Call): void {
     this.checks.sent(call)
+    this.report(judgeWhileLost(call))
     if (isWrite(call) || call.name.endsWith('-change')) this.#checkOwner(call)
     if (!isWrite(call)) return
     const target = call.target as Target
@@ -92,10 +96,16 @@ export class Witness implements Observer {
     this.#outdated.set(`${pid} ${secret}`, this.#outdatedClusters(secret))
   }
 
+  checkedEarly(process: Process, check: FamilyCheck): void {
+    this.checks.judgeResult(process, check)
+  }
+
   waits(process: Process, silent: string): void {
     // In the world, the wait for a command that was sent before a sleep begins after it.
     if (hasSlept(process)) return
-    const { pid } = process
+    const { pid, commandLine } = process
+    // Each check and run of a recovery looks for itself, but none looks into a lost Region.
+    if (isRecovery(commandLine)) return
     const since = this.#waits.get(`${pid} ${silent}`) ?? this.world.time.ms
     this.#waits.set(`${pid} ${silent}`, since)
     // Waits that overlap take no longer than one.
@@ -220,7 +230,7 @@ export class Witness implements Observer {
     }
   }
 
-  #checkHook({ process, detail = '', fault }: Call): void {
+  #checkHook({ process, detail = '', fault, regions = [] }: Call): void {
     const rotation = this.rotations.get(process.rotationId ?? '')
     if (rotation === undefined) throw new Error('--after-change runs without a rotation')
     if (rotation.decided === null) this.#checkHsms(process, rotation, '--after-change runs')
@@ -229,6 +239,20 @@ export class Witness implements Observer {
     const outcome = directionOf(rotation) === 'back' ? 'rolled-back' : completed
     if (detail !== outcome) this.report(`--after-change gets ${detail} instead of ${outcome}`)
     if (fault !== 'no-answer') rotation.hook = detail
+    if (process.commandLine.startsWith('failback')) this.#checkReturn(process, rotation, regions)
+  }
+
+  /** Applications that start with a password that their cluster lacks would lock the user. */
+  #checkReturn(process: Process, { record }: Rotation, started: readonly string[]): void {
+    const { world } = this
+    const early = world.clusters
+      .filter(({ region }) => started.includes(region) && world.lost.includes(region))
+      .flatMap(({ hsms }) => hsms)
+      .filter((hsm) => isSkipped(record, hsm) || record.direction === 'back')
+      .find((hsm) =>
+        world.inUse.some((user) => !has(process, hsm, user, world.stored(user).current)),
+      )
+    if (early) this.report(`a failback starts applications before it has repaired ${early.id}`)
   }
 
   /**

@@ -1,8 +1,9 @@
 import type { FamilyCheck } from '../../src/check/verdict.js'
 import { LockstepError } from '../../src/common/errors.js'
 import { type HsmUserRef, type UserKey, userOfKey } from '../../src/common/hsm-user.js'
-import type { ClusterId, RotationId } from '../../src/common/ids.js'
+import type { ClusterId, RegionName, RotationId } from '../../src/common/ids.js'
 import type { Stage } from '../../src/common/stages.js'
+import type { RecoveryResult } from '../../src/dr/recovery.js'
 import { check } from '../../src/family/actions/check.js'
 import { type NotDue, rotateIfDue } from '../../src/family/actions/due.js'
 import { repair } from '../../src/family/actions/repair.js'
@@ -12,6 +13,8 @@ import { endAdminRotation, rotateAdmin } from '../../src/family/actions/rotate-a
 import type { RunOptions } from '../../src/family/actions/run.js'
 import { scopeOf as scopeOfSettings } from '../../src/family/members.js'
 import { withOverrides } from '../../src/family/overrides.js'
+import { failback } from '../../src/family/recovery/failback.js'
+import { failover } from '../../src/family/recovery/failover.js'
 import { parseSettings, type Settings } from '../../src/family/settings.js'
 import type { ForUser } from '../../src/family/values.js'
 import type { Summary } from '../../src/rotation/history/summary.js'
@@ -42,6 +45,7 @@ const SWITCHES = [
 const VALUES = [
   'without',
   'only',
+  'lost',
   ...[
     'skip',
     'reason',
@@ -75,6 +79,9 @@ const unskipped = ({ hsms }: World, skips: readonly string[] = []): Hsm[] =>
 
 /** Whether a command is `check`. */
 export const isCheck = (commandLine: string): boolean => commandLine.startsWith('check')
+
+/** Whether a command is `failover` or `failback`. */
+export const isRecovery = (commandLine: string): boolean => commandLine.startsWith('fail')
 
 /** Whether a command is a scheduler's. */
 export const isJob = (commandLine: string): boolean => commandLine.includes('--due')
@@ -116,13 +123,15 @@ const clustersOf = ({ clusters }: World, without?: string): Settings => {
 const named = (name: string): SecretForm => ({ kind: 'env', name })
 
 /**
- * Runs the library's action for `check`, `start`, `repair`, `resume` or `rollback`. A password is `env:NAME` for the
+ * Runs the library's action for a command, without `rotate` or `dr`. A password is `env:NAME` for the
  * password NAME, or `generate` for `new`, `new2`, …. A time is in seconds. `--without CLUSTER`
  * starts with flags that don't name it, and `--no-family` without settings that do. `--only USER`
  * names one user of the family. `--new-password` and `--current-password` may have `USER=` before
  * the value.
  */
-export const runCommand = async (process: Process): Promise<Summary | NotDue | FamilyCheck> => {
+export const runCommand = async (
+  process: Process,
+): Promise<Summary | NotDue | FamilyCheck | RecoveryResult> => {
   const { world, commandLine } = process
   const [command] = commandLine.split(' ')
   const flags = flagsOf(commandLine)
@@ -141,6 +150,9 @@ export const runCommand = async (process: Process): Promise<Summary | NotDue | F
     adminPasswords: flags.get('admin-password')?.map(adminPasswordOf),
   }
   if (command === 'check') return check(context, { ...options, login: !flags.has('no-login') })
+  if (command === 'failback') return failback(context, options)
+  if (command === 'failover')
+    return failover(context, { ...options, lost: (flags.get('lost') ?? []) as RegionName[] })
   const action = flags.has('due') ? rotateIfDue : ACTIONS[command ?? '']
   if (action === undefined) throw new Error(`the world has no command ${command}`)
   const result = await action(context, options)

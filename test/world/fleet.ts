@@ -142,7 +142,8 @@ export class Cluster {
   }
 }
 
-const REGIONS = ['us-east-1', 'eu-west-1', 'ap-southeast-2', 'sa-east-1', 'ca-central-1']
+/** Of `cluster-a`, `cluster-b`, and so on. */
+export const REGIONS = ['us-east-1', 'eu-west-1', 'ap-southeast-2', 'sa-east-1', 'ca-central-1']
 
 /**
  * Makes clones `cluster-a`, `cluster-b`, … with HSMs `hsm-a1`, `hsm-a2`, …, each in a Region of its

@@ -22,7 +22,7 @@ export const portsOf = (process: Process): RotationPorts => {
   ) =>
     process.call<string | null>(
       name,
-      { detail },
+      { detail, regions: on.map(({ region }) => region) },
       () => {
         for (const { clusterId } of on)
           world.cluster(clusterId).isStopped = name === 'before-change'

@@ -2,6 +2,7 @@ import type { FamilyCheck } from '../../src/check/verdict.js'
 import { LockstepError } from '../../src/common/errors.js'
 import type { UserKey } from '../../src/common/hsm-user.js'
 import type { Silent } from '../../src/common/silence.js'
+import type { RecoveryResult } from '../../src/dr/recovery.js'
 import type { NotDue } from '../../src/family/actions/due.js'
 import type { Target } from '../../src/hsm/target.js'
 import type { Summary } from '../../src/rotation/history/summary.js'
@@ -58,13 +59,15 @@ export interface Call {
   readonly password?: string
   /** The label of `store.put`, the type of a journal entry, the outcome that a hook gets. */
   readonly detail?: string
+  /** The Regions that a hook gets. */
+  readonly regions?: readonly string[]
   fault?: Fault
   /** Set when the call has taken effect, or was refused. */
   result?: string
   /** An HSM of the target was lost meanwhile, so the process got no answer. */
   isCutOff?: boolean
 }
-export type Subject = Pick<Call, 'target' | 'user' | 'password' | 'detail'>
+export type Subject = Pick<Call, 'target' | 'user' | 'password' | 'detail' | 'regions'>
 
 export const PROCESS_FAULTS = [
   /** The call has no effect. */
@@ -107,10 +110,12 @@ type End =
   | { readonly summary: Summary }
   | { readonly notDue: NotDue }
   | { readonly check: FamilyCheck }
+  | { readonly recovery: RecoveryResult }
   | { readonly error: unknown }
 
-const endOf = (result: Summary | NotDue | FamilyCheck): End => {
+const endOf = (result: Summary | NotDue | FamilyCheck | RecoveryResult): End => {
   if ('checkedAt' in result) return { check: result }
+  if ('tasks' in result) return { recovery: result }
   return 'dueAt' in result ? { notDue: result } : { summary: result }
 }
 
@@ -132,6 +137,10 @@ export class Process {
   readonly storeVersion: number
   /** When it began, the store had a record that only awaited its removal. */
   readonly foundLeftover: boolean
+  /** `World.lost` when it began. */
+  readonly foundLost: readonly string[]
+  /** What a failover has said before its wait for late commands. */
+  earlyCheck: FamilyCheck | null = null
   /** Milliseconds since 1970. */
   readonly startedAt: number
   /** The rotation that it works on, once it has reported that. */
@@ -147,6 +156,7 @@ export class Process {
     this.pid = world.processes.push(this)
     this.storeVersion = world.storeVersion
     this.foundLeftover = world.record !== world.storedRecord
+    this.foundLost = world.lost
     this.startedAt = world.time.ms
   }
 
@@ -177,7 +187,13 @@ export class Process {
     return this.#end !== null && 'check' in this.#end ? this.#end.check : null
   }
 
-  get outcome(): Summary['outcome'] | 'killed' | 'asleep' | 'not-due' {
+  /** How a failover or a failback has ended, unless it was refused. */
+  get recovery(): RecoveryResult | null {
+    return this.#end !== null && 'recovery' in this.#end ? this.#end.recovery : null
+  }
+
+  get outcome(): Summary['outcome'] | 'killed' | 'asleep' | 'not-due' | 'stopped' {
+    if (this.recovery !== null) return this.recovery.outcome
     if (this.notDue !== null) return 'not-due'
     if (this.refusal !== null) return 'refused'
     return this.state === 'killed' || this.state === 'asleep' ? this.state : this.summary.outcome
@@ -186,7 +202,7 @@ export class Process {
   get codes(): string[] {
     if (this.notDue !== null) return this.notDue.problem === null ? [] : [this.notDue.problem.code]
     if (this.refusal !== null) return [this.refusal.problem.code]
-    return this.summary.problems.map(({ code }) => code)
+    return (this.recovery ?? this.summary).problems.map(({ code }) => code)
   }
 
   /** The calls that have all these words, as in `World.at`. */
@@ -194,7 +210,7 @@ export class Process {
     return this.calls.filter(matcher(words))
   }
 
-  run(work: Promise<Summary | NotDue | FamilyCheck>): void {
+  run(work: Promise<Summary | NotDue | FamilyCheck | RecoveryResult>): void {
     work.then(
       (result) => this.#finish(endOf(result)),
       (error) => this.#finish({ error }),

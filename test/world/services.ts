@@ -30,7 +30,8 @@ export const contextOf = (process: Process, settings: Settings): Context => {
     uuid: ports.uuid,
     onSilence: ports.onSilence,
     lost: new Set(),
-    isAnswering: async () => false,
+    isAnswering: async (region) =>
+      world.clusters.some((one) => one.region === region && one.listed),
     hasLockTable: async () => Boolean(settings.lock),
     get journals() {
       return hasBegun ? ports.journals : machine.journals
@@ -47,7 +48,10 @@ export const contextOf = (process: Process, settings: Settings): Context => {
       // Like Secrets Manager with `{user}`, it can't list its users.
       const store = { ...storeOf(process, world.adminStore), users: async () => [] }
       const refuse = () => Promise.reject(new Error("the admins' store was opened for reading"))
-      return onlyReads ? { ...store, put: refuse, putState: refuse, discard: refuse } : store
+      // A recovery opens a file once, and any file can be written.
+      return onlyReads && !process.commandLine.startsWith('fail')
+        ? { ...store, put: refuse, putState: refuse, discard: refuse }
+        : store
     },
     storeForChange: async (store) => store,
     findClusters: async (skip) => {
@@ -98,6 +102,10 @@ export const contextOf = (process: Process, settings: Settings): Context => {
     ...(world.answer !== null && { confirm }),
     emit: (event) => {
       if (event.type === 'begun') hasBegun = true
+      if (event.type === 'early-check') {
+        process.earlyCheck = event.check
+        world.observer?.checkedEarly?.(process, event.check)
+      }
       if (event.type === 'progress') ports.onEvent(event.entry, event.state)
     },
   }

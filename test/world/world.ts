@@ -1,3 +1,4 @@
+import type { FamilyCheck } from '../../src/check/verdict.js'
 import type { UtilityName } from '../../src/clusters/choose-utility.js'
 import type { UserKey } from '../../src/common/hsm-user.js'
 import type { Answer } from '../../src/hsm/hsm-client.js'
@@ -46,6 +47,8 @@ export interface Observer {
   tookEffect(call: Call, hsms: readonly Hsm[]): void
   /** A process asks the replicas of a secret what they serve. */
   readsBack?(process: Process, secret: UserKey): void
+  /** A failover says which Regions are ready, before its wait. */
+  checkedEarly?(process: Process, check: FamilyCheck): void
   /** A process begins to wait for a silent target or Region. */
   waits(process: Process, silent: string): void
 }
@@ -263,6 +266,14 @@ export class World {
     return row?.passwords.map((password) => password && nameOf(password)) ?? []
   }
 
+  /** The Regions that a note in the store calls lost. */
+  get lost(): readonly string[] {
+    const noted = this.secrets.flatMap(
+      (secret) => this.store.document.get(secret).state?.note?.lost ?? [],
+    )
+    return this.clusters.map(({ region }) => region).filter((region) => noted.includes(region))
+  }
+
   /** The record in the store, also if it only awaits its removal. */
   get storedRecord(): PendingRecord | null {
     const { pending } = this.store.labels(this.userKeys[0] as UserKey)
@@ -326,6 +337,7 @@ export class World {
         user,
         password,
         detail,
+        entry.regions?.join(),
         fault && `[${fault}]`,
         result && `-> ${result}`,
       ]

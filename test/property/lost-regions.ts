@@ -1,0 +1,52 @@
+// What holds between a failover and its failback, in every kind of story.
+
+import { flagsOf, isCheck, isJob } from '../world/command.js'
+import { type Call, type Process, STORE_WRITES } from '../world/process.js'
+import { hasSlept } from './calls.js'
+
+/** What was lost when a process began and still is, and what it was told to do without. */
+const lostFor = ({ foundLost, world, commandLine }: Process): readonly string[] => [
+  ...foundLost.filter((region) => world.lost.includes(region)),
+  ...(commandLine.startsWith('failover') ? (flagsOf(commandLine).get('lost') ?? []) : []),
+]
+
+/** Returns a violation if a call should have waited for the failback. */
+export const judgeWhileLost = (call: Call): string | null => {
+  const { name, process, target, regions = [] } = call
+  const { commandLine, foundLost } = process
+  if (foundLost.length === 0 && !commandLine.startsWith('failover')) return null
+  if (commandLine.startsWith('failback')) return null
+  const lost = lostFor(process)
+  if (target !== undefined && lost.includes(target.region))
+    return `${name} in ${target.region}, which is lost`
+  if (name === 'after-change' && regions.some((region) => lost.includes(region)))
+    return 'applications start in a lost Region'
+  const mustWait = lost.length > 0 && (isJob(commandLine) || commandLine.startsWith('admin'))
+  if (mustWait && (target !== undefined || STORE_WRITES.includes(name)))
+    return `${commandLine} does something while a Region is lost`
+  return null
+}
+
+/** Returns a violation if a command that has ended is wrong about the lost Regions. */
+export const judgeEndWhileLost = (process: Process): string | null => {
+  const { world, commandLine, recovery, calls } = process
+  const lost = lostFor(process)
+  if (lost.length > 0 && process.notDue?.problem === null)
+    return 'a job is content, and a Region is lost'
+  const check = isCheck(commandLine) ? process.check : recovery?.check
+  if (!check) return null
+  const isDisturbed = world.processes.some(
+    (other) => other !== process && (other.calls.at(-1)?.at ?? 0) >= process.startedAt,
+  )
+  if (isDisturbed || hasSlept(process)) return null
+  const shown = check.regions.filter(({ state }) => state === 'lost').map(({ region }) => region)
+  const hasRead = calls.every(({ name, fault }) => name !== 'store.read' || fault === undefined)
+  if (hasRead && shown.join() !== world.lost.join())
+    return 'a check shows other lost Regions than the store'
+  if (recovery?.plan.action !== 'failback') return null
+  const stopped = world.clusters.find(
+    ({ id, region, isStopped }) =>
+      isStopped && process.foundLost.includes(region) && !recovery.runs.at(-1)?.cold.includes(id),
+  )
+  return stopped ? `after the failback, applications are still stopped on ${stopped.id}` : null
+}
