@@ -23,6 +23,19 @@ const lostAfter = async (commands: readonly string[], setup: Setup = {}) => {
   return world
 }
 
+/** No failover writes this note. */
+const withAllLost = async () => {
+  const world = new World()
+  const regions = world.clusters.map(({ region }) => region)
+  await noteLost(
+    world.store,
+    world.secretOf('app'),
+    regions,
+    portsOf(new Process(world, world.A, '')),
+  )
+  return world
+}
+
 const statesOf = ({ recovery }: Process) => recovery?.check?.regions.map(({ state }) => state)
 
 const changesOf = ({ calls }: Process) =>
@@ -158,14 +171,7 @@ describe('while a Region is lost', () => {
   })
 
   test('a check has a result even if the note calls every Region lost', async () => {
-    const world = new World()
-    const regions = world.clusters.map(({ region }) => region)
-    await noteLost(
-      world.store,
-      world.secretOf('app'),
-      regions,
-      portsOf(new Process(world, world.A, '')),
-    )
+    const world = await withAllLost()
     expect((await world.B.run('check')).check?.regions.map(({ state }) => state)).toEqual([
       'lost',
       'lost',
@@ -195,6 +201,15 @@ describe('failback', () => {
     await world.A.run('resume')
     const run = await world.A.run('failback')
     expect(run.callsOf('after-change').map(({ regions }) => regions)).toEqual([[], ['us-east-1']])
+  })
+
+  test('if the note calls every Region lost, the rotation that it advises can run', async () => {
+    const world = await withAllLost()
+    world.overwrite('other')
+    world.hsm('b1').setByHand('other')
+    const [rotation = ''] = adviceOfRecovery(await world.B.run('failback'))?.commands ?? []
+    await world.B.run(rotation)
+    expect(world.passwords()).toEqual({ a1: 'new', a2: 'new', b1: 'new' })
   })
 
   test('it undoes a claim although no other cluster runs', async () => {

@@ -1,6 +1,7 @@
 // What holds between a failover and its failback, in every kind of story.
 
 import { flagsOf, isCheck, isJob } from '../world/command.js'
+import type { Cluster } from '../world/fleet.js'
 import { type Call, type Process, STORE_WRITES } from '../world/process.js'
 import { hasSlept } from './calls.js'
 
@@ -49,4 +50,17 @@ export const judgeEndWhileLost = (process: Process): string | null => {
       isStopped && process.foundLost.includes(region) && !recovery.runs.at(-1)?.cold.includes(id),
   )
   return stopped ? `after the failback, applications are still stopped on ${stopped.id}` : null
+}
+
+/** Returns a violation unless a failover without faults has made a healthy cluster usable. */
+export const judgeSurvivor = ({ world, recovery }: Process, cluster: Cluster): string | null => {
+  if (recovery?.outcome !== 'completed' || cluster.isCold) return null
+  const lacksPassword = cluster.hsms.some(({ accounts }) =>
+    world.inUse.some((user) => accounts.get(user)?.password !== world.stored(user).current),
+  )
+  if (lacksPassword) return `after the failover, ${cluster.id} lacks the current password`
+  // A process can sleep between its check of the record and its hook.
+  return cluster.isStopped && !world.processes.some(hasSlept)
+    ? `after the failover, applications are still stopped on ${cluster.id}`
+    : null
 }

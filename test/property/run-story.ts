@@ -9,7 +9,7 @@ import { World } from '../world/world.js'
 import { hasSlept, isWrite } from './calls.js'
 import { ALL_CHANGES } from './changes.js'
 import { runHostileStory } from './hostile-story.js'
-import { judgeEndWhileLost } from './lost-regions.js'
+import { judgeEndWhileLost, judgeSurvivor } from './lost-regions.js'
 import {
   type Advice,
   adviceOfCheck,
@@ -120,6 +120,7 @@ class StoryRunner {
       await this.#runTurns(turns)
       this.#endConditions(({ hsm }) => this.world.hsm(hsm).cluster === left)
       await this.#complete(`failover --lost ${region}`)
+      if (left) this.witness.report(judgeSurvivor(this.#last as Process, left))
       await this.#runTurns(meanwhile)
     }
     this.#endConditions(() => true)

@@ -69,9 +69,16 @@ export const failback = async (
     )
   const guarded = { ...context, services: override(services, { hooks }) }
   const tasks = new Tasks(guarded, plan, options, { afterVerify })
+  // No failover writes such a note. It goes first, or no rotation could help if the repair stops.
+  const leavesNothing = clustersOf(settings).every(({ region }) => region && lost.includes(region))
+  const stillLost = leavesNothing ? [] : lost
   // No run can write a secret that has two primaries.
-  const settle = () =>
-    allSettled(secrets.map(({ copies, from }) => makePrimary(copies, from, lost, services)))
+  const settle = async () => {
+    await allSettled(
+      secrets.map(({ copies, from }) => makePrimary(copies, from, stillLost, services)),
+    )
+    if (leavesNothing) await tasks.note(stores.document, [])
+  }
   const move = async ({ copies, from }: ChosenSecret) => {
     await bringHome(copies, from, services)
     await tasks.link(copies, { primary: copies.home, without: [] })
