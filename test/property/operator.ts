@@ -53,7 +53,8 @@ const requireFlags = (commandLine: string): void => {
 /** The advice of the worst finding. */
 export const adviceOfCheck = ({ world, commandLine }: Process, check: FamilyCheck): Advice => {
   const line = lineOf('check', commandLine.split(' ').slice(1), FAMILY)
-  const [worst] = check.findings
+  // That one only points to the open rotation, which has a finding of its own.
+  const worst = check.findings.find((one) => !(one.code === 'SECRET_CHANGED' && one.isRotating))
   if (worst === undefined) return { code: 'no finding', commands: [] }
   return runnable(wordFinding(worst, { line, settings: familyOf(world) }))
 }

@@ -86,7 +86,7 @@ class StoryRunner {
   #last: Process | null = null
   #advice: Advice | null = null
 
-  constructor(story: Story) {
+  constructor(private readonly story: Story) {
     const { seed, setup } = story
     this.world = new World(setup)
     this.witness = new Witness(this.world)
@@ -345,9 +345,10 @@ class StoryRunner {
     )
     await this.#statements.check(process)
     this.#last = process
-    this.#advice = isRecovery(process.commandLine)
+    const advice = isRecovery(process.commandLine)
       ? adviceOfRecovery(process)
       : await readAdvice(process)
+    this.#advice = advice && this.#withoutOtherLosses(advice)
     const { record, decided } = this.witness.rotation ?? {}
     const wasRollback =
       process.state === 'ended' &&
@@ -361,6 +362,15 @@ class StoryRunner {
     if (wasRollback && canSwitchToRollback && this.#advice?.commands[0]?.startsWith('resume')) {
       this.witness.report('the advice after a rollback continues forward')
     }
+  }
+
+  /** The operator knows which Regions are lost, and gives up none that is only silent. */
+  #withoutOtherLosses(advice: Advice): Advice {
+    const lost = this.story.disaster?.losses.map(({ region }) => region) ?? []
+    const isRight = (command: string) =>
+      !isRecovery(command) ||
+      (flagsOf(command).get('lost') ?? []).every((region) => lost.includes(region))
+    return { ...advice, commands: advice.commands.filter(isRight) }
   }
 
   #judgeCheck(process: Process): void {
