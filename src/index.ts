@@ -68,6 +68,7 @@ export type { AdminChange, Host, HostEvent, Preview, Question } from './family/h
 export { withOverrides } from './family/overrides.js'
 export type { FailbackOptions } from './family/recovery/failback.js'
 export type { FailoverOptions } from './family/recovery/failover.js'
+export type { RunbookCluster, RunbookFacts, RunbookSecret } from './family/recovery/runbook.js'
 export {
   type ParseOptions,
   parseSettings,

@@ -44,6 +44,7 @@ import type { FailbackOptions } from './recovery/failback.js'
 import { failback } from './recovery/failback.js'
 import type { FailoverOptions } from './recovery/failover.js'
 import { failover } from './recovery/failover.js'
+import { type RunbookFacts, runbook } from './recovery/runbook.js'
 import { openContext } from './services/open-services.js'
 import type { Settings } from './settings.js'
 
@@ -155,6 +156,11 @@ export class Family {
   /** Takes the lost Regions back. If it stops, call it again. */
   async failback(options: FailbackOptions = {}): Promise<RecoveryResult> {
     return failback(this.#open(), options)
+  }
+
+  /** Collects the Regions, zones and ARNs for a runbook. It needs no login. */
+  async runbook(): Promise<RunbookFacts> {
+    return runbook(this.#open({ responseTimeoutMs: SHORT_TIMEOUT_MS, ...this.settings }))
   }
 
   /** Says which HSM has which password, from the store and this host's journal. */

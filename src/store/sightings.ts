@@ -12,6 +12,7 @@ export type Replication = 'in-sync' | 'in-progress' | 'failed'
 export interface SeenCopy {
   readonly kind: 'copy'
   readonly region: RegionName
+  readonly arn?: string | undefined
   /** The Region of its primary. It's null if it can be written itself. */
   readonly follows: string | null
   /** By Region, what it lists as its replicas. That may be outdated for minutes, or for good. */

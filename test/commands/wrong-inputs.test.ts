@@ -50,7 +50,7 @@ const WRONG: Readonly<Record<string, readonly string[]>> = {
   'NO_TERMINAL 2': [`${NEW} prompt`],
   'PLAN_MALFORMED 2': ['rotate start --plan HERE/notes.txt'],
   'PLAN_UNREADABLE 2': ['rotate start --plan HERE/none.json'],
-  'OUT_UNWRITABLE 2': [`rotate plan ${WHAT} --out HERE/notes.txt --format json`],
+  'OUT_UNWRITABLE 2': [`rotate plan ${WHAT} --out HERE/notes.txt/plan.json`],
   'FORMAT_MISSING 2': [`rotate plan ${WHAT} --out HERE/plan.html`],
   'ROTATION_MALFORMED 2': ['rotate rollback --rotation last'],
   'NO_ROTATION 3': ['rotate status', 'rotate status --rotation r-20260301-031500-none'],

@@ -16,8 +16,7 @@ export const REPORT_ROWS: Rows<ReportProblem> = {
       },
     ],
     plan: ({ path }) => [
-      `a plan is JSON or Markdown, and "${path}" names neither`,
-      { text: 'For people to read', flags: { out: withExtension(path, '.md') } },
+      `a plan is JSON, and "${path}" doesn't end in .json`,
       { text: 'For rotate start --plan', flags: { out: withExtension(path, '.json') } },
     ],
   }),

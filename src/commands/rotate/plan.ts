@@ -1,28 +1,18 @@
 import { extname } from 'node:path'
-import { Flags } from '@oclif/core'
 import { formatNotice } from '../../cli/catalog/catalog.js'
 import { FamilyCommand } from '../../cli/family-command.js'
 import * as shared from '../../cli/flags.js'
 import { RunFollower } from '../../cli/progress/follow-run.js'
 import { renderPreview } from '../../cli/views/plan.js'
-import { renderRunbook } from '../../cli/views/runbook.js'
 import { LockstepError } from '../../common/errors.js'
 import { requireOut, writeOut } from '../../host/files/out-file.js'
-
-const FORMATS: Readonly<Record<string, 'json' | 'markdown'>> = {
-  '.json': 'json',
-  '.md': 'markdown',
-}
 
 export default class RotatePlan extends FamilyCommand {
   static override summary = 'Show what a rotation would do, or save it for review.'
   static override description =
     'Needs no password. rotate start --plan FILE carries out a saved plan.'
   static exitCodes = { 0: 'planned', 3: "couldn't start" }
-  static override examples = [
-    'lockstep rotate plan payments --out plan.json',
-    'lockstep rotate plan payments --out runbook.md',
-  ]
+  static override examples = ['lockstep rotate plan payments --out plan.json']
   static override args = shared.familyArg
   static override flags = {
     ...shared.clusterFlags,
@@ -32,10 +22,6 @@ export default class RotatePlan extends FamilyCommand {
     admin: shared.adminFlags.admin,
     store: shared.storeFlags.store,
     ...shared.outFlag,
-    format: Flags.option({
-      summary: 'By default, the extension of --out decides',
-      options: ['json', 'markdown'] as const,
-    })(),
     ...shared.rolloutFlag,
     ...shared.skipFlags,
     ...shared.createMissingFlag,
@@ -48,32 +34,22 @@ export default class RotatePlan extends FamilyCommand {
     const { args, flags } = await this.parse(RotatePlan)
     const settings = await this.readSettings(args.family)
     const path = flags.out === '-' ? undefined : flags.out
-    const format = flags.format ?? formatOf(flags.out)
-    if (path !== undefined) await requireOut(path, format === 'markdown' ? 'runbook' : 'plan')
+    if (path !== undefined) {
+      if (extname(path).toLowerCase() !== '.json')
+        throw new LockstepError({ code: 'FORMAT_MISSING', reason: 'plan', path })
+      await requireOut(path, 'plan')
+    }
     const follower = new RunFollower(this.output, settings, { 'dry-run': true })
     const { document, preview } = await follower.run((family) => family.plan(flags))
     if (document.outcome !== 'planned' || preview === null) return document
 
-    const { plan, invocation } = preview
-    const result = { ...document, plan }
-    const text =
-      format === 'markdown'
-        ? renderRunbook(plan, invocation.locations, settings)
-        : JSON.stringify(result, null, 2)
-    if (path !== undefined) await writeOut(path, `${text.trimEnd()}\n`, { mode: 0o644 })
-    if (format !== undefined && path === undefined) this.logRaw(text)
+    const result = { ...document, plan: preview.plan }
+    const text = JSON.stringify(result, null, 2)
+    if (path !== undefined) await writeOut(path, `${text}\n`, { mode: 0o644 })
+    if (flags.out === '-') this.logRaw(text)
     else this.log(renderPreview({ ...preview, warnings: [] }, settings, this.output))
     if (path !== undefined) this.log(`Wrote ${path}`)
     for (const warning of preview.warnings) this.note(formatNotice(warning, this.line))
     return result
   }
-}
-
-/** @throws {LockstepError} `FORMAT_MISSING` */
-const formatOf = (out: string | undefined) => {
-  if (out === undefined) return undefined
-  const format = out === '-' ? 'json' : FORMATS[extname(out).toLowerCase()]
-  if (format === undefined)
-    throw new LockstepError({ code: 'FORMAT_MISSING', reason: 'plan', path: out })
-  return format
 }

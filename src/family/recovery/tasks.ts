@@ -22,7 +22,7 @@ import { endAdminRotation } from '../actions/rotate-admin.js'
 import { ask, type RotationResult } from '../actions/run.js'
 import { clustersOf, scheduleOf } from '../members.js'
 import type { Context, Recovery, RotationServices, StoreUse } from '../services/services.js'
-import { requireSettings } from '../settings.js'
+import { requireSettings, type Settings } from '../settings.js'
 import { findRotation } from './survey.js'
 
 // What a failover and a failback share: they ask once, and then run the ordinary actions.
@@ -30,16 +30,21 @@ import { findRotation } from './survey.js'
 /** What holds for one failover or failback. */
 export type RecoveryOptions = RepairOptions
 
+/** @throws {LockstepError} `FLAG_MISSING`, `REGIONS_NOT_NAMED` */
+export const requireRecoverable = (settings: Settings): void => {
+  requireSettings(settings, 'source', 'users', 'admins', 'store')
+  requireUsers(settings)
+  if (clustersOf(settings).some(({ region }) => region === undefined))
+    throw new LockstepError({ code: 'REGIONS_NOT_NAMED' })
+}
+
 /**
  * The context of a recovery's actions.
  * @throws {LockstepError} `FLAG_MISSING`, `REGIONS_NOT_NAMED`
  */
 export const recoveryContext = (context: Context): Context => {
   const { settings, services } = context
-  requireSettings(settings, 'source', 'users', 'admins', 'store')
-  requireUsers(settings)
-  if (clustersOf(settings).some(({ region }) => region === undefined))
-    throw new LockstepError({ code: 'REGIONS_NOT_NAMED' })
+  requireRecoverable(settings)
 
   const openLocks: RotationServices['openLocks'] = async (utility) => {
     const { locks, failedLogins } = await services.openLocks(utility)

@@ -15,6 +15,7 @@ const UNSUPPORTED = /\.(pdf|docx?|xlsx?|zip|gz|tgz)$/i
 
 const EXTENSIONS: Partial<Record<Written, string>> = {
   plan: '.json',
+  runbook: '.md',
   bundle: '.tar',
   report: '.html',
   check: '.html',

@@ -143,7 +143,7 @@ const KINDS: Readonly<Record<Exclude<FileContentKind, 'secret'>, RegExp>> = {
   store: /^(age-encryption\.org\/|\s*-----BEGIN AGE ENCRYPTED FILE)/,
   key: /^(AGE-SECRET-KEY-|AGE-PLUGIN-|-----BEGIN [A-Z ]*PRIVATE KEY)/m,
   plan: /^\{\s*"schemaVersion".*"outcome": "planned"/s,
-  runbook: /^# Change the password of /,
+  runbook: /^# Disaster recovery runbook: /,
   // Even if its JSON is damaged. lockstep's own lists of servers have HSM IDs.
   configuration: /^(?!.*"hsmId").*"servers"\s*:/s,
   // It comes before a report, because it may name a rotation too.

@@ -161,6 +161,10 @@ export class AwsSecret {
     return (this.details.ARN ?? '').split(':').slice(4).join(':')
   }
 
+  get arn(): string | undefined {
+    return this.details.ARN
+  }
+
   get kmsKeyId(): string | null {
     return ownKmsKey(this.details.KmsKeyId)
   }

@@ -196,6 +196,7 @@ const describe = async (copy: AwsSecret): Promise<Answer> => {
   return {
     kind: 'copy',
     region: copy.region as RegionName,
+    arn: copy.arn,
     identity: copy.identity,
     follows: copy.primaryRegion,
     lists: copy.replication,

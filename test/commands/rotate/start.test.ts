@@ -35,7 +35,7 @@ const expectUnchanged = async (place: Workplace) => {
   expect(await place.kept()).toEqual({ rotations: [], store: false, locks: [] })
 }
 
-test('rotate plan prints text, JSON and a runbook, and changes nothing', async () => {
+test('rotate plan prints text and JSON, and changes nothing', async () => {
   const place = await fleet.at('still')
   const plan = async (...flags: string[]) =>
     place.run(['rotate', 'plan', ...subject(place), ...flags])
@@ -44,11 +44,6 @@ test('rotate plan prints text, JSON and a runbook, and changes nothing', async (
     outcome: 'planned',
     plan: { rollback: { possible: null } },
   })
-  for (const admin of ['first_admin', 'second_admin'])
-    await plan('--out=runbook.md', `--admin=${admin}`)
-  expect(await readFile(join(place.folder, 'runbook.md'), 'utf8')).toContain(
-    '--username second_admin',
-  )
   await expectUnchanged(place)
 })
 

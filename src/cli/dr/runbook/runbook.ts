@@ -1,0 +1,198 @@
+import { arnIn } from '../../../aws/access.js'
+import { formatDay, formatList } from '../../../common/text.js'
+import { regionsUsedBy } from '../../../family/members.js'
+import type { RunbookFacts } from '../../../family/recovery/runbook.js'
+import { code, table, text } from '../../../report/markdown-text.js'
+import { formatCommand } from '../../command-line.js'
+import { byHand } from './by-hand.js'
+import { coldStart, restore } from './clusters.js'
+import { bullets, lockstep, type Page, type Paragraphs } from './page.js'
+
+/** The page for an operator who has nothing else, as Markdown. The most urgent task comes first. */
+export const renderRunbook = (page: Page): string => {
+  const sections = Object.entries({
+    'Fail over': failOver(page),
+    'Start a cold cluster': coldStart(page),
+    'Fail back': failBack(page),
+    'Restore a cluster from a backup': restore(page),
+    'A password has leaked': leak(page),
+    'Rotate the admins': rotateAdmins(page),
+    'A day without lockstep': byHand(page),
+    'Have this ready': haveReady(page),
+    'Every quarter': everyQuarter(page),
+  }).filter(([, paragraphs]) => paragraphs.length > 0)
+  return [
+    `# Disaster recovery runbook: ${text(page.settings.name ?? '')}`,
+    `Written on ${formatDay(page.writtenAt)}${page.isSimulator ? ' for the SIMULATOR' : ''}. Paste one block at a time into Bash, in the folder of \`lockstep.yaml\`, on the host and with the role under "Have this ready". lockstep shows its plan, and asks before it changes anything.`,
+    page.lost.length > 0 &&
+      `**On that day, the family had failed over without ${formatList(page.lost)}.** Print this page again after the failback.`,
+    ...gapsIn(page).map((gap) => `**Warning:** ${text(gap)}`),
+    sections.map(([title], index) => `${index + 1}. ${title}`).join('\n'),
+    ...sections.flatMap(([title, paragraphs], index) => [
+      `## ${index + 1}. ${title}`,
+      ...paragraphs,
+    ]),
+  ]
+    .filter((paragraph) => paragraph !== false)
+    .join('\n\n')
+}
+
+/** What would fail in an outage, and what the page couldn't find out. */
+export const gapsIn = ({ secrets, clusters, lost, approvals }: RunbookFacts): readonly string[] =>
+  [
+    ...secrets.flatMap(({ name, home, missingIn, unknownIn }) => [
+      missingIn.includes(home) && `found no secret ${name} in ${home}.`,
+      missingIn.length > 0 &&
+        !missingIn.includes(home) &&
+        `the secret ${name} has no replica in ${formatList(missingIn)}. If ${home} is lost, it can't be read there. Add one with "aws secretsmanager replicate-secret-to-regions".`,
+      unknownIn.length > 0 && `couldn't read the secret ${name} in ${formatList(unknownIn)}.`,
+    ]),
+    ...clusters
+      .filter(({ zones, region }) => zones.length === 0 && !lost.includes(region))
+      .map(({ clusterId, region }) => `AWS didn't list ${clusterId} (${region}).`),
+    approvals === null &&
+      'the page has no steps for a quorum, since no rotation could be planned. "lockstep rotate plan" says why.',
+  ].filter((gap) => gap !== false)
+
+const failOver = (page: Page): Paragraphs => {
+  const { settings, clusters } = page
+  const regions = regionsUsedBy(settings).filter((region) =>
+    clusters.some((one) => one.region !== region),
+  )
+  if (regions.length === 0)
+    return ['All clusters are in one Region, so there is none to fail over to.']
+  const ifCold = clusters.some(({ isCold }) => isCold)
+    ? 'A cold one is normal: start it only if you need it. For any other'
+    : 'For the others'
+  return [
+    "If you still can, stop the lost Region's applications and scheduled jobs. Run **one** of these.",
+    ...regions.flatMap((lost) => [`If ${lost} is lost:`, lockstep(page, 'dr failover', { lost })]),
+    `**As soon as it calls a Region ready, send your traffic there.** If the outage has interrupted a rotation, it may then wait some minutes for late commands, and verify again. Leave it running${settings.afterChange ? ': your `after-change` hook runs only after that' : ''}.`,
+    table(
+      ['Exit code', 'Meaning', 'What to do'],
+      [
+        ['0', 'The other Regions are ready', 'Use them'],
+        [
+          '6',
+          'Done, but not every Region is ready',
+          `Use those that are. ${ifCold}, run the command that it prints`,
+        ],
+        ['4', 'It has stopped halfway', 'Fix what it names, and run it again, on any host'],
+        ['2, 3', 'Nothing has changed', 'Fix what it names, and run it again'],
+      ],
+    ),
+    `Leave \`lockstep.yaml\` as it is. Until you fail back, every command leaves the lost Region out, \`check\` and rotations exit with 6, and no schedule rotates.${regions.length > 2 ? ' If two Regions are lost, give `--lost` twice.' : ''}`,
+  ]
+}
+
+const failBack = (page: Page): Paragraphs => [
+  "Wait until every Region answers. **Keep the returning Region's applications stopped**: an outdated password would lock the user.",
+  lockstep(page, 'dr failback'),
+  page.settings.store?.kind === 'secretsmanager' &&
+    'It can take several minutes. Meanwhile, applications in the other Regions may be unable to read the secret, so choose a quiet hour, and restart none.',
+  `After exit code 0, ${page.settings.afterChange ? 'your `after-change` hook has run for that Region. Start its jobs' : "start that Region's applications and jobs"}. After any other, do what it prints, and run it again. lockstep doesn't copy keys that were made during the outage.`,
+]
+
+const leak = (page: Page): Paragraphs => {
+  const { alternate, beforeChange, store, users = [] } = page.settings
+  const rotate = lockstep(page, 'rotate start', { 'new-password': 'generate' })
+  const copies = (alternate || users.length === 1 ? [null] : users).map((user) =>
+    lockstep(page, 'store get', {
+      ...(user && { user: `${user.type}:${user.name}` }),
+      to: `file:${user?.name ?? 'app'}-password`,
+      force: true,
+    }),
+  )
+  const copy =
+    store?.kind === 'secretsmanager'
+      ? []
+      : ['Copy the new password for your applications:', ...copies]
+  const steps = alternate
+    ? [
+        'It takes **two rotations**. The first only moves the applications to the other user, and the leaked password still works:',
+        rotate,
+        ...copy,
+        'Restart every application, so that it uses the other user. Then replace the leaked password:',
+        rotate,
+      ]
+    : [
+        beforeChange
+          ? 'Rotate. Your hooks stop and start the applications:'
+          : 'Stop the applications, rotate, and start them again:',
+        rotate,
+      ]
+  return [
+    ...steps,
+    ...copy,
+    bullets(
+      "**No rotation ends a session that is open**, and it pauses while the user is logged in. Cut the intruder's host off from the HSMs with a network ACL, since a security group keeps open connections. Then run the command that the pause has printed.",
+      'Backups still have the leaked password. So does a cold or lost cluster, until you repair it.',
+      "If an admin's password has leaked, rotate the admins first, and then the users.",
+    ),
+  ]
+}
+
+const rotateAdmins = (page: Page): Paragraphs =>
+  page.settings.adminStore === undefined
+    ? [
+        `This family isn't set up for it. In \`lockstep.yaml\`, add \`second-admin: admin2\`, and an \`admin-store\` that applications can't read, written like \`store\`. Then run ${code(formatCommand(page.line, 'rotate admin'))}, and print this page again.`,
+      ]
+    : [
+        "The two admins change each other's password, and applications keep running. It's refused while a Region is lost. If it stops, run it again.",
+        lockstep(page, 'rotate admin'),
+      ]
+
+const haveReady = (page: Page): Paragraphs => {
+  const { clusters, secrets, settings, utility, line } = page
+  const stores = [settings.store, settings.adminStore]
+  const roles = [...new Set(clusters.flatMap(({ roleArn }) => roleArn ?? []))]
+  const policy = formatCommand(line, 'doctor', { 'print-policy': true, dr: true })
+  return [
+    bullets(
+      `A host **outside ${clusters[0]?.region}** that reaches the HSMs of every Region. Ours is: ${'\\_'.repeat(20)}`,
+      `On it: lockstep, \`lockstep.yaml\` and what that names, \`customerCA.crt\`, ${code(utility === 'cmu' ? 'cloudhsm_mgmt_util' : utility)}, \`aws\` and \`jq\`.`,
+      `A role for people, such as \`lockstep-dr\`, with the policy of ${code(policy)}, and a way to sign in that needs no single Region. If you write this page with its \`--role-arn\`, the commands have that flag.`,
+      "For the `aws cloudhsmv2` commands, the permission to create clusters and HSMs, which that policy doesn't give.",
+      roles.length > 0 &&
+        `lockstep assumes ${formatList(roles.map(code))}. The \`aws\` commands don't, so give them credentials for that account.`,
+      ...stores.map(
+        (store) =>
+          store?.kind === 'file' &&
+          `The latest ${code(store.path)}, and its passphrase or key. Copy it after each rotation: **an outdated copy makes a failover set an old password.**`,
+      ),
+      stores.some((store) => store?.kind === 'command') &&
+        'A store command that works without any one Region.',
+      !secrets.some(({ setting }) => setting !== 'store') && "The admin's password.",
+      Boolean(page.approvals) &&
+        `${page.approvals} approvers with their keys, also for a failover.`,
+    ),
+    'Run this once on that host, as the user who will fail over:',
+    lockstep(page, 'doctor'),
+    table(
+      ['Region', 'Cluster', 'Kind', 'Zones'],
+      clusters.map(({ region, clusterId, isCold, zones }, index) => {
+        const kind = isCold ? 'cold' : 'destination'
+        return [region, clusterId, index === 0 ? 'source' : kind, zones.join(', ') || 'not seen']
+      }),
+    ),
+    secrets.length > 0 &&
+      table(
+        ['Setting', "Secret (a replica's ARN has its own Region)"],
+        secrets.map(({ setting, arn, name, home }) => [
+          setting,
+          arn === null ? name : arnIn(home, arn),
+        ]),
+      ),
+  ]
+}
+
+const everyQuarter = (page: Page): Paragraphs => [
+  'On that host, and with that role, check the family. It changes nothing, and must say "is ready". Each finding has its next command.',
+  lockstep(page, 'check', {
+    'admin-login': true,
+    keys: page.utility === 'cloudhsm-cli',
+    out: 'readiness.html',
+  }),
+  'Keep `readiness.html` as evidence. Then print this page again, as after every change of `lockstep.yaml`:',
+  lockstep(page, 'dr runbook', { out: 'runbook.md' }),
+]

@@ -1,0 +1,127 @@
+import { execFile } from 'node:child_process'
+import { existsSync, readFileSync } from 'node:fs'
+import { readFile, symlink, writeFile } from 'node:fs/promises'
+import { dirname, join } from 'node:path'
+import { promisify, stripVTControlCharacters } from 'node:util'
+import { spawn } from '@lydell/node-pty'
+import { ADMIN_PASSWORD } from './families.js'
+import { projectPath } from './lockstep.js'
+import { simulate } from './simulator.js'
+
+/** The password that the reader chooses on a day without lockstep. */
+export const BY_HAND = 'TEST-by-hand-1'
+
+interface Choice {
+  readonly only?: RegExp
+  readonly except?: RegExp
+  /** The Region of the cluster to choose first. */
+  readonly cluster?: string
+  readonly exitCode?: number
+}
+
+const blocksIn = (markdown: string, language: string): string[] =>
+  markdown
+    .split(`\`\`\`${language}\n`)
+    .slice(1)
+    .map((part) => part.slice(0, part.indexOf('\n```')))
+
+const isChoice = (block: string) => block.startsWith('REGION=')
+
+/** One Bash on a terminal, whose operator answers what its programs ask. */
+const openShell = (cwd: string, env: Record<string, string>) => {
+  const loop =
+    'set -o pipefail; sleep() { :; }; while read -r; do . ./block.sh; echo "[exit $?]"; done'
+  const terminal = spawn('bash', ['-c', loop], { name: 'dumb', cwd, env, cols: 200 })
+  const fetched = join(cwd, 'admin-password')
+  const adminPassword = () =>
+    existsSync(fetched) ? readFileSync(fetched, 'utf8').trim() : ADMIN_PASSWORD
+
+  /** @param lines what to type into a utility */
+  const run = async (block: string, exitCode = 0, lines: string[] = []): Promise<string> => {
+    await writeFile(join(cwd, 'block.sh'), `${block}\n`)
+    let [screen, answered, line] = ['', 0, '']
+    const answerTo = (question: string): string | undefined => {
+      if (/(password|Current password of .+): ?$/.test(question))
+        return /^login.* admin/.test(line) ? adminPassword() : BY_HAND
+      if (/\(y\/n\)\?? ?$/i.test(question)) return 'y'
+      if (!/(^|\n)[\w.@ -]+> ?$/.test(question)) return undefined
+      line = lines.shift() ?? 'quit'
+      return line
+    }
+    await new Promise<void>((resolve) => {
+      const listener = terminal.onData((piece) => {
+        screen += stripVTControlCharacters(piece).replaceAll('\r', '')
+        if (/\[exit \d+\]\n$/.test(screen)) return resolve(listener.dispose())
+        const answer = answerTo(screen.slice(answered))
+        if (answer === undefined) return
+        answered = screen.length
+        terminal.write(`${answer}\r`)
+      })
+      terminal.write('\r')
+    })
+    if (!screen.endsWith(`[exit ${exitCode}]\n`))
+      throw new Error(`${block}\n${screen.slice(-3000)}`)
+    return screen
+  }
+  return { run, close: () => terminal.kill() }
+}
+
+/** An operator who has printed the runbook of the family `payments`, and has a shell. */
+export const openReader = async (fleetFile: object | string, family: object) => {
+  const fleet = await simulate(fleetFile)
+  const cwd = dirname(fleet.dir)
+  const env = {
+    ...fleet.env,
+    HOME: cwd,
+    PATH: `${cwd}:${fleet.dir}:${process.env['PATH']}`,
+    ADMIN: ADMIN_PASSWORD,
+    AWS_PAGER: '',
+    AWS_SHARED_CREDENTIALS_FILE: join(cwd, 'credentials'),
+    LOCKSTEP_STORE_PASSPHRASE: 'TEST-passphrase-1',
+  }
+  const keys = ['AWS_ACCESS_KEY_ID', 'AWS_SECRET_ACCESS_KEY'].map(
+    (name) => `${name.toLowerCase()}=${fleet.env[name]}`,
+  )
+  await writeFile(env.AWS_SHARED_CREDENTIALS_FILE, ['[prod]', ...keys].join('\n'))
+  await symlink(projectPath('bin/run.js'), join(cwd, 'lockstep'))
+  const configure = (payments: object) =>
+    writeFile(join(cwd, 'lockstep.yaml'), JSON.stringify({ version: 1, families: { payments } }))
+  const read = (name: string) => readFile(join(cwd, name), 'utf8')
+  await configure(family)
+  const { stderr } = await promisify(execFile)(
+    'lockstep',
+    ['dr', 'runbook', 'payments', '--out=runbook.md'],
+    { cwd, env },
+  )
+  const page = await read('runbook.md')
+  const shell = openShell(cwd, env)
+  const left = new Set(blocksIn(page, 'sh').filter((block) => !isChoice(block)))
+
+  /** Pastes the blocks under a heading. @returns their screens */
+  const paste = async (heading: string, { only = /^/, except, cluster, exitCode }: Choice = {}) => {
+    const section = page.split(/^#+ (?:\d\. )?/m).find((part) => part.startsWith(heading))
+    if (section === undefined) throw new Error(`the runbook has no "${heading}"`)
+    const choice = blocksIn(page, 'sh').find((block) => block.startsWith(`REGION=${cluster} `))
+    let screens = choice === undefined ? '' : await shell.run(choice)
+    for (const block of blocksIn(section, 'sh')) {
+      if (isChoice(block) || !only.test(block) || except?.test(block)) continue
+      screens += await shell.run(block, exitCode, blocksIn(section, 'text').join('\n').split('\n'))
+      left.delete(block)
+    }
+    return screens
+  }
+  return {
+    fleet,
+    page,
+    warnings: stderr,
+    read,
+    configure,
+    paste,
+    run: shell.run,
+    unpasted: () => [...left],
+    async [Symbol.asyncDispose]() {
+      shell.close()
+      await fleet.stop()
+    },
+  }
+}
