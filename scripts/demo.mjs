@@ -1,71 +1,68 @@
-// npm start: rotates a password across three simulated Regions, loses one halfway, and resumes.
-// Then it rotates one on older HSMs, with cloudhsm_mgmt_util's syncUser, and checks them.
+// npm start: writes the merged config, and rotates a password with cloudhsm_mgmt_util's syncUser.
+// Then, with CloudHSM CLI, it loses the source's Region, fails over, and fails back.
 import { spawn, spawnSync } from 'node:child_process'
 import { randomBytes } from 'node:crypto'
 import { once } from 'node:events'
 import { copyFileSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
-import { delimiter, dirname, join } from 'node:path'
+import { basename, delimiter, dirname, join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { styleText } from 'node:util'
 
 const root = join(import.meta.dirname, '..')
 const folder = mkdtempSync(join(tmpdir(), 'lockstep-demo-'))
 
-const familiesWith = (destinations) => `version: 1
+const FAMILY = `version: 1
 families:
   payments:
     source: us-east-1/cluster-aaaaaaaaaaa
-    destination: [${destinations.join(', ')}]
+    destination: [eu-west-1/cluster-bbbbbbbbbbb]
     user: [CU:app_crypto]
     admin: admin
+    new-password: generate`
+
+const WITH_A_FILE = `${FAMILY}
     admin-password: env:ADMIN
     current-password: env:OLD
-    new-password: generate
     store: file:passwords.age
 `
 
-const EU = 'eu-west-1/cluster-bbbbbbbbbbb'
-const AP = 'ap-southeast-2/cluster-ddddddddddd'
-const OUTAGE = 'lockstep-sim fault --dir sim unreachable --region ap-southeast-2'
+const WITH_REPLICAS = `${FAMILY}
+    cold: [ap-southeast-2/cluster-ccccccccccc]
+    admin-password: secretsmanager:payments/admin-password
+    store: secretsmanager:payments/app
+`
+
+const OUTAGE = 'lockstep-sim fault --dir sim region-lost --region us-east-1'
 
 const chapter = (title) => console.log(`\n${styleText('bold', `== ${title}`)}`)
 
-const loseARegion = (run) => {
-  console.log('This demo runs against a simulator of AWS and six HSMs in three Regions.')
-  chapter('1. Find the clusters and their clones')
-  run('lockstep clusters list')
-
-  chapter('2. Write the merged client config. lockstep.yaml calls the clones "payments"')
-  run('lockstep config generate payments --out cloudhsm-cli.cfg')
-
-  chapter('3. Change a password in the first two Regions')
-  run('lockstep rotate start payments --pause-before rollout --yes', 4)
-
-  chapter('4. The third Region fails')
-  run(OUTAGE)
-  run('lockstep rotate resume payments', 4)
-
-  chapter('5. The Region is back')
-  run(`${OUTAGE} --off`)
-  run('lockstep rotate resume payments')
-
-  chapter('6. Ask every simulated HSM whether it has the new password')
-  run('lockstep store get payments --to file:new')
-  run('lockstep-sim check --dir sim --user CU:app_crypto --password file:new')
-  run('lockstep report payments --out report.html')
-}
-
 const stageSyncUser = (run) => {
-  chapter('7. Five older HSMs use cloudhsm_mgmt_util. Write its merged config')
+  console.log('This demo runs against a simulator of AWS and its HSMs.')
+  chapter('1. Write the merged config of two clones. lockstep.yaml calls them "payments"')
   run('lockstep config generate payments --out cloudhsm_mgmt_util.cfg')
   run('head -n 24 cloudhsm_mgmt_util.cfg')
 
-  chapter('8. Rotate in stages: changePswd on one HSM, syncUser to a canary, then to the rest')
+  chapter('2. Rotate in stages: changePswd on one HSM, syncUser to a canary, then to the rest')
   run('lockstep rotate start payments --yes')
+  run('lockstep report payments --out report.html')
+}
 
-  chapter("9. Check that each Region's applications would work")
+const loseARegion = (run) => {
+  chapter('3. Newer HSMs use CloudHSM CLI. Check their three Regions, and write the runbook')
   run('lockstep doctor payments')
+  run('lockstep check payments')
+  run('lockstep dr runbook payments --out runbook.md')
+
+  chapter("4. The source's Region is lost, with its HSMs and the secret's primary. Fail over")
+  run(`${OUTAGE} --fast`)
+  run('lockstep dr failover payments --lost us-east-1 --yes', 6)
+
+  chapter('5. The Region is back. Fail back')
+  run(`${OUTAGE} --off`)
+  run('lockstep dr failback payments --yes')
+
+  chapter('6. Check again, with a page for the auditor')
   run('lockstep check payments --out readiness.html')
 }
 
@@ -86,10 +83,10 @@ const environmentFor = (cwd, simulatorEnv) => ({
 })
 
 /** Tells a story in a folder of its own, against a simulator of that fleet. */
-const tell = async (story, fleet, destinations) => {
+const tell = async (story, fleet, families) => {
   const cwd = join(folder, fleet)
   mkdirSync(cwd)
-  writeFileSync(join(cwd, 'lockstep.yaml'), familiesWith(destinations))
+  writeFileSync(join(cwd, 'lockstep.yaml'), families)
   const flags = ['--fleet', join(root, `fixtures/fleets/${fleet}.yaml`), '--dir', 'sim']
   const start = [join(root, 'bin/lockstep-sim.js'), 'start', ...flags, '--ends-with-stdin']
   const simulator = spawn(process.execPath, start, { cwd, stdio: ['pipe', 'pipe', 'inherit'] })
@@ -118,12 +115,12 @@ try {
   mkdirSync(join(folder, 'bin'))
   symlinkSync(join(root, 'bin/run.js'), join(folder, 'bin/lockstep'))
   symlinkSync(join(root, 'bin/lockstep-sim.js'), join(folder, 'bin/lockstep-sim'))
-  await tell(loseARegion, 'three-regions', [EU, AP])
-  copyFileSync(join(folder, 'three-regions/report.html'), join(root, 'dist/report.html'))
-  await tell(stageSyncUser, 'cmu-two-regions', [EU])
-  copyFileSync(join(folder, 'cmu-two-regions/readiness.html'), join(root, 'dist/readiness.html'))
+  await tell(stageSyncUser, 'cmu-two-regions', WITH_A_FILE)
+  await tell(loseARegion, 'drill', WITH_REPLICAS)
+  for (const page of ['cmu-two-regions/report.html', 'drill/readiness.html', 'drill/runbook.md'])
+    copyFileSync(join(folder, page), join(root, 'dist', basename(page)))
   console.log(
-    '\nDone. Open dist/report.html and dist/readiness.html. README.md has the next steps.',
+    '\nDone. Open report.html, readiness.html and runbook.md in dist/. README.md has the next steps.',
   )
 } catch (error) {
   console.error(`Error: ${error.message}`)
