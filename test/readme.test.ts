@@ -25,6 +25,12 @@ const ANSWERS: readonly (readonly [RegExp, string])[] = [
   [/Passphrase of the store:/, 'TEST-passphrase-1'],
   [/Passphrase of the store:/, 'TEST-passphrase-1'],
   [/Passphrase of the store:/, 'TEST-passphrase-1'],
+  [/Passphrase of the store:/, 'TEST-passphrase-1'],
+  [/Password of .*admin.*:/i, 'TEST-officer-1'],
+  [/\(y\/N\)/, 'y'],
+  [/Passphrase of the store:/, 'TEST-passphrase-1'],
+  [/Password of .*admin.*:/i, 'TEST-officer-1'],
+  [/\(y\/N\)/, 'y'],
 ]
 
 const blocks = async (
@@ -50,7 +56,7 @@ const asScript = ([language, text]: readonly [string, string]): readonly string[
 
 test.each([
   ['README.md', ANSWERS],
-  ['docs/lost-region.md', []],
+  ['docs/disaster-recovery.md', []],
   ['docs/no-downtime.md', []],
 ])('the blocks of %s run on a new host and print what it shows', async (path, answers) => {
   const home = await newFolder()
