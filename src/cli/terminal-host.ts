@@ -6,6 +6,7 @@ import type { Host, HostEvent, Question } from '../family/host.js'
 import { nounOf } from '../rotation/record/alternate.js'
 import type { PendingRecord } from '../rotation/record/pending-record.js'
 import { changingClusters } from '../rotation/record/scope.js'
+import { adviseFailover } from './advice/silence.js'
 import { formatNotice, messageOf } from './catalog/catalog.js'
 import { formatPurpose } from './catalog/secrets.js'
 import type { NextStep } from './error-report.js'
@@ -30,7 +31,12 @@ type Screen = Pick<Output, 'line' | 'verbose' | 'env' | 'note'> & {
 export const terminalHost = (screen: Screen, own: Pick<Host, 'emit' | 'signal'> = {}): Host => {
   const { suspend = (work) => work() } = screen
   const announceNew = onNewSilences((silences) =>
-    screen.note(renderSilences(silences, screen.onSilences?.(silences) ?? null)),
+    screen.note(
+      renderSilences(
+        silences,
+        screen.onSilences?.(silences) ?? adviseFailover(silences, screen.line),
+      ),
+    ),
   )
   return {
     ...own,

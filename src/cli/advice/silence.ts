@@ -25,15 +25,10 @@ export const adviseSilences = (
   if (!('skip' in line.flagsOf(line.command))) return null
   const situation = new Situation(summary, line)
   if (!situation.maySkip) return null
-  const stop = process.stdin.isTTY ? 'press Ctrl-C' : 'send SIGTERM'
+  const stop = howToStop()
   // Skipping its Region wouldn't help: only the primary can be written.
-  for (const silence of silences)
-    if (silence.kind === 'store')
-      return toFailOver(
-        `If ${silence.region} is lost, ${stop} and run`,
-        [silence.region],
-        situation,
-      )
+  const ofStore = silences.filter(({ kind }) => kind === 'store')
+  if (ofStore.length > 0) return adviseFailover(ofStore, line)
   if (summary !== null && silences.every(isAmbiguous))
     return step(`To find out which, ${stop} and run`, situation.retryReplacing())
 
@@ -45,6 +40,20 @@ export const adviseSilences = (
   const skip = [...new Set([...situation.typed('skip'), ...values])]
   const text = `To continue without ${nameOfSkipped(values)}, ${stop} and run`
   return step(text, situation.retryReplacing({ skip }))
+}
+
+const howToStop = (): string => (process.stdin.isTTY ? 'press Ctrl-C' : 'send SIGTERM')
+
+/** The way out if AWS is silent in one Region. In several, this host is the likelier cause. */
+export const adviseFailover = (
+  silences: readonly Silence[],
+  line: CommandLine,
+): NextStep | null => {
+  const [region, ...others] = new Set(
+    silences.flatMap((one) => (one.kind === 'hsm' ? [] : one.region)),
+  )
+  if (region === undefined || others.length > 0 || line.family === null) return null
+  return toFailOver(`If ${region} is lost, ${howToStop()} and run`, [region], { line })
 }
 
 /** Adds those that were silent to a run that was interrupted, so that its advice can skip them. */

@@ -53,7 +53,7 @@ const renderFamily = (family: CheckedFamily, checkedAt: string, screen: Screen):
         ]
       : []),
     ...adminAgeLines(family),
-    ...(regions.some(({ backup }) => backup?.hasOlderPasswords) ? [OLDER_BACKUP] : []),
+    ...backupLegend(regions),
   ]
   const details = [
     ...findingLines(family, screen),
@@ -70,7 +70,11 @@ const adminAgeLines = ({ adminPassword: age }: CheckedFamily): readonly string[]
         `  Admin's password age: ${formatAge(age.ageMs, null)}, changed on ${formatDay(age.changedAt)}`,
       ]
 
-const OLDER_BACKUP = '  * older than the password: repair a cluster that you restore from it'
+/** Explains the table's asterisk, if it has one. */
+export const backupLegend = (regions: readonly RegionCheck[]): readonly string[] =>
+  regions.some(({ backup }) => backup?.hasOlderPasswords)
+    ? ['  * older than the password: repair a cluster that you restore from it']
+    : []
 
 /**
  * In an outage, the question is where to fail over to. A Region without a replica is no answer,

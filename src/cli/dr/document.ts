@@ -8,7 +8,7 @@ import { checkedFamily } from '../check/checked-family.js'
 import { adviseColdStart } from '../check/cold.js'
 import type { CheckedFamily } from '../check/document.js'
 import type { Called } from '../check/row.js'
-import { findingLines, regionLines } from '../check/table.js'
+import { backupLegend, findingLines, regionLines } from '../check/table.js'
 import { formatCommand } from '../command-line.js'
 import { type ErrorReport, type NextStep, renderError, renderNext } from '../error-report.js'
 import { EXIT, type ExitCode } from '../exit-codes.js'
@@ -129,7 +129,7 @@ export const renderRecovery = (document: RecoveryDocument, called: Called): stri
   const sections = [
     [
       `${ready.length === 0 ? marks().failed : mark} ${headlineOfRecovery(document)}`,
-      ...(check ? regionLines(check.regions) : []),
+      ...(check ? [...regionLines(check.regions), ...backupLegend(check.regions)] : []),
     ],
     check ? findingLines({ ...check, findings }, { line: called.line, verbose: false }) : [],
     error ? [renderError(error)] : [],
@@ -150,7 +150,7 @@ export const renderEarlyCheck = (
 ): string => {
   const ready = readyIn(check)
   const waits = isUnconfirmed
-    ? `An earlier command may still arrive until ${formatTime(until)}. Then lockstep verifies the password again${called.settings.afterChange ? ', and only then runs --after-change' : ''}.`
+    ? `An earlier command may still arrive until ${formatTime(until)}. Then lockstep verifies the password again${called.settings.afterChange ? ", and only then runs --after-change. If applications can't wait, start them by hand" : ''}.`
     : `The repair waits until ${formatTime(until)}, because an earlier command may still arrive.`
   return [
     ready.length === 0

@@ -196,6 +196,7 @@ export const askToStart = (
 /** Asks the same about a process that may still be running. */
 export const askToTakeOver = async (context: Context, owner: Owner, confirmed = false) => {
   if (confirmed !== true && context.host.confirm === undefined) return null
-  context.notify({ code: 'TAKING_OVER', owner })
+  // The plan of a recovery has said it.
+  if (context.recovery === undefined) context.notify({ code: 'TAKING_OVER', owner })
   return ask(context, { about: 'takeover', owner }, confirmed)
 }
