@@ -67,8 +67,7 @@ pasting('a reader gets through every disaster by pasting the blocks of the runbo
     destination: [...DRILL.destination, /eu-west-1\/cluster-\w+/.exec(restored)?.[0]],
   })
   const refusal = await paste('Restore a cluster from a backup', { only: /lockstep/, exitCode: 3 })
-  for (const advice of refusal.match(/(?<=^ +)lockstep .*file:.*/gm) ?? [])
-    await reader.run(advice)
+  for (const advice of refusal.match(/(?<=^ +)lockstep .*file:.*/gm) ?? []) await reader.run(advice)
 
   expect(await paste('Every quarter', { only: /check/ })).toContain('payments is ready')
   expect((await fleet.check(APP, BY_HAND)).hsms).toMatchObject(Array(8).fill({ match: true }))

@@ -24,6 +24,7 @@ import type { ForUser } from '../values.js'
 import { learnLostIfStored, withoutLost } from './lost.js'
 import { plan } from './plan.js'
 import { GENERATE, type RotateOptions } from './rotate.js'
+import { locatePrimary } from './run.js'
 
 /** What the rotation that `doctor` prepares for will be given. */
 export type DoctorOptions = Pick<RotateOptions, 'currentPasswords'>
@@ -34,9 +35,11 @@ export const doctor = async (
   options: DoctorOptions,
 ): Promise<Diagnosis> => {
   const job = await readJob(context, options)
-  await learnLostIfStored(context)
+  const failedOver = await learnLostIfStored(context)
   const lock = (await context.services.hasLockTable()) ? job.lock : null
-  return runChecks({ ...job, clusters: withoutLost(context, job.clusters), lock })
+  const found = await runChecks({ ...job, clusters: withoutLost(context, job.clusters), lock })
+  const store = locatePrimary(found.locations, failedOver?.description ?? '')
+  return { ...found, locations: { ...found.locations, store } }
 }
 
 /** Which policy `accessPolicy` returns. */

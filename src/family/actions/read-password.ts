@@ -76,13 +76,16 @@ export interface AdminPasswordOptions {
 
 /** Reads a password from the admins' store. `isBeingReplaced` says that HSMs may have a newer one. */
 export const readAdminPassword = async (
-  { settings, services }: Context,
-  { owner = settings.admins?.[0]?.value, at }: AdminPasswordOptions,
+  context: Context,
+  { owner = context.settings.admins?.[0]?.value, at }: AdminPasswordOptions,
 ): Promise<AdminPassword & { readonly isBeingReplaced: boolean }> => {
+  const { settings, services } = context
   requireSettings(settings, 'adminStore')
   const user = userKey({ ...requireOneUser({ users: owner ? [owner] : [] }), type: 'CO' })
   const use = { ...OF_ADMINS, users: [user], mayCreate: false, onlyReads: true }
-  const admin = await readStoredAdmin(await services.openStore(use), user)
+  const store = await services.openStore(use)
+  await learnLost(context, store, [user])
+  const admin = await readStoredAdmin(store, user)
   const found = passwordAt(admin, at)
   return { ...found, isBeingReplaced: found.until === null && admin.open !== null }
 }

@@ -79,7 +79,10 @@ export const engineOptions = (
 })
 
 /** After a failover, the primary isn't in the Region that the settings say. */
-const locatePrimary = ({ store }: AwsLocations, description: string): AwsLocations['store'] => {
+export const locatePrimary = (
+  { store }: AwsLocations,
+  description: string,
+): AwsLocations['store'] => {
   const { region } = parseResource(description.replace(/^secretsmanager:/, ''))
   return store && { ...store, region: region ?? store.region }
 }

@@ -5,6 +5,7 @@ import { readJournalState } from '../../rotation/history/status.js'
 import { clusterIdsOf } from '../../rotation/record/pending-record.js'
 import { clusterIdsIn } from '../members.js'
 import type { Context, Services } from '../services/services.js'
+import { learnLostIfStored } from './lost.js'
 import { ask } from './run.js'
 
 /** Whose locks to remove. */
@@ -29,6 +30,9 @@ export const forceUnlock = async (
   if (clusterIds.length === 0 && (settings.lock || rotationId === undefined)) {
     throw new LockstepError({ code: 'FLAG_MISSING', reason: 'settings', settings: ['source'] })
   }
+  // This leaves out a table that is lost with its Region.
+  if (settings.lock) await learnLostIfStored(context)
+  await services.hasLockTable()
   return removeLocks(services.lockFinder, {
     rotationId: rotationId ?? null,
     clusterIds,
