@@ -47,6 +47,8 @@ export interface SecretsOptions extends Omit<Connection, 'clock' | 'fallback' | 
   /** What follows the ID in the store's setting. */
   readonly suffix?: string
   readonly clock?: Clock
+  /** Makes the clients for other Regions, for a caller whose `client` isn't the SDK's own. */
+  readonly clientIn?: (region: string) => Connection['client']
   /** By a secret's name, the Region to read it in, even if that copy has a rival. */
   readonly readsIn?: ReadonlyMap<string, RegionName> | undefined
   /** Says how to wait for a primary in the Region of this connection. */
@@ -433,10 +435,11 @@ class SecretsManagerStore implements Store {
   }
 
   readonly #connect: Connect = (region) => {
-    const { aws, clock, client } = this.connection
+    const { aws, clock, clientIn } = this.connection
+    const client = region === this.connection.region ? this.connection.client : clientIn?.(region)
     const access = { ...accessOf(this.connection), region }
     const connect = async () =>
-      region === this.connection.region
+      client
         ? { ...access, client, clock }
         : { ...(await connectTo(aws, access)), clock }
     const connecting = this.#connections.get(region) ?? connect()

@@ -1,0 +1,153 @@
+import type { RegionName } from '../../src/common/ids.js'
+import type { RecoveryResult } from '../../src/dr/recovery.js'
+import type { Drill, Killer, Variant } from './drill.js'
+import { HOME, REGIONS, SECOND, THIRD } from './judge.js'
+
+/** The simulator's defaults, each switch of replication on its own, and AWS's own times. */
+export const VARIANTS: Readonly<Record<string, Variant>> = {
+  default: {},
+  replicasHaveUnlabeled: { switches: { replicasHaveUnlabeled: true } },
+  promotedListedAfterOutage: { switches: { promotedListedAfterOutage: false } },
+  addListedRegion: { switches: { addListedRegion: 'accept' } },
+  removeUnlistedRegion: { switches: { removeUnlistedRegion: 'ignore' } },
+  removalDeletesPromoted: { switches: { removalDeletesPromoted: false } },
+  overwritesOthersReplica: { switches: { overwritesOthersReplica: true } },
+  overwritesPrimary: { switches: { overwritesPrimary: true } },
+  overwritesPromoted: { switches: { overwritesPromoted: false } },
+  overwriteLeavesGap: { switches: { overwriteLeavesGap: false } },
+  'real-times': { switches: { promotedListedMs: 180_000, removalMs: 90_000, overwriteMs: 4_000 } },
+  'replica-lag': { delay: ['replica-lag', 2_000] },
+  'stale-reads': { delay: ['stale-reads', 1_500] },
+}
+
+/** A story in which one command gets the killer. */
+export interface Scene {
+  readonly isLarge?: boolean
+  play(drill: Drill, killer: Killer): Promise<void>
+}
+
+/** After this long, AWS has done all that it was asked for. */
+const SETTLE_MS = 10 * 60_000
+
+const after =
+  (words: string): Killer =>
+  (changes) =>
+    changes.at(-1)?.what.includes(words) ? 0 : null
+
+/** One run that isn't killed must be enough, and what it leaves must last. */
+const finish = async (
+  { judge, world, variant }: Drill,
+  result: RecoveryResult | null,
+  regions: readonly RegionName[],
+) => {
+  const codes = result?.problems.map(({ code }) => code) ?? []
+  const ending = `${result?.plan.action} has ${result?.outcome} with [${codes}]`
+  world.note(`${ending} ${JSON.stringify([result?.problems, result?.check?.findings])}`)
+  // Then a promoted copy can't become a replica, and the command has to say so.
+  const isExcused = variant.switches?.overwritesPromoted === false && codes.includes('COPY_DETACHED')
+  if (!isExcused) {
+    judge.require(result?.outcome === 'completed' && codes.length === 0, ending)
+    const ready = result?.check?.regions.filter(({ state }) => state === 'ready')
+    judge.require(ready?.length === regions.length, `${ending}, and not all Regions are ready`)
+    judge.requireWorking(regions)
+  }
+  await world.time.pass(SETTLE_MS)
+  judge.afterChange()
+  if (isExcused) return
+  judge.requireWorking(regions)
+  judge.requireOnePrimary(regions)
+}
+
+const failOver = async (drill: Drill, lost: RegionName, killer?: Killer) => {
+  const result = (await drill.failover(lost, killer)) ?? (await drill.failover(lost))
+  const left = REGIONS.filter((region) => region !== lost)
+  await finish(drill, result, left)
+}
+
+const failBack = async (drill: Drill, killer?: Killer) => {
+  drill.recover()
+  await finish(drill, (await drill.failback(killer)) ?? (await drill.failback()), REGIONS)
+}
+
+const rotate = async (drill: Drill, skip: readonly RegionName[] = []) => {
+  const { outcome, problems } = (await drill.rotate(undefined, skip))?.summary ?? {}
+  const mayStop = drill.variant.switches?.overwritesPromoted === false
+  const codes = problems?.map(({ code }) => code)
+  drill.judge.require(outcome === 'completed' || mayStop, `a rotation has ${outcome}: ${codes}`)
+}
+
+interface Outage {
+  /** Default: home. */
+  readonly lost?: RegionName
+  readonly isOnlyCutOff?: boolean
+  readonly isLarge?: boolean
+  /** Kills the host of a rotation, at the moment at which the Region is lost. */
+  readonly inRotation?: Killer
+  /** What happens between the failover and the failback. */
+  meanwhile?(drill: Drill): Promise<void>
+}
+
+const MID_ROTATION = after('setPassword cluster-b')
+
+const OUTAGES: Readonly<Record<string, Outage>> = {
+  calm: {},
+  'mid-rotation': { inRotation: MID_ROTATION },
+  finishing: { inRotation: after('LOCKSTEP_PROMOTED') },
+  'rotated meanwhile': { meanwhile: rotate },
+  'four secrets': { isLarge: true, inRotation: MID_ROTATION, meanwhile: rotate },
+  'cut off': {
+    isOnlyCutOff: true,
+    meanwhile: async (drill) => {
+      await rotate(drill)
+      drill.cutOff(SECOND, THIRD)
+      await rotate(drill, [SECOND, THIRD])
+    },
+  },
+  'third Region': { lost: THIRD, inRotation: MID_ROTATION, meanwhile: rotate },
+}
+
+const begin = async (drill: Drill, { lost = HOME, isOnlyCutOff, isLarge, inRotation }: Outage) => {
+  if (isLarge) await drill.rotateAdmin()
+  if (inRotation) drill.judge.require((await drill.rotate(inRotation)) === null, 'nothing is open')
+  if (isOnlyCutOff) drill.cutOff(lost)
+  else drill.lose(lost)
+}
+
+const sceneOf = (outage: Outage, killed: 'failover' | 'failback'): Scene => ({
+  isLarge: outage.isLarge ?? false,
+  play: async (drill, killer) => {
+    await begin(drill, outage)
+    await failOver(drill, outage.lost ?? HOME, killed === 'failover' ? killer : undefined)
+    await outage.meanwhile?.(drill)
+    await failBack(drill, killed === 'failback' ? killer : undefined)
+  },
+})
+
+/** Each name begins with the command that is killed. */
+export const SCENES: Readonly<Record<string, Scene>> = {
+  ...Object.fromEntries(
+    Object.entries(OUTAGES).flatMap(([name, outage]) => [
+      [`failover, ${name}`, sceneOf(outage, 'failover')],
+      [`failback, ${name}`, sceneOf(outage, 'failback')],
+    ]),
+  ),
+  'failover, then home is back': {
+    play: async (drill, killer) => {
+      await begin(drill, { inRotation: MID_ROTATION })
+      await drill.failover(HOME, killer)
+      await failBack(drill)
+    },
+  },
+  'failback, then home is lost again': {
+    play: async (drill, killer) => {
+      drill.lose(HOME)
+      await failOver(drill, HOME)
+      await rotate(drill)
+      drill.recover()
+      await drill.failback(killer)
+      drill.lose(HOME)
+      await failOver(drill, HOME)
+      await failBack(drill)
+    },
+  },
+}
