@@ -71,7 +71,8 @@ export const startIam = async ({ aws, dynamodb, isAllowed }: Proxied) => {
       headers: forwarded(Object.entries(headers)),
       // dynalite knows a table only by its name.
       body: body.replace(/arn:aws:dynamodb:[^/"]*\//, '') || null,
-    })
+    }).catch(() => null)
+    if (answer === null) return void response.destroy()
     const answered = await answer.text()
     const token = /<SessionToken>(.*?)</.exec(answered)?.[1]
     if (token !== undefined && call !== null) rolesByToken.set(token, call.resource)

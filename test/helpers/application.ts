@@ -11,12 +11,15 @@ const SIGN =
 const BETWEEN_SIGNATURES_MS = 10
 const SIGNATURES_BETWEEN_READS = 5
 
-export const secretsClient = ({ ready, env }: RunningFleet): SecretsManagerClient =>
-  new SecretsManagerClient({
-    region: 'us-east-1',
-    endpoint: ready.endpoint,
-    credentials: { accessKeyId: env['AWS_ACCESS_KEY_ID'] ?? '', secretAccessKey: 'simulated' },
-  })
+/** The options of an SDK client for one Region of the simulator. */
+export const accessTo = ({ ready, env }: RunningFleet, region: string) => ({
+  region,
+  endpoint: ready.endpoint,
+  credentials: { accessKeyId: env['AWS_ACCESS_KEY_ID'] ?? '', secretAccessKey: 'simulated' },
+})
+
+export const secretsClient = (fleet: RunningFleet, region = 'us-east-1'): SecretsManagerClient =>
+  new SecretsManagerClient(accessTo(fleet, region))
 
 interface Login {
   readonly username: string
@@ -43,8 +46,9 @@ export class Application implements AsyncDisposable {
     private readonly fleet: RunningFleet,
     private readonly clusterId: string,
     private readonly secretId: string,
+    region?: string,
   ) {
-    this.#secrets = secretsClient(fleet)
+    this.#secrets = secretsClient(fleet, region)
     this.#running = this.#run()
   }
 

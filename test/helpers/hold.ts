@@ -24,7 +24,7 @@ export interface Hold {
 /**
  * A hook that holds the first run before its first write, so that a test doesn't race against it.
  */
-export const holdBeforeChange = ({ folder }: Workplace): Hold => {
+export const holdBeforeChange = ({ folder }: Pick<Workplace, 'folder'>): Hold => {
   const path = join(folder, 'held')
   // The hook outlives a signal to its group, and doesn't keep the program's output open.
   const prepare = `trap "" INT HUP; exec >/dev/null 2>&1; mkdir "${path}.once" || exit 0`
