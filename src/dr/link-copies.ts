@@ -54,6 +54,8 @@ type Move = 'promote' | 'add' | 'remove' | 'remove-its-replicas'
 /** What this run has done about one Region. */
 interface Effort {
   readonly moves: Move[]
+  /** When its turn came, in milliseconds since 1970. */
+  beganAt: number
   /** When it made its last move, or began, in milliseconds since 1970. */
   since: number
   refusal: Problem | null
@@ -93,10 +95,10 @@ export const linkCopies = async (
   linking: Linking,
 ): Promise<readonly Problem[]> => {
   const { clock, signal, without, isUrgent } = linking
-  const startedAt = clock.now().getTime()
   const efforts = new Map<RegionName, Effort>()
   const effortOf = ({ region }: Sighting): Effort => {
-    const effort = efforts.get(region) ?? { moves: [], since: clock.now().getTime(), refusal: null }
+    const now = clock.now().getTime()
+    const effort = efforts.get(region) ?? { moves: [], beganAt: now, since: now, refusal: null }
     efforts.set(region, effort)
     return effort
   }
@@ -107,27 +109,30 @@ export const linkCopies = async (
     const open = unlinked(secret, sightings, primary.region).filter(
       ({ region }) => !without.includes(region),
     )
-    const elapsedMs = clock.now().getTime() - startedAt
+    const now = clock.now().getTime()
     const hopeful = open.filter(
       (seen) =>
         seen.kind !== 'silent' &&
-        isWorthIt(effortOf(seen), primary.lists.get(seen.region), elapsedMs, isUrgent),
+        isWorthIt(effortOf(seen), primary.lists.get(seen.region), now, isUrgent),
     )
     if (hopeful.length === 0 || signal?.aborted)
       return open.map((seen) => effortOf(seen).refusal ?? problemOf(secret, seen, primary))
 
-    for (const seen of hopeful) await advance(secret, seen, primary, effortOf(seen), clock)
+    const spare = isUrgent ? undefined : chooseSpare(hopeful, sightings, primary)
+    for (const seen of hopeful)
+      await advance(secret, seen, primary, effortOf(seen), { clock, isSpare: seen === spare })
     linking.onWait?.(hopeful.map(({ region }) => region))
     await clock.wait(pauseMs, signal)
   }
 }
 
 const isWorthIt = (
-  { moves, refusal }: Effort,
+  { moves, refusal, beganAt }: Effort,
   listed: Replication | undefined,
-  elapsedMs: number,
+  now: number,
   isUrgent: boolean,
 ): boolean => {
+  const elapsedMs = now - beganAt
   // AWS also refuses a call while it carries out an earlier one. Only a denial is final.
   if (refusal?.code === 'REPLICATION_REFUSED' && refusal.failure.kind === 'denied') return false
   if (listed === 'failed' && addsIn(moves) >= MAX_ADDS) return false
@@ -152,16 +157,34 @@ const requirePrimary = (
   throw new LockstepError({ code: 'PRIMARY_NOT_CONFIRMED', name })
 }
 
+/**
+ * A Region has no secret while its copy is replaced. So one copy with the current password stays
+ * until another Region has a replica, in case the primary's Region is lost just then.
+ */
+const chooseSpare = (
+  open: readonly Sighting[],
+  sightings: readonly Sighting[],
+  primary: SeenCopy,
+): SeenCopy | undefined => {
+  const hasReplica = copiesAmong(sightings).some((copy) => isLinked(copy, primary))
+  if (hasReplica || open.length === 1) return undefined
+  return copiesAmong(open).find(({ currentId }) => currentId === primary.currentId)
+}
+
 const advance = async (
   secret: SecretCopies,
   seen: Sighting,
   primary: SeenCopy,
   effort: Effort,
-  clock: Clock,
+  { clock, isSpare }: { readonly clock: Clock; readonly isSpare: boolean },
 ): Promise<void> => {
-  const waitedMs = clock.now().getTime() - effort.since
-  const move = nextMove(seen, primary, effort.moves, waitedMs)
+  const now = clock.now().getTime()
+  const move = nextMove(seen, primary, effort.moves, now - effort.since)
   if (move === 'wait') return
+  if (isSpare && (move === 'add' || move === 'remove')) {
+    effort.beganAt = now
+    return
+  }
   try {
     await makeMove(secret, move, seen, primary)
     effort.moves.push(move)

@@ -439,9 +439,7 @@ class SecretsManagerStore implements Store {
     const client = region === this.connection.region ? this.connection.client : clientIn?.(region)
     const access = { ...accessOf(this.connection), region }
     const connect = async () =>
-      client
-        ? { ...access, client, clock }
-        : { ...(await connectTo(aws, access)), clock }
+      client ? { ...access, client, clock } : { ...(await connectTo(aws, access)), clock }
     const connecting = this.#connections.get(region) ?? connect()
     this.#connections.set(region, connecting)
     return connecting
