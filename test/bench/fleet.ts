@@ -8,8 +8,10 @@ export interface Fleet {
   readonly hsms: readonly number[]
   /** The number of crypto users in a family. */
   readonly users: number
-  /** Whether each user has a secret in Secrets Manager, without replicas. */
+  /** Whether each user has a secret in Secrets Manager. */
   readonly hasStore: boolean
+  /** Whether each secret has a replica in the Region of each clone. */
+  readonly hasReplicas?: boolean
   /** The time for one operation of an HSM, which does one at a time. */
   readonly hsmMs: number
   /** The time for one call to AWS. */

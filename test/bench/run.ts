@@ -7,7 +7,7 @@ import { parseArgs } from 'node:util'
 import { measureCheck } from './check.js'
 import { measureManyUsers } from './many-users.js'
 import { type AwsCli, type Bench, findAwsCli, projectPath } from './measure.js'
-import { measureRecovery } from './recovery.js'
+import { measureFailover, measureRecovery } from './recovery.js'
 import { measureRotation } from './rotation.js'
 import { measureScale } from './scale.js'
 import { measureStartUp } from './start-up.js'
@@ -16,6 +16,7 @@ import { print } from './table.js'
 const PARTS: Readonly<Record<string, (bench: Bench) => Promise<void>>> = {
   rotation: measureRotation,
   recovery: measureRecovery,
+  failover: measureFailover,
   'many-users': measureManyUsers,
   check: measureCheck,
   'start-up': measureStartUp,

@@ -10,6 +10,7 @@ import { secretsClient } from '../helpers/application.js'
 import { type RunningFleet, startSimulator } from '../helpers/simulator.js'
 import {
   ADMIN_PASSWORD,
+  clustersOf,
   FAMILY,
   FIRST_PASSWORD,
   type Fleet,
@@ -79,15 +80,15 @@ export class Site implements AsyncDisposable {
     return { ...usage, seconds, stdout }
   }
 
-  /** Starts `rotate start`, `resume` or `rollback` with the hooks, and doesn't wait for it. */
-  startRotate(command: string, host: string) {
+  /** Starts a command such as `rotate resume` with the hooks, and doesn't wait for it. */
+  launch(command: string, host: string) {
     this.#forgetHooks()
-    return start(process.execPath, [this.program, ...this.#rotateArgs(command)], this.env(host))
+    return start(process.execPath, [this.program, ...this.#argsOf(command)], this.env(host))
   }
 
   /** Rotates the first family with lockstep, and throws unless the job is done. */
   rotate() {
-    return this.judge(() => this.lockstep(...this.#rotateArgs('start')))
+    return this.judge(() => this.lockstep(...this.#argsOf('rotate start')))
   }
 
   /**
@@ -146,10 +147,10 @@ export class Site implements AsyncDisposable {
     ok(others.length === 0, `${user} has another password on ${others.length} HSMs`)
   }
 
-  #rotateArgs(command: string): string[] {
+  #argsOf(command: string): string[] {
     const before = `--before-change=${this.hook('before-change')}`
     const after = `--after-change=${this.hook('after-change')}`
-    return ['rotate', command, FAMILY, '--yes', before, after]
+    return [...command.split(' '), FAMILY, '--yes', before, after]
   }
 
   #forgetHooks(): void {
@@ -158,11 +159,13 @@ export class Site implements AsyncDisposable {
   }
 
   async #createSecrets(): Promise<void> {
+    const [, ...clones] = clustersOf(this.fleet).map(({ region }) => ({ Region: region }))
+    const AddReplicaRegions = this.fleet.hasReplicas ? clones : undefined
     for (const family of familiesOf(this.fleet)) {
       for (const username of usersOf(this.fleet)) {
         const Name = secretOf(family, username)
         const SecretString = JSON.stringify({ username, password: FIRST_PASSWORD })
-        await this.#secrets.send(new CreateSecretCommand({ Name, SecretString }))
+        await this.#secrets.send(new CreateSecretCommand({ Name, SecretString, AddReplicaRegions }))
       }
     }
   }
