@@ -1,5 +1,6 @@
 import type { RegionName } from '../../src/common/ids.js'
 import type { RecoveryResult } from '../../src/dr/recovery.js'
+import { rollback } from '../../src/family/actions/resume.js'
 import { rotate } from '../../src/family/actions/rotate.js'
 import { rotateAdmin } from '../../src/family/actions/rotate-admin.js'
 import { failback } from '../../src/family/recovery/failback.js'
@@ -80,6 +81,11 @@ export class Drill {
     this.judge = new Judge(world, this.#aws, secrets)
   }
 
+  /** Whether AWS lets a promoted copy become a replica again. */
+  get canLink(): boolean {
+    return this.variant.switches?.overwritesPromoted !== false
+  }
+
   /** Turns the variant's delay on, once the new secrets are past it. */
   async begin(): Promise<void> {
     await this.world.time.pass(60_000)
@@ -112,6 +118,10 @@ export class Drill {
 
   rotate(killer?: Killer, skip: readonly string[] = []) {
     return this.#run('start', (context) => rotate(context, { ...YES, skip, reason: '-' }), killer)
+  }
+
+  rollback() {
+    return this.#run('rollback', (context) => rollback(context, YES))
   }
 
   rotateAdmin() {
@@ -173,7 +183,9 @@ export class Drill {
         return {
           ...hooks,
           'after-change': async (record, on, outcome) => {
-            for (const { region } of on) this.judge.atStartOfApplications(region)
+            // As after any rotation, a copy that can't be updated doesn't hold the hook back.
+            const isWarned = !this.canLink && outcome === 'completed-with-issues'
+            for (const { region } of isWarned ? [] : on) this.judge.atStartOfApplications(region)
             return hooks['after-change']?.(record, on, outcome) ?? null
           },
         }

@@ -95,7 +95,9 @@ export class Judge {
     return this.world.hsms
       .filter(({ cluster }) => cluster.region === region)
       .map((hsm) => hsm.account(user))
-      .every(({ password, failures }) => secretOf(password).reveal() === stored && failures < LOCKS_AT)
+      .every(
+        ({ password, failures }) => secretOf(password).reveal() === stored && failures < LOCKS_AT,
+      )
   }
 }
 

@@ -40,6 +40,9 @@ export const findPoints = async (scene: Scene, variant: Variant): Promise<readon
   })
   const points: Point[] = [{ name: 'never', what: '', killer: () => null }]
   for (const [index, { what, at }] of all.entries()) {
+    // While AWS refuses an overwrite, the same two calls are repeated up to 20 times.
+    const repeats = all.slice(0, index).filter((earlier) => earlier.what === what).length
+    if (what.includes('Replica') && repeats >= 2) continue
     const pauseMs = at - (all[index - 1]?.at ?? at)
     if (pauseMs >= PAUSE_MS)
       points.push({ name: `before ${index + 1}`, what, killer: killAfter(index, pauseMs - 1) })

@@ -1,19 +1,20 @@
 import { parseArgs } from 'node:util'
 import { parseShare, shared } from '../helpers/share.js'
-import { findPoints, play } from './row.js'
+import { findPoints, type Point, play } from './row.js'
 import { SCENES, VARIANTS } from './scenes.js'
 
 // Kills `dr failover` and `dr failback` around each of their changes, and runs them again on another
 // host.
 //
-//   npm run dr-table [-- --share K/N] [PATTERN [POINT]]
+//   npm run dr-table [-- --all] [--share K/N] [PATTERN [POINT]]
 //
+//   --all         every point in every row, which takes about half an hour
 //   --share K/N   only every N-th point, from the K-th on
 //   PATTERN       only the rows whose name matches it
 //   POINT         only this point, for example "after 3", and all that happens in its story
 
 const { values, positionals } = parseArgs({
-  options: { share: { type: 'string', default: '1/1' } },
+  options: { all: { type: 'boolean' }, share: { type: 'string', default: '1/1' } },
   allowPositionals: true,
 })
 const share = parseShare(values.share)
@@ -26,10 +27,22 @@ const rows = Object.entries(VARIANTS)
   )
   .filter(({ name }) => new RegExp(pattern).test(name))
 
+// Most refusals of AWS are expected, and their stacks would take a tenth of the time.
+if (onlyPoint === undefined) Error.stackTraceLimit = 0
+
+/** A switch changes only what the calls for replication do, and four secrets are slow. */
+const isUsual = ({ name, scene, variant }: (typeof rows)[number], { what }: Point): boolean => {
+  if (name.startsWith('default:') || what === '') return true
+  if (scene.isLarge) return /Replica.* hsm\/app/.test(what)
+  return variant.delay !== undefined || /Replica|LOCKSTEP_STATE/.test(what)
+}
+
 const total = { points: 0, failed: 0 }
-for (const { name, variant, scene } of rows) {
+for (const row of rows) {
+  const { name, variant, scene } = row
   const all = await findPoints(scene, variant)
-  const points = onlyPoint ? all.filter((point) => point.name === onlyPoint) : shared(all, share)
+  const chosen = all.filter((point) => values.all || isUsual(row, point))
+  const points = onlyPoint ? all.filter((point) => point.name === onlyPoint) : shared(chosen, share)
   for (const point of points) {
     const { violations, trace } = await play(scene, variant, point.killer)
     if (onlyPoint) print(trace())

@@ -34,17 +34,28 @@ const after =
   (changes) =>
     changes.at(-1)?.what.includes(words) ? 0 : null
 
-/** One run that isn't killed must be enough, and what it leaves must last. */
+/** One run after the kill must be enough, unless AWS still hides the last write from it. */
+const runToEnd = async (
+  { variant }: Drill,
+  run: (killer?: Killer) => Promise<RecoveryResult | null>,
+  killer?: Killer,
+) => {
+  const first = await run(killer)
+  if (first !== null) return first
+  const second = await run()
+  return second?.outcome === 'stopped' && variant.delay?.[0] === 'stale-reads' ? run() : second
+}
+
+/** What a command leaves must work at once, and must last. */
 const finish = async (
-  { judge, world, variant }: Drill,
+  { judge, world, canLink }: Drill,
   result: RecoveryResult | null,
   regions: readonly RegionName[],
 ) => {
   const codes = result?.problems.map(({ code }) => code) ?? []
   const ending = `${result?.plan.action} has ${result?.outcome} with [${codes}]`
   world.note(`${ending} ${JSON.stringify([result?.problems, result?.check?.findings])}`)
-  // Then a promoted copy can't become a replica, and the command has to say so.
-  const isExcused = variant.switches?.overwritesPromoted === false && codes.includes('COPY_DETACHED')
+  const isExcused = !canLink && codes.includes('COPY_DETACHED')
   if (!isExcused) {
     judge.require(result?.outcome === 'completed' && codes.length === 0, ending)
     const ready = result?.check?.regions.filter(({ state }) => state === 'ready')
@@ -59,21 +70,23 @@ const finish = async (
 }
 
 const failOver = async (drill: Drill, lost: RegionName, killer?: Killer) => {
-  const result = (await drill.failover(lost, killer)) ?? (await drill.failover(lost))
+  const result = await runToEnd(drill, (kill) => drill.failover(lost, kill), killer)
   const left = REGIONS.filter((region) => region !== lost)
   await finish(drill, result, left)
 }
 
 const failBack = async (drill: Drill, killer?: Killer) => {
   drill.recover()
-  await finish(drill, (await drill.failback(killer)) ?? (await drill.failback()), REGIONS)
+  await finish(drill, await runToEnd(drill, (kill) => drill.failback(kill), killer), REGIONS)
 }
 
 const rotate = async (drill: Drill, skip: readonly RegionName[] = []) => {
   const { outcome, problems } = (await drill.rotate(undefined, skip))?.summary ?? {}
-  const mayStop = drill.variant.switches?.overwritesPromoted === false
   const codes = problems?.map(({ code }) => code)
-  drill.judge.require(outcome === 'completed' || mayStop, `a rotation has ${outcome}: ${codes}`)
+  drill.judge.require(
+    outcome === 'completed' || !drill.canLink,
+    `a rotation has ${outcome}: ${codes}`,
+  )
 }
 
 interface Outage {
@@ -135,6 +148,12 @@ export const SCENES: Readonly<Record<string, Scene>> = {
     play: async (drill, killer) => {
       await begin(drill, { inRotation: MID_ROTATION })
       await drill.failover(HOME, killer)
+      drill.recover()
+      await drill.world.time.pass(drill.variant.delay?.[1] ?? 0)
+      const result = await drill.failback()
+      if (result?.plan.regions.length !== 0) return finish(drill, result, REGIONS)
+      // Before the note, nothing has failed over, and the rotation is left to a person.
+      await drill.rollback()
       await failBack(drill)
     },
   },
@@ -146,7 +165,15 @@ export const SCENES: Readonly<Record<string, Scene>> = {
       drill.recover()
       await drill.failback(killer)
       drill.lose(HOME)
-      await failOver(drill, HOME)
+      await drill.world.time.pass(drill.variant.delay?.[1] ?? 0)
+      const result = await drill.failover(HOME)
+      const isAnyReady = result?.check?.regions.some(({ state }) => state === 'ready') ?? false
+      drill.judge.require(isAnyReady, 'no Region is ready after the second failover')
+      // A failover doesn't wait for a removal that the failback has asked for.
+      if (result?.problems[0]?.code === 'COPY_DETACHED') {
+        await drill.world.time.pass(SETTLE_MS)
+        await failOver(drill, HOME)
+      } else await finish(drill, result, [SECOND, THIRD])
       await failBack(drill)
     },
   },

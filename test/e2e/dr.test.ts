@@ -54,18 +54,12 @@ const openSite = async () => {
   return {
     fleet,
     folder,
+    read: (name: string) => readFileSync(join(folder, name), 'utf8'),
     /** Returns a function that runs a command on a host. */
     host: async (name: string, variables = {}) => {
       const env = { ...tables.env, ...(await fleet.hostEnv(name)), ...variables }
-      return async (line: string, ...flags: string[]) => {
-        const t = Date.now() //DBG
-        const r = await lockstepInWorker([...line.split(' '), ...flags], { env, cwd: folder })
-        ;(await import('node:fs')).appendFileSync(
-          '/tmp/w/k/e.out',
-          `### ${name} ${line}: ${r.exitCode} ${Date.now() - t}\n${r.exitCode ? r.stdout.match(/"(code|message)": .*/g)?.slice(0, 6) + r.stderr.slice(-300) : ''}\n`,
-        ) //DBG
-        return r
-      }
+      return (line: string, ...flags: string[]) =>
+        lockstepInWorker([...line.split(' '), ...flags], { env, cwd: folder })
     },
     cutOff: (host: string, region: string) =>
       fleet.fault('region-cut-off', '--region', region, '--host', host, '--fast'),
@@ -109,17 +103,20 @@ test('a family outlives the loss of its home Region in a rotation, and comes bac
   expect(first).toMatchObject({ exitCode: 6, json: { ready: ['eu-west-1'], error: null } })
   expect(await site.signIn('eu-west-1')).toEqual([])
 
-  const [checked, status, stored, config, users, doctor, due, admin] = [
-    await other('check payments --json'),
-    await other('rotate status payments --json'),
-    await other('store get payments'),
-    await other('config generate payments'),
-    await other('users list payments'),
-    await other('doctor payments'),
-    await other('rotate start payments --due --yes --json'),
-    await other('rotate admin payments --yes --json'),
-  ]
-  const rotated = await other('rotate start payments --yes --json')
+  // Without the table, a check that has no terminal needs a state folder that doctor has prepared.
+  expect(await other('doctor payments')).toMatchObject({ exitCode: 0 })
+  const [{ regions }] = (await other('check payments --json')).json.families
+  expect(regions).toMatchObject([{ state: 'lost' }, { state: 'ready' }, { state: 'cold' }])
+  expect((await other('rotate status payments --json')).json.error.code).toBe('HSMS_SKIPPED')
+  await other('store get payments --to file:password')
+  expect(site.read('password').trim()).toBe('TEST-old-1')
+  expect(await other('config generate payments --out merged.cfg')).toMatchObject({ exitCode: 0 })
+  expect(site.read('merged.cfg')).not.toContain(CLUSTERS['us-east-1'])
+  expect((await other('users list payments')).stdout).toContain('app_crypto')
+  expect((await other('rotate start payments --due --yes')).stderr).toContain('REGION_LOST')
+  expect((await other('rotate admin payments --yes')).stderr).toContain('REGION_LOST')
+  await other('rotate start payments --yes')
+  expect(await site.changed()).toContain(CLUSTERS['eu-west-1'])
 
   await site.startCold()
   const second = await operator(FAILOVER)
@@ -129,20 +126,6 @@ test('a family outlives the loss of its home Region in a rotation, and comes bac
   await site.fleet.fault('region-lost', '--off')
   expect(await job(FAILBACK)).toMatchObject({ exitCode: 0, json: { ready: Object.keys(CLUSTERS) } })
   expect(await site.signIn('us-east-1')).toEqual([])
-
-  expect(checked.json.families[0].regions).toMatchObject([
-    { state: 'lost' },
-    { state: 'ready' },
-    { state: 'cold' },
-  ])
-  expect(status.stdout).toContain(first.json.rotations.at(-1))
-  expect(stored.stdout.trim()).toBe('TEST-old-1')
-  expect(config).toMatchObject({ exitCode: 0 })
-  expect(users).toMatchObject({ exitCode: 0, stdout: expect.stringContaining('app_crypto') })
-  expect(doctor).toMatchObject({ exitCode: 0 })
-  expect(due.stdout).toContain('"REGION_LOST"')
-  expect(admin.json.error.code).toBe('REGION_LOST')
-  expect(rotated.json.outcome).toBe('completed')
 })
 
 test("a job that is cut off with its home never changes the other Regions' clusters", async () => {
@@ -154,15 +137,15 @@ test("a job that is cut off with its home never changes the other Regions' clust
   await site.cutOff('job', 'ap-southeast-2')
   expect((await operator(FAILOVER)).json.ready).toEqual(['eu-west-1'])
 
-  await job('rotate start payments --due --yes --json')
+  await job('rotate start payments --yes')
   expect(await site.changed()).toEqual([])
 
   await job('rotate start payments --yes --skip eu-west-1 --skip ap-southeast-2 --reason outage')
   expect(await site.changed()).toEqual([CLUSTERS['us-east-1']])
 
-  await site.fleet.fault('region-cut-off', '--off')
-  await job('rotate start payments --due --yes --json')
-  await job('repair payments --yes --json')
+  await site.fleet.fault('region-cut-off', '--host', 'job', '--off')
+  expect((await job('rotate start payments --due --yes')).stderr).toContain('REGION_LOST')
+  await job('repair payments --yes')
   expect(await site.changed()).toEqual([CLUSTERS['us-east-1']])
 })
 

@@ -1,0 +1,19 @@
+import { expect, test } from '@jest/globals'
+import type { Variant } from './drill.js'
+import { findPoints, play } from './row.js'
+import { SCENES, type Scene, VARIANTS } from './scenes.js'
+
+test.each([
+  ['default', 'failover, mid-rotation', 'StopReplicationToReplica eu-west-1'],
+  ['default', 'failback, cut off', 'us-east-1 hsm/app AWSCURRENT'],
+  ['real-times', 'failback, rotated meanwhile', 'RemoveRegionsFromReplication'],
+  ['replica-lag', 'failback, then home is lost again', 'ToRegions us-east-1 hsm/app eu-west-1'],
+])('%s: %s: a kill after %s loses nothing', async (aws, story, change) => {
+  const [scene, variant] = [SCENES[story] as Scene, VARIANTS[aws] as Variant]
+  const points = await findPoints(scene, variant)
+  const point = points.find(({ name, what }) => name.startsWith('after') && what.includes(change))
+
+  const played = point && (await play(scene, variant, point.killer))
+
+  expect(played?.violations).toEqual([])
+})
