@@ -8,7 +8,7 @@ import { SCENES, VARIANTS } from './scenes.js'
 //
 //   npm run dr-table [-- --all] [--share K/N] [PATTERN [POINT]]
 //
-//   --all         every point in every row, which takes about half an hour
+//   --all         every point in every row, which takes several times as long
 //   --share K/N   only every N-th point, from the K-th on
 //   PATTERN       only the rows whose name matches it
 //   POINT         only this point, for example "after 3", and all that happens in its story
