@@ -170,6 +170,15 @@ describe('while a Region is lost', () => {
     expect((await world.B.run(command)).codes).toEqual(['REGION_LOST'])
   })
 
+  test("a check that can't read the note doesn't log in as the admin", async () => {
+    const world = new World()
+    await world.A.run(FAILOVER)
+    world.at('store.read', 'fail')
+    const run = await world.B.run('check --admin-login')
+    expect(run.callsOf('login').length).toBe(0)
+    expect(run.check?.state).toBe('unknown')
+  })
+
   test('a check has a result even if the note calls every Region lost', async () => {
     const world = await withAllLost()
     expect((await world.B.run('check')).check?.regions.map(({ state }) => state)).toEqual([

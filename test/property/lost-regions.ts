@@ -2,7 +2,7 @@
 
 import { flagsOf, isCheck, isJob } from '../world/command.js'
 import type { Cluster } from '../world/fleet.js'
-import { type Call, type Process, STORE_WRITES } from '../world/process.js'
+import { type Call, fails, type Process, STORE_WRITES } from '../world/process.js'
 import { hasSlept } from './calls.js'
 
 /** What was lost when a process began and still is, and what it was told to do without. */
@@ -11,6 +11,8 @@ const lostFor = ({ foundLost, world, commandLine }: Process): readonly string[] 
   ...(commandLine.startsWith('failover') ? (flagsOf(commandLine).get('lost') ?? []) : []),
 ]
 
+const hasReadStore = (process: Process): boolean => !process.callsOf('store.read').some(fails)
+
 /** Returns a violation if a call should have waited for the failback. */
 export const judgeWhileLost = (call: Call): string | null => {
   const { name, process, target, regions = [] } = call
@@ -18,7 +20,9 @@ export const judgeWhileLost = (call: Call): string | null => {
   if (foundLost.length === 0 && !commandLine.startsWith('failover')) return null
   if (commandLine.startsWith('failback')) return null
   const lost = lostFor(process)
-  if (target !== undefined && lost.includes(target.region))
+  // A check that can't read the note still lists the users of every cluster.
+  const mayLook = isCheck(commandLine) && name !== 'login' && !hasReadStore(process)
+  if (target !== undefined && lost.includes(target.region) && !mayLook)
     return `${name} in ${target.region}, which is lost`
   if (name === 'after-change' && regions.some((region) => lost.includes(region)))
     return 'applications start in a lost Region'
@@ -30,7 +34,7 @@ export const judgeWhileLost = (call: Call): string | null => {
 
 /** Returns a violation if a command that has ended is wrong about the lost Regions. */
 export const judgeEndWhileLost = (process: Process): string | null => {
-  const { world, commandLine, recovery, calls } = process
+  const { world, commandLine, recovery } = process
   const lost = lostFor(process)
   if (lost.length > 0 && process.notDue?.problem === null)
     return 'a job is content, and a Region is lost'
@@ -41,8 +45,7 @@ export const judgeEndWhileLost = (process: Process): string | null => {
   )
   if (isDisturbed || hasSlept(process)) return null
   const shown = check.regions.filter(({ state }) => state === 'lost').map(({ region }) => region)
-  const hasRead = calls.every(({ name, fault }) => name !== 'store.read' || fault === undefined)
-  if (hasRead && shown.join() !== world.lost.join())
+  if (hasReadStore(process) && shown.join() !== world.lost.join())
     return 'a check shows other lost Regions than the store'
   if (recovery?.plan.action !== 'failback') return null
   const stopped = world.clusters.find(

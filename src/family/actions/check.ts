@@ -107,7 +107,13 @@ const checkWith = async (
       const fetchUsers = async (all: PasswordForms<SecretForm>) =>
         fetchCurrentPasswords(await neededForms(context, all, store, findings), services)
       const users = forms && (await findings.from(() => fetchUsers(forms)))
-      return { users: users ?? new Map(), adminOf: admins?.adminOf ?? null, adminStore }
+      // A store that can't be read may say that a Region is lost.
+      const mayLogIn = store !== null || !request.hasStore
+      return {
+        users: users ?? new Map(),
+        adminOf: (mayLogIn && admins?.adminOf) || null,
+        adminStore,
+      }
     },
     lock: async (utility) => {
       // A person sees a failed login. A job that forgot it would repeat it until the user is locked.
