@@ -195,7 +195,7 @@ export const SETTINGS = {
   admins: list('admin', parse.admin),
   adminPasswords: list('admin-password', parse.forCluster(parse.secret)),
   secondAdmin: one('second-admin', parse.adminName),
-  adminStore: one('admin-store', parse.store),
+  adminStore: one('admin-store', parse.adminStore),
   newPasswords: list('new-password', parse.forUser(parse.newPassword)),
   currentPasswords: list('current-password', parse.forUser(parse.secret)),
   store: one('store', parse.store),

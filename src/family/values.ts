@@ -17,6 +17,7 @@ import {
   readSecretForm,
   type SecretForm,
 } from '../secrets/secret-form.js'
+import { rethrowOfAdmins } from '../store/of-admins.js'
 import { parseStoreForm, type StoreForm } from '../store/store-form.js'
 
 // The values of settings, from their text. A path is a path because its type says so: commands stay
@@ -141,6 +142,15 @@ export const newPassword: Parser<NewPasswordForm> = (text, place) => {
 
 /** Reads `file:PATH`, `secretsmanager:ID` or `command:CMD`. */
 export const store: Parser<StoreForm> = (text, place) => inFolder(parseStoreForm(text), place)
+
+/** Reads the admins' store. */
+export const adminStore: Parser<StoreForm> = (...value) => {
+  try {
+    return store(...value)
+  } catch (error) {
+    return rethrowOfAdmins(error)
+  }
+}
 
 /** Reads `dir:DIR` or `command:CMD`. */
 export const signer: Parser<SignerForm> = (text, place) => {

@@ -6,6 +6,7 @@ import type {
   SecretRef,
   StoreName,
   VersionLabel,
+  WhichStore,
 } from '../../common/problems/store.js'
 import { isPlainId } from '../../common/schemas.js'
 import type { Advice } from '../error-report.js'
@@ -86,10 +87,18 @@ export const replicationFailed = (replica: ReplicaRef): readonly [string, ...Adv
 ]
 
 /** Advice to use the same store in another Region. */
-export const storeIn = (text: string, region: string, { arn, suffix }: StoreName): Advice => ({
+export const storeIn = (
+  text: string,
+  region: string,
+  { arn, suffix }: StoreName,
+  which: WhichStore,
+): Advice => ({
   text,
-  flags: { store: `secretsmanager:${arnIn(region, arn)}${suffix}` },
+  flags: { [settingOf(which)]: `secretsmanager:${arnIn(region, arn)}${suffix}` },
 })
+
+/** The setting that names the store which has a problem. */
+export const settingOf = ({ ofAdmins }: WhichStore) => (ofAdmins ? 'admin-store' : 'store')
 
 /** A secret by its ID and Region. */
 export const formatSecret = ({ id, access }: SecretRef): string =>

@@ -5,7 +5,7 @@ import { shellWord } from '../../common/text.js'
 import type { Advice } from '../error-report.js'
 import { awsCliAdvice } from './command-words.js'
 import { type SayNotice, type Words, warning } from './row.js'
-import { onSecret } from './secret-advice.js'
+import { onSecret, settingOf } from './secret-advice.js'
 import type { Situation } from './situation.js'
 
 type NoLogin = Extract<Problem, { code: 'STORE_MALFORMED'; reason: 'no-login' }>
@@ -73,7 +73,7 @@ export const wordsOfNoLogin = (problem: NoLogin): Words => {
     const noUser = 'has neither "username" nor "HSM_USER"'
     return [
       `the secret ${secret.id} ${content === 'json' ? noUser : fault}`,
-      `Check --store. The secret must be empty, or JSON such as {"username": "${userName(user)}"}.`,
+      `Check --${settingOf(problem)}. The secret must be empty, or JSON such as {"username": "${userName(user)}"}.`,
       onSecret(
         secret,
         'If it was overwritten, find its last good version',

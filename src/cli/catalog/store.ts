@@ -25,6 +25,7 @@ import {
   onSecret,
   replaceReplica,
   replicationFailed,
+  settingOf,
   storeIn,
   unlabel,
 } from './secret-advice.js'
@@ -56,7 +57,10 @@ const unknownOnCluster =
 
 export const STORE_ROWS: Rows<StoreProblem> = {
   STORE_UNREADABLE: refused("The store can't be read", {
-    file: ({ path, fault }) => [`the store ${path} ${formatFault(fault)}`, 'Check --store.'],
+    file: ({ path, fault, ...which }) => [
+      `the store ${path} ${formatFault(fault)}`,
+      `Check --${settingOf(which)}.`,
+    ],
     command: ({ detail }) => [
       `can't read the store: its command ${detail}`,
       'To see its errors, run it with LOCKSTEP_STORE_ACTION=read. It prints passwords, so add >/dev/null.',
@@ -65,15 +69,15 @@ export const STORE_ROWS: Rows<StoreProblem> = {
     aws: callFailed('read'),
   }),
   STORE_UNWRITABLE: refused("The store can't be written", {
-    file: ({ path, fault }) => [
+    file: ({ path, fault, ...which }) => [
       formatWriteFault(path, fault),
       isErrno(fault, 'ENOENT')
         ? { text: 'Create the folder', command: `mkdir -m 700 -p ${shellWord(dirname(path))}` }
-        : 'Fix that, or choose another place for --store.',
+        : `Fix that, or choose another place for --${settingOf(which)}.`,
     ],
-    command: ({ detail }) => [
+    command: ({ detail, ...which }) => [
       `can't write the store: its command ${detail}`,
-      'Check the command of --store.',
+      `Check the command of --${settingOf(which)}.`,
     ],
     memory: () => [
       "there isn't enough memory to encrypt the store",
@@ -81,9 +85,9 @@ export const STORE_ROWS: Rows<StoreProblem> = {
     ],
     'no-access': noAccess('write'),
     aws: callFailed('write'),
-    replica: ({ secret, primaryRegion, storeName }, situation) => [
+    replica: ({ secret, primaryRegion, storeName, ...which }, situation) => [
       `the secret ${secret.name} (${secret.access.region}) is a read-only replica`,
-      storeIn('Use its primary', primaryRegion, storeName),
+      storeIn('Use its primary', primaryRegion, storeName, which),
       ifLost(primaryRegion, situation),
     ],
     'rotation-enabled': ({ secret }) => [
@@ -110,9 +114,9 @@ export const STORE_ROWS: Rows<StoreProblem> = {
     ],
   }),
   STORE_MISSING: refused("The store's file or secret doesn't exist", {
-    file: ({ path }) => [
+    file: ({ path, ...which }) => [
       `the store ${path} doesn't exist`,
-      'Check --store. The first rotation creates this file, on the host where it runs.',
+      `Check --${settingOf(which)}. The first rotation creates this file, on the host where it runs.`,
       'If that rotation was killed before it had created the file, start it again.',
     ],
     'no-secret': ({ secret, replicaRegions }) => {
@@ -188,7 +192,10 @@ export const STORE_ROWS: Rows<StoreProblem> = {
       `${store} is empty`,
       'Restore it from a backup, or delete it to start over.',
     ],
-    'not-age': ({ store }) => [`${store} isn't an age file`, 'Check --store.'],
+    'not-age': ({ store, ...which }) => [
+      `${store} isn't an age file`,
+      `Check --${settingOf(which)}.`,
+    ],
     'work-factor': ({ store }) => [
       `${store} has a work factor that is not supported by lockstep`,
       'Encrypt it again with age.',
@@ -198,24 +205,29 @@ export const STORE_ROWS: Rows<StoreProblem> = {
       "Raise this process's memory limit, then try again.",
     ],
     undecryptable: ({ store }) => [`${store} is damaged`, 'Restore it from a backup.'],
-    'not-a-store': ({ store }) => [`${store} doesn't contain a lockstep store`, 'Check --store.'],
-    'bad-field': ({ store, field }) => [
+    'not-a-store': ({ store, ...which }) => [
+      `${store} doesn't contain a lockstep store`,
+      `Check --${settingOf(which)}.`,
+    ],
+    'bad-field': ({ store, field, ...which }) => [
       `${store} is damaged at ${field || 'its top'}`,
       "lockstep didn't write that, so find out who can write the store.",
-      'Restore it from a backup, correct its JSON, or rotate with another --store and --no-rollback.',
+      which.ofAdmins
+        ? 'Restore it from a backup, or correct its JSON.'
+        : 'Restore it from a backup, correct its JSON, or rotate with another --store and --no-rollback.',
     ],
     'no-login': wordsOfNoLogin,
   }),
   STORE_MALFORMED_NAME: usage("`--store` doesn't name a store for these users", {
-    form: (_, situation) => [
-      `${situation.setting('store')} isn't a store`,
+    form: (which, situation) => [
+      `${situation.setting(settingOf(which))} isn't a store`,
       'Use secretsmanager:ID, file:PATH or command:CMD.',
     ],
-    key: ({ id }, situation) => [
-      `${situation.setting('store')} names a key of a secret`,
-      { text: 'Use the whole secret', flags: { store: `secretsmanager:${id}` } },
+    key: ({ id, ...which }, situation) => [
+      `${situation.setting(settingOf(which))} names a key of a secret`,
+      { text: 'Use the whole secret', flags: { [settingOf(which)]: `secretsmanager:${id}` } },
     ],
-    'no-family': () => ['--store contains {family}, but no family is named'],
+    'no-family': (which) => [`--${settingOf(which)} contains {family}, but no family is named`],
     'no-user': ({ id, userCount }) => [
       'each user needs its own secret, so --store needs {user}',
       !id.startsWith('arn:') && {
@@ -274,11 +286,14 @@ export const STORE_ROWS: Rows<StoreProblem> = {
       'lockstep reads it just before each change, so that two machines never change the same HSM.',
     ],
   ),
-  STORE_OTHER_USER: refused("The store's secret belongs to another user", ({ secret, user }) => [
-    `the secret ${secret.id} belongs to another user than ${user}`,
-    'Its key "username" names the user, without CU:. "HSM_USER" counts only without that key.',
-    'Check --store. With {user} in it, each user has its own secret.',
-  ]),
+  STORE_OTHER_USER: refused(
+    "The store's secret belongs to another user",
+    ({ secret, user, ...which }) => [
+      `the secret ${secret.id} belongs to another user than ${user}`,
+      'Its key "username" names the user, without CU:. "HSM_USER" counts only without that key.',
+      `Check --${settingOf(which)}. With {user} in it, each user has its own secret.`,
+    ],
+  ),
   STORE_STALE: refused(
     "In a hook, the store's secret is older than what the rotation has seen",
     ({ secret }) => [
@@ -289,10 +304,10 @@ export const STORE_ROWS: Rows<StoreProblem> = {
   ),
   STORE_OUTDATED: refused(
     "A replica of the store's secret was promoted",
-    ({ secret, promoted, storeName }, situation) => [
+    ({ secret, promoted, storeName, ...which }, situation) => [
       `the secret ${secret.name} has a second primary in ${promoted}\nThe one in ${secret.access.region} may have an outdated password.`,
       situation.line.family === null
-        ? storeIn('Name the family, or use the other one', promoted, storeName)
+        ? storeIn('Name the family, or use the other one', promoted, storeName, which)
         : step('If another host has just failed over, see what is left to do', situation.check()),
       toFailBack('If every Region works, make them one again', situation),
       ifLost(secret.access.region, situation),
@@ -319,10 +334,10 @@ export const STORE_ROWS: Rows<StoreProblem> = {
   ),
   STORE_OF_SIMULATOR: refused(
     'The store has practice passwords, and the command uses AWS',
-    ({ store }) => [
+    ({ store, ...which }) => [
       'the store has practice passwords, and this command uses AWS',
       `The store is ${store}.`,
-      'To work on AWS, name another one with --store, or move this one away.',
+      `To work on AWS, name another one with --${settingOf(which)}, or move this one away.`,
       'To practice, point this shell at the simulator with lockstep-sim env.',
     ],
   ),

@@ -142,8 +142,15 @@ type CopyProblem =
   | { code: 'TO_UNWRITABLE'; path: string; fault: FileFault }
   | { code: 'FILE_EXISTS'; reason: 'to'; path: string }
 
-/** The problems of the store. */
-export type StoreProblem =
+/** Says whether a problem is about `adminStore` instead of `store`. */
+export interface WhichStore {
+  ofAdmins?: true
+}
+
+/** The problems of either store. */
+export type StoreProblem = WhichStore & StoreFault
+
+type StoreFault =
   | AccessProblem<'STORE_UNREADABLE'>
   | AccessProblem<'STORE_UNWRITABLE'>
   | { code: 'STORE_UNWRITABLE'; reason: 'memory' }

@@ -45,6 +45,7 @@ import type { Scope } from '../../rotation/record/scope.js'
 import { generatePassword } from '../../secrets/password.js'
 import { type SecretSources, secretSource } from '../../secrets/secret-source.js'
 import { keepApart } from '../../store/keep-apart.js'
+import { asAdminStore } from '../../store/of-admins.js'
 import type { Store } from '../../store/store.js'
 import { type Host, unlessAborted } from '../host.js'
 import { clusterIdsIn, clustersOf, requireClusters } from '../members.js'
@@ -229,7 +230,8 @@ export class OpenServices implements Services {
 
   openStore(use: StoreUse) {
     const watch = { onSilence: this.onSilence, signal: this.host.signal }
-    return openStore(this.settings, use, this.secretSources, watch)
+    const opening = openStore(this.settings, use, this.secretSources, watch)
+    return use.of === 'admins' ? asAdminStore(opening) : opening
   }
 
   async storeForChange(store: Store, users: readonly UserKey[], of?: StoreUse['of']) {
@@ -241,7 +243,8 @@ export class OpenServices implements Services {
     const { endpointUrl } = scope
     const identities = [...new Set(all)].map((profile) => ({ profile, endpointUrl }))
     const secret = form?.kind === 'secretsmanager' ? form.id : null
-    return keepApart(store, { aws: this.aws, identities, users, secret })
+    const opening = keepApart(store, { aws: this.aws, identities, users, secret })
+    return of === 'admins' ? asAdminStore(opening) : opening
   }
 
   // Locks and failed logins

@@ -4,7 +4,7 @@ import { expect, test } from '@jest/globals'
 import { ADMIN_PASSWORD, testFamily } from '../../helpers/families.js'
 import { sharedFleet } from '../../helpers/shared-fleet.js'
 
-const fleet = sharedFleet({ payments: testFamily('payments') })
+const fleet = sharedFleet({ payments: testFamily('payments'), untouched: testFamily('untouched') })
 
 test('after rotate admin, commands read its store, which also has the earlier password', async () => {
   const place = await fleet.at('payments')
@@ -21,4 +21,16 @@ test('after rotate admin, commands read its store, which also has the earlier pa
   const earlier = ['--admin', '--user=CO:admin', '--at=2020-01-01', '--to=file:old']
   await place.run(['store', 'get', store, ...keys, ...earlier])
   expect(await readFile(join(place.folder, 'old'), 'utf8')).toBe(ADMIN_PASSWORD)
+})
+
+test.each([
+  ['parsed', 'nonsense', "--admin-store isn't a store"],
+  ['opened', 'command:echo 1', 'Check --admin-store.'],
+  ['written', 'command:test $LOCKSTEP_STORE_ACTION = read', 'the command of --admin-store.'],
+])("if the admins' store can't be %s, the error names its flag", async (_, store, words) => {
+  const place = await fleet.at('untouched')
+  const admins = ['--admin=admin', '--second-admin=admin2', `--admin-store=${store}`]
+  const flags = [...place.clusterFlags, ...admins, '--admin-password=env:ADMIN', '--yes']
+  const { stderr } = await place.run(['rotate', 'admin', ...flags])
+  expect(stderr).toContain(words)
 })

@@ -169,7 +169,11 @@ export const RECORD_ROWS: RotationRows<RecordProblem> = {
       `It is for ${cutShort(clusters)}.`,
     ],
     next: (_, situation) => [
-      step('Name those clusters too, or use another --store.'),
+      step(
+        situation.summary?.ofAdmin
+          ? 'Name those clusters too, or check --admin-store.'
+          : 'Name those clusters too, or use another --store.',
+      ),
       step('Then run', situation.retry()),
     ],
   },
@@ -268,9 +272,10 @@ export const RECORD_ROWS: RotationRows<RecordProblem> = {
         `Stop other tools that write the secret. After ${formatTime(until)}, run`,
         situation.retry(),
       ),
-      step(
-        'If that is too late, create another secret for the applications, and name it with --store.',
-      ),
+      !situation.summary?.ofAdmin &&
+        step(
+          'If that is too late, create another secret for the applications, and name it with --store.',
+        ),
     ],
   },
   RECORD_DAMAGED: {
