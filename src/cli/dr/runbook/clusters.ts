@@ -84,7 +84,7 @@ export const restore = (page: Page): Paragraphs => {
     lockstep(page, 'repair'),
     page.settings.adminStore === undefined
       ? 'If it refuses the admin, add `--admin-password "$RESTORED=prompt" --retry`, and enter the password of the day of the backup.'
-      : "If it refuses the admin, run the two commands that it prints. They use the admin's password of the day of the backup.",
+      : "If it refuses the admin, run the first two commands that it prints. They use the admin's password of the day of the backup.",
     page.utility === 'cloudhsm-cli' &&
       'Keys that are newer than the backup are missing. The check under "Every quarter" names them.',
   ]
