@@ -23,12 +23,12 @@ const ANSWERS: readonly (readonly [RegExp, string])[] = [
   [/Current password of .*:/, 'TEST-old-1'],
   [/\(y\/N\)/, 'y'],
   [/Passphrase of the store:/, 'TEST-passphrase-1'],
-  [/Passphrase of the store:/, 'TEST-passphrase-1'],
-  [/Passphrase of the store:/, 'TEST-passphrase-1'],
-  [/Passphrase of the store:/, 'TEST-passphrase-1'],
+  // A prompt is drawn again at each key, so the next one is known by what comes before it.
+  [/Wrote report\.html.*Passphrase of the store:/s, 'TEST-passphrase-1'],
+  [/Asking every Region.*Passphrase of the store:/s, 'TEST-passphrase-1'],
   [/Password of .*admin.*:/i, 'TEST-officer-1'],
   [/\(y\/N\)/, 'y'],
-  [/Passphrase of the store:/, 'TEST-passphrase-1'],
+  [/Asking every Region.*Passphrase of the store:/s, 'TEST-passphrase-1'],
   [/Password of .*admin.*:/i, 'TEST-officer-1'],
   [/\(y\/N\)/, 'y'],
 ]
