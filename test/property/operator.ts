@@ -3,6 +3,7 @@ import { advise, errorOf } from '../../src/cli/advice/advise.js'
 import { wordFinding } from '../../src/cli/check/words.js'
 import { recoveryDocument } from '../../src/cli/dr/document.js'
 import type { ErrorReport } from '../../src/cli/error-report.js'
+import { explainNotDue } from '../../src/cli/views/not-due.js'
 import type { Summary } from '../../src/rotation/history/summary.js'
 import { commandNamed, lineOf } from '../helpers/command-line.js'
 import { FAMILY, familyOf, isRecovery } from '../world/command.js'
@@ -85,7 +86,9 @@ export const readAdvice = async (process: Process): Promise<Advice | null> => {
   const [command = '', ...flags] = commandLine.split(' ')
   if (hasOnlyRead(process) && world.record === null) {
     const problem = (process.notDue ?? process.refusal)?.problem
-    return problem ? runnable(errorOf(problem, lineOf(commandNamed(command), flags, FAMILY))) : null
+    return problem
+      ? runnable(explainerOf(process)(problem, lineOf(commandNamed(command), flags, FAMILY)))
+      : null
   }
   const isOutdated = world.record !== null && hasSlept(process) && reportsOnThePast(process)
   if (process.state === 'ended' && !hasOnlyRead(process) && !isOutdated) {
@@ -212,3 +215,5 @@ export const nextChoice = (
   tried.set(code, times + 1)
   return choices[times % choices.length]
 }
+
+const explainerOf = ({ notDue }: Process) => (notDue ? explainNotDue : errorOf)
