@@ -37,7 +37,7 @@ export const HOST_ROWS: Rows<HostProblem> = {
     ({ folder }, situation) => [
       `${situation.line.command === 'check' ? 'a login without a terminal' : '--due'} needs --lock, or a state folder that doctor has prepared`,
       'It must remember failed logins between runs, or a wrong password would lock a user.',
-      'In a container without a volume, add --lock dynamodb:REGION/TABLE.',
+      'In a container without a volume, add --lock dynamodb:REGION/TABLE. A table in a lost Region does not count.',
       {
         text: `If ${folder} is kept between runs, prepare it once, outside the job`,
         command: situation.command('doctor'),

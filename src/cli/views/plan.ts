@@ -82,7 +82,7 @@ export const renderPlan = (plan: Plan, context: PlanContext): string => {
     '',
     ...factLines(exceptionsOf(plan, context)),
     ...renderLocations(context),
-    ...hookWarning(context),
+    ...(plan.repair && plan.defects.length === 0 ? [] : hookWarning(context)),
   ].join('\n')
 }
 

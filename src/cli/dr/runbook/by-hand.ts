@@ -80,7 +80,7 @@ const saveIn = (page: Page, secret: RunbookSecret): Paragraphs => [
   shell(...call(page, 'stop-replication-to-replica', secret)),
   'Enter the new password:',
   shell("read -rsp 'New password: ' PASSWORD"),
-  `Write it. The old one becomes AWSPREVIOUS. If ${secret.home} isn't lost, do this only there: its replicas follow.`,
+  `Write it, only once in each Region. The old one becomes AWSPREVIOUS. If ${secret.home} isn't lost, do this only there: its replicas follow.`,
   shell(
     ...call(page, GET, secret, ' |'),
     ...REPLACE_PASSWORD,

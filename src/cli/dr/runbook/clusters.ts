@@ -63,7 +63,7 @@ export const restore = (page: Page): Paragraphs => {
     shell(
       `aws cloudhsmv2 describe-backups ${at} --output json \\`,
       `  --filters states=READY,clusterIds=${page.clusters.map(({ clusterId }) => clusterId).join(',')} |`,
-      `  jq -r '.Backups[] | [.CreateTimestamp, .ClusterId, .BackupId] | @tsv' | sort | tee backups.txt`,
+      `  jq -r '.Backups[] | [(.CreateTimestamp | todate? // .), .ClusterId, .BackupId] | @tsv' | sort | tee backups.txt`,
       'BACKUP=$(tail -n 1 backups.txt | cut -f 3)',
     ),
     'Create the cluster, once:',

@@ -122,10 +122,11 @@ const leak = (page: Page): Paragraphs => {
         rotate,
       ]
   return [
+    "**No rotation ends a session that is open**, and it pauses while the user is logged in. So first cut the intruder's host off from the HSMs with a network ACL, since a security group keeps open connections.",
     ...steps,
     ...copy,
     bullets(
-      "**No rotation ends a session that is open**, and it pauses while the user is logged in. Cut the intruder's host off from the HSMs with a network ACL, since a security group keeps open connections. Then run the command that the pause has printed.",
+      "If it pauses, resume it. Don't roll back, since that restores the leaked password.",
       'Backups still have the leaked password. So does a cold or lost cluster, until you repair it.',
       "If an admin's password has leaked, rotate the admins first, and then the users.",
     ),
