@@ -1,4 +1,7 @@
-/** Returns an object that has these members instead of its own. It may be an instance of a class. */
+/**
+ * Returns an object that has these members instead of its own. It may be an instance of a class,
+ * whose other methods still call the original members.
+ */
 export const override = <T extends object>(object: T, members: NoInfer<Partial<T>>): T =>
   new Proxy(object, {
     get(_, name) {

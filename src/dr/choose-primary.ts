@@ -40,14 +40,37 @@ export const choosePrimary = async (
     ({ follows }) => !copies.some(({ region }) => region === follows),
   )
   const highest = Math.max(...candidates.map(counterOf))
-  const equals = candidates
-    .filter((copy) => counterOf(copy) === highest)
-    .map(({ region }) => region)
+  const equals = candidates.filter((copy) => counterOf(copy) === highest)
   if (equals.length === 0) {
     const others = left.flatMap((seen) => (seen.kind === 'silent' ? [seen.problem] : []))
     throw new LockstepError({ code: 'NO_COPY_LEFT', name: secret.name }, { others })
   }
+  // If both sides of a partition have failed over, a later note must not beat a newer password.
+  const haveDiverged =
+    equals.every(({ follows }) => follows === null) &&
+    new Set(equals.map(({ currentId }) => currentId)).size > 1
+  const what = haveDiverged ? 'current' : 'any'
   const times =
-    equals.length === 1 ? [0] : await Promise.all(equals.map((one) => secret.changedAt(one)))
-  return equals[times.indexOf(Math.max(...times))] as RegionName
+    equals.length === 1
+      ? [0]
+      : await Promise.all(equals.map(({ region }) => secret.changedAt(region, what)))
+  return (equals[times.indexOf(Math.max(...times))] as SeenCopy).region
+}
+
+/** The other primaries whose current version is newer than that of the chosen copy. */
+export const findNewer = async (
+  secret: SecretCopies,
+  sightings: readonly Sighting[],
+  chosen: RegionName,
+): Promise<readonly RegionName[]> => {
+  const copies = copiesAmong(sightings)
+  const { currentId } = copies.find(({ region }) => region === chosen) ?? {}
+  const others = copies
+    .filter((copy) => copy.follows === null && copy.currentId !== currentId)
+    .map(({ region }) => region)
+  if (others.length === 0) return []
+  const [own = 0, ...times] = await Promise.all(
+    [chosen, ...others].map((region) => secret.changedAt(region, 'current')),
+  )
+  return others.filter((_, index) => (times[index] ?? 0) > own)
 }

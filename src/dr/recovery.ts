@@ -20,6 +20,10 @@ export interface SecretPlan {
   readonly promotes: boolean
   /** The Regions whose copy is replaced by a new replica. */
   readonly replaces: readonly RegionName[]
+  /** In a failback: the Regions whose current version is newer than that of `from`, and is given up. */
+  readonly newerIn: readonly RegionName[]
+  /** In a failover: nothing but its name says that the copy in `from` was ever a replica. */
+  readonly isUnproven: boolean
 }
 
 /** What a recovery will do. */

@@ -151,8 +151,8 @@ export interface SecretCopies {
   readonly home: RegionName
   /** Asks all Regions at once. Home comes first, and then the family's order. */
   look(): Promise<readonly Sighting[]>
-  /** When a copy got its newest version, in milliseconds since 1970. */
-  changedAt(region: RegionName): Promise<number>
+  /** When a copy got its current version, or its newest, in milliseconds since 1970. */
+  changedAt(region: RegionName, what: 'current' | 'any'): Promise<number>
   /** Like `Store.readState`, in one Region. */
   readState(region: RegionName): Promise<SecretState | null>
   /** Like `Store.putState`, in one Region. */

@@ -420,3 +420,11 @@ test("a replica that still follows the old primary doesn't pass for having the p
   ])
   expect(answers[0]).toMatchObject({ hasPassword: false, problem: { code: 'COPY_DETACHED' } })
 })
+
+test("without the home Region, two different secrets of the store's name are refused", async () => {
+  await failOver()
+  await server.client(OTHER).send(new CreateSecretCommand({ Name: SecretId }))
+  await takeOverIn(OTHER)
+  failIn(PRIMARY, 'region-denied')
+  await expect(openInFamily().read(APP)).rejects.toMatchObject({ code: 'SECRET_AMBIGUOUS' })
+})

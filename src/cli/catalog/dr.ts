@@ -46,6 +46,13 @@ export const DR_ROWS: Rows<DrProblem<{ problem: Problem }>> = {
       ]
     },
   ),
+  SECRET_AMBIGUOUS: refused(
+    "Different secrets have the store's name, and its own Region can't say which is meant",
+    ({ name, home, regions }) => [
+      `the secrets named ${name} in ${formatList(regions)} aren't all copies of one`,
+      `In lockstep.yaml, name yours by its whole ARN in ${home}, which the runbook has. Or delete the one that isn't yours.`,
+    ],
+  ),
   NO_COPY_LEFT: refused('A secret has no replica outside the lost Regions', ({ name }) => [
     `found no replica of the secret ${name} outside the lost Regions`,
     'Create a secret in a Region that is left, and name it by its ARN in lockstep.yaml. See "Without a replica" in docs/disaster-recovery.md.',
@@ -108,6 +115,12 @@ export const DR_ROWS: Rows<DrProblem<{ problem: Problem }>> = {
 
 export const DR_NOTICES: Notices<DrNotice> = {
   FAILED_OVER: ({ lost, at }) => `${formatLost(lost)} (failover of ${formatMinute(at)}).`,
+  CLAIM_TESTED: ({ isKept }) =>
+    isKept
+      ? 'Kept the password that another tool put into the secret: the running clusters accepted it.'
+      : warning(
+          "the running clusters didn't accept the password that another tool put into the secret\nThe secret has the last one that lockstep stored again.",
+        ),
   LOCK_TABLE_LOST: ({ table }) =>
     warning(
       `continuing without the lock table ${table}\nFailed logins are counted only on this host, so work from one.`,

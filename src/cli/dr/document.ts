@@ -1,7 +1,8 @@
 import type { FamilyCheck } from '../../check/verdict.js'
-import { formatList, formatTime } from '../../common/text.js'
+import { firstLine, formatList, formatTime } from '../../common/text.js'
 import { isRecovered, type RecoveryPlan, type RecoveryResult } from '../../dr/recovery.js'
 import { advise, errorOf } from '../advice/advise.js'
+import { messageOf } from '../catalog/catalog.js'
 import { toFailBack } from '../catalog/dr-advice.js'
 import { step } from '../catalog/row.js'
 import { checkedFamily } from '../check/checked-family.js'
@@ -43,7 +44,10 @@ export const recoveryDocument = (result: RecoveryResult, called: Called): Recove
     ready: check === null ? [] : readyIn(check),
     rotations: runs.filter((run) => run.outcome !== 'refused').map(({ rotationId }) => rotationId),
     check: check && checkedFamily(check, {}, asCheck(called)),
-    next: check !== null && plan.action === 'failover' ? stepsAfterFailover(check, called) : [],
+    next:
+      check !== null && plan.action === 'failover'
+        ? stepsAfterFailover(check, called)
+        : stepsAfterFailback(result, called),
     error: errorIn(result, called),
   }
 }
@@ -59,7 +63,7 @@ export const exitCodeOfRecovery = ({
   if (check === null) return EXIT.paused
   const isDone =
     plan.action === 'failback'
-      ? check.state === 'ready'
+      ? check.state === 'ready' && newerRegions(plan).length === 0
       : isRecovered(check) && check.regions.every(({ cold }) => cold.length === 0)
   return isDone && problems.length === 0 ? EXIT.done : EXIT.issues
 }
@@ -77,12 +81,16 @@ const asCheck = ({ line, settings }: Called): Called => ({
 const again = ({ line }: Called): string => formatCommand(line, line.command, { retry: false })
 
 const errorIn = (
-  { problems: [problem], runs }: RecoveryResult,
+  { problems: [problem, ...others], runs }: RecoveryResult,
   called: Called,
 ): ErrorReport | null => {
   if (problem === undefined) return null
   const run = runs.find(({ problems }) => problems[0] === problem)
-  const error = (run && advise(run, called.line)) ?? errorOf(problem, called.line)
+  const first = (run && advise(run, called.line)) ?? errorOf(problem, called.line)
+  const also = others
+    .filter((other) => !run?.problems.includes(other))
+    .map((other) => `Also: ${firstLine(messageOf(other))}`)
+  const error = { ...first, message: [first.message, ...new Set(also)].join('\n') }
   if (error.next.some(({ command }) => command?.startsWith(`lockstep ${called.line.command} `)))
     return error
   return { ...error, next: [...error.next, step('Then continue', again(called))] }
@@ -104,6 +112,20 @@ const stepsAfterFailover = (check: FamilyCheck, called: Called): readonly NextSt
   ...coldSteps(check, called),
   toFailBack('When every Region answers again, and before its applications start', called),
 ]
+
+const newerRegions = ({ secrets }: RecoveryPlan): readonly string[] => [
+  ...new Set(secrets.flatMap(({ newerIn }) => newerIn)),
+]
+
+/** The password that is back may have been replaced because it had leaked. */
+const stepsAfterFailback = ({ plan }: RecoveryResult, { line }: Called): readonly NextStep[] => {
+  const newer = newerRegions(plan)
+  if (newer.length === 0) return []
+  const text = `The failback replaces a newer secret in ${formatList(newer)} by an older one. Afterward, rotate`
+  return [
+    step(text, formatCommand(line, 'rotate start', { retry: false, 'discard-pending': false })),
+  ]
+}
 
 /** The result in one line, without a period. */
 export const headlineOfRecovery = ({ family, outcome, plan, ready }: RecoveryDocument): string => {

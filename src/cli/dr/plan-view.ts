@@ -130,6 +130,18 @@ const remarksOf = (
     ...answering.map(
       (region) => `Warning: AWS still answers in ${region}. Stop its applications and jobs.`,
     ),
+    ...secrets
+      .filter(({ isUnproven }) => isUnproven)
+      .map(
+        ({ name, from }) =>
+          `Warning: ${name} in ${from} isn't a replica. Unless it was promoted, it's another secret: compare its ARN with the runbook's.`,
+      ),
+    ...secrets
+      .filter(({ newerIn }) => newerIn.length > 0)
+      .map(
+        ({ name, from, newerIn }) =>
+          `Warning: ${name} is newer in ${formatList(newerIn)}, but the password of ${from} counts. Rotate afterward.`,
+      ),
     ...findings.slice(0, 5).map((finding) => `Found: ${whyOf(finding, called)}`),
     skip.length > 0 && `It continues without ${formatList(skip)}.`,
     ...cold.map(({ region }) => `${region} is cold. The commands that start it come at the end.`),

@@ -11,6 +11,7 @@ export type DrProblem<Nested extends { problem: unknown }> =
   | { code: 'BAD_LOST_REGION'; reason: 'all'; lost: readonly RegionName[] }
   | { code: 'FAMILY_REQUIRED' }
   | { code: 'REGIONS_NOT_NAMED' }
+  | { code: 'SECRET_AMBIGUOUS'; name: string; home: RegionName; regions: readonly RegionName[] }
   | { code: 'NO_COPY_LEFT'; name: string }
   | { code: 'PRIMARY_NOT_CONFIRMED'; name: string }
   | {
@@ -37,4 +38,5 @@ export type DrProblem<Nested extends { problem: unknown }> =
 /** What other commands say between a failover and its failback. */
 export type DrNotice =
   | { code: 'FAILED_OVER'; lost: readonly RegionName[]; at: string }
+  | { code: 'CLAIM_TESTED'; isKept: boolean }
   | { code: 'LOCK_TABLE_LOST'; table: string }

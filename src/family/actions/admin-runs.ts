@@ -96,7 +96,7 @@ export const changeAdminState = (
 ): Promise<void> => {
   const { store, admins } = stored
   const guard = () => requireUnchanged(stored, admins)
-  // An earlier run of this action may have left its own.
+  // An earlier run of this action may have left its own write guard.
   store.guardWrites?.(async () => {})
   const subjects = { users: [user], clusterIds: clusterIdsIn(settings) }
   return changeState({ store, uuid, clock }, subjects, user, { ...change, guard })

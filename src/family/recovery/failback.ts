@@ -3,6 +3,7 @@ import { LockstepError, stopAt } from '../../common/errors.js'
 import type { RegionName } from '../../common/ids.js'
 import { override } from '../../common/override.js'
 import type { Problem } from '../../common/problems/problem.js'
+import { findNewer } from '../../dr/choose-primary.js'
 import { unlinked } from '../../dr/link-copies.js'
 import { bringHome, makePrimary } from '../../dr/make-primary.js'
 import type { RecoveryPlan, RecoveryResult, SecretPlan, TaskName } from '../../dr/recovery.js'
@@ -40,13 +41,13 @@ export const failback = async (
 ): Promise<RecoveryResult> => {
   const context = recoveryContext(outer)
   const { settings, services } = context
-  const stores = await lookAtStores(context)
+  const stores = await lookAtStores(context, options)
   requireAllCopies(stores.secrets)
   const lost = lostIn(stores.notes, settings)
 
   const obstacles = new Obstacles()
   const surveyed = await survey(context, stores.secrets, options, obstacles)
-  const plan = planOf(context, surveyed, lost)
+  const plan = await makePlan(context, surveyed, lost)
   const { regions: returning } = plan
   for (const problem of troubleIn(surveyed.before)) {
     if (returning.includes(problem.where.region))
@@ -69,7 +70,8 @@ export const failback = async (
     )
   const guarded = { ...context, services: override(services, { hooks }) }
   const tasks = new Tasks(guarded, plan, options, { afterVerify })
-  // No failover writes such a note. It goes first, or no rotation could help if the repair stops.
+  // A forged note may call every cluster lost. It's cleared first, so that a rotation can help if
+  // the repair stops.
   const leavesNothing = clustersOf(settings).every(({ region }) => region && lost.includes(region))
   const stillLost = leavesNothing ? [] : lost
   // No run can write a secret that has two primaries.
@@ -77,7 +79,7 @@ export const failback = async (
     await allSettled(
       secrets.map(({ copies, from }) => makePrimary(copies, from, stillLost, services)),
     )
-    if (leavesNothing) await tasks.note(stores.document, [])
+    if (leavesNothing) await tasks.writeNotes(stores.document, [])
   }
   const move = async ({ copies, from }: ChosenSecret) => {
     await bringHome(copies, from, services)
@@ -88,7 +90,7 @@ export const failback = async (
       await settle()
       await (plan.rotation?.repair
         ? tasks.endRotation([])
-        : without(context, returning, () => tasks.endRotation([])))
+        : whileLost(context, returning, () => tasks.endRotation([])))
     },
     repair: async () => {
       await settle()
@@ -96,7 +98,7 @@ export const failback = async (
     },
     primary: async () => {
       await allSettled(secrets.map(move))
-      await tasks.note(stores.document, [])
+      await tasks.writeNotes(stores.document, [])
     },
   })
 }
@@ -113,26 +115,27 @@ const requireAllCopies = (secrets: readonly SeenSecret[]): void => {
     for (const seen of sightings) {
       if (seen.kind === 'silent') throw new LockstepError(notBack(seen.region, seen.problem))
     }
-    const [first] = copiesAmong(sightings)
+    const [first, second] = copiesAmong(sightings)
     // A new secret of that name has none of the history, and would overwrite those that have.
-    const isReplaced = sightings.some((seen) => seen.kind === 'unrelated' && seen.hasNote)
+    const isReplaced =
+      second === undefined && sightings.some((seen) => seen.kind === 'unrelated' && seen.hasNote)
     if (first?.region !== copies.home || isReplaced)
       throw new LockstepError({ code: 'HOME_SECRET_GONE', name: copies.name, region: copies.home })
   }
 }
 
-const planOf = (
+const makePlan = async (
   { settings }: Context,
   surveyed: Surveyed,
   lost: readonly RegionName[],
-): RecoveryPlan => {
+): Promise<RecoveryPlan> => {
   const { secrets, before } = surveyed
   const outdated = secrets.filter(({ isOfAdmin }) => !isOfAdmin).flatMap(outdatedRegions)
   const regions = regionsUsedBy(settings).filter((region) =>
     [...lost, ...outdated].includes(region),
   )
   const rotation = regions.length > 0 ? surveyed.rotation : null
-  const plans = secrets.map(planForSecret)
+  const plans = await Promise.all(secrets.map(planForSecret))
   const tasks: TaskName[] = []
   if (rotation !== null) tasks.push('rotation')
   if (regions.length > 0) tasks.push('repair')
@@ -162,16 +165,24 @@ const outdatedRegions = ({ sightings, from }: ChosenSecret): readonly RegionName
     .map(({ region }) => region)
 }
 
-const planForSecret = ({ copies, sightings, from }: ChosenSecret): SecretPlan => ({
+const planForSecret = async ({
+  copies,
+  sightings,
+  from,
+  isOfAdmin,
+}: ChosenSecret): Promise<SecretPlan> => ({
   name: copies.name,
   from,
   primary: copies.home,
   promotes: copiesAmong(sightings)[0]?.follows !== null,
+  // An admin's password changes only once every Region has it.
+  newerIn: isOfAdmin ? [] : await findNewer(copies, sightings, from),
+  isUnproven: false,
   replaces: unlinked(copies, sightings, copies.home).map(({ region }) => region),
 })
 
 /** Runs an action as it would run before the failback. */
-const without = async (
+const whileLost = async (
   { services }: Context,
   regions: readonly RegionName[],
   action: () => Promise<unknown>,
@@ -194,7 +205,7 @@ const repairReturning = async (
     labels.some(({ claim }) => claim !== undefined) &&
     runningRegions(before, returning).length > 0
   )
-    await without(context, returning, () => tasks.repair([]))
+    await whileLost(context, returning, () => tasks.repair([]))
 
   await markBehind(context, returning)
   const summary = await tasks.repair([])
@@ -262,5 +273,9 @@ const serveIn = async (
   const without = sightings
     .map(({ region }) => region)
     .filter((region) => !regions.includes(region))
-  await tasks.tryToLink(copies, { primary: from, without })
+  const problems = await tasks.tryToLink(copies, { primary: from, without })
+  if (problems.length === 0) return
+  // The hook must not start applications that would read another password, and lock the user.
+  const outdated = outdatedRegions({ ...secret, sightings: await copies.look() })
+  if (outdated.some((region) => regions.includes(region))) stopAt(problems)
 }

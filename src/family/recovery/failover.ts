@@ -40,7 +40,7 @@ export const failover = async (
   if (options.lost.length === 0)
     throw new LockstepError({ code: 'FLAG_MISSING', reason: 'settings', settings: ['lost'] })
   giveUp(context, options.lost)
-  const stores = await lookAtStores(context)
+  const stores = await lookAtStores(context, options)
   giveUp(context, lostIn(stores.notes, settings))
 
   const obstacles = new Obstacles()
@@ -55,7 +55,8 @@ export const failover = async (
     await tasks.link(copies, { primary: from, without: lost })
   }
   return tasks.run({
-    primary: () => allSettled([...surveyed.secrets.map(move), tasks.note(stores.document, lost)]),
+    primary: () =>
+      allSettled([...surveyed.secrets.map(move), tasks.writeNotes(stores.document, lost)]),
     rotation: () => tasks.endRotation(skip),
     repair: async () => {
       // A host that is only cut off may have begun one since the plan.
@@ -133,6 +134,11 @@ const planForSecret = (
   primary: from,
   promotes: copiesAmong(sightings).some(
     ({ region, follows }) => region === from && follows !== null,
+  ),
+  newerIn: [],
+  isUnproven: copiesAmong(sightings).every(
+    ({ region, follows, note }) =>
+      region !== copies.home && follows !== copies.home && note === null,
   ),
   replaces: unlinked(copies, sightings, from)
     .filter(({ kind, region }) => kind !== 'silent' && !lost.includes(region))

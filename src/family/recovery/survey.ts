@@ -40,7 +40,6 @@ export interface ChosenSecret extends SeenSecret {
 
 /** The family's stores in all Regions. */
 export interface SeenStores {
-  /** The admins' come first, since other commands learn from the rest what is lost. */
   readonly secrets: readonly SeenSecret[]
   /** The family's store, if it has no Regions. */
   readonly document: Store | null
@@ -72,9 +71,14 @@ export class Obstacles {
 }
 
 /** Asks every Region for its copies. It needs no primary. */
-export const lookAtStores = async ({ settings, services }: Context): Promise<SeenStores> => {
+export const lookAtStores = async (
+  { settings, services }: Context,
+  { currentPasswords = settings.currentPasswords }: Pick<RepairOptions, 'currentPasswords'>,
+): Promise<SeenStores> => {
+  // Otherwise a host that lacks the store's file would write the note into an empty one.
+  const mayCreate = currentPasswords !== undefined
   const open = async (use: Pick<StoreUse, 'of' | 'users' | 'alternate'>) => {
-    const store = await services.openStore({ ...use, mayCreate: true, readsLater: true })
+    const store = await services.openStore({ ...use, mayCreate, readsLater: true })
     return services.storeForChange(store, use.users, use.of)
   }
   const lookAt = (store: Store, users: readonly UserKey[], isOfAdmin: boolean) =>
@@ -145,7 +149,7 @@ export const survey = async (
 }
 
 /** A context whose stores read the chosen copies, which needn't be primaries yet. */
-export const readingFrom = (context: Context, secrets: readonly ChosenSecret[]): Context => {
+const readingFrom = (context: Context, secrets: readonly ChosenSecret[]): Context => {
   const { services } = context
   const readsIn = new Map(secrets.map(({ copies, from }) => [copies.name, from]))
   const openStore = (use: StoreUse) => services.openStore({ ...use, readsIn, reportsClaims: true })

@@ -82,7 +82,9 @@ const askingOnce = (
       },
     },
     async openStore(use) {
-      const store = documents.get(use.of) ?? (await services.openStore(use))
+      // The store's own warning would advise the repair that is about to run.
+      const store =
+        documents.get(use.of) ?? (await services.openStore({ ...use, reportsClaims: true }))
       // A store in Secrets Manager stays with the primary that it has found.
       if (store.copiesOf === undefined) documents.set(use.of, store)
       return store
@@ -190,7 +192,11 @@ export class Tasks {
   async repair(skip: readonly string[]): Promise<Summary> {
     const ofAdmin = await endAdminRotation(this.context, this.#runOptions(skip))
     if (ofAdmin !== null) this.#requireEnded(ofAdmin)
-    return this.#requireEnded(await repair(this.context, this.#runOptions(skip)))
+    const result = await repair(this.context, this.#runOptions(skip))
+    const summary = this.#requireEnded(result)
+    for (const claim of result.preview?.plan.claims ?? [])
+      this.context.notify({ code: 'CLAIM_TESTED', isKept: claim === 'accepted' })
+    return summary
   }
 
   #runOptions(skip: readonly string[]): RecoveryOptions {
@@ -224,7 +230,7 @@ export class Tasks {
   }
 
   /** Writes the notes of a store that has no Regions, if the family has such a one. */
-  async note(document: Store | null, lost: readonly RegionName[]): Promise<void> {
+  async writeNotes(document: Store | null, lost: readonly RegionName[]): Promise<void> {
     const { settings, services } = this.context
     if (document === null) return
     const secrets = secretsOf(scheduleOf(settings))

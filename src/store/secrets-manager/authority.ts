@@ -13,7 +13,7 @@ import { stateIn } from './secret-value.js'
 /**
  * Whether a secret is still the primary. One that comes back, or was only cut off, has missed what
  * was written to a promoted replica, and would undo it on the HSMs. Each method throws
- * `STORE_OUTDATED` if another copy may be newer.
+ * `STORE_OUTDATED` if it sees a copy that doesn't follow it, and has no lower note.
  */
 export class Authority {
   /** The last question to each Region, and when it began, in milliseconds since 1970. */

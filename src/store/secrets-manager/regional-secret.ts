@@ -9,7 +9,7 @@ import { failureOf } from '../../aws/failure.js'
 import { TimedOut, within } from '../../aws/timeout.js'
 import { hasCode, LockstepError } from '../../common/errors.js'
 import type { RegionName } from '../../common/ids.js'
-import { highestNote, type SeenCopy, type Sighting } from '../sightings.js'
+import type { SeenCopy, Sighting } from '../sightings.js'
 import type { SecretCopies, SecretState } from '../store.js'
 import { AwsSecret, type Connection, type Label } from './aws-secret.js'
 import { formatState, stateIn } from './secret-value.js'
@@ -80,7 +80,7 @@ export class RegionalSecret implements SecretCopies {
     const answers = await Promise.all(
       this.regions.map((region) => this.#ask(region, patienceOf(region))),
     )
-    const { identity } = likeliestCopy(answers, this.home) ?? {}
+    const identity = identityAmong(answers, this)
     return answers.map((answer) => asCopyOf(identity, answer))
   }
 
@@ -103,11 +103,13 @@ export class RegionalSecret implements SecretCopies {
     }
   }
 
-  async changedAt(region: RegionName): Promise<number> {
+  async changedAt(region: RegionName, what: 'current' | 'any'): Promise<number> {
     const copy = await this.#in(region)
     const { current, pending, state } = await copy.holders()
     const values = await Promise.all(
-      [current, pending, state].map((id) => copy.findInHistory(id ?? undefined)),
+      (what === 'any' ? [current, pending, state] : [current]).map((id) =>
+        copy.findInHistory(id ?? undefined),
+      ),
     )
     return Math.max(0, ...values.map((value) => (value ? Date.parse(value.storedAt) : 0)))
   }
@@ -206,14 +208,19 @@ const describe = async (copy: AwsSecret): Promise<Answer> => {
   }
 }
 
-/** If the settings have only a name, another secret can have it in a Region without a replica. */
-const likeliestCopy = (answers: readonly Answer[], home: RegionName): Answer | undefined => {
+/**
+ * If the settings have only a name, another secret can have it in a Region without a replica. Its
+ * writer could give it any note, so only home and its replicas say which secret is meant.
+ * @throws {LockstepError} `SECRET_AMBIGUOUS`
+ */
+const identityAmong = (answers: readonly Answer[], { home, name }: SecretCopies) => {
   const copies = answers.filter((answer): answer is Answer & SeenCopy => answer.kind === 'copy')
-  const note = highestNote(copies)
-  return (
-    copies.find(({ region, follows }) => region === home || follows === home) ??
-    copies.find((copy) => copy.note === note)
-  )
+  const known = copies.find(({ region, follows }) => region === home || follows === home)
+  if (known !== undefined) return known.identity
+  const [identity, other] = new Set(copies.map((copy) => copy.identity))
+  if (other === undefined) return identity
+  const regions = copies.map(({ region }) => region)
+  throw new LockstepError({ code: 'SECRET_AMBIGUOUS', name, home, regions })
 }
 
 const asCopyOf = (identity: string | undefined, answer: Answer): Sighting =>
