@@ -50,11 +50,11 @@ export type {
 export type { RepairOptions } from './family/actions/repair.js'
 export type { ResumeOptions, RollbackOptions } from './family/actions/resume.js'
 export type { RotateOptions } from './family/actions/rotate.js'
-export type { AdminOptions } from './family/actions/rotate-admin.js'
 export type { PlanOptions, RotationResult, RunOptions } from './family/actions/run.js'
 export type { RotationList, RotationStatus, StatusOptions } from './family/actions/status.js'
 export type { UnlockOptions } from './family/actions/unlock.js'
 export type { SyncOptions, SyncResult, UserListing } from './family/actions/users.js'
+export type { AdminOptions } from './family/admins/rotate-admin.js'
 export { type Family, openFamilies, openFamily } from './family/family.js'
 export {
   type FamiliesFile,

@@ -1,16 +1,28 @@
-import { AdminStore } from '../inputs/admin-store.js'
 import { formsByUser } from '../inputs/passwords.js'
 import type { Context } from '../services/services.js'
-import { requireSettings } from '../settings.js'
+import { requireSettings, type Settings } from '../settings.js'
 import { requireUsers } from './plan.js'
-import { type RepairOptions, type RepairUsers, RepairWithAdmins } from './repair-admins.js'
-import { openForChange, startWith, unprompted } from './rotate.js'
+import { type RotateOptions, startWith, unprompted, type Work } from './rotate.js'
 import { type RotationResult, resultOf } from './run.js'
 
-export type { RepairOptions }
+/** What holds for one repair. `currentPasswords` are for users that the store has none for. */
+export interface RepairOptions
+  extends Omit<RotateOptions, 'noRollback' | 'reviewed' | 'pauseBefore'> {
+  /**
+   * Those that name a cluster are tried there if `adminStore` has no certain password for it, as
+   * after a restore. With `retry`, they are also tried instead of one.
+   */
+  readonly adminPasswords?: Settings['adminPasswords']
+}
 
-/** Makes every running cluster accept the store's current passwords, the admins' first. */
-export const repair = async (context: Context, options: RepairOptions): Promise<RotationResult> => {
+/** Makes every running cluster accept the current passwords of the family's users. */
+export type RepairUsers = (
+  options: RepairOptions,
+  work?: Pick<Work, 'store' | 'logins' | 'consent' | 'endsAtConsent'>,
+) => Promise<RotationResult>
+
+/** Checks what a repair of the users needs, before anything is opened, and returns that repair. */
+export const prepareRepair = (context: Context, options: RepairOptions): RepairUsers => {
   const settings = { ...context.settings, createMissing: true }
   requireSettings(settings, 'source', 'users', 'admins', ...unprompted(context), 'store')
   const users = requireUsers(settings)
@@ -19,11 +31,6 @@ export const repair = async (context: Context, options: RepairOptions): Promise<
     current: formsByUser('current-password', options.currentPasswords, users),
     fallback: formsByUser('current-password', settings.currentPasswords, users),
   }
-  const own = { ...context, settings }
-  const admins = await AdminStore.find(own)
-  if (admins === null) return resultOf(await startWith(own, options, { forms, repair: true }))
-  const store = await openForChange(own)
-  const repairUsers: RepairUsers = async (chosen, work) =>
-    resultOf(await startWith(own, chosen, { ...work, forms, store, repair: true }))
-  return new RepairWithAdmins(own, options, admins).run(repairUsers)
+  return async (chosen, work) =>
+    resultOf(await startWith({ ...context, settings }, chosen, { ...work, forms, repair: true }))
 }

@@ -12,13 +12,13 @@ import { changeState, type StateChange } from '../../rotation/record/behind.js'
 import { clusterIdsOf, type PendingRecord } from '../../rotation/record/pending-record.js'
 import { requireFit } from '../../rotation/record/scope.js'
 import { hasMfa, hasQuorumKey } from '../../rotation/steps/eligibility.js'
+import { takeOverRotation } from '../actions/resume.js'
+import { type RotateOptions, startWith, type Work } from '../actions/rotate.js'
+import { type RotationResult, type RunOptions, resultOf } from '../actions/run.js'
 import type { AdminStore } from '../inputs/admin-store.js'
 import { asOnlyUser } from '../inputs/admin-store.js'
 import { clusterIdsIn, scopeOf } from '../members.js'
 import type { Context } from '../services/services.js'
-import { takeOverRotation } from './resume.js'
-import { type RotateOptions, startWith, type Work } from './rotate.js'
-import { type RotationResult, type RunOptions, resultOf } from './run.js'
 
 // An admin is changed by an ordinary rotation or repair, in which it's the family's only user.
 

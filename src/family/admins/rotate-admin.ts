@@ -9,6 +9,9 @@ import {
 import type { KeptRows } from '../../rotation/record/behind.js'
 import { clusterIdsOf } from '../../rotation/record/pending-record.js'
 import { isClusterSkipped } from '../../rotation/record/skips.js'
+import { learnLost, learnLostIfStored, refuseWhileLost } from '../actions/lost.js'
+import type { RotateOptions } from '../actions/rotate.js'
+import { askToStart, fetchConfiguredAdmins, type RotationResult } from '../actions/run.js'
 import type { Preview } from '../host.js'
 import { type AdminLogins, AdminStore } from '../inputs/admin-store.js'
 import { clusterIdsIn, requireClusters } from '../members.js'
@@ -21,9 +24,6 @@ import {
   hasEnded,
   openIn,
 } from './admin-runs.js'
-import { learnLost, learnLostIfStored, refuseWhileLost } from './lost.js'
-import type { RotateOptions } from './rotate.js'
-import { askToStart, fetchConfiguredAdmins, type RotationResult } from './run.js'
 
 /** What holds for one rotation of the admins. `skip` is refused. */
 export type AdminOptions = Omit<

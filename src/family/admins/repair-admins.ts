@@ -17,11 +17,13 @@ import { clusterIdsOf } from '../../rotation/record/pending-record.js'
 import type { Plan } from '../../rotation/record/plan.js'
 import { hasSkips, lastSetAt } from '../../rotation/record/skips.js'
 import { isPossiblePassword } from '../../secrets/password.js'
+import { prepareRepair, type RepairOptions, type RepairUsers } from '../actions/repair.js'
+import { openForChange } from '../actions/rotate.js'
+import { askToStart, fetchConfiguredAdmins, type RotationResult } from '../actions/run.js'
 import type { AdminChange, Preview } from '../host.js'
 import { type AdminLogins, AdminStore } from '../inputs/admin-store.js'
 import { clusterIdsIn, clustersOf } from '../members.js'
 import type { Context } from '../services/services.js'
-import type { Settings } from '../settings.js'
 import {
   asPaused,
   changeAdmin,
@@ -31,31 +33,24 @@ import {
   openIn,
   requireUnchanged,
 } from './admin-runs.js'
-import type { RotateOptions, Work } from './rotate.js'
-import { askToStart, fetchConfiguredAdmins, type RotationResult } from './run.js'
 
-/** What holds for one repair. `currentPasswords` are for users that the store has none for. */
-export interface RepairOptions
-  extends Omit<RotateOptions, 'noRollback' | 'reviewed' | 'pauseBefore'> {
-  /**
-   * Those that name a cluster are tried there if `adminStore` has no certain password for it, as
-   * after a restore. With `retry`, they are also tried instead of one.
-   */
-  readonly adminPasswords?: Settings['adminPasswords']
+/** Makes every running cluster accept the store's current passwords, the admins' first. */
+export const repair = async (context: Context, options: RepairOptions): Promise<RotationResult> => {
+  const repairUsers = prepareRepair(context, options)
+  const admins = await AdminStore.find(context)
+  if (admins === null) return repairUsers(options)
+  const store = await openForChange(context)
+  return new RepairWithAdmins(context, options, admins).run((chosen, work) =>
+    repairUsers(chosen, { ...work, store }),
+  )
 }
-
-/** Runs the repair of the family's users. */
-export type RepairUsers = (
-  options: RepairOptions,
-  work: Pick<Work, 'logins' | 'consent' | 'endsAtConsent'>,
-) => Promise<RotationResult>
 
 /**
  * A repair in a family whose admins are in their store. The users' checks come first, because they
  * find the running clusters and try the admin's login. If one of those is behind for the admins,
  * that run ends with its question, and the users get another after the admins.
  */
-export class RepairWithAdmins {
+class RepairWithAdmins {
   /** The first admin's password on clusters for which it doesn't come from the store. */
   readonly #unrecorded = new Map<ClusterId, Secret>()
   /** Most repairs change no admin, and need no permission to. */
