@@ -13,7 +13,7 @@ import { rivalsOf } from './choose-primary.js'
 // `link-copies.ts` has the rest: the other copies become replicas.
 
 /** What a note is made with. */
-export type NotePorts = Pick<RotationPorts, 'clock' | 'process' | 'uuid'>
+type NotePorts = Pick<RotationPorts, 'clock' | 'process' | 'uuid'>
 
 type Facts = Pick<Note, 'primary' | 'lost' | 'replicas'>
 
@@ -29,31 +29,33 @@ export const makePrimary = async (
   lost: readonly RegionName[],
   ports: NotePorts,
 ): Promise<void> => {
-  const sightings = await promote(secret, primary, ports)
+  const sightings = await makeWritable(secret, primary, ports)
   const facts = { primary, lost, replicas: replicasOf(secret, sightings) }
   const note = highestNote(sightings)
   if (says(note, facts) && rivalsOf(sightings, primary).length === 0) return
   await noteIn(secret, primary, nextNote(note, facts, ports), ports)
 }
 
-/**
- * Makes the home copy the primary again, and ends the failover. It only adds versions there.
- * @param from the Region of the primary
- */
-export const bringHome = async (secret: SecretCopies, from: RegionName, ports: NotePorts) => {
-  const { home } = secret
-  if (from === home) return makePrimary(secret, home, [], ports)
-  const sightings = await promote(secret, home, ports)
-  await secret.copyVersions(from, home)
+/** Makes another copy the primary, with the versions of the present one. It only adds versions. */
+export const movePrimary = async (
+  secret: SecretCopies,
+  { from, to }: { readonly from: RegionName; readonly to: RegionName },
+  lost: readonly RegionName[],
+  ports: NotePorts,
+): Promise<void> => {
+  if (from === to) return makePrimary(secret, to, lost, ports)
+  await makeWritable(secret, from, ports)
+  const sightings = await makeWritable(secret, to, ports)
+  await secret.copyVersions(from, to)
 
-  const facts = { primary: home, lost: [], replicas: replicasOf(secret, sightings) }
+  const facts = { primary: to, lost, replicas: replicasOf(secret, sightings) }
   const note = nextNote(highestNote(sightings), facts, ports)
-  // The old primary gets it first. Otherwise a host that can't reach home would still write there,
-  // under a lower note.
+  // The old primary gets it first. Otherwise a host that can't reach the new one would still write
+  // there, under a lower note.
   const state = await noteIn(secret, from, note, ports)
   // A rotation may have begun there until now.
-  await secret.copyVersions(from, home)
-  await noteIn(secret, home, nextNote(note, facts, ports), ports, state)
+  await secret.copyVersions(from, to)
+  await noteIn(secret, to, nextNote(note, facts, ports), ports, state)
 }
 
 /** Says which Regions are lost in a store that has no Regions of its own. */
@@ -73,8 +75,8 @@ export const noteLost = async (
   throw new LockstepError({ code: 'STORE_CHANGED', store: store.description })
 }
 
-/** @returns the copies, once the one in this Region follows none */
-const promote = async (secret: SecretCopies, region: RegionName, ports: NotePorts) => {
+/** Promotes the copy in a Region if it's a replica, and returns the copies once AWS shows that. */
+const makeWritable = async (secret: SecretCopies, region: RegionName, ports: NotePorts) => {
   const isPromoted = (sightings: readonly Sighting[]) => copyIn(sightings, region)?.follows === null
   const before = await secret.look()
   if (isPromoted(before)) return before

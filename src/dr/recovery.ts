@@ -22,15 +22,17 @@ export interface SecretPlan {
   readonly replaces: readonly RegionName[]
   /** In a failback: the Regions whose current version is newer than that of `from`, and is given up. */
   readonly newerIn: readonly RegionName[]
-  /** In a failover: nothing but its name says that the copy in `from` was ever a replica. */
+  /** Nothing but its name says that the copy in `from` was ever a replica. */
   readonly isUnproven: boolean
 }
 
 /** What a recovery will do. */
 export interface RecoveryPlan {
   readonly action: 'failover' | 'failback'
-  /** The Regions that are lost afterward, or those that come back. */
-  readonly regions: readonly RegionName[]
+  /** The Regions that are lost afterward. */
+  readonly lost: readonly RegionName[]
+  /** The Regions that a failback takes back. */
+  readonly returning: readonly RegionName[]
   readonly secrets: readonly SecretPlan[]
   /** The open rotation or repair, and how it's ended. `owner` is set if that may still be running. */
   readonly rotation: {

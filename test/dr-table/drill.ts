@@ -132,8 +132,8 @@ export class Drill {
     return this.#run('failover', (context) => failover(context, { ...YES, lost: [lost] }), killer)
   }
 
-  failback(killer?: Killer): Promise<RecoveryResult | null> {
-    return this.#run('failback', (context) => failback(context, YES), killer)
+  failback(killer?: Killer, lost: readonly RegionName[] = []): Promise<RecoveryResult | null> {
+    return this.#run('failback', (context) => failback(context, { ...YES, lost }), killer)
   }
 
   async #run<T>(name: string, action: (context: Context) => Promise<T>, killer?: Killer) {

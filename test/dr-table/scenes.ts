@@ -136,6 +136,25 @@ const sceneOf = (outage: Outage, killed: 'failover' | 'failback'): Scene => ({
   },
 })
 
+/** One Region comes back, and before its failback another one is lost. */
+const secondLoss = (first: RegionName, second: RegionName): Scene => ({
+  play: async (drill, killer) => {
+    drill.lose(first)
+    await failOver(drill, first)
+    await rotate(drill)
+    drill.recover()
+    drill.lose(second)
+    const result = await runToEnd(drill, (kill) => drill.failback(kill, [second]), killer)
+    await finish(
+      drill,
+      result,
+      REGIONS.filter((region) => region !== second),
+    )
+    await rotate(drill)
+    await failBack(drill)
+  },
+})
+
 /** Each name begins with the command that is killed. */
 export const SCENES: Readonly<Record<string, Scene>> = {
   ...Object.fromEntries(
@@ -144,6 +163,8 @@ export const SCENES: Readonly<Record<string, Scene>> = {
       [`failback, ${name}`, sceneOf(outage, 'failback')],
     ]),
   ),
+  'failback without the new primary': secondLoss(HOME, SECOND),
+  'failback without home': secondLoss(SECOND, HOME),
   'failover, then home is back': {
     play: async (drill, killer) => {
       await begin(drill, { inRotation: MID_ROTATION })
@@ -151,7 +172,7 @@ export const SCENES: Readonly<Record<string, Scene>> = {
       drill.recover()
       await drill.world.time.pass(drill.variant.delay?.[1] ?? 0)
       const result = await drill.failback()
-      if (result?.plan.regions.length !== 0) return finish(drill, result, REGIONS)
+      if (result?.plan.returning.length !== 0) return finish(drill, result, REGIONS)
       // Before the note, nothing has failed over, and the rotation is left to a person.
       await drill.rollback()
       await failBack(drill)

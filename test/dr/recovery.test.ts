@@ -1,12 +1,13 @@
 import { describe, expect, test } from '@jest/globals'
-import { exitCodeOfRecovery } from '../../src/cli/dr/document.js'
+import { exitCodeOfRecovery, recoveryDocument } from '../../src/cli/dr/document.js'
 import { LockstepError } from '../../src/common/errors.js'
 import type { RegionName } from '../../src/common/ids.js'
 import { noteLost } from '../../src/dr/make-primary.js'
 import { failover } from '../../src/family/recovery/failover.js'
+import { lineOf } from '../helpers/command-line.js'
 import { isWrite } from '../property/calls.js'
-import { adviceOfRecovery } from '../property/operator.js'
-import { familyOf } from '../world/command.js'
+import { adviceOfRecovery, runnable } from '../property/operator.js'
+import { FAMILY, familyOf } from '../world/command.js'
 import { portsOf } from '../world/ports.js'
 import { Process, STORE_WRITES } from '../world/process.js'
 import { contextOf } from '../world/services.js'
@@ -219,6 +220,25 @@ describe('failback', () => {
     const [rotation = ''] = adviceOfRecovery(await world.B.run('failback'))?.commands ?? []
     await world.B.run(rotation)
     expect(world.passwords()).toEqual({ a1: 'new', a2: 'new', b1: 'new' })
+  })
+
+  test.each([
+    [[1, 1]],
+    [[1, 1, 1]],
+  ])('after a second loss in %j, the advice takes the first Region back', async (clusters) => {
+    const world = await lostAfter([FAILOVER, 'start'], { clusters })
+    world.cluster('a').recover()
+    world.cluster('b').loseRegion()
+    const run = await world.B.run('failover --lost eu-west-1')
+    const called = {
+      line: lineOf('dr failover', ['--lost', 'eu-west-1'], FAMILY),
+      settings: familyOf(world),
+    }
+    const next = run.recovery ? recoveryDocument(run.recovery, called).next : []
+    const [command = ''] = (adviceOfRecovery(run) ?? runnable({ code: 'REGION_LOST', next }))
+      .commands
+    expect(statesOf(await world.B.run(command))?.slice(0, 2)).toEqual(['ready', 'lost'])
+    expect(world.passwords()).toMatchObject({ a1: 'new' })
   })
 
   test('it undoes a claim although no other cluster runs', async () => {

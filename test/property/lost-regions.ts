@@ -7,8 +7,10 @@ import { hasSlept } from './calls.js'
 
 /** What was lost when a process began and still is, and what it was told to do without. */
 const lostFor = ({ foundLost, world, commandLine }: Process): readonly string[] => [
-  ...foundLost.filter((region) => world.lost.includes(region)),
-  ...(commandLine.startsWith('failover') ? (flagsOf(commandLine).get('lost') ?? []) : []),
+  ...foundLost.filter(
+    (region) => world.lost.includes(region) && !commandLine.startsWith('failback'),
+  ),
+  ...(flagsOf(commandLine).get('lost') ?? []),
 ]
 
 const hasReadStore = (process: Process): boolean => !process.callsOf('store.read').some(fails)
@@ -17,8 +19,7 @@ const hasReadStore = (process: Process): boolean => !process.callsOf('store.read
 export const judgeWhileLost = (call: Call): string | null => {
   const { name, process, target, regions = [] } = call
   const { commandLine, foundLost } = process
-  if (foundLost.length === 0 && !commandLine.startsWith('failover')) return null
-  if (commandLine.startsWith('failback')) return null
+  if (foundLost.length === 0 && !commandLine.includes('--lost')) return null
   const lost = lostFor(process)
   // A check that can't read the note still lists the users of every cluster.
   const mayLook = isCheck(commandLine) && name !== 'login' && !hasReadStore(process)
@@ -50,7 +51,10 @@ export const judgeEndWhileLost = (process: Process): string | null => {
   if (recovery?.plan.action !== 'failback') return null
   const stopped = world.clusters.find(
     ({ id, region, isStopped }) =>
-      isStopped && process.foundLost.includes(region) && !recovery.runs.at(-1)?.cold.includes(id),
+      isStopped &&
+      process.foundLost.includes(region) &&
+      !lost.includes(region) &&
+      !recovery.runs.at(-1)?.cold.includes(id),
   )
   return stopped ? `after the failback, applications are still stopped on ${stopped.id}` : null
 }

@@ -21,7 +21,7 @@ import {
   STOP_APPLICATION,
 } from './operator.js'
 import { Statements } from './statements.js'
-import type { Disaster, StoryResult } from './story.js'
+import type { Disaster, Loss, StoryResult } from './story.js'
 import {
   type Event,
   type Injection,
@@ -86,7 +86,7 @@ class StoryRunner {
   #last: Process | null = null
   #advice: Advice | null = null
 
-  constructor(private readonly story: Story) {
+  constructor(story: Story) {
     const { seed, setup } = story
     this.world = new World(setup)
     this.witness = new Witness(this.world)
@@ -112,7 +112,7 @@ class StoryRunner {
   }
 
   /** Loses Regions, fails over, and fails back. */
-  async survive({ losses, afterward }: Disaster): Promise<void> {
+  async survive({ losses, instead, afterward }: Disaster): Promise<void> {
     const left = this.world.clusters.find(({ region }) =>
       losses.every((loss) => loss.region !== region),
     )
@@ -120,13 +120,33 @@ class StoryRunner {
       await this.#runTurns(turns)
       this.#endConditions(({ hsm }) => this.world.hsm(hsm).cluster === left)
       await this.#complete(`failover --lost ${region}`)
+      // The operator may have given it up while it was only silent.
+      if (left && this.world.lost.includes(left.region))
+        await this.#complete(
+          `failback${this.world.lost
+            .filter((other) => other !== left.region)
+            .map((other) => ` --lost ${other}`)
+            .join('')}`,
+        )
       if (left) this.witness.report(judgeSurvivor(this.#last as Process, left))
       await this.#runTurns(meanwhile)
     }
+    if (instead) await this.#loseInstead(instead)
     this.#endConditions(() => true)
     await this.#runTurns(afterward)
     this.#endConditions(() => true)
     await this.#complete('failback')
+  }
+
+  async #loseInstead({ region, turns, meanwhile }: Loss): Promise<void> {
+    const { world, witness } = this
+    this.#endConditions(() => true)
+    await this.#runTurns(turns)
+    this.#endConditions(({ hsm }) => world.hsm(hsm).cluster.region !== region)
+    await this.#complete(`failback --lost ${region}`)
+    for (const cluster of world.clusters)
+      if (cluster.region !== region) witness.report(judgeSurvivor(this.#last as Process, cluster))
+    await this.#runTurns(meanwhile)
   }
 
   async #runTurns(turns: readonly Turn[]): Promise<void> {
@@ -146,7 +166,12 @@ class StoryRunner {
     let command = goal
     for (let commands = 0; witness.violations.length === 0; commands += 1) {
       const { outcome } = await this.#run(this.#random.pick(MACHINES), command)
-      if (command.startsWith(verb) && outcome === 'completed') return
+      if (
+        isRecovery(command) &&
+        outcome === 'completed' &&
+        (verb === 'failover' || lostBy(command) === lostBy(goal))
+      )
+        return
       const advice = this.#advice ?? { code: 'no advice', commands: [] }
       if (commands === MAX_COMMANDS) return witness.report(`the ${verb} is stuck at ${advice.code}`)
       fixByHand(world, advice)
@@ -345,10 +370,9 @@ class StoryRunner {
     )
     await this.#statements.check(process)
     this.#last = process
-    const advice = isRecovery(process.commandLine)
+    this.#advice = isRecovery(process.commandLine)
       ? adviceOfRecovery(process)
       : await readAdvice(process)
-    this.#advice = advice && this.#withoutOtherLosses(advice)
     const { record, decided } = this.witness.rotation ?? {}
     const wasRollback =
       process.state === 'ended' &&
@@ -362,15 +386,6 @@ class StoryRunner {
     if (wasRollback && canSwitchToRollback && this.#advice?.commands[0]?.startsWith('resume')) {
       this.witness.report('the advice after a rollback continues forward')
     }
-  }
-
-  /** The operator knows which Regions are lost, and gives up none that is only silent. */
-  #withoutOtherLosses(advice: Advice): Advice {
-    const lost = this.story.disaster?.losses.map(({ region }) => region) ?? []
-    const isRight = (command: string) =>
-      !isRecovery(command) ||
-      (flagsOf(command).get('lost') ?? []).every((region) => lost.includes(region))
-    return { ...advice, commands: advice.commands.filter(isRight) }
   }
 
   #judgeCheck(process: Process): void {
@@ -436,3 +451,5 @@ const skipsOf = (command: string): readonly string[] => flagsOf(command).get('sk
 
 const namesCluster = (skip: string, { id, region, all }: Cluster): boolean =>
   skip === id || skip === region || all.some((hsm) => hsm.id === skip)
+
+const lostBy = (command: string): string => (flagsOf(command).get('lost') ?? []).join()

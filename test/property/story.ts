@@ -53,6 +53,8 @@ export interface Loss {
 /** Regions are lost in turn, and come back together. */
 export interface Disaster {
   readonly losses: readonly Loss[]
+  /** Before their failback, those answer again, and this one is lost instead. */
+  readonly instead?: Loss
   /** All Regions answer again. After the last turn, a failback has to complete. */
   readonly afterward: readonly Turn[]
 }
@@ -287,9 +289,10 @@ const randomDisaster = (
         ]),
       ),
     )
-  const lossOf = (index: number): Loss => {
+  const lossOf = (index: number, verb: string): Loss => {
     const region = REGIONS[index] as string
     const failover = `failover --lost ${region}`
+    const goal = `${verb} --lost ${region}`
     const what = { change: 'region-lost', hsm: `${'abcd'[index]}1`, lasts: 'permanent' } as const
     const [at, maxCalls] = random.pick([
       ['', 1],
@@ -306,18 +309,18 @@ const randomDisaster = (
     ]
     return {
       region,
-      turns: [
-        { ...hit, during },
-        ...anyOf([0, 1, 1, 2, 3], failover, failover, failover, failover),
-      ],
+      turns: [{ ...hit, during }, ...anyOf([0, 1, 1, 2, 3], failover, goal, goal, goal)],
       meanwhile: anyOf([0, 1, 2], 'start', random.pick(['check', failover, 'failback'])),
     }
   }
   const first = random.below(size)
   const second = size > 2 && random.oneIn(2) ? [(first + 1 + random.below(size - 1)) % size] : []
+  const lost = [first, ...second]
+  const left = [0, 1, 2].find((index) => !lost.includes(index)) as number
   return {
-    losses: [first, ...second].map(lossOf),
+    losses: lost.map((index) => lossOf(index, 'failover')),
     afterward: anyOf([0, 1, 2, 3], 'failback', 'failback', 'failback'),
+    ...(random.oneIn(3) && { instead: lossOf(left, 'failback') }),
   }
 }
 

@@ -150,9 +150,9 @@ export const runCommand = async (
     adminPasswords: flags.get('admin-password')?.map(adminPasswordOf),
   }
   if (command === 'check') return check(context, { ...options, login: !flags.has('no-login') })
-  if (command === 'failback') return failback(context, options)
-  if (command === 'failover')
-    return failover(context, { ...options, lost: (flags.get('lost') ?? []) as RegionName[] })
+  const lost = (flags.get('lost') ?? []) as RegionName[]
+  if (command === 'failback') return failback(context, { ...options, lost })
+  if (command === 'failover') return failover(context, { ...options, lost })
   const action = flags.has('due') ? rotateIfDue : ACTIONS[command ?? '']
   if (action === undefined) throw new Error(`the world has no command ${command}`)
   const result = await action(context, options)

@@ -31,9 +31,9 @@ export const toFailOver = (text: string, regions: readonly string[], typed: Type
   return recoveryStep(text, 'dr failover', { lost }, typed)
 }
 
-/** Advice to run `dr failback`. */
-export const toFailBack = (text: string, typed: Typed): NextStep =>
-  recoveryStep(text, 'dr failback', {}, typed)
+/** Advice to run `dr failback`. @param lost the Regions that it does without */
+export const toFailBack = (text: string, typed: Typed, lost: readonly string[] = []): NextStep =>
+  recoveryStep(text, 'dr failback', { lost: lost.length > 0 && lost }, typed)
 
 /** The way out of a Region that doesn't answer. */
 export const ifLost = (region: string, typed: Typed): NextStep =>

@@ -1,6 +1,7 @@
 import type { DrNotice, DrProblem } from '../../common/problems/dr.js'
 import type { Problem } from '../../common/problems/problem.js'
 import { formatList, formatMinute } from '../../common/text.js'
+import { typedValues } from '../command-line.js'
 import { renderNext, resolveAdvice } from '../error-report.js'
 import { wordsOfFailure } from './aws-failures.js'
 import { formatLost, toFailBack, toFailOver } from './dr-advice.js'
@@ -18,11 +19,20 @@ export const DR_ROWS: Rows<DrProblem<{ problem: Problem }>> = {
       `the family has nothing in ${region}`,
       `Give --lost one of its Regions: ${formatList(known, 'or')}.`,
     ],
-    all: ({ lost }, situation) => [
-      `no cluster is left without ${formatList(lost)}`,
-      'Restore a cluster from a backup in another Region, and add it to the family.',
-      toFailBack('Or, if all Regions answer again, end the earlier failover', situation),
-    ],
+    all: ({ lost }, situation) => {
+      const named = typedValues(situation.line, 'lost')
+      const earlier = lost.filter((region) => !named.includes(region))
+      return [
+        `no cluster is left without ${formatList(lost)}`,
+        earlier.length > 0 &&
+          toFailBack(
+            `An earlier failover gave up ${formatList(earlier)}. Take back what answers again`,
+            situation,
+            named,
+          ),
+        'If no Region is left, restore a cluster from a backup in another one, and add it to the family.',
+      ]
+    },
   }),
   FAMILY_REQUIRED: usage('The command works only on a family of `lockstep.yaml`', () => [
     'the family is missing',
@@ -47,10 +57,11 @@ export const DR_ROWS: Rows<DrProblem<{ problem: Problem }>> = {
     },
   ),
   SECRET_AMBIGUOUS: refused(
-    "Different secrets have the store's name, and its own Region can't say which is meant",
-    ({ name, home, regions }) => [
+    "Different secrets have the store's name, and nothing says which is meant",
+    ({ name, regions }) => [
       `the secrets named ${name} in ${formatList(regions)} aren't all copies of one`,
-      `In lockstep.yaml, name yours by its whole ARN in ${home}, which the runbook has. Or delete the one that isn't yours.`,
+      'The copies of yours have the ARN in the runbook, but for the Region. Name it by its ARN in lockstep.yaml: in its own Region, unless it was deleted there.',
+      'If a failover has used the other one, the clusters have its password, and need a repair.',
     ],
   ),
   NO_COPY_LEFT: refused('A secret has no replica outside the lost Regions', ({ name }) => [
@@ -58,9 +69,9 @@ export const DR_ROWS: Rows<DrProblem<{ problem: Problem }>> = {
     'Create a secret in a Region that is left, and name it by its ARN in lockstep.yaml. See "Without a replica" in docs/disaster-recovery.md.',
   ]),
   HOME_SECRET_GONE: refused(
-    'The secret that a failback returns to was deleted or replaced',
-    ({ name, region }) => [
-      `the secret ${name} in ${region} was deleted, or replaced by a new one`,
+    'The secret that a failback returns to was deleted',
+    ({ name, home }) => [
+      `the secret ${name} in ${home} was deleted`,
       'If it\'s scheduled for deletion, restore it with "aws secretsmanager restore-secret".',
       'Otherwise, name the present primary by its ARN in lockstep.yaml, and fail back again.',
     ],
@@ -105,10 +116,15 @@ export const DR_ROWS: Rows<DrProblem<{ problem: Problem }>> = {
     ],
   ),
   REGION_NOT_BACK: refused(
-    'A failback needs every Region to answer',
-    ({ region, cause }, situation, nested) => [
+    'A failback needs every Region to answer, except those of `--lost`',
+    ({ region, cause, others }, situation, nested) => [
       `can't fail back without ${region}\n${cause === null ? "A cluster there stopped answering, or isn't ACTIVE." : `Reason: ${nested(cause)[0]}`}`,
-      toFailBack('When that is fixed, run', situation),
+      toFailBack('When that is fixed, run', situation, typedValues(situation.line, 'lost')),
+      others.length > 0 &&
+        toFailBack(`If ${region} is lost, take back only ${formatList(others)}`, situation, [
+          ...typedValues(situation.line, 'lost'),
+          region,
+        ]),
     ],
   ),
 }

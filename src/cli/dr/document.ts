@@ -10,7 +10,7 @@ import { adviseColdStart } from '../check/cold.js'
 import type { CheckedFamily } from '../check/document.js'
 import type { Called } from '../check/row.js'
 import { backupLegend, findingLines, regionLines } from '../check/table.js'
-import { formatCommand } from '../command-line.js'
+import { formatCommand, typedValues } from '../command-line.js'
 import { type ErrorReport, type NextStep, renderError, renderNext } from '../error-report.js'
 import { EXIT, type ExitCode } from '../exit-codes.js'
 import { marks, paint } from '../terminal/style.js'
@@ -44,10 +44,10 @@ export const recoveryDocument = (result: RecoveryResult, called: Called): Recove
     ready: check === null ? [] : readyIn(check),
     rotations: runs.filter((run) => run.outcome !== 'refused').map(({ rotationId }) => rotationId),
     check: check && checkedFamily(check, {}, asCheck(called)),
-    next:
-      check !== null && plan.action === 'failover'
-        ? stepsAfterFailover(check, called)
-        : stepsAfterFailback(result, called),
+    next: [
+      ...stepsAfterFailback(result, called),
+      ...(check !== null && plan.lost.length > 0 ? stepsWhileLost(check, called) : []),
+    ],
     error: errorIn(result, called),
   }
 }
@@ -62,10 +62,12 @@ export const exitCodeOfRecovery = ({
   if (outcome === 'planned') return EXIT.done
   if (check === null) return EXIT.paused
   const isDone =
-    plan.action === 'failback'
-      ? check.state === 'ready' && newerRegions(plan).length === 0
+    plan.lost.length === 0
+      ? check.state === 'ready'
       : isRecovered(check) && check.regions.every(({ cold }) => cold.length === 0)
-  return isDone && problems.length === 0 ? EXIT.done : EXIT.issues
+  return isDone && problems.length === 0 && newerRegions(plan).length === 0
+    ? EXIT.done
+    : EXIT.issues
 }
 
 /** The Regions in which a check has logged in, and found nothing wrong. */
@@ -108,7 +110,21 @@ const coldSteps = ({ regions }: FamilyCheck, called: Called): readonly NextStep[
   ]
 }
 
-const stepsAfterFailover = (check: FamilyCheck, called: Called): readonly NextStep[] => [
+/** After a second loss, the Region of the first may be the best one that is left. */
+const stepsToTakeBack = ({ findings }: FamilyCheck, called: Called): readonly NextStep[] => {
+  const lost = findings.flatMap(({ region, ...finding }) =>
+    finding.code === 'REGION_LOST' && region !== null ? [{ region, answers: finding.answers }] : [],
+  )
+  const named = typedValues(called.line, 'lost')
+  const back = lost.filter(({ region, answers }) => answers && !named.includes(region))
+  if (back.length === 0) return []
+  const rest = lost.filter((one) => !back.includes(one)).map(({ region }) => region)
+  const text = `AWS answers again in ${formatList(back.map(({ region }) => region))}. To work there now`
+  return [toFailBack(text, called, rest)]
+}
+
+const stepsWhileLost = (check: FamilyCheck, called: Called): readonly NextStep[] => [
+  ...stepsToTakeBack(check, called),
   ...coldSteps(check, called),
   toFailBack('When every Region answers again, and before its applications start', called),
 ]

@@ -36,9 +36,16 @@ export const renderRecoveryPlan = (
   ].join('\n')
 }
 
-const headingOf = ({ action, regions, tasks }: RecoveryPlan, { name }: Settings): string => {
-  if (action === 'failover') return `Failover of ${name} without ${formatList(regions)}`
-  if (regions.length > 0) return `Failback of ${name} with ${formatList(regions)}`
+const headingOf = (
+  { action, lost, returning, tasks }: RecoveryPlan,
+  { name }: Settings,
+): string => {
+  const parts = [
+    returning.length > 0 && `with ${formatList(returning)}`,
+    lost.length > 0 && `without ${formatList(lost)}`,
+  ].filter(Boolean)
+  if (parts.length > 0)
+    return `${action === 'failover' ? 'Failover' : 'Failback'} of ${name} ${parts.join(', ')}`
   return tasks.includes('primary')
     ? `Failback of the secrets of ${name}`
     : `${name} has no lost Region, so there is only a check`
@@ -57,12 +64,12 @@ const linesOf = (name: TaskName, plan: RecoveryPlan, settings: Settings): readon
   }
 }
 
-const secretLines = ({ action, regions, secrets }: RecoveryPlan): readonly string[] => {
+const secretLines = ({ lost, secrets }: RecoveryPlan): readonly string[] => {
   const alike = groupBy(
     secrets.filter((secret) => movesOf(secret).length > 0),
     (secret) => movesOf(secret).join(),
   )
-  const state = action === 'failover' ? `${formatList(regions)} as lost` : 'that no Region is lost'
+  const state = lost.length > 0 ? `${formatList(lost)} as lost` : 'that no Region is lost'
   return [
     `note ${state}, for every host`,
     ...[...alike.values()].flatMap((some) => [
@@ -96,12 +103,12 @@ const rotationLines = ({ rotation }: RecoveryPlan): readonly string[] => {
 }
 
 const repairLines = (
-  { action, repairs }: RecoveryPlan,
+  { returning, repairs }: RecoveryPlan,
   { beforeChange, afterChange, adminStore }: Settings,
 ): readonly string[] => {
   const hooks =
-    action === 'failback'
-      ? 'the hooks stop and start its applications'
+    returning.length > 0
+      ? `the hooks stop and start the applications of ${formatList(returning)}`
       : 'the hooks run only where the password is wrong'
   return [
     `set and verify the current password in ${formatList(repairs)}`,
@@ -111,7 +118,7 @@ const repairLines = (
 }
 
 const remarksOf = (
-  { action, before, skip, secrets, tasks }: RecoveryPlan,
+  { lost, returning, before, skip, secrets, tasks }: RecoveryPlan,
   called: Called,
 ): readonly string[] => {
   const { lock, beforeChange } = called.settings
@@ -121,8 +128,7 @@ const remarksOf = (
   const answering = before.findings.flatMap((finding) =>
     finding.code === 'REGION_LOST' && finding.answers ? [finding.region] : [],
   )
-  const cold =
-    action === 'failover' ? before.regions.filter((region) => region.cold.length > 0) : []
+  const cold = lost.length > 0 ? before.regions.filter((region) => region.cold.length > 0) : []
   const isTableLost = before.regions.some(
     ({ region, state }) => state === 'lost' && region === lock?.region,
   )
@@ -147,8 +153,7 @@ const remarksOf = (
     ...cold.map(({ region }) => `${region} is cold. The commands that start it come at the end.`),
     secrets.some(({ replaces }) => replaces.length > 0) &&
       'While AWS overwrites a copy, applications there may be unable to read it.',
-    action === 'failback' &&
-      tasks.includes('repair') &&
+    returning.length > 0 &&
       !beforeChange &&
       'Keep the applications of a Region that comes back stopped until the end.',
     Boolean(lock) &&

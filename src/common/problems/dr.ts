@@ -11,7 +11,7 @@ export type DrProblem<Nested extends { problem: unknown }> =
   | { code: 'BAD_LOST_REGION'; reason: 'all'; lost: readonly RegionName[] }
   | { code: 'FAMILY_REQUIRED' }
   | { code: 'REGIONS_NOT_NAMED' }
-  | { code: 'SECRET_AMBIGUOUS'; name: string; home: RegionName; regions: readonly RegionName[] }
+  | { code: 'SECRET_AMBIGUOUS'; name: string; regions: readonly RegionName[] }
   | { code: 'NO_COPY_LEFT'; name: string }
   | { code: 'PRIMARY_NOT_CONFIRMED'; name: string }
   | {
@@ -31,8 +31,14 @@ export type DrProblem<Nested extends { problem: unknown }> =
       hasFailed: boolean
     }
   | { code: 'REGION_LOST'; lost: readonly RegionName[] }
-  | { code: 'REGION_NOT_BACK'; region: RegionName; cause: Nested['problem'] | null }
-  | { code: 'HOME_SECRET_GONE'; name: string; region: RegionName }
+  /** `others` are the lost Regions besides it. */
+  | {
+      code: 'REGION_NOT_BACK'
+      region: RegionName
+      cause: Nested['problem'] | null
+      others: readonly RegionName[]
+    }
+  | { code: 'HOME_SECRET_GONE'; name: string; home: RegionName }
   | { code: 'RECOVERY_BLOCKED'; problems: readonly Nested['problem'][] }
 
 /** What other commands say between a failover and its failback. */

@@ -4,9 +4,9 @@ import type { RegionName } from '../../common/ids.js'
 import { override } from '../../common/override.js'
 import type { Problem } from '../../common/problems/problem.js'
 import { findNewer } from '../../dr/choose-primary.js'
-import { unlinked } from '../../dr/link-copies.js'
-import { bringHome, makePrimary } from '../../dr/make-primary.js'
+import { makePrimary, movePrimary } from '../../dr/make-primary.js'
 import type { RecoveryPlan, RecoveryResult, SecretPlan, TaskName } from '../../dr/recovery.js'
+import type { Summary } from '../../rotation/history/summary.js'
 import { secretsOf, userOf } from '../../rotation/record/alternate.js'
 import { changeState, labeledPasswords, usersIn } from '../../rotation/record/behind.js'
 import type { PendingRecord } from '../../rotation/record/pending-record.js'
@@ -17,8 +17,11 @@ import { clustersOf, regionsUsedBy, scheduleOf } from '../members.js'
 import type { Context, RotationServices } from '../services/services.js'
 import {
   type ChosenSecret,
+  giveUp,
+  leavesNoCluster,
   lookAtStores,
   Obstacles,
+  planMove,
   runningRegions,
   type SeenSecret,
   type Surveyed,
@@ -27,8 +30,11 @@ import {
 } from './survey.js'
 import { type RecoveryOptions, recoveryContext, Tasks } from './tasks.js'
 
-/** What holds for one failback. It skips nothing. */
-export type FailbackOptions = Omit<RecoveryOptions, 'skip'>
+/** What holds for one failback. It skips no HSM. */
+export interface FailbackOptions extends Omit<RecoveryOptions, 'skip'> {
+  /** The Regions that are lost afterward, whether or not they are now. By default, none. */
+  readonly lost?: readonly RegionName[] | undefined
+}
 
 /**
  * Takes the lost Regions back, and makes the home secrets the primaries again. It also ends what a
@@ -41,17 +47,18 @@ export const failback = async (
 ): Promise<RecoveryResult> => {
   const context = recoveryContext(outer)
   const { settings, services } = context
+  const lost = giveUp(context, options.lost ?? [])
   const stores = await lookAtStores(context, options)
-  requireAllCopies(stores.secrets)
-  const lost = lostIn(stores.notes, settings)
+  const noted = lostIn(stores.notes, settings).filter((region) => !lost.includes(region))
+  for (const secret of stores.secrets) requireCopies(secret, lost, noted)
 
   const obstacles = new Obstacles()
   const surveyed = await survey(context, stores.secrets, options, obstacles)
-  const plan = await makePlan(context, surveyed, lost)
-  const { regions: returning } = plan
+  const plan = await makePlan(context, surveyed, lost, noted)
+  const { returning } = plan
   for (const problem of troubleIn(surveyed.before)) {
     if (returning.includes(problem.where.region))
-      obstacles.all.push(notBack(problem.where.region, problem))
+      obstacles.all.push(notBack(problem.where.region, problem, returning))
   }
   obstacles.stop()
 
@@ -70,86 +77,101 @@ export const failback = async (
     )
   const guarded = { ...context, services: override(services, { hooks }) }
   const tasks = new Tasks(guarded, plan, options, { afterVerify })
-  // A forged note may call every cluster lost. It's cleared first, so that a rotation can help if
-  // the repair stops.
-  const leavesNothing = clustersOf(settings).every(({ region }) => region && lost.includes(region))
-  const stillLost = leavesNothing ? [] : lost
-  // No run can write a secret that has two primaries.
-  const settle = async () => {
+  // This also leaves each secret with one primary. No run can write one that has two.
+  const note = async (regions: readonly RegionName[]) => {
     await allSettled(
-      secrets.map(({ copies, from }) => makePrimary(copies, from, stillLost, services)),
+      secrets.map(({ copies, from }) => makePrimary(copies, from, regions, services)),
     )
-    if (leavesNothing) await tasks.writeNotes(stores.document, [])
+    await tasks.writeNotes(stores.document, regions)
   }
-  const move = async ({ copies, from }: ChosenSecret) => {
-    await bringHome(copies, from, services)
-    await tasks.link(copies, { primary: copies.home, without: [] })
+  const lostMeanwhile = [...noted, ...lost]
+  const move = async (secret: ChosenSecret) => {
+    const { copies, from } = secret
+    const primary = primaryAfter(secret, lost)
+    await movePrimary(copies, { from, to: primary }, lost, services)
+    await tasks.link(copies, { primary, without: lost })
   }
   return tasks.run({
     rotation: async () => {
-      await settle()
+      await note(lostMeanwhile)
       await (plan.rotation?.repair
         ? tasks.endRotation([])
         : whileLost(context, returning, () => tasks.endRotation([])))
     },
     repair: async () => {
-      await settle()
-      await repairReturning(tasks, plan)
+      await note(lostMeanwhile)
+      await testClaims(tasks, plan)
+      await markBehind(context, returning)
+      // If the repair stops, a rotation may have to help, and that needs a cluster.
+      if (leavesNoCluster(settings, lostMeanwhile)) await note(lost)
+      requireRepaired(await tasks.repair([]), returning)
     },
     primary: async () => {
       await allSettled(secrets.map(move))
-      await tasks.writeNotes(stores.document, [])
+      await tasks.writeNotes(stores.document, lost)
     },
   })
 }
 
-const notBack = (region: RegionName, cause: Problem | null): Problem => ({
+const notBack = (
+  region: RegionName,
+  cause: Problem | null,
+  returning: readonly RegionName[],
+): Problem => ({
   code: 'REGION_NOT_BACK',
   region,
   cause,
+  others: returning.filter((other) => other !== region),
 })
 
-/** A copy that can't be read may have the only password. */
-const requireAllCopies = (secrets: readonly SeenSecret[]): void => {
-  for (const { copies, sightings } of secrets) {
-    for (const seen of sightings) {
-      if (seen.kind === 'silent') throw new LockstepError(notBack(seen.region, seen.problem))
-    }
-    const [first, second] = copiesAmong(sightings)
-    // A new secret of that name has none of the history, and would overwrite those that have.
-    const isReplaced =
-      second === undefined && sightings.some((seen) => seen.kind === 'unrelated' && seen.hasNote)
-    if (first?.region !== copies.home || isReplaced)
-      throw new LockstepError({ code: 'HOME_SECRET_GONE', name: copies.name, region: copies.home })
+/** A copy that can't be read may have the only password, so only a person can give it up. */
+const requireCopies = (
+  { copies: { name, home }, sightings }: SeenSecret,
+  lost: readonly RegionName[],
+  returning: readonly RegionName[],
+): void => {
+  for (const seen of sightings) {
+    if (seen.kind === 'silent' && !lost.includes(seen.region))
+      throw new LockstepError(notBack(seen.region, seen.problem, returning))
   }
+  if (lost.includes(home)) return
+  const [first, second] = copiesAmong(sightings)
+  if (first?.region !== home) throw new LockstepError({ code: 'HOME_SECRET_GONE', name, home })
+  // Either home has a new secret without the history, or the failover has taken a stranger's.
+  const other = sightings.find((seen) => seen.kind === 'unrelated' && seen.hasNote)
+  if (second === undefined && other !== undefined)
+    throw new LockstepError({ code: 'SECRET_AMBIGUOUS', name, regions: [home, other.region] })
 }
 
+/** @param noted the other Regions that a note calls lost */
 const makePlan = async (
   { settings }: Context,
   surveyed: Surveyed,
   lost: readonly RegionName[],
+  noted: readonly RegionName[],
 ): Promise<RecoveryPlan> => {
   const { secrets, before } = surveyed
   const outdated = secrets.filter(({ isOfAdmin }) => !isOfAdmin).flatMap(outdatedRegions)
-  const regions = regionsUsedBy(settings).filter((region) =>
-    [...lost, ...outdated].includes(region),
+  const returning = regionsUsedBy(settings).filter(
+    (region) => [...noted, ...outdated].includes(region) && !lost.includes(region),
   )
-  const rotation = regions.length > 0 ? surveyed.rotation : null
-  const plans = await Promise.all(secrets.map(planForSecret))
+  // With a Region lost, a killed run may have taken the others back before their repair.
+  const repairs = lost.length > 0 ? runningRegions(before, lost) : returning
+  const isNeeded = returning.length > 0 || lost.length > 0
+  const rotation = isNeeded ? surveyed.rotation : null
+  const plans = await Promise.all(secrets.map((secret) => planForSecret(secret, lost)))
+  const moves = plans.some(({ from, primary, replaces }) => from !== primary || replaces.length > 0)
   const tasks: TaskName[] = []
   if (rotation !== null) tasks.push('rotation')
-  if (regions.length > 0) tasks.push('repair')
-  if (
-    regions.length > 0 ||
-    plans.some(({ from, primary, replaces }) => from !== primary || replaces.length > 0)
-  )
-    tasks.push('primary')
+  if (repairs.length > 0) tasks.push('repair')
+  if (isNeeded || moves) tasks.push('primary')
   return {
     action: 'failback',
-    regions,
+    lost,
+    returning,
     secrets: plans,
     rotation,
-    repairs: regions,
+    repairs,
     skip: [],
     tasks: [...tasks, 'check'],
     before,
@@ -165,21 +187,21 @@ const outdatedRegions = ({ sightings, from }: ChosenSecret): readonly RegionName
     .map(({ region }) => region)
 }
 
-const planForSecret = async ({
-  copies,
-  sightings,
-  from,
-  isOfAdmin,
-}: ChosenSecret): Promise<SecretPlan> => ({
-  name: copies.name,
-  from,
-  primary: copies.home,
-  promotes: copiesAmong(sightings)[0]?.follows !== null,
-  // An admin's password changes only once every Region has it.
-  newerIn: isOfAdmin ? [] : await findNewer(copies, sightings, from),
-  isUnproven: false,
-  replaces: unlinked(copies, sightings, copies.home).map(({ region }) => region),
-})
+const primaryAfter = ({ copies: { home }, from }: ChosenSecret, lost: readonly RegionName[]) =>
+  lost.includes(home) ? from : home
+
+const planForSecret = async (
+  secret: ChosenSecret,
+  lost: readonly RegionName[],
+): Promise<SecretPlan> => {
+  const { copies, sightings, from, isOfAdmin } = secret
+  const left = sightings.filter(({ region }) => !lost.includes(region))
+  return {
+    ...planMove(secret, primaryAfter(secret, lost), lost),
+    // An admin's password changes only once every Region has it.
+    newerIn: isOfAdmin ? [] : await findNewer(copies, left, from),
+  }
+}
 
 /** Runs an action as it would run before the failback. */
 const whileLost = async (
@@ -188,33 +210,31 @@ const whileLost = async (
   action: () => Promise<unknown>,
 ) => {
   for (const region of regions) services.lost.add(region)
-  await action().finally(() => services.lost.clear())
+  try {
+    await action()
+  } finally {
+    for (const region of regions) services.lost.delete(region)
+  }
+}
+
+/** A password that a person has set meanwhile counts if the clusters that were running accept it. */
+const testClaims = async (tasks: Tasks, { returning, before }: RecoveryPlan): Promise<void> => {
+  const { context } = tasks
+  const store = await openForChange(context)
+  const secrets = secretsOf(scheduleOf(context.settings))
+  const labels = await Promise.all(secrets.map((secret) => store.read(secret)))
+  const hasClaim = labels.some(({ claim }) => claim !== undefined)
+  if (hasClaim && runningRegions(before, returning).length > 0)
+    await whileLost(context, returning, () => tasks.repair([]))
 }
 
 /** @throws {LockstepError} `REGION_NOT_BACK` unless their running clusters are verified */
-const repairReturning = async (
-  tasks: Tasks,
-  { regions: returning, before }: RecoveryPlan,
-): Promise<void> => {
-  const { context } = tasks
-  const schedule = scheduleOf(context.settings)
-  const store = await openForChange(context)
-  const labels = await Promise.all(secretsOf(schedule).map((secret) => store.read(secret)))
-  // A password that a person has set meanwhile counts if the clusters that were running accept it.
-  if (
-    labels.some(({ claim }) => claim !== undefined) &&
-    runningRegions(before, returning).length > 0
-  )
-    await whileLost(context, returning, () => tasks.repair([]))
-
-  await markBehind(context, returning)
-  const summary = await tasks.repair([])
+const requireRepaired = (summary: Summary, returning: readonly RegionName[]): void =>
   stopAt(
     returning
       .filter((region) => skipsRunningCluster(summary, region))
-      .map((region) => notBack(region, null)),
+      .map((region) => notBack(region, null, returning)),
   )
-}
 
 /**
  * A host that was cut off may have changed these clusters, or stopped their applications. For a

@@ -1,19 +1,17 @@
-import { isSkipped } from '../../clusters/choose-clusters.js'
 import { allSettled } from '../../common/all-settled.js'
 import { LockstepError } from '../../common/errors.js'
 import type { RegionName } from '../../common/ids.js'
-import { unlinked } from '../../dr/link-copies.js'
 import { makePrimary } from '../../dr/make-primary.js'
-import type { RecoveryPlan, RecoveryResult, SecretPlan } from '../../dr/recovery.js'
-import { copiesAmong } from '../../store/sightings.js'
+import type { RecoveryPlan, RecoveryResult } from '../../dr/recovery.js'
 import { check, checkInRun } from '../actions/check.js'
 import { lostIn } from '../actions/lost.js'
-import { clustersOf, regionsUsedBy } from '../members.js'
 import type { Context, Recovery } from '../services/services.js'
 import {
   type ChosenSecret,
+  giveUp,
   lookAtStores,
   Obstacles,
+  planMove,
   runningRegions,
   type Surveyed,
   survey,
@@ -41,14 +39,14 @@ export const failover = async (
     throw new LockstepError({ code: 'FLAG_MISSING', reason: 'settings', settings: ['lost'] })
   giveUp(context, options.lost)
   const stores = await lookAtStores(context, options)
-  giveUp(context, lostIn(stores.notes, settings))
+  const lost = giveUp(context, lostIn(stores.notes, settings))
 
   const obstacles = new Obstacles()
   const surveyed = await survey(context, stores.secrets, options, obstacles)
   obstacles.stop()
 
-  const plan = planOf(context, surveyed, options.skip ?? [])
-  const { regions: lost, skip } = plan
+  const plan = planOf(surveyed, lost, options.skip ?? [])
+  const { skip } = plan
   const tasks = new Tasks(context, plan, options, { beforeQuietWait: checkOnce(context) })
   const move = async ({ copies, from }: ChosenSecret) => {
     await makePrimary(copies, from, lost, services)
@@ -66,34 +64,21 @@ export const failover = async (
   })
 }
 
-/** @throws {LockstepError} `BAD_LOST_REGION` */
-const giveUp = ({ settings, services }: Context, regions: readonly RegionName[]): void => {
-  const known = regionsUsedBy(settings)
-  for (const region of regions) {
-    if (!known.includes(region))
-      throw new LockstepError({ code: 'BAD_LOST_REGION', reason: 'unknown', region, known })
-    services.lost.add(region)
-  }
-  const lost = [...services.lost]
-  if (clustersOf(settings).every((cluster) => isSkipped(cluster, lost)))
-    throw new LockstepError({ code: 'BAD_LOST_REGION', reason: 'all', lost })
-}
-
 const planOf = (
-  { settings, services }: Context,
   surveyed: Surveyed,
+  lost: readonly RegionName[],
   asked: readonly string[],
 ): RecoveryPlan => {
   const { secrets, rotation, before } = surveyed
-  const lost = regionsUsedBy(settings).filter((region) => services.lost.has(region))
   const avoiding = [...asked, ...placesInTrouble(surveyed, lost, asked)]
   // If no other cluster runs, the run itself says which HSM to skip, or what to wait for.
   const skip = runningRegions(before, avoiding).length > 0 ? avoiding : asked
   const repairs = runningRegions(before, skip)
   return {
     action: 'failover',
-    regions: lost,
-    secrets: secrets.map((secret) => planForSecret(secret, lost)),
+    lost,
+    returning: [],
+    secrets: secrets.map((secret) => planMove(secret, secret.from, lost)),
     rotation,
     repairs,
     skip,
@@ -124,26 +109,6 @@ const placesInTrouble = (
     )
   return [...new Set([...regions, ...clusters])]
 }
-
-const planForSecret = (
-  { copies, sightings, from }: ChosenSecret,
-  lost: readonly RegionName[],
-): SecretPlan => ({
-  name: copies.name,
-  from,
-  primary: from,
-  promotes: copiesAmong(sightings).some(
-    ({ region, follows }) => region === from && follows !== null,
-  ),
-  newerIn: [],
-  isUnproven: copiesAmong(sightings).every(
-    ({ region, follows, note }) =>
-      region !== copies.home && follows !== copies.home && note === null,
-  ),
-  replaces: unlinked(copies, sightings, from)
-    .filter(({ kind, region }) => kind !== 'silent' && !lost.includes(region))
-    .map(({ region }) => region),
-})
 
 /** Applications needn't wait minutes to learn that they can log in. */
 const checkOnce = (context: Context): NonNullable<Recovery['beforeQuietWait']> => {

@@ -6,21 +6,30 @@ import type { RegionName } from '../../common/ids.js'
 import { override } from '../../common/override.js'
 import type { Problem } from '../../common/problems/problem.js'
 import { choosePrimary } from '../../dr/choose-primary.js'
-import type { RecoveryPlan } from '../../dr/recovery.js'
+import { unlinked } from '../../dr/link-copies.js'
+import type { RecoveryPlan, SecretPlan } from '../../dr/recovery.js'
 import { secretsOf } from '../../rotation/record/alternate.js'
 import type { PendingRecord } from '../../rotation/record/pending-record.js'
 import { findOpenRecords } from '../../rotation/record/record-store.js'
 import { rollbackVerdict } from '../../rotation/record/rollback-verdict.js'
 import { requireFit } from '../../rotation/record/scope.js'
 import type { Note } from '../../store/note.js'
-import { highestNote, type Sighting } from '../../store/sightings.js'
+import { copiesAmong, highestNote, type Sighting } from '../../store/sightings.js'
 import type { SecretCopies, Store } from '../../store/store.js'
 import { check } from '../actions/check.js'
 import { skipLost } from '../actions/lost.js'
 import type { RepairOptions } from '../actions/repair.js'
 import { readAdmins } from '../actions/run.js'
-import { adminSecretsOf, clustersOf, scheduleOf, scopeOf, userKeysIn } from '../members.js'
+import {
+  adminSecretsOf,
+  clustersOf,
+  regionsUsedBy,
+  scheduleOf,
+  scopeOf,
+  userKeysIn,
+} from '../members.js'
 import type { Context, StoreUse } from '../services/services.js'
+import type { Settings } from '../settings.js'
 
 // What a recovery finds out before its question. It changes nothing.
 
@@ -39,7 +48,7 @@ export interface ChosenSecret extends SeenSecret {
 }
 
 /** The family's stores in all Regions. */
-export interface SeenStores {
+interface SeenStores {
   readonly secrets: readonly SeenSecret[]
   /** The family's store, if it has no Regions. */
   readonly document: Store | null
@@ -68,6 +77,31 @@ export class Obstacles {
     if (first === undefined) return
     throw new LockstepError(problems.length === 1 ? first : { code: 'RECOVERY_BLOCKED', problems })
   }
+}
+
+/** Whether all of the family's clusters are in these Regions. */
+export const leavesNoCluster = (settings: Settings, lost: readonly RegionName[]): boolean =>
+  clustersOf(settings).every((cluster) => isSkipped(cluster, lost))
+
+/**
+ * Makes the recovery do without these Regions too.
+ * @returns all that it does without, in the family's order
+ * @throws {LockstepError} `BAD_LOST_REGION`
+ */
+export const giveUp = (
+  { settings, services }: Context,
+  regions: readonly RegionName[],
+): readonly RegionName[] => {
+  const known = regionsUsedBy(settings)
+  for (const region of regions) {
+    if (!known.includes(region))
+      throw new LockstepError({ code: 'BAD_LOST_REGION', reason: 'unknown', region, known })
+    services.lost.add(region)
+  }
+  const lost = known.filter((region) => services.lost.has(region))
+  if (leavesNoCluster(settings, lost))
+    throw new LockstepError({ code: 'BAD_LOST_REGION', reason: 'all', lost })
+  return lost
 }
 
 /** Asks every Region for its copies. It needs no primary. */
@@ -147,6 +181,28 @@ export const survey = async (
   ])
   return { secrets, rotation, before }
 }
+
+/** What it takes to make a secret's copy in this Region the primary. */
+export const planMove = (
+  { copies, sightings, from }: ChosenSecret,
+  primary: RegionName,
+  lost: readonly RegionName[],
+): SecretPlan => ({
+  name: copies.name,
+  from,
+  primary,
+  promotes: copiesAmong(sightings).some(
+    ({ region, follows }) => region === primary && follows !== null,
+  ),
+  replaces: unlinked(copies, sightings, primary)
+    .filter(({ kind, region }) => kind !== 'silent' && !lost.includes(region))
+    .map(({ region }) => region),
+  newerIn: [],
+  isUnproven: copiesAmong(sightings).every(
+    ({ region, follows, note }) =>
+      region !== copies.home && follows !== copies.home && note === null,
+  ),
+})
 
 /** A context whose stores read the chosen copies, which needn't be primaries yet. */
 const readingFrom = (context: Context, secrets: readonly ChosenSecret[]): Context => {

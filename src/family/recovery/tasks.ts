@@ -200,8 +200,12 @@ export class Tasks {
   }
 
   #runOptions(skip: readonly string[]): RecoveryOptions {
-    const { action, regions } = this.plan
-    const { reason = `${action} of ${regions.join(', ')}` } = this.options
+    const { action, lost, returning } = this.plan
+    const {
+      reason = returning.length > 0
+        ? `${action} of ${returning.join(', ')}`
+        : `${action} without ${lost.join(', ')}`,
+    } = this.options
     return { ...this.options, confirmed: true, skip, reason }
   }
 

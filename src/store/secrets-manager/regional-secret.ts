@@ -220,7 +220,7 @@ const identityAmong = (answers: readonly Answer[], { home, name }: SecretCopies)
   const [identity, other] = new Set(copies.map((copy) => copy.identity))
   if (other === undefined) return identity
   const regions = copies.map(({ region }) => region)
-  throw new LockstepError({ code: 'SECRET_AMBIGUOUS', name, home, regions })
+  throw new LockstepError({ code: 'SECRET_AMBIGUOUS', name, regions })
 }
 
 const asCopyOf = (identity: string | undefined, answer: Answer): Sighting =>
