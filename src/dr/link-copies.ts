@@ -33,6 +33,9 @@ const AFTER_REMOVAL_MS = 120_000
 /** This many tries outlast any removal. */
 const MAX_ADDS = 20
 
+/** The first overwrites often meet a removal that is under way, and aren't worth a word. */
+const USUAL_FAILURES = 2
+
 const FIRST_PAUSE_MS = 100
 const MAX_PAUSE_MS = 3_000
 
@@ -45,8 +48,8 @@ export interface Linking {
   readonly isUrgent: boolean
   readonly clock: Clock
   readonly signal?: AbortSignal | undefined
-  /** Is told which Regions are still awaited. */
-  onWait?(regions: readonly RegionName[]): void
+  /** Is told which Regions are still awaited, and in which of them an overwrite has failed. */
+  onWait?(regions: readonly RegionName[], failed: readonly RegionName[]): void
 }
 
 type Move = 'promote' | 'add' | 'remove' | 'remove-its-replicas'
@@ -115,13 +118,21 @@ export const linkCopies = async (
         seen.kind !== 'silent' &&
         isWorthIt(effortOf(seen), primary.lists.get(seen.region), now, isUrgent),
     )
+    const failed = hopeful.filter(
+      (seen) =>
+        primary.lists.get(seen.region) === 'failed' &&
+        addsIn(effortOf(seen).moves) > USUAL_FAILURES,
+    )
+    linking.onWait?.(
+      hopeful.map(({ region }) => region),
+      failed.map(({ region }) => region),
+    )
     if (hopeful.length === 0 || signal?.aborted)
       return open.map((seen) => effortOf(seen).refusal ?? problemOf(secret, seen, primary))
 
     const spare = isUrgent ? undefined : chooseSpare(hopeful, sightings, primary)
     for (const seen of hopeful)
       await advance(secret, seen, primary, effortOf(seen), { clock, isSpare: seen === spare })
-    linking.onWait?.(hopeful.map(({ region }) => region))
     await clock.wait(pauseMs, signal)
   }
 }

@@ -74,8 +74,8 @@ export interface RecoveryResult {
 export type RecoveryEvent = Readonly<
   | { type: 'recovery-plan'; plan: RecoveryPlan }
   | { type: 'task-ended'; task: TaskResult }
-  /** AWS has yet to make a secret's copies in these Regions replicas. */
-  | { type: 'linking'; name: string; regions: readonly RegionName[] }
+  /** AWS has yet to make a secret's copies in these Regions replicas. It keeps failing in `failed`. */
+  | { type: 'linking'; name: string; regions: readonly RegionName[]; failed: readonly RegionName[] }
   /** A check before the wait for late commands, which lasts `until` then: UTC, ISO 8601. */
   | { type: 'early-check'; check: FamilyCheck; until: string; isUnconfirmed: boolean }
 >

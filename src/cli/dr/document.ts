@@ -1,6 +1,9 @@
+import type { RegionCheck } from '../../check/result.js'
 import type { FamilyCheck } from '../../check/verdict.js'
+import type { Problem } from '../../common/problems/problem.js'
 import { firstLine, formatList, formatTime } from '../../common/text.js'
 import { isRecovered, type RecoveryPlan, type RecoveryResult } from '../../dr/recovery.js'
+import type { Summary } from '../../rotation/history/summary.js'
 import { advise, errorOf } from '../advice/advise.js'
 import { messageOf } from '../catalog/catalog.js'
 import { toFailBack } from '../catalog/dr-advice.js'
@@ -14,6 +17,7 @@ import { formatCommand, typedValues } from '../command-line.js'
 import { type ErrorReport, type NextStep, renderError, renderNext } from '../error-report.js'
 import { EXIT, type ExitCode } from '../exit-codes.js'
 import { marks, paint } from '../terminal/style.js'
+import { TITLES } from './plan-view.js'
 
 /** The JSON of `dr failover` and `dr failback`. */
 export interface RecoveryDocument extends Pick<RecoveryResult, 'outcome' | 'tasks'> {
@@ -71,7 +75,7 @@ export const exitCodeOfRecovery = ({
 }
 
 /** The Regions in which a check has logged in, and found nothing wrong. */
-export const readyIn = ({ regions }: FamilyCheck): readonly string[] =>
+export const readyIn = ({ regions }: Pick<FamilyCheck, 'regions'>): readonly string[] =>
   regions.filter(({ state }) => state === 'ready').map(({ region }) => region)
 
 /** A finding's repair must not skip what this run has skipped. */
@@ -82,17 +86,34 @@ const asCheck = ({ line, settings }: Called): Called => ({
 
 const again = ({ line }: Called): string => formatCommand(line, line.command, { retry: false })
 
+const firstError = (problem: Problem, run: Summary | undefined, called: Called): ErrorReport => {
+  const { line } = called
+  if (problem.code !== 'INTERRUPTED') return (run && advise(run, line)) ?? errorOf(problem, line)
+  // A run that hasn't begun would say that nothing has changed, although earlier tasks are done.
+  const error = errorOf({ code: 'INTERRUPTED' }, line)
+  const alternatives = (run && advise(run, line))?.next.slice(1) ?? []
+  return { ...error, next: [step('Continue, on any host', again(called)), ...alternatives] }
+}
+
+const downtimeOf = (run: Summary | undefined, { settings }: Called): readonly string[] =>
+  settings.beforeChange && run?.outcome === 'paused' && !run.ofAdmin && run.downtime.length > 0
+    ? ['If --before-change has stopped applications, they stay stopped until you continue.']
+    : []
+
 const errorIn = (
   { problems: [problem, ...others], runs }: RecoveryResult,
   called: Called,
 ): ErrorReport | null => {
   if (problem === undefined) return null
   const run = runs.find(({ problems }) => problems[0] === problem)
-  const first = (run && advise(run, called.line)) ?? errorOf(problem, called.line)
+  const first = firstError(problem, run, called)
   const also = others
     .filter((other) => !run?.problems.includes(other))
     .map((other) => `Also: ${firstLine(messageOf(other))}`)
-  const error = { ...first, message: [first.message, ...new Set(also)].join('\n') }
+  const error = {
+    ...first,
+    message: [first.message, ...new Set(also), ...downtimeOf(run, called)].join('\n'),
+  }
   if (error.next.some(({ command }) => command?.startsWith(`lockstep ${called.line.command} `)))
     return error
   return { ...error, next: [...error.next, step('Then continue', again(called))] }
@@ -129,7 +150,7 @@ const stepsWhileLost = (check: FamilyCheck, called: Called): readonly NextStep[]
   toFailBack('When every Region answers again, and before its applications start', called),
 ]
 
-const newerRegions = ({ secrets }: RecoveryPlan): readonly string[] => [
+const newerRegions = ({ secrets }: Pick<RecoveryPlan, 'secrets'>): readonly string[] => [
   ...new Set(secrets.flatMap(({ newerIn }) => newerIn)),
 ]
 
@@ -144,34 +165,67 @@ const stepsAfterFailback = ({ plan }: RecoveryResult, { line }: Called): readonl
 }
 
 /** The result in one line, without a period. */
-export const headlineOfRecovery = ({ family, outcome, plan, ready }: RecoveryDocument): string => {
-  if (outcome === 'stopped') return `The ${plan.action} of ${family} has stopped`
+export const headlineOfRecovery = ({ family, plan, check }: RecoveryDocument): string => {
+  if (check === null) return `The ${plan.action} of ${family} has stopped`
   const done = plan.action === 'failover' ? 'has failed over' : 'has failed back'
   const hasChanged = plan.tasks.includes('primary')
-  return `${family} ${hasChanged ? done : 'needed no failback'}: ${formatReady(ready)}`
+  return `${family} ${hasChanged ? done : 'needed no failback'}: ${formatReady(check.regions)}`
 }
 
-const formatReady = (regions: readonly string[]): string => {
-  if (regions.length === 0) return 'no Region is ready yet'
-  return `${formatList(regions)} ${regions.length === 1 ? 'is' : 'are'} ready`
+const formatReady = (regions: readonly RegionCheck[]): string => {
+  const ready = readyIn({ regions })
+  if (ready.length > 0) return `${formatList(ready)} ${ready.length === 1 ? 'is' : 'are'} ready`
+  const working = regions.filter(hasLoggedIn).map(({ region }) => region)
+  return working.length > 0 ? `${formatList(working)} accepted a login` : 'no Region is ready yet'
 }
 
-/** The result for people. */
+const hasLoggedIn = ({ login }: RegionCheck): boolean => login === 'accepted'
+
+/** A sentence for each Region that is neither ready nor lost. */
+const describeOthers = (regions: readonly RegionCheck[]): readonly string[] =>
+  regions.flatMap((seen) => {
+    const { region, state, hsms } = seen
+    if (state === 'ready' || state === 'lost') return []
+    if (state === 'cold') return `${region} is cold.`
+    if (hasLoggedIn(seen) && hsms !== null && hsms.answered < hsms.listed)
+      return `You can use ${region}, but only ${hsms.answered} of its ${hsms.listed} HSMs answered.`
+    return state === 'unknown' ? `Can't tell whether ${region} is ready.` : `${region} isn't ready.`
+  })
+
+const markOf = (regions: readonly RegionCheck[], isClean: boolean): string => {
+  if (!regions.some(hasLoggedIn)) return marks().failed
+  return isClean ? marks().ok : paint('warning', '!')
+}
+
+const verdictOf = (document: RecoveryDocument, isClean: boolean): readonly string[] => {
+  const { check, error, plan, tasks } = document
+  const headline = `${markOf(check?.regions ?? [], isClean)} ${headlineOfRecovery(document)}`
+  if (check === null) {
+    const left = plan.tasks.slice(tasks.filter(({ outcome }) => outcome !== 'stopped').length)
+    return [headline, `  Still to do: ${left.map((name) => TITLES[name]).join(', ')}`]
+  }
+  const remarks = [...describeOthers(check.regions)]
+  if (error !== null) remarks.push(`The ${plan.action} isn't complete: see the error above.`)
+  else if (!isClean) remarks.push(`The ${plan.action} is done. See above for what else needs you.`)
+  return [headline, ...remarks.map((remark) => `  ${remark}`)]
+}
+
+/** The result for people. The verdict comes last, where it stays on the screen. */
 export const renderRecovery = (document: RecoveryDocument, called: Called): string => {
-  const { check, error, next, ready } = document
+  const { check, error, next, plan } = document
   const findings = (check?.findings ?? []).filter(
     ({ code }) => code !== 'REGION_LOST' && code !== error?.code,
   )
-  const isClean = error === null && findings.every(({ severity }) => severity === 'warning')
-  const mark = isClean ? marks().ok : paint('warning', '!')
+  const isClean =
+    error === null &&
+    newerRegions(plan).length === 0 &&
+    findings.every(({ severity }) => severity === 'warning')
   const sections = [
-    [
-      `${ready.length === 0 ? marks().failed : mark} ${headlineOfRecovery(document)}`,
-      ...(check ? [...regionLines(check.regions), ...backupLegend(check.regions)] : []),
-    ],
+    check ? [...regionLines(check.regions), ...backupLegend(check.regions)] : [],
+    renderNext(next),
     check ? findingLines({ ...check, findings }, { line: called.line, verbose: false }) : [],
     error ? [renderError(error)] : [],
-    renderNext(next),
+    verdictOf(document, isClean),
   ]
   return sections
     .filter((lines) => lines.length > 0)
@@ -186,15 +240,15 @@ export const renderEarlyCheck = (
   isUnconfirmed: boolean,
   called: Called,
 ): string => {
-  const ready = readyIn(check)
+  const { regions } = check
+  const isReady = readyIn(check).length > 0
   const waits = isUnconfirmed
     ? `An earlier command may still arrive until ${formatTime(until)}. Then lockstep verifies the password again${called.settings.afterChange ? ", and only then runs --after-change. If applications can't wait, start them by hand" : ''}.`
     : `The repair waits until ${formatTime(until)}, because an earlier command may still arrive.`
   return [
-    ready.length === 0
-      ? `${marks().failed} ${formatReady(ready)}`
-      : `${marks().ok} ${formatReady(ready)}: a login with the current password succeeded`,
+    ...(regions.some(hasLoggedIn) ? [] : renderNext(coldSteps(check, called))),
+    `${markOf(regions, isReady)} ${formatReady(regions)}${isReady ? ': a login with the current password succeeded' : ''}`,
+    ...describeOthers(regions).map((remark) => `  ${remark}`),
     waits,
-    ...(ready.length === 0 ? renderNext(coldSteps(check, called)) : []),
   ].join('\n')
 }

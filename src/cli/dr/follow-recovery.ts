@@ -1,21 +1,18 @@
-import { sharedAbortController } from '../../common/shared-abort.js'
-import { firstLine, formatList, formatTime } from '../../common/text.js'
-import type { RecoveryPlan, RecoveryResult } from '../../dr/recovery.js'
-import { type Family, openFamily } from '../../family/family.js'
+import type { Notice } from '../../common/problems/problem.js'
+import type { Silence } from '../../common/silence.js'
+import { firstLine, formatList } from '../../common/text.js'
+import type { RecoveryPlan, RecoveryResult, TaskResult } from '../../dr/recovery.js'
+import type { Family } from '../../family/family.js'
 import type { Host, HostEvent } from '../../family/host.js'
 import type { Settings } from '../../family/settings.js'
-import type { Entry } from '../../rotation/journal/events.js'
-import { errorOf } from '../advice/advise.js'
-import { headlineOf } from '../catalog/catalog.js'
+import { adviseSilences, withSilences } from '../advice/silence.js'
+import { formatNotice } from '../catalog/catalog.js'
 import type { Called } from '../check/row.js'
-import { EXIT } from '../exit-codes.js'
-import { leaveOnInterrupt, stopOnInterrupt } from '../interrupts.js'
 import type { Output } from '../output.js'
-import { isLive } from '../progress/follow-run.js'
-import { type ListenerFlags, Listeners } from '../progress/listeners.js'
+import { summarizeInterrupted } from '../progress/follow-run.js'
+import { Follower, screenOptionsOf } from '../progress/follower.js'
+import type { ListenerFlags } from '../progress/listeners.js'
 import { noteWorkDone } from '../terminal/output.js'
-import { terminalHost } from '../terminal-host.js'
-import { noticeOf, WAITS } from '../views/events.js'
 import {
   exitCodeOfRecovery,
   headlineOfRecovery,
@@ -28,138 +25,135 @@ import {
 import { renderRecoveryPlan } from './plan-view.js'
 import { TaskList } from './task-list.js'
 
-/**
- * Follows a failover or a failback: with listr2 tasks, `--events`, `--notify` and signals. Then it
- * shows how it has ended, and sets the exit code.
- */
-export class RecoveryFollower {
-  readonly #list: TaskList
-  readonly #listeners: Listeners
+const LATE_COMMAND = 'an earlier command may still arrive'
+
+/** Follows a failover or a failback. Then it shows how it has ended, and sets the exit code. */
+export class RecoveryFollower extends Follower<TaskList> {
   readonly #called: Called
-  readonly #stop = sharedAbortController()
-  /** Each of its runs opens the store, and would repeat the same warnings. */
-  readonly #notices = new Set<string>()
+  readonly #tasks: TaskResult[] = []
+  /** By secret, the Regions that AWS has yet to replicate it to. */
+  readonly #awaited = new Map<string, readonly string[]>()
   #plan: RecoveryPlan | null = null
-  #hasBegun = false
+  #result: RecoveryResult | null = null
   #isSimulator = false
 
-  constructor(
-    private readonly output: Output,
-    settings: Settings,
-    private readonly flags: ListenerFlags,
-  ) {
-    this.#list = new TaskList({ live: isLive(output, flags.events === '-'), write: output.note })
-    this.#listeners = new Listeners(flags, this.#list.note)
+  constructor(output: Output, settings: Settings, flags: ListenerFlags) {
+    super(output, settings, flags, new TaskList(screenOptionsOf(output, flags)))
     this.#called = { line: output.line, settings }
   }
 
   /** Runs the action, and returns its JSON. */
   async run(action: (family: Family) => Promise<RecoveryResult>): Promise<RecoveryDocument> {
-    const { line, json, explain } = this.output
-    const family = openFamily(this.#called.settings, this.#host())
-    leaveOnInterrupt(() => this.#exitNow())
-    try {
+    const ended = await this.follow(async (family) => {
       this.#isSimulator = await family.usesSimulator()
-      await this.#listeners.open(family, line, json)
-      this.#list.note('Asking every Region. Nothing changes yet.')
-      return await this.#show(await action(family).finally(() => this.#list.end()))
-    } catch (error) {
-      const { report, exitCode } = await explain(error as Error)
-      await this.#listeners.end({ error: report }, exitCode)
-      throw error
-    }
+      this.display.note('Asking every Region. Nothing changes yet.')
+      return action(family)
+    })
+    const result = { ...ended, runs: ended.runs.map((run) => withSilences(run, this.silences)) }
+    this.#result = result
+    if (result.outcome !== 'planned') noteWorkDone()
+    await this.display.end()
+    // A receiver that fails adds a note, which must not come after the verdict.
+    await this.#notify(result)
+    return this.#show(result)
   }
 
-  #host(): Host {
-    const { note, suspend } = this.#list
-    const own = { emit: (event: HostEvent) => this.#onEvent(event), signal: this.#stop.signal }
-    const host = terminalHost({ ...this.output, note, suspend }, own)
-    return {
-      ...host,
-      emit: (event) => {
-        if (event.type !== 'notice' || this.#isNew(JSON.stringify(event.notice))) host.emit?.(event)
-      },
-      aroundHook: (run, hook) => {
-        note(`Running --${hook}`)
-        return suspend(run)
-      },
-    }
+  protected override host(): Host {
+    const host = super.host()
+    const emit = (event: HostEvent) =>
+      event.type === 'notice' ? this.#onNotice(event.notice) : host.emit?.(event)
+    return { ...host, emit }
   }
 
-  #isNew(notice: string): boolean {
-    const isNew = !this.#notices.has(notice)
-    this.#notices.add(notice)
-    return isNew
+  #onNotice(notice: Notice): void {
+    // These are headings of the lists of `repair`.
+    if (notice.code === 'CHANGING_ADMIN' || notice.code === 'ADMINS_REPAIRED') return
+    // Its own words say that nothing has changed yet.
+    if (notice.code === 'AWAITS_LAST_ROTATION') this.display.show(LATE_COMMAND, notice.until)
+    else this.display.noteOnce(formatNotice(notice, this.output.line))
   }
 
-  #onEvent(event: HostEvent): void {
-    const list = this.#list
+  protected onEvent(event: HostEvent): void {
+    const list = this.display
     if (event.type === 'recovery-plan') {
       this.#plan = event.plan
       list.note(renderRecoveryPlan(event.plan, this.#called, this.#isSimulator))
-    } else if (event.type === 'begun' && !this.#hasBegun) {
-      this.#hasBegun = true
-      stopOnInterrupt(this.#stop, list.note, () => this.#exitNow())
+    } else if (event.type === 'begun') {
       list.begin(this.#plan?.tasks ?? [])
     } else if (event.type === 'task-ended') {
+      this.#tasks.push(event.task)
+      this.#awaited.clear()
       list.finish(event.task)
-      this.#listeners.write({ type: 'task', ...event.task })
+      this.listeners.write({ type: 'task', ...event.task })
     } else if (event.type === 'linking') {
-      list.show(`Waiting for AWS to replicate to ${formatList(event.regions)}`)
+      this.#awaited.set(event.name, event.regions)
+      const regions = [...new Set([...this.#awaited.values()].flat())].sort()
+      if (regions.length > 0) list.show(`Waiting for AWS to replicate to ${formatList(regions)}`)
+      for (const region of event.failed) list.noteOnce(renderFailedOverwrite(region))
     } else if (event.type === 'early-check') {
       list.note(renderEarlyCheck(event.check, event.until, event.isUnconfirmed, this.#called))
-      list.show(`Waiting until ${formatTime(event.until)}`)
-      this.#listeners.write({ type: 'ready', regions: readyIn(event.check) })
-    } else if (event.type === 'progress') {
-      this.#listeners.onEvent(event.entry, event.state)
-      this.#follow(event.entry)
+      this.listeners.write({ type: 'ready', regions: readyIn(event.check) })
+    } else if (event.type === 'done') {
+      list.show(LATE_COMMAND, event.until)
     }
   }
 
-  #follow({ at, event }: Entry): void {
-    const list = this.#list
-    if (event.type === 'wait')
-      list.show(`Waiting until ${formatTime(event.until)}: ${WAITS[event.reason]}`)
-    else if (event.type === 'write')
-      list.show(`${event.where.region}: setting the password of ${event.user}`)
-    else if (event.type === 'problem') list.note(headlineOf(event.problem))
-    else {
-      const notice = noticeOf(at, event)
-      if (notice !== null) list.note(notice)
-    }
+  /** Outside a run, only a check waits: briefly, and also for what is skipped. */
+  protected adviseSilences(silences: readonly Silence[]) {
+    const run = this.#openRun()
+    return run && adviseSilences(silences, run, this.output.line, this.settings)
   }
 
-  async #show(result: RecoveryResult): Promise<RecoveryDocument> {
-    const { json, log, note } = this.output
-    const print = json || this.flags.events === '-' ? note : log
+  #openRun() {
+    const { state } = this
+    return state?.stopped === null && state.finished === null ? summarizeInterrupted(state) : null
+  }
+
+  #notify(result: RecoveryResult): Promise<void> {
     const document = recoveryDocument(result, this.#called)
-    const exitCode = exitCodeOfRecovery(result)
-    process.exitCode = exitCode
-    if (result.outcome === 'planned')
-      print(renderRecoveryPlan(result.plan, this.#called, this.#isSimulator))
-    else {
-      noteWorkDone()
-      print(json ? headlineOfRecovery(document) : `\n${renderRecovery(document, this.#called)}`)
-    }
     const { error, plan, outcome } = document
     const text = [headlineOfRecovery(document), error && firstLine(error.message)]
       .filter(Boolean)
       .join('. ')
     // Their commands may have a hook in them, which only the operator may see.
     const { check: _check, next: _next, ...forOthers } = document
-    await this.#listeners.endAs(`${plan.action}-${outcome}`, text, forOthers, exitCode)
+    return this.listeners.endAs(
+      `${plan.action}-${outcome}`,
+      text,
+      forOthers,
+      exitCodeOfRecovery(result),
+    )
+  }
+
+  #show(result: RecoveryResult): RecoveryDocument {
+    const { json, log, note } = this.output
+    const print = json ? note : log
+    const document = recoveryDocument(result, this.#called)
+    process.exitCode = exitCodeOfRecovery(result)
+    if (result.outcome === 'planned')
+      print(renderRecoveryPlan(result.plan, this.#called, this.#isSimulator))
+    else print(json ? headlineOfRecovery(document) : `\n${renderRecovery(document, this.#called)}`)
     return document
   }
 
-  #exitNow(): never {
-    this.#list.release()
-    const problem = this.#hasBegun
-      ? ({ code: 'INTERRUPTED' } as const)
-      : ({ code: 'INTERRUPTED', reason: 'before-changes' } as const)
-    const error = errorOf(problem, this.output.line)
-    const exitCode = this.#hasBegun ? EXIT.paused : EXIT.interrupted
-    this.#listeners.endNow({ error }, exitCode)
-    this.output.logError(error)
-    return process.exit(exitCode)
+  protected exitNow(): never {
+    this.display.release()
+    if (!this.hasBegun || this.#plan === null) return this.exitUnchanged()
+    const run = this.#openRun()
+    const result = this.#result ?? {
+      outcome: 'stopped',
+      plan: this.#plan,
+      tasks: this.#tasks,
+      runs: run === null ? [] : [run],
+      problems: run?.problems ?? [{ code: 'INTERRUPTED' }],
+      check: null,
+    }
+    const document = this.#show(result)
+    const { error } = document
+    if (error !== null) this.listeners.endNow({ error }, exitCodeOfRecovery(result))
+    return this.exitWith(document)
   }
 }
+
+const renderFailedOverwrite = (region: string): string =>
+  `AWS has failed to overwrite a secret in ${region}. It may still be removing the old replica, so lockstep keeps trying for some minutes.\nFor the reason, see "If AWS refuses to overwrite a copy" in docs/disaster-recovery.md.`

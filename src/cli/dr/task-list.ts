@@ -1,8 +1,12 @@
-import { Listr, type ListrTask } from 'listr2'
-import { formatDuration, formatTime } from '../../common/text.js'
+import type { ListrTask } from 'listr2'
+import type { Silence } from '../../common/silence.js'
+import { formatDuration } from '../../common/text.js'
 import type { TaskName, TaskResult } from '../../dr/recovery.js'
-import type { DisplayOptions } from '../tasks/display.js'
-import { LineLogger, type Screen, TerminalRenderer } from '../tasks/renderers.js'
+import type { Entry } from '../../rotation/journal/events.js'
+import { headlineOf } from '../catalog/catalog.js'
+import type { Display } from '../tasks/display.js'
+import { type ScreenOptions, TaskScreen } from '../tasks/screen.js'
+import { formatWait, noticeOf, WAITS } from '../views/events.js'
 import { TITLES } from './plan-view.js'
 
 const OUTCOMES: Readonly<Record<TaskResult['outcome'], string>> = {
@@ -12,34 +16,26 @@ const OUTCOMES: Readonly<Record<TaskResult['outcome'], string>> = {
 }
 
 /** The listr2 tasks of a failover or a failback. The library does the work, and they wait for it. */
-export class TaskList {
-  readonly #screen: Screen = { renderer: null, suspensions: 0, onFrame: () => undefined }
+export class TaskList implements Display {
+  readonly #screen: TaskScreen
   readonly #ends = new Map<TaskName, (result: TaskResult | null) => void>()
+  readonly #noted = new Set<string>()
   #running: { output: string } | null = null
-  #lastActivity = ''
-  #ended: Promise<unknown> = Promise.resolve()
+  #activity = ''
+  /** The end of the wait that `#activity` is the reason for: UTC, ISO 8601. */
+  #until: string | null = null
+  #since = Date.now()
+  #ended: Promise<void> | null = null
 
-  constructor(private readonly options: DisplayOptions) {}
+  constructor(private readonly options: ScreenOptions) {
+    this.#screen = new TaskScreen(options, () => {
+      if (this.#running !== null) this.#running.output = this.#footer()
+    })
+  }
 
-  /** Shows the list, with its first task running. */
+  /** Shows the list with its first task running, unless it's shown already. */
   begin(names: readonly TaskName[]): void {
-    const { live, write } = this.options
-    const list = new Listr<unknown, typeof TerminalRenderer, 'simple'>(
-      names.map((name) => this.#task(name)),
-      {
-        renderer: TerminalRenderer,
-        rendererOptions: { screen: this.#screen },
-        fallbackRenderer: 'simple',
-        fallbackRendererCondition: !live,
-        fallbackRendererOptions: {
-          logger: new LineLogger(write, () => formatTime(new Date().toISOString())),
-        },
-        // Otherwise, listr2 exits at the first Ctrl-C, in the middle of a command.
-        registerSignalListeners: false,
-      },
-    )
-    // A list fails if a task has stopped, which the command reports.
-    this.#ended = list.run().catch(() => undefined)
+    this.#ended ??= this.#screen.run(names.map((name) => this.#task(name)))
   }
 
   #task(name: TaskName): ListrTask {
@@ -48,6 +44,7 @@ export class TaskList {
       title: TITLES[name],
       task: async (_, task) => {
         this.#running = task
+        this.#since = Date.now()
         const result = await ending
         this.#running = null
         const how = result ? `${OUTCOMES[result.outcome]} ${formatDuration(result.ms)}` : 'stopped'
@@ -57,43 +54,70 @@ export class TaskList {
     }
   }
 
-  /** Says below the running task what it's doing. */
-  show(activity: string): void {
-    if (this.#running === null || activity === this.#lastActivity) return
-    this.#lastActivity = activity
-    this.#running.output = activity
+  #footer(): string {
+    const { countdown } = this.#screen
+    if (countdown !== null) return countdown
+    const leftMs = this.#until === null ? 0 : Date.parse(this.#until) - Date.now()
+    if (leftMs > 0) return `Waiting ${formatDuration(leftMs)}: ${this.#activity}`
+    const activity = (this.#until === null && this.#activity) || 'Working'
+    return `${activity} (${formatDuration(Date.now() - this.#since)})`
+  }
+
+  /** Says below the running task what it's doing, or why it waits `until` then. */
+  show(activity: string, until: string | null = null): void {
+    if (activity === this.#activity && until === this.#until) return
+    this.#activity = activity
+    this.#until = until
+    if (this.options.live) return
+    this.note(until === null ? activity : formatWait(new Date().toISOString(), until, activity))
   }
 
   /** Ends the running task, and begins the next. */
   finish(result: TaskResult): void {
+    this.#activity = ''
+    this.#until = null
     this.#ends.get(result.name)?.(result)
   }
 
-  /** Prints above the list. */
-  readonly note = (text: string): void => {
-    this.#screen.renderer?.clear()
-    this.options.write(text)
-  }
-
-  /** Keeps the list off the terminal for a prompt or a hook. */
-  readonly suspend = async <T>(work: () => Promise<T>): Promise<T> => {
-    this.#screen.suspensions += 1
-    this.#screen.renderer?.clear()
-    try {
-      return await work()
-    } finally {
-      this.#screen.suspensions -= 1
+  onEvent({ at, event }: Entry): void {
+    if (event.type === 'wait') this.show(WAITS[event.reason], event.until)
+    else if (event.type === 'write')
+      this.show(`${event.where.region}: setting the password of ${event.user}`)
+    else if (event.type === 'problem') this.noteOnce(headlineOf(event.problem))
+    else {
+      const notice = noticeOf(at, event)
+      if (notice !== null) this.note(notice)
     }
   }
 
-  /** Leaves the list on the terminal as it is. */
+  countDown(silences: readonly Silence[]): void {
+    this.#screen.countDown(silences)
+  }
+
+  readonly note = (text: string): void => this.#screen.note(text)
+
+  /** A recovery has several runs, and each would repeat the same warnings and problems. */
+  noteOnce(text: string): void {
+    if (!this.#noted.has(text)) this.note(text)
+    this.#noted.add(text)
+  }
+
+  readonly suspend: Display['suspend'] = (work) => {
+    this.#screen.suspend()
+    return work().finally(() => this.#screen.resume())
+  }
+
+  readonly aroundHook: Display['aroundHook'] = (run, hook) => {
+    this.note(`Running --${hook}`)
+    return this.suspend(run)
+  }
+
   async end(): Promise<void> {
     for (const end of this.#ends.values()) end(null)
     await this.#ended
   }
 
-  /** Frees the terminal at once, for a program that is about to exit. */
   release(): void {
-    this.#screen.renderer?.end()
+    this.#screen.release()
   }
 }

@@ -1,16 +1,12 @@
 import { setImmediate as tasksCatchUp } from 'node:timers/promises'
-import { Listr } from 'listr2'
 import type { Silence } from '../../common/silence.js'
-import { formatTime } from '../../common/text.js'
 import type { Host } from '../../family/host.js'
 import type { RotationState } from '../../rotation/history/state.js'
 import type { Entry, RotationEvent, RotationStep } from '../../rotation/journal/events.js'
 import { switchesUser } from '../../rotation/record/alternate.js'
 import { headlineOf } from '../catalog/catalog.js'
 import { noticeOf } from '../views/events.js'
-import { countdownOf } from '../views/silence.js'
-import { CountdownLine } from './countdown.js'
-import { LineLogger, type Screen, TerminalRenderer } from './renderers.js'
+import { type ScreenOptions, TaskScreen } from './screen.js'
 import { Step } from './step.js'
 import { stepTask } from './tasks.js'
 
@@ -35,19 +31,13 @@ export interface Display {
   release(): void
 }
 
-/** These options say where and how a display draws. */
-export interface DisplayOptions {
-  /** If true, the list is redrawn in a terminal. Otherwise, each change is a line with its time. */
-  readonly live: boolean
-  /** If true, it shows no steps, only notes and notices such as a wait. */
-  readonly brief?: boolean
-  /** Writes a line to stderr. */
-  readonly write: (text: string) => void
-}
-
 /** Opens a display, which shows nothing until its first event or note. */
-export const openDisplay = (options: DisplayOptions): Display => {
+export const openDisplay = (options: ScreenOptions): Display => {
   const lists = new TaskLists(options)
+  const { screen } = lists
+  const print = (texts: readonly string[]) => {
+    for (const text of texts) screen.note(text)
+  }
   // listr2 reacts a moment after a change, so all that comes later waits for its turn.
   let queue = Promise.resolve()
   let waiting = 0
@@ -63,20 +53,20 @@ export const openDisplay = (options: DisplayOptions): Display => {
     return queue
   }
   const suspend: Display['suspend'] = async (work) => {
-    await inTurn(() => lists.suspend())
+    await inTurn(() => screen.suspend())
     try {
       return await work()
     } finally {
-      lists.screen.suspensions -= 1
+      screen.resume()
     }
   }
   return {
     onEvent: (entry, state) => void inTurn(() => lists.follow(entry, state)),
-    countDown: (silences) => lists.countDown(silences),
+    countDown: (silences) => screen.countDown(silences),
     note: (text) => {
-      if (waiting === 0) return lists.print(text)
+      if (waiting === 0) return screen.note(text)
       unwritten.push(text)
-      void inTurn(() => lists.print(...unwritten.splice(0, 1)))
+      void inTurn(() => print(unwritten.splice(0, 1)))
     },
     suspend,
     aroundHook: (run, hook) => {
@@ -85,9 +75,8 @@ export const openDisplay = (options: DisplayOptions): Display => {
     },
     end: () => inTurn(() => lists.end(false)),
     release: () => {
-      lists.screen.renderer?.end()
-      lists.suspend()
-      lists.print(...unwritten.splice(0))
+      screen.release()
+      print(unwritten.splice(0))
     },
   }
 }
@@ -97,27 +86,14 @@ export const openDisplay = (options: DisplayOptions): Display => {
  * between them. A step that wasn't planned begins a new list.
  */
 class TaskLists {
-  readonly screen: Screen = {
-    renderer: null,
-    suspensions: 0,
-    onFrame: () => this.#current?.wakeTasks(),
-  }
-  readonly #logger: LineLogger
+  readonly screen: TaskScreen
   #steps: readonly Step[] = []
   #listEnded: Promise<unknown> = Promise.resolve()
-  /** The time of what is being logged. It's null until the first event. */
-  #at: string | null = null
   #lastProblem: string | null = null
   #hasBug = false
-  #silences: readonly Silence[] = []
-  /** A list has the countdown in its footer. */
-  readonly #countdown = new CountdownLine(() => {
-    const isFree = this.#current === undefined && this.screen.renderer === null
-    return isFree && this.screen.suspensions === 0 ? countdownOf(this.#silences) : null
-  })
 
-  constructor(private readonly options: DisplayOptions) {
-    this.#logger = new LineLogger(options.write, () => formatTime(this.#at ?? ''))
+  constructor(private readonly options: ScreenOptions) {
+    this.screen = new TaskScreen(options, () => this.#current?.wakeTasks())
   }
 
   get #current(): Step | undefined {
@@ -125,8 +101,7 @@ class TaskLists {
   }
 
   async follow({ at, event }: Entry, state: RotationState): Promise<void> {
-    this.#at = at
-    this.#countdown.clear()
+    this.screen.at = at
     await this.#advance(event, state)
     const step = this.#current
     if (step?.follow(event)) {
@@ -134,39 +109,14 @@ class TaskLists {
       await tasksCatchUp()
     }
     const notice = this.#noticeOf({ at, event })
-    if (notice !== null) this.#printNotice(notice)
-  }
-
-  countDown(silences: readonly Silence[]): void {
-    this.#silences = silences
-    if (this.options.live && silences.length > 0) this.#countdown.start()
-    else this.#countdown.stop()
+    if (notice !== null) this.screen.log(notice)
   }
 
   async announceHook(hook: string): Promise<void> {
     // This hook runs after the last step has done its work, so its output belongs below the list.
     if (hook === 'after-change') await this.end(true)
-    this.#at = new Date().toISOString()
-    this.#printNotice(`Running --${hook}`)
-  }
-
-  /** Prints above the list. */
-  print(...texts: readonly string[]): void {
-    this.#countdown.clear()
-    this.screen.renderer?.clear()
-    for (const text of texts) {
-      if (this.options.live || this.#current === undefined) this.options.write(text)
-      else {
-        this.#at = new Date().toISOString()
-        this.#logger.log('OUTPUT', text)
-      }
-    }
-  }
-
-  suspend(): void {
-    this.screen.suspensions += 1
-    this.#countdown.clear()
-    this.screen.renderer?.clear()
+    this.screen.at = null
+    this.screen.log(`Running --${hook}`)
   }
 
   async end(wasLeft: boolean): Promise<void> {
@@ -178,11 +128,6 @@ class TaskLists {
     if (this.#hasBug) return
     this.#hasBug = true
     this.options.write(`A bug in the progress display didn't stop the rotation: ${error}`)
-  }
-
-  #printNotice(text: string): void {
-    if (this.options.live) this.print(text)
-    else this.#logger.log('OUTPUT', text)
   }
 
   async #advance(event: RotationEvent, state: RotationState): Promise<void> {
@@ -218,25 +163,12 @@ class TaskLists {
   }
 
   async #beginList(name: RotationStep, state: RotationState): Promise<void> {
-    const { live, brief = false } = this.options
     const first = new Step(name, state)
     first.status = 'running'
     this.#steps = [first, ...stepsAfter(name, state).map((later) => new Step(later, state))]
-    const list = new Listr<unknown, typeof TerminalRenderer, 'simple'>(
-      this.#steps.map((step) => stepTask(step, live, () => countdownOf(this.#silences))),
-      {
-        renderer: TerminalRenderer,
-        rendererOptions: { screen: this.screen },
-        fallbackRenderer: 'simple',
-        fallbackRendererCondition: !live,
-        fallbackRendererOptions: { logger: this.#logger },
-        silentRendererCondition: brief,
-        // Otherwise, listr2 exits at the first Ctrl-C, in the middle of a command.
-        registerSignalListeners: false,
-      },
+    this.#listEnded = this.screen.run(
+      this.#steps.map((step) => stepTask(step, this.options.live, () => this.screen.countdown)),
     )
-    // A list fails if a step has stopped, which the command reports.
-    this.#listEnded = list.run().catch(() => undefined)
     await Promise.race([first.changed(), this.#listEnded])
     await tasksCatchUp()
   }

@@ -22,12 +22,15 @@ export const awaitingRemoval = (until: string): string =>
     'command that writes to the store removes it. A repair waits until then.',
   ].join('\n')
 
+/** A wait as a log has it. The times are UTC, ISO 8601. */
+export const formatWait = (at: string, until: string, reason: string): string =>
+  `Waiting ${formatDuration(Date.parse(until) - Date.parse(at))} (until ${formatTime(until)}): ${reason}`
+
 /** The line for a wait, a hook or a signature; null for other events. */
 export const noticeOf = (at: string, event: RotationEvent): string | null => {
   switch (event.type) {
     case 'wait': {
-      const duration = formatDuration(Date.parse(event.until) - Date.parse(at))
-      const waiting = `Waiting ${duration} (until ${formatTime(event.until)}): ${WAITS[event.reason]}`
+      const waiting = formatWait(at, event.until, WAITS[event.reason])
       return event.reason === 'confirmation' ? `${waiting}\n${AFTER_CONFIRMATION_WAIT}` : waiting
     }
     case 'copy':

@@ -216,9 +216,11 @@ export class Tasks {
     return summary
   }
 
-  /** Makes a secret's other copies replicas. What is left is an issue, and stops nothing. */
+  /** Makes a secret's other copies replicas. What is left is an issue, and only an interrupt stops. */
   async link(secret: SecretCopies, linking: Pick<Linking, 'primary' | 'without'>): Promise<void> {
-    this.#unlinked.push(...(await this.tryToLink(secret, linking)))
+    const problems = await this.tryToLink(secret, linking)
+    this.#unlinked.push(...problems)
+    if (problems.length > 0 && this.context.host.signal?.aborted) stopAt([{ code: 'INTERRUPTED' }])
   }
 
   /** The same, for a caller that links again later. */
@@ -229,7 +231,8 @@ export class Tasks {
       isUrgent: this.plan.action === 'failover',
       clock: services.clock,
       signal: host.signal,
-      onWait: (regions) => host.emit?.({ type: 'linking', name: secret.name, regions }),
+      onWait: (regions, failed) =>
+        host.emit?.({ type: 'linking', name: secret.name, regions, failed }),
     })
   }
 
