@@ -45,6 +45,12 @@ export const hasFlag = (line: CommandLine, flag: string): boolean =>
 const isList = (flag: Command.Flag.Cached | undefined): boolean =>
   flag?.type === 'option' && flag.multiple === true
 
+/** A role from `doctor --print-policy --read-only` can run these, but not with `--admin-login`. */
+const READ_ONLY = ['check', 'doctor', 'clusters list']
+
+const mayNeedOtherRole = (line: CommandLine, next: string): boolean =>
+  READ_ONLY.includes(line.command) && !hasFlag(line, 'admin-login') && !READ_ONLY.includes(next)
+
 /** A command that can be pasted, with the family and those typed flags that it accepts. */
 export const formatCommand = (
   line: CommandLine,
@@ -52,8 +58,11 @@ export const formatCommand = (
   changes: FlagChanges = {},
 ): string => {
   const [own, accepted] = [line.flagsOf(line.command), line.flagsOf(command)]
+  const dropped = mayNeedOtherRole(line, command)
+    ? [...NEVER_REPEATED, 'role-name']
+    : NEVER_REPEATED
   const carriesOver = ({ name }: TypedFlag): boolean => {
-    if (!(name in accepted) || name in changes || NEVER_REPEATED.includes(name)) return false
+    if (!(name in accepted) || name in changes || dropped.includes(name)) return false
     if (name === 'due' && BY_HAND.some((flag) => changes[flag])) return false
     if (command === line.command) return true
     // `--admin` is a switch of `store get`, and takes a name elsewhere.

@@ -245,6 +245,11 @@ export const identityFlags = {
     helpGroup: 'client',
   }),
   'role-arn': Flags.string({ summary: 'Role to assume', helpValue: 'ARN', helpGroup: 'client' }),
+  'role-name': Flags.string({
+    summary: "Assume this role instead, in the account of each family's role",
+    helpValue: 'NAME',
+    helpGroup: 'client',
+  }),
   accounts: Flags.string({
     summary: 'YAML file with several accounts and roles',
     helpValue: 'FILE',
@@ -253,15 +258,6 @@ export const identityFlags = {
   'endpoint-url': Flags.string({
     summary: "Endpoint instead of AWS's",
     helpValue: 'URL',
-    helpGroup: 'client',
-  }),
-}
-
-/** Only for commands that change nothing, so that no printed command that writes repeats it. */
-export const roleNameFlag = {
-  'role-name': Flags.string({
-    summary: "Assume this role instead, in the account of each family's role",
-    helpValue: 'NAME',
     helpGroup: 'client',
   }),
 }

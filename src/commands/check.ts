@@ -88,7 +88,6 @@ It changes nothing, and locks no user. Without FAMILY, it checks all families.`
       helpGroup: 'client',
     }),
     ...shared.lockFlag,
-    ...shared.roleNameFlag,
   }
 
   async run() {

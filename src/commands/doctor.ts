@@ -38,7 +38,6 @@ export default class Doctor extends FamilyCommand {
     ...shared.notifyFlags,
     ...shared.hsmFlags,
     ...shared.lockFlag,
-    ...shared.roleNameFlag,
   }
 
   async run() {

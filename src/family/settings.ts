@@ -101,7 +101,7 @@ export interface Settings {
   /** A role to assume from each profile. */
   readonly roleArn?: string
   /**
-   * Replaces the name in `roleArn` and in the roles of `accountsFile`, for a run that needs fewer
+   * Replaces the name in `roleArn` and in the roles of `accountsFile`, for a run that needs other
    * permissions. `lockstep.yaml` can't have it.
    */
   readonly roleName?: string

@@ -2,7 +2,6 @@ import { expect, test } from '@jest/globals'
 import { lockstepInWorker, projectPath } from '../helpers/lockstep.js'
 import { tempFolders } from '../helpers/temp-folder.js'
 import { startAccounts } from './accounts.js'
-import { DR_ROLE } from './policies.js'
 
 const newFolder = tempFolders()
 const FAILOVER = 'dr failover payments --lost us-east-1'
@@ -17,7 +16,7 @@ test("the role lockstep-dr can fail over and back, and the job's role can't", as
     LOCKSTEP_STATE_DIR: await newFolder(),
   }
   const asJob = (line: string) => lockstepInWorker(`${line} --yes --json`.split(' '), { env })
-  const asOperator = (line: string) => asJob(`${line} --role-arn ${DR_ROLE}`)
+  const asOperator = (line: string) => asJob(`${line} --role-name lockstep-dr`)
   expect((await asJob('rotate start payments')).json.error).toBeNull()
   expect((await asOperator('rotate admin payments')).json.error).toBeNull()
   await fleet.fault('region-lost', '--region', 'us-east-1', '--fast')
