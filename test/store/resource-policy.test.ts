@@ -54,5 +54,6 @@ test.each<[string, Record<string, string>, boolean]>([
     false,
     denied,
   ])
+  expect(isDenied('lockstep-dr', action, keys)).toBe(false)
   expect(isDenied('lockstep-check', action, keys)).toBe(action !== 'GetSecretValue')
 })
