@@ -1,6 +1,7 @@
 import { readFile } from 'node:fs/promises'
 import { expect, test } from '@jest/globals'
 import { parse } from 'yaml'
+import { ADMIN_PASSWORD } from '../helpers/families.js'
 import { hasProgram } from '../helpers/has-program.js'
 import { BY_HAND, openReader } from '../helpers/runbook-reader.js'
 import { fleetFixture } from '../helpers/simulator.js'
@@ -37,14 +38,18 @@ pasting('a reader gets through every disaster by pasting the blocks of the runbo
   await using reader = await openReader(await fleetOf('drill.yaml', { behaviour }), DRILL)
   const { fleet, paste } = reader
   expect(reader.warnings).toBe('')
+  expect(reader.page).not.toContain('\\n')
   await paste('Have this ready')
   await paste('A password has leaked')
-  await paste('Set it on the HSMs', { only: /payments\/admin-password/, cluster: 'eu-west-1' })
+  await paste("Get the admin's", { except: /payments\/admins/, cluster: 'eu-west-1' })
   await paste('Rotate the admins')
 
   await fleet.fault(...LOST, '--fast')
-  await paste('Save the password', { cluster: 'eu-west-1' })
-  await paste('Set it on the HSMs', { except: /payments\/admin-password/ })
+  await paste("Get the admin's", { only: /payments\/admins/ })
+  const mistyped = await paste('Save the new', { confirmation: 'TEST-typo-1' })
+  expect(mistyped.match(/.*saved.*/gi)).toEqual(['Not saved: they differ'])
+  await paste('Save the new', { only: /put-secret-value/ })
+  await paste('Set it on the HSMs', { cluster: 'eu-west-1' })
   expect(await paste('Fail over', { only: /us-east-1/, exitCode: 6 })).toContain(
     'eu-west-1 is ready',
   )
@@ -57,20 +62,26 @@ pasting('a reader gets through every disaster by pasting the blocks of the runbo
 
   await fleet.fault(...LOST, '--off')
   await paste('Fail back')
+  await paste('Go cold again')
 
   const restored = await paste('Restore a cluster from a backup', {
-    except: /lockstep/,
+    except: /^(lockstep|rm)/,
     cluster: 'eu-west-1',
   })
   await reader.configure({
     ...DRILL,
     destination: [...DRILL.destination, /eu-west-1\/cluster-\w+/.exec(restored)?.[0]],
   })
-  const refusal = await paste('Restore a cluster from a backup', { only: /lockstep/, exitCode: 3 })
+  const refusal = await paste('Restore a cluster from a backup', {
+    only: /lockstep repair/,
+    exitCode: 3,
+  })
   for (const advice of refusal.match(/(?<=^ +)lockstep .*file:.*/gm) ?? []) await reader.run(advice)
+  await paste('Restore a cluster from a backup', { only: /^rm/ })
+  expect(await reader.run('ls')).not.toContain('password')
 
   expect(await paste('Every quarter', { only: /check/ })).toContain('payments is ready')
-  expect((await fleet.check(APP, BY_HAND)).hsms).toMatchObject(Array(8).fill({ match: true }))
+  expect((await fleet.check(APP, BY_HAND)).hsms).toMatchObject(Array(6).fill({ match: true }))
   expect(reader.unpasted()).toEqual([
     'lockstep dr failover payments --lost eu-west-1',
     'lockstep dr failover payments --lost ap-southeast-2',
@@ -106,3 +117,24 @@ test('the runbook warns of a missing replica, names the profile, and rotates alt
   expect(reader.page.match(/^lockstep rotate start/gm)).toHaveLength(2)
   expect(reader.page.match(/aws \w+ [\w-]+ --(?!.*--profile).*/g)).toBeNull()
 })
+
+pasting(
+  "the runbook warns of the jobs' role, and of a topic that is lost with the source",
+  async () => {
+    await using reader = await openReader(fleetFixture('drill.yaml'), {
+      ...DRILL,
+      'role-arn': 'arn:aws:iam::111122223333:role/lockstep',
+      notify: 'sns:arn:aws:sns:us-east-1:111122223333:hsm',
+    })
+    expect(reader.warnings).toContain('notifications go only to us-east-1')
+    expect(reader.warnings).toContain('--role-name lockstep-dr')
+
+    const page = await reader.run('lockstep dr runbook payments --role-name lockstep-dr')
+    expect(page).not.toMatch(/usual role|role\/lockstep(?!-dr)/)
+    expect(page.match(/^lockstep (?!.*--role-name lockstep-dr).*/gm)).toBeNull()
+
+    await reader.paste('A day without lockstep')
+    const choice = { except: /payments\/admins/, cluster: 'eu-west-1' }
+    expect(await reader.paste("Get the admin's", choice)).toContain(ADMIN_PASSWORD)
+  },
+)

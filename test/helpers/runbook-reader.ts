@@ -1,5 +1,4 @@
 import { execFile } from 'node:child_process'
-import { existsSync, readFileSync } from 'node:fs'
 import { readFile, symlink, writeFile } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { promisify, stripVTControlCharacters } from 'node:util'
@@ -14,9 +13,11 @@ export const BY_HAND = 'TEST-by-hand-1'
 interface Choice {
   readonly only?: RegExp
   readonly except?: RegExp
-  /** The Region of the cluster to choose first. */
+  /** The Region of the cluster to choose from a menu. */
   readonly cluster?: string
   readonly exitCode?: number
+  /** What to type when a password must be confirmed. */
+  readonly confirmation?: string
 }
 
 const blocksIn = (markdown: string, language: string): string[] =>
@@ -25,24 +26,31 @@ const blocksIn = (markdown: string, language: string): string[] =>
     .slice(1)
     .map((part) => part.slice(0, part.indexOf('\n```')))
 
-const isChoice = (block: string) => block.startsWith('REGION=')
+/** The number of a Region's cluster in a menu, or else the highest: that of the newest backup. */
+const numberIn = (menu: string, region: string | undefined): string => {
+  const items = [...menu.matchAll(/(\d+)\) (\S+)/g)]
+  return items.find(([, , word]) => word === region)?.[1] ?? String(items.length)
+}
 
 /** One Bash on a terminal, whose operator answers what its programs ask. */
 const openShell = (cwd: string, env: Record<string, string>) => {
   const loop =
     'set -o pipefail; sleep() { :; }; while read -r; do . ./block.sh; echo "[exit $?]"; done'
   const terminal = spawn('bash', ['-c', loop], { name: 'dumb', cwd, env, cols: 200 })
-  const fetched = join(cwd, 'admin-password')
-  const adminPassword = () =>
-    existsSync(fetched) ? readFileSync(fetched, 'utf8').trim() : ADMIN_PASSWORD
+  let adminPassword: string = ADMIN_PASSWORD
 
   /** @param lines what to type into a utility */
-  const run = async (block: string, exitCode = 0, lines: string[] = []): Promise<string> => {
+  const run = async (block: string, choice: Choice = {}, lines: string[] = []): Promise<string> => {
+    const { exitCode = 0, cluster, confirmation = BY_HAND } = choice
     await writeFile(join(cwd, 'block.sh'), `${block}\n`)
     let [screen, answered, line] = ['', 0, '']
+    const passwordFor = (question: string): string => {
+      if (/Confirm password: ?$/.test(question)) return confirmation
+      return /^login.* admin/.test(line) ? adminPassword : BY_HAND
+    }
     const answerTo = (question: string): string | undefined => {
-      if (/(password|Current password of .+): ?$/.test(question))
-        return /^login.* admin/.test(line) ? adminPassword() : BY_HAND
+      if (question.endsWith('#? ')) return numberIn(question, cluster)
+      if (/(password|Current password of .+): ?$/.test(question)) return passwordFor(question)
       if (/\(y\/n\)\?? ?$/i.test(question)) return 'y'
       if (!/(^|\n)[\w.@ -]+> ?$/.test(question)) return undefined
       line = lines.shift() ?? 'quit'
@@ -61,6 +69,7 @@ const openShell = (cwd: string, env: Record<string, string>) => {
     })
     if (!screen.endsWith(`[exit ${exitCode}]\n`))
       throw new Error(`${block}\n${screen.slice(-3000)}`)
+    if (/get-secret-value.*\/admin/s.test(block)) adminPassword = String(screen.split('\n').at(-3))
     return screen
   }
   return { run, close: () => terminal.kill() }
@@ -95,17 +104,17 @@ export const openReader = async (fleetFile: object | string, family: object) => 
   )
   const page = await read('runbook.md')
   const shell = openShell(cwd, env)
-  const left = new Set(blocksIn(page, 'sh').filter((block) => !isChoice(block)))
+  const left = new Set(blocksIn(page, 'sh'))
 
   /** Pastes the blocks under a heading. @returns their screens */
-  const paste = async (heading: string, { only = /^/, except, cluster, exitCode }: Choice = {}) => {
+  const paste = async (heading: string, choice: Choice = {}) => {
+    const { only = /^/, except } = choice
     const section = page.split(/^#+ (?:\d\. )?/m).find((part) => part.startsWith(heading))
     if (section === undefined) throw new Error(`the runbook has no "${heading}"`)
-    const choice = blocksIn(page, 'sh').find((block) => block.startsWith(`REGION=${cluster} `))
-    let screens = choice === undefined ? '' : await shell.run(choice)
+    let screens = ''
     for (const block of blocksIn(section, 'sh')) {
-      if (isChoice(block) || !only.test(block) || except?.test(block)) continue
-      screens += await shell.run(block, exitCode, blocksIn(section, 'text').join('\n').split('\n'))
+      if (!only.test(block) || except?.test(block)) continue
+      screens += await shell.run(block, choice, blocksIn(section, 'text').join('\n').split('\n'))
       left.delete(block)
     }
     return screens

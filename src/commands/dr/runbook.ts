@@ -8,7 +8,10 @@ export default class DrRunbook extends FamilyCommand {
   static override description =
     "It's Markdown, with this family's commands for a failover, a failback, a restore, a leak, and a day without lockstep. They repeat the flags that you give here."
   static exitCodes = { 0: 'written', 3: 'not written' }
-  static override examples = ['lockstep dr runbook payments --out runbook.md']
+  static override examples = [
+    'lockstep dr runbook payments --out runbook.md',
+    'lockstep dr runbook payments --role-name lockstep-dr --out runbook.md',
+  ]
   static override args = shared.familyArg
   static override flags = { ...shared.outFlag, ...shared.hsmFlags }
 
@@ -18,13 +21,14 @@ export default class DrRunbook extends FamilyCommand {
     const path = flags.out === '-' ? undefined : flags.out
     if (path !== undefined) await requireOut(path, 'runbook')
     const facts = await this.openWith(settings).runbook()
-    const markdown = renderRunbook({ ...facts, settings, line: this.line })
+    const page = { ...facts, settings, line: this.line }
+    const markdown = renderRunbook(page)
     if (path === undefined) this.logRaw(markdown)
     else {
       await writeOut(path, `${markdown}\n`, { mode: 0o644 })
       this.log(`Wrote ${path}. Print it, or keep it where an outage can't reach it.`)
     }
-    for (const gap of gapsIn(facts)) this.note(`Warning: ${gap}`)
+    for (const gap of gapsIn(page)) this.note(`Warning: ${gap}`)
     return { schemaVersion: 1, family: settings.name, ...facts, markdown }
   }
 }

@@ -1,4 +1,4 @@
-import { parseResource } from '../../aws/access.js'
+import { accessOf, type Identity, parseResource, roleBeside } from '../../aws/access.js'
 import { connectTo } from '../../aws/secrets-manager.js'
 import type { UtilityName } from '../../clusters/choose-utility.js'
 import { hasCode, LockstepError } from '../../common/errors.js'
@@ -10,6 +10,7 @@ import { copiesAmong } from '../../store/sightings.js'
 import type { SecretCopies } from '../../store/store.js'
 import { learnLostIfStored } from '../actions/lost.js'
 import { plan } from '../actions/plan.js'
+import { OF_ADMINS } from '../inputs/admin-store.js'
 import { adminSecretsOf, clustersOf, coldIdsIn, scheduleOf, userKeysIn } from '../members.js'
 import type { Context, Services } from '../services/services.js'
 import { requireRecoverable } from './tasks.js'
@@ -34,7 +35,7 @@ export interface RunbookSecret {
   readonly arn: string | null
   /** The Region that the settings give it. */
   readonly home: RegionName
-  readonly profile: string | null
+  readonly identity: Identity
   /** The family's Regions that have answered without a copy. */
   readonly missingIn: readonly RegionName[]
   /** Those in which it couldn't be read, apart from the lost ones. */
@@ -68,13 +69,15 @@ export const runbook = async (context: Context<Services>): Promise<RunbookFacts>
     storedSecrets(context, 'admin-store'),
     adminPasswordSecrets(context),
   ])
+  const { roleArn, roleName } = settings
+  const familyRole = roleArn && roleName ? roleBeside(roleArn, roleName) : roleArn
   const clusters = clustersOf(settings).map(({ clusterId, region, profile }) => {
     const listed = survey.clusters.find((other) => other.clusterId === clusterId)
     return {
       clusterId,
       region: region as RegionName,
       profile: listed?.profile ?? profile ?? settings.profiles?.[0] ?? null,
-      roleArn: listed?.roleArn ?? settings.roleArn ?? null,
+      roleArn: listed?.roleArn ?? familyRole ?? null,
       isCold: coldIdsIn(settings).includes(clusterId),
       zones: listed?.zones ?? [],
     }
@@ -100,20 +103,19 @@ const planIfPossible = async (context: Context) => {
   }
 }
 
+/** Unlike a recovery, it opens no store for a change, and asks for no file's passphrase. */
 const storedSecrets = async (context: Context<Services>, setting: 'store' | 'admin-store') => {
   const { settings, services } = context
   const ofUsers = { store: settings.store, users: secretsOf(scheduleOf(settings)) }
   const kept = setting === 'store' ? ofUsers : adminSecretsOf(settings)
   if (kept?.store?.kind !== 'secretsmanager') return []
   const use =
-    setting === 'store'
-      ? { users: userKeysIn(settings) }
-      : { of: 'admins' as const, users: kept.users, alternate: false }
+    setting === 'store' ? { users: userKeysIn(settings) } : { ...OF_ADMINS, users: kept.users }
   const store = await services.openStore({ ...use, mayCreate: false, readsLater: true })
-  const { profile } = await services.aws.accessTo(parseResource(kept.store.id))
+  const identity = accessOf(await services.aws.accessTo(parseResource(kept.store.id)))
   const all = kept.users.flatMap((user) => store.copiesOf?.(user) ?? [])
   return Promise.all(
-    all.map(async (copies) => ({ setting, profile, ...(await lookAt(context, copies)) })),
+    all.map(async (copies) => ({ setting, identity, ...(await lookAt(context, copies)) })),
   )
 }
 
@@ -136,7 +138,7 @@ const adminPasswordSecrets = (context: Context<Services>) => {
       const copies = new RegionalSecret(resource.id, [...regions], 'admin', aws, connect)
       return {
         setting: 'admin-password',
-        profile: access.profile,
+        identity: accessOf(access),
         ...(await lookAt(context, copies)),
       }
     }),

@@ -5,6 +5,7 @@ import { shellWord } from '../../../common/text.js'
 import type { RunbookSecret } from '../../../family/recovery/runbook.js'
 import { approvalFile } from '../../../hsm/cmu/tokens.js'
 import { code, codeBlock, text } from '../../../report/markdown-text.js'
+import { formatFlags } from '../../catalog/command-words.js'
 import {
   atChosen,
   chooseCluster,
@@ -23,17 +24,19 @@ export const byHand = (page: Page): Paragraphs => {
   const secrets = page.secrets.filter(({ setting }) => setting === 'store')
   return [
     "Applications that work keep working without lockstep. Do this only if a password must be set today. Stop the applications and lockstep's scheduled jobs first. If a command fails, stop there: about five failed logins lock a user or an admin.",
-    'Go through these steps for **each running cluster that you can reach**, in this order, with the same password. Choose **one** at a time:',
-    ...chooseCluster(page),
-    '### Save the password',
-    'Choose 8 to 32 letters and digits. Keep the old password too: to roll back, repeat the steps with it.',
+    ...assumeRole(page),
+    "### Get the admin's password",
+    ...showAdminPassword(page),
+    '### Save the new password',
+    'Choose 8 to 32 letters and digits. To roll back, repeat the steps from here with the old password.',
     ...(secrets.length === 0
-      ? ['Save the new one where your applications get it.']
+      ? ['Save the new one where your applications get it, and keep the old one.']
       : secrets.flatMap((secret) => saveIn(page, secret))),
     '### Set it on the HSMs',
-    ...fetchAdminPassword(page),
+    'Repeat this step for **each running cluster that you can reach**. Choose one:',
+    chooseCluster(page),
     ...setPassword(page),
-    'After the last cluster, start the applications in those Regions.',
+    "After the last cluster, start the applications in those Regions, and close this terminal. If it showed the admin's password and is recorded, rotate the admins soon.",
     '### When lockstep is back',
     ...(secrets.length === 0
       ? [
@@ -47,84 +50,128 @@ export const byHand = (page: Page): Paragraphs => {
           'If a Region was lost, run its line under "Fail over", even if it\'s back by now, and later fail back. lockstep keeps your password if every running cluster accepts it. If none was lost:',
           lockstep(page, 'repair'),
         ]),
+    'Then start the scheduled jobs again.',
+  ]
+}
+
+/** A secret's policy may admit only the role. The subshell keeps its keys from later commands. */
+const assumeRole = ({ secrets }: Page): Paragraphs => {
+  const identity = secrets.find(({ identity }) => identity.roleArn)?.identity
+  if (identity === undefined) return []
+  const { roleArn, externalId, profile } = identity
+  const keys = 'AWS_ACCESS_KEY_ID AWS_SECRET_ACCESS_KEY AWS_SESSION_TOKEN'
+  return [
+    'The blocks below reach the secrets through your role, with this function:',
+    shell(
+      'with_role() (',
+      '  KEYS=$(AWS_STS_REGIONAL_ENDPOINTS=regional aws sts assume-role --region "$REGION" \\',
+      `    ${formatFlags({ 'role-arn': roleArn, 'external-id': externalId, profile })} --role-session-name by-hand \\`,
+      "    --query 'Credentials.[AccessKeyId, SecretAccessKey, SessionToken]' --output text) &&",
+      `  set -a && read -r ${keys} <<< "$KEYS" && "$@"`,
+      ')',
+    ),
   ]
 }
 
 /** The lines of a call to a secret's copy, by default in the chosen Region. */
 const call = (
-  page: Page,
   action: string,
-  secret: RunbookSecret,
+  { arn, name, identity }: RunbookSecret,
   rest = '',
   region = '"$REGION"',
 ): readonly string[] => {
-  const { arn, name, profile } = secret
+  const { profile, roleArn } = identity
   const id = arn?.split(':').map(shellWord).with(3, region).join(':') ?? shellWord(name)
-  const [source] = page.clusters
-  const isBehindRole = Boolean(source?.roleArn) && profile === source?.profile
-  const as = profile === null || isBehindRole ? '' : ` --profile ${shellWord(profile)}`
-  return [`aws secretsmanager ${action} --region ${region}${as} \\`, `  --secret-id ${id}${rest}`]
+  const aws = roleArn ? 'with_role aws' : 'aws'
+  const as = profile === null || roleArn ? '' : ` --profile ${shellWord(profile)}`
+  return [
+    `${aws} secretsmanager ${action} --region ${region}${as} \\`,
+    `  --secret-id ${id}${rest}`,
+  ]
 }
 
 const GET = 'get-secret-value --query SecretString --output text'
 
 /** As in a rotation, a PIN follows the password, and other keys stay. */
 const REPLACE_PASSWORD = [
-  `PASSWORD=\${PASSWORD:?} jq -c '(.username // .HSM_USER) as $user | (.password // .HSM_PASSWORD) as $old`,
+  `PASSWORD=$PASSWORD jq -c '(.username // .HSM_USER) as $user | (.password // .HSM_PASSWORD) as $old`,
   '  | del(.lockstep) | (.. | strings | select(. == $old)) = env.PASSWORD',
   `  | (.. | select(. == $user + ":" + $old)) = $user + ":" + env.PASSWORD' |`,
 ]
 
-const saveIn = (page: Page, secret: RunbookSecret): Paragraphs => [
-  `**Only if ${secret.home} is lost**, promote this Region's replica of ${code(secret.name)}. If AWS says that it isn't a replica, continue.`,
-  shell(...call(page, 'stop-replication-to-replica', secret)),
-  'Enter the new password:',
-  shell("read -rsp 'New password: ' PASSWORD"),
-  `Write it, only once in each Region. The old one becomes AWSPREVIOUS. If ${secret.home} isn't lost, do this only there: its replicas follow.`,
-  shell(
-    ...call(page, GET, secret, ' |'),
-    ...REPLACE_PASSWORD,
-    ...call(page, 'put-secret-value --secret-string file:///dev/stdin', secret, ' &&'),
-    'unset PASSWORD',
-  ),
-  ...(page.settings.alternate
-    ? [
-        'Below, change only the user in use:',
-        shell(...call(page, GET, secret, ' |'), "jq -r '.username // .HSM_USER'"),
-      ]
-    : []),
+const inEachRegion = (...lines: readonly string[]): readonly string[] => [
+  `for REGION in \${REGIONS:?}; do`,
+  ...lines.map((line) => `  ${line}`),
+  'done',
 ]
 
-const fetchAdminPassword = (page: Page): Paragraphs => {
+const saveIn = (page: Page, secret: RunbookSecret): Paragraphs => {
+  const { home, name, missingIn } = secret
+  const replicas = [...new Set(page.clusters.map(({ region }) => region))].filter(
+    (region) => region !== home && !missingIn.includes(region),
+  )
+  return [
+    `Normally, you write ${code(name)} only in ${home}:`,
+    shell(`REGIONS=${home}`),
+    ...(replicas.length === 0
+      ? []
+      : [
+          `**Only if ${home} is lost**, or you have yet to fail back to it, promote the replicas instead. If AWS says that one isn't a replica, continue.`,
+          shell(
+            `REGIONS=${shellWord(replicas.join(' '))}`,
+            ...inEachRegion(...call('stop-replication-to-replica', secret)),
+          ),
+        ]),
+    'Enter the password twice. This must say "Saved" for each of those Regions. `get-secret-value --version-stage AWSPREVIOUS` then has the old one.',
+    shell(
+      "read -rsp 'New password: ' PASSWORD && echo && read -rsp 'Confirm password: ' AGAIN && echo &&",
+      `if [[ $PASSWORD != "$AGAIN" ]]; then echo 'Not saved: they differ'`,
+      `elif ! [[ $PASSWORD =~ ^[^:[:space:]]{8,32}$ ]]; then echo 'Not saved: use 8 to 32 letters and digits'; else`,
+      ...inEachRegion(
+        ...call(GET, secret, ' |'),
+        ...REPLACE_PASSWORD,
+        ...call('put-secret-value --secret-string file:///dev/stdin', secret, ' > /dev/null &&'),
+        'echo "Saved in $REGION"',
+      ),
+      'fi; unset PASSWORD AGAIN',
+    ),
+    ...(page.settings.alternate
+      ? [
+          'Below, change only the user in use:',
+          shell(...call(GET, secret, ' |'), "jq -r '.username // .HSM_USER'"),
+        ]
+      : []),
+  ]
+}
+
+const showAdminPassword = (page: Page): Paragraphs => {
   const { adminStore, adminPasswords = [], admins = [] } = page.settings
-  const into = (filter: string) => `(umask 077; ${filter} > admin-password)`
-  const from = (setting: RunbookSecret['setting'], filter: string) => {
+  const from = (setting: RunbookSecret['setting'], key: string | null) => {
     const secret = page.secrets.find((other) => other.setting === setting)
     if (secret === undefined) return false
     const region = secret.missingIn.length > 0 ? secret.home : undefined
-    return shell(...call(page, GET, secret, ' |', region), into(filter))
+    if (key === null) return shell(...call(GET, secret, '', region))
+    const filter = shellWord(`.[${JSON.stringify(key)}]`)
+    return shell(...call(GET, secret, ' |', region), `jq -er ${filter}`)
   }
   const form = adminPasswords.length === 1 ? adminPasswords[0]?.value : undefined
-  const configured =
-    form?.kind === 'secretsmanager' &&
-    from(
-      'admin-password',
-      form.key === null ? 'cat' : `jq -er ${shellWord(`.[${JSON.stringify(form.key)}]`)}`,
-    )
-  const copy =
-    "Copy the admin's password into the file `admin-password`, and delete that when you're done:"
-  if (adminStore === undefined) return [configured && copy, configured]
+  const configured = form?.kind === 'secretsmanager' && from('admin-password', form.key)
+  const stored = from('admin-store', 'password')
+  const choose = stored || configured ? ['Choose a Region that answers:', chooseCluster(page)] : []
+  const show = 'This shows the password, so **stop sharing your screen**:'
+  if (adminStore === undefined)
+    return configured ? [...choose, show, configured] : ["Don't continue without it."]
 
   const path = code(`.users["CO:${admins[0]?.value.name}"].current.password`)
-  const stored = from('admin-store', 'jq -er .password')
   const where =
     adminStore.kind === 'file'
       ? code(`age --decrypt ${shellWord(adminStore.path)}`)
       : 'the command of `admin-store`, with `LOCKSTEP_STORE_ACTION=read`,'
   return [
-    stored ? copy : `The admin's password is ${path} in what ${where} prints.`,
+    ...choose,
+    stored ? show : `The admin's password is ${path} in what ${where} prints.`,
     stored,
-    configured && 'If the admins were never rotated, it has none. Then use:',
+    configured && 'Only if that has no value, because the admins were never rotated:',
     configured,
     "A cluster that was cold when the admins were rotated, and wasn't repaired since, has an earlier password.",
   ]

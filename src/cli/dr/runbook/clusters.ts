@@ -1,8 +1,10 @@
 import { shellWord } from '../../../common/text.js'
+import type { RunbookCluster } from '../../../family/recovery/runbook.js'
 import { formatFlags } from '../../catalog/command-words.js'
 import {
   atChosen,
   chooseCluster,
+  compareKeys,
   describeCluster,
   lockstep,
   type Page,
@@ -11,6 +13,14 @@ import {
 } from './page.js'
 
 const HSMS_TAKE = 'Each takes five minutes or more. **Paste it once:** every call adds an HSM.'
+
+const atCluster = ({ region, profile, roleArn }: RunbookCluster): string =>
+  formatFlags({ region, profile: roleArn === null ? profile : null })
+
+const waitForHsms = (describe: string): readonly string[] => [
+  `  while ${describe} \\`,
+  `    --query 'Clusters[0].Hsms[].State' --output text | grep IN_PROGRESS; do sleep 15; done`,
+]
 
 /** The second HSM waits for the first, as in AWS's own template. Without zones, it asks AWS. */
 const createHsms = (at: string, clusterId: string, zones: readonly string[] = []): string => {
@@ -27,8 +37,7 @@ const createHsms = (at: string, clusterId: string, zones: readonly string[] = []
     ...loop,
     `  aws cloudhsmv2 create-hsm ${at} --cluster-id ${clusterId} \\`,
     '    --availability-zone "$ZONE" --query Hsm.HsmId --output text || break',
-    `  while ${describe} \\`,
-    `    --query 'Clusters[0].Hsms[].State' --output text | grep IN_PROGRESS; do sleep 15; done`,
+    ...waitForHsms(describe),
     'done',
   )
 }
@@ -38,33 +47,54 @@ export const coldStart = (page: Page): Paragraphs => {
   const cold = page.clusters.filter(({ isCold }) => isCold)
   if (cold.length === 0) return []
   return [
-    'It starts with the passwords and keys of its last backup. **Keep its applications stopped until it is repaired**, or they lock the user.',
-    ...cold.flatMap(({ clusterId, region, profile, roleArn, zones }) => [
-      `This creates two HSMs in ${region}. ${HSMS_TAKE}`,
-      createHsms(
-        formatFlags({ region, profile: roleArn === null ? profile : null }),
-        clusterId,
-        zones,
-      ),
+    'It starts with the passwords of its last backup. **Keep its applications stopped until it is repaired**, or they lock the user.',
+    ...cold.flatMap((cluster) => [
+      `This creates two HSMs in ${cluster.region}. ${HSMS_TAKE}`,
+      createHsms(atCluster(cluster), cluster.clusterId, cluster.zones),
     ]),
     'If a Region is lost, now run its line under "Fail over" again. Otherwise:',
     lockstep(page, 'repair'),
-    'Then give the applications there the addresses of the new HSMs, and start them.',
+    ...compareKeys(page, 'It lacks the keys that are newer than that backup.'),
+    'Then give the applications there the addresses of the new HSMs, and start them. When you no longer need it, see "Go cold again" under "Fail back".',
+  ]
+}
+
+/** How to delete the HSMs of each cold cluster. It's empty if the family has none. */
+export const goCold = (page: Page): Paragraphs => {
+  const cold = page.clusters.filter(({ isCold }) => isCold)
+  if (cold.length === 0) return []
+  return [
+    '### Go cold again',
+    'If you have started a cold cluster, stop its applications. **Continue only if the other clusters are ready, and have all its keys.** AWS makes a backup when it deletes an HSM. Keep that, the cluster, and its line in `lockstep.yaml`.',
+    ...cold.map((cluster) => {
+      const { clusterId, region } = cluster
+      const describe = describeCluster(atCluster(cluster), clusterId)
+      return shell(
+        `read -rp 'Delete all HSMs of ${clusterId} (${region})? (y/n) ' && [ "$REPLY" = y ] &&`,
+        `for HSM in $(${describe} \\`,
+        `    --query 'Clusters[0].Hsms[].HsmId' --output text); do`,
+        `  aws cloudhsmv2 delete-hsm ${atCluster(cluster)} --cluster-id ${clusterId} --hsm-id "$HSM" || break`,
+        ...waitForHsms(describe),
+        'done',
+      )
+    }),
   ]
 }
 
 /** How to make a new cluster from a backup, and take it into the family. */
 export const restore = (page: Page): Paragraphs => {
   const at = atChosen(page)
+  const { adminStore, lock } = page.settings
+  const clusterIds = page.clusters.map(({ clusterId }) => clusterId)
   return [
-    'This makes a new cluster, with the subnets and the HSM type of one that AWS still lists. Choose that **one**:',
-    ...chooseCluster(page),
-    "List the family's backups in that Region. This takes the newest; for another, set `BACKUP` to its ID afterward.",
+    'This makes a new cluster, with the Region, subnets and HSM type of one that AWS still lists. Choose that one by its number:',
+    chooseCluster(page),
+    'Choose a backup. **It has only the keys and users of its date.** Take the newest, or, if keys were deleted, the last one before that. If none will do, bring one from another Region with `aws cloudhsmv2 copy-backup-to-region`.',
     shell(
-      `aws cloudhsmv2 describe-backups ${at} --output json \\`,
-      `  --filters states=READY,clusterIds=${page.clusters.map(({ clusterId }) => clusterId).join(',')} |`,
-      `  jq -r '.Backups[] | [(.CreateTimestamp | todate? // .), .ClusterId, .BackupId] | @tsv' | sort | tee backups.txt`,
-      'BACKUP=$(tail -n 1 backups.txt | cut -f 3)',
+      `BACKUP=; select CHOICE in $(aws cloudhsmv2 describe-backups ${at} --filters states=READY --output json |`,
+      `  jq -r '.Backups[] | [(.CreateTimestamp | todate? // .), .SourceCluster // .ClusterId, .BackupId] | join("/")' |`,
+      `  grep -E '${clusterIds.join('|')}' | sort)`,
+      `do BACKUP=\${CHOICE##*/}; [ "$CHOICE" ] && break; done`,
     ),
     'Create the cluster, once:',
     shell(
@@ -80,12 +110,15 @@ export const restore = (page: Page): Paragraphs => {
     createHsms(at, '"$RESTORED"'),
     "Let this host and the applications into the new cluster's security group. In `lockstep.yaml`, on every host, add what this prints to the list `destination`, and remove a cluster that you have deleted:",
     shell('echo "$REGION/$RESTORED"'),
+    lock !== undefined &&
+      "Add its ID to your roles' policies too: they name each cluster for the lock table.",
     'The cluster has the passwords of its backup. **Repair it before applications log in:**',
     lockstep(page, 'repair'),
-    page.settings.adminStore === undefined
-      ? 'If it refuses the admin, add `--admin-password "$RESTORED=prompt" --retry`, and enter the password of the day of the backup.'
-      : "If it refuses the admin, run the first two commands that it prints. They use the admin's password of the day of the backup.",
-    page.utility === 'cloudhsm-cli' &&
-      'Keys that are newer than the backup are missing. The check under "Every quarter" names them.',
+    adminStore === undefined
+      ? 'If it rejects the admin, add `--admin-password "$RESTORED=prompt" --retry`, and enter the password of the day of the backup.'
+      : "If it rejects the admin, the backup may be from before a rotation of the admins. Run the first two commands that it prints, and then delete the file with that day's password:",
+    adminStore !== undefined && shell('rm -f "admin-password-$RESTORED"'),
+    ...compareKeys(page, 'The new cluster lacks the keys that are newer than its backup.'),
+    'Then give the applications the addresses of the new HSMs, and print this page again.',
   ]
 }

@@ -2,10 +2,10 @@ import { shellWord } from '../../../common/text.js'
 import type { RunbookFacts } from '../../../family/recovery/runbook.js'
 import type { Settings } from '../../../family/settings.js'
 import { codeBlock } from '../../../report/markdown-text.js'
-import { type CommandLine, type FlagChanges, formatCommand } from '../../command-line.js'
+import { type CommandLine, type FlagChanges, formatCommand, hasFlag } from '../../command-line.js'
 
 // A reader pastes a whole block. So alternatives get a block each, and nothing follows a command
-// that asks, since it would be taken for the answer.
+// that asks, unless `&&` joins them, since it would be taken for the answer.
 
 /** What a runbook is written from. */
 export interface Page extends RunbookFacts {
@@ -33,13 +33,29 @@ export const bullets = (...items: Paragraphs): string =>
 const hasProfiles = ({ clusters }: Page): boolean =>
   clusters.some(({ profile, roleArn }) => profile !== null && roleArn === null)
 
-/** A block for each cluster, which sets the variables of the blocks after it. */
-export const chooseCluster = (page: Page): Paragraphs =>
-  page.clusters.map(({ region, clusterId, profile }) =>
-    shell(
-      `REGION=${region} CLUSTER=${clusterId}${hasProfiles(page) ? ` PROFILE=${shellWord(profile ?? '')}` : ''}`,
-    ),
+/** A menu of the clusters, which sets the variables of the blocks after it. */
+export const chooseCluster = (page: Page): string => {
+  const choices = page.clusters.map(({ region, clusterId, profile }) =>
+    shellWord([region, clusterId, hasProfiles(page) ? profile : null].join(' ').trim()),
   )
+  return shell(
+    ...`select CHOICE in ${choices.join(' \\\n  ')}`.split('\n'),
+    `do read -r REGION CLUSTER${hasProfiles(page) ? ' PROFILE' : ''} <<< "$CHOICE"; [ "$CHOICE" ] && break; done`,
+  )
+}
+
+/** A check whose advice repeats the page's `--role-name`, which takes `--admin-login`. */
+export const checkCommand = ({ line }: Page, flags?: FlagChanges): string =>
+  formatCommand(line, 'check', { 'admin-login': hasFlag(line, 'role-name'), ...flags })
+
+/** How to find the keys that a cluster lacks, after the reason why it may lack some. */
+export const compareKeys = (page: Page, reason: string): Paragraphs =>
+  page.utility === 'cmu'
+    ? [`${reason} Compare the keys yourself: with CMU, lockstep can't.`]
+    : [
+        `${reason} This names those that another running cluster has, and prints AWS's command to copy them:`,
+        shell(checkCommand(page, { keys: true })),
+      ]
 
 /** The flags of AWS's CLI for the chosen cluster. */
 export const atChosen = (page: Page): string =>

@@ -1,15 +1,30 @@
-import { arnIn } from '../../../aws/access.js'
-import { formatDay, formatList } from '../../../common/text.js'
+import { arnIn, parseResource } from '../../../aws/access.js'
+import { formatDay, formatList, shellWord } from '../../../common/text.js'
 import { regionsUsedBy } from '../../../family/members.js'
-import type { RunbookFacts } from '../../../family/recovery/runbook.js'
 import { code, table, text } from '../../../report/markdown-text.js'
-import { formatCommand } from '../../command-line.js'
+import { formatCommand, hasFlag } from '../../command-line.js'
 import { byHand } from './by-hand.js'
-import { coldStart, restore } from './clusters.js'
-import { bullets, lockstep, type Page, type Paragraphs } from './page.js'
+import { coldStart, goCold, restore } from './clusters.js'
+import {
+  bullets,
+  checkCommand,
+  compareKeys,
+  lockstep,
+  type Page,
+  type Paragraphs,
+  shell,
+} from './page.js'
+
+/** A line for the owner to fill in. */
+const BLANK = '\\_'.repeat(20)
+
+const rolesOf = ({ clusters }: Page): readonly string[] => [
+  ...new Set(clusters.flatMap(({ roleArn }) => roleArn ?? [])),
+]
 
 /** The page for an operator who has nothing else, as Markdown. The most urgent task comes first. */
 export const renderRunbook = (page: Page): string => {
+  const roles = rolesOf(page)
   const sections = Object.entries({
     'Fail over': failOver(page),
     'Start a cold cluster': coldStart(page),
@@ -23,7 +38,14 @@ export const renderRunbook = (page: Page): string => {
   }).filter(([, paragraphs]) => paragraphs.length > 0)
   return [
     `# Disaster recovery runbook: ${text(page.settings.name ?? '')}`,
-    `Written on ${formatDay(page.writtenAt)}${page.isSimulator ? ' for the SIMULATOR' : ''}. Paste one block at a time into Bash, in the folder of \`lockstep.yaml\`, on the host and with the role under "Have this ready". lockstep shows its plan, and asks before it changes anything.`,
+    `Written on ${formatDay(page.writtenAt)}${page.isSimulator ? ' for the SIMULATOR' : ''}. Paste one block at a time into Bash. lockstep shows its plan, and asks before it changes anything. \`echo $?\` then shows its exit code.`,
+    bullets(
+      `Work on this host, in the folder of \`lockstep.yaml\`: ${BLANK}`,
+      `Sign in to AWS like this: ${BLANK}`,
+      roles.length === 0
+        ? 'The commands assume no role, so sign in with the one under "Have this ready".'
+        : `lockstep then assumes ${formatList(roles.map(code))}. The \`aws cloudhsmv2\` commands don't: they need your own credentials for the cluster's account.`,
+    ),
     page.lost.length > 0 &&
       `**On that day, the family had failed over without ${formatList(page.lost)}.** Print this page again after the failback.`,
     ...gapsIn(page).map((gap) => `**Warning:** ${text(gap)}`),
@@ -38,8 +60,11 @@ export const renderRunbook = (page: Page): string => {
 }
 
 /** What would fail in an outage, and what the page couldn't find out. */
-export const gapsIn = ({ secrets, clusters, lost, approvals }: RunbookFacts): readonly string[] =>
-  [
+export const gapsIn = (page: Page): readonly string[] => {
+  const { secrets, clusters, lost, approvals } = page
+  return [
+    gapInRoles(page),
+    gapInNotifications(page),
     ...secrets.flatMap(({ name, home, missingIn, unknownIn }) => [
       missingIn.includes(home) && `found no secret ${name} in ${home}.`,
       missingIn.length > 0 &&
@@ -53,6 +78,32 @@ export const gapsIn = ({ secrets, clusters, lost, approvals }: RunbookFacts): re
     approvals === null &&
       'the page has no steps for a quorum, since no rotation could be planned. "lockstep rotate plan" says why.',
   ].filter((gap) => gap !== false)
+}
+
+const gapInRoles = (page: Page): string | false => {
+  const { line, secrets } = page
+  if (rolesOf(page).length === 0) {
+    return (
+      hasFlag(line, 'role-name') &&
+      '--role-name has no effect, since the family has no role. Write the page with --role-arn.'
+    )
+  }
+  return (
+    secrets.some(({ setting }) => setting !== 'admin-password') &&
+    !['role-name', 'role-arn', 'accounts'].some((flag) => hasFlag(line, flag)) &&
+    "the commands assume the family's usual role, which may be unable to promote a replica. Write the page with your role for people, such as --role-name lockstep-dr."
+  )
+}
+
+const gapInNotifications = ({ settings, clusters }: Page): string | false => {
+  const { notify = [] } = settings
+  const home = clusters[0]?.region
+  return (
+    notify.length > 0 &&
+    notify.every((form) => form.kind === 'sns' && parseResource(form.arn).region === home) &&
+    `notifications go only to ${home}. If it's lost, you get none. Add a receiver elsewhere to "notify".`
+  )
+}
 
 const failOver = (page: Page): Paragraphs => {
   const { settings, clusters } = page
@@ -65,9 +116,10 @@ const failOver = (page: Page): Paragraphs => {
     ? 'A cold one is normal: start it only if you need it. For any other'
     : 'For the others'
   return [
-    "If you still can, stop the lost Region's applications and scheduled jobs. Run **one** of these.",
+    `This makes the other Regions work without the lost one. If you aren't sure which is lost, ${code(checkCommand(page))} names what doesn't answer. Don't wait for its end: press Ctrl-C.`,
+    "If you still can, stop the lost Region's applications and scheduled jobs. Then run **one** of these.",
     ...regions.flatMap((lost) => [`If ${lost} is lost:`, lockstep(page, 'dr failover', { lost })]),
-    `**As soon as it calls a Region ready, send your traffic there.** If the outage has interrupted a rotation, it may then wait some minutes for late commands, and verify again. Leave it running${settings.afterChange ? ': your `after-change` hook runs only after that' : ''}.`,
+    `**As soon as it calls a Region ready, send your traffic there**: lockstep moves none. If the outage has interrupted a rotation, it may then wait some minutes for late commands, and verify again. Leave it running${settings.afterChange ? ': your `after-change` hook runs only after that' : ''}.`,
     table(
       ['Exit code', 'Meaning', 'What to do'],
       [
@@ -90,23 +142,34 @@ const failBack = (page: Page): Paragraphs => [
   lockstep(page, 'dr failback'),
   page.settings.store?.kind === 'secretsmanager' &&
     'It can take several minutes. Meanwhile, applications in the other Regions may be unable to read the secret, so choose a quiet hour, and restart none.',
-  `After exit code 0, ${page.settings.afterChange ? 'your `after-change` hook has run for that Region. Start its jobs' : "start that Region's applications and jobs"}. After any other, do what it prints, and run it again. lockstep doesn't copy keys that were made during the outage.`,
+  `After exit code 0, ${page.settings.afterChange ? 'your `after-change` hook has run for that Region. Start its jobs' : "start that Region's applications and jobs"}. After any other, do what it prints, and run it again.`,
+  ...compareKeys(
+    page,
+    '**Before you send traffic back:** that Region lacks the keys that were made during the outage.',
+  ),
+  ...goCold(page),
 ]
 
 const leak = (page: Page): Paragraphs => {
   const { alternate, beforeChange, store, users = [] } = page.settings
   const rotate = lockstep(page, 'rotate start', { 'new-password': 'generate' })
-  const copies = (alternate || users.length === 1 ? [null] : users).map((user) =>
-    lockstep(page, 'store get', {
-      ...(user && { user: `${user.type}:${user.name}` }),
-      to: `file:${user?.name ?? 'app'}-password`,
-      force: true,
-    }),
-  )
+  const owners = alternate || users.length === 1 ? [null] : users
+  const fileOf = (user: (typeof owners)[number]) => `${user?.name ?? 'app'}-password`
   const copy =
     store?.kind === 'secretsmanager'
       ? []
-      : ['Copy the new password for your applications:', ...copies]
+      : [
+          'Copy the new password into a file:',
+          ...owners.map((user) =>
+            lockstep(page, 'store get', {
+              ...(user && { user: `${user.type}:${user.name}` }),
+              to: `file:${fileOf(user)}`,
+              force: true,
+            }),
+          ),
+          'Give it to your applications, and then delete it:',
+          shell(`rm ${owners.map(fileOf).map(shellWord).join(' ')}`),
+        ]
   const steps = alternate
     ? [
         'It takes **two rotations**. The first only moves the applications to the other user, and the leaked password still works:',
@@ -122,13 +185,22 @@ const leak = (page: Page): Paragraphs => {
         rotate,
       ]
   return [
-    "**No rotation ends a session that is open**, and it pauses while the user is logged in. So first cut the intruder's host off from the HSMs with a network ACL, since a security group keeps open connections.",
+    '**No rotation ends a session that is open**, and it pauses while the user is logged in. So first cut the intruder off, in each Region:',
+    // Sources: AWS CloudHSM User Guide (understand-audit-logs, configure-sg), and Amazon VPC User
+    // Guide (flow-log-records, vpc-network-acls).
+    bullets(
+      '**When:** the CloudWatch log group `/aws/cloudhsm/CLUSTER_ID` has each `CN_LOGIN`, with its user and time.',
+      "**From where:** if you have VPC Flow Logs, read `srcaddr` for the HSMs' network interfaces, on ports 2223-2225. If not, go through the hosts that the cluster's security group lets in.",
+      "**Stop that host**, or deny it in the network ACL of the HSMs' subnets. An ACL doesn't stop a host in the same subnet, and a change to a security group keeps open connections.",
+      store?.kind === 'secretsmanager' &&
+        '**If it can read the secret**, revoke that, or it gets the new password too. CloudTrail has each `GetSecretValue`.',
+    ),
+    "If you find no host, rotate anyway. If an admin's password has leaked, first rotate the admins, and look for `CN_CREATE_USER` in that log.",
     ...steps,
     ...copy,
     bullets(
-      "If it pauses, resume it. Don't roll back, since that restores the leaked password.",
+      `If it pauses, run ${code(formatCommand(page.line, 'rotate resume'))}. Don't roll back, since that restores the leaked password.`,
       'Backups still have the leaked password. So does a cold or lost cluster, until you repair it.',
-      "If an admin's password has leaked, rotate the admins first, and then the users.",
     ),
   ]
 }
@@ -146,16 +218,15 @@ const rotateAdmins = (page: Page): Paragraphs =>
 const haveReady = (page: Page): Paragraphs => {
   const { clusters, secrets, settings, utility, line } = page
   const stores = [settings.store, settings.adminStore]
-  const roles = [...new Set(clusters.flatMap(({ roleArn }) => roleArn ?? []))]
   const policy = formatCommand(line, 'doctor', { 'print-policy': true, dr: true })
   return [
     bullets(
-      `A host **outside ${clusters[0]?.region}** that reaches the HSMs of every Region. Ours is: ${'\\_'.repeat(20)}`,
+      `A host **outside ${clusters[0]?.region}** that reaches the HSMs of every Region.`,
       `On it: lockstep, \`lockstep.yaml\` and what that names, \`customerCA.crt\`, ${code(utility === 'cmu' ? 'cloudhsm_mgmt_util' : utility)}, \`aws\` and \`jq\`.`,
-      `A role for people, such as \`lockstep-dr\`, with the policy of ${code(policy)}, and a way to sign in that needs no single Region. If you write this page with its \`--role-arn\`, the commands have that flag.`,
-      "For the `aws cloudhsmv2` commands, the permission to create clusters and HSMs, which that policy doesn't give.",
-      roles.length > 0 &&
-        `lockstep assumes ${formatList(roles.map(code))}. The \`aws\` commands don't, so give them credentials for that account.`,
+      `A role for people, such as \`lockstep-dr\`, with the policy of ${code(policy)}, and a way to sign in that needs no single Region. Write this page with its ${code(rolesOf(page).length > 0 && !hasFlag(line, 'role-arn') ? '--role-name' : '--role-arn')}, and lockstep assumes it.`,
+      "For the `aws cloudhsmv2` commands, the permission to create clusters, and to create and delete HSMs, which that policy doesn't give.",
+      settings.store?.kind === 'secretsmanager' &&
+        'Applications that read the secret in their own Region.',
       ...stores.map(
         (store) =>
           store?.kind === 'file' &&
@@ -188,12 +259,15 @@ const haveReady = (page: Page): Paragraphs => {
 }
 
 const everyQuarter = (page: Page): Paragraphs => [
-  'On that host, and with that role, check the family. It changes nothing, and must say "is ready". Each finding has its next command.',
+  'Use the host and the sign-in at the top of this page, so that you test them too. Check the family. It changes nothing, and must say "is ready". Each finding has its next command.',
   lockstep(page, 'check', {
     'admin-login': true,
     keys: page.utility === 'cloudhsm-cli',
     out: 'readiness.html',
   }),
-  'Keep `readiness.html` as evidence. Then print this page again, as after every change of `lockstep.yaml`:',
+  'Keep `readiness.html` as evidence.',
+  page.clusters.some(({ isCold }) => isCold) &&
+    "The check can't see a cold cluster's keys, so **read the date of its backup**. If you have made keys since, start it, copy them, and go cold again: once their Region is lost, you can't.",
+  'Print this page again, as after every change of `lockstep.yaml`, and fill in its top:',
   lockstep(page, 'dr runbook', { out: 'runbook.md' }),
 ]
