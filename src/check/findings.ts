@@ -1,4 +1,4 @@
-import { hasCode, LockstepError } from '../common/errors.js'
+import { isSurvivable } from '../common/errors.js'
 import type { HsmUserRef, UserKey } from '../common/hsm-user.js'
 import type { ClusterId, RegionName, RotationId } from '../common/ids.js'
 import type { Owner } from '../common/owner.js'
@@ -194,7 +194,7 @@ export class Findings {
     try {
       return await part()
     } catch (thrown) {
-      if (!(thrown instanceof LockstepError) || hasCode(thrown, 'INTERRUPTED')) throw thrown
+      if (!isSurvivable(thrown)) throw thrown
       this.add([thrown.problem, ...thrown.others].map((problem) => findingOf(problem)))
       return null
     }

@@ -5,8 +5,7 @@ import { secretsOf } from '../rotation/record/alternate.js'
 import { clusterIdsOf } from '../rotation/record/pending-record.js'
 import type { UserList } from '../users/list.js'
 import { countHsms, type ListedCluster, type Survey } from './clusters.js'
-import type { Finding } from './findings.js'
-import { error } from './findings.js'
+import { error, type Finding } from './findings.js'
 import type { Outcome } from './logins.js'
 import type {
   AdminAge,

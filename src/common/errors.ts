@@ -36,6 +36,10 @@ const listFacts = ({ code, ...facts }: Problem): string => {
 export const hasCode = (error: unknown, ...codes: readonly Problem['code'][]): boolean =>
   error instanceof LockstepError && codes.some((code) => code === error.code)
 
+/** Whether an action may continue after this error: it's neither a bug nor an interrupt. */
+export const isSurvivable = (error: unknown): error is LockstepError =>
+  error instanceof LockstepError && error.code !== 'INTERRUPTED'
+
 /** Throws if there is any problem. */
 export const stopAt = (problems: readonly Problem[]): void => {
   const [first, ...others] = new Map(

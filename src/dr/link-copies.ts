@@ -247,7 +247,7 @@ const makeMove = async (
   const { region } = seen
   switch (move) {
     case 'promote':
-      return secret.promote(region)
+      return secret.promoteReplica(region)
     case 'add': {
       const known = seen.kind === 'copy' ? seen : notedReplica(primary, region)
       return secret.addReplica(primary.region, region, known?.kmsKeyId ?? null)

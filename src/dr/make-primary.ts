@@ -81,7 +81,7 @@ const makeWritable = async (secret: SecretCopies, region: RegionName, ports: Not
   const before = await secret.look()
   if (isPromoted(before)) return before
   // If an answer is lost, the SDK repeats the call, and AWS refuses the repetition.
-  await secret.promote(region).catch(async (error: unknown) => {
+  await secret.promoteReplica(region).catch(async (error: unknown) => {
     if (!isPromoted(await secret.look())) throw error
   })
   return lookUntil(secret, isPromoted, ports)

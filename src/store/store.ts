@@ -160,7 +160,7 @@ export interface SecretCopies {
   /** Gives a copy that follows none the labeled versions of another, except for the state. */
   copyVersions(from: RegionName, to: RegionName): Promise<void>
   /** Makes a replica a secret of its own. */
-  promote(region: RegionName): Promise<void>
+  promoteReplica(region: RegionName): Promise<void>
   /** Deletes what the Region has under this name, and replicates the primary there. */
   addReplica(primary: RegionName, region: RegionName, kmsKeyId: string | null): Promise<void>
   /** Takes a Region off a primary's list. That may delete the copy there, even a promoted one. */

@@ -183,8 +183,11 @@ export class Drill {
         return {
           ...hooks,
           'after-change': async (record, on, outcome) => {
-            // As after any rotation, a copy that can't be updated doesn't hold the hook back.
-            const isWarned = !this.canLink && outcome === 'completed-with-issues'
+            // After a rotation, a copy that can't be updated doesn't hold the hook back.
+            const isWarned =
+              !this.canLink &&
+              outcome === 'completed-with-issues' &&
+              process.commandLine !== 'failback'
             for (const { region } of isWarned ? [] : on) this.judge.atStartOfApplications(region)
             return hooks['after-change']?.(record, on, outcome) ?? null
           },

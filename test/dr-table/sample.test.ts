@@ -1,5 +1,6 @@
 import { expect, test } from '@jest/globals'
-import type { Variant } from './drill.js'
+import { Drill, type Variant } from './drill.js'
+import { HOME, THIRD } from './judge.js'
 import { findPoints, play } from './row.js'
 import { SCENES, type Scene, VARIANTS } from './scenes.js'
 
@@ -7,6 +8,7 @@ test.each([
   ['default', 'failover, mid-rotation', 'StopReplicationToReplica eu-west-1'],
   ['default', 'failback, cut off', 'us-east-1 hsm/app AWSCURRENT'],
   ['real-times', 'failback, rotated meanwhile', 'RemoveRegionsFromReplication'],
+  ['overwritesPromoted', 'failback without the new primary', 'us-east-1 hsm/app AWSCURRENT'],
   ['replica-lag', 'failback, then home is lost again', 'ToRegions us-east-1 hsm/app eu-west-1'],
 ])('%s: %s: a kill after %s loses nothing', async (aws, story, change) => {
   const [scene, variant] = [SCENES[story] as Scene, VARIANTS[aws] as Variant]
@@ -16,4 +18,15 @@ test.each([
   const played = point && (await play(scene, variant, point.killer))
 
   expect(played?.violations).toEqual([])
+})
+
+test("a failover warns of a copy only if nothing shows that it's the family's", async () => {
+  const drill = new Drill({}, false)
+  await drill.begin()
+  drill.cutOff(HOME, THIRD)
+  await drill.failover(HOME, () => 0)
+
+  const results = [await drill.failover(HOME), await drill.failover(HOME)]
+
+  expect(results.map((result) => result?.plan.secrets[0]?.isUnproven)).toEqual([true, false])
 })

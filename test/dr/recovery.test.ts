@@ -142,6 +142,13 @@ describe('failover', () => {
     expect(statesOf(await world.B.run(FAILOVER))).toEqual(['lost', 'ready'])
   })
 
+  test.each([true, false])('it says what became of a claim (accepted: %s)', async (isKept) => {
+    const world = await lostAfter([])
+    world.overwrite('other')
+    if (isKept) world.hsm('b1').setByHand('other')
+    expect((await world.B.run(FAILOVER)).notices).toContainEqual({ code: 'CLAIM_TESTED', isKept })
+  })
+
   test('it advises a rotation for a claim that only some clusters accept', async () => {
     const world = await lostAfter([], { clusters: [1, 1, 1] })
     world.overwrite('other')

@@ -99,6 +99,9 @@ test('a family outlives the loss of its home Region in a rotation, and comes bac
   expect(await site.changed()).toEqual([CLUSTERS['us-east-1']])
   await site.fleet.fault('region-lost', '--region', 'us-east-1', '--fast')
 
+  const withoutFile = await operator(FAILOVER, '--store=file:elsewhere.age')
+  expect(withoutFile.json.error.code).toBe('STORE_MISSING')
+
   const first = await operator(FAILOVER)
   expect(first).toMatchObject({ exitCode: 6, json: { ready: ['eu-west-1'], error: null } })
   expect(await site.signIn('eu-west-1')).toEqual([])

@@ -1,7 +1,6 @@
 import { ApiFailure } from '../../src/aws/failure.js'
 import type { Cluster, Hsm } from '../../src/clusters/cluster.js'
-import type { Discovery } from '../../src/clusters/discovery/discovery.js'
-import { groupDiscovery } from '../../src/clusters/discovery/discovery.js'
+import { type Discovery, groupDiscovery } from '../../src/clusters/discovery/discovery.js'
 import type { CloudHsmApi, DiscoveryScope } from '../../src/clusters/discovery/ports.js'
 import type { Aws } from '../../src/clusters/open-aws.js'
 import type { ClusterId, EniIp, HsmId, RegionName, Sha256 } from '../../src/common/ids.js'

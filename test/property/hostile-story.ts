@@ -8,8 +8,7 @@ import { World } from '../world/world.js'
 import { Limits } from './limits.js'
 import { judgeEndWhileLost } from './lost-regions.js'
 import { fixByHand, nextChoice, runnable } from './operator.js'
-import type { StoryResult } from './story.js'
-import { Random, type Story, stage, type Turn } from './story.js'
+import { Random, type Story, type StoryResult, stage, type Turn } from './story.js'
 
 // A story in which another program writes the store, between the commands and during them. Then
 // lockstep can't know what is true, so only `Limits` judges it. Once that program has stopped, the

@@ -21,13 +21,15 @@ import {
   STOP_APPLICATION,
 } from './operator.js'
 import { Statements } from './statements.js'
-import type { Disaster, Loss, StoryResult } from './story.js'
 import {
+  type Disaster,
   type Event,
   type Injection,
+  type Loss,
   MACHINES,
   Random,
   type Story,
+  type StoryResult,
   stage,
   type Turn,
 } from './story.js'

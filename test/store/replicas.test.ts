@@ -20,8 +20,7 @@ import {
   type SecretsOptions,
   secretsManagerStore,
 } from '../../src/store/secrets-manager/secrets-manager-store.js'
-import type { Store } from '../../src/store/store.js'
-import { REUSE_MS } from '../../src/store/store.js'
+import { REUSE_MS, type Store } from '../../src/store/store.js'
 import { awsContext, secretSources } from '../helpers/aws-context.js'
 import { REGION as PRIMARY, startSecretsServer } from '../helpers/secrets-server.js'
 import { APP, idOf, passwordsOf, stateOf, versionOf } from '../helpers/stores.js'

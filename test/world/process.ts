@@ -1,6 +1,7 @@
 import type { FamilyCheck } from '../../src/check/verdict.js'
 import { LockstepError } from '../../src/common/errors.js'
 import type { UserKey } from '../../src/common/hsm-user.js'
+import type { Notice } from '../../src/common/problems/problem.js'
 import type { Silent } from '../../src/common/silence.js'
 import type { RecoveryResult } from '../../src/dr/recovery.js'
 import type { NotDue } from '../../src/family/actions/due.js'
@@ -137,6 +138,8 @@ export class Process {
   readonly storeVersion: number
   /** When it began, the store had a record that only awaited its removal. */
   readonly foundLeftover: boolean
+  /** What its action has said besides the progress. */
+  readonly notices: Notice[] = []
   /** `World.lost` when it began. */
   readonly foundLost: readonly string[]
   /** What a failover has said before its wait for late commands. */

@@ -109,7 +109,7 @@ export const contextOf = (process: Process, settings: Settings): Context => {
       if (event.type === 'progress') ports.onEvent(event.entry, event.state)
     },
   }
-  return { settings, host, services, notify: () => undefined }
+  return { settings, host, services, notify: (notice) => void process.notices.push(notice) }
 }
 
 const withReadsOf = (reader: () => Store, store: Store): Store => ({

@@ -1,6 +1,5 @@
 import { showCluster } from '../../clusters/cluster.js'
-import type { UserKey } from '../../common/hsm-user.js'
-import { userName } from '../../common/hsm-user.js'
+import { type UserKey, userName } from '../../common/hsm-user.js'
 import type { Problem } from '../../common/problems/problem.js'
 import type { Summary } from '../../rotation/history/summary.js'
 import { exceptCold } from '../../rotation/record/cold.js'

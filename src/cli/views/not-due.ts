@@ -3,8 +3,7 @@ import type { NotDue } from '../../family/actions/due.js'
 import { userKeysIn } from '../../family/members.js'
 import type { Settings } from '../../family/settings.js'
 import { errorOf } from '../advice/advise.js'
-import type { CommandLine } from '../command-line.js'
-import { formatCommand, typedValues } from '../command-line.js'
+import { type CommandLine, formatCommand, typedValues } from '../command-line.js'
 import type { ErrorReport } from '../error-report.js'
 
 /** It has the keys of a rotation, so that a script needs no second case. */

@@ -135,8 +135,8 @@ const explainBehind = async (
 }
 
 /**
- * This comes before the admin's password is fetched. A cluster that is behind matters more than a
- * rollback, and is left to the engine, which knows the HSMs that `skip` names.
+ * This comes before the admin's password is fetched. A destination that is behind matters more than
+ * a rollback, and is left to the engine, which knows the HSMs that `skip` names.
  */
 const requireFreeToStart = async (
   context: Context,
@@ -148,7 +148,7 @@ const requireFreeToStart = async (
   const problem = await findWrongSecret(store, due.secrets, placesOf(settings, due, skip))
   if (problem !== null) throw new LockstepError(problem)
   if (due.lastEnding?.rolledBackAt === undefined) return
-  if ((await explainBehind(context, due.behind, skip)).problem === null)
+  if (exceptCold(due.behind, coldIdsIn(settings)).length === 0)
     await requireNotRolledBack(store, scheduleOf(settings))
 }
 

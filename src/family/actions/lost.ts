@@ -1,5 +1,5 @@
 import type { ClusterRef } from '../../clusters/cluster.js'
-import { hasCode, LockstepError } from '../../common/errors.js'
+import { isSurvivable, LockstepError } from '../../common/errors.js'
 import type { UserKey } from '../../common/hsm-user.js'
 import type { RegionName } from '../../common/ids.js'
 import type { RotationPorts } from '../../rotation/engine/ports.js'
@@ -60,7 +60,7 @@ export const learnLostIfStored = async (context: Context): Promise<Store | null>
     const store = await services.openStore({ ...schedule, ...quietly, onlyReads: true })
     return (await learnLost(context, store, secretsOf(schedule))).length > 0 ? store : null
   } catch (error) {
-    if (!(error instanceof LockstepError) || hasCode(error, 'INTERRUPTED')) throw error
+    if (!isSurvivable(error)) throw error
     return null
   }
 }

@@ -15,7 +15,7 @@ import { type Preview, type Question, unlessAborted } from '../host.js'
 import { type AdminLogins, AdminStore } from '../inputs/admin-store.js'
 import { adminNames, chooseAdmins, fetchAdminPasswords, type Involved } from '../inputs/admins.js'
 import { coldIdsIn } from '../members.js'
-import type { Context, ReachedClusters, Recovery } from '../services/services.js'
+import type { Context, ReachedClusters, RecoveryPorts } from '../services/services.js'
 import { DEFAULTS } from '../settings.js'
 
 // What the actions that run the engine have in common.
@@ -151,7 +151,7 @@ type CommonPorts = Pick<
 >
 
 /** Tells the host that the engine begins, and returns the ports that every run has. */
-export const begin = ({ host, services, recovery }: Context): CommonPorts & Recovery => {
+export const begin = ({ host, services, recovery }: Context): CommonPorts & RecoveryPorts => {
   host.emit?.({ type: 'begun' })
   const { clock, process, uuid, journals, onSilence } = services
   const onEvent: RotationPorts['onEvent'] = (entry, state) =>

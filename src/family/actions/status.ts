@@ -70,7 +70,7 @@ const statusIn = async (
     const use = { ...lead.secrets, ...which, mayCreate: false, mayPrompt, onlyReads: true }
     return await read(await services.openStore(use))
   } catch (error) {
-    if (journal === null || !isOutage(error)) throw error
+    if (journal === null || !isStoreDown(error)) throw error
     if (hasCode(error, 'STORE_KEYS')) return read(null)
     // An ended rotation says nothing about whether another host has begun a newer one.
     if (!isOpen(journal) && options.rotationId === undefined) throw error
@@ -80,7 +80,7 @@ const statusIn = async (
 }
 
 /** Whether the store couldn't be read. What it says about a rotation is never set aside. */
-const isOutage = (error: unknown): error is LockstepError =>
+const isStoreDown = (error: unknown): error is LockstepError =>
   error instanceof LockstepError &&
   !hasCode(error, 'INTERRUPTED', 'NO_ROTATION', 'RECORD_DAMAGED', 'RECORD_DOES_NOT_FIT')
 

@@ -15,20 +15,21 @@ import { hooksStarting, lostIn } from '../actions/lost.js'
 import { openForChange } from '../actions/rotate.js'
 import { clustersOf, regionsUsedBy, scheduleOf } from '../members.js'
 import type { Context, RotationServices } from '../services/services.js'
+import { recoveryContext } from './context.js'
 import {
   type ChosenSecret,
   giveUp,
   leavesNoCluster,
   lookAtStores,
   Obstacles,
+  type Prepared,
   planMove,
+  prepare,
   runningRegions,
   type SeenSecret,
-  type Surveyed,
-  survey,
   troubleIn,
-} from './survey.js'
-import { type RecoveryOptions, recoveryContext, Tasks } from './tasks.js'
+} from './prepare.js'
+import { type RecoveryOptions, Tasks } from './tasks.js'
 
 /** What holds for one failback. It skips no HSM. */
 export interface FailbackOptions extends Omit<RecoveryOptions, 'skip'> {
@@ -53,16 +54,16 @@ export const failback = async (
   for (const secret of stores.secrets) requireCopies(secret, lost, noted)
 
   const obstacles = new Obstacles()
-  const surveyed = await survey(context, stores.secrets, options, obstacles)
-  const plan = await makePlan(context, surveyed, lost, noted)
+  const prepared = await prepare(context, stores.secrets, options, obstacles)
+  const plan = await makePlan(context, prepared, lost, noted)
   const { returning } = plan
-  for (const problem of troubleIn(surveyed.before)) {
+  for (const problem of troubleIn(prepared.before)) {
     if (returning.includes(problem.where.region))
       obstacles.all.push(notBack(problem.where.region, problem, returning))
   }
   obstacles.stop()
 
-  const { secrets } = surveyed
+  const { secrets } = prepared
   const afterVerify = async (record: PendingRecord) => {
     const repaired = returning.filter((region) => hasRepaired(record, region))
     if (repaired.length === 0) return
@@ -146,11 +147,11 @@ const requireCopies = (
 /** @param noted the other Regions that a note calls lost */
 const makePlan = async (
   { settings }: Context,
-  surveyed: Surveyed,
+  prepared: Prepared,
   lost: readonly RegionName[],
   noted: readonly RegionName[],
 ): Promise<RecoveryPlan> => {
-  const { secrets, before } = surveyed
+  const { secrets, before } = prepared
   const outdated = secrets.filter(({ isOfAdmin }) => !isOfAdmin).flatMap(outdatedRegions)
   const returning = regionsUsedBy(settings).filter(
     (region) => [...noted, ...outdated].includes(region) && !lost.includes(region),
@@ -158,7 +159,7 @@ const makePlan = async (
   // With a Region lost, a killed run may have taken the others back before their repair.
   const repairs = lost.length > 0 ? runningRegions(before, lost) : returning
   const isNeeded = returning.length > 0 || lost.length > 0
-  const rotation = isNeeded ? surveyed.rotation : null
+  const rotation = isNeeded ? prepared.rotation : null
   const plans = await Promise.all(secrets.map((secret) => planForSecret(secret, lost)))
   const moves = plans.some(({ from, primary, replaces }) => from !== primary || replaces.length > 0)
   const tasks: TaskName[] = []

@@ -5,19 +5,20 @@ import { makePrimary } from '../../dr/make-primary.js'
 import type { RecoveryPlan, RecoveryResult } from '../../dr/recovery.js'
 import { check, checkInRun } from '../actions/check.js'
 import { lostIn } from '../actions/lost.js'
-import type { Context, Recovery } from '../services/services.js'
+import type { Context, RecoveryPorts } from '../services/services.js'
+import { recoveryContext } from './context.js'
 import {
   type ChosenSecret,
   giveUp,
   lookAtStores,
   Obstacles,
+  type Prepared,
   planMove,
+  prepare,
   runningRegions,
-  type Surveyed,
-  survey,
   troubleIn,
-} from './survey.js'
-import { type RecoveryOptions, recoveryContext, Tasks } from './tasks.js'
+} from './prepare.js'
+import { type RecoveryOptions, Tasks } from './tasks.js'
 
 /** What holds for one failover. */
 export interface FailoverOptions extends RecoveryOptions {
@@ -42,10 +43,10 @@ export const failover = async (
   const lost = giveUp(context, lostIn(stores.notes, settings))
 
   const obstacles = new Obstacles()
-  const surveyed = await survey(context, stores.secrets, options, obstacles)
+  const prepared = await prepare(context, stores.secrets, options, obstacles)
   obstacles.stop()
 
-  const plan = planOf(surveyed, lost, options.skip ?? [])
+  const plan = planOf(prepared, lost, options.skip ?? [])
   const { skip } = plan
   const tasks = new Tasks(context, plan, options, { beforeQuietWait: checkOnce(context) })
   const move = async ({ copies, from }: ChosenSecret) => {
@@ -54,7 +55,7 @@ export const failover = async (
   }
   return tasks.run({
     primary: () =>
-      allSettled([...surveyed.secrets.map(move), tasks.writeNotes(stores.document, lost)]),
+      allSettled([...prepared.secrets.map(move), tasks.writeNotes(stores.document, lost)]),
     rotation: () => tasks.endRotation(skip),
     repair: async () => {
       // A host that is only cut off may have begun one since the plan.
@@ -65,12 +66,12 @@ export const failover = async (
 }
 
 const planOf = (
-  surveyed: Surveyed,
+  prepared: Prepared,
   lost: readonly RegionName[],
   asked: readonly string[],
 ): RecoveryPlan => {
-  const { secrets, rotation, before } = surveyed
-  const avoiding = [...asked, ...placesInTrouble(surveyed, lost, asked)]
+  const { secrets, rotation, before } = prepared
+  const avoiding = [...asked, ...placesInTrouble(prepared, lost, asked)]
   // If no other cluster runs, the run itself says which HSM to skip, or what to wait for.
   const skip = runningRegions(before, avoiding).length > 0 ? avoiding : asked
   const repairs = runningRegions(before, skip)
@@ -94,7 +95,7 @@ const planOf = (
 
 /** The clusters and Regions that would keep a rollback or a repair from ending in the others. */
 const placesInTrouble = (
-  { secrets, before }: Surveyed,
+  { secrets, before }: Prepared,
   lost: readonly RegionName[],
   asked: readonly string[],
 ): readonly string[] => {
@@ -111,7 +112,7 @@ const placesInTrouble = (
 }
 
 /** Applications needn't wait minutes to learn that they can log in. */
-const checkOnce = (context: Context): NonNullable<Recovery['beforeQuietWait']> => {
+const checkOnce = (context: Context): NonNullable<RecoveryPorts['beforeQuietWait']> => {
   let hasChecked = false
   return async (until, isUnconfirmed) => {
     if (hasChecked) return

@@ -1,7 +1,7 @@
 import { accessOf, type Identity, parseResource, roleBeside } from '../../aws/access.js'
 import { connectTo } from '../../aws/secrets-manager.js'
 import type { UtilityName } from '../../clusters/choose-utility.js'
-import { hasCode, LockstepError } from '../../common/errors.js'
+import { isSurvivable } from '../../common/errors.js'
 import type { UserKey } from '../../common/hsm-user.js'
 import type { ClusterId, RegionName } from '../../common/ids.js'
 import { secretsOf } from '../../rotation/record/alternate.js'
@@ -13,7 +13,7 @@ import { plan } from '../actions/plan.js'
 import { OF_ADMINS } from '../inputs/admin-store.js'
 import { adminSecretsOf, clustersOf, coldIdsIn, scheduleOf, userKeysIn } from '../members.js'
 import type { Context, Services } from '../services/services.js'
-import { requireRecoverable } from './tasks.js'
+import { requireRecoverable } from './context.js'
 
 /** A cluster, without its HSMs: those change while a printed page lies in a drawer. */
 export interface RunbookCluster {
@@ -98,7 +98,7 @@ const planIfPossible = async (context: Context) => {
   try {
     return (await plan(context, {})).preview?.plan ?? null
   } catch (error) {
-    if (error instanceof LockstepError && !hasCode(error, 'INTERRUPTED')) return null
+    if (isSurvivable(error)) return null
     throw error
   }
 }

@@ -2,95 +2,34 @@ import type { FamilyCheck } from '../../check/verdict.js'
 import { allSettled } from '../../common/all-settled.js'
 import { LockstepError, stopAt } from '../../common/errors.js'
 import type { RegionName } from '../../common/ids.js'
-import { override } from '../../common/override.js'
 import type { Problem } from '../../common/problems/problem.js'
-import type { Secret } from '../../common/secret.js'
 import { type Linking, linkCopies } from '../../dr/link-copies.js'
 import { noteLost } from '../../dr/make-primary.js'
-import type { RecoveryPlan, RecoveryResult, TaskName, TaskResult } from '../../dr/recovery.js'
-import { isRecovered } from '../../dr/recovery.js'
+import {
+  isRecovered,
+  type RecoveryPlan,
+  type RecoveryResult,
+  type TaskName,
+  type TaskResult,
+} from '../../dr/recovery.js'
 import { problemsOf } from '../../rotation/engine/run.js'
 import type { Summary } from '../../rotation/history/summary.js'
 import { secretsOf } from '../../rotation/record/alternate.js'
 import type { SecretCopies, Store } from '../../store/store.js'
 import { check } from '../actions/check.js'
-import { requireUsers } from '../actions/plan.js'
 import type { RepairOptions } from '../actions/repair.js'
 import { resume, rollback } from '../actions/resume.js'
 import { ask, type RotationResult } from '../actions/run.js'
 import { repair } from '../admins/repair-admins.js'
 import { endAdminRotation } from '../admins/rotate-admin.js'
-import { clustersOf, scheduleOf } from '../members.js'
-import type { Context, Recovery, RotationServices, StoreUse } from '../services/services.js'
-import { requireSettings, type Settings } from '../settings.js'
-import { findRotation } from './survey.js'
+import { scheduleOf } from '../members.js'
+import type { Context, RecoveryPorts } from '../services/services.js'
+import { findRotation } from './prepare.js'
 
 // What a failover and a failback share: they ask once, and then run the ordinary actions.
 
 /** What holds for one failover or failback. */
 export type RecoveryOptions = RepairOptions
-
-/** @throws {LockstepError} `FLAG_MISSING`, `REGIONS_NOT_NAMED` */
-export const requireRecoverable = (settings: Settings): void => {
-  requireSettings(settings, 'source', 'users', 'admins', 'store')
-  requireUsers(settings)
-  if (clustersOf(settings).some(({ region }) => region === undefined))
-    throw new LockstepError({ code: 'REGIONS_NOT_NAMED' })
-}
-
-/**
- * The context of a recovery's actions.
- * @throws {LockstepError} `FLAG_MISSING`, `REGIONS_NOT_NAMED`
- */
-export const recoveryContext = (context: Context): Context => {
-  const { settings, services } = context
-  requireRecoverable(settings)
-
-  const openLocks: RotationServices['openLocks'] = async (utility) => {
-    const { locks, failedLogins } = await services.openLocks(utility)
-    // A host in the lost Region may have a lease, with or without a record.
-    const acquire: typeof locks.acquire = (ids, rotationId) =>
-      locks.acquire(ids, rotationId, async () => 'break')
-    return { failedLogins, locks: override(locks, { acquire }) }
-  }
-  return {
-    ...context,
-    settings: { ...settings, bakeMs: 0 },
-    // No scheduler repeats a recovery's check.
-    services: override(services, {
-      ...askingOnce(services),
-      openLocks,
-      requireLastingState: () => undefined,
-    }),
-    recovery: {},
-  }
-}
-
-/** Each action would ask again for the admin's password, and for the key of a file. */
-const askingOnce = (
-  services: RotationServices,
-): Pick<RotationServices, 'secrets' | 'openStore'> => {
-  const fetched = new Map<string, Secret>()
-  const documents = new Map<StoreUse['of'], Store>()
-  return {
-    secrets: {
-      async resolve(form, purpose) {
-        const key = JSON.stringify([form, purpose])
-        const secret = fetched.get(key) ?? (await services.secrets.resolve(form, purpose))
-        fetched.set(key, secret)
-        return secret
-      },
-    },
-    async openStore(use) {
-      // The store's own warning would advise the repair that is about to run.
-      const store =
-        documents.get(use.of) ?? (await services.openStore({ ...use, reportsClaims: true }))
-      // A store in Secrets Manager stays with the primary that it has found.
-      if (store.copiesOf === undefined) documents.set(use.of, store)
-      return store
-    },
-  }
-}
 
 /** With these, a run has ended. The last check says what is left of them. */
 const ISSUES: readonly Problem['code'][] = [
@@ -112,7 +51,7 @@ export class Tasks {
     context: Context,
     private readonly plan: RecoveryPlan,
     private readonly options: RecoveryOptions,
-    recovery: Recovery,
+    recovery: RecoveryPorts,
   ) {
     this.context = { ...context, recovery }
   }

@@ -29,11 +29,11 @@ export interface Context<S extends RotationServices = RotationServices> {
   /** Sends a notice to the host. */
   readonly notify: Notify
   /** It's set for the actions of a failover or a failback, which says itself what is lost. */
-  readonly recovery?: Recovery
+  readonly recovery?: RecoveryPorts
 }
 
 /** What a failover or a failback adds to its runs. */
-export type Recovery = Pick<RotationPorts, 'beforeQuietWait' | 'afterVerify'>
+export type RecoveryPorts = Pick<RotationPorts, 'beforeQuietWait' | 'afterVerify'>
 
 /**
  * The outside world of a family's rotations, opened when it's needed. The actions decide everything

@@ -6,7 +6,7 @@ import type { Cluster, ClusterRef, KnownCluster } from '../../clusters/cluster.j
 import { type Discovery, findCluster } from '../../clusters/discovery/discovery.js'
 import type { DiscoveryScope } from '../../clusters/discovery/ports.js'
 import { identitiesIn, scopeForClusters } from '../../clusters/discovery/scope.js'
-import { hasCode, LockstepError } from '../../common/errors.js'
+import { isSurvivable, LockstepError } from '../../common/errors.js'
 import { regionsIn } from '../members.js'
 import type { Settings } from '../settings.js'
 import type { Services } from './services.js'
@@ -58,7 +58,7 @@ export const sourceOf = (settings: Settings, known: Known): Source => {
       const isSources = (other: Identity) => other.profile === profile && other.roleArn === roleArn
       return candidates.find(isSources) ?? { profile }
     } catch (error) {
-      if (!(error instanceof LockstepError) || hasCode(error, 'INTERRUPTED')) throw error
+      if (!isSurvivable(error)) throw error
       // The source's Region may be lost.
       return inAccountOf(resource, candidates, error)
     }

@@ -2,8 +2,7 @@ import { LockstepError } from '../../common/errors.js'
 import { type HsmUser, type HsmUserRef, userKey } from '../../common/hsm-user.js'
 import type { Secret } from '../../common/secret.js'
 import type { Answer, CommandOptions, HsmSession } from '../../hsm/hsm-client.js'
-import type { Where } from '../../hsm/target.js'
-import { hasSeveralHsms, type Target, whereOf } from '../../hsm/target.js'
+import { hasSeveralHsms, type Target, type Where, whereOf } from '../../hsm/target.js'
 import { type FailedLogins, type Failures, MOST_FAILURES, NO_FAILURES } from './failures.js'
 
 export interface Login {

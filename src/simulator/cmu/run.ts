@@ -1,7 +1,6 @@
 import { readFileSync } from 'node:fs'
 import { errorText } from '../utility/error-text.js'
-import type { UtilitySettings } from '../utility/host.js'
-import { flushAndExit, type Host } from '../utility/host.js'
+import { flushAndExit, type Host, type UtilitySettings } from '../utility/host.js'
 import { Terminal } from '../utility/terminal.js'
 import { findCommands } from './commands/index.js'
 import { Program, syntaxOf } from './program.js'

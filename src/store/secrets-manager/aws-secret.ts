@@ -179,10 +179,7 @@ export class AwsSecret {
 
   /** The Regions of the replicas that get its versions. */
   get replicas(): readonly string[] {
-    const { ReplicationStatus: all = [] } = this.details
-    return all.flatMap(({ Region = [], Status = '' }) =>
-      ['Failed', 'Detached'].includes(Status) ? [] : Region,
-    )
+    return [...this.replication].flatMap(([region, state]) => (state === 'failed' ? [] : region))
   }
 
   /** Why it's read from a replica. It's null if it isn't. */
@@ -356,7 +353,7 @@ export class AwsSecret {
    */
   async mark(label: 'promoted' | 'ours', from: string | null, to: string | null): Promise<void> {
     const failure = await this.#sendMove(label, from, to)
-    if (failure !== null || this.details.ReplicationStatus?.length)
+    if (failure !== null || this.replication.size > 0)
       await this.#readBack(label, from, to, failure)
   }
 
@@ -456,9 +453,8 @@ export class AwsSecret {
   }
 
   #inProgress(region: string | null): readonly string[] {
-    return (this.details.ReplicationStatus ?? [])
-      .filter(({ Region, Status }) => Status === 'InProgress' && (region ?? Region) === Region)
-      .map(({ Region = '' }) => Region)
+    return this.replicas
+      .filter((one) => this.replication.get(one) === 'in-progress' && (region ?? one) === one)
       .filter((late) => !this.#givenUp.has(late) && !this.aws.ignored?.has(late))
   }
 

@@ -149,7 +149,7 @@ export class RegionalSecret implements SecretCopies {
     }
   }
 
-  async promote(region: RegionName): Promise<void> {
+  async promoteReplica(region: RegionName): Promise<void> {
     const copy = await this.#in(region)
     const command = new StopReplicationToReplicaCommand({ SecretId: copy.id })
     await copy.changeReplication('promote', region, (client) => client.send(command))

@@ -6,8 +6,7 @@ import { sameName, type UserKey, userName } from '../../common/hsm-user.js'
 import type { Problem } from '../../common/problems/problem.js'
 import type { ReplicaRef, StoreNotice } from '../../common/problems/store.js'
 import type { Copy, ReadBack, Wanted } from '../store.js'
-import type { AwsSecret, Label } from './aws-secret.js'
-import { ownKmsKey } from './aws-secret.js'
+import { type AwsSecret, type Label, ownKmsKey } from './aws-secret.js'
 import { type Connect, SILENT_MS } from './regional-secret.js'
 import { alignKeys } from './secret-text.js'
 import type { SecretValue } from './secret-value.js'
@@ -20,7 +19,7 @@ const LABELS: Readonly<Record<Wanted['label'], readonly Label[]>> = {
 }
 
 /** Reads the copies that a store's secrets have in each Region. */
-export class Copies {
+export class CopyReader {
   /** @param sharing the two users that alternate, if any. A PIN may name either. */
   constructor(
     private readonly aws: AwsContext,
@@ -61,13 +60,16 @@ export class Copies {
   async warnings(primary: AwsSecret, regions: readonly string[]): Promise<readonly StoreNotice[]> {
     // A replica lists no others.
     if (primary.primaryRegion !== null) return []
-    const warnings = (primary.details.ReplicationStatus ?? [])
-      .filter(({ Status }) => Status === 'Failed')
-      .map(({ Region = '' }): StoreNotice => {
-        return { code: 'REPLICA_FAILED', replica: replicaRef(primary, Region) }
-      })
+    const warnings = [...primary.replication]
+      .filter(([, state]) => state === 'failed')
+      .map(
+        ([region]): StoreNotice => ({
+          code: 'REPLICA_FAILED',
+          replica: replicaRef(primary, region),
+        }),
+      )
     const unlisted = [...new Set(regions)].filter(
-      (region) => region !== primary.region && listedIn(primary, region) === undefined,
+      (region) => region !== primary.region && !primary.replication.has(region),
     )
     const copies = await Promise.all(unlisted.map((region) => this.read(primary, region)))
     const replicas: ReplicaRef[] = []
@@ -125,7 +127,7 @@ export class Copies {
           const problem = this.#detached(primary, region)
           return { ...answer, ref, problem, hasFailed: false, mayChange: false }
         }
-        const hasFailed = listedIn(primary, region)?.Status === 'Failed'
+        const hasFailed = primary.replication.get(region) === 'failed'
         const mayChange = !hasFailed && !isDenied(answer.problem)
         return { ...answer, ref, hasFailed, mayChange }
       })
@@ -175,20 +177,16 @@ const lacksCorrection = (
   !primary.lastCurrent?.text.equals(text) &&
   alignKeys(text.reveal(), [user ?? '', ...sharing].map(userName)).keys.length > 0
 
-/** What the primary said about its replica in a Region, when it was last described. */
-const listedIn = (primary: AwsSecret, region: string) =>
-  primary.details.ReplicationStatus?.find(({ Region }) => Region === region)
-
 /** A replica that takes its place should get the same KMS key. */
 const separateRef = (primary: AwsSecret, copy: AwsSecret): ReplicaRef => ({
   ...replicaRef(primary, copy.region, copy.details.KmsKeyId),
-  ...(listedIn(primary, copy.region)?.Status === 'Failed' && { hasFailedTry: true }),
+  ...(primary.replication.get(copy.region) === 'failed' && { hasFailedTry: true }),
 })
 
 const replicaRef = (
   primary: AwsSecret,
   region: string,
-  key = listedIn(primary, region)?.KmsKeyId ?? '',
+  key = primary.details.ReplicationStatus?.find(({ Region }) => Region === region)?.KmsKeyId ?? '',
 ): ReplicaRef => ({ secret: primary.ref, region, kmsKeyId: ownKmsKey(key) })
 
 const kindOf = (copy: AwsSecret, primary: AwsSecret): 'primary' | 'replica' | 'separate' => {

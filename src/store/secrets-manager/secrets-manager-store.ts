@@ -16,7 +16,7 @@ import { Authority } from './authority.js'
 import { AwsSecret, type Connection } from './aws-secret.js'
 import { CHECKPOINTS_VARIABLE, formatCheckpoints } from './checkpoints.js'
 import { type Connect, RegionalSecret } from './regional-secret.js'
-import { Copies } from './replicas.js'
+import { CopyReader } from './replicas.js'
 import {
   alignedCurrent,
   keyWarnings,
@@ -99,7 +99,7 @@ class SecretsManagerStore implements Store {
   readonly #readLimit = pLimit(USERS_AT_ONCE)
   /** What the caller was warned of: the IDs of claims, and the notices about keys as JSON. */
   readonly #warnedOf = new Set<string>()
-  readonly #copies: Copies
+  readonly #copies: CopyReader
   #guard = async () => {}
   #skipped: readonly string[] = []
 
@@ -108,7 +108,7 @@ class SecretsManagerStore implements Store {
     private readonly sharing: readonly UserKey[],
     private readonly connection: Connection & SecretsOptions,
   ) {
-    this.#copies = new Copies(connection.aws, this.#connect, sharing)
+    this.#copies = new CopyReader(connection.aws, this.#connect, sharing)
   }
 
   /** Names Region and account once AWS has answered. */

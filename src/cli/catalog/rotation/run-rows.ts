@@ -70,8 +70,8 @@ export const RUN_ROWS: RotationRows<Exclude<RunProblem, { code: 'EXTERNAL' }>> =
     },
   },
   EVERYTHING_SKIPPED: {
-    meaning: '`--skip` leaves no HSM',
-    message: () => ['no HSM is left after --skip'],
+    meaning: 'Every cluster is skipped, lost or cold',
+    message: () => ['no HSM is left: every cluster is skipped, lost or cold'],
     next: (_, situation) => [
       situation.hasBegun || situation.has('skip') || !situation.summary?.cold.length
         ? step('Run without --skip', situation.retryReplacing({ skip: false }))

@@ -1,6 +1,6 @@
 import type { FamilyCheck } from '../../check/verdict.js'
 import { isSkipped } from '../../clusters/choose-clusters.js'
-import { hasCode, LockstepError } from '../../common/errors.js'
+import { hasCode, isSurvivable, LockstepError } from '../../common/errors.js'
 import type { UserKey } from '../../common/hsm-user.js'
 import type { RegionName } from '../../common/ids.js'
 import { override } from '../../common/override.js'
@@ -64,7 +64,7 @@ export class Obstacles {
     try {
       return await part()
     } catch (error) {
-      if (!(error instanceof LockstepError) || hasCode(error, 'INTERRUPTED')) throw error
+      if (!isSurvivable(error)) throw error
       this.all.push(error.problem, ...error.others)
       return null
     }
@@ -143,19 +143,19 @@ export const lookAtStores = async (
 }
 
 /** What a recovery has to work with. */
-export interface Surveyed {
+export interface Prepared {
   readonly secrets: readonly ChosenSecret[]
   readonly rotation: RecoveryPlan['rotation']
   readonly before: FamilyCheck
 }
 
 /** Chooses the copies, and looks at the open rotation, the admins' passwords and the clusters. */
-export const survey = async (
+export const prepare = async (
   context: Context,
   seen: readonly SeenSecret[],
   options: RepairOptions,
   obstacles: Obstacles,
-): Promise<Surveyed> => {
+): Promise<Prepared> => {
   const { settings, services } = context
   const choose = async (secret: SeenSecret) => {
     const from = await obstacles.from(() =>
