@@ -116,6 +116,14 @@ export class Drill {
     for (const region of REGIONS) this.#aws.secrets.setLost(region, false)
   }
 
+  /** A person deletes a copy without a recovery window. */
+  deleteCopy(region: string, name: string): void {
+    this.world.note(`a person deletes ${name} in ${region}`)
+    if (this.#aws.copyIn(region, name) === undefined) return
+    this.#aws.call(region, 'DeleteSecret', { SecretId: name, ForceDeleteWithoutRecovery: true })
+    this.judge.afterChange()
+  }
+
   rotate(killer?: Killer, skip: readonly string[] = []) {
     return this.#run('start', (context) => rotate(context, { ...YES, skip, reason: '-' }), killer)
   }
@@ -183,11 +191,11 @@ export class Drill {
         return {
           ...hooks,
           'after-change': async (record, on, outcome) => {
-            // After a rotation, a copy that can't be updated doesn't hold the hook back.
+            // When a failover finishes a rotation, a copy that can't be updated holds no hook back.
             const isWarned =
               !this.canLink &&
               outcome === 'completed-with-issues' &&
-              process.commandLine !== 'failback'
+              process.commandLine === 'failover'
             for (const { region } of isWarned ? [] : on) this.judge.atStartOfApplications(region)
             return hooks['after-change']?.(record, on, outcome) ?? null
           },

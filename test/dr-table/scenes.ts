@@ -34,37 +34,47 @@ const after =
   (changes) =>
     changes.at(-1)?.what.includes(words) ? 0 : null
 
+type Run = (killer?: Killer) => Promise<RecoveryResult | null>
+
 /** One run after the kill must be enough, unless AWS still hides the last write from it. */
-const runToEnd = async (
-  { variant }: Drill,
-  run: (killer?: Killer) => Promise<RecoveryResult | null>,
-  killer?: Killer,
-) => {
-  const first = await run(killer)
-  if (first !== null) return first
-  const second = await run()
-  return second?.outcome === 'stopped' && variant.delay?.[0] === 'stale-reads' ? run() : second
+const runToEnd = async (drill: Drill, run: Run, killer?: Killer) => {
+  let result = await run(killer)
+  if (result === null) {
+    result = await run()
+    if (result?.outcome === 'stopped' && drill.variant.delay?.[0] === 'stale-reads')
+      result = await run()
+  }
+  return drill.canLink ? result : deleteRefused(drill, run, result)
+}
+
+/** A person follows "If AWS refuses to overwrite a copy" in docs/disaster-recovery.md. */
+const deleteRefused = async (drill: Drill, run: Run, first: RecoveryResult | null) => {
+  let result = first
+  // A failback links the copies before its hook, and again at its end.
+  for (let rounds = 0; rounds < 2; rounds++) {
+    const refused = result?.problems.filter((problem) => problem.code === 'COPY_DETACHED') ?? []
+    if (refused.length === 0) break
+    for (const { region, name } of refused) drill.deleteCopy(region, name)
+    result = await run()
+  }
+  return result
 }
 
 /** What a command leaves must work at once, and must last. */
 const finish = async (
-  { judge, world, canLink }: Drill,
+  { judge, world }: Drill,
   result: RecoveryResult | null,
   regions: readonly RegionName[],
 ) => {
   const codes = result?.problems.map(({ code }) => code) ?? []
   const ending = `${result?.plan.action} has ${result?.outcome} with [${codes}]`
   world.note(`${ending} ${JSON.stringify([result?.problems, result?.check?.findings])}`)
-  const isExcused = !canLink && codes.includes('COPY_DETACHED')
-  if (!isExcused) {
-    judge.require(result?.outcome === 'completed' && codes.length === 0, ending)
-    const ready = result?.check?.regions.filter(({ state }) => state === 'ready')
-    judge.require(ready?.length === regions.length, `${ending}, and not all Regions are ready`)
-    judge.requireWorking(regions)
-  }
+  judge.require(result?.outcome === 'completed' && codes.length === 0, ending)
+  const ready = result?.check?.regions.filter(({ state }) => state === 'ready')
+  judge.require(ready?.length === regions.length, `${ending}, and not all Regions are ready`)
+  judge.requireWorking(regions)
   await world.time.pass(SETTLE_MS)
   judge.afterChange()
-  if (isExcused) return
   judge.requireWorking(regions)
   judge.requireOnePrimary(regions)
 }
@@ -83,10 +93,7 @@ const failBack = async (drill: Drill, killer?: Killer) => {
 const rotate = async (drill: Drill, skip: readonly RegionName[] = []) => {
   const { outcome, problems } = (await drill.rotate(undefined, skip))?.summary ?? {}
   const codes = problems?.map(({ code }) => code)
-  drill.judge.require(
-    outcome === 'completed' || !drill.canLink,
-    `a rotation has ${outcome}: ${codes}`,
-  )
+  drill.judge.require(outcome === 'completed', `a rotation has ${outcome}: ${codes}`)
 }
 
 interface Outage {
@@ -171,8 +178,8 @@ export const SCENES: Readonly<Record<string, Scene>> = {
       await drill.failover(HOME, killer)
       drill.recover()
       await drill.world.time.pass(drill.variant.delay?.[1] ?? 0)
-      const result = await drill.failback()
-      if (result?.plan.returning.length !== 0) return finish(drill, result, REGIONS)
+      const result = await runToEnd(drill, () => drill.failback())
+      if (!result?.check?.rotation) return finish(drill, result, REGIONS)
       // Before the note, nothing has failed over, and the rotation is left to a person.
       await drill.rollback()
       await failBack(drill)

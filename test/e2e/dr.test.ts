@@ -44,12 +44,12 @@ const FAILOVER = 'dr failover payments --lost us-east-1 --yes --json'
 const FAILBACK = 'dr failback payments --yes --json'
 
 /** The drill's fleet, with its secrets and its lock table in us-east-1. All hosts have one file. */
-const openSite = async () => {
+const openSite = async (settings = {}) => {
   const drill = parse(readFileSync(fleetFixture('drill.yaml'), 'utf8'))
   const fleet = await simulate({ ...drill, behaviour: AT_ONCE })
   const [tables, folder] = await Promise.all([startLockTables(), newFolder()])
   await tables.create()
-  const file = { version: 1, families: { payments: FAMILY } }
+  const file = { version: 1, families: { payments: { ...FAMILY, ...settings } } }
   await writeFile(join(folder, 'lockstep.yaml'), JSON.stringify(file))
   return {
     fleet,
@@ -98,9 +98,6 @@ test('a family outlives the loss of its home Region in a rotation, and comes bac
   await job('rotate start payments --yes --pause-before canary')
   expect(await site.changed()).toEqual([CLUSTERS['us-east-1']])
   await site.fleet.fault('region-lost', '--region', 'us-east-1', '--fast')
-
-  const withoutFile = await operator(FAILOVER, '--store=file:elsewhere.age')
-  expect(withoutFile.json.error.code).toBe('STORE_MISSING')
 
   const first = await operator(FAILOVER)
   expect(first).toMatchObject({ exitCode: 6, json: { ready: ['eu-west-1'], error: null } })
@@ -167,4 +164,10 @@ test('a run that reaches every Region stops at those that have failed over meanw
   expect((await running).json.error.code).toBe('STORE_OUTDATED')
   expect(await site.changed()).not.toContain(CLUSTERS['eu-west-1'])
   expect(await site.signIn('eu-west-1')).toEqual([])
+})
+
+test("a host that lacks the store's file doesn't fail over with an empty one", async () => {
+  await using site = await openSite({ store: 'file:elsewhere.age' })
+  const operator = await site.host('operator', { LOCKSTEP_STORE_PASSPHRASE: 'TEST-passphrase-1' })
+  expect((await operator(FAILOVER)).json.error.code).toBe('STORE_MISSING')
 })
