@@ -57,6 +57,16 @@ export const rollback = (context: Context, options: RollbackOptions): Promise<Ro
   return continueRotation({ ...context, settings }, 'rollback', options)
 }
 
+/** Continues a record. A repair whose clusters are all skipped, or cold again, is canceled instead. */
+export const continueOrCancel = async (
+  { command, repair }: { readonly command: Command; readonly repair: boolean },
+  run: (command: Command) => Promise<RotationResult>,
+): Promise<RotationResult> => {
+  const result = await run(command)
+  const isEmpty = result.summary.problems[0]?.code === 'EVERYTHING_SKIPPED'
+  return repair && isEmpty ? run('rollback') : result
+}
+
 const continueRotation = async (
   context: Context,
   command: Command,
@@ -118,14 +128,14 @@ interface OpenRotation {
   /** Whether a scheduler repeats this run. */
   readonly due?: boolean
   /** If its user is one of the two admins: the logins of the other. Then no hook runs. */
-  readonly otherAdmin?: AdminLogins
+  readonly adminLogins?: AdminLogins
 }
 
 /** Fetches the secrets, and runs the engine on a rotation that is in the store. */
 export const takeOverRotation = async (
   context: Context,
   options: ResumeOptions,
-  { command, record, store, reopen, due = false, otherAdmin, ...named }: OpenRotation,
+  { command, record, store, reopen, due = false, adminLogins, ...named }: OpenRotation,
 ): Promise<RotationState> => {
   const { services } = context
   const askAboutScope = () => ask(context, { about: 'scope', record })
@@ -144,8 +154,8 @@ export const takeOverRotation = async (
     services.openClient(record.utility),
   ])
   const clusters = reached.clusters.map(refOf)
-  const users = otherAdmin ? null : record.users.map(userOfKey)
-  const admins = await readAdmins(context, { clusters, skip, users }, otherAdmin)
+  const users = adminLogins ? null : record.users.map(userOfKey)
+  const admins = await readAdmins(context, { clusters, skip, users }, adminLogins)
   const passwords = await fetchPasswords(context, options, record)
   const locks = admins.follow(await services.openLocks(record.utility))
   const facts = { store: store.description, admins: admins.names, ofAdmin: record.ofAdmin }
@@ -162,7 +172,7 @@ export const takeOverRotation = async (
     { ...request, ...passwords, command, record: stored, scope, invocation, leased, due },
     {
       ...ports,
-      hooks: otherAdmin ? {} : hooksWithoutLost(context, services.hooks(store, scope)),
+      hooks: adminLogins ? {} : hooksWithoutLost(context, services.hooks(store, scope)),
       ...begin(context),
     },
   )

@@ -57,12 +57,6 @@ export interface RotateOptions extends RunOptions {
   readonly reviewed?: Plan | undefined
 }
 
-/** What a scheduled run has read before it starts a rotation. */
-interface Scheduled {
-  readonly store: Store
-  readonly schedule: Schedule
-}
-
 /** The new passwords of a check whose settings have none. */
 export const GENERATE = [{ user: null, value: { kind: 'generate' } }] as const
 
@@ -91,13 +85,13 @@ const withoutLogins = ({ summary, preview }: RotationResult): RotationResult => 
 export const start = async (
   context: Context,
   options: RotateOptions,
-  scheduled?: Scheduled,
+  scheduled?: Pick<Work, 'store' | 'schedule'>,
 ): Promise<EndedRun> => {
   const { settings } = context
   const needed = ['source', 'users', 'admins', ...unprompted(context)] as const
   requireSettings(settings, ...needed, 'newPasswords', 'store')
   const forms = chooseForms(context, options, requireUsers(settings))
-  return startWith(context, options, { forms, repair: false }, scheduled)
+  return startWith(context, options, { ...scheduled, forms, repair: false })
 }
 
 /** The settings that are needed only if there is no person to ask, and no store to read. */
@@ -106,13 +100,15 @@ export const unprompted = ({ host, settings }: Context) =>
     ? (['adminPasswords'] as const)
     : []
 
-/** A new rotation or repair. All that is optional is for an action that has several runs. */
+/** A new rotation or repair. All that is optional is for an action that does more than one run. */
 export interface Work {
   readonly forms: Forms
   readonly repair: boolean
   /** The user is one of the two admins, so no hook runs. */
   readonly ofAdmin?: true
   readonly store?: Store
+  /** It's there if a scheduled run has found the family due. */
+  readonly schedule?: Schedule
   readonly logins?: AdminLogins | undefined
   /** It runs before the first login, and what it throws stops the run. */
   readonly checkMore?: TargetCheck
@@ -127,7 +123,6 @@ export const startWith = async (
   context: Context,
   options: RotateOptions,
   { forms, repair, ofAdmin, ...work }: Work,
-  scheduled?: Scheduled,
 ): Promise<EndedRun> => {
   const { settings, host, services } = context
   const { users = [] } = settings
@@ -138,7 +133,7 @@ export const startWith = async (
   early?.catch(() => undefined)
 
   // These may prompt, so they run one at a time, in the same order as for a resume.
-  const store = work.store ?? scheduled?.store ?? (await openForChange(context))
+  const store = work.store ?? (await openForChange(context))
   const skip = skipLost(context, options.skip)
   const skipped = skip.map(readClusterRef).filter((ref) => ref !== null)
   const clusters = [...clustersOf(settings), ...skipped]
@@ -191,7 +186,7 @@ export const startWith = async (
       familyClusters: clustersOf(declaredIn(settings)),
       noRollback: consentToNoRollback(context, options),
       discardPending: options.discardPending === true,
-      schedule: scheduled?.schedule,
+      schedule: work.schedule,
     },
     { ...ports, ...admins.ports, ...writing, store, confirm, ...begin(context) },
     (targets) => found.finishSearch().then(() => work.checkMore?.(targets)),

@@ -12,7 +12,7 @@ import { changeState, type StateChange } from '../../rotation/record/behind.js'
 import { clusterIdsOf, type PendingRecord } from '../../rotation/record/pending-record.js'
 import { requireFit } from '../../rotation/record/scope.js'
 import { hasMfa, hasQuorumKey } from '../../rotation/steps/eligibility.js'
-import { takeOverRotation } from '../actions/resume.js'
+import { continueOrCancel, takeOverRotation } from '../actions/resume.js'
 import { type RotateOptions, startWith, type Work } from '../actions/rotate.js'
 import { type RotationResult, type RunOptions, resultOf } from '../actions/run.js'
 import type { AdminStore } from '../inputs/admin-store.js'
@@ -119,15 +119,11 @@ export const continueAdmin = async (
   await context.services.adopt(record, scope)
   const by = otherAdmin(stored.admins, user).user
   if (!options.dryRun) context.notify({ code: 'CHANGING_ADMIN', user, by, isRepair: record.repair })
-  const logins = stored.logins(clusterIdsOf(record), user)
-  const takeOver = async (command: 'resume' | 'rollback') => {
-    const rotation = { command, record, scope, store: stored.store, otherAdmin: logins }
+  const adminLogins = stored.logins(clusterIdsOf(record), user)
+  return continueOrCancel({ command: 'resume', repair: record.repair }, async (command) => {
+    const rotation = { command, record, scope, store: stored.store, adminLogins }
     return { summary: summarize(await takeOverRotation(context, options, rotation)), preview: null }
-  }
-  const resumed = await takeOver('resume')
-  // A repair whose clusters are all skipped, or cold again, can only be canceled.
-  const isEmpty = resumed.summary.problems[0]?.code === 'EVERYTHING_SKIPPED'
-  return record.repair && isEmpty ? takeOver('rollback') : resumed
+  })
 }
 
 const requireUsable = (
@@ -153,7 +149,7 @@ export const openIn = (admins: StoredAdmins, kind: 'rotation' | 'repair'): reado
     .reverse()
 
 /** Whether a run has ended, so that the other admin's turn may come. */
-export const hasEnded = async (stored: AdminStore, { summary }: RotationResult) => {
+export const isTurnOver = async (stored: AdminStore, { summary }: RotationResult) => {
   if (summary.outcome !== 'completed' && summary.outcome !== 'rolled-back') return false
   return (await stored.refresh()).every(({ user, open }) => user !== summary.users[0] || !open)
 }

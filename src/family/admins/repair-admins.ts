@@ -29,7 +29,7 @@ import {
   changeAdmin,
   changeAdminState,
   continueAdmin,
-  hasEnded,
+  isTurnOver,
   openIn,
   requireUnchanged,
 } from './admin-runs.js'
@@ -114,7 +114,7 @@ class RepairWithAdmins {
     await this.#openForWriting()
     for (const admin of openIn(this.stored.admins, 'repair')) {
       const result = await continueAdmin(this.context, this.stored, this.#adminOptions, admin)
-      if (!(await hasEnded(this.stored, result))) return asPaused(result)
+      if (!(await isTurnOver(this.stored, result))) return asPaused(result)
     }
     return null
   }
@@ -218,7 +218,7 @@ class RepairWithAdmins {
     const own = { ...this.#adminOptions, skip }
     const result = await changeAdmin(context, stored, own, { user, repair: true })
     const isWhole = clusterIds.every((id) => !hasSkips(result.summary.skipped, id))
-    return (await hasEnded(stored, result)) && isWhole ? null : asPaused(result)
+    return (await isTurnOver(stored, result)) && isWhole ? null : asPaused(result)
   }
 
   /** A cluster that refuses the stored password most likely comes from an older backup. */

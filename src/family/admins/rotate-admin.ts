@@ -21,7 +21,7 @@ import {
   changeAdmin,
   changeAdminState,
   continueAdmin,
-  hasEnded,
+  isTurnOver,
   openIn,
 } from './admin-runs.js'
 
@@ -62,7 +62,7 @@ export const rotateAdmin = async (
 
   // A Region that lacks the second admin's password would have none for a failover.
   const isServed = result.summary.problems.every(({ code }) => code !== 'COPY_OUTDATED')
-  if (!(await hasEnded(stored, result)) || !isServed) return asPaused(result)
+  if (!(await isTurnOver(stored, result)) || !isServed) return asPaused(result)
   return { ...(await rotateFirst(context, stored, options, first)), preview: result.preview }
 }
 
@@ -152,7 +152,7 @@ export const endAdminRotation = async (
   // A promoted replica may lack the ending of the second admin's rotation, and so have two.
   for (const admin of openIn(stored.admins, 'rotation')) {
     result = await continueAdmin(context, stored, options, admin)
-    if (!(await hasEnded(stored, result))) break
+    if (!(await isTurnOver(stored, result))) break
   }
   return result
 }

@@ -18,7 +18,7 @@ import { secretsOf } from '../../rotation/record/alternate.js'
 import type { SecretCopies, Store } from '../../store/store.js'
 import { check } from '../actions/check.js'
 import type { RepairOptions } from '../actions/repair.js'
-import { resume, rollback } from '../actions/resume.js'
+import { continueOrCancel, resume, rollback } from '../actions/resume.js'
 import { ask, type RotationResult } from '../actions/run.js'
 import { repair } from '../admins/repair-admins.js'
 import { endAdminRotation } from '../admins/rotate-admin.js'
@@ -121,10 +121,10 @@ export class Tasks {
     const open = await findRotation(this.context, this.options)
     if (open === null) return
     const options = { ...this.#runOptions(skip), rotationId: open.rotationId }
-    const result = await (open.command === 'rollback' ? rollback : resume)(this.context, options)
-    // A repair that has none of its clusters left can only be canceled.
-    const isLeftOut = open.repair && result.summary.problems[0]?.code === 'EVERYTHING_SKIPPED'
-    this.#requireEnded(isLeftOut ? await rollback(this.context, options) : result)
+    const result = await continueOrCancel(open, (command) =>
+      (command === 'rollback' ? rollback : resume)(this.context, options),
+    )
+    this.#requireEnded(result)
   }
 
   /** Repairs the clusters that `skip` leaves. */
