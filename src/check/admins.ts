@@ -9,8 +9,12 @@ import { error, type Finding, warning } from './findings.js'
 import type { AdminAge } from './result.js'
 
 /** What the admins' store knows to be wrong on the targets that answer. It takes no login. */
-export const adminFindings = (admins: StoredAdmins, targets: readonly Target[]): Finding[] => {
-  const open = openProblem(admins)
+export const adminFindings = (
+  admins: StoredAdmins,
+  targets: readonly Target[],
+  needsFailback: boolean,
+): Finding[] => {
+  const open = openProblem(admins, needsFailback)
   if (open !== null) return [error(null, { code: 'PROBLEM', problem: open })]
   const behind = targets
     .filter(({ clusterId }) => admins.some((admin) => isBehindOn(admin, clusterId)))
@@ -19,7 +23,12 @@ export const adminFindings = (admins: StoredAdmins, targets: readonly Target[]):
     )
   if (!isHalfway(admins)) return behind
   // Both admins work between their two rotations.
-  const problem = { code: 'ADMINS_UNFINISHED', user: admins[0].user, isRepair: false } as const
+  const problem = {
+    code: 'ADMINS_UNFINISHED',
+    user: admins[0].user,
+    isRepair: false,
+    needsFailback,
+  } as const
   return [...behind, warning(null, { code: 'PROBLEM', problem })]
 }
 

@@ -43,6 +43,8 @@ export interface CheckRequest {
   readonly secondAdmin?: HsmUserRef | undefined
   /** The open rotation is the caller's own. It has set the current password, and only waits. */
   readonly isInRun?: boolean
+  /** Whether a Region is lost, so that `clusters` may lack some. */
+  readonly needsFailback: boolean
   adminOf(clusterId: ClusterId): HsmUserRef | undefined
 }
 
@@ -283,7 +285,7 @@ const reportBlockedAdmin = async (
 }
 
 const reportAdmins = async (
-  { given, ports, findings }: Run,
+  { request, given, ports, findings }: Run,
   connections: readonly Connection[],
 ) => {
   if (!given.adminStore) return
@@ -296,6 +298,7 @@ const reportAdmins = async (
     adminFindings(
       admins,
       listsOf(connections).map(({ target }) => target),
+      request.needsFailback,
     ),
   )
 }

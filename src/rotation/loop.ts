@@ -276,9 +276,9 @@ const confirm = async (run: OwningRun): Promise<void> => {
   if (ownership.quietAt > ports.clock.now().getTime()) {
     // If this run is killed, the next one needn't begin the wait anew.
     await ownership.update({ awaitsQuiet: true })
-    const { direction, repair } = ownership.record
-    if ((direction === 'back' && !isPromoted(run)) || repair)
-      await ports.beforeQuietWait?.(new Date(ownership.quietAt).toISOString(), true)
+    const { record } = ownership
+    if ((record.direction === 'back' && !isPromoted(run)) || record.repair || record.ofAdmin)
+      await ports.beforeQuietWait?.(new Date(ownership.quietAt).toISOString(), record)
     await announceAndWait(run, 'confirmation', ownership.quietAt)
   }
   await ownership.update({ awaitsQuiet: false, mixed: false })

@@ -48,7 +48,7 @@ export class Drill {
   readonly world: World
   readonly judge: Judge
   readonly #aws: Aws
-  readonly #settings: Settings
+  #settings: Settings
   #onChange = (_what: string) => {}
 
   /** @param isLarge adds a second user, and a store for the admins */
@@ -91,6 +91,11 @@ export class Drill {
     await this.world.time.pass(60_000)
     const { delay } = this.variant
     if (delay) this.#aws.secrets.setDelay(delay[0], null, delay[1])
+  }
+
+  /** The next commands are those of a family with the same clusters and admins, and one user. */
+  useFamilyOf(user: string): void {
+    this.#settings = { ...this.#settings, ...parseSettings({ user: `CU:${user}` }) }
   }
 
   /** The next commands can't reach these Regions, and reach all others. */

@@ -1,4 +1,5 @@
-import { expect, test } from '@jest/globals'
+import { describe, expect, test } from '@jest/globals'
+import { errorOf } from '../../src/cli/advice/advise.js'
 import type { UserKey } from '../../src/common/hsm-user.js'
 import { requireAdmins } from '../../src/family/inputs/admin-store.js'
 import { parseSettings } from '../../src/family/settings.js'
@@ -7,7 +8,7 @@ import { readStoredAdmin } from '../../src/rotation/admins/stored-admins.js'
 import { parseState, revealState } from '../../src/store/state.js'
 import type { SecretState, Store } from '../../src/store/store.js'
 import { AdminJudge, adviceOf, storedFor } from '../property/admin-judge.js'
-import { nameOf } from '../world/passwords.js'
+import { nameOf, secretOf } from '../world/passwords.js'
 import { type Fault, HSM_WRITES, type Process, STORE_WRITES } from '../world/process.js'
 import { type Setup, World } from '../world/world.js'
 
@@ -82,25 +83,21 @@ test.each([
 test.each<[string, () => Promise<World> | World]>([
   ['admin', () => worldWith({ clusters: [2] })],
   ['repair', startedCold],
-])(
-  'another host finishes %s after a fault at any write',
-  async (command, prepare) => {
-    const { calls } = await (await prepare()).A.run(command)
-    for (const [index, { name, user }] of calls.entries()) {
-      if (user === 'app' || ![...HSM_WRITES, ...STORE_WRITES].includes(name)) continue
-      for (const fault of ['kill-after', 'kill-late', 'partial'] satisfies Fault[]) {
-        const world = await prepare()
-        const judge = new AdminJudge(world)
-        world.at('', fault, { nth: index + 1 })
-        await world.A.run(command)
-        const { codes } = await world.B.run(command)
-        await judge.recover()
-        expect([index, fault, ...codes, ...judge.violations]).toEqual([index, fault])
-      }
+])('another host finishes %s after a fault at any write', async (command, prepare) => {
+  const { calls } = await (await prepare()).A.run(command)
+  for (const [index, { name, user }] of calls.entries()) {
+    if (user === 'app' || ![...HSM_WRITES, ...STORE_WRITES].includes(name)) continue
+    for (const fault of ['kill-after', 'kill-late', 'partial'] satisfies Fault[]) {
+      const world = await prepare()
+      const judge = new AdminJudge(world)
+      world.at('', fault, { nth: index + 1 })
+      await world.A.run(command)
+      const { codes } = await world.B.run(command)
+      await judge.recover()
+      expect([index, fault, ...codes, ...judge.violations]).toEqual([index, fault])
     }
-  },
-  60_000,
-)
+  }
+})
 
 test('while the first admin is in doubt, a rotation uses the second, and a check says so', async () => {
   const world = await pausedInFirstAdmin()
@@ -197,4 +194,101 @@ test.each([
   world.cluster('b').empty()
   expect((await world.B.run(command)).outcome).toBe('completed')
   expect((await world.B.run('admin')).codes).toEqual([])
+})
+
+describe('with a lost Region', () => {
+  const FAILOVER = 'failover --lost us-east-1'
+  const recordOf = ({ adminStore }: World) =>
+    adminStore?.labels('CO:admin' as UserKey).pending?.record ?? {}
+
+  test("a failover repairs the users before it waits for an admin's late command", async () => {
+    const world = worldWith({ utility: 'cmu' })
+    world.at('setPassword admin', 'kill-late')
+    await world.A.run('admin')
+    world.hsm('b1').setByHand('other')
+    world.cluster('a').loseRegion()
+
+    const run = world.B.launch(FAILOVER)
+    await world.time.pass(10_000)
+
+    expect(run.earlyCheck?.regions.map(({ state }) => state)).toEqual(['lost', 'ready'])
+    expect((await run.stopped()).outcome).toBe('completed')
+  })
+
+  test("a record that has missed its last writes doesn't cost a failed login", async () => {
+    const world = await pausedInFirstAdmin()
+    Object.assign(recordOf(world), { written: [] })
+
+    const run = await world.B.run(FAILOVER)
+
+    expect([run.outcome, failedLogins(run).length]).toEqual(['completed', 0])
+  })
+
+  test('a damaged record stops no recovery, and the check advises the failback first', async () => {
+    const world = await pausedInFirstAdmin()
+    Object.assign(recordOf(world), { direction: 'up' })
+
+    const finding = (await world.B.run(FAILOVER)).recovery?.check?.findings.find(
+      (one) => one.code === 'PROBLEM',
+    )
+
+    const line = { command: 'check', family: 'payments', flags: [], flagsOf: () => ({}) }
+    expect(
+      finding && errorOf(finding.problem, line).next.flatMap(({ command }) => command ?? []),
+    ).toEqual(['lockstep dr failback payments', 'lockstep rotate admin payments --discard-pending'])
+    for (const command of ['failback', 'admin --discard-pending'])
+      expect((await world.B.run(command)).outcome).toBe('completed')
+  })
+})
+
+describe('after others have interfered', () => {
+  const change = (world: World, admin: string, changes: object) =>
+    Object.assign(world.hsm('b1').account(admin), changes)
+  const claim = (world: World, admin: string) =>
+    world.adminStore?.claim(`CO:${admin}` as UserKey, {
+      versionId: world.uuid(),
+      password: secretOf('other'),
+      rotationId: null,
+      clusters: [],
+      createdAt: world.time.now().toISOString(),
+    })
+
+  test.each<[string, string, (world: World) => unknown]>([
+    ['is locked', '', (world) => change(world, 'admin', { failures: 99 })],
+    ['is deleted', '', (world) => world.hsm('b1').accounts.delete('admin')],
+    [
+      'has an unknown password',
+      ' --retry',
+      (world) => change(world, 'admin', { password: 'other' }),
+    ],
+    [
+      'has a claim that one cluster accepts',
+      '',
+      (world) => [claim(world, 'admin'), change(world, 'admin', { password: 'other' })],
+    ],
+    [
+      'has a claim, like the second',
+      ' --admin-password cluster-a=env:new2 --admin-password cluster-b=env:new2',
+      (world) => [claim(world, 'admin'), claim(world, 'admin2')],
+    ],
+  ])('a repair helps a first admin that %s', async (_, flags, interfere) => {
+    const world = worldWith()
+    await world.A.run('admin')
+    interfere(world)
+
+    expect((await world.B.run(`repair${flags}`)).codes).toEqual([])
+
+    expect(world.passwords('admin')).toEqual({ a1: 'new2', a2: 'new2', b1: 'new2' })
+    expect((await world.B.run('check --admin-login')).check?.findings).toEqual([])
+  })
+
+  test('a rotation that stopped between the admins begins with the second again', async () => {
+    const world = worldWith()
+    await world.A.run('admin')
+    world.at('store.put admin', 'kill-before')
+    await world.A.run('admin')
+    change(world, 'admin2', { failures: 99 })
+
+    expect((await world.B.run('admin')).codes).toEqual([])
+  })
 })

@@ -1,7 +1,10 @@
 import type { AdminsNotice, AdminsProblem } from '../../common/problems/admins.js'
-import { formatMinute } from '../../common/text.js'
+import { formatList, formatMinute } from '../../common/text.js'
 import { EXIT } from '../exit-codes.js'
+import { toFailBack } from './dr-advice.js'
 import { type Notices, type Rows, refused, step, usage, warning } from './row.js'
+
+const FAIL_BACK_FIRST = 'The admins can only be rotated in all Regions. When all answer, fail back'
 
 /** The problems of the two admins and their store. */
 export const ADMINS_ROWS: Rows<AdminsProblem> = {
@@ -41,8 +44,9 @@ export const ADMINS_ROWS: Rows<AdminsProblem> = {
   ADMINS_UNFINISHED: {
     meaning: "A rotation or repair of the admins hasn't ended",
     exitCode: EXIT.paused,
-    say: ({ user, isRepair }, situation) => [
+    say: ({ user, isRepair, needsFailback = false }, situation) => [
       `the ${isRepair ? 'repair' : 'rotation'} of the admins isn't finished for ${user}`,
+      needsFailback && !isRepair && toFailBack(FAIL_BACK_FIRST, situation),
       step('Continue it', situation.onAdmins(isRepair ? 'repair' : 'rotate admin')),
     ],
   },
@@ -78,7 +82,7 @@ export const ADMINS_ROWS: Rows<AdminsProblem> = {
         ),
         wasRefused &&
           step(
-            "Or, if it has the store's password by now",
+            "Or, if either admin has the store's password there",
             situation.command('repair', { 'admin-password': others, retry: true }),
           ),
       ]
@@ -86,9 +90,10 @@ export const ADMINS_ROWS: Rows<AdminsProblem> = {
   ),
   ADMIN_RECORD_UNUSABLE: refused(
     "The record in admin-store is damaged, or doesn't fit the family",
-    ({ user }, situation) => [
+    ({ user, needsFailback = false }, situation) => [
       `the record of a change of ${user} can't be continued\nIt's damaged, or has other clusters than the family.`,
       "If you haven't changed the family, find out who can write admin-store.",
+      needsFailback && toFailBack(FAIL_BACK_FIRST, situation),
       step(
         'Replace it by a new rotation',
         situation.onAdmins('rotate admin', { 'discard-pending': true }),
@@ -110,9 +115,14 @@ export const ADMINS_NOTICES: Notices<AdminsNotice> = {
   CHANGING_ADMIN: ({ user, by, isRepair }) =>
     `${by} gives ${user} ${isRepair ? 'its current' : 'a new'} password:`,
   ADMINS_REPAIRED: () => 'The users come next:',
-  ADMINS_NOT_REPAIRED: (_, situation) =>
+  TRYING_SECOND_ADMIN: ({ user, by, clusterIds }) =>
+    `${user} can't log in to ${formatList(clusterIds)}, so lockstep tries ${by}:`,
+  ADMINS_NOT_REPAIRED: ({ needsFailback }, situation) =>
     warning(
       "the rotation of the admins isn't finished, so this repairs only the users",
-      step('Continue it afterward', situation.onAdmins('rotate admin')),
+      step(
+        needsFailback ? 'Continue it after the failback' : 'Continue it afterward',
+        situation.onAdmins('rotate admin'),
+      ),
     ),
 }

@@ -137,7 +137,7 @@ const checkWith = async (
   const [checked, ...answers] = await Promise.all([
     left.length === 0
       ? nothingSeen(services.clock.now())
-      : checkFamily({ ...request, clusters: left }, ports),
+      : checkFamily({ ...request, clusters: left, needsFailback: lost.length > 0 }, ports),
     ...lost,
   ])
   return withLostRegions(checked, new Map(answers), clusters)

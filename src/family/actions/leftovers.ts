@@ -30,7 +30,7 @@ const remove = async (
     if (leftMs > 0) {
       if (onWait === undefined) continue
       const until = new Date(quietAt).toISOString()
-      await recovery?.beforeQuietWait?.(until, false)
+      await recovery?.beforeQuietWait?.(until)
       onWait(until)
       await clock.wait(quietAt - clock.now().getTime(), signal)
       if (signal?.aborted)

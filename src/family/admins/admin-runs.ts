@@ -114,7 +114,8 @@ export const continueAdmin = async (
 ): Promise<RotationResult> => {
   const { user } = admin
   const context = asOnlyUser(family, user)
-  const record = requireUsable(context, admin)
+  const record = usableRecordOf(family, admin)
+  if (record === null) throw new LockstepError({ code: 'ADMIN_RECORD_UNUSABLE', user })
   const scope = scopeOf(context.settings)
   await context.services.adopt(record, scope)
   const by = otherAdmin(stored.admins, user).user
@@ -126,27 +127,31 @@ export const continueAdmin = async (
   })
 }
 
-const requireUsable = (
-  { settings, services }: Context,
-  { user, open }: StoredAdmin,
-): PendingRecord => {
-  const unusable = new LockstepError({ code: 'ADMIN_RECORD_UNUSABLE', user })
-  if (open === 'damaged' || !open?.ofAdmin) throw unusable
+const usableRecordOf = (family: Context, { user, open }: StoredAdmin): PendingRecord | null => {
+  const { settings, services } = asOnlyUser(family, user)
+  if (open === 'damaged' || !open?.ofAdmin) return null
   try {
     requireFit(open, scopeOf(settings), services.clock.now())
     return open
   } catch (error) {
-    throw hasCode(error, 'RECORD_DOES_NOT_FIT', 'RECORD_DAMAGED') ? unusable : error
+    if (hasCode(error, 'RECORD_DOES_NOT_FIT', 'RECORD_DAMAGED')) return null
+    throw error
   }
 }
 
-/** The admins that have an open record. The second comes first, as it's changed first. */
-export const openIn = (admins: StoredAdmins, kind: 'rotation' | 'repair'): readonly StoredAdmin[] =>
-  admins
-    .filter(
-      ({ open }) => open !== null && (open !== 'damaged' && open.repair) === (kind === 'repair'),
-    )
-    .reverse()
+/** The admins whose open record is of this kind. The second comes first, as it's changed first. */
+export const openIn = (
+  context: Context,
+  { admins }: AdminStore,
+  kind: 'rotation' | 'repair' | 'unusable',
+): readonly StoredAdmin[] => {
+  const kindOf = (admin: StoredAdmin) => {
+    const record = usableRecordOf(context, admin)
+    if (record === null) return 'unusable'
+    return record.repair ? 'repair' : 'rotation'
+  }
+  return admins.filter((admin) => admin.open !== null && kindOf(admin) === kind).reverse()
+}
 
 /** Whether a run has ended, so that the other admin's turn may come. */
 export const isTurnOver = async (stored: AdminStore, { summary }: RotationResult) => {

@@ -53,6 +53,8 @@ export const repair = async (context: Context, options: RepairOptions): Promise<
 class RepairWithAdmins {
   /** The first admin's password on clusters for which it doesn't come from the store. */
   readonly #unrecorded = new Map<ClusterId, Secret>()
+  /** The clusters on which only the second admin may be able to log in. */
+  readonly #shutOut = new Set<ClusterId>()
   /** Most repairs change no admin, and need no permission to. */
   #isWritable = false
 
@@ -67,7 +69,9 @@ class RepairWithAdmins {
     const { context, options } = this
     const unfinished = await this.#continueOpen()
     if (unfinished !== null) return unfinished
-    if (this.#isRotating) context.notify({ code: 'ADMINS_NOT_REPAIRED' })
+    // A recovery ends that rotation itself, or its check reports it.
+    if (this.#isRotating && context.recovery === undefined)
+      context.notify({ code: 'ADMINS_NOT_REPAIRED', needsFailback: context.services.lost.size > 0 })
     await this.#findUnrecorded()
 
     let changes: readonly AdminChange[] = []
@@ -78,7 +82,9 @@ class RepairWithAdmins {
       return answer
     }
     const endsAtConsent = () => changes.length > 0
-    const checked = await repairUsers(options, { logins: this.#logins(), consent, endsAtConsent })
+    const runChecks = () => repairUsers(options, { logins: this.#logins(), consent, endsAtConsent })
+    let checked = await runChecks()
+    while (this.#turnToSecond(checked)) checked = await runChecks()
     const { summary, preview } = checked
     if (summary.outcome !== 'planned' || preview === null) return this.#explainRefusal(checked)
     if (options.dryRun)
@@ -88,14 +94,17 @@ class RepairWithAdmins {
       const stopped = await this.#repairAdmin(change)
       if (stopped !== null) return stopped
     }
+    this.#shutOut.clear()
     context.notify({ code: 'ADMINS_REPAIRED' })
     const work = { logins: this.#logins(), consent: async () => true }
     const result = await repairUsers({ ...options, retry: false }, work)
     return { ...result, preview: { ...preview, admins: changes } }
   }
 
+  /** Whether an admin has a record that only `rotateAdmin` can end. */
   get #isRotating(): boolean {
-    return openIn(this.stored.admins, 'rotation').length > 0
+    const kinds = ['rotation', 'unusable'] as const
+    return kinds.some((kind) => openIn(this.context, this.stored, kind).length > 0)
   }
 
   get #adminOptions(): RepairOptions {
@@ -110,9 +119,9 @@ class RepairWithAdmins {
 
   /** Returns null once no repair of an admin is open. */
   async #continueOpen(): Promise<RotationResult | null> {
-    if (this.options.dryRun || openIn(this.stored.admins, 'repair').length === 0) return null
+    if (this.options.dryRun || openIn(this.context, this.stored, 'repair').length === 0) return null
     await this.#openForWriting()
-    for (const admin of openIn(this.stored.admins, 'repair')) {
+    for (const admin of openIn(this.context, this.stored, 'repair')) {
       const result = await continueAdmin(this.context, this.stored, this.#adminOptions, admin)
       if (!(await isTurnOver(this.stored, result))) return asPaused(result)
     }
@@ -144,15 +153,41 @@ class RepairWithAdmins {
     }
   }
 
+  /**
+   * Anyone who reaches an HSM can lock the first admin, and that must not stop a failover.
+   * @returns whether the second admin takes its place on more clusters
+   */
+  #turnToSecond({ summary }: RotationResult): boolean {
+    const [first, second] = this.stored.admins
+    const found = summary.problems
+      .flatMap((problem) => shutOutBy(problem, this.options) ?? [])
+      .filter((id) => !this.#shutOut.has(id) && !this.#unrecorded.has(id))
+      .filter((id) => certainOn(first, id) !== null && certainOn(second, id) !== null)
+    if (summary.outcome !== 'refused' || found.length === 0) return false
+    const clusterIds = [...new Set(found)]
+    for (const clusterId of clusterIds) this.#shutOut.add(clusterId)
+    this.context.notify({
+      code: 'TRYING_SECOND_ADMIN',
+      user: first.user,
+      by: second.user,
+      clusterIds,
+    })
+    return true
+  }
+
   #logins(): AdminLogins {
     const { user } = this.stored.admins[0]
+    const { names, follow } = this.stored.logins(
+      clusterIdsIn(this.context.settings).filter((id) => !this.#shutOut.has(id)),
+    )
     return {
-      ...this.stored.logins(clusterIdsIn(this.context.settings)),
+      names: [...new Set([...names, ...this.stored.logins([...this.#shutOut], user).names])],
+      follow,
       adminOf: (clusterId) => {
         const password = this.#unrecorded.get(clusterId)
         const login = password
           ? { user: userOfKey(user), password }
-          : this.stored.loginOn(clusterId)
+          : this.stored.loginOn(clusterId, this.#shutOut.has(clusterId) ? user : undefined)
         if (login !== null) return login
         const facts = { user, clusterId, wasRefused: false, backupAt: null }
         throw new LockstepError({ code: 'ADMIN_PASSWORD_NEEDED', ...facts })
@@ -165,11 +200,16 @@ class RepairWithAdmins {
     const { admins } = this.stored
     const [first, second] = admins
     if (this.#isRotating || currentOf(second) === null) return []
-    const hasFirst = (id: ClusterId) => this.#unrecorded.has(id) || certainOn(first, id) !== null
+    const hasFirst = (id: ClusterId) =>
+      !this.#shutOut.has(id) && (this.#unrecorded.has(id) || certainOn(first, id) !== null)
+    const needsChange = (admin: StoredAdmin, id: ClusterId) =>
+      this.#unrecorded.has(id) ||
+      isBehindOn(admin, id) ||
+      (admin === first && this.#shutOut.has(id))
     const changeOf = (admin: StoredAdmin, among: readonly ClusterId[]) => ({
       user: admin.user,
       by: otherAdmin(admins, admin.user).user,
-      clusterIds: among.filter((id) => this.#unrecorded.has(id) || isBehindOn(admin, id)),
+      clusterIds: among.filter((id) => needsChange(admin, id)),
     })
     const running = runningIn(plan)
     return [
@@ -242,3 +282,18 @@ class RepairWithAdmins {
 /** An admin is changed only on whole clusters. */
 const runningIn = (plan: Plan): readonly ClusterId[] =>
   clusterIdsOf(plan).filter((clusterId) => !hasSkips(plan.skipped, clusterId))
+
+/** A rejected password more likely means an older backup, where the other admin's would fail too. */
+const shutOutBy = (problem: Problem, { retry }: RepairOptions): ClusterId | null => {
+  switch (problem.code) {
+    case 'ADMIN_NOT_FOUND':
+      return problem.where.clusterId
+    case 'USER_LOCKED':
+    case 'LOCKOUT_RISK':
+      return problem.isAdmin ? problem.where.clusterId : null
+    case 'ADMIN_LOGIN_FAILED':
+      return retry ? problem.where.clusterId : null
+    default:
+      return null
+  }
+}

@@ -1,11 +1,6 @@
 import { LockstepError } from '../../common/errors.js'
 import type { ClusterId } from '../../common/ids.js'
-import {
-  currentOf,
-  isHalfway,
-  otherAdmin,
-  type StoredAdmin,
-} from '../../rotation/admins/stored-admins.js'
+import { currentOf, otherAdmin, type StoredAdmin } from '../../rotation/admins/stored-admins.js'
 import type { KeptRows } from '../../rotation/record/behind.js'
 import { clusterIdsOf } from '../../rotation/record/pending-record.js'
 import { isClusterSkipped } from '../../rotation/record/skips.js'
@@ -33,7 +28,7 @@ export type AdminOptions = Omit<
 
 /**
  * Gives the second admin a new password through the first, then the first through the second. If
- * an earlier call has stopped, it does what is left. The result is that of its last rotation.
+ * one of those rotations is open, it continues there. The result is that of its last rotation.
  * @throws {LockstepError} `BAD_ADMINS`, `ADMINS_UNFINISHED`, `ADMIN_RECORD_UNUSABLE`
  */
 export const rotateAdmin = async (
@@ -48,12 +43,13 @@ export const rotateAdmin = async (
   await learnLost(context, stored.store, [first.user, second.user])
   await learnLostIfStored(context)
   refuseWhileLost(context)
-  const [repaired] = openIn(stored.admins, 'repair')
+  const [repaired] = openIn(context, stored, 'repair')
   if (repaired !== undefined && !options.discardPending)
     throw new LockstepError({ code: 'ADMINS_UNFINISHED', user: repaired.user, isRepair: true })
 
-  const [open = repaired] = openIn(stored.admins, 'rotation')
-  const next = open ?? (isHalfway(stored.admins) ? first : second)
+  const open = stored.admins.findLast((admin) => admin.open !== null)
+  // Even if an earlier call has changed the second admin: it may be locked or leaked by now.
+  const next = open ?? second
   const result =
     open === undefined || options.discardPending
       ? await askAndRotate(context, stored, options, next)
@@ -137,6 +133,15 @@ const storeConfigured = async (context: Context, stored: AdminStore, { adminOf }
 }
 
 /**
+ * Whether a rotation of an admin is open, and can be continued. Any other record must not stop a
+ * recovery, because only `rotateAdmin` replaces it, and that waits for the failback.
+ */
+export const isRotatingAdmin = async (context: Context): Promise<boolean> => {
+  const found = await AdminStore.find(context)
+  return found !== null && openIn(context, found, 'rotation').length > 0
+}
+
+/**
  * Finishes the open rotation of an admin without the skipped Regions. They are then behind, and the
  * other admin's password is still certain there. It begins no rotation of the other admin.
  * @returns null if none is open
@@ -145,12 +150,11 @@ export const endAdminRotation = async (
   context: Context,
   options: Omit<AdminOptions, 'discardPending'>,
 ): Promise<RotationResult | null> => {
-  const found = await AdminStore.find(context)
-  if (found === null || openIn(found.admins, 'rotation').length === 0) return null
+  if (!(await isRotatingAdmin(context))) return null
   const stored = await AdminStore.open(context, { mayCreate: false, runsEngine: true })
   let result: RotationResult | null = null
   // A promoted replica may lack the ending of the second admin's rotation, and so have two.
-  for (const admin of openIn(stored.admins, 'rotation')) {
+  for (const admin of openIn(context, stored, 'rotation')) {
     result = await continueAdmin(context, stored, options, admin)
     if (!(await isTurnOver(stored, result))) break
   }

@@ -1,7 +1,6 @@
 import { hasCode, LockstepError } from '../../common/errors.js'
 import { sameName, sameUser, type UserKey, userName, userOfKey } from '../../common/hsm-user.js'
 import type { ClusterId } from '../../common/ids.js'
-import { absolutePath } from '../../host/folders.js'
 import { type HeldLock, releaseOnError } from '../../locks/cluster-lock.js'
 import type { FailedLogins } from '../../locks/failed-logins/failures.js'
 import {
@@ -14,8 +13,8 @@ import {
 } from '../../rotation/admins/stored-admins.js'
 import type { RotationPorts } from '../../rotation/engine/ports.js'
 import { lastSetAt } from '../../rotation/record/skips.js'
+import { storesOverlap } from '../../store/overlap.js'
 import type { Store } from '../../store/store.js'
-import { formatStoreForm, type StoreForm } from '../../store/store-form.js'
 import { adminSecretsOf, declaredIn, userKeysIn } from '../members.js'
 import type { Context, StoreUse } from '../services/services.js'
 import { requireSettings, type Settings } from '../settings.js'
@@ -88,7 +87,8 @@ export class AdminStore {
       adminOf: (clusterId) => {
         const login = this.loginOn(clusterId, except)
         if (login !== null) return login
-        const open = except === undefined ? openProblem(this.admins) : null
+        const needsFailback = this.context.services.lost.size > 0
+        const open = except === undefined ? openProblem(this.admins, needsFailback) : null
         throw new LockstepError(open ?? { code: 'ADMINS_BEHIND', clusterId })
       },
     }
@@ -142,15 +142,12 @@ export const requireAdmins = (settings: Settings): readonly UserKey[] => {
   const { admins, secondAdmin, adminStore, store, name = '' } = settings
   const users = adminSecretsOf(settings)?.users ?? []
   const isAdmin = (user: UserKey) => users.some((own) => sameName(userName(own), userName(user)))
-  const placeOf = (form: StoreForm) =>
-    form.kind === 'file'
-      ? absolutePath(form.path)
-      : formatStoreForm(form).replaceAll('{family}', name)
+  const names = { family: name, users: [...users, ...userKeysIn(settings)] }
   const faults = [
     ['several-admins', admins.length !== 1 || admins[0]?.cluster !== null],
     ['same-admin', admins.some(({ value }) => sameUser(value, secondAdmin))],
     ['is-user', userKeysIn(settings).some(isAdmin)],
-    ['same-store', store !== undefined && placeOf(store) === placeOf(adminStore)],
+    ['same-store', store !== undefined && storesOverlap(store, adminStore, names)],
     ['one-secret', adminStore.kind === 'secretsmanager' && !adminStore.id.includes('{user}')],
   ] as const
   const [reason] = faults.find(([, applies]) => applies) ?? []

@@ -114,10 +114,11 @@ const placesInTrouble = (
 /** Applications needn't wait minutes to learn that they can log in. */
 const checkOnce = (context: Context): NonNullable<RecoveryPorts['beforeQuietWait']> => {
   let hasChecked = false
-  return async (until, isUnconfirmed) => {
+  return async (until, waiting) => {
     if (hasChecked) return
     hasChecked = true
-    const seen = await (isUnconfirmed ? checkInRun(context) : check(context, {}))
+    const seen = await (waiting ? checkInRun(context) : check(context, {}))
+    const isUnconfirmed = waiting !== undefined && !waiting.ofAdmin
     context.host.emit?.({ type: 'early-check', check: seen, until, isUnconfirmed })
   }
 }

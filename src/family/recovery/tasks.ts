@@ -21,7 +21,7 @@ import type { RepairOptions } from '../actions/repair.js'
 import { continueOrCancel, resume, rollback } from '../actions/resume.js'
 import { ask, type RotationResult } from '../actions/run.js'
 import { repair } from '../admins/repair-admins.js'
-import { endAdminRotation } from '../admins/rotate-admin.js'
+import { endAdminRotation, isRotatingAdmin } from '../admins/rotate-admin.js'
 import { scheduleOf } from '../members.js'
 import type { Context, RecoveryPorts } from '../services/services.js'
 import { findRotation } from './prepare.js'
@@ -129,8 +129,15 @@ export class Tasks {
 
   /** Repairs the clusters that `skip` leaves. */
   async repair(skip: readonly string[]): Promise<Summary> {
+    // Ending that rotation can take minutes, and the users need only the other admin.
+    if (this.plan.action === 'failover' && (await isRotatingAdmin(this.context)))
+      await this.#repairOnce(skip)
     const ofAdmin = await endAdminRotation(this.context, this.#runOptions(skip))
     if (ofAdmin !== null) this.#requireEnded(ofAdmin)
+    return this.#repairOnce(skip)
+  }
+
+  async #repairOnce(skip: readonly string[]): Promise<Summary> {
     const result = await repair(this.context, this.#runOptions(skip))
     const summary = this.#requireEnded(result)
     for (const claim of result.preview?.plan.claims ?? [])

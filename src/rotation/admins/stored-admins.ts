@@ -7,6 +7,7 @@ import { isPossiblePassword } from '../../secrets/password.js'
 import type { Labels, SecretState, Store } from '../../store/store.js'
 import type { Ending, PendingRecord } from '../record/pending-record.js'
 import { findOpenRecords, readLastEnding } from '../record/record-store.js'
+import { changingClusters } from '../record/scope.js'
 import { lastSetAt } from '../record/skips.js'
 
 // What the admins' store says about each cluster. A run changes one admin, and only through the
@@ -66,13 +67,22 @@ export const isNewTo = (admin: StoredAdmin, clusterId: ClusterId): boolean => {
 export const candidatesOn = (admin: StoredAdmin, clusterId: ClusterId) => {
   const { labels, state, open } = admin
   const isKnown = state?.kept !== null && !isNewTo(admin, clusterId)
-  const settled = rowOf(admin, clusterId)?.passwords ?? [isKnown ? currentOf(admin) : null]
-  const mayHavePending = open === 'damaged' || open?.written.includes(clusterId)
+  const row = rowOf(admin, clusterId)
+  const { claim } = labels
+  // A newer row knows more than a claim. Otherwise nothing could help if both admins have one.
+  const isClaimOutdated = claim && row && Date.parse(row.since) > Date.parse(claim.createdAt)
   return [
-    ...settled,
-    ...(mayHavePending ? [labels.pending?.password ?? null] : []),
-    ...(labels.claim?.password ? [labels.claim.password] : []),
+    ...(row?.passwords ?? [isKnown ? currentOf(admin) : null]),
+    ...(mayHaveChanged(open, clusterId) ? [labels.pending?.password ?? null] : []),
+    ...(claim?.password && !isClaimOutdated ? [claim.password] : []),
   ]
+}
+
+/** A promoted replica may have a record from before the clusters were noted as written. */
+const mayHaveChanged = (open: StoredAdmin['open'], clusterId: ClusterId): boolean => {
+  if (open === null) return false
+  if (open === 'damaged' || open.written.includes(clusterId)) return true
+  return changingClusters(open).some((cluster) => cluster.clusterId === clusterId)
 }
 
 /** The only password that an admin can have on a cluster, or null if it's in doubt. */
@@ -85,7 +95,8 @@ export const certainOn = (admin: StoredAdmin, clusterId: ClusterId): Secret | nu
 /** Whether a cluster may lack the admin's current password. */
 export const isBehindOn = (admin: StoredAdmin, clusterId: ClusterId): boolean => {
   const current = currentOf(admin)
-  return current !== null && !certainOn(admin, clusterId)?.equals(current)
+  if (current === null) return false
+  return Boolean(admin.labels.claim?.password) || !certainOn(admin, clusterId)?.equals(current)
 }
 
 /** Whether the second admin was rotated, and the first one not since. IDs sort by time. */
@@ -93,10 +104,11 @@ export const isHalfway = ([first, second]: StoredAdmins): boolean =>
   (second.labels.current?.rotationId ?? '') > (first.labels.current?.rotationId ?? '')
 
 /** The problem that says so, if a record of either admin is open. */
-export const openProblem = (admins: StoredAdmins): Problem | null => {
+export const openProblem = (admins: StoredAdmins, needsFailback: boolean): Problem | null => {
   for (const { user, open } of admins) {
-    if (open === 'damaged') return { code: 'ADMIN_RECORD_UNUSABLE', user }
-    if (open !== null) return { code: 'ADMINS_UNFINISHED', user, isRepair: open.repair }
+    if (open === 'damaged') return { code: 'ADMIN_RECORD_UNUSABLE', user, needsFailback }
+    if (open !== null)
+      return { code: 'ADMINS_UNFINISHED', user, isRepair: open.repair, needsFailback }
   }
   return null
 }

@@ -63,9 +63,9 @@ export interface RotationPorts {
   /**
    * Comes before a wait for late commands, if the clusters should have the current password by now.
    * @param until UTC, ISO 8601
-   * @param isUnconfirmed the run still has its locks and its record, and will verify again
+   * @param waiting the record of a run that still has its locks, and will verify again
    */
-  beforeQuietWait?(until: string, isUnconfirmed: boolean): Promise<void>
+  beforeQuietWait?(until: string, waiting?: PendingRecord): Promise<void>
   /** Comes after the labels have moved, and before each Region is asked for the current password. */
   afterVerify?(record: PendingRecord): Promise<void>
   /** Is told of a replica that is silent. The client and the inventory report their own waits. */

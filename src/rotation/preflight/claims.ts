@@ -90,6 +90,9 @@ const testClaim = async (
     return { ...known, claim: 'accepted', inUse: user, old: password, typed: true, next }
   }
 
+  // No application depends on an admin's claim, and no rotation of the admins can begin with one.
+  if (record.ofAdmin && record.repair) return { ...known, claim: 'partly-accepted' }
+
   // A switch leaves the user in use as it is, so it has nothing to roll back.
   const alternate = record.alternate !== null
   if (record.repair || !(alternate || acceptsNoRollback)) {

@@ -224,7 +224,13 @@ export const USER_ROWS: RotationRows<UserProblem> = {
     message: ({ user, where }) => [`${user} is locked on ${formatWhere(where)}`],
     next: ({ user, isAdmin, stored }, situation) => {
       const afterChange = situation.retry({ retry: true })
-      if (isAdmin) return [step('Have another admin change its password, then run', afterChange)]
+      if (isAdmin)
+        return [
+          step(
+            'Have another admin change its password (with admin-store, a repair does), then run',
+            afterChange,
+          ),
+        ]
       if (isLeftAlone(user, situation))
         return [step("Unlock it by setting its password with AWS's utility, then run", afterChange)]
       const ways = withoutOldPassword(situation, stored).filter((way) => way !== false)
