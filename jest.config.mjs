@@ -20,6 +20,7 @@ const SLOW = [
   'hsm/damaged-output',
   'test/model/',
   'property/every-field',
+  'rotation/admins',
   'rotation/hostile-journal',
   'locks/dynamodb/hostile-items',
 ]

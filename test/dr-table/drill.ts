@@ -137,8 +137,8 @@ export class Drill {
     return this.#run('rollback', (context) => rollback(context, YES))
   }
 
-  rotateAdmin() {
-    return this.#run('admin', (context) => rotateAdmin(context, YES))
+  rotateAdmin(killer?: Killer) {
+    return this.#run('admin', (context) => rotateAdmin(context, YES), killer)
   }
 
   failover(lost: RegionName, killer?: Killer): Promise<RecoveryResult | null> {

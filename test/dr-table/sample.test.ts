@@ -30,3 +30,23 @@ test("a failover warns of a copy only if nothing shows that it's the family's", 
 
   expect(results.map((result) => result?.plan.secrets[0]?.isUnproven)).toEqual([true, false])
 })
+
+test("one family's failback doesn't strand another that has the same admins", async () => {
+  const drill = new Drill({}, true)
+  await drill.begin()
+  await drill.rotateAdmin()
+  drill.lose(HOME)
+  for (const user of ['batch', 'app']) {
+    drill.useFamilyOf(user)
+    await drill.failover(HOME)
+  }
+  drill.recover()
+  await drill.failback()
+  expect((await drill.rotateAdmin())?.summary.problems).toEqual([])
+
+  drill.useFamilyOf('batch')
+
+  const { summary } = (await drill.rotate()) ?? {}
+  expect([summary?.outcome, summary?.skipped.length]).toEqual(['completed', 1])
+  expect((await drill.failback())?.check?.state).toBe('ready')
+})

@@ -172,6 +172,18 @@ export const SCENES: Readonly<Record<string, Scene>> = {
   ),
   'failback without the new primary': secondLoss(HOME, SECOND),
   'failback without home': secondLoss(SECOND, HOME),
+  'rotate admin, then home is lost': {
+    isLarge: true,
+    play: async (drill, killer) => {
+      await drill.rotateAdmin()
+      await drill.rotateAdmin(killer)
+      drill.lose(HOME)
+      await failOver(drill, HOME)
+      await failBack(drill)
+      const outcome = (await drill.rotateAdmin())?.summary.outcome
+      drill.judge.require(outcome === 'completed' || !drill.canLink, `rotate admin has ${outcome}`)
+    },
+  },
   'failover, then home is back': {
     play: async (drill, killer) => {
       await begin(drill, { inRotation: MID_ROTATION })

@@ -76,6 +76,9 @@ export class AdminJudge implements Observer {
     world.clearFaults()
     for (const process of world.processes) await process.wake().stopped()
     for (const cluster of world.clusters) cluster.recover()
+    // A record that arrives late would open a rotation after the last command.
+    const puts = world.processes.flatMap((process) => process.callsOf('store.put'))
+    if (puts.some(({ fault }) => fault?.endsWith('late'))) await world.time.pass(600_000)
     if (world.lost.length > 0) await this.#follow('failback')
     if (world.record !== null) await this.#follow('resume')
     await this.#follow('admin')

@@ -219,9 +219,10 @@ describe('with a lost Region', () => {
     const world = await pausedInFirstAdmin()
     Object.assign(recordOf(world), { written: [] })
 
-    const run = await world.B.run(FAILOVER)
-
-    expect([run.outcome, failedLogins(run).length]).toEqual(['completed', 0])
+    for (const command of [FAILOVER, 'failback']) {
+      const run = await world.B.run(command)
+      expect([run.outcome, failedLogins(run).length]).toEqual(['completed', 0])
+    }
   })
 
   test('a damaged record stops no recovery, and the check advises the failback first', async () => {
@@ -280,6 +281,14 @@ describe('after others have interfered', () => {
 
     expect(world.passwords('admin')).toEqual({ a1: 'new2', a2: 'new2', b1: 'new2' })
     expect((await world.B.run('check --admin-login')).check?.findings).toEqual([])
+  })
+
+  test('a rotation whose first admin is locked advises that repair', async () => {
+    const world = worldWith()
+    await world.A.run('admin')
+    change(world, 'admin', { failures: 99 })
+
+    expect(adviceOf(await world.B.run('admin'))).toBe('repair --retry')
   })
 
   test('a rotation that stopped between the admins begins with the second again', async () => {

@@ -163,7 +163,7 @@ class RepairWithAdmins {
       .flatMap((problem) => shutOutBy(problem, this.options) ?? [])
       .filter((id) => !this.#shutOut.has(id) && !this.#unrecorded.has(id))
       .filter((id) => certainOn(first, id) !== null && certainOn(second, id) !== null)
-    if (summary.outcome !== 'refused' || found.length === 0) return false
+    if (summary.outcome !== 'refused' || first.open !== null || found.length === 0) return false
     const clusterIds = [...new Set(found)]
     for (const clusterId of clusterIds) this.#shutOut.add(clusterId)
     this.context.notify({

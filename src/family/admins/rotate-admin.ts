@@ -1,10 +1,11 @@
 import { LockstepError } from '../../common/errors.js'
 import type { ClusterId } from '../../common/ids.js'
-import { currentOf, otherAdmin, type StoredAdmin } from '../../rotation/admins/stored-admins.js'
+import { candidatesOn, currentOf, otherAdmin, type StoredAdmin } from '../../rotation/admins/stored-admins.js'
 import type { KeptRows } from '../../rotation/record/behind.js'
 import { clusterIdsOf } from '../../rotation/record/pending-record.js'
+import { changingClusters } from '../../rotation/record/scope.js'
 import { isClusterSkipped } from '../../rotation/record/skips.js'
-import { learnLost, learnLostIfStored, refuseWhileLost } from '../actions/lost.js'
+import { isLost, learnLost, learnLostIfStored, refuseWhileLost } from '../actions/lost.js'
 import type { RotateOptions } from '../actions/rotate.js'
 import { askToStart, fetchConfiguredAdmins, type RotationResult } from '../actions/run.js'
 import type { Preview } from '../host.js'
@@ -155,8 +156,27 @@ export const endAdminRotation = async (
   let result: RotationResult | null = null
   // A promoted replica may lack the ending of the second admin's rotation, and so have two.
   for (const admin of openIn(context, stored, 'rotation')) {
+    await doubtLostClusters(context, stored, admin)
     result = await continueAdmin(context, stored, options, admin)
     if (!(await isTurnOver(stored, result))) break
   }
   return result
+}
+
+/**
+ * A promoted replica may have missed the record that noted a lost cluster as written. The failback
+ * would then log in with the old password, instead of as the other admin.
+ */
+const doubtLostClusters = async (context: Context, stored: AdminStore, admin: StoredAdmin) => {
+  const { user, open, labels } = admin
+  if (open === null || open === 'damaged') return
+  const clusterIds = changingClusters(open)
+    .filter((cluster) => isLost(context, cluster))
+    .map(({ clusterId }) => clusterId)
+    .filter((id) => !open.written.includes(id) && stored.loginOn(id, user) !== null)
+  const last = [labels.pending?.password ?? null]
+  const change = (rows: KeptRows) => {
+    for (const id of clusterIds) rows.keep(id, user, candidatesOn(admin, id), { last })
+  }
+  if (clusterIds.length > 0) await changeAdminState(context, stored, user, { change })
 }

@@ -71,7 +71,9 @@ export class AdminStore {
 
   /** An admin whose password on a cluster is certain, or null. */
   loginOn(clusterId: ClusterId, except?: UserKey) {
-    for (const admin of this.#without(except)) {
+    // In a promoted replica, an open record may lack the last clusters that were written.
+    const admins = this.#without(except)
+    for (const admin of admins[0]?.open ? admins.toReversed() : admins) {
       const password = certainOn(admin, clusterId)
       if (password !== null) return { user: userOfKey(admin.user), password }
     }

@@ -7,7 +7,6 @@ import { isPossiblePassword } from '../../secrets/password.js'
 import type { Labels, SecretState, Store } from '../../store/store.js'
 import type { Ending, PendingRecord } from '../record/pending-record.js'
 import { findOpenRecords, readLastEnding } from '../record/record-store.js'
-import { changingClusters } from '../record/scope.js'
 import { lastSetAt } from '../record/skips.js'
 
 // What the admins' store says about each cluster. A run changes one admin, and only through the
@@ -68,21 +67,15 @@ export const candidatesOn = (admin: StoredAdmin, clusterId: ClusterId) => {
   const { labels, state, open } = admin
   const isKnown = state?.kept !== null && !isNewTo(admin, clusterId)
   const row = rowOf(admin, clusterId)
+  const mayHavePending = open === 'damaged' || open?.written.includes(clusterId)
   const { claim } = labels
   // A newer row knows more than a claim. Otherwise nothing could help if both admins have one.
   const isClaimOutdated = claim && row && Date.parse(row.since) > Date.parse(claim.createdAt)
   return [
     ...(row?.passwords ?? [isKnown ? currentOf(admin) : null]),
-    ...(mayHaveChanged(open, clusterId) ? [labels.pending?.password ?? null] : []),
+    ...(mayHavePending ? [labels.pending?.password ?? null] : []),
     ...(claim?.password && !isClaimOutdated ? [claim.password] : []),
   ]
-}
-
-/** A promoted replica may have a record from before the clusters were noted as written. */
-const mayHaveChanged = (open: StoredAdmin['open'], clusterId: ClusterId): boolean => {
-  if (open === null) return false
-  if (open === 'damaged' || open.written.includes(clusterId)) return true
-  return changingClusters(open).some((cluster) => cluster.clusterId === clusterId)
 }
 
 /** The only password that an admin can have on a cluster, or null if it's in doubt. */

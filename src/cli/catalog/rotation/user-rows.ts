@@ -80,7 +80,10 @@ export const ADMIN_ROWS: RotationRows<AdminProblem> = {
     meaning: '`--admin` names no admin of the cluster',
     skip: true,
     message: ({ admin, where }) => [`${formatWhere(where)} has no admin "${admin}"`],
-    next: ({ where }, situation) => addFlags(`--admin ${where.clusterId}=NAME`, 'admin', situation),
+    next: ({ where }, situation) => [
+      throughSecondAdmin(situation),
+      ...addFlags(`--admin ${where.clusterId}=NAME`, 'admin', situation),
+    ],
   },
   ADMIN_NEEDS_MFA: {
     meaning: 'The admin has MFA, and `--admin-mfa` is missing',
@@ -98,6 +101,7 @@ export const ADMIN_ROWS: RotationRows<AdminProblem> = {
     ],
     next: (_, situation) => [
       step('Check the password, then run', situation.retry({ retry: true })),
+      throughSecondAdmin(situation),
     ],
   },
   LOCKOUT_RISK: {
@@ -226,10 +230,8 @@ export const USER_ROWS: RotationRows<UserProblem> = {
       const afterChange = situation.retry({ retry: true })
       if (isAdmin)
         return [
-          step(
-            'Have another admin change its password (with admin-store, a repair does), then run',
-            afterChange,
-          ),
+          throughSecondAdmin(situation),
+          step('Have another admin change its password, then run', afterChange),
         ]
       if (isLeftAlone(user, situation))
         return [step("Unlock it by setting its password with AWS's utility, then run", afterChange)]
@@ -287,3 +289,12 @@ export const USER_ROWS: RotationRows<UserProblem> = {
     ],
   },
 }
+
+/** A repair changes no admin while a rotation of one is open. */
+const throughSecondAdmin = (situation: Situation) =>
+  situation.retryCommand === 'rotate admin' &&
+  !situation.hasBegun &&
+  step(
+    'If admin-store has the second admin, let it set the first',
+    situation.onAdmins('repair', { retry: true }),
+  )
