@@ -131,7 +131,9 @@ export const adviceOf = (process: Process): string | null => {
   if (['completed', 'rolled-back'].includes(process.outcome)) return null
   const ofRun = () => (refusal ? errorOf(refusal.problem, line) : advise(process.summary, line))
   const report = isRecovery(verb) ? errorOfRecovery(process) : ofRun()
-  const advised = report?.next.find((step) => step.command !== null)?.command ?? 'nothing'
+  // No story has a restored cluster, but a busy HSM can sound as if it rejects the admin.
+  const commands = report?.next.flatMap(({ command }) => command ?? [])
+  const advised = commands?.find((one) => !one.includes('file:admin-password')) ?? 'nothing'
   return advised.replace(/^lockstep (rotate |dr )?| payments/g, '')
 }
 

@@ -62,6 +62,8 @@ export const ADMINS_ROWS: Rows<AdminsProblem> = {
     ({ user, clusterId, wasRefused, backupAt }, situation) => {
       const file = `file:admin-password-${clusterId}`
       const others = situation.typed('admin-password').filter((one) => !one.includes(clusterId))
+      // A repair would skip the Region that a failback takes back.
+      const again = situation.isRecovery ? situation.retryCommand : 'repair'
       const at = backupAt ?? 'YYYY-MM-DD'
       return [
         wasRefused
@@ -75,7 +77,7 @@ export const ADMINS_ROWS: Rows<AdminsProblem> = {
         ),
         step(
           'Then repair with it, and delete the file',
-          situation.command('repair', {
+          situation.command(again, {
             'admin-password': [...others, `${clusterId}=${file}`],
             retry: true,
           }),
@@ -83,7 +85,7 @@ export const ADMINS_ROWS: Rows<AdminsProblem> = {
         wasRefused &&
           step(
             "Or, if either admin has the store's password there",
-            situation.command('repair', { 'admin-password': others, retry: true }),
+            situation.command(again, { 'admin-password': others, retry: true }),
           ),
       ]
     },

@@ -1,6 +1,11 @@
 import { LockstepError } from '../../common/errors.js'
 import type { ClusterId } from '../../common/ids.js'
-import { candidatesOn, currentOf, otherAdmin, type StoredAdmin } from '../../rotation/admins/stored-admins.js'
+import {
+  candidatesOn,
+  currentOf,
+  otherAdmin,
+  type StoredAdmin,
+} from '../../rotation/admins/stored-admins.js'
 import type { KeptRows } from '../../rotation/record/behind.js'
 import { clusterIdsOf } from '../../rotation/record/pending-record.js'
 import { changingClusters } from '../../rotation/record/scope.js'
