@@ -112,7 +112,7 @@ const repairLines = (
       : 'the hooks run only where the password is wrong'
   return [
     `set and verify the current password in ${formatList(repairs)}`,
-    ...(adminStore ? ["first the admins', if they're behind or being rotated"] : []),
+    ...(adminStore ? ["also the admins', if they're behind or being rotated"] : []),
     ...(beforeChange || afterChange ? [hooks] : []),
   ]
 }
