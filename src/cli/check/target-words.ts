@@ -90,7 +90,7 @@ const unreachableSteps = (where: Where, called: Called): NextStep[] => [
 ]
 
 /** `clusters list` takes no family, so it needs the family's credentials as flags. */
-const listClusters = (where: Where, called: Called): string => {
+export const listClusters = (where: Where, called: Called): string => {
   const { roleArn, accountsFile } = called.settings
   return formatCommand({ ...called.line, family: null }, 'clusters list', {
     region: where.region,

@@ -1,8 +1,12 @@
-import type { RegionCheck } from '../../check/result.js'
 import type { FamilyCheck } from '../../check/verdict.js'
 import type { Problem } from '../../common/problems/problem.js'
 import { firstLine, formatList, formatTime } from '../../common/text.js'
-import { isRecovered, type RecoveryPlan, type RecoveryResult } from '../../dr/recovery.js'
+import {
+  isRecovered,
+  type RecoveryEvent,
+  type RecoveryPlan,
+  type RecoveryResult,
+} from '../../dr/recovery.js'
 import type { Summary } from '../../rotation/history/summary.js'
 import { advise, errorOf } from '../advice/advise.js'
 import { messageOf } from '../catalog/catalog.js'
@@ -13,19 +17,18 @@ import { adviseColdStart } from '../check/cold.js'
 import type { CheckedFamily } from '../check/document.js'
 import type { Called } from '../check/row.js'
 import { backupLegend, findingLines, regionLines } from '../check/table.js'
+import { listClusters } from '../check/target-words.js'
 import { formatCommand, typedValues } from '../command-line.js'
 import { type ErrorReport, type NextStep, renderError, renderNext } from '../error-report.js'
 import { EXIT, type ExitCode } from '../exit-codes.js'
-import { marks, paint } from '../terminal/style.js'
 import { TITLES } from './plan-view.js'
+import { describeOthers, formatUsable, markOf, type UsableRegions, usableIn } from './verdict.js'
 
 /** The JSON of `dr failover` and `dr failback`. */
-export interface RecoveryDocument extends Pick<RecoveryResult, 'outcome' | 'tasks'> {
+export interface RecoveryDocument extends Pick<RecoveryResult, 'outcome' | 'tasks'>, UsableRegions {
   readonly schemaVersion: 1
   readonly family: string | null
   readonly plan: Omit<RecoveryPlan, 'before'>
-  /** The Regions in which the last check has logged in, and found nothing wrong. */
-  readonly ready: readonly string[]
   /** The IDs of its rollbacks and repairs, for `lockstep report`. */
   readonly rotations: readonly string[]
   /** As in `lockstep check`. */
@@ -45,7 +48,7 @@ export const recoveryDocument = (result: RecoveryResult, called: Called): Recove
     outcome,
     plan,
     tasks,
-    ready: check === null ? [] : readyIn(check),
+    ...usableIn(check?.regions ?? [], runs.at(-1) ?? null),
     rotations: runs.filter((run) => run.outcome !== 'refused').map(({ rotationId }) => rotationId),
     check: check && checkedFamily(check, {}, asCheck(called)),
     next: [
@@ -74,10 +77,6 @@ export const exitCodeOfRecovery = ({
     : EXIT.issues
 }
 
-/** The Regions in which a check has logged in, and found nothing wrong. */
-export const readyIn = ({ regions }: Pick<FamilyCheck, 'regions'>): readonly string[] =>
-  regions.filter(({ state }) => state === 'ready').map(({ region }) => region)
-
 /** A finding's repair must not skip what this run has skipped. */
 const asCheck = ({ line, settings }: Called): Called => ({
   settings,
@@ -95,8 +94,23 @@ const firstError = (problem: Problem, run: Summary | undefined, called: Called):
   return { ...error, next: [step('Continue, on any host', again(called)), ...alternatives] }
 }
 
+/** The rest of that cluster may be all that is left. */
+const stepsToNameHsm = (problem: Problem, called: Called): readonly NextStep[] => {
+  const isUnnamed = problem.code === 'HSM_NOT_RESPONDING' && problem.where.hsmIds.length === 0
+  if (!isUnnamed || called.line.command !== 'dr failover') return []
+  return [
+    step(
+      'If you know which HSM is silent, add --skip with its ID. To list them',
+      listClusters(problem.where, called),
+    ),
+  ]
+}
+
 const downtimeOf = (run: Summary | undefined, { settings }: Called): readonly string[] =>
-  settings.beforeChange && run?.outcome === 'paused' && !run.ofAdmin && run.downtime.length > 0
+  settings.beforeChange &&
+  run?.outcome === 'paused' &&
+  !run.ofAdmin &&
+  (!run.repair || run.downtime.length > 0)
     ? ['If --before-change has stopped applications, they stay stopped until you continue.']
     : []
 
@@ -105,13 +119,18 @@ const errorIn = (
   called: Called,
 ): ErrorReport | null => {
   if (problem === undefined) return null
-  const run = runs.find(({ problems }) => problems[0] === problem)
+  const run = runs.findLast(({ problems }) => problems[0]?.code === problem.code)
   const first = firstError(problem, run, called)
   const also = others
     .filter((other) => !run?.problems.includes(other))
-    .map((other) => `Also: ${firstLine(messageOf(other))}`)
+    .map((other) =>
+      problem.code === 'INTERRUPTED' && other.code === 'COPY_DETACHED'
+        ? `Until you continue, a secret in ${other.region} may be missing or outdated.`
+        : `Also: ${firstLine(messageOf(other))}`,
+    )
   const error = {
     ...first,
+    next: [...first.next, ...stepsToNameHsm(problem, called)],
     message: [first.message, ...new Set(also), ...downtimeOf(run, called)].join('\n'),
   }
   if (error.next.some(({ command }) => command?.startsWith(`lockstep ${called.line.command} `)))
@@ -165,49 +184,26 @@ const stepsAfterFailback = ({ plan }: RecoveryResult, { line }: Called): readonl
 }
 
 /** The result in one line, without a period. */
-export const headlineOfRecovery = ({ family, plan, check }: RecoveryDocument): string => {
+export const headlineOfRecovery = (document: RecoveryDocument): string => {
+  const { family, plan, check } = document
   if (check === null) return `The ${plan.action} of ${family} has stopped`
   const done = plan.action === 'failover' ? 'has failed over' : 'has failed back'
   const hasChanged = plan.tasks.includes('primary')
-  return `${family} ${hasChanged ? done : 'needed no failback'}: ${formatReady(check.regions)}`
-}
-
-const formatReady = (regions: readonly RegionCheck[]): string => {
-  const ready = readyIn({ regions })
-  if (ready.length > 0) return `${formatList(ready)} ${ready.length === 1 ? 'is' : 'are'} ready`
-  const working = regions.filter(hasLoggedIn).map(({ region }) => region)
-  return working.length > 0 ? `${formatList(working)} accepted a login` : 'no Region is ready yet'
-}
-
-const hasLoggedIn = ({ login }: RegionCheck): boolean => login === 'accepted'
-
-/** A sentence for each Region that is neither ready nor lost. */
-const describeOthers = (regions: readonly RegionCheck[]): readonly string[] =>
-  regions.flatMap((seen) => {
-    const { region, state, hsms } = seen
-    if (state === 'ready' || state === 'lost') return []
-    if (state === 'cold') return `${region} is cold.`
-    if (hasLoggedIn(seen) && hsms !== null && hsms.answered < hsms.listed)
-      return `You can use ${region}, but only ${hsms.answered} of its ${hsms.listed} HSMs answered.`
-    return state === 'unknown' ? `Can't tell whether ${region} is ready.` : `${region} isn't ready.`
-  })
-
-const markOf = (regions: readonly RegionCheck[], isClean: boolean): string => {
-  if (!regions.some(hasLoggedIn)) return marks().failed
-  return isClean ? marks().ok : paint('warning', '!')
+  return `${family} ${hasChanged ? done : 'needed no failback'}: ${formatUsable(document)}`
 }
 
 const verdictOf = (document: RecoveryDocument, isClean: boolean): readonly string[] => {
   const { check, error, plan, tasks } = document
-  const headline = `${markOf(check?.regions ?? [], isClean)} ${headlineOfRecovery(document)}`
+  const headline = `${markOf(document, isClean)} ${headlineOfRecovery(document)}`
   if (check === null) {
     const left = plan.tasks.slice(tasks.filter(({ outcome }) => outcome !== 'stopped').length)
     return [headline, `  Still to do: ${left.map((name) => TITLES[name]).join(', ')}`]
   }
-  const remarks = [...describeOthers(check.regions)]
-  if (error !== null) remarks.push(`The ${plan.action} isn't complete: see the error above.`)
-  else if (!isClean) remarks.push(`The ${plan.action} is done. See above for what else needs you.`)
-  return [headline, ...remarks.map((remark) => `  ${remark}`)]
+  const lines = [headline, ...describeOthers(check.regions, document)]
+  if (error !== null) return [...lines, `  The ${plan.action} isn't complete: see the error above.`]
+  return isClean
+    ? lines
+    : [...lines, `  The ${plan.action} is done. What else to fix is listed above.`]
 }
 
 /** The result for people. The verdict comes last, where it stays on the screen. */
@@ -235,20 +231,18 @@ export const renderRecovery = (document: RecoveryDocument, called: Called): stri
 
 /** What a failover says before it waits for late commands. */
 export const renderEarlyCheck = (
-  check: FamilyCheck,
-  until: string,
-  isUnconfirmed: boolean,
+  { check, until, isUnconfirmed }: Extract<RecoveryEvent, { type: 'early-check' }>,
+  usable: UsableRegions,
   called: Called,
 ): string => {
-  const { regions } = check
-  const isReady = readyIn(check).length > 0
+  const isReady = usable.ready.length > 0
   const waits = isUnconfirmed
     ? `An earlier command may still arrive until ${formatTime(until)}. Then lockstep verifies the password again${called.settings.afterChange ? ", and only then runs --after-change. If applications can't wait, start them by hand" : ''}.`
     : `The repair waits until ${formatTime(until)}, because an earlier command may still arrive.`
   return [
-    ...(regions.some(hasLoggedIn) ? [] : renderNext(coldSteps(check, called))),
-    `${markOf(regions, isReady)} ${formatReady(regions)}${isReady ? ': a login with the current password succeeded' : ''}`,
-    ...describeOthers(regions).map((remark) => `  ${remark}`),
+    ...(isReady ? [] : renderNext(coldSteps(check, called))),
+    `${markOf(usable, true)} ${formatUsable(usable)}${isReady ? ': a login with the current password succeeded' : ''}`,
+    ...describeOthers(check.regions, usable),
     waits,
   ].join('\n')
 }

@@ -7,6 +7,7 @@ import type { Host, HostEvent } from '../../family/host.js'
 import type { Settings } from '../../family/settings.js'
 import { adviseSilences, withSilences } from '../advice/silence.js'
 import { formatNotice } from '../catalog/catalog.js'
+import { step } from '../catalog/row.js'
 import type { Called } from '../check/row.js'
 import type { Output } from '../output.js'
 import { summarizeInterrupted } from '../progress/follow-run.js'
@@ -17,15 +18,20 @@ import {
   exitCodeOfRecovery,
   headlineOfRecovery,
   type RecoveryDocument,
-  readyIn,
   recoveryDocument,
   renderEarlyCheck,
   renderRecovery,
 } from './document.js'
 import { renderRecoveryPlan } from './plan-view.js'
 import { TaskList } from './task-list.js'
+import { usableIn } from './verdict.js'
 
 const LATE_COMMAND = 'an earlier command may still arrive'
+
+/** The advice if a silent cluster can't be skipped, as when it's the only one left. */
+const KEEP_WAITING = step(
+  'Keep waiting: CloudHSM CLI can take 87 s to give up on an HSM, even a skipped one.',
+)
 
 /** Follows a failover or a failback. Then it shows how it has ended, and sets the exit code. */
 export class RecoveryFollower extends Follower<TaskList> {
@@ -88,11 +94,13 @@ export class RecoveryFollower extends Follower<TaskList> {
     } else if (event.type === 'linking') {
       this.#awaited.set(event.name, event.regions)
       const regions = [...new Set([...this.#awaited.values()].flat())].sort()
-      if (regions.length > 0) list.show(`Waiting for AWS to replicate to ${formatList(regions)}`)
+      if (regions.length > 0)
+        list.show(`Waiting for AWS to replicate to ${formatList(regions)}, which can take minutes`)
       for (const region of event.failed) list.noteOnce(renderFailedOverwrite(region))
     } else if (event.type === 'early-check') {
-      list.note(renderEarlyCheck(event.check, event.until, event.isUnconfirmed, this.#called))
-      this.listeners.write({ type: 'ready', regions: readyIn(event.check) })
+      const usable = usableIn(event.check.regions, this.#openRun())
+      list.note(renderEarlyCheck(event, usable, this.#called))
+      this.listeners.write({ type: 'ready', regions: usable.ready })
     } else if (event.type === 'done') {
       list.show(LATE_COMMAND, event.until)
     }
@@ -101,7 +109,14 @@ export class RecoveryFollower extends Follower<TaskList> {
   /** Outside a run, only a check waits: briefly, and also for what is skipped. */
   protected adviseSilences(silences: readonly Silence[]) {
     const run = this.#openRun()
-    return run && adviseSilences(silences, run, this.output.line, this.settings)
+    if (run === null) return null
+    const isUnnamed = silences.some(
+      (one) => one.kind === 'hsm' && one.suspects.some(({ hsmIds }) => hsmIds.length === 0),
+    )
+    return (
+      adviseSilences(silences, run, this.output.line, this.settings) ??
+      (isUnnamed ? KEEP_WAITING : null)
+    )
   }
 
   #openRun() {

@@ -119,6 +119,7 @@ const checkOnce = (context: Context): NonNullable<RecoveryPorts['beforeQuietWait
     hasChecked = true
     const seen = await (waiting ? checkInRun(context) : check(context, {}))
     const isUnconfirmed = waiting !== undefined && !waiting.ofAdmin
+    if (context.host.signal?.aborted) return
     context.host.emit?.({ type: 'early-check', check: seen, until, isUnconfirmed })
   }
 }

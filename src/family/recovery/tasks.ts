@@ -113,7 +113,10 @@ export class Tasks {
   }
 
   async #checkLast(): Promise<void> {
-    this.#check = await check(this.context, {})
+    const seen = await check(this.context, {})
+    // An interrupted check calls the HSMs unreachable that it hasn't waited for.
+    if (this.context.host.signal?.aborted) stopAt([{ code: 'INTERRUPTED' }])
+    this.#check = seen
   }
 
   /** Ends the rotation that is open by now, without what `skip` names. */
