@@ -178,6 +178,8 @@ export const SCENES: Readonly<Record<string, Scene>> = {
       await drill.rotateAdmin()
       await drill.rotateAdmin(killer)
       drill.lose(HOME)
+      // While a replica shows a label whose version it can't return, a failover refuses to begin.
+      await drill.world.time.pass(drill.variant.delay?.[1] ?? 0)
       await failOver(drill, HOME)
       await failBack(drill)
       const outcome = (await drill.rotateAdmin())?.summary.outcome
