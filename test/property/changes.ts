@@ -73,7 +73,7 @@ export const OUTAGES = {
     }
   },
   emptied: ({ cluster }) => {
-    for (const hsm of cluster.all) hsm.state = 'DELETED'
+    cluster.empty()
     return () => {
       cluster.add('backup')
     }

@@ -1,5 +1,6 @@
 // What holds between a failover and its failback, in every kind of story.
 
+import type { ClusterId } from '../../src/common/ids.js'
 import { flagsOf, isCheck, isJob } from '../world/command.js'
 import type { Cluster } from '../world/fleet.js'
 import { type Call, fails, type Process, STORE_WRITES } from '../world/process.js'
@@ -49,12 +50,13 @@ export const judgeEndWhileLost = (process: Process): string | null => {
   if (hasReadStore(process) && shown.join() !== world.lost.join())
     return 'a check shows other lost Regions than the store'
   if (recovery?.plan.action !== 'failback') return null
+  const wasCold = (id: ClusterId) =>
+    recovery.plan.tasks.includes('repair')
+      ? recovery.runs.at(-1)?.cold.includes(id)
+      : recovery.plan.before.regions.some(({ cold }) => cold.some((one) => one.clusterId === id))
   const stopped = world.clusters.find(
     ({ id, region, isStopped }) =>
-      isStopped &&
-      process.foundLost.includes(region) &&
-      !lost.includes(region) &&
-      !recovery.runs.at(-1)?.cold.includes(id),
+      isStopped && process.foundLost.includes(region) && !lost.includes(region) && !wasCold(id),
   )
   return stopped ? `after the failback, applications are still stopped on ${stopped.id}` : null
 }

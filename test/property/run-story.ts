@@ -87,6 +87,8 @@ class StoryRunner {
   /** The process that stopped last, and what it advises. */
   #last: Process | null = null
   #advice: Advice | null = null
+  /** Only then does the operator give up Regions, even one that is silent for just a while. */
+  #isInDisaster = false
 
   constructor(story: Story) {
     const { seed, setup } = story
@@ -118,6 +120,7 @@ class StoryRunner {
     const left = this.world.clusters.find(({ region }) =>
       losses.every((loss) => loss.region !== region),
     )
+    this.#isInDisaster = true
     for (const { region, turns, meanwhile } of losses) {
       await this.#runTurns(turns)
       this.#endConditions(({ hsm }) => this.world.hsm(hsm).cluster === left)
@@ -138,6 +141,7 @@ class StoryRunner {
     await this.#runTurns(afterward)
     this.#endConditions(() => true)
     await this.#complete('failback')
+    this.#isInDisaster = false
   }
 
   async #loseInstead({ region, turns, meanwhile }: Loss): Promise<void> {
@@ -372,9 +376,11 @@ class StoryRunner {
     )
     await this.#statements.check(process)
     this.#last = process
-    this.#advice = isRecovery(process.commandLine)
+    const advice = isRecovery(process.commandLine)
       ? adviceOfRecovery(process)
       : await readAdvice(process)
+    const isWanted = (command: string) => this.#isInDisaster || lostBy(command) === ''
+    this.#advice = advice && { ...advice, commands: advice.commands.filter(isWanted) }
     const { record, decided } = this.witness.rotation ?? {}
     const wasRollback =
       process.state === 'ended' &&

@@ -106,6 +106,9 @@ export class Witness implements Observer {
     const { pid, commandLine } = process
     // Each check and run of a recovery looks for itself, but none looks into a lost Region.
     if (isRecovery(commandLine)) return
+    // A logout runs in the background, so CMU may still choose that HSM as the source of a copy.
+    const last = process.calls.findLast(({ target }) => target?.id === silent)
+    if (this.world.utility === 'cmu' && last?.name === 'logout') return
     const since = this.#waits.get(`${pid} ${silent}`) ?? this.world.time.ms
     this.#waits.set(`${pid} ${silent}`, since)
     // Waits that overlap take no longer than one.
