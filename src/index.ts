@@ -33,7 +33,7 @@ export type { Silence } from './common/silence.js'
 export type { Stage } from './common/stages.js'
 export type { AccessPolicy } from './doctor/access-policy.js'
 export type { Diagnosis } from './doctor/run-checks.js'
-export type { RecoveryPlan, RecoveryResult, SecretPlan, TaskResult } from './dr/recovery.js'
+export type { RecoveryPlan, RecoveryResult, SecretPlan, TaskResult } from './dr/result.js'
 export type { CheckOptions } from './family/actions/check.js'
 export type {
   ConfigOptions,

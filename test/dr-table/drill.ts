@@ -1,5 +1,5 @@
 import type { RegionName } from '../../src/common/ids.js'
-import type { RecoveryResult } from '../../src/dr/recovery.js'
+import type { RecoveryResult } from '../../src/dr/result.js'
 import { rollback } from '../../src/family/actions/resume.js'
 import { rotate } from '../../src/family/actions/rotate.js'
 import { rotateAdmin } from '../../src/family/admins/rotate-admin.js'

@@ -1,5 +1,5 @@
 import type { RegionName } from '../../src/common/ids.js'
-import type { RecoveryResult } from '../../src/dr/recovery.js'
+import type { RecoveryResult } from '../../src/dr/result.js'
 import type { Drill, Killer, Variant } from './drill.js'
 import { HOME, REGIONS, SECOND, THIRD } from './judge.js'
 

@@ -6,7 +6,7 @@ import {
   type RecoveryEvent,
   type RecoveryPlan,
   type RecoveryResult,
-} from '../../dr/recovery.js'
+} from '../../dr/result.js'
 import type { Summary } from '../../rotation/history/summary.js'
 import { advise, errorOf } from '../advice/advise.js'
 import { messageOf } from '../catalog/catalog.js'

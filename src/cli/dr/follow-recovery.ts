@@ -1,7 +1,7 @@
 import type { Notice } from '../../common/problems/problem.js'
 import type { Silence } from '../../common/silence.js'
 import { firstLine, formatList } from '../../common/text.js'
-import type { RecoveryPlan, RecoveryResult, TaskResult } from '../../dr/recovery.js'
+import type { RecoveryPlan, RecoveryResult, TaskResult } from '../../dr/result.js'
 import type { Family } from '../../family/family.js'
 import type { Host, HostEvent } from '../../family/host.js'
 import type { Settings } from '../../family/settings.js'
@@ -9,6 +9,7 @@ import { adviseSilences, withSilences } from '../advice/silence.js'
 import { formatNotice } from '../catalog/catalog.js'
 import { step } from '../catalog/row.js'
 import type { Called } from '../check/row.js'
+import { EXIT } from '../exit-codes.js'
 import type { Output } from '../output.js'
 import { summarizeInterrupted } from '../progress/follow-run.js'
 import { Follower, screenOptionsOf } from '../progress/follower.js'
@@ -132,12 +133,9 @@ export class RecoveryFollower extends Follower<TaskList> {
       .join('. ')
     // Their commands may have a hook in them, which only the operator may see.
     const { check: _check, next: _next, ...forOthers } = document
-    return this.listeners.endAs(
-      `${plan.action}-${outcome}`,
-      text,
-      forOthers,
-      exitCodeOfRecovery(result),
-    )
+    const exitCode = exitCodeOfRecovery(result)
+    const event = `${plan.action}-${outcome}${exitCode === EXIT.issues ? '-with-issues' : ''}`
+    return this.listeners.endAs(event, text, forOthers, exitCode)
   }
 
   #show(result: RecoveryResult): RecoveryDocument {

@@ -1,6 +1,6 @@
 import { groupBy } from '../../common/group-by.js'
 import { cutShort, formatList } from '../../common/text.js'
-import type { RecoveryPlan, SecretPlan, TaskName } from '../../dr/recovery.js'
+import type { RecoveryPlan, SecretPlan, TaskName } from '../../dr/result.js'
 import type { Settings } from '../../family/settings.js'
 import type { Called } from '../check/row.js'
 import { whyOf } from '../check/words.js'

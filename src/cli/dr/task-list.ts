@@ -1,7 +1,7 @@
 import type { ListrTask } from 'listr2'
 import type { Silence } from '../../common/silence.js'
 import { formatDuration } from '../../common/text.js'
-import type { TaskName, TaskResult } from '../../dr/recovery.js'
+import type { TaskName, TaskResult } from '../../dr/result.js'
 import type { Entry } from '../../rotation/journal/events.js'
 import { headlineOf } from '../catalog/catalog.js'
 import type { Display } from '../tasks/display.js'

@@ -11,7 +11,7 @@ import {
   type RecoveryResult,
   type TaskName,
   type TaskResult,
-} from '../../dr/recovery.js'
+} from '../../dr/result.js'
 import { problemsOf } from '../../rotation/engine/run.js'
 import type { Summary } from '../../rotation/history/summary.js'
 import { secretsOf } from '../../rotation/record/alternate.js'

@@ -119,7 +119,7 @@ const failOver = (page: Page): Paragraphs => {
     `This makes the other Regions work without the lost one. If you aren't sure which is lost, ${code(checkCommand(page))} names what doesn't answer. Don't wait for its end: press Ctrl-C.`,
     "If you still can, stop the lost Region's applications and scheduled jobs. Then run **one** of these.",
     ...regions.flatMap((lost) => [`If ${lost} is lost:`, lockstep(page, 'dr failover', { lost })]),
-    `**As soon as it calls a Region ready, send your traffic there**: lockstep moves none. If the outage has interrupted a rotation, it may then wait some minutes for late commands, and verify again. Leave it running${settings.afterChange ? ': your `after-change` hook runs only after that' : ''}.`,
+    `**As soon as it says that a Region is ready, or that you can use it, send your traffic there**: lockstep moves none. If the outage has interrupted a rotation, it may then wait some minutes for late commands, and verify again. Leave it running${settings.afterChange ? ': your `after-change` hook runs only after that' : ''}.`,
     table(
       ['Exit code', 'Meaning', 'What to do'],
       [
@@ -138,7 +138,7 @@ const failOver = (page: Page): Paragraphs => {
 }
 
 const failBack = (page: Page): Paragraphs => [
-  "Wait until every Region answers. **Keep the returning Region's applications stopped**: an outdated password would lock the user.",
+  "Wait until every Region answers. If another one is lost by then, add `--lost` with its name. **Keep the returning Region's applications stopped**: an outdated password would lock the user.",
   lockstep(page, 'dr failback'),
   page.settings.store?.kind === 'secretsmanager' &&
     'It can take several minutes. Meanwhile, applications in the other Regions may be unable to read the secret, so choose a quiet hour, and restart none.',
