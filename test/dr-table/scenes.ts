@@ -186,6 +186,18 @@ export const SCENES: Readonly<Record<string, Scene>> = {
       drill.judge.require(outcome === 'completed' || !drill.canLink, `rotate admin has ${outcome}`)
     },
   },
+  'failback with only home, which has no note': {
+    play: async (drill, killer) => {
+      await begin(drill, { inRotation: after('before-change') })
+      await failOver(drill, HOME)
+      await rotate(drill)
+      drill.recover()
+      drill.cutOff(SECOND, THIRD)
+      const result = await runToEnd(drill, (kill) => drill.failback(kill, [SECOND, THIRD]), killer)
+      await finish(drill, result, [HOME])
+      await failBack(drill)
+    },
+  },
   'failover, then home is back': {
     play: async (drill, killer) => {
       await begin(drill, { inRotation: MID_ROTATION })

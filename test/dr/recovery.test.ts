@@ -110,6 +110,13 @@ describe('failover', () => {
     expect(statesOf(await run.stopped())).toEqual(['lost', 'ready'])
   })
 
+  test("a locked admin doesn't keep it from rolling back", async () => {
+    const world = await lostAfter(['admin', PAUSED], { admins: true })
+    world.hsm('b1').account('admin').failures = 99
+    expect(statesOf(await world.B.run(FAILOVER))).toEqual(['lost', 'ready'])
+    expect(world.hsm('b1').account('admin').failures).toBe(0)
+  })
+
   test('trouble in a third Region is no stop', async () => {
     const world = await lostAfter([PAUSED], { clusters: [1, 1, 1] })
     world.hsm('c1').network = 'unreachable'

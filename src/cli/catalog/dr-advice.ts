@@ -1,7 +1,7 @@
 import type { AwsFailure } from '../../common/problems/aws-failure.js'
 import type { DiscoveryProblem } from '../../common/problems/clusters.js'
 import { formatList } from '../../common/text.js'
-import { type CommandLine, type FlagChanges, formatCommand, typedValues } from '../command-line.js'
+import { type CommandLine, formatCommand, typedValues } from '../command-line.js'
 import type { NextStep } from '../error-report.js'
 import { step } from './row.js'
 
@@ -15,25 +15,32 @@ export const formatLost = (regions: readonly string[]): string =>
 const recoveryStep = (
   text: string,
   command: string,
-  flags: FlagChanges,
+  lost: readonly string[],
   { line }: Typed,
 ): NextStep => {
   if (line.family === null)
     return step(`${text}: write lockstep.yaml, and see "lockstep ${command} --help".`)
   const ofOtherCommand =
     command === line.command ? {} : { skip: false, retry: false, reason: false }
-  return step(text, formatCommand(line, command, { ...ofOtherCommand, ...flags }))
+  // Consent to one plan isn't consent to give up other Regions, or to take them back.
+  const isSamePlan = lost.join() === typedValues(line, 'lost').join()
+  const flags = {
+    ...ofOtherCommand,
+    lost: lost.length > 0 && lost,
+    ...(!isSamePlan && { yes: false }),
+  }
+  return step(text, formatCommand(line, command, flags))
 }
 
 /** Advice to run `dr failover`. */
 export const toFailOver = (text: string, regions: readonly string[], typed: Typed): NextStep => {
   const lost = [...new Set([...typedValues(typed.line, 'lost'), ...regions])]
-  return recoveryStep(text, 'dr failover', { lost }, typed)
+  return recoveryStep(text, 'dr failover', lost, typed)
 }
 
 /** Advice to run `dr failback`. @param lost the Regions that it does without */
 export const toFailBack = (text: string, typed: Typed, lost: readonly string[] = []): NextStep =>
-  recoveryStep(text, 'dr failback', { lost: lost.length > 0 && lost }, typed)
+  recoveryStep(text, 'dr failback', lost, typed)
 
 /** The way out of a Region that doesn't answer. */
 export const ifLost = (region: string, typed: Typed): NextStep =>

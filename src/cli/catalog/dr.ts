@@ -103,9 +103,9 @@ export const DR_ROWS: Rows<DrProblem<{ problem: Problem }>> = {
       `the secret ${name} in ${region} doesn't follow the one in ${primary}\nApplications there get no new password.`,
       hasFailed &&
         `AWS's replication has failed. "aws secretsmanager describe-secret" in ${primary} has the reason, such as a KMS key. If AWS refuses to overwrite that copy, see docs/disaster-recovery.md.`,
-      lost.length > 0
+      lost.length > 0 && situation.line.command !== 'dr failback'
         ? toFailOver('Make it a replica', lost, situation)
-        : toFailBack('Make it a replica', situation),
+        : toFailBack('Make it a replica', situation, typedValues(situation.line, 'lost')),
     ],
   ),
   REGION_LOST: needsPerson(
@@ -119,6 +119,8 @@ export const DR_ROWS: Rows<DrProblem<{ problem: Problem }>> = {
     'A failback needs every Region to answer, except those of `--lost`',
     ({ region, cause, others }, situation, nested) => [
       `can't fail back without ${region}\n${cause === null ? "A cluster there stopped answering, or isn't ACTIVE." : `Reason: ${nested(cause)[0]}`}`,
+      cause?.code.startsWith('HSM_') === true &&
+        'If only one HSM stays down, remove it with "aws cloudhsmv2 delete-hsm".',
       toFailBack('When that is fixed, run', situation, typedValues(situation.line, 'lost')),
       others.length > 0 &&
         toFailBack(`If ${region} is lost, take back only ${formatList(others)}`, situation, [

@@ -29,7 +29,7 @@ export interface RecoveryDocument extends Pick<RecoveryResult, 'outcome' | 'task
   readonly schemaVersion: 1
   readonly family: string | null
   readonly plan: Omit<RecoveryPlan, 'before'>
-  /** The IDs of its rollbacks and repairs, for `lockstep report`. */
+  /** The IDs of its rollbacks and of the users' repairs, for `lockstep report`. */
   readonly rotations: readonly string[]
   /** As in `lockstep check`. */
   readonly check: CheckedFamily | null
@@ -68,10 +68,9 @@ export const exitCodeOfRecovery = ({
 }: RecoveryResult): ExitCode => {
   if (outcome === 'planned') return EXIT.done
   if (check === null) return EXIT.paused
+  const awaitsCold = plan.action === 'failover' && check.regions.some(({ cold }) => cold.length > 0)
   const isDone =
-    plan.lost.length === 0
-      ? check.state === 'ready'
-      : isRecovered(check) && check.regions.every(({ cold }) => cold.length === 0)
+    plan.lost.length === 0 ? check.state === 'ready' : isRecovered(check) && !awaitsCold
   return isDone && problems.length === 0 && newerRegions(plan).length === 0
     ? EXIT.done
     : EXIT.issues

@@ -101,7 +101,7 @@ export class RecoveryFollower extends Follower<TaskList> {
     } else if (event.type === 'early-check') {
       const usable = usableIn(event.check.regions, this.#openRun())
       list.note(renderEarlyCheck(event, usable, this.#called))
-      this.listeners.write({ type: 'ready', regions: usable.ready })
+      this.listeners.write({ type: 'ready', regions: usable.ready, degraded: usable.degraded })
     } else if (event.type === 'done') {
       list.show(LATE_COMMAND, event.until)
     }
@@ -132,10 +132,11 @@ export class RecoveryFollower extends Follower<TaskList> {
       .filter(Boolean)
       .join('. ')
     // Their commands may have a hook in them, which only the operator may see.
-    const { check: _check, next: _next, ...forOthers } = document
+    const { check: _check, next: _next, ...withoutCommands } = document
     const exitCode = exitCodeOfRecovery(result)
     const event = `${plan.action}-${outcome}${exitCode === EXIT.issues ? '-with-issues' : ''}`
-    return this.listeners.endAs(event, text, forOthers, exitCode)
+    this.noteExitCode(error, exitCode)
+    return this.listeners.endAs(event, text, withoutCommands, exitCode)
   }
 
   #show(result: RecoveryResult): RecoveryDocument {

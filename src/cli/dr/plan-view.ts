@@ -148,6 +148,9 @@ const remarksOf = (
         ({ name, from, newerIn }) =>
           `Warning: ${name} is newer in ${formatList(newerIn)}, but the password of ${from} counts. Rotate afterward.`,
       ),
+    lost.length > 0 &&
+      secrets.some(({ from }) => returning.includes(from)) &&
+      `Warning: ${formatList(lost)} may have a newer password. If you have rotated since the failover, rotate again afterward.`,
     ...findings.slice(0, 5).map((finding) => `Found: ${whyOf(finding, called)}`),
     skip.length > 0 && `It continues without ${formatList(skip)}.`,
     ...cold.map(({ region }) => `${region} is cold. The commands that start it come at the end.`),

@@ -96,14 +96,16 @@ export abstract class Follower<Shown extends Display = Display> {
   }
 
   protected async end(document: FinalDocument | NotDueDocument, exitCode: ExitCode): Promise<void> {
-    const { error } = document
-    // The document goes to stdout, which a job may not keep.
-    if (this.output.json && error !== null) {
-      this.display.note(`Exit code ${exitCode}, ${error.code}: ${firstLine(error.message)}`)
-    }
+    this.noteExitCode(document.error, exitCode)
     await Promise.all([this.display.end(), this.listeners.end(document, exitCode)])
     // A receiver that failed has added a note.
     await this.display.end()
+  }
+
+  /** The document goes to stdout, which a job may not keep. */
+  protected noteExitCode(error: FinalDocument['error'], exitCode: ExitCode): void {
+    if (this.output.json && error !== null)
+      this.display.note(`Exit code ${exitCode}, ${error.code}: ${firstLine(error.message)}`)
   }
 
   /** Exits with a result that people have been shown. */

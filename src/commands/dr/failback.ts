@@ -8,7 +8,7 @@ export default class DrFailback extends FamilyCommand {
   static override description =
     "Repairs its clusters, brings its secrets up to date, makes the home Region's the primaries again, and checks. Every Region must answer, unless --lost names it. Asks first. If it stops, run it again on any host."
   static exitCodes = {
-    0: 'every Region is ready or cold',
+    0: "all that isn't lost is ready or cold",
     3: 'nothing changed',
     4: 'stopped',
     6: 'done with issues',

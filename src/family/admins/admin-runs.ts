@@ -87,7 +87,7 @@ const refuseKeys = (admins: StoredAdmins, targets: readonly TargetState[]): void
   }
 }
 
-/** Changes the state of an admin's secret, in a run that has the locks and no record yet. */
+/** Changes the state of an admin's secret, unless a run has begun or ended since `stored` was read. */
 export const changeAdminState = (
   { settings, services: { uuid, clock } }: Context,
   stored: AdminStore,

@@ -70,7 +70,7 @@ class RepairWithAdmins {
     const unfinished = await this.#continueOpen()
     if (unfinished !== null) return unfinished
     // A recovery ends that rotation itself, or its check reports it.
-    if (this.#isRotating && context.recovery === undefined)
+    if (this.#hasBlockingRecord && context.recovery === undefined)
       context.notify({ code: 'ADMINS_NOT_REPAIRED', needsFailback: context.services.lost.size > 0 })
     await this.#findUnrecorded()
 
@@ -93,16 +93,17 @@ class RepairWithAdmins {
     for (const change of changes) {
       const stopped = await this.#repairAdmin(change)
       if (stopped !== null) return stopped
+      if (change.user === this.stored.admins[0].user)
+        for (const clusterId of change.clusterIds) this.#shutOut.delete(clusterId)
     }
-    this.#shutOut.clear()
     context.notify({ code: 'ADMINS_REPAIRED' })
     const work = { logins: this.#logins(), consent: async () => true }
     const result = await repairUsers({ ...options, retry: false }, work)
     return { ...result, preview: { ...preview, admins: changes } }
   }
 
-  /** Whether an admin has a record that only `rotateAdmin` can end. */
-  get #isRotating(): boolean {
+  /** Whether an admin has a record that no repair can end. */
+  get #hasBlockingRecord(): boolean {
     const kinds = ['rotation', 'unusable'] as const
     return kinds.some((kind) => openIn(this.context, this.stored, kind).length > 0)
   }
@@ -199,7 +200,7 @@ class RepairWithAdmins {
   #changesFor(plan: Plan): readonly AdminChange[] {
     const { admins } = this.stored
     const [first, second] = admins
-    if (this.#isRotating || currentOf(second) === null) return []
+    if (this.#hasBlockingRecord || currentOf(second) === null) return []
     const hasFirst = (id: ClusterId) =>
       !this.#shutOut.has(id) && (this.#unrecorded.has(id) || certainOn(first, id) !== null)
     const needsChange = (admin: StoredAdmin, id: ClusterId) =>
@@ -296,4 +297,32 @@ const shutOutBy = (problem: Problem, { retry }: RepairOptions): ClusterId | null
     default:
       return null
   }
+}
+
+/**
+ * Runs an action, and again as the second admin if the first can't log in. It's for an open
+ * rotation, which has to end before a repair can mend that admin.
+ */
+export const asEitherAdmin = async (
+  context: Context,
+  options: RepairOptions,
+  action: (context: Context) => Promise<RotationResult>,
+): Promise<RotationResult> => {
+  const result = await action(context)
+  const clusterIds = [
+    ...new Set(result.summary.problems.flatMap((problem) => shutOutBy(problem, options) ?? [])),
+  ]
+  const stored = clusterIds.length === 0 ? null : await AdminStore.find(context)
+  if (stored === null) return result
+  const [first, second] = stored.admins
+  const hasBoth = (id: ClusterId) =>
+    stored.admins.every((admin) => !admin.open && certainOn(admin, id) !== null)
+  if (!clusterIds.every(hasBoth)) return result
+
+  context.notify({ code: 'TRYING_SECOND_ADMIN', user: first.user, by: second.user, clusterIds })
+  const swapped = {
+    admins: [{ cluster: null, value: userOfKey(second.user) }],
+    secondAdmin: userOfKey(first.user),
+  }
+  return action({ ...context, settings: { ...context.settings, ...swapped } })
 }

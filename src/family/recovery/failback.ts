@@ -15,6 +15,7 @@ import { hooksStarting, lostIn } from '../actions/lost.js'
 import { openForChange } from '../actions/rotate.js'
 import { clustersOf, regionsUsedBy, scheduleOf } from '../members.js'
 import type { Context, RotationServices } from '../services/services.js'
+import type { Settings } from '../settings.js'
 import { recoveryContext } from './context.js'
 import {
   type ChosenSecret,
@@ -27,6 +28,7 @@ import {
   prepare,
   runningRegions,
   type SeenSecret,
+  type SeenStores,
   troubleIn,
 } from './prepare.js'
 import { type RecoveryOptions, Tasks } from './tasks.js'
@@ -50,10 +52,12 @@ export const failback = async (
   const { settings, services } = context
   const lost = giveUp(context, options.lost ?? [])
   const stores = await lookAtStores(context, options)
-  const noted = lostIn(stores.notes, settings).filter((region) => !lost.includes(region))
-  for (const secret of stores.secrets) requireCopies(secret, lost, noted)
-
+  const noted = lostEarlier(stores, settings, lost)
   const obstacles = new Obstacles()
+  obstacles.all.push(...findSilent(stores.secrets, lost, noted))
+  obstacles.stop()
+  for (const secret of stores.secrets) requireHome(secret, lost)
+
   const prepared = await prepare(context, stores.secrets, options, obstacles)
   const plan = await makePlan(context, prepared, lost, noted)
   const { returning } = plan
@@ -125,16 +129,40 @@ const notBack = (
   others: returning.filter((other) => other !== region),
 })
 
+/** The Regions that a failover has given up, except those that stay lost. */
+const lostEarlier = (
+  { notes, secrets }: SeenStores,
+  settings: Settings,
+  lost: readonly RegionName[],
+): readonly RegionName[] => {
+  const noted = lostIn(notes, settings)
+  if (noted.length > 0 || lost.length === 0) return noted.filter((region) => !lost.includes(region))
+  // An old primary never gets the note, and all other copies may be lost by now.
+  const alone = secrets.filter(({ copies, sightings }) =>
+    copiesAmong(sightings).every(({ region }) => region === copies.home),
+  )
+  return [...new Set(alone.map(({ copies }) => copies.home))].filter((home) => !lost.includes(home))
+}
+
 /** A copy that can't be read may have the only password, so only a person can give it up. */
-const requireCopies = (
-  { copies: { name, home }, sightings }: SeenSecret,
+const findSilent = (
+  secrets: readonly SeenSecret[],
   lost: readonly RegionName[],
   returning: readonly RegionName[],
-): void => {
-  for (const seen of sightings) {
-    if (seen.kind === 'silent' && !lost.includes(seen.region))
-      throw new LockstepError(notBack(seen.region, seen.problem, returning))
+): readonly Problem[] => {
+  const causes = new Map<RegionName, Problem>()
+  for (const seen of secrets.flatMap(({ sightings }) => sightings)) {
+    if (seen.kind === 'silent' && !lost.includes(seen.region)) causes.set(seen.region, seen.problem)
   }
+  const answering = returning.filter((region) => !causes.has(region))
+  return [...causes].map(([region, cause]) => notBack(region, cause, answering))
+}
+
+/** @throws {LockstepError} `HOME_SECRET_GONE`, `SECRET_AMBIGUOUS` */
+const requireHome = (
+  { copies: { name, home }, sightings }: SeenSecret,
+  lost: readonly RegionName[],
+): void => {
   if (lost.includes(home)) return
   const [first, second] = copiesAmong(sightings)
   if (first?.region !== home) throw new LockstepError({ code: 'HOME_SECRET_GONE', name, home })

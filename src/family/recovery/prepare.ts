@@ -48,7 +48,7 @@ export interface ChosenSecret extends SeenSecret {
 }
 
 /** The family's stores in all Regions. */
-interface SeenStores {
+export interface SeenStores {
   readonly secrets: readonly SeenSecret[]
   /** The family's store, if it has no Regions. */
   readonly document: Store | null

@@ -20,7 +20,7 @@ import { check } from '../actions/check.js'
 import type { RepairOptions } from '../actions/repair.js'
 import { continueOrCancel, resume, rollback } from '../actions/resume.js'
 import { ask, type RotationResult } from '../actions/run.js'
-import { repair } from '../admins/repair-admins.js'
+import { asEitherAdmin, repair } from '../admins/repair-admins.js'
 import { endAdminRotation, isRotatingAdmin } from '../admins/rotate-admin.js'
 import { scheduleOf } from '../members.js'
 import type { Context, RecoveryPorts } from '../services/services.js'
@@ -125,7 +125,9 @@ export class Tasks {
     if (open === null) return
     const options = { ...this.#runOptions(skip), rotationId: open.rotationId }
     const result = await continueOrCancel(open, (command) =>
-      (command === 'rollback' ? rollback : resume)(this.context, options),
+      asEitherAdmin(this.context, options, (context) =>
+        (command === 'rollback' ? rollback : resume)(context, options),
+      ),
     )
     this.#requireEnded(result)
   }
