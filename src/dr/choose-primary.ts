@@ -45,6 +45,13 @@ export const choosePrimary = async (
     const others = left.flatMap((seen) => (seen.kind === 'silent' ? [seen.problem] : []))
     throw new LockstepError({ code: 'NO_COPY_LEFT', name: secret.name }, { others })
   }
+  // Home comes back, and only the primary that is given up has what happened without it.
+  const successor = copiesAmong(sightings).find(
+    (copy) =>
+      copy.follows === null && counterOf(copy) > highest && copy.note?.lost.includes(secret.home),
+  )
+  if (successor !== undefined && !lost.includes(secret.home)) return successor.region
+
   // If both sides of a partition have failed over, a later note must not beat a newer password.
   const haveDiverged =
     equals.every(({ follows }) => follows === null) &&

@@ -39,9 +39,11 @@ export const copiesAmong = (sightings: readonly Sighting[]): readonly SeenCopy[]
 export const counterOf = (copy: Pick<SeenCopy, 'note'> | undefined): number =>
   copy?.note?.counter ?? 0
 
-/** The note that counts. */
+/** The note that counts. If two sides have failed over without each other, it's the later one. */
 export const highestNote = (sightings: readonly Sighting[]): Note | null =>
-  copiesAmong(sightings).toSorted((a, b) => counterOf(b) - counterOf(a))[0]?.note ?? null
+  copiesAmong(sightings)
+    .flatMap(({ note }) => note ?? [])
+    .toSorted((a, b) => b.counter - a.counter || Date.parse(b.at) - Date.parse(a.at))[0] ?? null
 
 /**
  * The Region of the primary. A note can only choose among those that were asked.

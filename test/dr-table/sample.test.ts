@@ -9,6 +9,8 @@ test.each([
   ['default', 'failback, cut off', 'us-east-1 hsm/app AWSCURRENT'],
   ['real-times', 'failback, rotated meanwhile', 'RemoveRegionsFromReplication'],
   ['overwritesPromoted', 'failback without the new primary', 'us-east-1 hsm/app AWSCURRENT'],
+  ['default', 'failback after two failovers', 'eu-west-1 hsm/app AWSCURRENT'],
+  ['default', 'failback without Regions that still answer', 'before-change'],
   ['replica-lag', 'failback, then home is lost again', 'ToRegions us-east-1 hsm/app eu-west-1'],
 ])('%s: %s: a kill after %s loses nothing', async (aws, story, change) => {
   const [scene, variant] = [SCENES[story] as Scene, VARIANTS[aws] as Variant]

@@ -198,6 +198,29 @@ export const SCENES: Readonly<Record<string, Scene>> = {
       await failBack(drill)
     },
   },
+  'failback after two failovers': {
+    play: async (drill, killer) => {
+      drill.lose(HOME)
+      await failOver(drill, HOME)
+      drill.lose(SECOND)
+      drill.cutOff(HOME, SECOND)
+      await finish(drill, await drill.failover(SECOND), [THIRD])
+      await rotate(drill)
+      await failBack(drill, killer)
+    },
+  },
+  'failback without Regions that still answer': {
+    play: async (drill, killer) => {
+      drill.lose(HOME)
+      await failOver(drill, HOME)
+      await rotate(drill)
+      drill.recover()
+      const result = await runToEnd(drill, (kill) => drill.failback(kill, [SECOND, THIRD]), killer)
+      await finish(drill, result, [HOME])
+      drill.judge.require(drill.world.passwords()['a1'] !== 'old', 'a rotation was undone')
+      await failBack(drill)
+    },
+  },
   'failover, then home is back': {
     play: async (drill, killer) => {
       await begin(drill, { inRotation: MID_ROTATION })

@@ -1,7 +1,8 @@
 import { expect, test } from '@jest/globals'
 import type { RegionName } from '../../src/common/ids.js'
 import { choosePrimary, findNewer } from '../../src/dr/choose-primary.js'
-import type { SeenCopy } from '../../src/store/sightings.js'
+import type { Note } from '../../src/store/note.js'
+import { highestNote, type SeenCopy } from '../../src/store/sightings.js'
 import type { SecretCopies } from '../../src/store/store.js'
 
 const [US, EU] = ['us-east-1', 'eu-west-1'] as [RegionName, RegionName]
@@ -31,4 +32,12 @@ test('of two primaries with equal counters, the one with the newer password coun
 test('a primary that loses is named only if its password is the newer one', async () => {
   expect(await findNewer(secret, primaries, US)).toEqual([EU])
   expect(await findNewer(secret, primaries, EU)).toEqual([])
+})
+
+test('of two notes with equal counters, the later one says what is lost', () => {
+  const noted = primaries.map((copy, index) => ({
+    ...copy,
+    note: { counter: 1, primary: copy.region, at: new Date(index).toISOString() } as Note,
+  }))
+  expect(highestNote(noted)?.primary).toBe(EU)
 })

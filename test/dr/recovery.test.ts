@@ -70,6 +70,16 @@ describe('failover', () => {
     expect(run.callsOf('login')).toHaveLength(0)
   })
 
+  test('it stops if another host has failed over during its question', async () => {
+    const world = new World({ clusters: [1, 1, 1] })
+    world.answer = true
+    world.at('confirm', 'sleep')
+    const waiting = await world.A.run(FAILOVER)
+    await world.B.run('failover --lost eu-west-1')
+    expect((await waiting.wake().stopped()).codes).toEqual(['RECOVERY_OUTDATED'])
+    expect(world.lost).toEqual(['eu-west-1'])
+  })
+
   test('it names all obstacles at once', async () => {
     const world = await lostAfter([PAUSED])
     damageRecord(world)

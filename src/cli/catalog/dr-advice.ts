@@ -27,7 +27,7 @@ const recoveryStep = (
   const flags = {
     ...ofOtherCommand,
     lost: lost.length > 0 && lost,
-    ...(!isSamePlan && { yes: false }),
+    ...(!isSamePlan && { yes: false, 'discard-pending': false }),
   }
   return step(text, formatCommand(line, command, flags))
 }

@@ -56,6 +56,13 @@ export const DR_ROWS: Rows<DrProblem<{ problem: Problem }>> = {
       ]
     },
   ),
+  RECOVERY_OUTDATED: refused(
+    'The store has changed since a failover or a failback made its plan',
+    (_, situation) => [
+      'the store has changed since the plan\nAnother host may have failed over or back.',
+      step('Read a new plan', situation.retry({ yes: false })),
+    ],
+  ),
   SECRET_AMBIGUOUS: refused(
     "Different secrets have the store's name, and nothing says which is meant",
     ({ name, regions }) => [

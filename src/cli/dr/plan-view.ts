@@ -121,7 +121,7 @@ const remarksOf = (
   { lost, returning, before, skip, secrets, tasks }: RecoveryPlan,
   called: Called,
 ): readonly string[] => {
-  const { lock, beforeChange } = called.settings
+  const { lock, beforeChange, store } = called.settings
   const findings = before.findings.filter(
     ({ code, severity }) => code !== 'REGION_LOST' && severity !== 'warning',
   )
@@ -159,6 +159,9 @@ const remarksOf = (
     returning.length > 0 &&
       !beforeChange &&
       'Keep the applications of a Region that comes back stopped until the end.',
+    returning.length > 0 &&
+      store?.kind !== 'secretsmanager' &&
+      `Applications in ${formatList(returning)} need the current password before they start: see "lockstep store get".`,
     Boolean(lock) &&
       !isTableLost &&
       tasks.includes('repair') &&

@@ -10,6 +10,7 @@ export type DrProblem<Nested extends { problem: unknown }> =
   | { code: 'BAD_LOST_REGION'; reason: 'unknown'; region: RegionName; known: readonly RegionName[] }
   | { code: 'BAD_LOST_REGION'; reason: 'all'; lost: readonly RegionName[] }
   | { code: 'FAMILY_REQUIRED' }
+  | { code: 'RECOVERY_OUTDATED' }
   | { code: 'REGIONS_NOT_NAMED' }
   | { code: 'SECRET_AMBIGUOUS'; name: string; regions: readonly RegionName[] }
   | { code: 'NO_COPY_LEFT'; name: string }

@@ -26,6 +26,7 @@ import {
   type Prepared,
   planMove,
   prepare,
+  requireSameChoice,
   runningRegions,
   type SeenSecret,
   type SeenStores,
@@ -84,19 +85,22 @@ export const failback = async (
   const tasks = new Tasks(guarded, plan, options, { afterVerify })
   // This also leaves each secret with one primary. No run can write one that has two.
   const note = async (regions: readonly RegionName[]) => {
+    await allSettled(secrets.map((secret) => requireSameChoice(secret, lost)))
     await allSettled(
       secrets.map(({ copies, from }) => makePrimary(copies, from, regions, services)),
     )
     await tasks.writeNotes(stores.document, regions)
   }
+  const isPrimaryLost = secrets.some(({ from }) => lost.includes(from))
   const lostMeanwhile = [...noted, ...lost]
   const move = async (secret: ChosenSecret) => {
     const { copies, from } = secret
     const primary = primaryAfter(secret, lost)
+    await requireSameChoice(secret, lost)
     await movePrimary(copies, { from, to: primary }, lost, services)
     await tasks.link(copies, { primary, without: lost })
   }
-  return tasks.run({
+  return tasks.run(stores, {
     rotation: async () => {
       await note(lostMeanwhile)
       await (plan.rotation?.repair
@@ -108,7 +112,7 @@ export const failback = async (
       await testClaims(tasks, plan)
       await markBehind(context, returning)
       // If the repair stops, a rotation may have to help, and that needs a cluster.
-      if (leavesNoCluster(settings, lostMeanwhile)) await note(lost)
+      if (leavesNoCluster(settings, lostMeanwhile) && !isPrimaryLost) await note(lost)
       requireRepaired(await tasks.repair([]), returning)
     },
     primary: async () => {
@@ -187,9 +191,10 @@ const makePlan = async (
   // With a Region lost, a killed run may have taken the others back before their repair.
   const repairs = lost.length > 0 ? runningRegions(before, lost) : returning
   const isNeeded = returning.length > 0 || lost.length > 0
-  const rotation = isNeeded ? prepared.rotation : null
   const plans = await Promise.all(secrets.map((secret) => planForSecret(secret, lost)))
   const moves = plans.some(({ from, primary, replaces }) => from !== primary || replaces.length > 0)
+  // After a promotion by hand, no note says that the open repair is a killed failback's.
+  const rotation = isNeeded || (moves && prepared.rotation?.repair) ? prepared.rotation : null
   const tasks: TaskName[] = []
   if (rotation !== null) tasks.push('rotation')
   if (repairs.length > 0) tasks.push('repair')
@@ -224,11 +229,10 @@ const planForSecret = async (
   lost: readonly RegionName[],
 ): Promise<SecretPlan> => {
   const { copies, sightings, from, isOfAdmin } = secret
-  const left = sightings.filter(({ region }) => !lost.includes(region))
   return {
     ...planMove(secret, primaryAfter(secret, lost), lost),
     // An admin's password changes only once every Region has it.
-    newerIn: isOfAdmin ? [] : await findNewer(copies, left, from),
+    newerIn: isOfAdmin ? [] : await findNewer(copies, sightings, from),
   }
 }
 
@@ -317,11 +321,16 @@ const serveIn = async (
   regions: readonly RegionName[],
 ): Promise<void> => {
   const { copies, sightings, from } = secret
-  const isHomeOnItsOwn = from !== copies.home && copiesAmong(sightings)[0]?.follows === null
-  if (isHomeOnItsOwn && regions.includes(copies.home)) await copies.copyVersions(from, copies.home)
+  // Making a former primary a replica can take minutes, and applications are waiting.
+  const onTheirOwn = copiesAmong(await copies.look())
+    .filter(
+      ({ region, follows }) => follows === null && region !== from && regions.includes(region),
+    )
+    .map(({ region }) => region)
+  await allSettled(onTheirOwn.map((region) => copies.copyVersions(from, region)))
   const without = sightings
     .map(({ region }) => region)
-    .filter((region) => !regions.includes(region))
+    .filter((region) => !regions.includes(region) || onTheirOwn.includes(region))
   const problems = await tasks.tryToLink(copies, { primary: from, without })
   if (problems.length === 0) return
   // The hook must not start applications that would read another password, and lock the user.

@@ -53,7 +53,7 @@ export const failover = async (
     await makePrimary(copies, from, lost, services)
     await tasks.link(copies, { primary: from, without: lost })
   }
-  return tasks.run({
+  return tasks.run(stores, {
     primary: () =>
       allSettled([...prepared.secrets.map(move), tasks.writeNotes(stores.document, lost)]),
     rotation: () => tasks.endRotation(skip),

@@ -182,6 +182,34 @@ export const prepare = async (
   return { secrets, rotation, before }
 }
 
+/**
+ * A question can wait for hours, and another host can fail over or back meanwhile.
+ * @throws {LockstepError} `RECOVERY_OUTDATED`
+ */
+export const requireSameNotes = async (
+  context: Context,
+  options: RepairOptions,
+  planned: SeenStores,
+): Promise<void> => {
+  const { notes } = await lookAtStores(context, options)
+  const isNewer = notes.some(
+    (note, index) => (note?.counter ?? 0) > (planned.notes[index]?.counter ?? 0),
+  )
+  if (isNewer) throw new LockstepError({ code: 'RECOVERY_OUTDATED' })
+}
+
+/**
+ * Comes before a copy gets the highest note, since that gives up the passwords of all others.
+ * @throws {LockstepError} `RECOVERY_OUTDATED`
+ */
+export const requireSameChoice = async (
+  { copies, from }: ChosenSecret,
+  lost: readonly RegionName[],
+): Promise<void> => {
+  if ((await choosePrimary(copies, await copies.look(), lost)) !== from)
+    throw new LockstepError({ code: 'RECOVERY_OUTDATED' })
+}
+
 /** What it takes to make a secret's copy in this Region the primary. */
 export const planMove = (
   { copies, sightings, from }: ChosenSecret,

@@ -24,7 +24,7 @@ import { asEitherAdmin, repair } from '../admins/repair-admins.js'
 import { endAdminRotation, isRotatingAdmin } from '../admins/rotate-admin.js'
 import { scheduleOf } from '../members.js'
 import type { Context, RecoveryPorts } from '../services/services.js'
-import { findRotation } from './prepare.js'
+import { findRotation, requireSameNotes, type SeenStores } from './prepare.js'
 
 // What a failover and a failback share: they ask once, and then run the ordinary actions.
 
@@ -58,9 +58,11 @@ export class Tasks {
 
   /**
    * Shows the plan, asks, and runs its tasks until one stops.
+   * @param stores what the plan was made from
    * @throws {LockstepError} `CONFIRMATION_REQUIRED`, `DECLINED`
    */
   async run(
+    stores: SeenStores,
     work: Readonly<Record<Exclude<TaskName, 'check'>, () => Promise<unknown>>>,
   ): Promise<RecoveryResult> {
     const { context, plan, options } = this
@@ -76,10 +78,11 @@ export class Tasks {
 
     context.host.emit?.({ type: 'begun' })
     for (const name of plan.tasks) {
-      const problems = await this.#time(
-        name,
-        name === 'check' ? () => this.#checkLast() : work[name],
-      )
+      const problems = await this.#time(name, async () => {
+        if (name === 'check') return this.#checkLast()
+        if (name === plan.tasks[0]) await requireSameNotes(context, options, stores)
+        return work[name]()
+      })
       if (problems.length > 0) return this.#result('stopped', problems)
     }
     return this.#result('completed')
