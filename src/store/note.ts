@@ -25,3 +25,7 @@ export const noteSchema = z.strictObject({
 
 /** What the last failover or failback has left in a secret. It's superseded, but never removed. */
 export type Note = Readonly<z.infer<typeof noteSchema>>
+
+/** Sorts notes by rank. If two sides have failed over without each other, the later one is higher. */
+export const compareNotes = (first: Note, second: Note): number =>
+  first.counter - second.counter || Date.parse(first.at) - Date.parse(second.at)

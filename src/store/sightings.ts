@@ -1,6 +1,6 @@
 import type { RegionName } from '../common/ids.js'
 import type { Problem } from '../common/problems/problem.js'
-import type { Note } from './note.js'
+import { compareNotes, type Note } from './note.js'
 
 // Which of a secret's copies counts. Nothing on an old primary says that it's outdated, so that
 // follows only from all of them.
@@ -39,11 +39,11 @@ export const copiesAmong = (sightings: readonly Sighting[]): readonly SeenCopy[]
 export const counterOf = (copy: Pick<SeenCopy, 'note'> | undefined): number =>
   copy?.note?.counter ?? 0
 
-/** The note that counts. If two sides have failed over without each other, it's the later one. */
+/** The note that counts. */
 export const highestNote = (sightings: readonly Sighting[]): Note | null =>
   copiesAmong(sightings)
     .flatMap(({ note }) => note ?? [])
-    .toSorted((a, b) => b.counter - a.counter || Date.parse(b.at) - Date.parse(a.at))[0] ?? null
+    .toSorted((a, b) => compareNotes(b, a))[0] ?? null
 
 /**
  * The Region of the primary. A note can only choose among those that were asked.

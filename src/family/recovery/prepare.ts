@@ -13,7 +13,7 @@ import type { PendingRecord } from '../../rotation/record/pending-record.js'
 import { findOpenRecords } from '../../rotation/record/record-store.js'
 import { rollbackVerdict } from '../../rotation/record/rollback-verdict.js'
 import { requireFit } from '../../rotation/record/scope.js'
-import type { Note } from '../../store/note.js'
+import { compareNotes, type Note } from '../../store/note.js'
 import { copiesAmong, highestNote, type Sighting } from '../../store/sightings.js'
 import type { SecretCopies, Store } from '../../store/store.js'
 import { check } from '../actions/check.js'
@@ -192,9 +192,11 @@ export const requireSameNotes = async (
   planned: SeenStores,
 ): Promise<void> => {
   const { notes } = await lookAtStores(context, options)
-  const isNewer = notes.some(
-    (note, index) => (note?.counter ?? 0) > (planned.notes[index]?.counter ?? 0),
-  )
+  // A Region that has fallen silent since may hide a note, which is no change.
+  const isNewer = notes.some((note, index) => {
+    const before = planned.notes[index]
+    return note && (!before || compareNotes(note, before) > 0)
+  })
   if (isNewer) throw new LockstepError({ code: 'RECOVERY_OUTDATED' })
 }
 
