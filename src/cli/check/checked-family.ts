@@ -29,7 +29,11 @@ export const checkedFamily = (
     ...(adminPassword && { adminPassword }),
     rotation,
     findings: findings.map((finding) => wordFinding(finding, called)),
-    notChecked: [...notAskedFor(options, called), ...keysNotCompared(regions, options)],
+    notChecked: [
+      ...notAskedFor(options, called),
+      ...keysNotCompared(regions, options),
+      ...keysOfCold(regions, options),
+    ],
   }
 }
 
@@ -41,6 +45,11 @@ const notAskedFor = (options: CheckOptions, { settings }: Called): readonly stri
     !options.keys && 'keys (--keys)',
     !options.adminLogin && "the admin's password (--admin-login)",
   ].filter((what) => what !== false)
+
+const keysOfCold = (regions: FamilyCheck['regions'], { keys }: CheckOptions): string[] =>
+  keys && regions.some(({ cold }) => cold.length > 0)
+    ? ["a cold cluster's keys (its backup lacks any that are newer)"]
+    : []
 
 /** A Region whose own keys were listed is `unknown` then, and no finding there says why. */
 const keysNotCompared = (regions: FamilyCheck['regions'], options: CheckOptions): string[] =>

@@ -370,7 +370,12 @@ export const FINDING_ROWS: Rows<OwnCode> = {
     why: () => 'not rotated since a rollback',
     say: ({ at }, called) => [
       `the last rotation was rolled back on ${formatDay(at)}\nNo job starts the next one.`,
-      step('When the cause of the rollback is fixed, rotate', command(called, 'rotate start')),
+      step(
+        called.line.command === 'dr failover'
+          ? 'After the failback, rotate once'
+          : 'When the cause of the rollback is fixed, rotate',
+        command(called, 'rotate start'),
+      ),
     ],
   },
   ROTATION_RUNNING: {

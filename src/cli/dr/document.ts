@@ -142,7 +142,9 @@ const coldSteps = ({ regions }: FamilyCheck, called: Called): readonly NextStep[
   if (cold.length === 0) return []
   return [
     ...cold.flatMap((cluster) => [
-      step(`${cluster.clusterId} (${cluster.region}) is cold. If you need it, start it.`),
+      step(
+        `${cluster.clusterId} (${cluster.region}) is cold. If you need it, start it: by your runbook, or like this.`,
+      ),
       ...adviseColdStart(cluster),
     ]),
     step('Before applications log in there, run', again(called)),
@@ -228,6 +230,11 @@ export const renderRecovery = (document: RecoveryDocument, called: Called): stri
     .join('\n\n')
 }
 
+const STILL_STOPPED = [
+  'Applications that --before-change has stopped are still stopped.',
+  'You can start them by hand. If that command arrives, their logins fail until then.',
+]
+
 /** What a failover says before it waits for late commands. */
 export const renderEarlyCheck = (
   { check, until, isUnconfirmed }: Extract<RecoveryEvent, { type: 'early-check' }>,
@@ -236,12 +243,13 @@ export const renderEarlyCheck = (
 ): string => {
   const isReady = usable.ready.length > 0
   const waits = isUnconfirmed
-    ? `An earlier command may still arrive until ${formatTime(until)}. Then lockstep verifies the password again${called.settings.afterChange ? ", and only then runs --after-change. If applications can't wait, start them by hand" : ''}.`
+    ? `An earlier command may still arrive until ${formatTime(until)}. Then lockstep verifies the password again${called.settings.afterChange ? ', and only then runs --after-change' : ''}.`
     : `The repair waits until ${formatTime(until)}, because an earlier command may still arrive.`
   return [
     ...(isReady ? [] : renderNext(coldSteps(check, called))),
     `${markOf(usable, true)} ${formatUsable(usable)}${isReady ? ': a login with the current password succeeded' : ''}`,
     ...describeOthers(check.regions, usable),
     waits,
+    ...(isUnconfirmed && called.settings.beforeChange ? STILL_STOPPED : []),
   ].join('\n')
 }

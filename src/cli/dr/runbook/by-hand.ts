@@ -173,7 +173,7 @@ const showAdminPassword = (page: Page): Paragraphs => {
     stored,
     configured && 'Only if that has no value, because the admins were never rotated:',
     configured,
-    "A cluster that was cold when the admins were rotated, and wasn't repaired since, has an earlier password.",
+    `A cluster that was cold when the admins were rotated, and wasn't repaired since, has an earlier password. ${stored ? 'To show it, add `--version-stage LOCKSTEP_STATE` to the first command, and use `jq .lockstepState.kept`.' : "It's in `state.kept`, beside `current`."}`,
   ]
 }
 

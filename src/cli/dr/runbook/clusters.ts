@@ -65,7 +65,7 @@ export const goCold = (page: Page): Paragraphs => {
   if (cold.length === 0) return []
   return [
     '### Go cold again',
-    'If you have started a cold cluster, stop its applications. **Continue only if the other clusters are ready, and have all its keys.** AWS makes a backup when it deletes an HSM. Keep that, the cluster, and its line in `lockstep.yaml`.',
+    'If you have started a cold cluster, stop its applications. **Continue only if the check above, with `--keys`, says "is ready".** AWS makes a backup when it deletes an HSM. Keep that, the cluster, and its line in `lockstep.yaml`.',
     ...cold.map((cluster) => {
       const { clusterId, region } = cluster
       const describe = describeCluster(atCluster(cluster), clusterId)
@@ -116,7 +116,7 @@ export const restore = (page: Page): Paragraphs => {
     lockstep(page, 'repair'),
     adminStore === undefined
       ? 'If it rejects the admin, add `--admin-password "$RESTORED=prompt" --retry`, and enter the password of the day of the backup.'
-      : "If it rejects the admin, the backup may be from before a rotation of the admins. Run the first two commands that it prints, and then delete the file with that day's password:",
+      : "If it rejects the admin, the backup may be from before a rotation of the admins. Run the `store get` and the `repair` that it prints, and then delete the file with that day's password:",
     adminStore !== undefined && shell('rm -f "admin-password-$RESTORED"'),
     ...compareKeys(page, 'The new cluster lacks the keys that are newer than its backup.'),
     'Then give the applications the addresses of the new HSMs, and print this page again.',
