@@ -8,6 +8,7 @@ import { lineOf } from '../helpers/command-line.js'
 import { isWrite } from '../property/calls.js'
 import { adviceOfRecovery, runnable } from '../property/operator.js'
 import { FAMILY, familyOf } from '../world/command.js'
+import { secretOf } from '../world/passwords.js'
 import { portsOf } from '../world/ports.js'
 import { Process, STORE_WRITES } from '../world/process.js'
 import { contextOf } from '../world/services.js'
@@ -25,8 +26,7 @@ const lostAfter = async (commands: readonly string[], setup: Setup = {}) => {
 }
 
 /** No failover writes this note. */
-const withAllLost = async () => {
-  const world = new World()
+const withAllLost = async (world = new World()) => {
   const regions = world.clusters.map(({ region }) => region)
   await noteLost(
     world.store,
@@ -189,6 +189,15 @@ test.each([
   expect(statesOf(await world.B.run(wayOut))?.[1]).toBe('ready')
 })
 
+test('--discard-pending also gets past damage that only a run finds', async () => {
+  const world = new World({ users: ['app', 'batch'] })
+  for (const earlier of [FAILOVER, PAUSED]) await world.A.run(earlier)
+  Object.assign(world.storedRecord ?? {}, { finishing: true })
+  await world.store.discard(world.secretOf('batch'), world.labels('batch').pending?.versionId ?? '')
+  expect((await world.B.run('failback')).codes).toEqual(['RECORD_DAMAGED'])
+  expect(statesOf(await world.B.run('failback --discard-pending'))).toEqual(['ready', 'ready'])
+})
+
 describe('while a Region is lost', () => {
   test.each(['start --due', 'admin'])('"%s" is refused', async (command) => {
     const world = await lostAfter([FAILOVER], { admins: true })
@@ -263,6 +272,16 @@ describe('failback', () => {
       .commands
     expect(statesOf(await world.B.run(command))?.slice(0, 2)).toEqual(['ready', 'lost'])
     expect(world.passwords()).toMatchObject({ a1: 'new' })
+  })
+
+  test('if the note calls every Region lost, a repair without a usable password can be replaced', async () => {
+    const world = new World()
+    world.at('setPassword', 'kill-before')
+    await world.A.run('repair')
+    Object.assign(world.labels().current ?? {}, { password: secretOf('old\r') })
+    await withAllLost(world)
+    const [rotation = ''] = adviceOfRecovery(await world.B.run('failback'))?.commands ?? []
+    expect((await world.B.run(rotation)).outcome).toBe('completed')
   })
 
   test('it undoes a claim although no other cluster runs', async () => {

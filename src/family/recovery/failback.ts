@@ -1,5 +1,5 @@
 import { allSettled } from '../../common/all-settled.js'
-import { LockstepError, stopAt } from '../../common/errors.js'
+import { hasCode, LockstepError, stopAt } from '../../common/errors.js'
 import type { RegionName } from '../../common/ids.js'
 import { override } from '../../common/override.js'
 import type { Problem } from '../../common/problems/problem.js'
@@ -93,6 +93,8 @@ export const failback = async (
   }
   const isPrimaryLost = secrets.some(({ from }) => lost.includes(from))
   const lostMeanwhile = [...noted, ...lost]
+  // If a run stops, a rotation may have to help, and that needs a cluster that isn't lost.
+  const needsCluster = leavesNoCluster(settings, lostMeanwhile) && !isPrimaryLost
   const move = async (secret: ChosenSecret) => {
     const { copies, from } = secret
     const primary = primaryAfter(secret, lost)
@@ -103,16 +105,24 @@ export const failback = async (
   return tasks.run(stores, {
     rotation: async () => {
       await note(lostMeanwhile)
-      await (plan.rotation?.repair
-        ? tasks.endRotation([])
-        : whileLost(context, returning, () => tasks.endRotation([])))
+      try {
+        await whileLost(context, plan.rotation?.repair ? [] : returning, () =>
+          tasks.endRotation([]),
+        )
+      } catch (error) {
+        // Only a new rotation gets past these.
+        if (needsCluster && hasCode(error, 'STORED_PASSWORD_INVALID', 'PASSWORD_NOT_IN_STORE')) {
+          await markBehind(context, returning)
+          await note(lost)
+        }
+        throw error
+      }
     },
     repair: async () => {
       await note(lostMeanwhile)
       await testClaims(tasks, plan)
       await markBehind(context, returning)
-      // If the repair stops, a rotation may have to help, and that needs a cluster.
-      if (leavesNoCluster(settings, lostMeanwhile) && !isPrimaryLost) await note(lost)
+      if (needsCluster) await note(lost)
       requireRepaired(await tasks.repair([]), returning)
     },
     primary: async () => {

@@ -132,6 +132,9 @@ export class Tasks {
         (command === 'rollback' ? rollback : resume)(context, options),
       ),
     )
+    // Some damage shows only to a run. That record is left to the repair too.
+    if (options.discardPending && result.summary.problems[0]?.code === 'RECORD_DAMAGED')
+      return this.context.notify({ code: 'DISCARDS_PENDING' })
     this.#requireEnded(result)
   }
 
