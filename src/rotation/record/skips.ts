@@ -1,6 +1,7 @@
 import type { KnownCluster } from '../../clusters/cluster.js'
 import { LockstepError } from '../../common/errors.js'
 import { type ClusterId, type HsmId, looksLikePlace } from '../../common/ids.js'
+import { switchesUser } from './alternate.js'
 import { clusterIdsOf, type Ending, type PendingRecord, type Skipped } from './pending-record.js'
 import { rollbackVerdict } from './rollback-verdict.js'
 
@@ -111,6 +112,8 @@ export const clustersSet = (record: PendingRecord, outcome: Ending['outcome']): 
   const { repair, accepted, written, skipped } = record
   const isSet = (clusterId: ClusterId) => {
     if (outcome === 'completed') return true
+    // It may have set only the standby's, and then a refusal of the user in use still holds.
+    if (switchesUser(record)) return false
     // A rollback leaves a cluster alone that was never changed.
     return (repair ? accepted : written).includes(clusterId)
   }
