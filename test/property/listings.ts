@@ -28,13 +28,15 @@ export class Listings {
     this.#byProcess.set(process, [...this.#of(process), ...listings])
   }
 
-  last(process: Process, cluster: Cluster): Listing | undefined {
-    return this.#of(process).findLast((listing) => listing.cluster === cluster)
+  last(process: Process, cluster: Cluster, before?: Call): Listing | undefined {
+    return this.#of(process).findLast(
+      (listing) => listing.cluster === cluster && (!before || listing.call.index < before.index),
+    )
   }
 
   /** Whether the settings list a cluster as cold, and the process last saw it without HSMs. */
-  sawCold(process: Process, cluster: Cluster): boolean {
-    return cluster.mayBeCold && this.last(process, cluster)?.hsms.length === 0
+  sawCold(process: Process, cluster: Cluster, before?: Call): boolean {
+    return cluster.mayBeCold && this.last(process, cluster, before)?.hsms.length === 0
   }
 
   /** Whether AWS's list has changed since the process first read it. */

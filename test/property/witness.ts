@@ -146,9 +146,13 @@ export class Witness implements Observer {
   hasSkips({ record }: Rotation, run?: Process): boolean {
     const { world } = this
     const process = run ?? (world.processes.find(({ pid }) => pid === record.owner.pid) as Process)
+    // A recovery lists the clusters again after its run has ended.
+    const end =
+      !run && isRecovery(process.commandLine) ? process.callsOf('store.put').at(-1) : undefined
     return record.skipped.some(
       ({ clusterId, because }) =>
-        because?.reason !== 'cold' || !this.#listings.sawCold(process, world.cluster(clusterId)),
+        because?.reason !== 'cold' ||
+        !this.#listings.sawCold(process, world.cluster(clusterId), end),
     )
   }
 

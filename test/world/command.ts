@@ -190,9 +190,12 @@ const overridesOf = (world: World, flags: Flags, starts: boolean): Settings => {
   const last = (name: string) => flags.get(name)?.at(-1)
   const users = ((flags.get('only') as UserKey[] | undefined) ?? world.userKeys).map(userOfKey)
   const inUse = users.filter(({ name }) => !world.alternates || world.inUse.includes(name))
+  const lost = flags.get('lost') ?? world.lost
   // The operator knows the password of the first HSM that has the user. Running clusters go first.
   const hsms = unskipped(world, flags.get('skip'))
-  const running = hsms.filter(({ cluster }) => cluster.hsms.every(({ answers }) => answers))
+  const running = hsms.filter(
+    ({ cluster }) => !lost.includes(cluster.region) && cluster.hsms.every(({ answers }) => answers),
+  )
   const typed = ({ name }: HsmUserRef) =>
     [...running, ...hsms].flatMap(({ accounts }) => accounts.get(name) ?? [])[0]?.password
   const currentPasswords = passwordsOf(flags.get('current-password'), inUse, (text, user) =>
