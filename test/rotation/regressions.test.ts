@@ -544,11 +544,15 @@ test("a replica that catches up while the primary is slow isn't called outdated"
   expect((await start.wake().stopped()).codes).toEqual([])
 })
 
-test('a failover remembers a refusal although it has canceled a switch since', async () => {
+test.each([
+  '',
+  ' --retry',
+])('a failover%s remembers its refusal past a canceled switch', async (flag) => {
   const world = watched({ users: ['app', 'batch'], alternate: true })
   world.at('setPassword cluster-b', 'kill-after')
   await world.A.run('start')
   world.hsm('b1').setByHand('other')
-  const logins = (await world.B.run('failover --lost us-east-1')).callsOf('login cluster-b app')
+  const run = await world.B.run(`failover --lost us-east-1${flag}`)
+  const logins = run.callsOf('login cluster-b app')
   expect(logins.filter(({ result }) => result === 'login-refused')).toHaveLength(1)
 })

@@ -114,6 +114,7 @@ export class AdminStore {
   /** Leaves out an admin's refused logins if any host has set its password there since. */
   sinceLastSet(failedLogins: FailedLogins): FailedLogins {
     return {
+      ownRefusals: failedLogins.ownRefusals,
       update: (...change) => failedLogins.update(...change),
       read: async (user, target) => {
         const failures = await failedLogins.read(user, target)

@@ -23,12 +23,17 @@ export const recoveryContext = (context: Context): Context => {
   const { settings, services } = context
   requireRecoverable(settings)
 
+  // Otherwise `retry` would let each action repeat a login that has failed in the one before.
+  const ownRefusals = new Set<string>()
   const openLocks: RotationServices['openLocks'] = async (utility) => {
     const { locks, failedLogins } = await services.openLocks(utility)
     // A host in the lost Region may have a lease, with or without a record.
     const acquire: typeof locks.acquire = (ids, rotationId) =>
       locks.acquire(ids, rotationId, async () => 'break')
-    return { failedLogins, locks: override(locks, { acquire }) }
+    return {
+      failedLogins: override(failedLogins, { ownRefusals }),
+      locks: override(locks, { acquire }),
+    }
   }
   return {
     ...context,

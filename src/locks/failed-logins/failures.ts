@@ -50,6 +50,8 @@ export const NO_FAILURES: Failures = { refused: 0, unanswered: 0, refusedAt: nul
  * one that locks.
  */
 export interface FailedLogins {
+  /** A command with several gates gives them this, for the refusals that it has had itself. */
+  readonly ownRefusals?: Set<string> | undefined
   read(user: HsmUserRef, target: Pick<Target, 'id' | 'clusterId'>): Promise<Failures>
   /**
    * Returns when the result is on disk. Writes nothing if `change` changes nothing; may call it

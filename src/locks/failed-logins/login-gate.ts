@@ -70,12 +70,14 @@ export class LoginGate {
   /** For each user and password: the result on the first target that gave a clear answer. */
   readonly #trials = new Map<string, Promise<'accepted' | 'open' | Target>>()
   /** Where this command has had a login refused, by `refusalKey`. */
-  readonly #refusals = new Set<string>()
+  readonly #refusals: Set<string>
 
   constructor(
     private readonly memory: FailedLogins,
     private readonly options: GateOptions,
-  ) {}
+  ) {
+    this.#refusals = memory.ownRefusals ?? new Set()
+  }
 
   /**
    * Logs in with a password that may be wrong. It's tried on one target at a time until one accepts
