@@ -64,6 +64,8 @@ export class Checks {
       this.#look(process)
     if (isWrite(call)) this.#forgetRefusals(hsms, user)
     if (name !== 'login') return
+    // CloudHSM CLI answers for the cluster, also while the HSM that refused is out of service.
+    if (call.result === 'done' && this.world.utility !== 'cmu') this.#forgetRefusals(hsms, user)
     for (const hsm of hsms) {
       const account = hsm.accounts.get(user)
       if (account === undefined) continue

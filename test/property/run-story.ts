@@ -202,6 +202,8 @@ class StoryRunner {
     const { commands = [] } = this.#advice ?? {}
     const command =
       advised ?? turn.command ?? (commands.length > 0 ? this.#random.pick(commands) : undefined)
+    // It's judged after every command anyway.
+    if (command?.startsWith('status')) return undefined
     return this.world.rotationId !== null || isStart(command ?? '') ? command : undefined
   }
 
