@@ -134,7 +134,10 @@ const replicasOf = ({ home }: SecretCopies, sightings: readonly Sighting[]): Not
   sightings.flatMap((seen) => {
     if (seen.region === home || seen.kind === 'unrelated') return []
     if (seen.kind === 'copy') return { region: seen.region, kmsKeyId: seen.kmsKeyId }
-    return highestNote(sightings)?.replicas.find(({ region }) => region === seen.region) ?? []
+    // After failovers on both sides, the highest note may be of a side that never saw this Region.
+    const notes = [highestNote(sightings), ...copiesAmong(sightings).map(({ note }) => note)]
+    const noted = notes.flatMap((note) => note?.replicas ?? [])
+    return noted.find(({ region }) => region === seen.region) ?? []
   })
 
 const says = (note: Note | null | undefined, facts: Facts): boolean =>
