@@ -105,6 +105,13 @@ export const failback = async (
   return tasks.run(stores, {
     rotation: async () => {
       await note(lostMeanwhile)
+      if (plan.rotation?.command === 'resume' && !plan.rotation.repair) {
+        // Otherwise its hook would start applications whose copy still follows a lost primary.
+        const without = [...lost, ...returning]
+        await allSettled(
+          secrets.map(({ copies, from }) => tasks.tryToLink(copies, { primary: from, without })),
+        )
+      }
       try {
         await whileLost(context, plan.rotation?.repair ? [] : returning, () =>
           tasks.endRotation([]),
