@@ -1,6 +1,6 @@
 import type { RegionName } from '../../src/common/ids.js'
-import type { RecoveryResult } from '../../src/dr/result.js'
-import { rollback } from '../../src/family/actions/resume.js'
+import type { RecoveryPlan, RecoveryResult } from '../../src/dr/result.js'
+import { resume, rollback } from '../../src/family/actions/resume.js'
 import { rotate } from '../../src/family/actions/rotate.js'
 import { rotateAdmin } from '../../src/family/admins/rotate-admin.js'
 import { failback } from '../../src/family/recovery/failback.js'
@@ -47,6 +47,8 @@ const YES = { confirmed: true }
 export class Drill {
   readonly world: World
   readonly judge: Judge
+  /** The plans that were shown, also by commands that were killed. */
+  readonly plans: RecoveryPlan[] = []
   readonly #aws: Aws
   #settings: Settings
   #onChange = (_what: string) => {}
@@ -110,15 +112,15 @@ export class Drill {
   }
 
   /** Like `cutOff`, and replication stops too. */
-  lose(region: RegionName): void {
-    this.cutOff(region)
-    this.#aws.secrets.setLost(region, true)
+  lose(...regions: RegionName[]): void {
+    this.cutOff(...regions)
+    for (const region of regions) this.#aws.secrets.setLost(region, true)
+    for (const region of REGIONS) this.#aws.secrets.setLost(region, regions.includes(region))
   }
 
   /** Every Region answers again. */
   recover(): void {
-    this.cutOff()
-    for (const region of REGIONS) this.#aws.secrets.setLost(region, false)
+    this.lose()
   }
 
   /** A person deletes a copy without a recovery window. */
@@ -133,6 +135,10 @@ export class Drill {
     return this.#run('start', (context) => rotate(context, { ...YES, skip, reason: '-' }), killer)
   }
 
+  resume() {
+    return this.#run('resume', (context) => resume(context, YES))
+  }
+
   rollback() {
     return this.#run('rollback', (context) => rollback(context, YES))
   }
@@ -141,8 +147,15 @@ export class Drill {
     return this.#run('admin', (context) => rotateAdmin(context, YES), killer)
   }
 
-  failover(lost: RegionName, killer?: Killer): Promise<RecoveryResult | null> {
-    return this.#run('failover', (context) => failover(context, { ...YES, lost: [lost] }), killer)
+  failover(
+    lost: RegionName | readonly RegionName[],
+    killer?: Killer,
+  ): Promise<RecoveryResult | null> {
+    return this.#run(
+      'failover',
+      (context) => failover(context, { ...YES, lost: [lost].flat() }),
+      killer,
+    )
   }
 
   failback(killer?: Killer, lost: readonly RegionName[] = []): Promise<RecoveryResult | null> {
@@ -207,7 +220,11 @@ export class Drill {
         }
       },
     }
-    return { ...context, services }
+    const emit: Context['host']['emit'] = (event) => {
+      if (event.type === 'recovery-plan') this.plans.push(event.plan)
+      context.host.emit?.(event)
+    }
+    return { ...context, services, host: { ...context.host, emit } }
   }
 
   #create(store: string, user: string, password: string | null) {

@@ -57,8 +57,23 @@ export class Judge {
 
   /** Applications are started only where their own Region's secret logs in. */
   atStartOfApplications(region: string): void {
-    for (const secret of this.secrets.filter(({ user }) => this.world.users.includes(user)))
-      this.require(this.#logsIn(secret, region), `${region} was started with a wrong secret`)
+    this.#requireLogin(region, 'was started')
+  }
+
+  /** The same for a Region that a check calls ready. */
+  whenCalledReady(region: string): void {
+    this.#requireLogin(region, 'was called ready')
+  }
+
+  /** The counter of the highest note in these Regions, summed over the secrets. */
+  notesIn(regions: readonly RegionName[]): number {
+    return this.secrets
+      .map(({ name }) =>
+        regions
+          .flatMap((region) => labeledTexts(this.aws.copyIn(region, name), 'LOCKSTEP_STATE'))
+          .map((text) => Number(/"counter":(\d+)/.exec(text)?.[1] ?? 0)),
+      )
+      .reduce((sum, counters) => sum + Math.max(0, ...counters), 0)
   }
 
   /** The applications of these Regions run, and their own copies log in. */
@@ -86,6 +101,15 @@ export class Judge {
           copy?.kmsKeyId === keyIn(region) && copy.arn === home?.arn.replace(HOME, region)
         this.require(isSame, `${name} in ${region} has lost its KMS key or its ARN`)
       }
+    }
+  }
+
+  #requireLogin(region: string, event: string): void {
+    for (const secret of this.secrets.filter(({ user }) => this.world.users.includes(user))) {
+      const fault = this.aws.copyIn(region, secret.name)
+        ? 'with a wrong secret'
+        : 'without a secret'
+      this.require(this.#logsIn(secret, region), `${region} ${event} ${fault}`)
     }
   }
 

@@ -51,7 +51,8 @@ export const findPoints = async (scene: Scene, variant: Variant): Promise<readon
   return points
 }
 
-const killAfter =
+/** Kills a command this long after that many changes. */
+export const killAfter =
   (count: number, ms: number): Killer =>
   (changes) =>
     changes.length === count ? ms : null

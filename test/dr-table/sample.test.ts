@@ -1,6 +1,7 @@
 import { expect, test } from '@jest/globals'
 import { Drill, type Variant } from './drill.js'
 import { HOME, THIRD } from './judge.js'
+import { playRandom } from './random.js'
 import { findPoints, play } from './row.js'
 import { SCENES, type Scene, VARIANTS } from './scenes.js'
 
@@ -20,6 +21,13 @@ test.each([
   const played = point && (await play(scene, variant, point.killer))
 
   expect(played?.violations).toEqual([])
+})
+
+test.each([
+  [136, 'a replica that only a lower note knows comes back'],
+  [612, 'a failback links the copies before it finishes a rotation'],
+])('random drill %i: %s', async (seed) => {
+  expect((await playRandom(seed)).violations).toEqual([])
 })
 
 test("a failover warns of a copy only if nothing shows that it's the family's", async () => {

@@ -27,7 +27,7 @@ export interface Scene {
 }
 
 /** After this long, AWS has done all that it was asked for. */
-const SETTLE_MS = 10 * 60_000
+export const SETTLE_MS = 10 * 60_000
 
 const after =
   (words: string): Killer =>
@@ -37,7 +37,7 @@ const after =
 type Run = (killer?: Killer) => Promise<RecoveryResult | null>
 
 /** One run after the kill must be enough, unless AWS still hides the last write from it. */
-const runToEnd = async (drill: Drill, run: Run, killer?: Killer) => {
+export const runToEnd = async (drill: Drill, run: Run, killer?: Killer) => {
   let result = await run(killer)
   if (result === null) {
     result = await run()
@@ -61,7 +61,7 @@ const deleteRefused = async (drill: Drill, run: Run, first: RecoveryResult | nul
 }
 
 /** What a command leaves must work at once, and must last. */
-const finish = async (
+export const finish = async (
   { judge, world }: Drill,
   result: RecoveryResult | null,
   regions: readonly RegionName[],
@@ -202,8 +202,7 @@ export const SCENES: Readonly<Record<string, Scene>> = {
     play: async (drill, killer) => {
       drill.lose(HOME)
       await failOver(drill, HOME)
-      drill.lose(SECOND)
-      drill.cutOff(HOME, SECOND)
+      drill.lose(HOME, SECOND)
       await finish(drill, await drill.failover(SECOND), [THIRD])
       await rotate(drill)
       await failBack(drill, killer)
