@@ -224,6 +224,16 @@ export class AwsSecret {
     return ageMs >= 0 && ageMs < REUSE_MS ? this.#reading.holders : this.holders()
   }
 
+  /** Begins with what another reader of this copy has just read, instead of asking again. */
+  inherit(earlier: AwsSecret): void {
+    // That reader hasn't compared its answer with them.
+    if (this.aws.checkpoints?.length) return
+    this.details = earlier.details
+    this.#holders = earlier.#holders
+    this.#reading = earlier.#reading
+    for (const [id, value] of earlier.#values) if (value !== null) this.#values.set(id, value)
+  }
+
   /** Makes `recentHolders` ask AWS again. */
   forgetReading(): void {
     this.#reading = null

@@ -33,6 +33,8 @@ type Answer = Sighting & { readonly identity?: string }
 export class RegionalSecret implements SecretCopies {
   /** What `glance` has seen. */
   glanced: readonly Sighting[] = []
+  /** By Region, the reader that last got an answer. */
+  readonly readers = new Map<RegionName, AwsSecret>()
 
   /**
    * @param regions home first
@@ -91,6 +93,7 @@ export class RegionalSecret implements SecretCopies {
       if (patienceMs === 0) throw new TimedOut(GLANCE_MS)
       const answer = await within(patienceMs, () => describe(copy))
       this.aws.silent.delete(region)
+      this.readers.set(region, copy)
       return answer
     } catch (error) {
       if (hasCode(error, 'STORE_MISSING')) return { kind: 'none', region }

@@ -430,6 +430,8 @@ class SecretsManagerStore implements Store {
     }
     this.#primaries.set(region, connection)
     const primary = new AwsSecret(idIn(region, copies.id), connection, () => this.#guard())
+    const reader = copies.readers.get(region)
+    if (reader !== undefined && connection.reusesReads) primary.inherit(reader)
     this.#secrets.set(copies.id, primary)
     return new Authority(primary, copies, clock, () => this.#nameOf(primary))
   }
