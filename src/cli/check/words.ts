@@ -371,7 +371,7 @@ export const FINDING_ROWS: Rows<OwnCode> = {
     say: ({ at }, called) => [
       `the last rotation was rolled back on ${formatDay(at)}\nNo job starts the next one.`,
       step(
-        called.line.command === 'dr failover'
+        called.line.command.startsWith('dr ')
           ? 'After the failback, rotate once'
           : 'When the cause of the rollback is fixed, rotate',
         command(called, 'rotate start'),

@@ -28,7 +28,7 @@ export const byHand = (page: Page): Paragraphs => {
     "### Get the admin's password",
     ...showAdminPassword(page),
     '### Save the new password',
-    'Choose 8 to 32 letters and digits. To roll back, repeat the steps from here with the old password.',
+    '**First make sure that the admin can log in:** connect as in the next step, type only the line that logs the admin in, and quit. Then choose 8 to 32 letters and digits. To roll back, repeat the steps from here with the old password.',
     ...(secrets.length === 0
       ? ['Save the new one where your applications get it, and keep the old one.']
       : secrets.flatMap((secret) => saveIn(page, secret))),
@@ -47,7 +47,7 @@ export const byHand = (page: Page): Paragraphs => {
           }),
         ]
       : [
-          'If a Region was lost, run its line under "Fail over", even if it\'s back by now, and later fail back. lockstep keeps your password if every running cluster accepts it. If none was lost:',
+          'If a Region was lost, run its line under "Fail over", even if it\'s back by now, and later fail back. lockstep warns that another tool has changed the secret, and keeps your password if every running cluster accepts it. If none was lost:',
           lockstep(page, 'repair'),
         ]),
     'Then start the scheduled jobs again.',
@@ -226,7 +226,7 @@ const setPassword = (page: Page): Paragraphs => {
     ]),
     isCmu
       ? 'The second login must succeed on every server. Then type `quit`.'
-      : '`cluster hsm-info` must list as many HSMs as `by-hand.cfg`, or the change may have missed one. Then type `quit`.',
+      : '`cluster hsm-info` must list as many HSMs as `grep -c hostname by-hand.cfg` counts, or the change may have missed one. Then type `quit`.',
   ]
 }
 

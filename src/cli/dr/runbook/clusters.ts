@@ -12,7 +12,8 @@ import {
   shell,
 } from './page.js'
 
-const HSMS_TAKE = 'Each takes five minutes or more. **Paste it once:** every call adds an HSM.'
+const HSMS_TAKE =
+  'Each takes five minutes or more. **Paste it once:** every call adds an HSM. If one fails, repeat it with only that zone after `in`.'
 
 const atCluster = ({ region, profile, roleArn }: RunbookCluster): string =>
   formatFlags({ region, profile: roleArn === null ? profile : null })
@@ -52,7 +53,7 @@ export const coldStart = (page: Page): Paragraphs => {
       `This creates two HSMs in ${cluster.region}. ${HSMS_TAKE}`,
       createHsms(atCluster(cluster), cluster.clusterId, cluster.zones),
     ]),
-    'If a Region is lost, now run its line under "Fail over" again. Otherwise:',
+    '**If a Region is lost, now run its line under "Fail over" again.** Otherwise:',
     lockstep(page, 'repair'),
     ...compareKeys(page, 'It lacks the keys that are newer than that backup.'),
     'Then give the applications there the addresses of the new HSMs, and start them. When you no longer need it, see "Go cold again" under "Fail back".',
@@ -65,7 +66,7 @@ export const goCold = (page: Page): Paragraphs => {
   if (cold.length === 0) return []
   return [
     '### Go cold again',
-    'If you have started a cold cluster, stop its applications. **Continue only if the check above, with `--keys`, says "is ready".** AWS makes a backup when it deletes an HSM. Keep that, the cluster, and its line in `lockstep.yaml`.',
+    'If you have started a cold cluster, stop its applications. **Continue only if the check above, with `--keys`, says "is ready".** AWS makes a backup when it deletes an HSM. Keep that, the cluster, and its line in `lockstep.yaml`. Afterward, that check must call it cold, with a new backup.',
     ...cold.map((cluster) => {
       const { clusterId, region } = cluster
       const describe = describeCluster(atCluster(cluster), clusterId)
@@ -108,11 +109,11 @@ export const restore = (page: Page): Paragraphs => {
     ),
     `Create two HSMs. ${HSMS_TAKE}`,
     createHsms(at, '"$RESTORED"'),
-    "Let this host and the applications into the new cluster's security group. In `lockstep.yaml`, on every host, add what this prints to the list `destination`, and remove a cluster that you have deleted:",
+    "Let this host and the applications into the new cluster's security group. In `lockstep.yaml`, on every host, add what this prints to the list `destination`, or put it in the place of a cluster that you have deleted, even the `source`:",
     shell('echo "$REGION/$RESTORED"'),
     lock !== undefined &&
       "Add its ID to your roles' policies too: they name each cluster for the lock table.",
-    'The cluster has the passwords of its backup. **Repair it before applications log in:**',
+    'The cluster has the passwords of its backup. If you have hooks, a repair runs them for its whole Region, also for applications on another cluster. **Repair it before applications log in:**',
     lockstep(page, 'repair'),
     adminStore === undefined
       ? 'If it rejects the admin, add `--admin-password "$RESTORED=prompt" --retry`, and enter the password of the day of the backup.'

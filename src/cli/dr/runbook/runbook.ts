@@ -119,7 +119,7 @@ const failOver = (page: Page): Paragraphs => {
     `This makes the other Regions work without the lost one. If you aren't sure which is lost, ${code(checkCommand(page))} names what doesn't answer. Don't wait for its end: press Ctrl-C.`,
     "If you still can, stop the lost Region's applications and scheduled jobs. Then run **one** of these.",
     ...regions.flatMap((lost) => [`If ${lost} is lost:`, lockstep(page, 'dr failover', { lost })]),
-    `**As soon as it says that a Region is ready, or that you can use it, send your traffic there**: lockstep moves none. If the outage has interrupted a rotation, it may then wait some minutes for late commands, and verify again. Leave it running.`,
+    `**As soon as it says that a Region is ready, or that you can use it, send your traffic there** if its applications run: lockstep moves none. If the outage has interrupted a rotation, it may then wait some minutes for late commands, and verify again. Leave it running.`,
     Boolean(settings.afterChange) &&
       "**During that wait, applications that your hook has stopped stay stopped.** If they can't wait, start them by hand. The risk: if a late command does arrive, their logins fail until the wait is over.",
     table(
@@ -145,7 +145,7 @@ const failBack = (page: Page): Paragraphs => [
   page.settings.store?.kind === 'secretsmanager' &&
     'It can take several minutes. Meanwhile, applications in the other Regions may be unable to read the secret, so choose a quiet hour, and restart none.',
   `After exit code 0, ${page.settings.afterChange ? 'your `after-change` hook has run for that Region. Start its jobs' : "start that Region's applications and jobs"}. With 6, the failback is done too, but fix what it names. After any other, do what it prints, and run it again.`,
-  `If the failover has rolled a rotation back, no schedule rotates until you have: run ${code(formatCommand(page.line, 'rotate start'))}.`,
+  `If the failover has rolled a rotation back, no schedule rotates until you have. Run ${code(formatCommand(page.line, 'rotate start'))} later, at an hour when every Region can take a rotation.`,
   ...compareKeys(
     page,
     '**Before you send traffic back:** that Region lacks the keys that were made during the outage.',
@@ -198,12 +198,12 @@ const leak = (page: Page): Paragraphs => {
       store?.kind === 'secretsmanager' &&
         '**If it can read the secret**, revoke that, or it gets the new password too. CloudTrail has each `GetSecretValue`.',
     ),
-    "If you find no host, rotate anyway. If an admin's password has leaked, first rotate the admins, and look for `CN_CREATE_USER` in that log.",
+    "If you find no host, rotate anyway. If an admin's password has leaked, first rotate the admins, and look for `CN_CREATE_USER` in that log. Delete the intruder's users with AWS's utility, on each cluster.",
     ...steps,
     ...copy,
     bullets(
       `If it pauses, run ${code(formatCommand(page.line, 'rotate resume'))}. Don't roll back, since that restores the leaked password.`,
-      'Backups still have the leaked password. So does a cold or lost cluster, until you repair it.',
+      'Backups still have the leaked password. So does a cold or lost cluster, until you repair it. A cold one can wait until you start it, since it has no HSM to log in to.',
     ),
   ]
 }
@@ -214,7 +214,7 @@ const rotateAdmins = (page: Page): Paragraphs =>
         `This family isn't set up for it. In \`lockstep.yaml\`, add \`second-admin: admin2\`, and an \`admin-store\` that applications can't read, written like \`store\`. Then run ${code(formatCommand(page.line, 'rotate admin'))}, and print this page again.`,
       ]
     : [
-        `The two admins change each other's password, and applications keep running. **It creates the admin ${page.settings.secondAdmin?.name} where that is missing.** It's refused while a Region is lost. If it stops, run it again.`,
+        `The two admins change each other's password, and applications keep running. **It creates the admin ${page.settings.secondAdmin?.name} where that is missing.** It's refused while a Region is lost. If it stops, run it again. \`admin-store\` also keeps the earlier passwords, which backups and cold clusters need.`,
         lockstep(page, 'rotate admin'),
       ]
 
