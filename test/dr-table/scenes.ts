@@ -87,7 +87,13 @@ const failOver = async (drill: Drill, lost: RegionName, killer?: Killer) => {
 
 const failBack = async (drill: Drill, killer?: Killer) => {
   drill.recover()
-  await finish(drill, await runToEnd(drill, (kill) => drill.failback(kill), killer), REGIONS)
+  await failBackWithout(drill, [], killer)
+}
+
+const failBackWithout = async (drill: Drill, lost: readonly RegionName[], killer?: Killer) => {
+  const result = await runToEnd(drill, (kill) => drill.failback(kill, lost), killer)
+  const left = REGIONS.filter((region) => !lost.includes(region))
+  await finish(drill, result, left)
 }
 
 const rotate = async (drill: Drill, skip: readonly RegionName[] = []) => {
@@ -151,12 +157,7 @@ const secondLoss = (first: RegionName, second: RegionName): Scene => ({
     await rotate(drill)
     drill.recover()
     drill.lose(second)
-    const result = await runToEnd(drill, (kill) => drill.failback(kill, [second]), killer)
-    await finish(
-      drill,
-      result,
-      REGIONS.filter((region) => region !== second),
-    )
+    await failBackWithout(drill, [second], killer)
     await rotate(drill)
     await failBack(drill)
   },
@@ -193,8 +194,7 @@ export const SCENES: Readonly<Record<string, Scene>> = {
       await rotate(drill)
       drill.recover()
       drill.cutOff(SECOND, THIRD)
-      const result = await runToEnd(drill, (kill) => drill.failback(kill, [SECOND, THIRD]), killer)
-      await finish(drill, result, [HOME])
+      await failBackWithout(drill, [SECOND, THIRD], killer)
       await failBack(drill)
     },
   },
@@ -214,8 +214,7 @@ export const SCENES: Readonly<Record<string, Scene>> = {
       await failOver(drill, HOME)
       await rotate(drill)
       drill.recover()
-      const result = await runToEnd(drill, (kill) => drill.failback(kill, [SECOND, THIRD]), killer)
-      await finish(drill, result, [HOME])
+      await failBackWithout(drill, [SECOND, THIRD], killer)
       drill.judge.require(drill.world.passwords()['a1'] !== 'old', 'a rotation was undone')
       await failBack(drill)
     },

@@ -20,6 +20,7 @@ import { check } from '../actions/check.js'
 import { skipLost } from '../actions/lost.js'
 import type { RepairOptions } from '../actions/repair.js'
 import { readAdmins } from '../actions/run.js'
+import { OF_ADMINS } from '../inputs/admin-store.js'
 import {
   adminSecretsOf,
   clustersOf,
@@ -126,11 +127,7 @@ export const lookAtStores = async (
   const admins = adminSecretsOf(settings)
   const ofAdmins =
     admins?.store.kind === 'secretsmanager'
-      ? lookAt(
-          await open({ of: 'admins', users: admins.users, alternate: false }),
-          admins.users,
-          true,
-        )
+      ? lookAt(await open({ ...OF_ADMINS, users: admins.users }), admins.users, true)
       : []
   const secrets = (await Promise.all([...ofAdmins, ...lookAt(store, users, false)])).flat()
   const document = store.copiesOf === undefined ? store : null
