@@ -2,12 +2,8 @@ import * as z from 'zod'
 
 export const milliseconds = z.number().min(0).max(3_600_000)
 
-/**
- * The fleet file's `behaviour`: what AWS doesn't publish about real HSMs and utilities. README.md
- * explains each switch. The utilities import only the type, so that they start without loading zod.
- */
-export const SWITCHES = {
-  // HSMs
+/** These switches change what an HSM does. */
+export const HSM_SWITCHES = {
   syncUserExisting: z.enum(['overwrite', 'refuse', 'ignore']).default('overwrite'),
   syncUserMatches: z.enum(['id', 'name']).default('id'),
   syncUserOntoLoggedIn: z.enum(['deny', 'allow']).default('deny'),
@@ -21,8 +17,10 @@ export const SWITCHES = {
   tokenSeconds: z.number().min(0).max(86_400).default(600),
   addedHsmUsers: z.enum(['sibling', 'original']).default('sibling'),
   sharedUserSeesUsers: z.boolean().default(true),
+}
 
-  // AWS
+/** These switches change AWS's APIs. */
+export const AWS_SWITCHES = {
   posesAsAws: z.boolean().default(false),
   secretVersionsOverQuota: z.enum(['keep', 'refuse']).default('keep'),
   replicasHaveUnlabeled: z.boolean().default(false),
@@ -43,12 +41,16 @@ export const SWITCHES = {
   createsHsmsAtOnce: z.boolean().default(false),
   restoresDeletedBackup: z.boolean().default(false),
   hsmQuota: z.int().min(0).default(6),
+}
 
-  // Both utilities
+/** These switches change both utilities. */
+export const UTILITY_SWITCHES = {
   errorTexts: z.enum(['known', 'nonsense']).default('known'),
   ownerCertificateChecked: z.boolean().default(false),
+}
 
-  // CloudHSM CLI
+/** These switches change CloudHSM CLI. */
+export const CLI_SWITCHES = {
   cliVersion: z
     .string()
     .regex(/^\d+\.\d+\.\d+$/, 'must be a version such as 5.17.1')
@@ -66,8 +68,10 @@ export const SWITCHES = {
   cliTokenNumbers: z.enum(['plain', 'wrapped']).default('wrapped'),
   cliLogNoise: z.int().min(0).default(0),
   cliTimeoutMs: milliseconds.default(87_200),
+}
 
-  // CMU
+/** These switches change CMU. */
+export const CMU_SWITCHES = {
   unreachableEndsUtility: z.boolean().default(true),
   connectTimeoutMs: milliseconds.default(120_000),
   promptStyle: z.enum(['compact', 'spaced', 'wide']).default('compact'),
@@ -81,6 +85,18 @@ export const SWITCHES = {
   syncUserWording: z.enum(['aws', 'sibling']).default('aws'),
   syncRefusalLine: z.boolean().default(true),
   syncUserOfficers: z.enum(['any', 'same']).default('any'),
+}
+
+/**
+ * The fleet file's `behaviour`: what AWS doesn't publish about real HSMs and utilities. README.md
+ * explains each switch. The utilities import only the type, so that they start without loading zod.
+ */
+export const SWITCHES = {
+  ...HSM_SWITCHES,
+  ...AWS_SWITCHES,
+  ...UTILITY_SWITCHES,
+  ...CLI_SWITCHES,
+  ...CMU_SWITCHES,
 }
 
 export type Switches = Readonly<z.infer<z.ZodObject<typeof SWITCHES>>>
