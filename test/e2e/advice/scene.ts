@@ -89,10 +89,15 @@ export const startFamily =
     ])
   }
 
+/** Returns the arguments that a shell gives lockstep for a printed command. */
+export const splitCommand = (command: string): string[] => {
+  const script = `lockstep() { printf '%s\\0' "$@"; }; ${command}`
+  return execFileSync('sh', ['-c', script], { encoding: 'utf8' }).split('\0').slice(0, -1)
+}
+
 /** Runs a printed command as a shell splits it, on a terminal if it will ask. */
 export const paste = async (site: Site, command: string) => {
-  const script = `lockstep() { printf '%s\\0' "$@"; }; ${command}`
-  const args = execFileSync('sh', ['-c', script], { encoding: 'utf8' }).split('\0').slice(0, -1)
+  const args = splitCommand(command)
   const answers: [RegExp, string][] = []
   if (/--(current-)?password prompt/.test(command))
     answers.push([/password of [^\n]*:/i, OLD_PASSWORD])
