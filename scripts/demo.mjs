@@ -1,37 +1,10 @@
 // npm start: writes the merged config, and rotates a password with cloudhsm_mgmt_util's syncUser.
 // Then, with CloudHSM CLI, it loses the source's Region, fails over, and fails back.
-import { spawn, spawnSync } from 'node:child_process'
-import { randomBytes } from 'node:crypto'
-import { once } from 'node:events'
-import { copyFileSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
-import { basename, delimiter, dirname, join } from 'node:path'
-import { createInterface } from 'node:readline'
+import { spawnSync } from 'node:child_process'
+import { copyFileSync } from 'node:fs'
+import { join } from 'node:path'
 import { styleText } from 'node:util'
-
-const root = join(import.meta.dirname, '..')
-const folder = mkdtempSync(join(tmpdir(), 'lockstep-demo-'))
-
-const FAMILY = `version: 1
-families:
-  payments:
-    source: us-east-1/cluster-aaaaaaaaaaa
-    destination: [eu-west-1/cluster-bbbbbbbbbbb]
-    user: [CU:app_crypto]
-    admin: admin
-    new-password: generate`
-
-const WITH_A_FILE = `${FAMILY}
-    admin-password: env:ADMIN
-    current-password: env:OLD
-    store: file:passwords.age
-`
-
-const WITH_REPLICAS = `${FAMILY}
-    cold: [ap-southeast-2/cluster-ccccccccccc]
-    admin-password: secretsmanager:payments/admin-password
-    store: secretsmanager:payments/app
-`
+import { practice, root, WITH_A_FILE, WITH_REPLICAS } from './practice.mjs'
 
 const OUTAGE = 'lockstep-sim fault --dir sim region-lost --region us-east-1'
 
@@ -66,65 +39,28 @@ const loseARegion = (run) => {
   run('lockstep check payments --out readiness.html')
 }
 
-/**
- * Your own AWS and lockstep settings could point the demo at real clusters or stores, so they're
- * left out.
- */
-const environmentFor = (cwd, simulatorEnv) => ({
-  ...Object.fromEntries(
-    Object.entries(process.env).filter(([name]) => !/^(AWS|LOCKSTEP)_/.test(name)),
-  ),
-  ...simulatorEnv,
-  PATH: [join(folder, 'bin'), dirname(process.execPath), process.env.PATH].join(delimiter),
-  LOCKSTEP_STATE_DIR: join(cwd, 'state'),
-  LOCKSTEP_STORE_PASSPHRASE: randomBytes(18).toString('base64url'),
-  ADMIN: 'TEST-officer-1',
-  OLD: 'TEST-old-1',
-})
-
-/** Tells a story in a folder of its own, against a simulator of that fleet. */
-const tell = async (story, fleet, families) => {
-  const cwd = join(folder, fleet)
-  mkdirSync(cwd)
-  writeFileSync(join(cwd, 'lockstep.yaml'), families)
-  const flags = ['--fleet', join(root, `fixtures/fleets/${fleet}.yaml`), '--dir', 'sim']
-  const start = [join(root, 'bin/lockstep-sim.js'), 'start', ...flags, '--ends-with-stdin']
-  const simulator = spawn(process.execPath, start, { cwd, stdio: ['pipe', 'pipe', 'inherit'] })
-  const stopped = once(simulator, 'exit')
-  try {
-    const lines = createInterface({ input: simulator.stdout })
-    const { value: ready } = await lines[Symbol.asyncIterator]().next()
-    if (ready === undefined) throw new Error("the simulator didn't start")
-    const env = environmentFor(cwd, JSON.parse(ready).env)
+/** Tells a story against a simulator of that fleet, and keeps the pages that it writes. */
+const tell = (story, fleet, families, pages) =>
+  practice(fleet, families, ({ cwd, env }) => {
     story((command, exitCode = 0) => {
       console.log(`\n$ ${command}`)
       const { status } = spawnSync(command, { shell: true, cwd, env, stdio: 'inherit' })
       if (status !== exitCode)
         throw new Error(`${command} exited with ${status} instead of ${exitCode}`)
     })
-  } finally {
-    simulator.stdin.end()
-    await stopped
-  }
-}
+    for (const page of pages) copyFileSync(join(cwd, page), join(root, 'dist', page))
+  })
 
 // Ctrl-C ends the command that runs, and then the demo cleans up.
 process.on('SIGINT', () => undefined)
 
 try {
-  mkdirSync(join(folder, 'bin'))
-  symlinkSync(join(root, 'bin/run.js'), join(folder, 'bin/lockstep'))
-  symlinkSync(join(root, 'bin/lockstep-sim.js'), join(folder, 'bin/lockstep-sim'))
-  await tell(stageSyncUser, 'cmu-two-regions', WITH_A_FILE)
-  await tell(loseARegion, 'drill', WITH_REPLICAS)
-  for (const page of ['cmu-two-regions/report.html', 'drill/readiness.html', 'drill/runbook.md'])
-    copyFileSync(join(folder, page), join(root, 'dist', basename(page)))
+  await tell(stageSyncUser, 'cmu-two-regions', WITH_A_FILE, ['report.html'])
+  await tell(loseARegion, 'drill', WITH_REPLICAS, ['readiness.html', 'runbook.md'])
   console.log(
     '\nDone. Open report.html, readiness.html and runbook.md in dist/. README.md has the next steps.',
   )
 } catch (error) {
   console.error(`Error: ${error.message}`)
   process.exitCode = 1
-} finally {
-  rmSync(folder, { recursive: true, force: true })
 }
