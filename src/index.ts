@@ -76,6 +76,7 @@ export {
   type SettingsText,
 } from './family/settings.js'
 export type { ForCluster, ForUser } from './family/values.js'
+export { Transcript } from './hsm/transcript/transcript.js'
 export type { LockForm } from './locks/lock-form.js'
 export type { NotifyForm } from './notifications/notify-form.js'
 export type { Outbox } from './notifications/outbox.js'

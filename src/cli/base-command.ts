@@ -10,6 +10,7 @@ import type { Explained, Output } from './output.js'
 import { refuseSwitchValues, rewordParseError } from './parse-errors.js'
 import { isLiteralWebhook, repeatableFlags } from './repeatable-flags.js'
 import { formatFor } from './terminal/wrap.js'
+import { openTranscriptFile, type TranscriptFile } from './transcript-file.js'
 
 type Values = Record<string, unknown>
 
@@ -36,6 +37,7 @@ export abstract class BaseCommand extends Command {
 
   /** This keeps the variables that `hideVariables` removes from the process. */
   readonly #env = { ...process.env }
+  #transcriptFile: TranscriptFile | undefined
 
   protected get output(): Output {
     return {
@@ -43,6 +45,7 @@ export abstract class BaseCommand extends Command {
       json: this.jsonEnabled(),
       verbose: this.given['verbose'] === true,
       env: this.#env,
+      transcript: this.#transcriptFile?.transcript,
       log: (text) => this.log(text),
       note: (text) => this.note(text),
       logJson: (document) => this.logJson(document),
@@ -71,7 +74,13 @@ export abstract class BaseCommand extends Command {
         "A --notify URL may be a secret, so printed commands won't repeat it. Use webhook:env:NAME instead.",
       )
     }
+    const path = this.given['transcript']
+    if (typeof path === 'string') this.#transcriptFile = await openTranscriptFile(path, this.output)
     return parsed
+  }
+
+  protected override async finally(): Promise<void> {
+    this.#transcriptFile?.close()
   }
 
   /**

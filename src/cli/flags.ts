@@ -294,6 +294,11 @@ export const hsmFlags = {
   }),
   ...fileFlag,
   ...verboseFlag,
+  transcript: Flags.string({
+    summary: "Save the dialog with AWS's utility, without passwords or IDs",
+    helpValue: 'FILE',
+    helpGroup: 'output',
+  }),
 }
 
 /** What finds a rotation that has begun. */

@@ -1,3 +1,4 @@
+import type { Transcript } from '../hsm/transcript/transcript.js'
 import type { CommandLine } from './command-line.js'
 import type { ErrorReport } from './error-report.js'
 import type { ExitCode } from './exit-codes.js'
@@ -9,6 +10,7 @@ export interface Output {
   readonly verbose: boolean
   /** The environment as the command got it, with the variables that secrets come from. */
   readonly env: NodeJS.ProcessEnv
+  readonly transcript?: Transcript | undefined
   /** Prints the result on stdout, unless that is for JSON. */
   readonly log: (text: string) => void
   /** Prints a line for people on stderr. */

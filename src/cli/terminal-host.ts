@@ -18,7 +18,7 @@ import { renderSilences } from './views/silence.js'
 import { renderSyncPlan } from './views/users.js'
 
 /** Where the host prints, and how it gets the terminal for a question. */
-type Screen = Pick<Output, 'line' | 'verbose' | 'env' | 'note'> & {
+type Screen = Pick<Output, 'line' | 'verbose' | 'env' | 'note' | 'transcript'> & {
   readonly suspend?: <T>(work: () => Promise<T>) => Promise<T>
   /** Is called before silences are announced, and returns what you can do instead of waiting. */
   readonly onSilences?: (silences: readonly Silence[]) => NextStep | null
@@ -41,6 +41,7 @@ export const terminalHost = (screen: Screen, own: Pick<Host, 'emit' | 'signal'> 
   return {
     ...own,
     env: screen.env,
+    transcript: screen.transcript,
     describe: messageOf,
     emit: (event) => {
       own.emit?.(event)

@@ -9,7 +9,7 @@ import { tryOrNull } from '../common/errors.js'
 import type { UserKey } from '../common/hsm-user.js'
 import type { SecretPurpose } from '../common/problems/secrets.js'
 import type { Secret } from '../common/secret.js'
-import { openClient } from '../hsm/open-client.js'
+import type { HsmClient } from '../hsm/hsm-client.js'
 import type { LockForm } from '../locks/lock-form.js'
 import type { Notifying } from '../notifications/notify-form.js'
 import type { Summary } from '../rotation/history/summary.js'
@@ -26,6 +26,7 @@ export interface Job {
   readonly aws: AwsContext
   readonly sources: SecretSources
   readonly discover: (scope: DiscoveryScope) => Promise<Discovery>
+  readonly openClient: (utility: UtilityName) => Promise<HsmClient>
   /** The source first. */
   readonly clusters: readonly ClusterRef[]
   readonly scope: DiscoveryScope
@@ -99,7 +100,7 @@ export const startShared = (job: Job): Shared => {
     if (listed.length > 0) return chooseUtility(job.utility, listed).utility
     return job.utility === 'auto' ? 'cloudhsm-cli' : job.utility
   })
-  const version = utility.then(async (name) => (await openClient({ utility: name })).version())
+  const version = utility.then(async (name) => (await job.openClient(name)).version())
   const shared = {
     discovery,
     clusters,

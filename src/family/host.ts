@@ -6,6 +6,7 @@ import type { Notice, Problem } from '../common/problems/problem.js'
 import type { SecretPurpose } from '../common/problems/secrets.js'
 import type { Silence } from '../common/silence.js'
 import type { RecoveryEvent, RecoveryPlan } from '../dr/result.js'
+import type { Transcript } from '../hsm/transcript/transcript.js'
 import type { UnlockQuestion } from '../locks/force-unlock.js'
 import type { RotationState } from '../rotation/history/state.js'
 import type { Summary } from '../rotation/history/summary.js'
@@ -26,6 +27,8 @@ export interface Host {
   aroundHook?<T>(run: () => Promise<T>, hook: 'before-change' | 'after-change'): Promise<T>
   /** Receives the hooks' output in pieces, instead of stderr. Then they don't get the terminal. */
   onHookOutput?(output: Uint8Array): void
+  /** Records the dialog with AWS's utility, for a bug report. */
+  readonly transcript?: Transcript | undefined
   /** Words a problem for the journal, which otherwise keeps only its code. */
   describe?(problem: Problem): string
   /**

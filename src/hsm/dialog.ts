@@ -190,7 +190,9 @@ export class Dialog<Name extends string> {
   }
 
   failure(kind: HsmFailureKind, message: string, where = whereAmong(this.#targets)): HsmFailure {
-    const transcript = [this.driver.transcript(), ...(this.options.logLines?.() ?? [])].join('\n')
+    const logLines = this.options.logLines?.() ?? []
+    for (const line of [`${kind}: ${message}`, ...logLines]) this.driver.note(line)
+    const transcript = [this.driver.transcript(), ...logLines].join('\n')
     return new HsmFailure(kind, this.driver.redact(message), where, this.driver.redact(transcript))
   }
 

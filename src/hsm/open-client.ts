@@ -7,6 +7,7 @@ import { cliClient } from './cloudhsm-cli/client.js'
 import { cmuClient } from './cmu/client.js'
 import type { HsmClient } from './hsm-client.js'
 import { removeAbandoned } from './process/session-folder.js'
+import type { Transcript } from './transcript/transcript.js'
 
 /** CloudHSM CLI retries by itself. A published measurement shows an error only after 87 s. */
 const DEFAULT_SECONDS: Readonly<Record<UtilityName, number>> = { 'cloudhsm-cli': 180, cmu: 30 }
@@ -20,6 +21,7 @@ export interface ClientOptions {
   readonly onSilence?: OnSilence | undefined
   /** Shares the program's version and options with other clients that have the same `env`. */
   readonly askOnce?: AskOnce | undefined
+  readonly transcript?: Transcript | undefined
   /** Names the program and its client config. */
   readonly env?: NodeJS.ProcessEnv
 }
@@ -33,17 +35,19 @@ const CMU_CONNECT_MS = 120_000
  * @throws {LockstepError} `CONFIG_UNREADABLE`, `CONFIG_MALFORMED`, `CONFIG_OF_OTHER_UTILITY`
  */
 export const openClient = async (options: ClientOptions): Promise<HsmClient> => {
-  const { utility, env = process.env, onSilence = () => () => {} } = options
+  const { utility, transcript, env = process.env, onSilence = () => () => {} } = options
   const responseMs = options.responseTimeoutMs ?? responseTimeoutMs(utility)
   void sweepTempFolder()
   if (utility === 'cmu') {
-    return cmuClient(env, {
-      responseMs,
-      connectMs: options.responseTimeoutMs ?? CMU_CONNECT_MS,
-      onSilence,
-    })
+    const connectMs = options.responseTimeoutMs ?? CMU_CONNECT_MS
+    return cmuClient(env, { responseMs, connectMs, onSilence }, transcript)
   }
-  return cliClient(env, { responseMs, connectMs: responseMs, onSilence }, options.askOnce)
+  return cliClient(
+    env,
+    { responseMs, connectMs: responseMs, onSilence },
+    options.askOnce,
+    transcript,
+  )
 }
 
 /** Nothing waits for it. A folder that can't be written is reported by the first session. */

@@ -4,8 +4,9 @@ import type { UtilityName } from '../../src/clusters/choose-utility.js'
 import { LockstepError } from '../../src/common/errors.js'
 import { type Answer, HsmFailure } from '../../src/hsm/hsm-client.js'
 import type { startInTerminal } from '../../src/hsm/process/terminal.js'
+import { type RecordedTurn, recording, type Turn } from '../../src/hsm/transcript/recording.js'
 import { inTerminal } from '../helpers/in-process-utilities.js'
-import { recording, replaying, type Turn } from './recording.js'
+import { asTerminal, replaying } from './replaying.js'
 
 const start = jest.fn<typeof startInTerminal>()
 jest.unstable_mockModule('../../src/hsm/process/terminal.js', () => ({ startInTerminal: start }))
@@ -18,7 +19,7 @@ const LOG_LINE =
 
 /** Records a failed login, a login, a refused change and a change. */
 const record = async (utility: UtilityName) => {
-  start.mockImplementation(({ path, env }, { args }) => recording(inTerminal(path, args, env), []))
+  start.mockImplementation(({ path, env }, { args }) => asTerminal(inTerminal(path, args, env)))
   const { b, client } = await startFleet(utility)
   await client.version()
   const run = async () => {
@@ -40,16 +41,16 @@ const record = async (utility: UtilityName) => {
     }
     return { answers, kinds: answers.map(({ kind }) => kind), failure }
   }
-  const turns: Turn[] = []
+  const turns: RecordedTurn[] = []
   start.mockImplementation(({ path, env }, { args }) =>
-    recording(inTerminal(path, args, env), turns),
+    recording(asTerminal(inTerminal(path, args, env)), turns),
   )
   expect((await run()).kinds).toEqual(ANSWERS)
   const replay = (...args: Parameters<typeof replaying>) => {
     start.mockImplementation(() => replaying(...args))
     return run()
   }
-  return { turns, replay }
+  return { turns: turns as readonly Turn[], replay }
 }
 
 /** The turns up to `index`, in which the utility prints something else and then ends. */

@@ -2,7 +2,7 @@ import { dirname } from 'node:path'
 import type { CommandLineProblem, FlagValue } from '../../common/problems/command-line.js'
 import type { FileFault } from '../../common/problems/host.js'
 import { formatList } from '../../common/text.js'
-import { formatFault, isErrno } from './file-faults.js'
+import { formatFault, formatWriteFault, isErrno } from './file-faults.js'
 import { failed, type Rows, usage } from './row.js'
 
 /** The advice that fits every mistake in the flags of a command. */
@@ -136,6 +136,10 @@ export const COMMAND_LINE_ROWS: Rows<CommandLineProblem> = {
   EVENTS_UNWRITABLE: usage("The file of `--events` can't be written", ({ path, fault }) => [
     `can't write --events ${path}: ${whyNoEvents(path, fault)}`,
     'Name a file that you can write, or - for stdout.',
+  ]),
+  TRANSCRIPT_UNWRITABLE: usage("The file of `--transcript` can't be written", ({ path, fault }) => [
+    formatWriteFault(path, fault),
+    'For --transcript, name a new file in a folder that you can write.',
   ]),
   OUTPUT_UNWRITABLE: failed(
     "stdout can't be written; a command that has changed something, or has another error, keeps its exit code",

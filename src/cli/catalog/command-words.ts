@@ -39,3 +39,7 @@ export const formatClusterFlags = (clusters: readonly ClusterLocation[]): string
 /** Advice for a cluster without HSMs that the settings don't list as cold. */
 export const LIST_AS_COLD =
   'If it\'s a standby, list it under "cold:" in lockstep.yaml, or with --cold, instead of as a destination.'
+
+/** Advice for text of a utility that lockstep doesn't know. */
+export const REPORT_DIALOG =
+  "For a bug report, add --transcript transcript.txt to lockstep's command, and send that file."

@@ -36,6 +36,7 @@ const CONTENTS: Readonly<Record<FileContentKind, string>> = {
   store: 'a password store',
   key: 'a private key',
   plan: 'a plan',
+  transcript: 'a transcript',
   runbook: 'a runbook',
   configuration: 'a client config',
   report: 'a report',

@@ -6,7 +6,7 @@ import type {
   ProgramSetting,
 } from '../../common/problems/hsm.js'
 import { shellWord } from '../../common/text.js'
-import { formatClusterFlags } from './command-words.js'
+import { formatClusterFlags, REPORT_DIALOG } from './command-words.js'
 import { type Rows, refused } from './row.js'
 
 const WRAPPER_ADVICE =
@@ -47,14 +47,16 @@ export const HSM_ROWS: Rows<HsmProblem> = {
     ],
   }),
   UTILITY_NO_ANSWER: refused("The program didn't answer as AWS's utility does", {
-    probe: ({ end }) => [
+    probe: ({ end }, situation) => [
       `${basename(end.path)} didn't answer "${end.args.join(' ')}"\n${formatEnd(end)}`,
       WRAPPER_ADVICE,
       { text: 'Try it yourself', command: [end.path, ...end.args].map(shellWord).join(' ') },
+      !situation.has('transcript') && REPORT_DIALOG,
     ],
-    session: ({ end }) => [
+    session: ({ end }, situation) => [
       `${basename(end.path)} didn't start a session\n${formatEnd(end)}`,
       WRAPPER_ADVICE,
+      !situation.has('transcript') && REPORT_DIALOG,
     ],
   }),
   CLI_TOO_OLD: refused(

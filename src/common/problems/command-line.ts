@@ -8,6 +8,7 @@ export type CommandLineProblem =
   | ({ code: 'USAGE' } & Mistake)
   | { code: 'EVENTS_AND_JSON' }
   | { code: 'OUTPUT_UNWRITABLE'; detail: string; isWorkDone: boolean }
+  | { code: 'TRANSCRIPT_UNWRITABLE'; path: string; fault: FileFault }
   | { code: 'EVENTS_UNWRITABLE'; path: string; fault: FileFault }
   | { code: 'DIAGNOSTICS_SHOW_SECRETS'; reason: 'node-debug'; value: string }
   | { code: 'DIAGNOSTICS_SHOW_SECRETS'; reason: 'memory-dump'; option: string }

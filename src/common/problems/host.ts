@@ -5,6 +5,7 @@ export type FileContentKind =
   | 'key'
   | 'plan'
   | 'runbook'
+  | 'transcript'
   | 'configuration'
   | 'report'
   | 'check'

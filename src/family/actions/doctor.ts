@@ -84,6 +84,7 @@ const readJob = async (context: Context<Services>, options: DoctorOptions): Prom
     adminStore: adminStore && { form: adminStore, users: requireAdmins(settings), isFilled },
     sources: services.secretSources,
     aws: services.aws,
+    openClient: (utility) => services.openClient(utility),
     discover: (scope) => services.discoverIn(scope),
     clusters,
     scope: await services.readScope(),

@@ -310,7 +310,13 @@ export class OpenServices implements Services {
   // The utility, and the operator's own programs
 
   openClient(utility: UtilityName, timeoutMs?: number) {
+    const { transcript } = this.host
+    transcript?.hide(
+      'user',
+      (this.settings.users ?? []).map(({ name }) => name),
+    )
     return openClient({
+      transcript,
       utility,
       askOnce: this.askOnce,
       responseTimeoutMs: this.settings.responseTimeoutMs ?? timeoutMs,

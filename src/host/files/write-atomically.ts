@@ -140,6 +140,7 @@ const CHECK_FORMATS = [
 const KINDS: Readonly<Record<Exclude<FileContentKind, 'secret'>, RegExp>> = {
   // First, because it contains files of other kinds.
   bundle: /^r-\d{8}-\d{6}-[a-z0-9]{4}\/SHA256SUMS/,
+  transcript: /^# lockstep transcript: /,
   store: /^(age-encryption\.org\/|\s*-----BEGIN AGE ENCRYPTED FILE)/,
   key: /^(AGE-SECRET-KEY-|AGE-PLUGIN-|-----BEGIN [A-Z ]*PRIVATE KEY)/m,
   plan: /^\{\s*"schemaVersion".*"outcome": "planned"/s,

@@ -14,6 +14,7 @@ import { SessionFolder } from '../process/session-folder.js'
 import { startInTerminal } from '../process/terminal.js'
 import { TerminalDriver } from '../process/terminal-driver.js'
 import type { Target } from '../target.js'
+import type { Transcript } from '../transcript/transcript.js'
 import { oneWord } from '../typable.js'
 import { type CliDialog, findPrompt } from './commands.js'
 import { requireFixedConfig } from './fixed-config.js'
@@ -34,9 +35,12 @@ export const cliClient = async (
   env: NodeJS.ProcessEnv,
   timeouts: Timeouts,
   askOnce = askAgain,
+  transcript?: Transcript,
 ): Promise<HsmClient> => {
   const { connectMs } = timeouts
-  const inspected = askOnce(['cloudhsm-cli', connectMs], () => inspectCli(env, connectMs))
+  const inspected = askOnce(['cloudhsm-cli', connectMs], () =>
+    inspectCli(env, connectMs, transcript),
+  )
   // The first session reports a missing program.
   inspected.catch(() => undefined)
   const installed = (await installedConfig('cloudhsm-cli', env))?.document
@@ -88,7 +92,8 @@ export const cliClient = async (
     async open(targets, signal) {
       // Every command names its cluster.
       for (const { clusterId } of targets) oneWord(clusterId)
-      const program = await inspected
+      // Another family may have inspected it.
+      const program = { ...(await inspected), transcript }
       if (program.configOption === null) await requireFixedConfig(env, targets)
       return retryBusyFailure(() => connect(program, targets, signal), signal)
     },

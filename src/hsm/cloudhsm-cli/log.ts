@@ -16,7 +16,8 @@ const OTHERS = [
   String.raw`Error writing to log file\. Falling back to standard error\.`,
 ]
 
-const LOG = new RegExp(
+/** Matches each entry of the log, with its line end. */
+export const LOG_ENTRY = new RegExp(
   String.raw`(?:${[RECORD, ...OTHERS].join('|')})[^\n]*\n|${PANIC}(?:[^\n]*:\r*\n)?[^\n]*\n`,
   'g',
 )
@@ -37,7 +38,7 @@ const endsInPanic = (text: string): boolean => {
  * @returns null if it ends between the two lines of a panic
  */
 export const withoutLog = (text: string): string | null =>
-  endsInPanic(text) ? null : text.replace(LOG, '')
+  endsInPanic(text) ? null : text.replace(LOG_ENTRY, '')
 
 const NAME = 'session.log'
 /** A program that keeps retrying may log without end, so only this many bytes are read. */

@@ -1,6 +1,7 @@
 import { LockstepError } from '../../common/errors.js'
 import { cannotRun, findProgram, noAnswer, type ProgramRun, probe } from '../process/program.js'
 import type { Program } from '../process/terminal.js'
+import type { Transcript } from '../transcript/transcript.js'
 import { withoutLog } from './log.js'
 
 export interface CliProgram extends Program {
@@ -37,8 +38,9 @@ type Probe = (...args: string[]) => Promise<ProgramRun>
 export const inspectCli = async (
   env: NodeJS.ProcessEnv,
   timeoutMs: number,
+  transcript?: Transcript,
 ): Promise<CliProgram> => {
-  const program = await findProgram('cloudhsm-cli', env)
+  const program = { ...(await findProgram('cloudhsm-cli', env)), transcript }
   const run: Probe = (...args) => probe(program, args, { timeoutMs, withoutLog })
   const [versionRun, modeHelp] = await Promise.all([run('--version'), run('interactive', '--help')])
   const version = versionOf(versionRun)

@@ -6,6 +6,7 @@ import { cannotRun, findProgram, noSession, runOf } from '../process/program.js'
 import { SessionFolder } from '../process/session-folder.js'
 import { startInTerminal } from '../process/terminal.js'
 import { TerminalDriver } from '../process/terminal-driver.js'
+import type { Transcript } from '../transcript/transcript.js'
 import { findPrompt } from './screens.js'
 import { type CmuDialog, Servers } from './servers.js'
 import { CmuSession } from './session.js'
@@ -14,14 +15,18 @@ import { CmuSession } from './session.js'
 const OWN_OUTPUT = /Connect(?:ing|ed|ion) to (?:the )?server|aws-cloudhsm ?>/
 
 /** Runs `cloudhsm_mgmt_util`, one process for each session. */
-export const cmuClient = async (env: NodeJS.ProcessEnv, timeouts: Timeouts): Promise<HsmClient> => {
+export const cmuClient = async (
+  env: NodeJS.ProcessEnv,
+  timeouts: Timeouts,
+  transcript?: Transcript,
+): Promise<HsmClient> => {
   const installed = (await installedConfig('cmu', env))?.document ?? CMU_DEFAULTS
   return {
     utility: 'cmu',
     responseTimeoutMs: timeouts.responseMs,
     version: () => findProgram('cmu', env).then(() => null),
     async open(targets, signal) {
-      const program = await findProgram('cmu', env)
+      const program = { ...(await findProgram('cmu', env)), transcript }
       const folder = new SessionFolder()
       const hsms = targets.flatMap((target) => target.hsms)
       const config = folder.write(

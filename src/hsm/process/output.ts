@@ -172,7 +172,7 @@ const ESCAPE = String.raw`\u001b`
  * Node's own pattern takes quadratic time.
  * Source: ECMA-48, sections 5.3 to 5.6.
  */
-const SEQUENCE = new RegExp(
+export const SEQUENCE = new RegExp(
   [
     String.raw`(?:${ESCAPE}\[|\u009b)[0-?]*[ -/]*[@-~]`,
     String.raw`${ESCAPE}\][ -~\u00a0-\uffff]*(?:\u0007|\u009c|${ESCAPE}\\)`,

@@ -101,6 +101,11 @@ export class TerminalDriver<Name extends string> {
     return lines.map((line) => truncate(line, TRANSCRIPT_COLUMNS)).join('\n')
   }
 
+  /** Adds a remark, if the dialog is recorded. */
+  note(text: string): void {
+    this.terminal.note?.(text)
+  }
+
   /** Removes everything that was typed as a hidden line. */
   redact(text: string): string {
     return this.#redactor.redact(text)
@@ -114,7 +119,7 @@ export class TerminalDriver<Name extends string> {
     this.#earlier = `${this.#earlier}${this.lastOutput()}`.slice(-MAX_TRANSCRIPT)
     this.#output = new Output(this.syntax, input)
     // Programs in raw mode read Enter as a carriage return.
-    if (!this.hasEnded) this.terminal.type(`${input.line}\r`)
+    if (!this.hasEnded) this.terminal.type(`${input.line}\r`, input.hidden)
   }
 
   /** @throws {NoPrompt} or the error of `interrupt` */

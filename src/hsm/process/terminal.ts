@@ -9,11 +9,19 @@ import { terminalDescriptors } from '../../host/shell/descriptors.js'
 export interface Program {
   readonly path: string
   readonly env: Readonly<Record<string, string>>
+  readonly transcript?: Recorder | undefined
+}
+
+/** Keeps what passes through the terminals of a program. */
+export interface Recorder {
+  record(terminal: Terminal, path: string, args: readonly string[]): Terminal
 }
 
 /** A program in a pseudo-terminal. Its output arrives in arbitrary pieces. */
 export interface Terminal {
-  type(text: string): void
+  type(text: string, isPassword?: boolean): void
+  /** Adds a remark, if the dialog is recorded. */
+  note?(text: string): void
   kill(): void
   onOutput(listener: (piece: string) => void): void
   /** Called after all output was delivered. The code is 128 plus its number for a signal. */
@@ -35,7 +43,7 @@ const COLUMNS = 500
 
 /** @throws {LockstepError} `UTILITY_CANNOT_RUN` */
 export const startInTerminal = (
-  { path, env }: Program,
+  { path, env, transcript }: Program,
   { args, cwd, ignoredSignals }: TerminalOptions,
 ): Terminal => {
   const mark = new EndMark(randomBytes(8).toString('hex'))
@@ -51,7 +59,7 @@ export const startInTerminal = (
   // The package's types omit `fd`.
   terminalDescriptors.add((pty as typeof pty & { fd: number }).fd)
   let markedCode: number | null = null
-  return {
+  const terminal: Terminal = {
     type: (text) => pty.write(text),
     kill: () => killGroup(pty.pid),
     onOutput: (listener) => {
@@ -70,6 +78,7 @@ export const startInTerminal = (
       )
     },
   }
+  return transcript?.record(terminal, path, args) ?? terminal
 }
 
 const BASH = '/bin/bash'

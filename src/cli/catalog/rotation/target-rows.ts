@@ -2,7 +2,7 @@ import type { TargetProblem } from '../../../common/problems/rotation.js'
 import { cutShort } from '../../../common/text.js'
 import { formatWhere, type Where } from '../../../hsm/target.js'
 import { formatFailure } from '../aws-failures.js'
-import { LIST_AS_COLD } from '../command-words.js'
+import { LIST_AS_COLD, REPORT_DIALOG } from '../command-words.js'
 import { ifLost, mayBeOutage } from '../dr-advice.js'
 import { type RotationRows, reason, step } from '../row.js'
 import type { Situation } from '../situation.js'
@@ -126,6 +126,9 @@ export const TARGET_ROWS: RotationRows<TargetProblem> = {
       /availab.*2 HSMs/i.test(detail) ? KEY_AVAILABILITY : '',
     ],
     details: ({ transcript }) => transcript.split('\n').map((line) => line && `  | ${line}`),
-    next: retryWhen("when that is fixed (--verbose shows the utility's output)"),
+    next: (problem, situation) => [
+      ...retryWhen("when that is fixed (--verbose shows the utility's output)")(problem, situation),
+      !situation.has('transcript') && step(REPORT_DIALOG),
+    ],
   },
 }

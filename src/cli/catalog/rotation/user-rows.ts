@@ -2,6 +2,7 @@ import type { AdminProblem, UserProblem } from '../../../common/problems/rotatio
 import { counted, formatTime } from '../../../common/text.js'
 import { formatWhere } from '../../../hsm/target.js'
 import type { NextStep } from '../../error-report.js'
+import { REPORT_DIALOG } from '../command-words.js'
 import { type RotationRows, reason, step } from '../row.js'
 import type { Situation } from '../situation.js'
 
@@ -286,6 +287,7 @@ export const USER_ROWS: RotationRows<UserProblem> = {
           'Or, if the HSM rejects this password, use another',
           situation.retry({ 'new-password': situation.forUser(user, 'generate') }),
         ),
+      !situation.has('transcript') && step(REPORT_DIALOG),
     ],
   },
 }

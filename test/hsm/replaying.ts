@@ -1,32 +1,14 @@
 import type { Terminal } from '../../src/hsm/process/terminal.js'
+import type { Turn } from '../../src/hsm/transcript/recording.js'
 import type { FakeTerminal } from '../helpers/in-process-utilities.js'
 
-/** What a utility printed, and the line that was typed next. */
-export interface Turn {
-  printed: string
-  typed: string | null
-}
-
-/** A terminal that appends what passes through it to `turns`. */
-export const recording = (terminal: FakeTerminal, turns: Turn[]): Terminal => {
-  let turn: Turn = { printed: '', typed: null }
-  turns.push(turn)
-  return {
-    type: (text) => {
-      turn.typed = text
-      turn = { printed: '', typed: null }
-      turns.push(turn)
-      terminal.write(text)
-    },
-    kill: () => terminal.kill(),
-    onOutput: (listener) =>
-      terminal.onData((piece) => {
-        turn.printed += piece
-        listener(piece)
-      }),
-    onExit: (listener) => terminal.onExit(({ exitCode }) => listener(exitCode)),
-  }
-}
+/** The utility's own terminal, as the driver takes it. */
+export const asTerminal = (terminal: FakeTerminal): Terminal => ({
+  type: (text) => terminal.write(text),
+  kill: () => terminal.kill(),
+  onOutput: (listener) => terminal.onData(listener),
+  onExit: (listener) => terminal.onExit(({ exitCode }) => listener(exitCode)),
+})
 
 /**
  * A terminal that prints each turn once the recorded line was typed. It ends after the last, or at
