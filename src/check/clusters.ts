@@ -6,6 +6,7 @@ import {
   isEmpty,
   type Listing,
   requireDistinctAddresses,
+  toListing,
 } from '../clusters/cluster.js'
 import { type Discovery, findCluster, lookForCluster } from '../clusters/discovery/discovery.js'
 import { gapNotices, isGap, unansweredIn } from '../clusters/discovery/region-problems.js'
@@ -16,7 +17,7 @@ import type { ClusterId, RegionName } from '../common/ids.js'
 import type { Notice } from '../common/problems/problem.js'
 import type { TargetProblem } from '../common/problems/rotation.js'
 import type { Target } from '../hsm/target.js'
-import { existingHsms, readListing } from '../rotation/record/targets.js'
+import { readListing } from '../rotation/record/targets.js'
 import { error, type Finding, findingOf, unknown, warning } from './findings.js'
 
 /** One of a family's clusters, as AWS lists it. */
@@ -82,14 +83,14 @@ const listedIn = (discovery: Discovery, ref: ClusterRef): ListedCluster => {
   const { clusterId, region } = ref
   if (region === undefined || lookForCluster(discovery, ref) !== undefined) {
     const cluster = findCluster(discovery, ref)
-    const { state, hsms, profile, roleArn, zones = [] } = cluster
+    const { profile, roleArn, zones = [] } = cluster
     return {
       clusterId,
       region: cluster.region,
       profile,
       ...(roleArn && { roleArn }),
       zones,
-      listing: { kind: 'listed', state, hsms },
+      listing: toListing(cluster),
       restoredFrom:
         discovery.everyBackup?.find(({ backupId }) => backupId === cluster.sourceBackupId)
           ?.createdAt ?? null,
@@ -157,7 +158,7 @@ export const targetsIn = (
 
 /** How many HSMs AWS lists in a cluster. It's null if AWS didn't list the cluster. */
 export const countHsms = ({ listing }: ListedCluster): number | null =>
-  listing.kind === 'listed' ? existingHsms(listing).length : null
+  listing.kind === 'listed' ? listing.hsms.length : null
 
 /** The clusters that the settings list as cold, and AWS without HSMs. */
 export const coldClustersIn = (

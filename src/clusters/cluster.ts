@@ -48,8 +48,23 @@ export interface Cluster {
   readonly certificate?: string
   /** The Availability Zones in which it can have HSMs: the keys of `SubnetMapping`, sorted. */
   readonly zones?: readonly string[]
-  /** Sorted by ID. */
+  /** The group that AWS created for its HSMs, such as `sg-0123abcd`. */
+  readonly securityGroup?: string
+  /** `IPV4` or `DUALSTACK`. Older clusters have none. */
+  readonly networkType?: string
+  /** Sorted by ID. It has none that AWS has deleted, or is deleting. */
   readonly hsms: readonly Hsm[]
+  /** The HSMs that AWS is deleting. Nothing needs them, but CloudHSM CLI may still find them. */
+  readonly leavingHsmIds?: readonly HsmId[]
+}
+
+/** The one rule for the deleted HSMs that AWS still lists: they aren't HSMs of the cluster. */
+export const withoutDeleted = (listed: readonly Hsm[]): Pick<Cluster, 'hsms' | 'leavingHsmIds'> => {
+  const leaving = listed.filter(({ state }) => state === 'DELETE_IN_PROGRESS')
+  return {
+    hsms: listed.filter((hsm) => !isDeleted(hsm)),
+    ...(leaving.length > 0 && { leavingHsmIds: leaving.map(({ hsmId }) => hsmId) }),
+  }
 }
 
 /**
@@ -101,7 +116,7 @@ export const isDeleted = ({ state }: Pick<Cluster, 'state'>): boolean =>
 
 /** Whether a cluster only lacks HSMs. AWS leaves it ACTIVE, and restores its next HSM from a backup. */
 export const isEmpty = ({ state, hsms }: Pick<Cluster, 'state' | 'hsms'>): boolean =>
-  state === 'ACTIVE' && hsms.every(isDeleted)
+  state === 'ACTIVE' && hsms.length === 0
 
 /** Sorts the cluster that wasn't created from a backup before its clones. */
 export const originalFirst = (a: Cluster, b: Cluster): number =>
@@ -183,11 +198,19 @@ export interface KnownCluster {
 /** What AWS says about one cluster now. */
 export type Listing =
   /** A deleted cluster has the state `DELETED` and no HSMs. */
-  | { readonly kind: 'listed'; readonly state: string; readonly hsms: readonly Hsm[] }
+  | ({ readonly kind: 'listed' } & Pick<Cluster, 'state' | 'hsms' | 'leavingHsmIds'>)
   /** The Region answered without it, but the credentials may belong to another account. */
   | { readonly kind: 'not-found' }
   /** The Region didn't answer, or answered with an error. */
   | { readonly kind: 'no-answer'; readonly failure: AwsFailure }
+
+/** Returns the listing of a cluster that AWS has described. */
+export const toListing = ({ state, hsms, leavingHsmIds }: Cluster): Listing => ({
+  kind: 'listed',
+  state,
+  hsms,
+  ...(leavingHsmIds && { leavingHsmIds }),
+})
 
 /** Reads AWS's list of HSMs. */
 export interface Inventory {

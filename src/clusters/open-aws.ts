@@ -18,6 +18,7 @@ import {
   type KnownCluster,
   type Listing,
   requireDistinctAddresses,
+  toListing,
 } from './cluster.js'
 import type { Discovery } from './discovery/discovery.js'
 import type { CloudHsmApi, DiscoveryScope, Place } from './discovery/ports.js'
@@ -167,8 +168,7 @@ export const awsInventory = (aws: Aws, discovery: Discovery | null = null): Inve
   }
 }
 
-const listingOf = (cluster: Cluster): Listing =>
-  isDeleted(cluster) ? DELETED : { kind: 'listed', state: cluster.state, hsms: cluster.hsms }
+const listingOf = (cluster: Cluster): Listing => (isDeleted(cluster) ? DELETED : toListing(cluster))
 
 const noAnswer = ({ failure }: { readonly failure: AwsFailure }): Listing => ({
   kind: 'no-answer',

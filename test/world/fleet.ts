@@ -1,4 +1,4 @@
-import type { Listing } from '../../src/clusters/cluster.js'
+import { type Listing, withoutDeleted } from '../../src/clusters/cluster.js'
 import type { ClusterId, EniIp, HsmId, RegionName } from '../../src/common/ids.js'
 
 /** The number of failed logins that locks a user. */
@@ -126,9 +126,10 @@ export class Cluster {
   }
 
   listing(): Listing {
-    const hsms = this.hsms.map(({ id, state, address }) => ({
+    const hsms = this.all.map(({ id, state, address }, index) => ({
       hsmId: id,
-      state,
+      // AWS goes on listing a deleted HSM, in either state.
+      state: state === 'DELETED' && index % 2 === 0 ? 'DELETE_IN_PROGRESS' : state,
       eniIp: state === 'CREATE_IN_PROGRESS' ? null : address,
       eniIpV6: null,
       hsmType: null,
@@ -137,7 +138,7 @@ export class Cluster {
     return {
       kind: 'listed',
       state: hsms.some(({ state }) => state === 'DEGRADED') ? 'DEGRADED' : 'ACTIVE',
-      hsms,
+      ...withoutDeleted(hsms),
     }
   }
 }

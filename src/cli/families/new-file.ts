@@ -61,7 +61,7 @@ export const familiesIn = ({ clusters, families }: Discovery, name: string): rea
       clusters: members,
     }))
 
-const hasHsms = (cluster: Cluster): boolean => !cluster.hsms.every(isDeleted) && !isDeleted(cluster)
+const hasHsms = (cluster: Cluster): boolean => cluster.hsms.length > 0 && !isDeleted(cluster)
 
 /** What to do after `families init`. */
 export const firstSteps = (path: string, family: string, hasUser: boolean) => {

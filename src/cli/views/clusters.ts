@@ -85,6 +85,7 @@ const remarksOn = (cluster: Cluster, verbose: boolean): string[] => {
   return [
     state !== 'ACTIVE' && paint(isDeleted(cluster) ? 'detail' : 'warning', state),
     inactive > 0 && paint('warning', `${inactive} not ACTIVE`),
+    cluster.leavingHsmIds && `${cluster.leavingHsmIds.length} more being deleted`,
     ...[...otherTypes].map((type) => `partly ${type}`),
     verbose && mode,
     profile && `profile ${profile}`,

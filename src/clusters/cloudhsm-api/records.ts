@@ -13,7 +13,7 @@ import {
 } from '../../common/ids.js'
 import type { ResponseCause } from '../../common/problems/aws-failure.js'
 import { truncate } from '../../common/text.js'
-import { type Cluster, type Hsm, shortAddress } from '../cluster.js'
+import { type Cluster, type Hsm, shortAddress, withoutDeleted } from '../cluster.js'
 import type { Place } from '../discovery/ports.js'
 import type { BackupRecord, ClusterBackup } from '../lineage/backup.js'
 
@@ -59,9 +59,15 @@ export const toCluster = (aws: AwsCluster, place: Place): Cluster => {
     sourceBackupId: bareBackupId(aws.SourceBackupId),
     ...certificateIn(textIn(aws.Certificates?.ClusterCertificate)),
     ...(aws.SubnetMapping && { zones: Object.keys(aws.SubnetMapping).sort() }),
-    hsms: requireList(aws.Hsms ?? [], 'Hsms', clusterId)
-      .map((hsm) => toHsm(hsm, clusterId))
-      .sort((a, b) => (a.hsmId < b.hsmId ? -1 : 1)),
+    // It's shown in advice.
+    ...(aws.SecurityGroup &&
+      /^sg-\w{1,32}$/.test(aws.SecurityGroup) && { securityGroup: aws.SecurityGroup }),
+    ...(aws.NetworkType && { networkType: aws.NetworkType }),
+    ...withoutDeleted(
+      requireList(aws.Hsms ?? [], 'Hsms', clusterId)
+        .map((hsm) => toHsm(hsm, clusterId))
+        .sort((a, b) => (a.hsmId < b.hsmId ? -1 : 1)),
+    ),
   }
 }
 

@@ -9,7 +9,6 @@ import { clustersToWatch, reviewCold } from '../record/cold.js'
 import type { PendingRecord, Skipped } from '../record/pending-record.js'
 import { isClusterSkipped } from '../record/skips.js'
 import {
-  existingHsms,
   type Group,
   groupsOf,
   type PlannedTarget,
@@ -134,7 +133,7 @@ export class TargetStates {
     this.clusters = (this.clusters.length > 0 ? this.clusters : record.clusters).map((cluster) => {
       const listing = this.#listings.get(cluster.clusterId)
       if (listing?.kind !== 'listed') return cluster
-      return { ...cluster, hsmIds: existingHsms(listing).map(({ hsmId }) => hsmId) }
+      return { ...cluster, hsmIds: listing.hsms.map(({ hsmId }) => hsmId) }
     })
     return reviewCold(record, this.mayBeCold, this.#listings)
   }

@@ -1,7 +1,6 @@
 import type { UtilityName } from '../../clusters/choose-utility.js'
 import {
   addressOf,
-  type Hsm,
   isDeleted,
   type KnownCluster,
   type Listing,
@@ -64,7 +63,7 @@ export const readListing = (
   }
 
   // Its next HSM comes from a backup, which may have the old password.
-  if (existingHsms(listing).length === 0 && !isDeleted(listing)) {
+  if (listing.hsms.length === 0 && !isDeleted(listing)) {
     return {
       targets: [],
       unusable: [{ code: 'CLUSTER_NOT_ACTIVE', hsmIds: [], state: 'without HSMs' }],
@@ -72,7 +71,7 @@ export const readListing = (
   }
 
   const unusable: Unusable[] = []
-  const hsms = existingHsms(listing).flatMap((hsm) => {
+  const hsms = listing.hsms.flatMap((hsm) => {
     const { hsmId, state } = hsm
     if (skipped.includes(hsmId)) return []
     const eniIp = addressOf(hsm)
@@ -88,12 +87,9 @@ export const readListing = (
   const ignored = listing.hsms
     .map(({ hsmId }) => hsmId)
     .filter((id) => !hsms.some(({ hsmId }) => hsmId === id))
+    .concat(listing.leavingHsmIds ?? [])
   return { targets: targetsOf(utility, { clusterId, region, hsms, ignored }), unusable }
 }
-
-/** The HSMs of a listing that aren't deleted, or about to be. */
-export const existingHsms = (listing: { readonly hsms: readonly Hsm[] }): readonly Hsm[] =>
-  listing.hsms.filter((hsm) => !isDeleted(hsm))
 
 /**
  * Orders the work: the first target, then a canary in another cluster, then the others.

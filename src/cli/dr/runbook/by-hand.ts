@@ -177,7 +177,7 @@ const showAdminPassword = (page: Page): Paragraphs => {
   ]
 }
 
-const ADDRESSES = '.Clusters[0].Hsms[] | .EniIp // .EniIpV6'
+const ADDRESSES = '.Clusters[0].Hsms[] | select(.State | test("DELETE") | not) | .EniIp // .EniIpV6'
 
 /** An object for jq, over lines that fit on paper. */
 const jqLines = (value: unknown): readonly string[] => {

@@ -73,7 +73,7 @@ export const goCold = (page: Page): Paragraphs => {
       return shell(
         `read -rp 'Delete all HSMs of ${clusterId} (${region})? (y/n) ' && [ "$REPLY" = y ] &&`,
         `for HSM in $(${describe} \\`,
-        `    --query 'Clusters[0].Hsms[].HsmId' --output text); do`,
+        `    --query 'Clusters[0].Hsms[?!starts_with(State, \`"DELETE"\`)].HsmId' --output text); do`,
         `  aws cloudhsmv2 delete-hsm ${atCluster(cluster)} --cluster-id ${clusterId} --hsm-id "$HSM" || break`,
         ...waitForHsms(describe),
         'done',
