@@ -133,7 +133,12 @@ const backupFindings = ({ problems }: Discovery, clusters: readonly ListedCluste
   )
 
 /** AWS is changing such a cluster. No rotation may use it, but applications still log in. */
-const CHANGING_STATES = ['MODIFY_IN_PROGRESS', 'ROLLBACK_IN_PROGRESS', 'UPDATE_IN_PROGRESS']
+const CHANGING_STATES = [
+  'MODIFY_IN_PROGRESS',
+  'PENDING_ROLLBACK',
+  'ROLLBACK_IN_PROGRESS',
+  'UPDATE_IN_PROGRESS',
+]
 
 /** The HSMs of a cluster that a utility can connect to, and why it can't use the others. */
 export const targetsIn = (

@@ -6,6 +6,7 @@ import type {
 } from '../../common/problems/client-config.js'
 import { counted } from '../../common/text.js'
 import { EXIT } from '../exit-codes.js'
+import { explainState } from './cluster-states.js'
 import { LIST_AS_COLD } from './command-words.js'
 import { formatFault } from './file-faults.js'
 import { type Notices, type Rows, refused, usage, warning } from './row.js'
@@ -37,6 +38,7 @@ export const CLIENT_CONFIG_ROWS: Rows<ClientConfigProblem> = {
   CLUSTER_NOT_ACTIVE: refused("A cluster isn't ACTIVE, or has no HSM that is", {
     config: ({ cluster, state }) => [
       `${showCluster(cluster)} ${state === 'ACTIVE' ? 'has no ACTIVE HSM' : `is ${state}`}`,
+      state !== 'ACTIVE' && explainState(state),
       {
         text: 'See its HSMs',
         command: `lockstep clusters list --region ${cluster.region} --verbose`,

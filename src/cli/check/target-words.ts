@@ -2,6 +2,7 @@ import type { AwsFailure } from '../../common/problems/aws-failure.js'
 import type { Problem } from '../../common/problems/problem.js'
 import { clustersOf } from '../../family/members.js'
 import type { Where } from '../../hsm/target.js'
+import { mayPass } from '../catalog/cluster-states.js'
 import { awsCliAdvice, LIST_AS_COLD } from '../catalog/command-words.js'
 import { ifLost, mayBeOutage } from '../catalog/dr-advice.js'
 import { problemAdvice } from '../catalog/regions.js'
@@ -73,7 +74,9 @@ const wordsOfEmpty = (where: Where, called: Called): Words => {
 }
 
 const notActiveSteps = (state: string | undefined, where: Where, called: Called): NextStep[] => {
-  if (state?.endsWith('_IN_PROGRESS'))
+  if (state !== undefined && !mayPass(state))
+    return [step('Then check again', command(called, 'check'))]
+  if (state?.endsWith('_IN_PROGRESS') || state === 'PENDING_ROLLBACK')
     return [step('When AWS has finished, check again', command(called, 'check'))]
   return [
     step('See the state of each HSM', listClusters(where, called)),

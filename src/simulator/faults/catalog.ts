@@ -111,7 +111,11 @@ export const FAULTS = {
     summary: 'Make AWS report another cluster state',
     required: ['state'],
   },
-  'limited-write': { ...cluster, summary: 'Refuse changes to users, as during a migration' },
+  'limited-write': {
+    ...cluster,
+    summary: 'Refuse changes to users, as during a migration',
+    optional: ['state'],
+  },
   partial: {
     ...cluster,
     summary: 'Fail an operation on the first --count HSMs',

@@ -34,8 +34,8 @@ export const CLUSTER_FAULTS: Record<FaultOf<'cluster'>, Toggle> = {
     clusterStates.set(cluster, on ? state : cluster.state)
     return []
   },
-  'limited-write': async (simulator, cluster, _options, on) => {
-    simulator.clusterStates.set(cluster, on ? 'MODIFY_IN_PROGRESS' : cluster.state)
+  'limited-write': async (simulator, cluster, { state = 'MODIFY_IN_PROGRESS' }, on) => {
+    simulator.clusterStates.set(cluster, on ? state : cluster.state)
     const servers = simulator.serversOf(cluster)
     for (const { hsm } of servers) hsm.conditions.limitedWrite = on
     return servers

@@ -2,6 +2,7 @@ import type { TargetProblem } from '../../../common/problems/rotation.js'
 import { cutShort } from '../../../common/text.js'
 import { formatWhere, type Where } from '../../../hsm/target.js'
 import { formatFailure } from '../aws-failures.js'
+import { explainState, mayPass } from '../cluster-states.js'
 import { LIST_AS_COLD, REPORT_DIALOG } from '../command-words.js'
 import { ifLost, mayBeOutage } from '../dr-advice.js'
 import { type RotationRows, reason, step } from '../row.js'
@@ -20,6 +21,12 @@ const retryWhen = (condition: string) => (_: unknown, situation: Situation) => [
 
 const retryWhenBack = ({ where }: TargetProblem, situation: Situation) =>
   retryWhen(`when the ${where.hsmIds.length > 1 ? 'HSMs are' : 'HSM is'} back`)(where, situation)
+
+/** A record keeps no state. */
+const conditionFor = (state: string): string => {
+  if (state === '' || state === 'without HSMs') return 'when the cluster and an HSM are ACTIVE'
+  return mayPass(state) ? 'when the cluster is ACTIVE' : 'when that is fixed'
+}
 
 /** A target can't be used. */
 export const TARGET_ROWS: RotationRows<TargetProblem> = {
@@ -68,12 +75,13 @@ export const TARGET_ROWS: RotationRows<TargetProblem> = {
     skip: true,
     message: ({ where, state }) => [
       `${where.clusterId} (${where.region}) is ${state || 'not ACTIVE'}`,
+      state === '' || state === 'without HSMs' ? '' : explainState(state),
     ],
     next: ({ where, state }, situation) => [
       state === 'without HSMs' &&
         where.clusterId !== situation.summary?.clusters[0]?.clusterId &&
         step(LIST_AS_COLD),
-      ...retryWhen('when the cluster and an HSM are ACTIVE')(where, situation),
+      ...retryWhen(conditionFor(state))(where, situation),
     ],
   },
   HSM_NOT_ACTIVE: {
