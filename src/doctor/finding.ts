@@ -5,7 +5,7 @@ import { LockstepError } from '../common/errors.js'
 import type { ClusterId, HsmId, RegionName } from '../common/ids.js'
 import type { AwsFailure } from '../common/problems/aws-failure.js'
 import type { DiscoveryProblem } from '../common/problems/clusters.js'
-import type { FileFault } from '../common/problems/host.js'
+import type { FileFault, ModeKeeper } from '../common/problems/host.js'
 import type { Notice, Problem } from '../common/problems/problem.js'
 import type { SecretPurpose } from '../common/problems/secrets.js'
 import type { Summary } from '../rotation/history/summary.js'
@@ -27,8 +27,9 @@ export type HostFact =
   | { code: 'NO_TERMINAL' | 'TERMINAL' | 'SSH_MAY_DROP' }
   | { code: 'VARIABLES_FINE' | 'LOCK_VARIABLE_DIFFERS' }
   | { code: 'VARIABLE_MISSPELLED'; name: string; meant: string }
-  | { code: 'STATE_PREPARED' | 'STATE_SHARED' | 'STATE_RELATIVE'; folder: string }
-  | { code: 'TEMP_WRITABLE' | 'TEMP_SHARED' | 'STORE_FOLDER_SHARED'; folder: string }
+  | { code: 'STATE_PREPARED' | 'STATE_RELATIVE'; folder: string }
+  | { code: 'TEMP_WRITABLE' | 'TEMP_SHARED'; folder: string }
+  | { code: 'STATE_SHARED' | 'STORE_FOLDER_SHARED'; folder: string; keeper: ModeKeeper }
 
 /** What the checks of secrets and of the store find. */
 export type SecretFact =

@@ -1,6 +1,7 @@
 import { stat } from 'node:fs/promises'
 import { dirname } from 'node:path'
 import { nearest } from '../common/text.js'
+import { findClosedFolder, findModeKeeper, isExposed } from '../host/files/exposure.js'
 import {
   absolutePath,
   checkStateFolder,
@@ -44,32 +45,29 @@ export const checkEnvironment: Check = async ({ lock }) => {
   return findings.length > 0 ? findings : [ok({ code: 'VARIABLES_FINE' })]
 }
 
-const SHARED = 0o077
-
 export const checkState: Check = async () => {
   await checkStateFolder()
   await checkLockFolder(locksFolder())
   await prepareStateFolder()
   const folder = stateDirectory()
-  if (((await modeOf(folder)) & SHARED) === 0) return [ok({ code: 'STATE_PREPARED', folder })]
-  return [warning({ code: 'STATE_SHARED', folder })]
+  if (!isExposed(folder, 'use')) return [ok({ code: 'STATE_PREPARED', folder })]
+  return [warning({ code: 'STATE_SHARED', folder, keeper: findModeKeeper(folder) })]
 }
 
 export const checkTemp: Check = async () => {
   const folder = checkTempFolder()
-  if (isProtected(folder)) return [ok({ code: 'TEMP_WRITABLE', folder })]
+  if (isProtected(findClosedFolder(folder) ?? folder))
+    return [ok({ code: 'TEMP_WRITABLE', folder })]
   return [warning({ code: 'TEMP_SHARED', folder })]
 }
 
-const WRITABLE_BY_OTHERS = 0o022
 const STICKY = 0o1000
 
 export const checkStoreFolder: Check = async ({ store }) => {
   if (store?.form.kind !== 'file') return []
   const folder = dirname(absolutePath(store.form.path))
-  const mode = await modeOf(folder)
-  if (!(mode & WRITABLE_BY_OTHERS) || mode & STICKY) return []
-  return [warning({ code: 'STORE_FOLDER_SHARED', folder })]
+  if (!isExposed(folder, 'write') || (await modeOf(folder)) & STICKY) return []
+  return [warning({ code: 'STORE_FOLDER_SHARED', folder, keeper: findModeKeeper(folder) })]
 }
 
 /** 0 if it doesn't exist. */

@@ -5,13 +5,13 @@ import type { Notify } from '../common/problems/problem.js'
 import type { SecretPurpose } from '../common/problems/secrets.js'
 import { Secret } from '../common/secret.js'
 import { decodeText } from '../host/files/decode-text.js'
+import { findModeKeeper, isExposed } from '../host/files/exposure.js'
 import { faultOf, UnusableFile } from '../host/files/file-error.js'
 import { absolutePath } from '../host/folders.js'
 import { runShell } from '../host/shell/run-shell.js'
 
 /** No password or identity file is longer, but the wrong file may be. */
 const MAX_BYTES = 64 * 1024
-const READABLE_BY_OTHERS = 0o044
 
 /**
  * The secret in a text, or null if it's empty. It's the first line, since `pass` keeps notes below
@@ -45,8 +45,8 @@ export const fromFile = async (
     // A device may have no end.
     const chunks = await createReadStream(absolutePath(path), { end: MAX_BYTES }).toArray()
     const secret = secretInBytes(Buffer.concat(chunks), purpose)
-    if (stats.isFile() && stats.mode & READABLE_BY_OTHERS) {
-      notify({ code: 'SECRET_FILE_SHARED', path })
+    if (stats.isFile() && isExposed(absolutePath(path), 'read')) {
+      notify({ code: 'SECRET_FILE_SHARED', path, keeper: findModeKeeper(absolutePath(path)) })
     }
     return secret
   } catch (error) {

@@ -1,9 +1,9 @@
-import { stat } from 'node:fs/promises'
 import { LockstepError } from '../common/errors.js'
 import { sameName, type UserKey, userName } from '../common/hsm-user.js'
 import type { ClusterId, RotationId } from '../common/ids.js'
 import type { Notice } from '../common/problems/problem.js'
 import type { Secret } from '../common/secret.js'
+import { isExposed } from '../host/files/exposure.js'
 import { faultOf } from '../host/files/file-error.js'
 import { requireReplaceable, writeAtomically } from '../host/files/write-atomically.js'
 import { absolutePath } from '../host/folders.js'
@@ -11,7 +11,6 @@ import { runShell } from '../host/shell/run-shell.js'
 import type { Label, Store } from './store.js'
 
 const COMMAND_TIMEOUT_MS = 60_000
-const READABLE_BY_OTHERS = 0o044
 
 /**
  * The value of `to`. It's never the screen, because scrollback and logs would keep the password.
@@ -135,6 +134,5 @@ const toFile = async (password: Secret, name: string, force: boolean): Promise<N
     }
     throw new LockstepError({ code: 'TO_UNWRITABLE', path, fault: faultOf(error) })
   }
-  const { mode = 0 } = (await stat(path).catch(() => null)) ?? {}
-  return mode & READABLE_BY_OTHERS ? { code: 'COPY_READABLE', path: name } : null
+  return isExposed(path, 'read') ? { code: 'COPY_READABLE', path: name } : null
 }

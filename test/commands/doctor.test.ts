@@ -190,6 +190,7 @@ test("folders that other users can use are warnings, and those that can't be wri
   const shared = join(place.folder, 'shared')
   await mkdir(shared)
   await chmod(shared, 0o777)
+  await chmod(place.folder, 0o755)
   const { checks } = await doctor(['--store=file:shared/passwords.age'], {
     LOCKSTEP_STATE_DIR: shared,
   })

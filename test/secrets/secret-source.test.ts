@@ -1,5 +1,5 @@
 import { chmod, writeFile } from 'node:fs/promises'
-import { join } from 'node:path'
+import { dirname, join } from 'node:path'
 import { expect, test } from '@jest/globals'
 import type { SecretPurpose } from '../../src/common/problems/secrets.js'
 import { readSecretForm, type SecretForm } from '../../src/secrets/secret-form.js'
@@ -69,7 +69,8 @@ test('file:PATH returns all lines of an identity file', async () => {
 
 test('file:PATH warns if other accounts can read the file', async () => {
   const path = await fileWith(CANARY)
-  await chmod(path, 0o640)
+  await chmod(path, 0o644)
+  await chmod(dirname(path), 0o755)
   expect((await resolve(`file:${path}`)).warnings).toEqual([
     expect.stringContaining(`\n  chmod 600 ${path}`),
   ])

@@ -73,18 +73,22 @@ const HOST: Table<HostFact> = {
     { text: 'Use an absolute path', command: `export LOCKSTEP_STATE_DIR=${shellWord(folder)}` },
   ],
   STATE_PREPARED: ({ folder }) => [`prepared the state folder ${folder}`],
-  STATE_SHARED: ({ folder }) => [
+  STATE_SHARED: ({ folder, keeper }) => [
     `other users have access to the state folder ${folder}`,
-    { text: 'Make it private', command: `chmod 700 ${shellWord(folder)}` },
+    keeper === 'operator'
+      ? { text: 'Make it private', command: `chmod 700 ${shellWord(folder)}` }
+      : "You can't change its mode. Unless this host or container has only one account, set LOCKSTEP_STATE_DIR to a new folder in it, and move the contents there.",
   ],
   TEMP_WRITABLE: ({ folder }) => [`can write temporary files in ${folder}`],
   TEMP_SHARED: ({ folder }) => [
     `other users can replace temporary files in ${folder}`,
     'Unless this host or container has only one account, set TMPDIR to a private folder.',
   ],
-  STORE_FOLDER_SHARED: ({ folder }) => [
+  STORE_FOLDER_SHARED: ({ folder, keeper }) => [
     `other users can replace the store in ${folder}`,
-    { text: 'Protect the folder', command: `chmod go-w ${shellWord(folder)}` },
+    keeper === 'operator'
+      ? { text: 'Protect the folder', command: `chmod go-w ${shellWord(folder)}` }
+      : "You can't change its mode. Unless this host or container has only one account, move the store to a folder of your own.",
   ],
 }
 

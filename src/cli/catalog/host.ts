@@ -75,13 +75,15 @@ export const HOST_ROWS: Rows<HostProblem> = {
     "Another account can write lockstep.yaml, and `--file` doesn't name it",
     {
       owner: ({ path }) => [`${path} belongs to another account`, nameIt(path)],
-      writable: ({ path }) => [
-        `other accounts can write ${path}`,
+      writable: ({ path, keeper }) => [
+        `the mode of ${path} lets other accounts write it`,
         nameIt(path),
-        {
-          text: 'Or check it, and protect it as its owner',
-          command: `chmod go-w ${shellWord(path)}`,
-        },
+        keeper === 'mount'
+          ? 'Or check it, and mount it with mode 0644.'
+          : {
+              text: 'Or check it, and protect it',
+              command: `${keeper === 'owner' ? 'sudo ' : ''}chmod go-w ${shellWord(path)}`,
+            },
       ],
     },
   ),

@@ -160,11 +160,15 @@ const runIt = (purpose: SecretPurpose): string =>
   `The command must print the ${formatPurpose(purpose)} without prompting. To see its errors, run it yourself.`
 
 export const SECRETS_NOTICES: Notices<SecretsNotice> = {
-  SECRET_FILE_SHARED: ({ path }) =>
-    warning(`other accounts can read ${path}.`, {
-      text: 'To protect it',
-      command: `chmod 600 ${shellWord(absolutePath(path))}`,
-    }),
+  SECRET_FILE_SHARED: ({ path, keeper }) => {
+    const advice = {
+      operator: { text: 'To protect it', command: `chmod 600 ${shellWord(absolutePath(path))}` },
+      owner: "You can't change its mode. Ask its owner to let only this account read it.",
+      mount:
+        "Set its mode where it's mounted from: in Kubernetes, defaultMode 0440 with an fsGroup; in Docker, mode 0400 with this account's uid, on the secret or the host's file.",
+    }
+    return warning(`other accounts can read ${path}.`, advice[keeper])
+  },
   READ_FROM_REPLICA: ({ id, region, replica }) =>
     warning(
       `can't read Secrets Manager in ${region}\nlockstep reads ${id} from its replica in ${replica}, which may lack the last changes.`,

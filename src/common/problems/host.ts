@@ -43,4 +43,7 @@ export type HostProblem =
     }
   /** The path ends with the extension `asked`, and the content is that of `extension`. */
   | { code: 'OUT_UNWRITABLE'; reason: 'extension'; path: string; asked: string; extension: string }
-  | { code: 'FAMILIES_UNTRUSTED'; reason: 'owner' | 'writable'; path: string }
+  | { code: 'FAMILIES_UNTRUSTED'; reason: 'owner' | 'writable'; path: string; keeper: ModeKeeper }
+
+/** Who can change a file's mode: this account, only another one, or only what mounts the file. */
+export type ModeKeeper = 'operator' | 'owner' | 'mount'

@@ -1,6 +1,6 @@
 import type { UserKey } from '../hsm-user.js'
 import type { AwsFailure } from './aws-failure.js'
-import type { FileFault } from './host.js'
+import type { FileFault, ModeKeeper } from './host.js'
 
 /**
  * What a secret is needed for. Except for `mfa-code`, `kind` is the setting that says where it is.
@@ -46,7 +46,7 @@ export type SecretValueFault =
 
 /** The notices of reading secrets. */
 export type SecretsNotice =
-  | { code: 'SECRET_FILE_SHARED'; path: string }
+  | { code: 'SECRET_FILE_SHARED'; path: string; keeper: ModeKeeper }
   /** `region` is silent or fails, and `replica` is the Region that is read instead. */
   | { code: 'READ_FROM_REPLICA'; id: string; region: string; replica: string }
   | { code: 'ASKING_INSTEAD'; problem: SecretsProblem }

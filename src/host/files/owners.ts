@@ -25,14 +25,20 @@ export const othersCanWrite = (stats: Stats): boolean => {
  * Many systems give each account a group of its own, with the same name or number, and then set the
  * umask to 002.
  */
-const isPrivateGroup = (gid: number): boolean => {
-  const [user, uid] = [systemUser(), process.geteuid?.()]
-  const [name, , , members = ''] =
-    readSystemTable('/etc/group').find(([, , id]) => id === String(gid)) ?? []
-  const isNamedAlike = name === undefined ? gid === uid : name === user
-  const hasOtherMember = members.split(',').some((member) => member !== '' && member !== user)
-  const isPrimaryOfOther = readSystemTable('/etc/passwd').some(
-    ([, , id, primary]) => primary === String(gid) && id !== String(uid),
-  )
-  return gid === process.getegid?.() && isNamedAlike && !hasOtherMember && !isPrimaryOfOther
+export const isPrivateGroup = (gid: number): boolean => {
+  const [name] = readGroup(gid)
+  const isNamedAlike = name === undefined ? gid === process.geteuid?.() : name === systemUser()
+  return gid === process.getegid?.() && isNamedAlike && !hasOtherMembers(gid)
 }
+
+/** Whether this host's own tables have another account in a group. */
+export const hasOtherMembers = (gid: number): boolean => {
+  const [, , , members = ''] = readGroup(gid)
+  if (members.split(',').some((member) => member !== '' && member !== systemUser())) return true
+  return readSystemTable('/etc/passwd').some(
+    ([, , id, primary]) => primary === String(gid) && id !== String(process.geteuid?.()),
+  )
+}
+
+const readGroup = (gid: number): readonly string[] =>
+  readSystemTable('/etc/group').find(([, , id]) => id === String(gid)) ?? []

@@ -1,5 +1,6 @@
 import { LockstepError } from '../../common/errors.js'
 import { decodeText } from './decode-text.js'
+import { findModeKeeper } from './exposure.js'
 import { findPlace } from './held-folder.js'
 import { readFileAt } from './open-file.js'
 import { isTrusted, othersCanWrite } from './owners.js'
@@ -14,7 +15,7 @@ const MAX_BYTES = 16 * 1024 * 1024
  */
 export const readSettingsFile = (path: string): string => {
   const untrusted = (reason: 'owner' | 'writable') =>
-    new LockstepError({ code: 'FAMILIES_UNTRUSTED', reason, path })
+    new LockstepError({ code: 'FAMILIES_UNTRUSTED', reason, path, keeper: findModeKeeper(path) })
   using place = findPlace(path)
   if (place.folder.stat(place.name)?.isSymbolicLink()) throw untrusted('owner')
   const { bytes, stats } = readFileAt(place, MAX_BYTES)

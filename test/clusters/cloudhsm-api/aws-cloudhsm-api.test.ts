@@ -132,6 +132,7 @@ describe('DescribeClusters', () => {
         hsmType: 'hsm2m.medium',
         hsmTypeRollbackExpiration: '2026-11-30T00:53:20.500Z',
         mode: 'FIPS',
+        networkType: 'IPV4',
         sourceBackupId: 'backup-bbbbbbbbbb2',
         certificate: expect.stringMatching(/^-----BEGIN CERTIFICATE-----/),
         certificateFingerprint: expect.stringMatching(/^[0-9a-f]{64}$/),
