@@ -1,3 +1,5 @@
+import type { RepairOptions } from '../family/actions/repair.js'
+import type { Settings } from '../family/settings.js'
 // The flags that several commands share. One that is also a key of `lockstep.yaml` stays text here:
 // `parseSettings` reads both. A flag without `helpGroup` is on a command's first page of help.
 
@@ -384,3 +386,14 @@ export const runOptions = (flags: {
   const { retry, skip, reason, ticket } = flags
   return { confirmed, dryRun, pauseBefore, retry, skip, reason, ticket }
 }
+
+/** The flags of a repair, a failover or a failback, as the library takes them. */
+export const repairOptions = (
+  flags: Parameters<typeof runOptions>[0] & { readonly 'discard-pending': boolean },
+  { currentPasswords, adminPasswords }: Settings,
+): RepairOptions => ({
+  ...runOptions(flags),
+  discardPending: flags['discard-pending'],
+  currentPasswords,
+  adminPasswords,
+})

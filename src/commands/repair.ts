@@ -37,12 +37,7 @@ export default class Repair extends FamilyCommand {
   async run() {
     const { args, flags } = await this.parse(Repair)
     const settings = await this.readSettings(args.family)
-    const options = {
-      ...shared.runOptions(flags),
-      discardPending: flags['discard-pending'],
-      adminPasswords: this.overrides.adminPasswords,
-      currentPasswords: this.overrides.currentPasswords,
-    }
+    const options = shared.repairOptions(flags, this.overrides)
     const follower = new RunFollower(this.output, settings, flags)
     return follower.runNew((family) => family.repair(options))
   }

@@ -40,6 +40,12 @@ export const hasCode = (error: unknown, ...codes: readonly Problem['code'][]): b
 export const isSurvivable = (error: unknown): error is LockstepError =>
   error instanceof LockstepError && error.code !== 'INTERRUPTED'
 
+/** Handles the error of something that an action can do without. It throws any that isn't survivable. */
+export const nullIfSurvivable = (error: unknown): null => {
+  if (isSurvivable(error)) return null
+  throw error
+}
+
 /** Throws if there is any problem. */
 export const stopAt = (problems: readonly Problem[]): void => {
   const [first, ...others] = new Map(

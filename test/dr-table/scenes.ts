@@ -184,7 +184,7 @@ export const SCENES: Readonly<Record<string, Scene>> = {
       await failOver(drill, HOME)
       await failBack(drill)
       const outcome = (await drill.rotateAdmin())?.summary.outcome
-      drill.judge.require(outcome === 'completed' || !drill.canLink, `rotate admin has ${outcome}`)
+      drill.judge.require(outcome === 'completed', `rotate admin has ${outcome}`)
     },
   },
   'failback with only home, which has no note': {

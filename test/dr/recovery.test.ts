@@ -189,6 +189,14 @@ test.each([
   expect(statesOf(await world.B.run(wayOut))?.[1]).toBe('ready')
 })
 
+test.each([
+  'start',
+  'repair',
+])("%s doesn't blame --skip if a note calls every Region lost", async (command) => {
+  const world = await withAllLost()
+  expect((await world.A.run(command)).codes).toEqual(['REGION_LOST'])
+})
+
 test('--discard-pending also gets past damage that only a run finds', async () => {
   const world = new World({ users: ['app', 'batch'] })
   for (const earlier of [FAILOVER, PAUSED]) await world.A.run(earlier)

@@ -23,13 +23,8 @@ export default class DrFailback extends FamilyCommand {
   async run() {
     const { args, flags } = await this.parse(DrFailback)
     const settings = await this.readFamily(args.family)
-    const options = {
-      ...shared.runOptions(flags),
-      lost: flags.lost?.map((text) => parse.region(text, { setting: 'lost' })),
-      discardPending: flags['discard-pending'],
-      currentPasswords: this.overrides.currentPasswords,
-      adminPasswords: this.overrides.adminPasswords,
-    }
+    const lost = flags.lost?.map((text) => parse.region(text, { setting: 'lost' }))
+    const options = { ...shared.repairOptions(flags, this.overrides), lost }
     const follower = new RecoveryFollower(this.output, settings, flags)
     return follower.run((family) => family.failback(options))
   }

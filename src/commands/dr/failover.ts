@@ -26,13 +26,7 @@ export default class DrFailover extends FamilyCommand {
     const settings = await this.readFamily(args.family)
     this.requireFlags(flags, 'lost')
     const lost = flags.lost.map((text) => parse.region(text, { setting: 'lost' }))
-    const options = {
-      ...shared.runOptions(flags),
-      lost,
-      discardPending: flags['discard-pending'],
-      currentPasswords: this.overrides.currentPasswords,
-      adminPasswords: this.overrides.adminPasswords,
-    }
+    const options = { ...shared.repairOptions(flags, this.overrides), lost }
     const follower = new RecoveryFollower(this.output, settings, flags)
     return follower.run((family) => family.failover(options))
   }

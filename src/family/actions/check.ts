@@ -1,7 +1,7 @@
 import { type CheckPorts, checkFamily } from '../../check/check-family.js'
 import { type Findings, unknown } from '../../check/findings.js'
 import { type FamilyCheck, withLostRegions } from '../../check/verdict.js'
-import { isSurvivable } from '../../common/errors.js'
+import { nullIfSurvivable } from '../../common/errors.js'
 import type { UserKey } from '../../common/hsm-user.js'
 import type { ClusterId } from '../../common/ids.js'
 import type { HeldLock } from '../../locks/cluster-lock.js'
@@ -189,10 +189,7 @@ const fetchAdmins = async (context: Context, logsIn: boolean) => {
 
 /** The role of a check usually may not read the admins' store. */
 const findIfReadable = (context: Context): Promise<AdminStore | null> =>
-  AdminStore.find(context, { mayPrompt: false, isOptional: true }).catch((error: unknown) => {
-    if (isSurvivable(error)) return null
-    throw error
-  })
+  AdminStore.find(context, { mayPrompt: false, isOptional: true }).catch(nullIfSurvivable)
 
 /** Of two users that alternate, only the one in use logs in. */
 const neededForms = async (

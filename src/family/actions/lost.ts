@@ -70,17 +70,17 @@ export const refuseWhileLost = ({ services: { lost } }: Context): void => {
   if (lost.size > 0) throw new LockstepError({ code: 'REGION_LOST', lost: [...lost] })
 }
 
-type Located = Pick<ClusterRef, 'region'>
+type InRegion = Pick<ClusterRef, 'region'>
 
 /** Whether the action does without a cluster's Region. */
-export const isLost = ({ services }: Context, { region }: Located): boolean =>
+export const isLost = ({ services }: Context, { region }: InRegion): boolean =>
   region !== undefined && services.lost.has(region)
 
 /**
  * The clusters outside the lost Regions.
  * @throws {LockstepError} `REGION_LOST` if all are lost
  */
-export const withoutLost = <Cluster extends Located>(
+export const withoutLost = <Cluster extends InRegion>(
   context: Context,
   clusters: readonly Cluster[],
 ): readonly Cluster[] => {
@@ -93,7 +93,7 @@ export const withoutLost = <Cluster extends Located>(
 export const skipLost = (
   context: Context,
   skip: readonly string[] = [],
-  clusters: readonly Located[] = clustersOf(context.settings),
+  clusters: readonly InRegion[] = clustersOf(context.settings),
 ): readonly string[] => {
   const lost = clusters.filter((cluster) => isLost(context, cluster))
   return [...new Set([...skip, ...lost.flatMap(({ region }) => region ?? [])])]

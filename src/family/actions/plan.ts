@@ -10,10 +10,10 @@ import { planRotation, type TargetCheck } from '../../rotation/start.js'
 import type { Store } from '../../store/store.js'
 import { formatStoreForm } from '../../store/store-form.js'
 import type { Preview } from '../host.js'
-import { clustersOf, declaredIn, requireClusters, userKeysIn } from '../members.js'
+import { clustersOf, declaredIn, requireClusters, scheduleOf, userKeysIn } from '../members.js'
 import type { Context, FoundClusters } from '../services/services.js'
 import { DEFAULTS, requireSettings, type Settings } from '../settings.js'
-import { learnLostIfStored, skipLost } from './lost.js'
+import { isLost, learnLostIfStored, refuseWhileLost, skipLost } from './lost.js'
 import {
   begin,
   type EndedRun,
@@ -84,6 +84,7 @@ export const requireUsers = (settings: Settings): readonly HsmUserRef[] => {
 export const prepareRotation = async (context: Context, options: PlanOptions) => {
   const { settings, services } = context
   const { name = null, alternate = false, rollout = DEFAULTS.rollout } = settings
+  if (clustersOf(settings).every((cluster) => isLost(context, cluster))) refuseWhileLost(context)
   const found = await services.findClusters(skipLost(context, options.skip))
   const { clusters, skip, utility, inventory } = found
   if (alternate && utility === 'cmu') {
@@ -145,10 +146,7 @@ export const readStoreWarnings = async (
   const { settings } = context
   try {
     const store = await open()
-    const secrets = secretsOf({
-      users: userKeysIn(settings),
-      alternate: settings.alternate ?? false,
-    })
+    const secrets = secretsOf(scheduleOf(settings))
     // A Region that is skipped may be silent.
     const regions = clusters.filter((one) => !isSkipped(one, skip)).map(({ region }) => region)
     const ofSecrets = (await store.warnings?.(secrets, regions, typed)) ?? []

@@ -19,7 +19,7 @@ import {
   type PasswordForms,
 } from '../inputs/passwords.js'
 import { requireSameHsms } from '../inputs/saved-plan.js'
-import { clustersOf, declaredIn, userKeysIn } from '../members.js'
+import { clustersOf, declaredIn, scheduleOf, userKeysIn } from '../members.js'
 import type { Context } from '../services/services.js'
 import { requireSettings } from '../settings.js'
 import type { ForUser } from '../values.js'
@@ -126,7 +126,7 @@ export const startWith = async (
 ): Promise<EndedRun> => {
   const { settings, host, services } = context
   const { users = [] } = settings
-  const secrets = secretsOf({ users: userKeysIn(settings), alternate: settings.alternate ?? false })
+  const secrets = secretsOf(scheduleOf(settings))
 
   // A sign-in may ask a person for a code, which must not meet another prompt.
   const early = host.askSecret === undefined ? prepareRotation(context, options) : null

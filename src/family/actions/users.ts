@@ -15,8 +15,8 @@ import { hasCode, LockstepError } from '../../common/errors.js'
 import type { UserKey } from '../../common/hsm-user.js'
 import type { Problem } from '../../common/problems/problem.js'
 import type { TargetProblem } from '../../common/problems/rotation.js'
-import type { Target, Where } from '../../hsm/target.js'
-import { type GateOptions, LoginGate } from '../../locks/failed-logins/login-gate.js'
+import type { Target } from '../../hsm/target.js'
+import { LoginGate } from '../../locks/failed-logins/login-gate.js'
 import { readListing } from '../../rotation/record/targets.js'
 import { type ListedHsms, listUsers as readUsers, type UserLists } from '../../users/list.js'
 import {
@@ -26,7 +26,6 @@ import {
   type SyncPorts,
 } from '../../users/sync.js'
 import { chooseTargets, obstacleProblem } from '../../users/sync-plan.js'
-import type { Locking } from '../inputs/admin-store.js'
 import { coldIdsIn, declaredIn, requireClusters, requireOneUser, userKeysIn } from '../members.js'
 import type { Context, Services } from '../services/services.js'
 import { DEFAULTS, requireSettings } from '../settings.js'
@@ -93,16 +92,17 @@ const openSyncPorts = async (
   const skip = all.map(({ clusterId }) => clusterId).filter((id) => !isUsed(id))
   const admins = await readAdmins(context, { clusters: all, skip, users: null })
   const { openApprovals, adminOf } = admins.ports
-  const locking = admins.follow(await services.openLocks(client.utility))
+  const { locks, failedLogins } = admins.follow(await services.openLocks(client.utility))
   // These users' secrets may have a pending record.
   const users = userKeysIn(
     declaredIn(settings).users === undefined ? settings : declaredIn(settings),
   )
   const store = await openStoreIfAny(context, users)
-  const requireAuthority = (where: Where) => store?.requireAuthority?.(users[0] as UserKey, where)
-  const { gate, locks } = openGate(context, locking, {
+  const gate = new LoginGate(failedLogins, {
+    lockoutLimit: settings.lockoutLimit ?? DEFAULTS.lockoutLimit,
     retry: retry === true,
-    requireAuthority,
+    now: services.clock.now,
+    requireAuthority: (where) => store?.requireAuthority?.(users[0] as UserKey, where),
   })
 
   const { clock, journals, signal, describe } = begin(context)
@@ -114,7 +114,13 @@ const openSyncPorts = async (
       host.emit?.({ type: 'signing', entry: { at: clock.now().toISOString(), event } }),
   })
   return {
-    ...{ client, clock, locks, adminOf, signal, gate, approvals },
+    client,
+    clock,
+    locks,
+    adminOf,
+    signal,
+    gate,
+    approvals,
     refuseOpenRotation: (ids) => refuseOpenRotation(ids, { store, journals, users, notify }),
     confirm: async (plan) => {
       if (confirmed === true) return true
@@ -125,31 +131,12 @@ const openSyncPorts = async (
 }
 
 /** A family has no store file before its first rotation. */
-const openStoreIfAny = async (
-  { settings, services }: Context,
-  users: ReturnType<typeof userKeysIn>,
-) => {
+const openStoreIfAny = async ({ settings, services }: Context, users: readonly UserKey[]) => {
   if (settings.store === undefined) return null
   return services.openStore({ users, mayCreate: false }).catch((error: unknown) => {
     if (hasCode(error, 'STORE_MISSING')) return null
     throw error
   })
-}
-
-const openGate = (
-  { settings, services }: Context,
-  { locks, failedLogins }: Locking,
-  options: Pick<GateOptions, 'retry' | 'requireAuthority'>,
-) => {
-  const { lockoutLimit = DEFAULTS.lockoutLimit } = settings
-  return {
-    locks,
-    gate: new LoginGate(failedLogins, {
-      lockoutLimit,
-      ...options,
-      now: services.clock.now,
-    }),
-  }
 }
 
 const findAccounts = async (
@@ -187,7 +174,7 @@ const listHsms = async (context: Context<Services>): Promise<Hsms> => {
   for (const cluster of cold) notify({ code: 'CLUSTER_COLD', cluster: inRegion(cluster) })
   const listings = clusters
     .filter((cluster) => !cold.includes(cluster))
-    .map((cluster) => targetsIn(cluster, utility))
+    .map((cluster) => usableTargets(cluster, utility))
   const targets = listings.flatMap((listing) => listing.targets)
   const silent = found.filter((answer) => 'code' in answer)
   const problems = [...silent, ...listings.flatMap((listing) => listing.problems)]
@@ -208,7 +195,7 @@ const silenceOf = (
   return { code: 'REGION_NOT_RESPONDING', where, detail: '', failure: gap.failure }
 }
 
-const targetsIn = (cluster: Cluster, utility: UtilityName) => {
+const usableTargets = (cluster: Cluster, utility: UtilityName) => {
   const { region, clusterId } = cluster
   const known = { ...cluster, account: null, hsmIds: [] }
   const listing = { ...cluster, kind: 'listed' as const }

@@ -8,7 +8,6 @@ import {
   currentOf,
   openProblem,
   readStoredAdmins,
-  type StoredAdmin,
   type StoredAdmins,
 } from '../../rotation/admins/stored-admins.js'
 import type { RotationPorts } from '../../rotation/engine/ports.js'
@@ -72,7 +71,7 @@ export class AdminStore {
   /** An admin whose password on a cluster is certain, or null. */
   loginOn(clusterId: ClusterId, except?: UserKey) {
     // In a promoted replica, an open record may lack the last clusters that were written.
-    const admins = this.#without(except)
+    const admins = this.admins.filter(({ user }) => user !== except)
     for (const admin of admins[0]?.open ? admins.toReversed() : admins) {
       const password = certainOn(admin, clusterId)
       if (password !== null) return { user: userOfKey(admin.user), password }
@@ -126,10 +125,6 @@ export class AdminStore {
         return { ...failures, refused: 0, refusedAt: null }
       },
     }
-  }
-
-  #without(except?: UserKey): readonly StoredAdmin[] {
-    return this.admins.filter(({ user }) => user !== except)
   }
 }
 

@@ -1,7 +1,7 @@
 import { accessOf, type Identity, parseResource, roleBeside } from '../../aws/access.js'
 import { connectTo } from '../../aws/secrets-manager.js'
 import type { UtilityName } from '../../clusters/choose-utility.js'
-import { isSurvivable } from '../../common/errors.js'
+import { nullIfSurvivable } from '../../common/errors.js'
 import type { UserKey } from '../../common/hsm-user.js'
 import type { ClusterId, RegionName } from '../../common/ids.js'
 import { secretsOf } from '../../rotation/record/alternate.js'
@@ -64,7 +64,7 @@ export const runbook = async (context: Context<Services>): Promise<RunbookFacts>
   await learnLostIfStored(context)
   const [survey, planned, ...secrets] = await Promise.all([
     services.survey(),
-    planIfPossible(context),
+    plan(context, {}).then(({ preview }) => preview?.plan ?? null, nullIfSurvivable),
     storedSecrets(context, 'store'),
     storedSecrets(context, 'admin-store'),
     adminPasswordSecrets(context),
@@ -91,15 +91,6 @@ export const runbook = async (context: Context<Services>): Promise<RunbookFacts>
     secrets: secrets.flat(),
     approvals: planned && Math.max(0, ...planned.quorums.map(({ needed }) => needed)),
     usersWithMfa: planned?.users.filter(({ mfa }) => mfa).map(({ user }) => user) ?? [],
-  }
-}
-
-const planIfPossible = async (context: Context) => {
-  try {
-    return (await plan(context, {})).preview?.plan ?? null
-  } catch (error) {
-    if (isSurvivable(error)) return null
-    throw error
   }
 }
 
