@@ -56,7 +56,7 @@ export const practice = async (fleet, families, work) => {
   symlinkSync(join(root, 'bin/run.js'), join(cwd, 'bin/lockstep'))
   symlinkSync(join(root, 'bin/lockstep-sim.js'), join(cwd, 'bin/lockstep-sim'))
   writeFileSync(join(cwd, 'lockstep.yaml'), families)
-  const flags = ['--fleet', join(root, `fixtures/fleets/${fleet}.yaml`), '--dir', 'sim']
+  const flags = ['--fleet', fleet, '--dir', 'sim']
   const start = [join(root, 'bin/lockstep-sim.js'), 'start', ...flags, '--ends-with-stdin']
   const simulator = spawn(process.execPath, start, { cwd, stdio: ['pipe', 'pipe', 'inherit'] })
   const stopped = once(simulator, 'exit')

@@ -10,14 +10,23 @@ const MAX_ADVICE = 4
 /** lockstep stops two failed logins short of the simulator's lockout. */
 const MAX_FAILED_LOGINS = 3
 
-/** Returns the first command that an error or a check's finding advises. */
-const adviceOf = ({ json }: Ended): string | undefined => {
-  const problems = json.families?.[0].findings ?? [json.error]
-  const next: { command: string | null }[] = problems.flatMap(
-    (problem: { next: object[] } | null) => problem?.next ?? [],
-  )
-  return next.map(({ command }) => command).find((command) => command !== null)
+interface Explained {
+  readonly message: string
+  readonly next: readonly { readonly command: string | null }[]
 }
+
+/** Returns a command's error, or a check's findings. */
+const problemsOf = ({ json }: Ended): readonly Explained[] => {
+  if (json.error) return [json.error]
+  return json.families?.[0].findings ?? []
+}
+
+/** Returns the first command that is advised. */
+const adviceOf = (ended: Ended): string | undefined =>
+  problemsOf(ended)
+    .flatMap(({ next }) => next)
+    .map(({ command }) => command)
+    .find((command) => command !== null)
 
 /** The operator knows only what lockstep prints. Each result is held against the HSMs. */
 export class Operator {
@@ -33,10 +42,9 @@ export class Operator {
       args.add('--yes')
     const words = splitCommand(command).filter((word) => !args.has(word))
     const ended = await this.site.run([...words, ...args], { hungAfterMs: 300_000 })
-    const { error, families } = ended.json
-    const why = JSON.stringify(families?.[0].findings ?? error ?? null)
+    const why = problemsOf(ended).map(({ message }) => message.split('\n', 2).join(' '))
     this.trace.push(
-      `$ ${command}\n  exit ${ended.exitCode}, HSMs: ${await this.site.passwords()}, ${why}`,
+      `$ ${command}\n  exit ${ended.exitCode}, HSMs: ${await this.site.passwords()}, ${why.join('; ')}`,
     )
 
     assert.ok([0, 3, 4, 6].includes(ended.exitCode ?? -1), 'it neither ended nor stopped safely')

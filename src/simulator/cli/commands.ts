@@ -1,3 +1,4 @@
+import { existsSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import {
@@ -22,9 +23,7 @@ import { BOOLEAN, formatTable, parseFlags, print, readPassword, required, TEXT }
 export const start = async (args: readonly string[]): Promise<number> => {
   const { values } = parseFlags(args, { fleet: TEXT, 'ends-with-stdin': BOOLEAN })
   const dir = resolve(required(values.dir, 'dir'))
-  const fleet = await loadFleet(
-    values.fleet ?? join(packageRoot(), 'fixtures/fleets/two-regions.yaml'),
-  )
+  const fleet = await loadFleet(findFleet(values.fleet ?? 'two-regions'))
   const { runSimulator } = await import('../run-simulator.js')
   const stopped = new Promise((stop) => {
     for (const signal of ['SIGTERM', 'SIGINT', 'SIGHUP']) process.once(signal, stop)
@@ -40,6 +39,12 @@ export const start = async (args: readonly string[]): Promise<number> => {
   // An open standard input would keep the process alive.
   process.stdin.destroy()
   return 0
+}
+
+/** Returns the path of the sample with this name. Anything else is a path already. */
+const findFleet = (name: string): string => {
+  const sample = join(packageRoot(), 'fixtures/fleets', `${name}.yaml`)
+  return /^[\w-]+$/.test(name) && existsSync(sample) ? sample : name
 }
 
 const loadFleet = async (path: string): Promise<Fleet> => {
