@@ -21,7 +21,8 @@ import { readListing } from '../rotation/record/targets.js'
 import { error, type Finding, findingOf, unknown, warning } from './findings.js'
 
 /** One of a family's clusters, as AWS lists it. */
-export interface ListedCluster extends Partial<Pick<Cluster, 'profile' | 'roleArn' | 'zones'>> {
+export interface ListedCluster
+  extends Partial<Pick<Cluster, 'profile' | 'roleArn' | 'zones' | 'networkType'>> {
   readonly clusterId: ClusterId
   readonly region: RegionName
   readonly listing: Listing
@@ -90,6 +91,7 @@ const listedIn = (discovery: Discovery, ref: ClusterRef): ListedCluster => {
       profile,
       ...(roleArn && { roleArn }),
       zones,
+      ...(cluster.networkType && { networkType: cluster.networkType }),
       listing: toListing(cluster),
       restoredFrom:
         discovery.everyBackup?.find(({ backupId }) => backupId === cluster.sourceBackupId)

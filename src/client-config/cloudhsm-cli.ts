@@ -1,5 +1,14 @@
-import { type HsmAddresses, hasAddress } from '../clusters/cluster.js'
+import { hasAddress, shortAddress } from '../clusters/cluster.js'
 import type { ClusterId } from '../common/ids.js'
+import { hostnameOf, isHostname, type RoutedHsm } from './addresses.js'
+import { DEFAULT_CA_FILE } from './certificates.js'
+import {
+  type Inheritance,
+  inherit,
+  type Member,
+  NO_SURROUNDINGS,
+  type Surroundings,
+} from './inheritance.js'
 import type { CliConfigDocument } from './schemas.js'
 
 type CliCluster = CliConfigDocument['clusters'][number]
@@ -15,7 +24,7 @@ export const CLI_PORT = 2223
  */
 export const CLI_DEFAULTS = {
   type: 'hsm1',
-  hsmCaFile: '/opt/cloudhsm/etc/customerCA.crt',
+  hsmCaFile: DEFAULT_CA_FILE,
   logging: {
     log_type: 'file',
     log_file: '/opt/cloudhsm/run/cloudhsm-cli.log',
@@ -24,18 +33,38 @@ export const CLI_DEFAULTS = {
   },
 } as const
 
+/** Finds the element whose settings a cluster gets. */
+export const inheritFromCli = (
+  base: CliConfigDocument | undefined,
+  member: Member,
+  surroundings: Surroundings,
+): Inheritance<CliCluster> => {
+  const entries = (base?.clusters ?? []).map((element) => ({
+    element,
+    clusterId: element.cluster.cluster_id,
+    hostnames: element.cluster.servers.map(({ hostname }) => hostname),
+    caFile: element.cluster.hsm_ca_file ?? DEFAULT_CA_FILE,
+    keyFile: element.cluster.client_key_hsm_tls_path,
+  }))
+  return inherit(entries, member, surroundings)
+}
+
 /**
  * One element of `clusters`, with exactly these HSMs, all enabled.
- * @param base supplies the settings. If it lacks the cluster, its first one does, since clones
- *   share a certificate.
+ * @param base supplies the settings
  */
 export const clusterElement = (
   clusterId: ClusterId,
-  hsms: readonly HsmAddresses[],
+  hsms: readonly RoutedHsm[],
   base: CliConfigDocument | undefined,
+  surroundings = NO_SURROUNDINGS,
 ): CliCluster => {
-  const own = findElement(base?.clusters ?? [], clusterId, hsms)
-  const template = own ?? base?.clusters[0]
+  const {
+    from,
+    element: template,
+    caFile,
+  } = inheritFromCli(base, { clusterId, hsms }, surroundings)
+  const own = from === 'own' ? template : undefined
   const { cluster_id: _, servers, ...settings }: CliSettings = template?.cluster ?? { servers: [] }
   return {
     ...template,
@@ -43,7 +72,7 @@ export const clusterElement = (
     cluster: {
       cluster_id: clusterId,
       ...settings,
-      hsm_ca_file: settings.hsm_ca_file ?? CLI_DEFAULTS.hsmCaFile,
+      hsm_ca_file: caFile,
       servers: hsms.map((hsm) => serverElement(hsm, servers)),
     },
   }
@@ -64,49 +93,42 @@ export const withoutKeyAvailabilityCheck = (element: CliCluster): CliCluster => 
  * @param existing without it, AWS's defaults apply
  */
 export const updatedCliConfig = (
-  hsmsByCluster: ReadonlyMap<ClusterId, readonly HsmAddresses[]>,
+  hsmsByCluster: ReadonlyMap<ClusterId, readonly RoutedHsm[]>,
   existing: CliConfigDocument = { clusters: [], logging: CLI_DEFAULTS.logging },
+  surroundings = NO_SURROUNDINGS,
 ): CliConfigDocument => {
   const clusters = [...existing.clusters]
   for (const [clusterId, hsms] of hsmsByCluster) {
-    const element = findElement(clusters, clusterId, hsms) ?? clusters.find(isPlaceholder)
-    if (element === undefined) {
-      clusters.push(clusterElement(clusterId, hsms, existing))
-      continue
-    }
-    const old = element.cluster.servers
-    const kept = old.filter(({ hostname }) => hsms.some((hsm) => hasAddress(hsm, hostname)))
-    const added = hsms.filter((hsm) => !old.some(({ hostname }) => hasAddress(hsm, hostname)))
-    const servers = [...kept, ...added.map((hsm) => serverElement(hsm, old))]
-    clusters[clusters.indexOf(element)] = {
-      ...element,
-      cluster: { ...element.cluster, cluster_id: clusterId, servers },
-    }
+    const { from, element } = inheritFromCli(existing, { clusterId, hsms }, surroundings)
+    // An earlier cluster may have taken an element without an ID.
+    if (element && clusters.includes(element) && (from === 'own' || isPlaceholder(element))) {
+      const servers = updatedServers(element.cluster.servers, hsms)
+      const cluster = { ...element.cluster, cluster_id: clusterId, servers }
+      clusters[clusters.indexOf(element)] = { ...element, cluster }
+    } else clusters.push(clusterElement(clusterId, hsms, existing, surroundings))
   }
-  return { ...existing, clusters }
+  return { ...existing, clusters: clusters.filter((element) => !isPlaceholder(element)) }
 }
 
-/** An element without an ID belongs to the cluster whose address it lists. */
-const findElement = (
-  elements: readonly CliCluster[],
-  clusterId: ClusterId,
-  hsms: readonly HsmAddresses[],
-) =>
-  elements.find(({ cluster }) => cluster.cluster_id === clusterId) ??
-  elements
-    .filter(({ cluster }) => cluster.cluster_id === undefined)
-    .find(({ cluster }) =>
-      cluster.servers.some(({ hostname }) => hsms.some((hsm) => hasAddress(hsm, hostname))),
-    )
+/** A server keeps its place and the spelling of its address, unless the other one was chosen. */
+const updatedServers = (old: readonly CliServer[], hsms: readonly RoutedHsm[]): CliServer[] => {
+  const addresses = old.map(({ hostname }) => shortAddress(hostname))
+  const kept = old.flatMap((server) => {
+    const hsm = hsms.find((listed) => hasAddress(listed, server.hostname))
+    if (hsm === undefined) return []
+    const hostname = hostnameOf(hsm)
+    return [addresses.includes(hostname) ? server : { ...server, hostname }]
+  })
+  const added = hsms.filter((hsm) => !addresses.some((address) => hasAddress(hsm, address)))
+  return [...kept, ...added.map((hsm) => serverElement(hsm, old))]
+}
 
-/** A new installation has `%%HSM_IP_ADDRESS%%` or the like instead of an address. */
 const isPlaceholder = ({ cluster }: CliCluster): boolean =>
-  cluster.cluster_id === undefined &&
-  cluster.servers.every(({ hostname }) => !/^[\w.:-]+$/.test(hostname))
+  cluster.cluster_id === undefined && cluster.servers.every(({ hostname }) => !isHostname(hostname))
 
-const serverElement = (hsm: HsmAddresses, existing: readonly CliServer[]): CliServer => ({
+const serverElement = (hsm: RoutedHsm, existing: readonly CliServer[]): CliServer => ({
   ...(existing.find(({ hostname }) => hasAddress(hsm, hostname)) ?? existing[0]),
-  hostname: hsm.eniIp,
+  hostname: hostnameOf(hsm),
   port: CLI_PORT,
   enable: true,
 })

@@ -1,5 +1,15 @@
-import { type HsmAddresses, hasAddress } from '../clusters/cluster.js'
+import { hasAddress, shortAddress } from '../clusters/cluster.js'
 import type { ClusterId } from '../common/ids.js'
+import { hostnameOf, isHostname, type RoutedHsm } from './addresses.js'
+import { DEFAULT_CA_FILE } from './certificates.js'
+import {
+  checkIssuer,
+  type Inheritance,
+  inherit,
+  type Member,
+  NO_SURROUNDINGS,
+  type Surroundings,
+} from './inheritance.js'
 import type { CmuConfigDocument } from './schemas.js'
 
 type CmuServer = CmuConfigDocument['servers'][number]
@@ -17,7 +27,7 @@ export const CMU_DEFAULTS: CmuConfigDocument = {
       CAfile: '',
       CApath: '/opt/cloudhsm/etc/certs',
       certificate: '/opt/cloudhsm/etc/client.crt',
-      e2e_encryption: { enable: 'yes', owner_cert_path: '/opt/cloudhsm/etc/customerCA.crt' },
+      e2e_encryption: { enable: 'yes', owner_cert_path: DEFAULT_CA_FILE },
       enable: 'yes',
       hostname: '',
       name: '',
@@ -29,41 +39,89 @@ export const CMU_DEFAULTS: CmuConfigDocument = {
   ],
 }
 
-/**
- * A client config for a session with exactly these HSMs, at the addresses that lockstep knows them
- * by.
- */
-export const cmuSessionConfig = (
+/** Finds the server whose settings a cluster's unlisted HSMs get. */
+export const inheritFromCmu = (
   base: CmuConfigDocument,
-  hsms: readonly HsmAddresses[],
-): CmuConfigDocument => ({
-  ...base,
-  servers: hsms.map(
-    (hsm) =>
-      base.servers.find(({ hostname }) => hostname === hsm.eniIp) ??
-      newServer(hsm, base.servers[0]),
-  ),
-})
-
-/**
- * CMU's file names no clusters, so it lists exactly these HSMs. A new HSM gets the settings of its
- * cluster.
- */
-export const updatedCmuConfig = (
-  hsmsByCluster: ReadonlyMap<ClusterId, readonly HsmAddresses[]>,
-  existing = CMU_DEFAULTS,
-): CmuConfigDocument => {
-  const serverOf = (hsms: readonly HsmAddresses[]) =>
-    existing.servers.find(({ hostname }) => hsms.some((hsm) => hasAddress(hsm, hostname)))
-  const servers = [...hsmsByCluster.values()].flatMap((hsms) =>
-    hsms.map((hsm) => serverOf([hsm]) ?? newServer(hsm, serverOf(hsms) ?? existing.servers[0])),
-  )
-  return { ...existing, servers }
+  member: Member,
+  surroundings: Surroundings,
+): Inheritance<CmuServer> => {
+  const entries = base.servers.map((element) => ({
+    element,
+    hostnames: [element.hostname],
+    caFile: caFileOf(element),
+    keyFile: element.pkey,
+  }))
+  const found = inherit(entries, member, surroundings)
+  const own = base.servers
+    .map(({ hostname }) => hostname)
+    .filter((hostname) => member.hsms.some((hsm) => hasAddress(hsm, hostname)))
+  return { ...found, hostnames: [...own, ...found.hostnames] }
 }
 
-const newServer = ({ eniIp }: HsmAddresses, template: CmuServer | undefined): CmuServer => ({
-  ...template,
-  hostname: eniIp,
-  name: eniIp,
-  port: template?.port ?? CMU_PORT,
+/** A session's client config. Addresses have one spelling, because CMU's output is searched for them. */
+export const cmuSessionConfig = (
+  base: CmuConfigDocument,
+  members: readonly Member[],
+  surroundings = NO_SURROUNDINGS,
+): CmuConfigDocument => ({
+  ...base,
+  servers: members
+    .flatMap((member) => serversOf(base, member, surroundings))
+    .map((server) => atAddress(server, shortAddress(server.hostname))),
+})
+
+/** The client config with the current HSMs of these clusters, and then the unrelated servers. */
+export const updatedCmuConfig = (
+  hsmsByCluster: ReadonlyMap<ClusterId, readonly RoutedHsm[]>,
+  existing = CMU_DEFAULTS,
+  surroundings = NO_SURROUNDINGS,
+): CmuConfigDocument => {
+  const own = [...hsmsByCluster].flatMap(([clusterId, hsms]) =>
+    serversOf(existing, { clusterId, hsms }, surroundings),
+  )
+  const others = existing.servers.filter((server) => isUnrelated(server, own, surroundings))
+  return { ...existing, servers: [...own, ...others] }
+}
+
+/**
+ * CMU's file names no clusters. If AWS doesn't list an address, only another CA tells an unrelated
+ * server from an HSM that the family once had.
+ */
+const isUnrelated = (
+  server: CmuServer,
+  own: readonly CmuServer[],
+  { family, listed }: Surroundings,
+): boolean => {
+  const member = listed.find(({ clusterId }) => family.includes(clusterId))
+  const owners = listed.filter(({ hsms }) => hsms.some((hsm) => hasAddress(hsm, server.hostname)))
+  if (owners.length > 0) {
+    return owners.every(
+      ({ clusterId, certificateFingerprint }) =>
+        !family.includes(clusterId) && certificateFingerprint !== member?.certificateFingerprint,
+    )
+  }
+  const caFile = caFileOf(server)
+  if (!isHostname(server.hostname) || own.map(caFileOf).includes(caFile)) return false
+  return checkIssuer(caFile, member) !== true
+}
+
+const caFileOf = (server: CmuServer): string =>
+  server.e2e_encryption?.owner_cert_path ?? DEFAULT_CA_FILE
+
+const serversOf = (base: CmuConfigDocument, member: Member, surroundings: Surroundings) => {
+  const { element, caFile } = inheritFromCmu(base, member, surroundings)
+  const e2e_encryption = { enable: 'yes', owner_cert_path: caFile }
+  const template = element ?? { ...CMU_DEFAULTS.servers[0], e2e_encryption, port: CMU_PORT }
+  return member.hsms.map((hsm): CmuServer => {
+    const hostname = hostnameOf(hsm)
+    const own = base.servers.find((server) => hasAddress(hsm, server.hostname))
+    if (own === undefined) return { ...template, hostname, name: hostname }
+    return shortAddress(own.hostname) === hostname ? own : atAddress(own, hostname)
+  })
+}
+
+const atAddress = (server: CmuServer, hostname: string): CmuServer => ({
+  ...server,
+  hostname,
+  name: server.name === server.hostname ? hostname : server.name,
 })

@@ -1,17 +1,36 @@
 import { isDeepStrictEqual } from 'node:util'
 import { createPatch, FILE_HEADERS_ONLY } from 'diff'
+import { activeHsms, type Cluster } from '../clusters/cluster.js'
 import { LockstepError } from '../common/errors.js'
 import { decodeText, readText } from '../host/files/decode-text.js'
 import { faultOf } from '../host/files/file-error.js'
 import { readWholeFile } from '../host/files/open-file.js'
 import { requireOwnKind, writeOut } from '../host/files/out-file.js'
 import { parseDocument } from '../host/files/parse-document.js'
+import { CLI_PORT, inheritFromCli } from './cloudhsm-cli.js'
+import { CMU_PORT, inheritFromCmu } from './cmu.js'
+import type { Inheritance, Surroundings } from './inheritance.js'
 import { type CliConfigDocument, type CmuConfigDocument, cliSchema, cmuSchema } from './schemas.js'
 
 /** A client config, in the format of its utility. */
 export type ClientConfig =
   | { readonly utility: 'cmu'; readonly document: CmuConfigDocument }
   | { readonly utility: 'cloudhsm-cli'; readonly document: CliConfigDocument }
+
+/** Each utility connects to the HSMs on its own port. */
+export const PORTS = { 'cloudhsm-cli': CLI_PORT, cmu: CMU_PORT } as const
+
+/** Finds what a cluster takes from a client config of either utility. */
+export const inheritFrom = (
+  config: ClientConfig | null,
+  cluster: Cluster,
+  surroundings: Surroundings,
+): Inheritance<unknown> => {
+  const member = { clusterId: cluster.clusterId, hsms: activeHsms(cluster) }
+  return config?.utility === 'cmu'
+    ? inheritFromCmu(config.document, member, surroundings)
+    : inheritFromCli(config?.document, member, surroundings)
+}
 
 const MAX_BYTES = 4 * 1024 * 1024
 

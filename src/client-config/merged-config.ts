@@ -4,7 +4,6 @@ import {
   activeHsms,
   type Cluster,
   type ClusterRef,
-  type HsmAddresses,
   type HsmEndpoint,
   inRegion,
   isEmpty,
@@ -17,9 +16,12 @@ import { groupBy } from '../common/group-by.js'
 import type { ClusterId } from '../common/ids.js'
 import type { InactiveHsm } from '../common/problems/client-config.js'
 import type { Notice } from '../common/problems/problem.js'
+import { CONNECT_MS } from '../host/connection.js'
+import { chooseAddresses, isHostname, type RoutedHsm } from './addresses.js'
 import { updatedCliConfig, withoutKeyAvailabilityCheck } from './cloudhsm-cli.js'
 import { updatedCmuConfig } from './cmu.js'
-import type { ClientConfig } from './config-file.js'
+import { type ClientConfig, inheritFrom, PORTS } from './config-file.js'
+import type { Surroundings } from './inheritance.js'
 
 interface GenerateRequest {
   /** The source first. */
@@ -35,7 +37,7 @@ interface GenerateRequest {
 }
 
 /** An HSM of a merged config. Its `serverId` is its place in the file, counted from 0. */
-interface Server extends HsmEndpoint, Pick<Cluster, 'clusterId' | 'region'> {
+interface Server extends HsmEndpoint, RoutedHsm, Pick<Cluster, 'clusterId' | 'region'> {
   readonly serverId: number
 }
 
@@ -54,10 +56,10 @@ export interface GeneratedConfig {
  *   `CONFIG_OF_OTHER_UTILITY`, `DUPLICATE_ADDRESS`, and those of `findCluster`, `checkClones` and
  *   `chooseUtility`
  */
-export const generateConfig = (
+export const generateConfig = async (
   discovery: Discovery,
   { named, existing, ...request }: GenerateRequest,
-): GeneratedConfig => {
+): Promise<GeneratedConfig> => {
   const all = named.map((ref) => findCluster(discovery, ref))
   checkClones(discovery, all, 'refuse')
   const empty = all.filter((clone) => request.cold?.includes(clone.clusterId) && isEmpty(clone))
@@ -85,18 +87,21 @@ export const generateConfig = (
     throw new LockstepError({ code: 'HSM_NOT_ACTIVE', reason: 'config', hsms: skipped })
   }
 
+  const family = [...named, ...(request.lost ?? [])].map(({ clusterId }) => clusterId)
+  const surroundings = { family, listed: discovery.clusters }
+  const routed = clusters.map((cluster) => {
+    const { clusterId, region } = cluster
+    const { hostnames } = inheritFrom(existing, cluster, surroundings)
+    const hsms = activeHsms(cluster).map((hsm) => ({ ...hsm, clusterId, region }))
+    // A file must not change only because an address was slow once.
+    return chooseAddresses(hsms, { port: PORTS[utility], hostnames, headStartMs: CONNECT_MS })
+  })
   // HSMs are sorted by ID, so adding or removing one never reorders the others.
-  const servers = clusters
-    .flatMap((cluster) =>
-      activeHsms(cluster).map((hsm) => ({
-        ...hsm,
-        clusterId: cluster.clusterId,
-        region: cluster.region,
-      })),
-    )
+  const servers = (await Promise.all(routed))
+    .flat()
     .map((server, serverId) => ({ serverId, ...server }))
   const byCluster = groupBy(servers, ({ clusterId }) => clusterId)
-  const updated = withoutClusters(updatedConfig(existing ?? { utility }, byCluster), [
+  const updated = withoutClusters(updatedConfig(existing ?? { utility }, byCluster, surroundings), [
     ...cold,
     ...(request.lost ?? []),
   ])
@@ -112,12 +117,13 @@ export const generateConfig = (
     ...warnings,
     ...cold.map((cluster): Notice => ({ code: 'CLUSTER_COLD', cluster: inRegion(cluster) })),
     ...skipped.map((hsm): Notice => ({ code: 'CONFIG_LACKS_HSM', hsm })),
+    ...inheritanceWarnings(existing, clusters, surroundings),
     ...fileWarnings(config, clusters),
   ]
   return { config, servers, skipped, warnings: allWarnings }
 }
 
-/** These clusters' addresses lead nowhere. An update replaces all of CMU's servers anyway. */
+/** These clusters' addresses lead nowhere. An update of CMU's servers drops them anyway. */
 const withoutClusters = (
   config: ClientConfig,
   gone: readonly Pick<Cluster, 'clusterId'>[],
@@ -131,11 +137,12 @@ const withoutClusters = (
 
 const updatedConfig = (
   base: ClientConfig | { readonly utility: UtilityName; readonly document?: never },
-  hsms: ReadonlyMap<ClusterId, readonly HsmAddresses[]>,
+  hsms: ReadonlyMap<ClusterId, readonly RoutedHsm[]>,
+  surroundings: Surroundings,
 ): ClientConfig =>
   base.utility === 'cmu'
-    ? { utility: 'cmu', document: updatedCmuConfig(hsms, base.document) }
-    : { utility: 'cloudhsm-cli', document: updatedCliConfig(hsms, base.document) }
+    ? { utility: 'cmu', document: updatedCmuConfig(hsms, base.document, surroundings) }
+    : { utility: 'cloudhsm-cli', document: updatedCliConfig(hsms, base.document, surroundings) }
 
 /** CMU has no such check. Other clusters of the file keep theirs. */
 const allowingOneHsm = (config: ClientConfig, named: readonly Cluster[]): ClientConfig => {
@@ -168,8 +175,24 @@ const inactiveHsms = (cluster: Cluster): InactiveHsm[] =>
       region: cluster.region,
     }))
 
+/** If one cluster finds nothing of the family in the file, none does. */
+const inheritanceWarnings = (
+  existing: ClientConfig | null,
+  [cluster]: readonly Cluster[],
+  surroundings: Surroundings,
+): Notice[] => {
+  if (existing === null || cluster === undefined) return []
+  const { from, hostnames, caFile } = inheritFrom(existing, cluster, surroundings)
+  const address = hostnames.find(isHostname) ?? null
+  const isUnsure = from === 'defaults' || (from === 'unidentified' && address !== null)
+  return isUnsure ? [{ code: 'CONFIG_LACKS_FAMILY', address, caFile }] : []
+}
+
 const fileWarnings = (config: ClientConfig, clusters: readonly Cluster[]): Notice[] => {
-  if (config.utility === 'cmu') return []
+  if (config.utility === 'cmu') {
+    const others = config.document.servers.slice(clusters.flatMap(activeHsms).length)
+    return others.map(({ hostname }) => ({ code: 'CONFIG_HAS_OTHER_SERVER', address: hostname }))
+  }
   const notices: Notice[] = []
   for (const { cluster } of config.document.clusters) {
     const { cluster_id: clusterId = null, servers } = cluster

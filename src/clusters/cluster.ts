@@ -122,7 +122,7 @@ export const isEmpty = ({ state, hsms }: Pick<Cluster, 'state' | 'hsms'>): boole
 export const originalFirst = (a: Cluster, b: Cluster): number =>
   Number(a.sourceBackupId !== null) - Number(b.sourceBackupId !== null)
 
-/** The address that a utility connects to. */
+/** The address that lockstep knows an HSM by. A utility may connect to the other one. */
 export const addressOf = ({ eniIp, eniIpV6 }: Pick<Hsm, 'eniIp' | 'eniIpV6'>): EniIp | null =>
   eniIp ?? eniIpV6
 
@@ -138,7 +138,7 @@ export const secondAddress = ({
  * as it is.
  */
 export const shortAddress = (text: string): string => {
-  const url = `http://[${text}]`
+  const url = text.startsWith('[') ? `http://${text}` : `http://[${text}]`
   return text.includes(':') && URL.canParse(url) ? new URL(url).hostname.slice(1, -1) : text
 }
 
@@ -149,8 +149,8 @@ export interface HsmAddresses {
 }
 
 /** A client config may list an HSM by either of its addresses. */
-export const hasAddress = ({ eniIp, eniIpV6 }: HsmAddresses, hostname: string): boolean =>
-  [eniIp, eniIpV6].some((address) => address === shortAddress(hostname))
+export const hasAddress = ({ eniIp, eniIpV6 }: HsmAddresses | Hsm, hostname: string): boolean =>
+  [eniIp, eniIpV6].includes(shortAddress(hostname) as EniIp)
 
 /** An HSM that a utility can connect to. */
 export interface HsmEndpoint extends HsmAddresses {

@@ -30,6 +30,8 @@ export interface Aws {
   readonly context: AwsContext
   readonly api: CloudHsmApi
   readonly scope: DiscoveryScope
+  /** An inventory calls it with the clusters that AWS lists, also the unrelated ones. */
+  readonly onListed?: (clusters: readonly Cluster[]) => void
   /** The caller's ARN, or null if STS doesn't answer within a second. Never throws. */
   callerAt(access: AwsAccess): Promise<string | null>
 }
@@ -147,6 +149,7 @@ const DELETED: Listing = { kind: 'listed', state: 'DELETED', hsms: [] }
  */
 export const awsInventory = (aws: Aws, discovery: Discovery | null = null): Inventory => {
   let unused = discovery
+  aws.onListed?.(discovery?.clusters ?? [])
   return {
     async list(clusters) {
       const [fresh, describe] = [unused, cachedDescribe(aws)]
@@ -216,6 +219,7 @@ const lookUp = async (
   const places = placesFor(aws.scope, known)
   const answers = await Promise.all(places.map(describe))
   const listed = answers.flatMap((answer) => (answer instanceof ApiFailure ? [] : answer))
+  aws.onListed?.(listed)
   const found = listed.find(({ clusterId }) => clusterId === known.clusterId)
   if (found !== undefined) return found
 

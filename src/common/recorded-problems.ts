@@ -36,6 +36,8 @@ export const withoutCommands = (problem: Problem, describe?: Describe): Rotation
     const detail = describe?.({ code: 'DISCOVERY_FAILED', reason: 'one-region', failure }) ?? ''
     return { code, where, detail }
   }
+  if ('network' in problem)
+    return { code: problem.code, where: problem.where, detail: problem.detail }
   if (problem.code === 'KEYS_NOT_SHARED') return { ...problem, keys: [] }
   if (problem.code === 'ROLLBACK_TOO_LATE') return { code: problem.code, versions: {} }
   return problem

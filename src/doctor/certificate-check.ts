@@ -1,17 +1,15 @@
-import { X509Certificate } from 'node:crypto'
 import { usesSimulator } from '../aws/provider.js'
+import { hasIssued, parseChain } from '../client-config/certificates.js'
 import { CLI_DEFAULTS } from '../client-config/cloudhsm-cli.js'
-import type { ClientConfig } from '../client-config/config-file.js'
+import { type ClientConfig, inheritFrom } from '../client-config/config-file.js'
 import type { Cluster } from '../clusters/cluster.js'
 import { groupBy } from '../common/group-by.js'
 import { readText } from '../host/files/decode-text.js'
 import { faultOf } from '../host/files/file-error.js'
 import { installedConfig } from '../hsm/installed-config.js'
 import { type Finding, failure, ok, warning } from './finding.js'
-import { type Check, mainIdentity, orNull } from './job.js'
+import { type Check, mainIdentity, orNull, readSurroundings } from './job.js'
 
-const PEM =
-  /-----BEGIN (?:TRUSTED |X509 )?CERTIFICATE-----[^-]+-----END (?:TRUSTED |X509 )?CERTIFICATE-----/g
 const SOON_MS = 30 * 24 * 3_600_000
 
 /**
@@ -21,10 +19,15 @@ const SOON_MS = 30 * 24 * 3_600_000
 export const checkCertificates: Check = async (job, shared) => {
   const config = await orNull(shared.utility.then(installedConfig))
   const clusters = await shared.clusters
+  const surroundings = await readSurroundings(job, shared)
+  const caFileOf = (cluster: Cluster) => {
+    const { caFile, wrongCaFile } = inheritFrom(config, cluster, surroundings)
+    return wrongCaFile ?? caFile
+  }
   const files: Iterable<readonly [string, readonly Cluster[]]> =
     clusters.length === 0
-      ? [[caFileOf(config), []]]
-      : groupBy(clusters, (cluster) => caFileOf(config, cluster))
+      ? [[guessCaFile(config, surroundings.family), []]]
+      : groupBy(clusters, caFileOf)
   const isSimulator = await usesSimulator(mainIdentity(job))
   const findings = [...files].map(async ([path, issued]) => {
     try {
@@ -40,25 +43,27 @@ export const checkCertificates: Check = async (job, shared) => {
   return Promise.all(findings)
 }
 
-/** Both utilities have the same default. Source: AWS CloudHSM User Guide, `activate-cluster`. */
-const caFileOf = (config: ClientConfig | null, { clusterId }: Partial<Cluster> = {}): string => {
+/** Without AWS's list, only an ID shows whose entry it is. */
+const guessCaFile = (config: ClientConfig | null, family: readonly string[]): string => {
   if (config?.utility === 'cmu') {
     return config.document.servers[0]?.e2e_encryption?.owner_cert_path ?? CLI_DEFAULTS.hsmCaFile
   }
   const clusters = config?.document.clusters ?? []
-  const own = clusters.find(({ cluster }) => cluster.cluster_id === clusterId) ?? clusters[0]
+  const own =
+    clusters.find(({ cluster }) => family.includes(cluster.cluster_id ?? '')) ??
+    clusters.find(({ cluster }) => family.length === 0 || cluster.cluster_id === undefined)
   return own?.cluster.hsm_ca_file ?? CLI_DEFAULTS.hsmCaFile
 }
 
 const checkFile = (path: string, text: string, clusters: readonly Cluster[]): Finding => {
-  const chain = (text.match(PEM) ?? []).map((pem) => new X509Certificate(pem))
+  const chain = parseChain(text)
   if (chain.length === 0) return failure({ code: 'CA_EMPTY', path })
   const from = Math.max(...chain.map(({ validFrom }) => Date.parse(validFrom)))
   const until = Math.min(...chain.map(({ validTo }) => Date.parse(validTo)))
   if (until <= Date.now()) return failure({ code: 'CA_EXPIRED', path, day: dayOf(until) })
   if (from > Date.now()) return failure({ code: 'CA_NOT_YET', path, day: dayOf(from) })
   const foreign = clusters.filter(
-    ({ certificate }) => certificate && !chain.some((ca) => hasIssued(ca, certificate)),
+    ({ certificate }) => certificate && !hasIssued(chain, certificate),
   )
   if (foreign.length > 0) {
     const places = foreign.map(({ clusterId, region }) => ({ clusterId, region }))
@@ -66,14 +71,6 @@ const checkFile = (path: string, text: string, clusters: readonly Cluster[]): Fi
   }
   if (until - Date.now() < SOON_MS) return warning({ code: 'CA_EXPIRING', path, day: dayOf(until) })
   return ok({ code: 'CA_VALID', path, day: dayOf(until) })
-}
-
-const hasIssued = (ca: X509Certificate, pem: string): boolean => {
-  const issued = new X509Certificate(pem)
-  return (
-    issued.fingerprint256 === ca.fingerprint256 ||
-    (issued.checkIssued(ca) && issued.verify(ca.publicKey))
-  )
 }
 
 const dayOf = (time: number): string => new Date(time).toISOString().slice(0, 10)

@@ -1,8 +1,7 @@
-import { CLI_PORT } from '../client-config/cloudhsm-cli.js'
-import { CMU_PORT } from '../client-config/cmu.js'
+import { probeHsm } from '../client-config/addresses.js'
+import { PORTS } from '../client-config/config-file.js'
 import { activeHsms, type Cluster } from '../clusters/cluster.js'
 import { unansweredIn } from '../clusters/discovery/region-problems.js'
-import { whyNoConnection } from '../hsm/reachability.js'
 import { caught, type Finding, failure, notChecked, ok, type PlanObstacle } from './finding.js'
 import { type Check, type Job, orNull, type Shared } from './job.js'
 
@@ -17,7 +16,7 @@ export const checkClusters: Check = async (job, shared) => {
   const utility = await orNull(shared.utility)
   const clusters = (await shared.clusters).filter((cluster) => activeHsms(cluster).length > 0)
   const ports = await Promise.all(
-    clusters.map((cluster) => checkPort(cluster, utility === 'cmu' ? CMU_PORT : CLI_PORT)),
+    clusters.map((cluster) => checkPort(cluster, PORTS[utility ?? 'cloudhsm-cli'])),
   )
   const obstacle = ports.some(({ status }) => status !== 'ok')
     ? 'hsm-unreachable'
@@ -51,14 +50,11 @@ const whyNoPlan = async (shared: Shared): Promise<PlanObstacle | null> => {
 const checkPort = async (cluster: Cluster, port: number): Promise<Finding> => {
   const hsms = activeHsms(cluster)
   const tried = await Promise.all(
-    hsms.map(async ({ hsmId, eniIp }) => {
-      const error = await whyNoConnection(eniIp, port)
-      return error === null ? null : { hsmId, eniIp, error }
-    }),
+    hsms.map(async (hsm) => ({ hsmId: hsm.hsmId, ...(await probeHsm(hsm, { port })) })),
   )
-  const unreachable = tried.filter((hsm) => hsm !== null)
-  const { clusterId, region } = cluster
+  const unreachable = tried.filter(({ failures }) => failures.length > 0)
+  const { clusterId, region, securityGroup } = cluster
   const facts = { cluster: { clusterId, region }, port, hsms: hsms.length }
   if (unreachable.length === 0) return ok({ code: 'PORT_OPEN', ...facts })
-  return failure({ code: 'PORT_CLOSED', ...facts, unreachable })
+  return failure({ code: 'PORT_CLOSED', ...facts, securityGroup, unreachable })
 }

@@ -5,7 +5,7 @@ import { LockstepError } from '../common/errors.js'
 import type { ClusterId, HsmId, RegionName } from '../common/ids.js'
 import type { AwsFailure } from '../common/problems/aws-failure.js'
 import type { DiscoveryProblem } from '../common/problems/clusters.js'
-import type { FileFault, ModeKeeper } from '../common/problems/host.js'
+import type { FailedConnection, FileFault, ModeKeeper } from '../common/problems/host.js'
 import type { Notice, Problem } from '../common/problems/problem.js'
 import type { SecretPurpose } from '../common/problems/secrets.js'
 import type { Summary } from '../rotation/history/summary.js'
@@ -92,7 +92,12 @@ export type ClusterFact =
       cluster: ClusterPlace
       port: number
       hsms: number
-      unreachable: readonly { hsmId: HsmId; eniIp: string; error: string }[]
+      securityGroup: string | undefined
+      unreachable: readonly {
+        hsmId: HsmId
+        address: string
+        failures: readonly FailedConnection[]
+      }[]
     }
   | { code: 'PLAN_PASSED' }
   | { code: 'PLAN_STOPPED'; summary: Summary }

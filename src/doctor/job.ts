@@ -1,5 +1,6 @@
 import type { AwsAccess } from '../aws/access.js'
 import type { AwsContext } from '../aws/context.js'
+import type { Surroundings } from '../client-config/inheritance.js'
 import { chooseUtility, type UtilityChoice, type UtilityName } from '../clusters/choose-utility.js'
 import type { Cluster, ClusterRef } from '../clusters/cluster.js'
 import { type Discovery, lookForCluster } from '../clusters/discovery/discovery.js'
@@ -90,6 +91,12 @@ export const identitiesOf = ({ scope, clusters }: Job): readonly AwsAccess[] =>
   }))
 
 export const mainIdentity = (job: Job): AwsAccess => identitiesOf(job)[0] ?? { profile: null }
+
+/** Returns what tells the job's entries in a client config from the others. */
+export const readSurroundings = async (job: Job, shared: Shared): Promise<Surroundings> => ({
+  family: job.clusters.map(({ clusterId }) => clusterId),
+  listed: (await orNull(shared.discovery))?.clusters ?? [],
+})
 
 export const startShared = (job: Job): Shared => {
   const discovery = discover(job)

@@ -1,4 +1,6 @@
 import { setMaxListeners } from 'node:events'
+import type { Surroundings } from '../client-config/inheritance.js'
+import type { NetworkFacts } from '../common/problems/host.js'
 import { Secret } from '../common/secret.js'
 import { beginSilence, type OnSilence, SILENT_AFTER_MS } from '../common/silence.js'
 import { isBusyAnswer, retryBusyAnswer, retryBusyFailure } from './busy.js'
@@ -22,6 +24,8 @@ interface DialogOptions<Name extends string> extends Timeouts {
   readonly signal: AbortSignal
   /** The port that the utility connects to. */
   readonly port: number
+  /** Advice takes a cluster's security group from these. */
+  readonly surroundings?: Surroundings
   /** The prompt at which the utility understands `quit`. */
   readonly mainPrompt: Name
   /** Lines to show after the transcript of a failure. */
@@ -189,21 +193,42 @@ export class Dialog<Name extends string> {
     return { reply: await this.#type(input, ends), answered: questions.length }
   }
 
-  failure(kind: HsmFailureKind, message: string, where = whereAmong(this.#targets)): HsmFailure {
+  failure(
+    kind: HsmFailureKind,
+    message: string,
+    where = whereAmong(this.#targets),
+    network?: NetworkFacts,
+  ): HsmFailure {
     const logLines = this.options.logLines?.() ?? []
     for (const line of [`${kind}: ${message}`, ...logLines]) this.driver.note(line)
     const transcript = [this.driver.transcript(), ...logLines].join('\n')
-    return new HsmFailure(kind, this.driver.redact(message), where, this.driver.redact(transcript))
+    return new HsmFailure(
+      kind,
+      this.driver.redact(message),
+      where,
+      this.driver.redact(transcript),
+      network,
+    )
   }
 
-  unreachable(target: Target): HsmFailure {
-    return this.failure('unreachable', `can't reach ${formatHsms(target)}`, whereOf(target))
+  unreachable(target: Target, network?: NetworkFacts): HsmFailure {
+    return this.failure(
+      'unreachable',
+      `can't reach ${formatHsms(target)}`,
+      whereOf(target),
+      network,
+    )
   }
 
   /** An `unreachable` failure if an HSM of these targets doesn't accept connections. */
   async probe(targets: readonly Target[]): Promise<HsmFailure | null> {
-    const target = await findUnreachable(targets, this.options.port)
-    return target === undefined ? null : this.unreachable(target)
+    const { port, surroundings } = this.options
+    const found = await findUnreachable(targets, port)
+    if (found === null) return null
+    const { target, failures } = found
+    if (failures === null) return this.unreachable(target)
+    const cluster = surroundings?.listed.find(({ clusterId }) => clusterId === target.clusterId)
+    return this.unreachable(target, { port, securityGroup: cluster?.securityGroup, failures })
   }
 
   /** Like `failure`, unless an unreachable HSM explains it. */

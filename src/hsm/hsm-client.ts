@@ -2,6 +2,7 @@ import type { ZodType } from 'zod'
 import type { UtilityName } from '../clusters/choose-utility.js'
 import type { HsmUser, HsmUserRef } from '../common/hsm-user.js'
 import type { HsmId } from '../common/ids.js'
+import type { NetworkFacts } from '../common/problems/host.js'
 import type { Secret } from '../common/secret.js'
 import type { Target, TargetId, Where } from './target.js'
 import type { WriteCommand } from './write-command.js'
@@ -244,6 +245,8 @@ export class HsmFailure extends Error {
     readonly where: Where,
     /** The last lines of the session, without secrets. */
     readonly transcript = '',
+    /** It's set if none of the session's HSMs in that cluster accepts a connection. */
+    readonly network?: NetworkFacts,
   ) {
     super(message)
   }

@@ -1,3 +1,4 @@
+import { NO_SURROUNDINGS, type Surroundings } from '../client-config/inheritance.js'
 import type { UtilityName } from '../clusters/choose-utility.js'
 import { tryOrNull } from '../common/errors.js'
 import type { AskOnce } from '../common/shared-answers.js'
@@ -22,6 +23,8 @@ export interface ClientOptions {
   /** Shares the program's version and options with other clients that have the same `env`. */
   readonly askOnce?: AskOnce | undefined
   readonly transcript?: Transcript | undefined
+  /** Each session asks again, because AWS's list may be read after the client is opened. */
+  readonly surroundings?: () => Surroundings
   /** Names the program and its client config. */
   readonly env?: NodeJS.ProcessEnv
 }
@@ -36,14 +39,16 @@ const CMU_CONNECT_MS = 120_000
  */
 export const openClient = async (options: ClientOptions): Promise<HsmClient> => {
   const { utility, transcript, env = process.env, onSilence = () => () => {} } = options
+  const { surroundings = () => NO_SURROUNDINGS } = options
   const responseMs = options.responseTimeoutMs ?? responseTimeoutMs(utility)
   void sweepTempFolder()
   if (utility === 'cmu') {
     const connectMs = options.responseTimeoutMs ?? CMU_CONNECT_MS
-    return cmuClient(env, { responseMs, connectMs, onSilence }, transcript)
+    return cmuClient(env, surroundings, { responseMs, connectMs, onSilence }, transcript)
   }
   return cliClient(
     env,
+    surroundings,
     { responseMs, connectMs: responseMs, onSilence },
     options.askOnce,
     transcript,

@@ -1,33 +1,5 @@
-import { connect } from 'node:net'
-import type { HsmEndpoint } from '../clusters/cluster.js'
+import { probeHsm } from '../client-config/addresses.js'
 import { type Target, type Where, whereOf } from './target.js'
-
-const WAIT_MS = 3_000
-
-const REASONS: Readonly<Record<string, string>> = {
-  ECONNREFUSED: 'refuses connections',
-  EHOSTUNREACH: 'has no route from this host',
-  ENETUNREACH: 'has no route from this host',
-}
-
-/**
- * Opens a TCP connection and closes it at once.
- * @returns why that failed, as the end of a sentence; null if it worked
- */
-export const whyNoConnection = (host: string, port: number): Promise<string | null> =>
-  new Promise((resolve) => {
-    const socket = connect({ host, port, timeout: WAIT_MS })
-    const end = (reason: string | null) => {
-      socket.destroy()
-      resolve(reason)
-    }
-    socket.once('connect', () => end(null))
-    // If this process was frozen, the timer fires before a connection that is ready is seen.
-    socket.once('timeout', () => setImmediate(end, `doesn't answer within ${WAIT_MS / 1000} s`))
-    socket.on('error', ({ code = '' }: NodeJS.ErrnoException) =>
-      end(REASONS[code] ?? `can't be reached (${code})`),
-    )
-  })
 
 /**
  * Where a failure is, if one of these targets caused it. An HSM is named only if it's the only
@@ -40,20 +12,25 @@ export const whereAmong = (suspects: readonly Target[]): Where => {
   return isOneHsm ? whereOf(first) : { ...whereOf(first), hsmIds: [] }
 }
 
-/** The first of these targets with HSMs that don't accept connections, reduced to those HSMs. */
-export const findUnreachable = async (
-  targets: readonly Target[],
-  port: number,
-): Promise<Target | undefined> => {
-  const probe = async (hsm: HsmEndpoint) =>
-    (await whyNoConnection(hsm.eniIp, port)) === null ? [] : [hsm]
+/**
+ * Finds the first of these targets with HSMs that accept no connections at any address.
+ * @returns the target, reduced to those HSMs. `failures` is null if another HSM of its cluster
+ *   answers, since the way there is then open.
+ */
+export const findUnreachable = async (targets: readonly Target[], port: number) => {
   const probed = await Promise.all(
-    targets.map(async (target) => ({
-      ...target,
-      hsms: (await Promise.all(target.hsms.map(probe))).flat(),
-    })),
+    targets.flatMap((target) =>
+      target.hsms.map(async (hsm) => ({ target, hsm, ...(await probeHsm(hsm, { port })) })),
+    ),
   )
-  return probed.find(({ hsms }) => hsms.length > 0)
+  const failed = probed.filter(({ failures }) => failures.length > 0)
+  const [first] = failed
+  if (first === undefined) return null
+  const hsms = failed.filter(({ target }) => target === first.target).map(({ hsm }) => hsm)
+  const isOpen = probed.some(
+    ({ target, failures }) => target.clusterId === first.target.clusterId && failures.length === 0,
+  )
+  return { target: { ...first.target, hsms }, failures: isOpen ? null : first.failures }
 }
 
 /** For example `hsm-abc (eu-west-1, 10.0.1.10)`. */

@@ -221,7 +221,8 @@ export const problemOfFailure = ({
   where,
   message: detail,
   transcript,
-}: HsmFailure): TargetProblem =>
-  kind === 'not-understood'
-    ? { code: 'UTILITY_FAILED', where, detail, transcript }
-    : { code: FAILURE_CODES[kind], where, detail }
+  network,
+}: HsmFailure): TargetProblem => {
+  if (kind === 'not-understood') return { code: 'UTILITY_FAILED', where, detail, transcript }
+  return { code: FAILURE_CODES[kind], where, detail, ...(network && { network }) }
+}

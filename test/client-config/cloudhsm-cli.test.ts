@@ -48,8 +48,8 @@ test("a session's cluster keeps its settings, and enables every HSM on the stand
   })
 })
 
-test("a cluster that the config lacks gets the first cluster's settings, but not its type", () => {
-  expect(clusterElement(B, hsms('10.2.0.2'), base)).toMatchObject({
+test("a cluster that the config lacks gets a clone's settings, but not its type", () => {
+  expect(clusterElement(B, hsms('10.2.0.2'), base, { family: [A, B], listed: [] })).toMatchObject({
     type: 'hsm1',
     own: true,
     cluster: { cluster_id: B, ...settings },
@@ -63,4 +63,15 @@ test('an element without an ID belongs to the cluster whose address it lists', (
   })
   const clusters = [element('/srv/a.crt', '10.1.0.4'), element('/srv/b.crt', '10.2.0.2')]
   expect(clusterElement(B, hsms('10.2.0.2'), { clusters }).cluster.hsm_ca_file).toBe('/srv/b.crt')
+})
+
+test('an update keeps the spelling of a chosen address, and replaces the other address', () => {
+  const routed = [1, 2].map((at) => {
+    const address = `2001:db8::${at}` as EniIp
+    return { eniIp: `10.1.0.${at}` as EniIp, eniIpV6: address, address }
+  })
+  const clusters = [{ type: 'hsm1', cluster: { servers: servers('2001:DB8:0::1', '10.1.0.2') } }]
+  expect(
+    updatedCliConfig(new Map([[A, routed]]), { clusters }).clusters[0]?.cluster.servers,
+  ).toEqual(servers('2001:DB8:0::1', '2001:db8::2'))
 })

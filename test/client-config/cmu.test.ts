@@ -7,10 +7,14 @@ const first = { hostname: '10.1.0.2', name: 'first', port: 1 }
 const second = { hostname: '10.2.0.2', name: 'second', port: 2 }
 const base = { scard: { enable: 'no' }, servers: [first, second] }
 
-test("a CMU session lists only its HSMs, in its order, and a new one gets the first server's settings", () => {
-  expect(cmuSessionConfig(base, hsms('10.2.0.2', '10.2.0.3'))).toEqual({
+test("a CMU session lists only its HSMs, in its order, and a new one gets its cluster's settings", () => {
+  expect(
+    cmuSessionConfig(base, [
+      { clusterId: 'cluster-bbbbbbbbbbb' as ClusterId, hsms: hsms('10.2.0.2', '10.2.0.3') },
+    ]),
+  ).toEqual({
     scard: base.scard,
-    servers: [second, { hostname: '10.2.0.3', name: '10.2.0.3', port: 1 }],
+    servers: [second, { hostname: '10.2.0.3', name: '10.2.0.3', port: 2 }],
   })
 })
 
@@ -19,5 +23,18 @@ test("an update of CMU's config gives a new HSM the settings of its own cluster"
   expect(updatedCmuConfig(clusters, base).servers).toEqual([
     { hostname: '10.2.0.3', name: '10.2.0.3', port: 2 },
     second,
+  ])
+})
+
+test("an update of CMU's config keeps a server with another CA, and drops a replaced HSM", () => {
+  const stranger = {
+    ...first,
+    hostname: '192.0.2.1',
+    e2e_encryption: { owner_cert_path: '/other.crt' },
+  }
+  const clusters = new Map([['cluster-bbbbbbbbbbb' as ClusterId, hsms('10.2.0.2')]])
+  expect(updatedCmuConfig(clusters, { servers: [stranger, first, second] }).servers).toEqual([
+    second,
+    stranger,
   ])
 })

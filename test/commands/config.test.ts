@@ -98,7 +98,10 @@ test.each([
   { cluster_id: b.clusterId },
 ])('another cluster in the file stays, with a warning: %j', async (id) => {
   await writeFile(out, JSON.stringify(cliConfig([server('10.2.0.2')], id)))
-  expect(JSON.parse((await generate([a], '--json')).stdout).warnings).toHaveLength(1)
+  expect(JSON.parse((await generate([a], '--json')).stdout).warnings).toEqual([
+    expect.stringContaining('Found none of these clusters'),
+    expect.stringContaining('also lists'),
+  ])
   expect(await addresses()).toEqual(['10.2.0.2', '10.1.0.2', '10.1.0.3'])
 })
 

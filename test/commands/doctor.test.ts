@@ -204,6 +204,7 @@ test("folders that other users can use are warnings, and those that can't be wri
 })
 
 test('each SECRET is fetched, unless it needs a command', async () => {
+  await chmod(place.folder, 0o755)
   await chmod(await place.write('admin.txt', 'TEST-admin-1'), 0o644)
   const { brief } = await doctor([
     '--user=CU:app_crypto',
@@ -367,7 +368,7 @@ test('an HSM that refuses connections is named, with a command that tests its po
   const { stdout } = await place.run(['doctor', ...place.clusterFlags])
   expect(stdout).toMatch(
     new RegExp(
-      `1 of 2 HSMs on port 2223\\n {2}${hsmId} \\((.*)\\).*\\n.*\\n {4}nc -vz \\1 2223\\n`,
+      `1 of 2 HSMs on port 2223\\n {2}${hsmId}: (.*) refuses.*\\n.*\\n.*\\n {4}nc -vz \\1 2223\\n`,
     ),
   )
   expect(stdout).toMatch(/\nFound 1 problem on this host. .*\n {2}lockstep doctor .* --verbose\n$/)

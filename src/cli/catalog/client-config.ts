@@ -66,6 +66,16 @@ export const CLIENT_CONFIG_NOTICES: Notices<ClientConfigNotice> = {
     const cluster = clusterId ?? `a cluster at ${address}`
     return warning(`The file also lists ${cluster}, which wasn't checked or changed.`)
   },
+  CONFIG_HAS_OTHER_SERVER: ({ address }) =>
+    warning(
+      `The file also lists ${address}, which isn't in these clusters. In global mode, CMU changes users there too.`,
+    ),
+  CONFIG_LACKS_FAMILY: ({ address, caFile }) => {
+    const settings = address === null ? "AWS's defaults" : `the settings of ${address}`
+    return warning(
+      `Found none of these clusters in the file, so they get ${settings}. Check their CA file, ${caFile}, and their key for mutual TLS.`,
+    )
+  },
   CONFIG_DISABLES_HSM: ({ address }) =>
     warning(`${address} has "enable": false, so changes made with this file may miss that HSM.`),
 }

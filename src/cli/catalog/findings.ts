@@ -18,6 +18,7 @@ import type { Advice } from '../error-report.js'
 import { wordsOfFailure } from './aws-failures.js'
 import { formatWarning, wordsFor } from './catalog.js'
 import { formatFault } from './file-faults.js'
+import { explainNetwork, formatConnections } from './network.js'
 import { formatProblems, problemAdvice } from './regions.js'
 import { formatPurpose } from './secrets.js'
 import { Situation } from './situation.js'
@@ -179,14 +180,17 @@ const CLUSTERS: Table<Exclude<ClusterFact, { code: 'PLAN_STOPPED' }>> = {
   PORT_OPEN: ({ cluster, hsms, port }) => [
     `${showCluster(cluster)}: reached ${counted(hsms, 'HSM')} on port ${port}`,
   ],
-  PORT_CLOSED: ({ cluster, hsms, port, unreachable }) => [
+  PORT_CLOSED: ({ cluster, hsms, port, securityGroup, unreachable }) => [
     [
       `${showCluster(cluster)}: can't reach ${unreachable.length} of ${counted(hsms, 'HSM')} on port ${port}`,
-      ...unreachable.map(({ hsmId, eniIp, error }) => `${hsmId} (${eniIp}): ${error}`),
+      ...unreachable.map(({ hsmId, failures }) => `${hsmId}: ${formatConnections(failures)}`),
+      unreachable.length < hsms
+        ? "Another HSM answers. AWS may be replacing this one, or its subnet's routes or network ACL differ."
+        : explainNetwork({ port, securityGroup, failures: unreachable[0]?.failures ?? [] }),
     ].join('\n'),
     {
-      text: `Allow TCP ${port} from this host in the cluster's security group, then test it`,
-      command: `nc -vz ${unreachable[0]?.eniIp} ${port}`,
+      text: 'Test the connection',
+      command: `nc -vz ${unreachable[0]?.address} ${port}`,
     },
   ],
   PLAN_PASSED: () => ['the utility can use every HSM from here'],

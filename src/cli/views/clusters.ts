@@ -1,10 +1,4 @@
-import {
-  activeHsms,
-  addressOf,
-  type Cluster,
-  isDeleted,
-  originalFirst,
-} from '../../clusters/cluster.js'
+import { activeHsms, type Cluster, isDeleted, originalFirst } from '../../clusters/cluster.js'
 import type { Discovery } from '../../clusters/discovery/discovery.js'
 import { isGap, unansweredIn } from '../../clusters/discovery/region-problems.js'
 import type { CloneEvidence } from '../../clusters/lineage/group.js'
@@ -66,7 +60,7 @@ export const clusterRows = (clusters: readonly Cluster[], verbose = false): read
     columns(
       cluster.hsms.map((hsm) => [
         `  ${hsm.hsmId}`,
-        addressOf(hsm) ?? '',
+        [hsm.eniIp, hsm.eniIpV6].filter((address) => address !== null).join(' '),
         hsm.availabilityZone ?? '',
         hsm.state,
       ]),

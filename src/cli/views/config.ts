@@ -1,3 +1,4 @@
+import { hostnameOf } from '../../client-config/addresses.js'
 import type { GeneratedConfig } from '../../client-config/merged-config.js'
 import { groupBy } from '../../common/group-by.js'
 import { counted, shellWord } from '../../common/text.js'
@@ -31,14 +32,14 @@ export const renderConfigResult = (
   // Only CMU addresses HSMs by server ID.
   const rows =
     utility === 'cmu'
-      ? servers.map(({ serverId, region, hsmId, eniIp }) => [
+      ? servers.map(({ serverId, region, hsmId, ...hsm }) => [
           `server ${serverId}`,
           region,
           hsmId,
-          eniIp,
+          hostnameOf(hsm),
         ])
       : [...groupBy(servers, ({ clusterId }) => clusterId)].map(([clusterId, members]) => {
-          return [members[0].region, clusterId, members.map(({ eniIp }) => eniIp).join(', ')]
+          return [members[0].region, clusterId, members.map(hostnameOf).join(', ')]
         })
   const file = shellWord(path)
   const args =

@@ -47,3 +47,19 @@ export type HostProblem =
 
 /** Who can change a file's mode: this account, only another one, or only what mounts the file. */
 export type ModeKeeper = 'operator' | 'owner' | 'mount'
+
+/** Why a TCP connection wasn't made. */
+export type ConnectionFault = 'refused' | 'timed-out' | 'no-route' | 'failed'
+
+/** An address that this host couldn't connect to. */
+export interface FailedConnection {
+  readonly address: string
+  readonly fault: ConnectionFault
+}
+
+/** What is known about the way to a cluster. The `failures` are those of one HSM. */
+export interface NetworkFacts {
+  readonly port: number
+  readonly securityGroup: string | undefined
+  readonly failures: readonly FailedConnection[]
+}

@@ -11,6 +11,7 @@ import {
 } from '../schemas.js'
 import { STAGES } from '../stages.js'
 import type { AwsFailure } from './aws-failure.js'
+import type { NetworkFacts } from './host.js'
 
 // The problems that records and journals keep. They are schemas, because others can write those.
 
@@ -40,6 +41,8 @@ const at = <const Code extends string, Facts extends z.ZodRawShape>(
 const text = z.string()
 /** Only a running process has it, since its facts become commands. A journal has it as `detail`. */
 const failure = z.custom<AwsFailure>(() => false).optional()
+/** Only a running process has it, since it's about this host, and advises a firewall rule. */
+const network = z.custom<NetworkFacts>(() => false).optional()
 const name = z.string().regex(/^\w{1,31}$/)
 const count = z.int().min(0)
 /** In the preflight of a start: whether the store has a current password of the user. */
@@ -51,7 +54,10 @@ const stored = z.boolean().optional()
  */
 const TARGET_PROBLEMS = [
   at(['REGION_NOT_RESPONDING'], { detail: text, failure }),
-  at(['HSM_UNREACHABLE', 'HSM_NOT_RESPONDING', 'HSM_BUSY', 'HSMS_CHANGED'], { detail: text }),
+  at(['HSM_UNREACHABLE', 'HSM_NOT_RESPONDING', 'HSM_BUSY', 'HSMS_CHANGED'], {
+    detail: text,
+    network,
+  }),
   at(['COPY_NOT_RESPONDING'], { isDenied: z.boolean() }),
   at(['CLUSTER_NOT_FOUND'], {}),
   /** `state` is AWS's word, or `without HSMs`. */

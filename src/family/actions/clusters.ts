@@ -49,5 +49,5 @@ export const generateConfig = async (
     skipInactive,
     allowOneHsm,
   }
-  return { ...mergeConfig(discovery, request), discovery }
+  return { ...(await mergeConfig(discovery, request)), discovery }
 }

@@ -48,6 +48,8 @@ export interface RunbookFacts {
   readonly writtenAt: string
   readonly isSimulator: boolean
   readonly utility: UtilityName
+  /** Whether the HSMs of any cluster have two addresses. */
+  readonly hasDualStack: boolean
   readonly lost: readonly RegionName[]
   /** The source comes first. */
   readonly clusters: readonly RunbookCluster[]
@@ -86,6 +88,7 @@ export const runbook = async (context: Context<Services>): Promise<RunbookFacts>
     writtenAt: services.clock.now().toISOString(),
     isSimulator: await services.usesSimulator(),
     utility: survey.utility,
+    hasDualStack: survey.clusters.some(({ networkType }) => networkType === 'DUALSTACK'),
     lost: [...services.lost],
     clusters,
     secrets: secrets.flat(),

@@ -8,10 +8,11 @@ import { usesSimulator } from '../../aws/provider.js'
 import type { SignIn } from '../../aws/sign-in/credentials.js'
 import { within } from '../../aws/timeout.js'
 import { surveyOf } from '../../check/clusters.js'
+import type { Surroundings } from '../../client-config/inheritance.js'
 import { urgencyFor } from '../../clusters/choose-clusters.js'
 import type { UtilityName } from '../../clusters/choose-utility.js'
 import { AwsCloudHsmApi, type CallLimits } from '../../clusters/cloudhsm-api/aws-cloudhsm-api.js'
-import { type ClusterRef, type KnownCluster, refOf } from '../../clusters/cluster.js'
+import { type Cluster, type ClusterRef, type KnownCluster, refOf } from '../../clusters/cluster.js'
 import { discoverClusters } from '../../clusters/discovery/discover-clusters.js'
 import type { DiscoveryScope } from '../../clusters/discovery/ports.js'
 import { allRegionsFor, identitiesIn, scopeForClusters } from '../../clusters/discovery/scope.js'
@@ -19,7 +20,7 @@ import { sharedApi } from '../../clusters/discovery/shared-api.js'
 import { awsInventory, openAws } from '../../clusters/open-aws.js'
 import { systemClock } from '../../common/clock.js'
 import type { UserKey } from '../../common/hsm-user.js'
-import type { RegionName, RotationId } from '../../common/ids.js'
+import type { ClusterId, RegionName, RotationId } from '../../common/ids.js'
 import type { Notify } from '../../common/problems/problem.js'
 import type { AskOnce } from '../../common/shared-answers.js'
 import { collectSilences, type SilenceWatch, type Silent } from '../../common/silence.js'
@@ -96,6 +97,8 @@ export class OpenServices implements Services {
   #scope: Promise<DiscoveryScope> | undefined
   /** The clusters of the adopted rotation. */
   #recorded: readonly KnownCluster[] = []
+  /** What AWS has said last about each cluster. */
+  readonly #listed = new Map<ClusterId, Cluster>()
 
   constructor(
     private readonly settings: Settings,
@@ -145,7 +148,17 @@ export class OpenServices implements Services {
   }
 
   async openAws(clusters: readonly ClusterRef[]) {
-    return openAws(this.aws, await this.readScope(), clusters, this.#watchOf(clusters))
+    const aws = await openAws(this.aws, await this.readScope(), clusters, this.#watchOf(clusters))
+    return { ...aws, onListed: this.#noteListed }
+  }
+
+  readonly #noteListed = (clusters: readonly Cluster[]): void => {
+    for (const cluster of clusters) this.#listed.set(cluster.clusterId, cluster)
+  }
+
+  #surroundings(): Surroundings {
+    const named = [...clusterIdsIn(this.settings), ...clusterIdsOf({ clusters: this.#recorded })]
+    return { family: named, listed: [...this.#listed.values()] }
   }
 
   /** Nothing waits long for a Region that has none of the clusters. */
@@ -168,10 +181,12 @@ export class OpenServices implements Services {
     const regions = await allRegionsFor(scope)
     const watch = this.#watchOf(clustersOf(this.settings))
     const api = new AwsCloudHsmApi({ signIn: this.aws.signIn, regions, limits, watch })
-    return discoverClusters(this.askOnce ? sharedApi(api, this.askOnce) : api, {
+    const discovery = await discoverClusters(this.askOnce ? sharedApi(api, this.askOnce) : api, {
       ...scope,
       without: [...this.lost],
     })
+    this.#noteListed(discovery.clusters)
+    return discovery
   }
 
   async findClusters(skip: readonly string[]) {
@@ -319,6 +334,7 @@ export class OpenServices implements Services {
       transcript,
       utility,
       askOnce: this.askOnce,
+      surroundings: () => this.#surroundings(),
       responseTimeoutMs: this.settings.responseTimeoutMs ?? timeoutMs,
       onSilence: this.onSilence,
     })

@@ -1,8 +1,11 @@
+import { chooseAddresses } from '../../client-config/addresses.js'
 import {
   CLI_PORT,
   clusterElement,
+  inheritFromCli,
   withoutKeyAvailabilityCheck,
 } from '../../client-config/cloudhsm-cli.js'
+import type { Surroundings } from '../../client-config/inheritance.js'
 import type { CliConfigDocument } from '../../client-config/schemas.js'
 import { askAgain } from '../../common/shared-answers.js'
 import { retryBusyFailure } from '../busy.js'
@@ -33,6 +36,7 @@ const OWN_OUTPUT = /^[ \t]*error:|"error_code"|panicked at/im
  */
 export const cliClient = async (
   env: NodeJS.ProcessEnv,
+  surroundings: () => Surroundings,
   timeouts: Timeouts,
   askOnce = askAgain,
   transcript?: Transcript,
@@ -47,10 +51,13 @@ export const cliClient = async (
   const seen = new SeenHsms()
 
   const connect = async (program: CliProgram, targets: readonly Target[], signal: AbortSignal) => {
+    const clusters = await Promise.all(
+      targets.map((target) => prepareCluster(installed, target, surroundings())),
+    )
     const folder = new SessionFolder()
     const config = folder.write(
       'session.cfg',
-      JSON.stringify(sessionConfig(installed, targets, folder), null, 2),
+      JSON.stringify(sessionConfig(installed, clusters, folder), null, 2),
     )
     const args = interactiveArguments(program, config, targets)
     const terminal = startInTerminal(program, {
@@ -63,6 +70,7 @@ export const cliClient = async (
       folder,
       signal,
       port: CLI_PORT,
+      surroundings: surroundings(),
       mainPrompt: 'command',
       logLines: () => loggedErrors(folder.path),
     })
@@ -100,19 +108,29 @@ export const cliClient = async (
   }
 }
 
+const prepareCluster = async (
+  installed: CliConfigDocument | undefined,
+  target: Target,
+  surroundings: Surroundings,
+) => {
+  const { hostnames } = inheritFromCli(installed, target, surroundings)
+  const hsms = await chooseAddresses(target.hsms, { port: CLI_PORT, hostnames })
+  // That check protects new keys, and a session creates none.
+  return withoutKeyAvailabilityCheck(
+    clusterElement(target.clusterId, hsms, installed, surroundings),
+  )
+}
+
 /**
  * The host's log file may not be writable, and then the program prints its log among its answers.
  */
 const sessionConfig = (
   installed: CliConfigDocument | undefined,
-  targets: readonly Target[],
+  clusters: CliConfigDocument['clusters'],
   folder: SessionFolder,
 ): CliConfigDocument => ({
   ...installed,
-  // That check protects new keys, and a session creates none.
-  clusters: targets.map(({ clusterId, hsms }) =>
-    withoutKeyAvailabilityCheck(clusterElement(clusterId, hsms, installed)),
-  ),
+  clusters,
   logging: {
     log_type: 'file',
     log_file: sessionLog(folder.path),

@@ -1,4 +1,11 @@
-import { CMU_DEFAULTS, CMU_PORT, cmuSessionConfig } from '../../client-config/cmu.js'
+import { chooseAddresses } from '../../client-config/addresses.js'
+import {
+  CMU_DEFAULTS,
+  CMU_PORT,
+  cmuSessionConfig,
+  inheritFromCmu,
+} from '../../client-config/cmu.js'
+import type { Surroundings } from '../../client-config/inheritance.js'
 import { Dialog, type Timeouts } from '../dialog.js'
 import { type HsmClient, HsmFailure } from '../hsm-client.js'
 import { installedConfig } from '../installed-config.js'
@@ -17,6 +24,7 @@ const OWN_OUTPUT = /Connect(?:ing|ed|ion) to (?:the )?server|aws-cloudhsm ?>/
 /** Runs `cloudhsm_mgmt_util`, one process for each session. */
 export const cmuClient = async (
   env: NodeJS.ProcessEnv,
+  surroundings: () => Surroundings,
   timeouts: Timeouts,
   transcript?: Transcript,
 ): Promise<HsmClient> => {
@@ -27,11 +35,19 @@ export const cmuClient = async (
     version: () => findProgram('cmu', env).then(() => null),
     async open(targets, signal) {
       const program = { ...(await findProgram('cmu', env)), transcript }
+      const routed = await Promise.all(
+        targets.map(async (target) => {
+          const { hostnames } = inheritFromCmu(installed, target, surroundings())
+          return {
+            ...target,
+            hsms: await chooseAddresses(target.hsms, { port: CMU_PORT, hostnames }),
+          }
+        }),
+      )
       const folder = new SessionFolder()
-      const hsms = targets.flatMap((target) => target.hsms)
       const config = folder.write(
         'session.cfg',
-        JSON.stringify(cmuSessionConfig(installed, hsms), null, 2),
+        JSON.stringify(cmuSessionConfig(installed, routed, surroundings()), null, 2),
       )
       // SIGHUP has to end it when lockstep is killed, because it isn't known to exit at the end of
       // its input.
@@ -42,8 +58,8 @@ export const cmuClient = async (
       })
       const driver = new TerminalDriver(terminal, { findPrompt })
       const options = { ...timeouts, folder, signal, port: CMU_PORT, mainPrompt: 'global' as const }
-      const dialog: CmuDialog = new Dialog(driver, options)
-      const servers = new Servers(dialog, targets)
+      const dialog: CmuDialog = new Dialog(driver, { ...options, surroundings: surroundings() })
+      const servers = new Servers(dialog, routed)
       try {
         await servers.connect()
         return new CmuSession(dialog, servers)

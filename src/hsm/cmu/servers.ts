@@ -1,3 +1,4 @@
+import { hostnameOf } from '../../client-config/addresses.js'
 import type { HsmUser } from '../../common/hsm-user.js'
 import type { Dialog, WaitingFor } from '../dialog.js'
 import { NotUnderstood } from '../hsm-client.js'
@@ -10,8 +11,8 @@ import { type CmuPrompt, parseBanner, parseInfoServer, serverOfPrompt } from './
 
 export type CmuDialog = Dialog<CmuPrompt>
 
-/** A target of CMU is one HSM. */
-export const addressOf = ({ hsms }: Target): string => hsms[0]?.eniIp ?? ''
+/** A target of CMU is one HSM. Only the session's own targets have its chosen address. */
+const addressOf = ({ hsms: [hsm] }: Target): string => (hsm ? hostnameOf(hsm) : '')
 
 /**
  * The HSMs of a session, and which of them the next command reaches. The n-th target is server n.
@@ -37,15 +38,16 @@ export class Servers {
       const missing = targets.find((target) => !banner.connected.includes(addressOf(target)))
       if (banner.limited)
         throw new NotUnderstood('CMU runs in limited commands mode: its secure channel failed')
-      if (missing !== undefined) throw dialog.unreachable(missing)
+      if (missing !== undefined) throw (await dialog.probe(targets)) ?? dialog.unreachable(missing)
     })
     for (const target of targets) await dialog.read([target], () => this.#identify(target))
   }
 
   nameOf(target: Target): ServerName {
     const serverId = this.targets.findIndex(({ id }) => id === target.id)
-    if (serverId < 0) throw new Error(`${target.id} isn't part of this session`)
-    return { serverId, label: addressOf(target) }
+    const own = this.targets[serverId]
+    if (own === undefined) throw new Error(`${target.id} isn't part of this session`)
+    return { serverId, label: addressOf(own) }
   }
 
   /** Makes the next commands reach only this target. @returns the prompt that ends them */

@@ -65,8 +65,13 @@ export class ClusterConnection {
     const discovered = await Promise.all(
       [...peers].map((hostname) => connect({ hostname, port: CLIENT_PORT })),
     )
+    // The config may list an HSM at its other address.
+    const isKnown = ({ hello }: (typeof configured)[number]) =>
+      configured.some((hsm) => hsm.hello.hsmId === hello.hsmId)
+    for (const hsm of discovered.flat().filter(isKnown)) hsm.close()
+    const added = discovered.flat().filter((hsm) => !isKnown(hsm))
     if (configured.length === 0) throw fatal(TEXTS.cannotConnect)
-    return new ClusterConnection([...configured, ...discovered.flat()], settings, allowsOneHsm)
+    return new ClusterConnection([...configured, ...added], settings, allowsOneHsm)
   }
 
   get hellos(): readonly Hello[] {

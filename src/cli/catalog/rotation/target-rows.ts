@@ -5,6 +5,7 @@ import { formatFailure } from '../aws-failures.js'
 import { explainState, mayPass } from '../cluster-states.js'
 import { LIST_AS_COLD, REPORT_DIALOG } from '../command-words.js'
 import { ifLost, mayBeOutage } from '../dr-advice.js'
+import { explainNetwork, formatConnections } from '../network.js'
 import { type RotationRows, reason, step } from '../row.js'
 import type { Situation } from '../situation.js'
 
@@ -94,10 +95,14 @@ export const TARGET_ROWS: RotationRows<TargetProblem> = {
     meaning: "The utility can't connect to an HSM",
     skip: true,
     // The detail adds the addresses, which fit in the line only for one HSM.
-    message: ({ where, detail }) => [
+    message: ({ where, detail, network }) => [
       where.hsmIds.length === 1 && detail !== '' ? detail : `can't reach ${formatHsms(where)}`,
+      network ? `${formatConnections(network.failures)}. ${explainNetwork(network)}` : '',
     ],
-    next: retryWhenBack,
+    next: (problem, situation) =>
+      problem.network
+        ? retryWhen('when this host can connect')(problem, situation)
+        : retryWhenBack(problem, situation),
   },
   HSM_NOT_RESPONDING: {
     meaning: "An HSM didn't answer within `--response-timeout`",

@@ -1,5 +1,6 @@
 import { CLI_DEFAULTS, CLI_PORT } from '../../../client-config/cloudhsm-cli.js'
 import { CMU_DEFAULTS } from '../../../client-config/cmu.js'
+import { PORTS } from '../../../client-config/config-file.js'
 import { type HsmUserRef, userKey } from '../../../common/hsm-user.js'
 import { shellWord } from '../../../common/text.js'
 import type { RunbookSecret } from '../../../family/recovery/runbook.js'
@@ -177,7 +178,14 @@ const showAdminPassword = (page: Page): Paragraphs => {
   ]
 }
 
-const ADDRESSES = '.Clusters[0].Hsms[] | select(.State | test("DELETE") | not) | .EniIp // .EniIpV6'
+const HSMS = '.Clusters[0].Hsms[] | select(.State | test("DELETE") | not)'
+
+/** A dual-stack cluster is used by IPv6 if one of its HSMs answers there. */
+const chooseIp = (describe: string, port: number): readonly string[] => [
+  `export IP=EniIp; for HOST in $(${describe} \\`,
+  `  --query 'Clusters[0].Hsms[].EniIpV6' --output text)`,
+  `do timeout 3 bash -c ": < /dev/tcp/$HOST/${port}" 2> /dev/null && IP=EniIpV6; done`,
+]
 
 /** An object for jq, over lines that fit on paper. */
 const jqLines = (value: unknown): readonly string[] => {
@@ -187,15 +195,16 @@ const jqLines = (value: unknown): readonly string[] => {
   return (flat.match(/\S.{0,88}(,|$)/g) ?? []).map((line) => `    ${line}`)
 }
 
-const CLI_CONFIG = [
+const cliConfig = (address: string) => [
   `  jq '{clusters: [{type: "${CLI_DEFAULTS.type}", cluster: {hsm_ca_file: "${CLI_DEFAULTS.hsmCaFile}",`,
-  `    servers: [${ADDRESSES}`,
+  `    servers: [${HSMS} | ${address}`,
   `      | {hostname: ., port: ${CLI_PORT}, enable: true}]}}], logging:`,
   ...jqLines(CLI_DEFAULTS.logging),
 ]
 
-const CMU_CONFIG = [
-  `  jq '{servers: [${ADDRESSES} |`,
+const cmuConfig = (address: string) => [
+  `  jq '{servers: [${HSMS} |`,
+  `    ${address} |`,
   ...jqLines(CMU_DEFAULTS.servers[0]),
   '    + {hostname: ., name: .}], scard:',
   ...jqLines(CMU_DEFAULTS.scard),
@@ -206,11 +215,14 @@ const setPassword = (page: Page): Paragraphs => {
   const isCmu = page.utility === 'cmu'
   const admin = (admins.find(({ cluster }) => cluster === null) ?? admins[0])?.value.name ?? 'admin'
   const others = admins.filter(({ value }) => value.name !== admin)
+  const describe = describeCluster(atChosen(page), '"$CLUSTER"')
+  const address = page.hasDualStack ? '.[env.IP]' : '.EniIp // .EniIpV6'
   return [
     'Write a client config for the cluster, and connect:',
     shell(
-      `${describeCluster(atChosen(page), '"$CLUSTER"')} --output json |`,
-      ...(isCmu ? CMU_CONFIG : CLI_CONFIG),
+      ...(page.hasDualStack ? chooseIp(describe, PORTS[page.utility]) : []),
+      `${describe} --output json |`,
+      ...(isCmu ? cmuConfig : cliConfig)(address),
       `  }' > by-hand.cfg &&`,
       `PATH=$PATH:/opt/cloudhsm/bin ${isCmu ? 'cloudhsm_mgmt_util' : 'cloudhsm-cli interactive --config'} by-hand.cfg`,
     ),

@@ -1,0 +1,77 @@
+import { type HsmAddresses, hasAddress, shortAddress } from '../clusters/cluster.js'
+import type { EniIp } from '../common/ids.js'
+import type { FailedConnection } from '../common/problems/host.js'
+import { tryConnection } from '../host/connection.js'
+
+/** How to look for the address at which an HSM answers. */
+export interface Probe {
+  readonly port: number
+  /** What a client config lists for the cluster, or for a clone. That version of IP goes first. */
+  readonly hostnames?: readonly string[]
+  /** How long the first address may be silent before the other is tried too. */
+  readonly headStartMs?: number
+  readonly connect?: typeof tryConnection
+}
+
+/** Source: RFC 8305, "Connection Attempt Delay". */
+const HEAD_START_MS = 250
+
+/**
+ * Connects to an HSM at either of its addresses.
+ * @returns the address that answered, without `failures`; otherwise the one that was tried first
+ */
+export const probeHsm = async (
+  hsm: HsmAddresses,
+  { port, hostnames = [], headStartMs = HEAD_START_MS, connect = tryConnection }: Probe,
+): Promise<{ readonly address: EniIp; readonly failures: readonly FailedConnection[] }> => {
+  const [first, second] = inOrder(hsm, hostnames)
+  const ended = new AbortController()
+  const attempt = async (address: EniIp) => {
+    const fault = await connect(address, port, ended.signal)
+    return fault === null ? address : Promise.reject({ address, fault })
+  }
+  const leading = attempt(first)
+  let timer: NodeJS.Timeout | undefined
+  const headStart = new Promise((resolve) => {
+    timer = setTimeout(resolve, headStartMs)
+    leading.catch(resolve)
+  })
+  const attempts = second ? [leading, headStart.then(() => attempt(second))] : [leading]
+  try {
+    return { address: await Promise.any(attempts), failures: [] }
+  } catch (error) {
+    return { address: first, failures: (error as AggregateError).errors }
+  } finally {
+    clearTimeout(timer)
+    ended.abort()
+  }
+}
+
+const inOrder = (hsm: HsmAddresses, hostnames: readonly string[]): readonly [EniIp, EniIp?] => {
+  const { eniIp, eniIpV6 } = hsm
+  if (eniIpV6 === undefined) return [eniIp]
+  const model = hostnames.find((hostname) => hasAddress(hsm, hostname)) ?? hostnames[0]
+  return model?.includes(':') ? [eniIpV6, eniIp] : [eniIp, eniIpV6]
+}
+
+/** An HSM with the address that a client config is to list. By default, that is `eniIp`. */
+export interface RoutedHsm extends HsmAddresses {
+  readonly address?: EniIp
+}
+
+/** Chooses the address of each dual-stack HSM. It doesn't connect to an HSM that has only one. */
+export const chooseAddresses = <Hsm extends HsmAddresses>(
+  hsms: readonly Hsm[],
+  probe: Probe,
+): Promise<(Hsm & RoutedHsm)[]> =>
+  Promise.all(
+    hsms.map(async (hsm) =>
+      hsm.eniIpV6 === undefined ? hsm : { ...hsm, address: (await probeHsm(hsm, probe)).address },
+    ),
+  )
+
+/** The address that a utility connects to. */
+export const hostnameOf = ({ address, eniIp }: RoutedHsm): EniIp => address ?? eniIp
+
+/** A new installation has `%%HSM_IP_ADDRESS%%` or the like instead. */
+export const isHostname = (text: string): boolean => /^[\w.:-]+$/.test(shortAddress(text))

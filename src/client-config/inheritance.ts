@@ -1,0 +1,99 @@
+import { type Cluster, hasAddress } from '../clusters/cluster.js'
+import { tryOrNull } from '../common/errors.js'
+import type { ClusterId } from '../common/ids.js'
+import { decodeText } from '../host/files/decode-text.js'
+import { readWholeFile } from '../host/files/open-file.js'
+import { isHostname, type RoutedHsm } from './addresses.js'
+import { DEFAULT_CA_FILE, hasIssued, parseChain } from './certificates.js'
+
+/** This tells a family's entries in a client config from those of unrelated clusters. */
+export interface Surroundings {
+  /** The source comes first. Clusters that are skipped, cold or lost count too. */
+  readonly family: readonly ClusterId[]
+  /** Every cluster that AWS has listed, in any family. */
+  readonly listed: readonly Cluster[]
+}
+
+/** With these, a cluster is known only by its own ID and addresses. */
+export const NO_SURROUNDINGS: Surroundings = { family: [], listed: [] }
+
+/** A cluster, with the HSMs that a client config is to list. */
+export interface Member {
+  readonly clusterId: ClusterId
+  readonly hsms: readonly RoutedHsm[]
+}
+
+/** A part of a client config with its own certificates: a cluster, or with CMU a server. */
+export interface Entry<Element> {
+  readonly element: Element
+  readonly clusterId?: string | undefined
+  readonly hostnames: readonly string[]
+  readonly caFile: string
+  readonly keyFile: string | undefined
+}
+
+/** What a cluster takes from a client config. Without an `element`, AWS's defaults apply. */
+export interface Inheritance<Element> extends Pick<Entry<Element>, 'hostnames' | 'caFile'> {
+  readonly from: 'own' | 'clone' | 'unidentified' | 'defaults'
+  readonly element?: Element
+  /** The CA file of an entry that could be the family's, except that it has the wrong CA. */
+  readonly wrongCaFile?: string | undefined
+}
+
+/**
+ * Finds the settings of a cluster: its own, else a clone's, since clones share their certificate and
+ * their trust anchors for mutual TLS. It never takes the key or the options of an unrelated cluster.
+ */
+export const inherit = <Element>(
+  entries: readonly Entry<Element>[],
+  member: Member,
+  { family, listed }: Surroundings,
+): Inheritance<Element> => {
+  const ownerOf = ({ clusterId, hostnames }: Entry<Element>) =>
+    clusterId ??
+    [member, ...listed].find(({ hsms }) =>
+      hsms.some((hsm) => hostnames.some((hostname) => hasAddress(hsm, hostname))),
+    )?.clusterId
+  const entryOf = (id: ClusterId) =>
+    entries.find(({ clusterId }) => clusterId === id) ??
+    entries.find((entry) => ownerOf(entry) === id)
+
+  const own = entryOf(member.clusterId)
+  if (own !== undefined) return { ...own, from: 'own' }
+
+  const cluster = listed.find(({ clusterId }) => clusterId === member.clusterId)
+  const fingerprint = cluster?.certificateFingerprint
+  const clones = listed.filter(
+    (other) => fingerprint && other.certificateFingerprint === fingerprint,
+  )
+  for (const id of [...family, ...clones.map(({ clusterId }) => clusterId)]) {
+    const entry = entryOf(id)
+    if (entry !== undefined) return { ...entry, from: 'clone' }
+  }
+
+  // `configure-cli -a` writes no ID, and its HSM may have been replaced, or be in a lost Region.
+  const unidentified = entries.filter((entry) => ownerOf(entry) === undefined)
+  const wrong = unidentified.filter(
+    ({ hostnames, caFile }) => hostnames.some(isHostname) && checkIssuer(caFile, cluster) === false,
+  )
+  const [first, ...others] = unidentified.filter((entry) => !wrong.includes(entry))
+  const agrees = ({ caFile, keyFile }: Entry<Element>) =>
+    caFile === first?.caFile && keyFile === first.keyFile
+  if (first !== undefined && others.every(agrees)) return { ...first, from: 'unidentified' }
+
+  // One CA may sign unrelated clusters, so this says nothing about the rest of its entry.
+  const caFiles = [DEFAULT_CA_FILE, ...entries.map(({ caFile }) => caFile)]
+  const caFile = caFiles.find((path) => checkIssuer(path, cluster))
+  if (caFile !== undefined) return { from: 'defaults', hostnames: [], caFile }
+  return { from: 'defaults', hostnames: [], caFile: DEFAULT_CA_FILE, wrongCaFile: wrong[0]?.caFile }
+}
+
+const MAX_CA_BYTES = 1024 * 1024
+
+/** Whether a CA file issued the cluster's certificate. It's null if either can't be read. */
+export const checkIssuer = (path: string, cluster: Cluster | undefined): boolean | null => {
+  const certificate = cluster?.certificate
+  if (certificate === undefined) return null
+  const chain = tryOrNull(() => parseChain(decodeText(readWholeFile(path, MAX_CA_BYTES).bytes)))
+  return chain?.length ? hasIssued(chain, certificate) : null
+}
