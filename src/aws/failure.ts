@@ -1,6 +1,9 @@
 import type { MetadataBearer } from '@smithy/types'
 import type { AwsError, AwsFailure, FailureCause } from '../common/problems/aws-failure.js'
+import { refusalOf } from '../common/problems/aws-failure.js'
+import type { Refusal } from '../common/problems/refusal.js'
 import { truncate } from '../common/text.js'
+import { readRefusal } from './refusal.js'
 import { TimedOut } from './timeout.js'
 
 /** A request didn't reach AWS, because of the credentials or the network. It contains no secret. */
@@ -35,18 +38,35 @@ export class ApiFailure extends Error {
   }
 }
 
-type SdkError = NodeJS.ErrnoException & Partial<MetadataBearer>
+type SdkError = NodeJS.ErrnoException & Partial<MetadataBearer> & { readonly $fault?: string }
 
 /** By name, because errors outside a client's model have no class. */
 const KINDS: readonly (readonly [AwsFailure['kind'], RegExp])[] = [
-  ['denied', /AccessDenied|UnauthorizedOperation|Signature|MissingAuthenticationToken/],
+  ['denied', /AccessDenied|Signature|MissingAuthenticationToken/],
   [
     'not-enabled',
     /UnrecognizedClient|InvalidClientTokenId|RegionDisabled|AuthFailure|OptInRequired/,
   ],
-  ['no-credentials', /(Credentials|Token)ProviderError|ExpiredToken|RequestExpired/],
+  ['no-credentials', /(Credentials|Token)ProviderError/],
   ['unreachable', /TimedOut|TimeoutError|ProxyRefusal/],
 ]
+
+/** The cause that AWS gave counts for more than the name and the status of its error. */
+const KIND_BY_CAUSE: Readonly<Record<Refusal['why'], AwsFailure['kind'] | null>> = {
+  throttled: 'throttled',
+  expired: 'no-credentials',
+  // Only the name tells a wrong signature from a Region that may not be enabled.
+  'bad-credentials': null,
+  'not-allowed': 'denied',
+  'explicit-deny': 'denied',
+  'key-denied': 'denied',
+  'key-disabled': 'rejected',
+  'key-pending-deletion': 'rejected',
+  'key-missing': 'rejected',
+  'key-unusable': 'rejected',
+  'secret-deleted': 'rejected',
+  'name-taken': 'rejected',
+}
 
 const NETWORK_CODE =
   /^E(CONN(REFUSED|RESET|ABORTED)|TIMEDOUT|(HOST|NET)UNREACH|AI_AGAIN|PIPE|PROTO|NOTFOUND)/
@@ -59,12 +79,15 @@ const PLAIN_NAMES = ['Error', 'TimedOut', 'TimeoutError', 'CredentialsProviderEr
 /** The SDK adds this for programmers. */
 const PARSER_HINT = /Deserialization error: .*/s
 
-const MAX_MESSAGE_LENGTH = 300
+/** A denial names its policy last, after two ARNs. */
+const MAX_MESSAGE_LENGTH = 600
 
 /** Classifies what a client of the SDK threw after its retries, for a problem to keep. */
 export const failureOf = (error: unknown): AwsFailure => {
   if (error instanceof ApiFailure) return error.failure
-  return { kind: kindOf(error as SdkError), cause: causeOf(error as SdkError) }
+  const failure = { kind: kindOf(error as SdkError), cause: causeOf(error as SdkError) }
+  const why = refusalOf(failure)?.why
+  return { ...failure, kind: (why && KIND_BY_CAUSE[why]) ?? failure.kind }
 }
 
 /** Like `failureOf`, but returns an error to throw. */
@@ -77,9 +100,11 @@ export const isOutage = (error: unknown): boolean => {
   return status >= 500 || failureOf(error).kind === 'unreachable'
 }
 
-const kindOf = ({ name, code = '' }: SdkError): AwsFailure['kind'] => {
+const kindOf = ({ name, code = '', $fault }: SdkError): AwsFailure['kind'] => {
   const byName = KINDS.find(([, names]) => names.test(name))
   if (byName !== undefined) return byName[0]
+  // AWS's model blames the client for that error, but it names no mistake.
+  if ($fault === 'client' && name !== 'CloudHsmServiceException') return 'rejected'
   return NETWORK_CODE.test(code) || TLS_CODE.test(code) ? 'unreachable' : 'failed'
 }
 
@@ -87,8 +112,8 @@ const kindOf = ({ name, code = '' }: SdkError): AwsFailure['kind'] => {
 export const causeOf = (thrown: SdkError): FailureCause => {
   if (thrown instanceof NoAccess) return thrown.why
   if (thrown instanceof TimedOut) return { reason: 'no-answer', ms: thrown.ms }
-  if (thrown.name === 'SyntaxError')
-    return { reason: 'not-json', status: thrown.$metadata?.httpStatusCode ?? null }
+  const status = thrown.$metadata?.httpStatusCode ?? null
+  if (thrown.name === 'SyntaxError' && status !== 429) return { reason: 'not-json', status }
   const error = awsErrorOf(thrown)
   const isClock = WRONG_TIME.test(`${error.name} ${error.message}`)
   return isClock ? { reason: 'wrong-clock', error } : { reason: 'error', error }
@@ -96,12 +121,15 @@ export const causeOf = (thrown: SdkError): FailureCause => {
 
 /** Returns an error's own words. AWS or a proxy may send anything, even a number. */
 export const awsErrorOf = ({ name, message, code = '', $metadata }: SdkError): AwsError => {
-  // The SDK makes these up for a response that has neither a name nor a message.
-  if (name === 'Unknown' && message === 'UnknownError')
-    return { name: `HTTP ${$metadata?.httpStatusCode}`, message: '' }
+  const status = $metadata?.httpStatusCode
   const line = String(message).replace(PARSER_HINT, '').replace(/\s+/g, ' ').trim()
+  const refusal = readRefusal(String(name), line, status)
+  // The SDK makes these up for a response that has neither a name nor a message.
+  if ((name === 'Unknown' && message === 'UnknownError') || (name === 'SyntaxError' && status))
+    return { name: `HTTP ${status}`, message: '', ...(refusal && { refusal }) }
   return {
     name: PLAIN_NAMES.includes(name) ? null : String(name),
     message: truncate(line, MAX_MESSAGE_LENGTH) || code,
+    ...(refusal && { refusal }),
   }
 }

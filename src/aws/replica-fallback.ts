@@ -8,9 +8,10 @@ import {
 import type { RegionName } from '../common/ids.js'
 import type { AwsFailure } from '../common/problems/aws-failure.js'
 import type { Notify } from '../common/problems/problem.js'
-import { type AwsAccess, idIn } from './access.js'
+import { idIn } from './access.js'
 import type { AwsContext } from './context.js'
 import { failureOf, isOutage } from './failure.js'
+import type { RegionalClient } from './secrets-manager.js'
 import { connectTo } from './secrets-manager.js'
 import { TimedOut } from './timeout.js'
 
@@ -19,8 +20,6 @@ const PATIENCE_MS = 3_000
 /** Once one replica has answered, the others have this long to show a newer version. */
 const OTHERS_MS = 1_000
 
-type Connection = AwsAccess & { readonly client: SecretsManagerClient; readonly region: string }
-
 /** One request that reads a secret, in whichever Region it's given. */
 export type SecretRead<T> = (
   client: SecretsManagerClient,
@@ -28,7 +27,7 @@ export type SecretRead<T> = (
   options: { readonly abortSignal?: AbortSignal },
 ) => Promise<T>
 
-interface Replica extends Connection {
+interface Replica extends RegionalClient {
   /** When its current version was created, in milliseconds since 1970. */
   readonly createdAt: number
 }
@@ -42,11 +41,11 @@ export class ReplicaFallback {
   outage: AwsFailure | null = null
   /** By the secret's ID. Later reads stay there, so that they fit together. */
   readonly #chosen = new Map<string, Replica>()
-  readonly #connections = new Map<string, Promise<Connection>>()
+  readonly #connections = new Map<string, Promise<RegionalClient>>()
 
   constructor(
     private readonly aws: AwsContext,
-    private readonly home: Connection,
+    private readonly home: RegionalClient,
     private readonly notify: Notify,
     private readonly patienceMs = PATIENCE_MS,
   ) {}
@@ -74,7 +73,9 @@ export class ReplicaFallback {
     )
     const silence = this.outage ?? failureOf(new TimedOut(this.patienceMs))
     const wasSilent = this.outage !== null || this.aws.silent.has(this.home.region)
-    const silent = pause(wasSilent ? 0 : this.patienceMs, signal).then(() => silence)
+    const silent = pause(wasSilent ? 0 : this.patienceMs, signal).then(
+      () => this.home.throttling?.() ?? silence,
+    )
     const outage = await Promise.race([failed, silent])
     if (outage === null) return false
 
@@ -84,7 +85,13 @@ export class ReplicaFallback {
     const { region } = this.home
     // The command has said already that the Region is lost.
     if (this.outage === null && !this.aws.lost.has(region as RegionName)) {
-      this.notify({ code: 'READ_FROM_REPLICA', id, region, replica: replica.region })
+      this.notify({
+        code: 'READ_FROM_REPLICA',
+        id,
+        region,
+        replica: replica.region,
+        isThrottled: outage.kind === 'throttled',
+      })
     }
     this.outage = outage
     if (!this.#chosen.has(id)) this.#chosen.set(id, replica)
@@ -118,7 +125,7 @@ export class ReplicaFallback {
       client.send(new DescribeSecretCommand({ SecretId }), { abortSignal }).then(
         (details) => isLinkedTo(this.home.region, details),
         // Then the policy that allows reading its value is all that vouches for it.
-        (error: Error) => error.name === 'AccessDeniedException',
+        (error: Error) => failureOf(error).kind === 'denied',
       ),
     ])
     if (!isCopy) throw new Error('another secret has that name')

@@ -5,6 +5,7 @@ import type { Owner } from '../common/owner.js'
 import type { DiscoveryProblem } from '../common/problems/clusters.js'
 import type { Notice, Problem } from '../common/problems/problem.js'
 import type { ReplicaRef } from '../common/problems/store.js'
+import { refusalBehind } from '../common/recorded-problems.js'
 import type { TokenKey } from '../hsm/hsm-client.js'
 import type { Target, TargetId, Where } from '../hsm/target.js'
 import type { DriftField } from '../users/drift.js'
@@ -155,6 +156,8 @@ const WRONG: readonly Problem['code'][] = [
   'USER_LOCKED',
 ]
 
+const BROKEN_KEY = ['key-disabled', 'key-pending-deletion', 'key-missing'] as const
+
 /** The finding for a problem that another command would stop at. */
 export const findingOf = (problem: Problem, region: RegionName | null = null): Finding => {
   const fact = { code: 'PROBLEM', problem } as const
@@ -168,6 +171,9 @@ const isWrong = (problem: Problem): boolean => {
   // It may be in a Region that didn't answer.
   if (problem.code === 'CLUSTER_NOT_FOUND' && 'problems' in problem)
     return problem.problems.length === 0
+  // Unlike a denial, the state of the secret's key also stops the applications.
+  if (problem.code === 'STORE_UNREADABLE')
+    return BROKEN_KEY.some((why) => why === refusalBehind(problem)?.why)
   return WRONG.includes(problem.code)
 }
 

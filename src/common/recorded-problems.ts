@@ -1,5 +1,8 @@
 import { LockstepError } from './errors.js'
+import type { AwsFailure } from './problems/aws-failure.js'
+import { refusalOf } from './problems/aws-failure.js'
 import { codeOf, type Problem } from './problems/problem.js'
+import type { Refusal } from './problems/refusal.js'
 import { problemSchema, type RotationProblem } from './problems/rotation.js'
 
 const SHAPES = new Map<string, object>(
@@ -18,6 +21,31 @@ export const isRotationProblem = (problem: Problem): problem is RotationProblem 
 export const isRotationError = (error: unknown): error is LockstepError =>
   error instanceof LockstepError && isRotationProblem(error.problem)
 
+/** Returns the failed call to AWS that is behind a problem, if there is one. */
+export const failureIn = (problem: Problem): AwsFailure | undefined => {
+  if (problem.code === 'REPLICA_BEHIND') {
+    if (problem.reason === 'unreadable') return failureIn(problem.cause)
+    const { error } = problem.replica
+    return error && { kind: 'rejected', cause: { reason: 'error', error } }
+  }
+  if (!('failure' in problem) || !problem.failure) return undefined
+  return 'code' in problem.failure ? failureIn(problem.failure) : problem.failure
+}
+
+/** Returns the cause that AWS gave for a problem, also for one from a record or a journal. */
+export const refusalBehind = (problem: Problem | null): Refusal | undefined => {
+  if (problem === null) return undefined
+  return 'refusal' in problem ? problem.refusal : refusalOf(failureIn(problem))
+}
+
+/** With these codes, another host still advises on the cause that AWS gave. */
+const refusalCodes = (problem: Problem): { refusal?: Refusal } => {
+  const failure = failureIn(problem)
+  if (failure?.kind === 'no-credentials') return { refusal: { why: 'expired' } }
+  const { why, policy } = refusalOf(failure) ?? {}
+  return why === undefined ? {} : { refusal: { why, ...(policy && { policy }) } }
+}
+
 /** Returns the message of a problem, for people. */
 export type Describe = (problem: Problem) => string
 
@@ -30,14 +58,17 @@ export const withoutCommands = (problem: Problem, describe?: Describe): Rotation
     return {
       code: 'EXTERNAL',
       cause: { code: codeOf(problem), message: describe?.(problem) ?? '' },
+      ...refusalCodes(problem),
     }
   if (problem.code === 'REGION_NOT_RESPONDING' && problem.failure !== undefined) {
     const { code, where, failure } = problem
     const detail = describe?.({ code: 'DISCOVERY_FAILED', reason: 'one-region', failure }) ?? ''
-    return { code, where, detail }
+    return { code, where, detail, ...refusalCodes(problem) }
   }
   if ('network' in problem)
     return { code: problem.code, where: problem.where, detail: problem.detail }
+  if (problem.code === 'COPY_NOT_RESPONDING' && problem.failure !== undefined)
+    return { code: problem.code, where: problem.where, ...refusalCodes(problem) }
   if (problem.code === 'KEYS_NOT_SHARED') return { ...problem, keys: [] }
   if (problem.code === 'ROLLBACK_TOO_LATE') return { code: problem.code, versions: {} }
   return problem

@@ -271,6 +271,7 @@ const problemOf = ({ name }: SecretCopies, seen: Sighting, primary: SeenCopy): P
     code: 'COPY_DETACHED',
     name,
     region,
+    error: primary.errors?.get(region),
     primary: primary.region,
     lost: primary.note?.lost ?? [],
     hasFailed,

@@ -63,13 +63,12 @@ const checkTopic = async (answer: Promise<unknown>): Promise<void> => {
   await answer.catch((error: Error) => {
     if (error.name === 'NotFoundException')
       throw new Undelivered({ code: 'NOTIFY_FAILED', reason: 'no-topic' }, { isFinal: true })
-    if (failureOf(error).kind !== 'denied' && !/^Authorization/.test(error.name)) fail(error)
+    if (failureOf(error).kind !== 'denied') fail(error)
   })
 }
 
 const fail = (error: unknown): never => {
   const { kind } = failureOf(error)
-  const isFinal =
-    kind === 'denied' || /^(Authorization|NotFound|InvalidParameter)/.test((error as Error).name)
+  const isFinal = kind === 'denied' || kind === 'rejected'
   throw new Undelivered(failedRequest(error), { isFinal })
 }

@@ -3,6 +3,7 @@ import {
   type GetSecretValueResponse,
   ResourceNotFoundException,
 } from '@aws-sdk/client-secrets-manager'
+import { callerIn } from '../aws/access.js'
 import type { AwsContext } from '../aws/context.js'
 import { failureOf } from '../aws/failure.js'
 import { ReplicaFallback, type SecretRead } from '../aws/replica-fallback.js'
@@ -36,7 +37,12 @@ export const fromSecretsManager = async (
       if (error instanceof LockstepError) throw error
       if (error instanceof ResourceNotFoundException)
         throw unusable({ reason: 'not-found', region })
-      throw unusable({ reason: 'failed', region, failure: failureOf(error) })
+      throw unusable({
+        reason: 'failed',
+        secretId,
+        access: callerIn(home),
+        failure: failureOf(error),
+      })
     })
     .finally(() => home.client.destroy())
   if (SecretString === undefined) throw unusable({ reason: 'binary' })

@@ -1,4 +1,5 @@
 import type { RegionName } from '../common/ids.js'
+import type { AwsError } from '../common/problems/aws-failure.js'
 import type { Problem } from '../common/problems/problem.js'
 import { compareNotes, type Note } from './note.js'
 
@@ -17,6 +18,8 @@ export interface SeenCopy {
   readonly follows: string | null
   /** By Region, what it lists as its replicas. That may be outdated for minutes, or for good. */
   readonly lists: ReadonlyMap<string, Replication>
+  /** By Region, why AWS says that a replica has failed. */
+  readonly errors?: ReadonlyMap<string, AwsError>
   /** It's null for AWS's own key. */
   readonly kmsKeyId: string | null
   /** The version that applications get. */

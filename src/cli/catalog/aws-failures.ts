@@ -11,9 +11,12 @@ import type {
   ResponseCause,
   SignInCause,
 } from '../../common/problems/aws-failure.js'
+import { refusalOf } from '../../common/problems/aws-failure.js'
 import { nearest, shellWord } from '../../common/text.js'
 import type { Advice } from '../error-report.js'
 import { formatFault } from './file-faults.js'
+import type { RefusedCall } from './refusals.js'
+import { adviceOnRefusal } from './refusals.js'
 
 type FailureWords = readonly [message: string, ...next: Advice[]]
 
@@ -21,8 +24,19 @@ type Causes<Cause extends FailureCause> = {
   readonly [Reason in Cause['reason']]: (cause: Cause & { readonly reason: Reason }) => FailureWords
 }
 
-/** Says in one line why a call to AWS failed, and what to do about its credentials or network. */
-export const wordsOfFailure = ({ cause, signIn }: AwsFailure): FailureWords => {
+/** Says in one line why a call to AWS failed, and what to do about it. */
+export const wordsOfFailure = (failure: AwsFailure, call: RefusedCall = {}): FailureWords => {
+  const { cause } = failure
+  // What the call itself needs is no help if the sign-in before it was denied.
+  const refused = cause.reason === 'role-denied' ? assuming(cause.roleArn) : call
+  return [...wordsOfCause(failure), ...adviceOnRefusal(refusalOf(failure), refused)]
+}
+
+const assuming = (roleArn: string): RefusedCall => ({
+  allow: [`Allow sts:AssumeRole on ${roleArn}, and check its trust policy.`],
+})
+
+const wordsOfCause = ({ cause, signIn }: AwsFailure): FailureWords => {
   const say = CAUSES[cause.reason] as (cause: FailureCause) => FailureWords
   const [message, ...next] = say(cause)
   if (signIn === undefined) return [message, ...next]
@@ -38,8 +52,8 @@ export const guessRegion = (text: string): string[] => nearest(text, REGIONS).ma
 const didYouMean = (name: string): string => `Did you mean ${name}?`
 
 const formatError = ({ name, message }: AwsError): string => {
-  const text = message || 'no reason given'
-  return name === null ? text : `${name}: ${text}`
+  if (name === null) return message || 'no reason given'
+  return message === '' ? name : `${name}: ${message}`
 }
 
 const formatField = (field: string, ownerId: string | null): string =>
@@ -173,10 +187,7 @@ const SIGN_IN_CAUSES: Causes<SignInCause> = {
     `profile "${profile}" has no access to ${role} in account ${account}: ${message}`,
     onProfile('Correct the profile', 'configure sso', profile),
   ],
-  'role-denied': ({ roleArn, error }) => [
-    formatError(error),
-    `Allow sts:AssumeRole on ${roleArn}, and check its trust policy.`,
-  ],
+  'role-denied': ({ error }) => [formatError(error)],
   'mfa-not-asked': ({ profile, device }) => [
     `can't read the MFA code of ${device} from a terminal`,
     {
@@ -200,9 +211,9 @@ const SIGN_IN_CAUSES: Causes<SignInCause> = {
 
 const CAUSES: Causes<FailureCause> = { ...RESPONSE_CAUSES, ...CONNECTION_CAUSES, ...SIGN_IN_CAUSES }
 
-/** A failure with its advice in one line, for a journal. */
+/** A failure in one line, for a journal. It has the advice that no `Refusal` gives. */
 export const formatFailure = (failure: AwsFailure): string =>
-  wordsOfFailure(failure).map(formatAdvice).join('; ')
+  wordsOfCause(failure).map(formatAdvice).join('; ')
 
 const formatAdvice = (advice: Advice): string => {
   if (typeof advice === 'string') return advice

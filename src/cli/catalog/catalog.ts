@@ -7,7 +7,7 @@ import {
 import type { RotationProblem } from '../../common/problems/rotation.js'
 import { isRotationProblem } from '../../common/recorded-problems.js'
 import { type CommandLine, NO_LINE } from '../command-line.js'
-import { type NextStep, renderNext, renderWarning } from '../error-report.js'
+import { type NextStep, renderNext, renderWarning, resolveAdvice } from '../error-report.js'
 import { EXIT, type ExitCode } from '../exit-codes.js'
 import { ADMINS_NOTICES, ADMINS_ROWS } from './admins.js'
 import { APPROVALS_ROWS } from './approvals.js'
@@ -23,6 +23,7 @@ import { JOURNAL_NOTICES, JOURNAL_ROWS } from './journal.js'
 import { LOCKS_NOTICES, LOCKS_ROWS } from './locks.js'
 import { NOTIFICATIONS_NOTICES, NOTIFICATIONS_ROWS } from './notifications.js'
 import { QUESTIONS_ROWS } from './questions.js'
+import { adviceOnRefusal } from './refusals.js'
 import { REPORT_ROWS } from './report.js'
 import { ALTERNATE_ROWS } from './rotation/alternate-rows.js'
 import { RUN_ROWS } from './rotation/run-rows.js'
@@ -82,7 +83,10 @@ export const ROTATION_ROWS: RotationRows<RotationProblem> = {
   EXTERNAL: {
     meaning: 'A record or a journal has only the code of the problem',
     message: ({ cause }) => [cause.message || meaningAsMessage(cause.code)],
-    next: ({ cause }, situation) => [stepAfterFix(cause.code, situation)],
+    next: ({ cause, refusal }, situation) => [
+      ...resolveAdvice(adviceOnRefusal(refusal)),
+      stepAfterFix(cause.code, situation),
+    ],
   },
 }
 

@@ -1,11 +1,14 @@
 import type { DrNotice, DrProblem } from '../../common/problems/dr.js'
 import type { Problem } from '../../common/problems/problem.js'
+import { refusalBehind } from '../../common/recorded-problems.js'
 import { formatList, formatMinute } from '../../common/text.js'
 import { typedValues } from '../command-line.js'
 import { renderNext, resolveAdvice } from '../error-report.js'
 import { wordsOfFailure } from './aws-failures.js'
 import { formatLost, toFailBack, toFailOver } from './dr-advice.js'
+import { adviceOnRefusal } from './refusals.js'
 import { type Notices, needsPerson, type Rows, refused, step, usage, warning } from './row.js'
+import { REPLICATION_CALL } from './secret-advice.js'
 
 const ACTIONS = {
   promote: 'promote the replica of',
@@ -92,23 +95,24 @@ export const DR_ROWS: Rows<DrProblem<{ problem: Problem }>> = {
   REPLICATION_REFUSED: refused(
     "AWS didn't promote, add or remove a replica",
     ({ action, secret, region, failure }, situation) => {
-      const [message, ...advice] = wordsOfFailure(failure)
-      return [
-        `can't ${ACTIONS[action]} ${secret.name} in ${region}\n${message}`,
-        ...advice,
-        failure.kind === 'denied' &&
-          step(
-            'Use a role that has this policy',
-            situation.command('doctor', { 'print-policy': true, dr: true }),
-          ),
-      ]
+      const policy = situation.command('doctor', { 'print-policy': true, dr: true })
+      const [message, ...advice] = wordsOfFailure(failure, {
+        ...REPLICATION_CALL,
+        secretId: secret.id,
+        access: secret.access,
+        allow: [step('Use a role that has this policy', policy)],
+      })
+      return [`can't ${ACTIONS[action]} ${secret.name} in ${region}\n${message}`, ...advice]
     },
   ),
   COPY_DETACHED: refused(
     "A failover or a failback has yet to make a Region's copy a replica",
-    ({ name, region, primary, lost, hasFailed }, situation) => [
+    ({ name, region, primary, lost, hasFailed, error }, situation) => [
       `the secret ${name} in ${region} doesn't follow the one in ${primary}\nApplications there get no new password.`,
+      error !== undefined && `Reason: ${error.message}`,
+      ...adviceOnRefusal(error?.refusal, REPLICATION_CALL),
       hasFailed &&
+        !error?.refusal?.why.startsWith('key-') &&
         `AWS's replication has failed. "aws secretsmanager describe-secret" in ${primary} has the reason, such as a KMS key. If AWS refuses to overwrite that copy, see docs/disaster-recovery.md.`,
       lost.length > 0 && situation.line.command !== 'dr failback'
         ? toFailOver('Make it a replica', lost, situation)
@@ -126,6 +130,7 @@ export const DR_ROWS: Rows<DrProblem<{ problem: Problem }>> = {
     'A failback needs every Region to answer, except those of `--lost`',
     ({ region, cause, others }, situation, nested) => [
       `can't fail back without ${region}\n${cause === null ? "A cluster there stopped answering, or isn't ACTIVE." : `Reason: ${nested(cause)[0]}`}`,
+      ...adviceOnRefusal(refusalBehind(cause)),
       cause?.code.startsWith('HSM_') === true &&
         'If only one HSM stays down, remove it with "aws cloudhsmv2 delete-hsm".',
       toFailBack('When that is fixed, run', situation, typedValues(situation.line, 'lost')),

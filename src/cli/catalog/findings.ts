@@ -1,5 +1,6 @@
 import { showCluster } from '../../clusters/cluster.js'
 import type { AwsFailure } from '../../common/problems/aws-failure.js'
+import { refusalOf } from '../../common/problems/aws-failure.js'
 import { counted, shellWord } from '../../common/text.js'
 import type {
   AwsFact,
@@ -154,7 +155,7 @@ const AWS: Table<AwsFact> = {
   CLUSTERS_LISTED: () => ['AWS lists the clusters and their backups'],
   CLUSTERS_NOT_LISTED: ({ problems }) => {
     const words: Words = [formatProblems(problems, 3).join('\n'), ...problemAdvice(problems)]
-    if (!problems.some(({ failure }) => failure.kind === 'denied')) return words
+    if (!problems.some(({ failure }) => refusalOf(failure)?.why === 'not-allowed')) return words
     return [
       ...words,
       { text: 'To see the IAM policy that you need', flags: { 'print-policy': true } },

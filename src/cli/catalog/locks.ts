@@ -1,17 +1,20 @@
 import type { ClusterId, RotationId } from '../../common/ids.js'
 import type { AwsCaller } from '../../common/problems/aws.js'
+import { refusalOf } from '../../common/problems/aws-failure.js'
 import type {
   LockHolder,
   LocksNotice,
   LocksProblem,
   TableItems,
 } from '../../common/problems/locks.js'
+import { refusalBehind } from '../../common/recorded-problems.js'
 import { formatDuration, formatList, shellWord } from '../../common/text.js'
 import type { Advice } from '../error-report.js'
 import { wordsOfFailure } from './aws-failures.js'
 import { awsCliAdvice, formatFlags } from './command-words.js'
 import { ifLost, mayBeOutage } from './dr-advice.js'
 import { formatFault } from './file-faults.js'
+import { adviceOnRefusal } from './refusals.js'
 import { locked, type Notices, type Rows, refused, type Words } from './row.js'
 import type { Situation } from './situation.js'
 
@@ -44,6 +47,7 @@ export const LOCKS_ROWS: Rows<LocksProblem> = {
     ],
     'not-renewed': ({ table, failure }, _, nested) => [
       `can't renew the lock in the table ${table}: ${failure === null ? 'its lease has expired' : nested(failure)[0]}`,
+      ...adviceOnRefusal(refusalBehind(failure)),
       CHECK_OTHER_HOSTS,
     ],
   }),
@@ -68,14 +72,18 @@ export const LOCKS_ROWS: Rows<LocksProblem> = {
   }),
   LOCK_UNREACHABLE: refused(
     "The lock table doesn't answer, or denies access",
-    ({ table, failure }, situation) => {
-      const [message, ...advice] = wordsOfFailure(failure)
+    ({ table, failure, access }, situation) => {
+      const [message, ...advice] = wordsOfFailure(failure, {
+        ...(access && { access }),
+        allow: [
+          'Allow dynamodb:GetItem and UpdateItem on the table, for the items of these clusters.',
+        ],
+        keyActions: 'kms:Decrypt',
+      })
       return [
         `can't use the lock table ${table}\n${message}`,
         ...advice,
-        failure.kind === 'denied'
-          ? 'Allow dynamodb:GetItem and UpdateItem on the table, for the items of these clusters.'
-          : withoutTable('If its Region is down', situation),
+        refusalOf(failure) === undefined && withoutTable('If its Region is down', situation),
         mayBeOutage(failure) && ifLost(table.replace(/\/.*/, ''), situation),
       ]
     },

@@ -2,6 +2,7 @@ import { isAlwaysEnabled } from '../../aws/regions.js'
 import { groupByCause } from '../../clusters/discovery/region-problems.js'
 import { groupBy } from '../../common/group-by.js'
 import type { AwsFailure } from '../../common/problems/aws-failure.js'
+import { refusalOf } from '../../common/problems/aws-failure.js'
 import type { DiscoveryProblem } from '../../common/problems/clusters.js'
 import { cutShort } from '../../common/text.js'
 import type { Advice } from '../error-report.js'
@@ -10,6 +11,8 @@ import { awsCliAdvice } from './command-words.js'
 
 const OUTCOMES: Readonly<Record<AwsFailure['kind'], string>> = {
   denied: 'rejected the request',
+  rejected: 'answered with an error',
+  throttled: 'throttled the request',
   'not-enabled': 'rejected the credentials',
   'no-credentials': "couldn't be searched",
   unreachable: "didn't answer",
@@ -17,8 +20,6 @@ const OUTCOMES: Readonly<Record<AwsFailure['kind'], string>> = {
 }
 
 const UNKNOWN_KEYS = /^(UnrecognizedClientException|InvalidClientTokenId|AuthFailure)$/
-const EXPIRED_KEYS = /^(ExpiredToken|RequestExpired)/
-const NOT_PERMITTED = /AccessDenied|UnauthorizedOperation/
 
 /**
  * Returns one line for each cause, such as `eu-west-1 (profile prod) denied
@@ -39,7 +40,8 @@ export const formatProblems = (problems: readonly DiscoveryProblem[], shown = 8)
   })
 
 const formatOutcome = ({ operation, failure }: DiscoveryProblem): string => {
-  if (NOT_PERMITTED.test(errorNameOf(failure))) return `denied cloudhsm:${operation}`
+  const why = failure.cause.reason === 'error' && refusalOf(failure)?.why
+  if (why === 'not-allowed' || why === 'explicit-deny') return `denied cloudhsm:${operation}`
   return operation === 'DescribeBackups' ? "didn't list backups" : OUTCOMES[failure.kind]
 }
 
@@ -54,14 +56,11 @@ export const problemAdvice = (problems: readonly DiscoveryProblem[]): readonly A
 }
 
 const adviceFor = ({ region, profile, operation, failure }: DiscoveryProblem): Advice[] => {
-  const [, ...own] = wordsOfFailure(failure)
-  if (own.length > 0) return own
-  const name = errorNameOf(failure)
-  if (NOT_PERMITTED.test(name))
-    return [`Allow cloudhsm:${operation} in your IAM and service control policies.`]
-  if (EXPIRED_KEYS.test(name) && profile === null) return ['Renew your AWS credentials.']
-  if (EXPIRED_KEYS.test(name)) return [`Renew the credentials of profile ${profile}.`]
-  if (failure.kind !== 'not-enabled' && !UNKNOWN_KEYS.test(name)) return []
+  const [, ...own] = wordsOfFailure(failure, {
+    access: { profile },
+    allow: [`Allow cloudhsm:${operation} in your IAM and service control policies.`],
+  })
+  if (failure.kind !== 'not-enabled' && !UNKNOWN_KEYS.test(errorNameOf(failure))) return own
 
   const aws = (text: string, command: string) => awsCliAdvice(text, command, { profile })
   const checkKeys = aws('Check that AWS knows your credentials', 'sts get-caller-identity')

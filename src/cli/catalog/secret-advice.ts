@@ -2,7 +2,6 @@ import { arnIn, idIn } from '../../aws/access.js'
 import type { AwsFailure } from '../../common/problems/aws-failure.js'
 import type {
   ReplicaRef,
-  SecretError,
   SecretRef,
   StoreName,
   VersionLabel,
@@ -13,6 +12,8 @@ import type { Advice } from '../error-report.js'
 import { wordsOfFailure } from './aws-failures.js'
 import { awsCliAdvice } from './command-words.js'
 import { ifLost, mayBeOutage } from './dr-advice.js'
+import type { RefusedCall } from './refusals.js'
+import { adviceOnRefusal } from './refusals.js'
 import type { Words } from './row.js'
 import type { Situation } from './situation.js'
 
@@ -79,12 +80,26 @@ export const replaceReplica = (replica: ReplicaRef): readonly [Advice, Advice] =
   addReplica(replica, 'AWS deletes it within two minutes. Then add it again'),
 ]
 
+/** What the identity that adds a replica needs of the KMS keys. */
+export const REPLICATION_CALL = { keyActions: 'kms:Decrypt, kms:Encrypt and kms:GenerateDataKey' }
+
 /** For a replica that AWS reports as failed. A new one fails too unless the cause is gone. */
-export const replicationFailed = (replica: ReplicaRef): readonly [string, ...Advice[]] => [
-  `replication of the secret ${replica.secret.name} to ${replica.region} has failed`,
-  onSecret(replica.secret, "Read AWS's StatusMessage, and fix the cause", 'describe-secret'),
-  ...replaceReplica(replica),
-]
+export const replicationFailed = (replica: ReplicaRef): readonly [string, ...Advice[]] => {
+  const { secret, region, error } = replica
+  const headline = `replication of the secret ${secret.name} to ${region} has failed`
+  const cures = adviceOnRefusal(error?.refusal, { ...REPLICATION_CALL, access: secret.access })
+  const isKeyGone = error?.refusal?.why === 'key-missing'
+  return [
+    error === undefined ? headline : `${headline}\nReason: ${error.message}`,
+    ...(cures.length > 0
+      ? cures
+      : [onSecret(secret, "Read AWS's StatusMessage, and fix the cause", 'describe-secret')]),
+    ...(isKeyGone
+      ? ['Add it to the last command as KmsKeyId. Otherwise, AWS uses its own key.']
+      : []),
+    ...replaceReplica(isKeyGone ? { ...replica, kmsKeyId: null } : replica),
+  ]
+}
 
 /** Advice to use the same store in another Region. */
 export const storeIn = (
@@ -104,52 +119,39 @@ export const settingOf = ({ ofAdmins }: WhichStore) => (ofAdmins ? 'admin-store'
 export const formatSecret = ({ id, access }: SecretRef): string =>
   `the secret ${id} (${access.region})`
 
-/** For a request that didn't reach Secrets Manager. */
+/** A role that only checks shouldn't be told to get more than it needs. */
+export const STORE_CALLS = {
+  read: {
+    allow: ['Allow secretsmanager:DescribeSecret, ListSecretVersionIds and GetSecretValue on it.'],
+    condition:
+      "lockstep reads a store's versions by ID, so it can't meet one on secretsmanager:VersionStage.",
+    keyActions: 'kms:Decrypt',
+  },
+  write: {
+    allow: [
+      'Allow secretsmanager:DescribeSecret, ListSecretVersionIds, GetSecretValue, PutSecretValue and UpdateSecretVersionStage on it.',
+    ],
+    condition: 'One on secretsmanager:VersionStage must also allow the labels LOCKSTEP_*.',
+  },
+} satisfies Record<string, RefusedCall>
+
+/** For a call to Secrets Manager that has failed. */
 export const noAccess =
   (action: 'read' | 'write') =>
   (
     { secret, failure }: { secret: SecretRef; failure: AwsFailure },
     situation: Situation,
   ): Words => {
-    const [message, ...advice] = wordsOfFailure(failure)
-    const ifDown = mayBeOutage(failure) ? [ifLost(secret.access.region, situation)] : []
-    return [`can't ${action} ${formatSecret(secret)}\n${message}`, ...advice, ...ifDown]
-  }
-
-/** For an error of Secrets Manager. */
-export const callFailed =
-  (action: 'read' | 'write') =>
-  ({ secret, error }: { secret: SecretRef; error: SecretError }, situation: Situation): Words => {
-    const [reason, ...advice] = wordsOfError(error, ifLost(secret.access.region, situation), action)
-    return [`can't ${action} ${formatSecret(secret)}\n${reason}`, ...advice]
-  }
-
-/** A role that only checks shouldn't be told to get more than it needs. */
-const PERMISSIONS = {
-  read: [
-    'Allow secretsmanager:DescribeSecret, ListSecretVersionIds and GetSecretValue on it.',
-    'With your own KMS key, also allow kms:Decrypt.',
-  ],
-  write: [
-    'Allow secretsmanager:DescribeSecret, ListSecretVersionIds, GetSecretValue, PutSecretValue and UpdateSecretVersionStage on it.',
-    'With your own KMS key, also allow kms:Decrypt and kms:GenerateDataKey.',
-  ],
-}
-
-const wordsOfError = (
-  { name, message, isClients }: SecretError,
-  ifDown: Advice,
-  action: 'read' | 'write',
-): Words => {
-  if (name === 'AccessDeniedException') return [`Access denied: ${message}`, ...PERMISSIONS[action]]
-  if (name === 'LimitExceededException') {
+    const call = { ...STORE_CALLS[action], secretId: secret.id, access: secret.access }
+    const [message, ...advice] = wordsOfFailure(failure, call)
     return [
-      name,
-      'AWS limits the versions of a secret, and deletes only those that are a day old. Wait for that.',
+      `can't ${action} ${formatSecret(secret)}\n${message}`,
+      ...advice,
+      isFull(failure) &&
+        'AWS limits the versions of a secret, and deletes only those that are a day old. Wait for that.',
+      mayBeOutage(failure) && ifLost(secret.access.region, situation),
     ]
   }
-  const reason = message === '' ? name : `${name}: ${message}`
-  if (/^(De|En)cryptionFailure/.test(name)) return [reason, 'Check that its KMS key is enabled.']
-  if (isClients) return [reason]
-  return [reason, ifDown]
-}
+
+const isFull = ({ kind, cause }: AwsFailure): boolean =>
+  kind === 'rejected' && cause.reason === 'error' && cause.error.name === 'LimitExceededException'

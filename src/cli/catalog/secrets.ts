@@ -145,13 +145,14 @@ export const SECRETS_ROWS: Rows<SecretsProblem> = {
       'Check its name and account. For another Region, use its ARN.',
     ],
     failed: (problem) => {
-      const [message, ...advice] = wordsOfFailure(problem.failure)
-      return [
-        inSecret(problem, `wasn't returned by ${problem.region}\n${message}`),
-        ...advice,
-        problem.failure.kind === 'denied' &&
-          'Allow secretsmanager:GetSecretValue on it. With your own KMS key, also allow kms:Decrypt.',
-      ]
+      const { secretId, access } = problem
+      const [message, ...advice] = wordsOfFailure(problem.failure, {
+        secretId,
+        access,
+        allow: ['Allow secretsmanager:GetSecretValue on it.'],
+        keyActions: 'kms:Decrypt',
+      })
+      return [inSecret(problem, `wasn't returned by ${access.region}\n${message}`), ...advice]
     },
   }),
 }
@@ -169,9 +170,9 @@ export const SECRETS_NOTICES: Notices<SecretsNotice> = {
     }
     return warning(`other accounts can read ${path}.`, advice[keeper])
   },
-  READ_FROM_REPLICA: ({ id, region, replica }) =>
+  READ_FROM_REPLICA: ({ id, region, replica, isThrottled }) =>
     warning(
-      `can't read Secrets Manager in ${region}\nlockstep reads ${id} from its replica in ${replica}, which may lack the last changes.`,
+      `${isThrottled ? 'AWS is throttling' : "can't read"} Secrets Manager in ${region}\nlockstep reads ${id} from its replica in ${replica}, which may lack the last changes.`,
     ),
   ASKING_INSTEAD: ({ problem }, _, nested) => warning(nested(problem)[0]),
 }

@@ -4,7 +4,7 @@ import type { ReplicaRef, StoreNotice, StoreProblem } from '../../common/problem
 import { counted, cutShort, shellWord } from '../../common/text.js'
 import type { Advice } from '../error-report.js'
 import { formatIdentity } from './command-words.js'
-import { ifLost, toFailBack } from './dr-advice.js'
+import { ifLost, mayBeOutage, toFailBack } from './dr-advice.js'
 import { formatFault, formatWriteFault, isErrno } from './file-faults.js'
 import {
   locked,
@@ -18,7 +18,6 @@ import {
 } from './row.js'
 import {
   addReplica,
-  callFailed,
   copyIsSeparate,
   formatSecret,
   noAccess,
@@ -66,7 +65,6 @@ export const STORE_ROWS: Rows<StoreProblem> = {
       'To see its errors, run it with LOCKSTEP_STORE_ACTION=read. It prints passwords, so add >/dev/null.',
     ],
     'no-access': noAccess('read'),
-    aws: callFailed('read'),
   }),
   STORE_UNWRITABLE: refused("The store can't be written", {
     file: ({ path, fault, ...which }) => [
@@ -84,7 +82,6 @@ export const STORE_ROWS: Rows<StoreProblem> = {
       "Raise this process's memory limit.",
     ],
     'no-access': noAccess('write'),
-    aws: callFailed('write'),
     replica: ({ secret, primaryRegion, storeName, ...which }, situation) => [
       `the secret ${secret.name} (${secret.access.region}) is a read-only replica`,
       storeIn('Use its primary', primaryRegion, storeName, which),
@@ -253,16 +250,16 @@ export const STORE_ROWS: Rows<StoreProblem> = {
     failed: ({ replica }) => replicationFailed(replica),
     unreadable: ({ replica, cause }, situation, nested) => {
       const [message, ...advice] = nested(cause)
-      const isDenied = cause.reason === 'aws' && cause.error.isClients
+      const isDown = cause.reason !== 'no-access' || mayBeOutage(cause.failure)
       const skip = [...situation.typed('skip'), replica.region]
       return [
         `can't read the new password back in ${replica.region}\n${message}`,
-        ...(isDenied ? advice : []),
+        ...(isDown ? [] : advice),
         situation.maySkip && {
           text: 'To continue without that Region and its clusters',
           flags: { skip },
         },
-        !isDenied && ifLost(replica.region, situation),
+        isDown && ifLost(replica.region, situation),
       ]
     },
     late: ({ replica }) => [

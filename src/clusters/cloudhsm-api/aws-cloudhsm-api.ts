@@ -63,7 +63,7 @@ export class AwsCloudHsmApi implements CloudHsmApi {
   }
 }
 
-/** The SDK's standard retries, with two errors classified differently. */
+/** The SDK's standard retries, with some errors classified differently. */
 class CloudHsmRetries extends StandardRetryStrategy {
   override refreshRetryTokenForRetry(token: StandardRetryToken, info: RetryErrorInfo) {
     return super.refreshRetryTokenForRetry(token, { ...info, errorType: classify(info) })
@@ -71,6 +71,7 @@ class CloudHsmRetries extends StandardRetryStrategy {
 }
 
 const classify = ({ error, errorType }: RetryErrorInfo): RetryErrorInfo['errorType'] => {
+  if (error && failureOf(error).kind === 'throttled') return 'THROTTLING'
   // AWS's model blames the client for it, but it names no mistake, and a read can be repeated.
   if (error instanceof CloudHsmServiceException) return 'TRANSIENT'
   // The SDK would sign again with AWS's time, and hide a wrong clock that records depend on.

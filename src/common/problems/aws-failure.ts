@@ -1,9 +1,20 @@
 import type { FileFault } from './host.js'
+import type { Refusal } from './refusal.js'
 
 /** A failed call to AWS, as a fact of another problem. It has no secret. */
 export interface AwsFailure {
-  /** `not-enabled`: the account hasn't enabled the Region, or CloudHSM isn't offered there. */
-  readonly kind: 'denied' | 'not-enabled' | 'no-credentials' | 'unreachable' | 'failed'
+  /**
+   * `not-enabled`: the account hasn't enabled the Region, or CloudHSM isn't offered there.
+   * `rejected`: the service works, but the request or the state of a resource is wrong.
+   */
+  readonly kind:
+    | 'denied'
+    | 'rejected'
+    | 'throttled'
+    | 'not-enabled'
+    | 'no-credentials'
+    | 'unreachable'
+    | 'failed'
   readonly cause: FailureCause
   /** The identity, if it was the sign-in that failed, and not the call itself. */
   readonly signIn?: { readonly profile: string | null; readonly roleArn?: string }
@@ -17,6 +28,15 @@ export interface AwsError {
   /** Such as `AccessDeniedException`; null if the name adds nothing to the message. */
   readonly name: string | null
   readonly message: string
+  readonly refusal?: Refusal
+}
+
+/** Returns the cause that AWS gave for a failure, if lockstep knows that cause. */
+export const refusalOf = (failure: AwsFailure | undefined): Refusal | undefined => {
+  const cause = failure?.cause
+  return cause?.reason === 'error' || cause?.reason === 'role-denied'
+    ? cause.error.refusal
+    : undefined
 }
 
 /** The response is an error, can't be used, or didn't come in time. */

@@ -1,5 +1,5 @@
 import type { RegionName } from '../ids.js'
-import type { AwsFailure } from './aws-failure.js'
+import type { AwsError, AwsFailure } from './aws-failure.js'
 import type { SecretRef } from './store.js'
 
 // A fact named `name` is that of a secret. Times are UTC, ISO 8601.
@@ -30,6 +30,7 @@ export type DrProblem<Nested extends { problem: unknown }> =
       primary: string
       lost: readonly string[]
       hasFailed: boolean
+      error?: AwsError | undefined
     }
   | { code: 'REGION_LOST'; lost: readonly RegionName[] }
   /** `others` are the lost Regions besides it. */

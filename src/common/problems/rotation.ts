@@ -12,6 +12,7 @@ import {
 import { STAGES } from '../stages.js'
 import type { AwsFailure } from './aws-failure.js'
 import type { NetworkFacts } from './host.js'
+import { refusalSchema } from './refusal.js'
 
 // The problems that records and journals keep. They are schemas, because others can write those.
 
@@ -43,6 +44,8 @@ const text = z.string()
 const failure = z.custom<AwsFailure>(() => false).optional()
 /** Only a running process has it, since it's about this host, and advises a firewall rule. */
 const network = z.custom<NetworkFacts>(() => false).optional()
+/** It takes the place of `failure` in a record and a journal. */
+const refusal = refusalSchema.optional()
 const name = z.string().regex(/^\w{1,31}$/)
 const count = z.int().min(0)
 /** In the preflight of a start: whether the store has a current password of the user. */
@@ -53,12 +56,12 @@ const stored = z.boolean().optional()
  * cluster can be named.
  */
 const TARGET_PROBLEMS = [
-  at(['REGION_NOT_RESPONDING'], { detail: text, failure }),
+  at(['REGION_NOT_RESPONDING'], { detail: text, failure, refusal }),
   at(['HSM_UNREACHABLE', 'HSM_NOT_RESPONDING', 'HSM_BUSY', 'HSMS_CHANGED'], {
     detail: text,
     network,
   }),
-  at(['COPY_NOT_RESPONDING'], { isDenied: z.boolean() }),
+  at(['COPY_NOT_RESPONDING'], { failure, refusal }),
   at(['CLUSTER_NOT_FOUND'], {}),
   /** `state` is AWS's word, or `without HSMs`. */
   at(['CLUSTER_NOT_ACTIVE', 'HSM_NOT_ACTIVE'], { state: text }),
@@ -217,6 +220,7 @@ const RUN_PROBLEMS = [
  */
 const externalProblemSchema = of(['EXTERNAL'], {
   cause: z.strictObject({ code: z.string().regex(/^[A-Z_]{1,40}$/), message: text }),
+  refusal,
 })
 
 /** A problem that was read from a record or a journal. */

@@ -1,4 +1,5 @@
 import type { UserKey } from '../hsm-user.js'
+import type { AwsCaller } from './aws.js'
 import type { AwsFailure } from './aws-failure.js'
 import type { FileFault, ModeKeeper } from './host.js'
 
@@ -42,11 +43,11 @@ export type SecretValueFault =
   | { reason: 'binary' | 'empty' | 'needs-key' }
   | { reason: 'not-json' | 'no-text'; key: string }
   | { reason: 'not-found'; region: string }
-  | { reason: 'failed'; region: string; failure: AwsFailure }
+  | { reason: 'failed'; secretId: string; access: AwsCaller; failure: AwsFailure }
 
 /** The notices of reading secrets. */
 export type SecretsNotice =
   | { code: 'SECRET_FILE_SHARED'; path: string; keeper: ModeKeeper }
   /** `region` is silent or fails, and `replica` is the Region that is read instead. */
-  | { code: 'READ_FROM_REPLICA'; id: string; region: string; replica: string }
+  | { code: 'READ_FROM_REPLICA'; id: string; region: string; replica: string; isThrottled: boolean }
   | { code: 'ASKING_INSTEAD'; problem: SecretsProblem }

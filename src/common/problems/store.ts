@@ -1,7 +1,7 @@
 import type { UserKey } from '../hsm-user.js'
 import type { ClusterId } from '../ids.js'
 import type { AwsCaller } from './aws.js'
-import type { AwsFailure } from './aws-failure.js'
+import type { AwsError, AwsFailure } from './aws-failure.js'
 import type { FileFault } from './host.js'
 import type { PasswordFault } from './secrets.js'
 
@@ -25,6 +25,8 @@ export interface ReplicaRef {
   readonly kmsKeyId: string | null
   /** It's set if the primary lists a failed try to replicate over that secret. It blocks the next. */
   readonly hasFailedTry?: true
+  /** AWS's `StatusMessage`, if replication has failed. */
+  readonly error?: AwsError | undefined
 }
 
 /** The setting of a store in Secrets Manager, in parts. */
@@ -41,20 +43,11 @@ export interface VersionLabel {
   readonly versionId: string
 }
 
-/** An error of Secrets Manager. `message` is empty where AWS may have quoted a password in it. */
-export interface SecretError {
-  readonly name: string
-  readonly message: string
-  /** Whether AWS blames the request. Otherwise the Region may be lost. */
-  readonly isClients: boolean
-}
-
 /** A read or a write failed. */
 type AccessProblem<Code> =
   | { code: Code; reason: 'file'; path: string; fault: FileFault }
   | { code: Code; reason: 'command'; detail: string }
   | { code: Code; reason: 'no-access'; secret: SecretRef; failure: AwsFailure }
-  | { code: Code; reason: 'aws'; secret: SecretRef; error: SecretError }
 
 type KeySetting = 'store-identity' | 'store-recipient'
 

@@ -13,6 +13,7 @@ import { within } from '../../aws/timeout.js'
 import { LockstepError } from '../../common/errors.js'
 import type { ClusterId } from '../../common/ids.js'
 import type { AwsCaller } from '../../common/problems/aws.js'
+import { refusalOf } from '../../common/problems/aws-failure.js'
 import type { LockTableProblem, TableItems } from '../../common/problems/locks.js'
 import type { LockForm } from '../lock-form.js'
 import {
@@ -55,7 +56,7 @@ export class LockTable {
     return item && this.#requireIntact(item)
   }
 
-  /** Whether its Region works. A refusal is an answer. */
+  /** Whether its Region works. A denial is an answer. */
   async answersWithin(ms: number, clusterId: ClusterId): Promise<boolean> {
     const error = await within(ms, () => this.inspect(clusterId)).then(
       () => null,
@@ -65,7 +66,7 @@ export class LockTable {
     const { problem } = error
     return (
       problem.code !== 'LOCK_UNREACHABLE' ||
-      !['unreachable', 'failed'].includes(problem.failure.kind)
+      !['unreachable', 'failed', 'throttled', 'rejected'].includes(problem.failure.kind)
     )
   }
 
@@ -276,9 +277,11 @@ export const checkLockTable = async (
 const problemOf = (error: Error, table: string, access: AwsCaller): LockTableProblem => {
   if (error.name === 'ResourceNotFoundException')
     return { code: 'LOCK_TABLE', reason: 'missing', table, access }
-  if (error.name === 'ValidationException' && /key/i.test(error.message))
+  const failure = failureOf(error)
+  // DynamoDB reports a disabled KMS key with this error too.
+  if (error.name === 'ValidationException' && !refusalOf(failure) && /key/i.test(error.message))
     return { code: 'LOCK_TABLE', reason: 'wrong-key', table, access }
-  return { code: 'LOCK_UNREACHABLE', table, failure: failureOf(error) }
+  return { code: 'LOCK_UNREACHABLE', table, failure, access }
 }
 
 const keyOf = (clusterId: ClusterId): RawItem => ({ clusterId: { S: clusterId } })

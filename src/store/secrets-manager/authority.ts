@@ -1,13 +1,14 @@
 import type { Clock } from '../../common/clock.js'
 import { LockstepError } from '../../common/errors.js'
 import type { RegionName } from '../../common/ids.js'
+import type { AwsFailure } from '../../common/problems/aws-failure.js'
 import type { StoreName } from '../../common/problems/store.js'
+import { failureIn } from '../../common/recorded-problems.js'
 import type { Where } from '../../hsm/target.js'
 import { copiesAmong, counterOf, isDetached, isRival, type Sighting } from '../sightings.js'
 import { REUSE_MS } from '../store.js'
 import type { AwsSecret } from './aws-secret.js'
 import type { RegionalSecret } from './regional-secret.js'
-import { isDenied } from './replicas.js'
 import { stateIn } from './secret-value.js'
 
 /**
@@ -60,13 +61,13 @@ export class Authority {
   /** Implements `Store.requireAuthority`. */
   async requireIn(where: Where): Promise<void> {
     const { region } = where
-    const silent = (isDenied: boolean) =>
-      new LockstepError({ code: 'COPY_NOT_RESPONDING', where: { ...where, hsmIds: [] }, isDenied })
+    const silent = (failure: AwsFailure | undefined) =>
+      new LockstepError({ code: 'COPY_NOT_RESPONDING', where: { ...where, hsmIds: [] }, failure })
     if (region === this.primary.region) {
-      if (this.primary.outage !== null) throw silent(false)
+      if (this.primary.outage !== null) throw silent(this.primary.outage)
     } else if (this.#hadCopy.has(region)) {
       const seen = await this.#ask(region, REUSE_MS)
-      if (seen.kind === 'silent') throw silent(isDenied(seen.problem))
+      if (seen.kind === 'silent') throw silent(failureIn(seen.problem))
       await this.#refuse(seen)
     }
   }

@@ -8,13 +8,14 @@ import {
   type SecretVersionsListEntry,
   UpdateSecretVersionStageCommand,
 } from '@aws-sdk/client-secrets-manager'
-import { type AwsAccess, callerIn, idIn } from '../../aws/access.js'
-import { ApiFailure, failureOf, NoAccess } from '../../aws/failure.js'
+import { callerIn, idIn } from '../../aws/access.js'
+import { awsErrorOf, failureOf, NoAccess } from '../../aws/failure.js'
 import { readAll } from '../../aws/pages.js'
 import type { ReplicaFallback, SecretRead } from '../../aws/replica-fallback.js'
+import type { RegionalClient } from '../../aws/secrets-manager.js'
 import type { Clock } from '../../common/clock.js'
 import { LockstepError } from '../../common/errors.js'
-import type { AwsFailure } from '../../common/problems/aws-failure.js'
+import type { AwsError, AwsFailure } from '../../common/problems/aws-failure.js'
 import type { Notify } from '../../common/problems/problem.js'
 import type { SecretRef } from '../../common/problems/store.js'
 import { Secret } from '../../common/secret.js'
@@ -77,21 +78,22 @@ const REPLICATION = { InSync: 'in-sync', InProgress: 'in-progress', Failed: 'fai
 /** The version that fills an empty secret. */
 const FILLER_ID = '00000000-0000-4000-8000-000000000000'
 
+/** No version has this ID. */
+const UNUSED_ID = '00000000-0000-4000-8000-ffffffffffff'
+
 const AWS_KEY = /alias\/aws\/secretsmanager$/
 
 /** Returns null for AWS's own key, which needn't be named. */
 export const ownKmsKey = (key = ''): string | null =>
   KMS_KEY.test(key) && !AWS_KEY.test(key) ? key : null
 
-export interface Connection extends AwsAccess {
-  readonly client: SecretsManagerClient
+export interface Connection extends RegionalClient {
   /** The Regions that the run continues without. */
   readonly skipped?: () => readonly string[]
   /** The Regions whose replicas aren't waited for at all. */
   readonly ignored?: ReadonlySet<string>
   /** Calls share a reading of the labels for `REUSE_MS`, or until `forgetReading`. */
   readonly reusesReads?: boolean | undefined
-  readonly region: string
   readonly clock: Clock
   /** Ends the reads that are under way. */
   readonly signal?: AbortSignal
@@ -175,6 +177,23 @@ export class AwsSecret {
     return new Map(
       all.map(({ Region = '', Status = 'Failed' }) => [Region, REPLICATION[Status] ?? 'failed']),
     )
+  }
+
+  /** By Region, why AWS says that a replica has failed. */
+  get replicationErrors(): ReadonlyMap<string, AwsError> {
+    const { ReplicationStatus: all = [] } = this.details
+    return new Map(
+      all
+        .filter(
+          ({ Region = '', StatusMessage }) => StatusMessage && !this.replicas.includes(Region),
+        )
+        .map(({ Region = '', StatusMessage }) => [Region, awsErrorOf(new Error(StatusMessage))]),
+    )
+  }
+
+  /** Whether its calls are slow because they're retried, and not because its Region is silent. */
+  get isThrottled(): boolean {
+    return Boolean(this.aws.throttling?.())
   }
 
   /** The Regions of the replicas that get its versions. */
@@ -276,8 +295,8 @@ export class AwsSecret {
       if (value === null) throw this.#notReadBack()
       return value
     } catch (error) {
-      if (((error as Error).cause as Error | undefined)?.name.startsWith('DecryptionFailure'))
-        return null
+      const cause = (error as Error).cause as Error | undefined
+      if (cause?.name.startsWith('DecryptionFailure') && isLasting(cause)) return null
       throw error
     }
   }
@@ -288,8 +307,7 @@ export class AwsSecret {
    */
   findInHistory(versionId: string | undefined): Promise<SecretValue | null> {
     return this.find(versionId).catch((error: Error) => {
-      const { $fault, name } = (error.cause ?? {}) as { $fault?: string; name?: string }
-      if ($fault === 'client' && name !== 'ThrottlingException') return null
+      if (error.cause !== undefined && isLasting(error.cause)) return null
       throw error
     })
   }
@@ -346,7 +364,7 @@ export class AwsSecret {
       code: 'STORE_UNREADABLE',
       reason: 'no-access',
       secret: this.ref,
-      failure,
+      failure: this.aws.throttling?.() ?? failure,
     })
   }
 
@@ -427,9 +445,10 @@ export class AwsSecret {
     )
     for (const result of await Promise.allSettled([put, move])) {
       const error = result.status === 'rejected' ? result.reason : null
-      if (error?.name === 'AccessDeniedException') throw this.#failure(error, 'write')
+      if (error && failureOf(error).kind === 'denied') throw this.#failure(error, 'write')
     }
-    await this.roomAt(0)
+    // A condition on the label denies a read by ID, which an empty secret wouldn't show otherwise.
+    await Promise.all([this.roomAt(0), this.find(UNUSED_ID)])
   }
 
   /**
@@ -476,7 +495,11 @@ export class AwsSecret {
 
   #send<T>(call: (options: { readonly abortSignal?: AbortSignal }) => Promise<T>): Promise<T> {
     const { watch, signal } = this.aws
-    if (watch !== undefined) return watch((abortSignal) => call({ abortSignal }))
+    if (watch !== undefined)
+      return watch(
+        (abortSignal) => call({ abortSignal }),
+        () => this.isThrottled,
+      )
     return call(signal ? { abortSignal: signal } : {})
   }
 
@@ -576,18 +599,16 @@ export class AwsSecret {
   }
 
   #failure(error: unknown, action: 'read' | 'write'): LockstepError {
-    const code = action === 'read' ? 'STORE_UNREADABLE' : 'STORE_UNWRITABLE'
-    const secret = this.ref
-    // AWS's message about a write may quote the value, unless AWS has denied access.
-    const cause = action === 'read' ? error : undefined
-    if (error instanceof NoAccess || error instanceof ApiFailure)
-      return new LockstepError(
-        { code, reason: 'no-access', secret, failure: failureOf(error) },
-        { cause },
-      )
     if (error instanceof LockstepError) return error
-    const { name, message, $fault } = error as Error & { $fault?: string }
-    if (name === 'ResourceNotFoundException' && action === 'read') {
+    const secret = this.ref
+    const facts = { reason: 'no-access', secret } as const
+    if (action === 'write')
+      return new LockstepError({
+        code: 'STORE_UNWRITABLE',
+        ...facts,
+        failure: failureOfWrite(error),
+      })
+    if ((error as Error).name === 'ResourceNotFoundException') {
       const replicaRegions = [...new Set(this.aws.clusterRegions)].filter(
         (region) => region !== this.region,
       )
@@ -598,11 +619,23 @@ export class AwsSecret {
         replicaRegions,
       })
     }
-    const isSafe = action === 'read' || name === 'AccessDeniedException'
-    const facts = { name, message: isSafe ? message : '', isClients: $fault === 'client' }
-    return new LockstepError({ code, reason: 'aws', secret, error: facts }, { cause })
+    const failure = failureOf(error)
+    return new LockstepError({ code: 'STORE_UNREADABLE', ...facts, failure }, { cause: error })
   }
 }
+
+/** AWS's message about a write may quote the value, unless AWS has denied access. */
+const failureOfWrite = (thrown: unknown): AwsFailure => {
+  const failure = failureOf(thrown)
+  const { cause } = failure
+  if (thrown instanceof NoAccess || !('error' in cause)) return failure
+  if (cause.error.name === 'AccessDeniedException') return failure
+  return { ...failure, cause: { ...cause, error: { ...cause.error, message: '' } } }
+}
+
+/** Whether AWS would refuse this read again later, also with fresh credentials. */
+const isLasting = (error: unknown): boolean =>
+  !(error instanceof NoAccess) && ['denied', 'rejected'].includes(failureOf(error).kind)
 
 /** When the last of these versions was stored, in milliseconds since 1970. */
 const newestOf = (values: readonly (SecretValue | null)[]): number =>

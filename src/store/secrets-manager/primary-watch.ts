@@ -10,7 +10,10 @@ import { setAwakeTimeout } from '../../host/awake-time.js'
 const LAST_CHANCE_MS = 2_000
 
 /** Makes one call to Secrets Manager, and may end it early. */
-export type WatchCall = <T>(send: (abortSignal: AbortSignal) => Promise<T>) => Promise<T>
+export type WatchCall = <T>(
+  send: (abortSignal: AbortSignal) => Promise<T>,
+  isThrottled?: () => boolean,
+) => Promise<T>
 
 /**
  * Names the Region of a secret when a call to it is silent, and from then on gives that call up at
@@ -18,12 +21,13 @@ export type WatchCall = <T>(send: (abortSignal: AbortSignal) => Promise<T>) => P
  */
 export const watchPrimary = (region: RegionName, watch: SilenceWatch): WatchCall => {
   let isGivenUp = false
-  return async (send) => {
+  return async (send, isThrottled) => {
     const call = new AbortController()
     const patienceMs = isGivenUp ? LAST_CHANCE_MS : SILENT_AFTER_MS
     const giveUp = () => call.abort(toFailure(new TimedOut(patienceMs)))
     let wasSilent = false
     const onSilent = () => {
+      if (isThrottled?.()) return
       wasSilent = true
       if (isGivenUp) return giveUp()
       const leftMs = CALL_LIMIT_MS - patienceMs

@@ -99,7 +99,7 @@ export class RegionalSecret implements SecretCopies {
       if (hasCode(error, 'STORE_MISSING')) return { kind: 'none', region }
       if (error instanceof LockstepError) return { kind: 'silent', region, problem: error.problem }
       if (!(error instanceof TimedOut)) throw error
-      this.aws.silent.add(region)
+      if (!copy.isThrottled) this.aws.silent.add(region)
       return { kind: 'silent', region, problem: copy.unreadable(failureOf(error)).problem }
     } finally {
       done.abort()
@@ -205,6 +205,7 @@ const describe = async (copy: AwsSecret): Promise<Answer> => {
     identity: copy.identity,
     follows: copy.primaryRegion,
     lists: copy.replication,
+    errors: copy.replicationErrors,
     kmsKeyId: copy.kmsKeyId,
     currentId: holders.current,
     note: (state && stateIn(state.versionId, state).note) ?? null,

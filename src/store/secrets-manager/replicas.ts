@@ -5,6 +5,7 @@ import { LockstepError } from '../../common/errors.js'
 import { sameName, type UserKey, userName } from '../../common/hsm-user.js'
 import type { Problem } from '../../common/problems/problem.js'
 import type { ReplicaRef, StoreNotice } from '../../common/problems/store.js'
+import { refusalBehind } from '../../common/recorded-problems.js'
 import type { Copy, ReadBack, Wanted } from '../store.js'
 import { type AwsSecret, type Label, ownKmsKey } from './aws-secret.js'
 import { type Connect, SILENT_MS } from './regional-secret.js'
@@ -128,7 +129,7 @@ export class CopyReader {
           return { ...answer, ref, problem, hasFailed: false, mayChange: false }
         }
         const hasFailed = primary.replication.get(region) === 'failed'
-        const mayChange = !hasFailed && !isDenied(answer.problem)
+        const mayChange = !hasFailed && !isRefused(answer.problem)
         return { ...answer, ref, hasFailed, mayChange }
       })
   }
@@ -141,6 +142,7 @@ export class CopyReader {
       primary: primary.primaryRegion ?? primary.region,
       lost: [...this.aws.lost],
       hasFailed: primary.replication.get(region) === 'failed',
+      error: primary.replicationErrors.get(region),
     }
   }
 
@@ -187,7 +189,12 @@ const replicaRef = (
   primary: AwsSecret,
   region: string,
   key = primary.details.ReplicationStatus?.find(({ Region }) => Region === region)?.KmsKeyId ?? '',
-): ReplicaRef => ({ secret: primary.ref, region, kmsKeyId: ownKmsKey(key) })
+): ReplicaRef => ({
+  secret: primary.ref,
+  region,
+  kmsKeyId: ownKmsKey(key),
+  error: primary.replicationErrors.get(region),
+})
 
 const kindOf = (copy: AwsSecret, primary: AwsSecret): 'primary' | 'replica' | 'separate' => {
   // The store's setting may name a replica.
@@ -202,8 +209,8 @@ const problemOf = (error: unknown): Problem => {
   throw error
 }
 
-/** Whether a read has failed for lack of a permission. */
-export const isDenied = (problem: Problem | null): boolean =>
-  problem?.code === 'STORE_UNREADABLE' &&
-  problem.reason === 'aws' &&
-  problem.error.name === 'AccessDeniedException'
+/** Whether a read has failed for a cause that no wait ends. */
+const isRefused = (problem: Problem | null): boolean => {
+  const refusal = refusalBehind(problem)
+  return refusal !== undefined && refusal.why !== 'throttled'
+}

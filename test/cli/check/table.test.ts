@@ -72,8 +72,9 @@ test("keys that were asked for, and that a cluster didn't list, count as not che
 
 test("a secret that AWS doesn't serve has a next command, whatever the error is", () => {
   const secret = { name: 'hsm', access: { region: 'us-east-1' } }
-  const error = { name: 'ThrottlingException', message: '', isClients: true }
-  const problem = { code: 'STORE_UNREADABLE', reason: 'aws', secret, error }
+  const error = { name: 'InvalidRequestException', message: '' }
+  const failure = { kind: 'rejected', cause: { reason: 'error', error } }
+  const problem = { code: 'STORE_UNREADABLE', reason: 'no-access', secret, failure }
   const finding = { code: 'PROBLEM', severity: 'unknown', region: null, problem } as Finding
   const { next } = wordFinding(finding, { line: lineOf('check', [], 'payments'), settings: {} })
   expect(next).toMatchObject([{ command: 'lockstep check payments' }])

@@ -1,12 +1,17 @@
 import type { TargetProblem } from '../../../common/problems/rotation.js'
+import { failureIn, refusalBehind } from '../../../common/recorded-problems.js'
 import { cutShort } from '../../../common/text.js'
 import { formatWhere, type Where } from '../../../hsm/target.js'
+import { resolveAdvice } from '../../error-report.js'
 import { formatFailure } from '../aws-failures.js'
 import { explainState, mayPass } from '../cluster-states.js'
 import { LIST_AS_COLD, REPORT_DIALOG } from '../command-words.js'
 import { ifLost, mayBeOutage } from '../dr-advice.js'
 import { explainNetwork, formatConnections } from '../network.js'
+import type { RefusedCall } from '../refusals.js'
+import { adviceOnRefusal } from '../refusals.js'
 import { type RotationRows, reason, step } from '../row.js'
+import { STORE_CALLS } from '../secret-advice.js'
 import type { Situation } from '../situation.js'
 
 const formatHsms = ({ region, clusterId, hsmIds }: Where): string =>
@@ -29,6 +34,21 @@ const conditionFor = (state: string): string => {
   return mayPass(state) ? 'when the cluster is ACTIVE' : 'when that is fixed'
 }
 
+/** A Region that refuses a call isn't lost, and waiting for it doesn't help. */
+const afterFailure =
+  (whenBack: string, call: RefusedCall) => (problem: TargetProblem, situation: Situation) => {
+    const failure = failureIn(problem)
+    const cures = resolveAdvice(
+      adviceOnRefusal(refusalBehind(problem), failure?.signIn ? {} : call),
+    )
+    const isDown = cures.length === 0 && (failure === undefined || mayBeOutage(failure))
+    return [
+      ...cures,
+      ...retryWhen(isDown ? whenBack : 'after that is fixed')(problem, situation),
+      isDown && ifLost(problem.where.region, situation),
+    ]
+  }
+
 /** A target can't be used. */
 export const TARGET_ROWS: RotationRows<TargetProblem> = {
   REGION_NOT_RESPONDING: {
@@ -38,29 +58,22 @@ export const TARGET_ROWS: RotationRows<TargetProblem> = {
       `can't get the list of HSMs from AWS in ${where.region}`,
       reason(failure === undefined ? detail : formatFailure(failure)),
     ],
-    next: (problem, situation) => [
-      ...retryWhen('when the Region is back')(problem, situation),
-      (problem.failure === undefined || mayBeOutage(problem.failure)) &&
-        ifLost(problem.where.region, situation),
-    ],
+    next: afterFailure('when the Region is back', {
+      allow: ['Allow cloudhsm:DescribeClusters in that Region.'],
+    }),
   },
   COPY_NOT_RESPONDING: {
     meaning: "A Region's copy of the secret can't be read, so its clusters aren't used",
     skip: true,
-    message: ({ where, isDenied }) => [
-      `${isDenied ? 'no access to' : 'no answer from'} the copy of the secret in ${where.region}`,
+    message: (problem) => [
+      `${refusalBehind(problem) ? "can't read" : 'no answer from'} the copy of the secret in ${problem.where.region}`,
+      problem.failure && refusalBehind(problem) ? reason(formatFailure(problem.failure)) : '',
       "Only that copy would show a failover, so lockstep doesn't log in there.",
     ],
-    next: (problem, situation) =>
-      problem.isDenied
-        ? retryWhen('with secretsmanager:DescribeSecret and GetSecretValue in that Region')(
-            problem,
-            situation,
-          )
-        : [
-            ...retryWhen('when Secrets Manager answers')(problem, situation),
-            ifLost(problem.where.region, situation),
-          ],
+    next: afterFailure('when Secrets Manager answers', {
+      ...STORE_CALLS.read,
+      allow: ['Allow secretsmanager:DescribeSecret and GetSecretValue in that Region.'],
+    }),
   },
   CLUSTER_NOT_FOUND: {
     meaning: "AWS answered, but doesn't list the cluster",
