@@ -77,5 +77,5 @@ export interface RegionalClient extends AwsAccess {
   readonly client: SecretsManagerClient
   readonly region: string
   /** Returns AWS's error if it has just throttled a call. The retries then look like silence. */
-  readonly throttling?: () => AwsFailure | null
+  readonly throttling?: (() => AwsFailure | null) | undefined
 }

@@ -10,6 +10,7 @@ import {
 } from '../clusters/cluster.js'
 import { type Discovery, findCluster, lookForCluster } from '../clusters/discovery/discovery.js'
 import { gapNotices, isGap, unansweredIn } from '../clusters/discovery/region-problems.js'
+import { originNotices } from '../clusters/discovery/unseen-origins.js'
 import { backedUpIn, type ClusterBackup } from '../clusters/lineage/backup.js'
 import { migrationWarnings } from '../clusters/migration.js'
 import { LockstepError } from '../common/errors.js'
@@ -39,6 +40,8 @@ export interface Survey {
   readonly clusters: readonly ListedCluster[]
   /** The usable backups of these clusters, and their copies in other Regions. */
   readonly backups: readonly Pick<ClusterBackup, 'backupId' | 'region' | 'createdAt'>[]
+  /** It's set if other Regions weren't searched for clones. */
+  readonly searchedOnly?: readonly RegionName[] | undefined
   /** They are about the clones and the search, not about the state of a cluster. */
   readonly findings: readonly Finding[]
 }
@@ -63,6 +66,7 @@ export const surveyOf = (
   return {
     utility: source === undefined ? 'cloudhsm-cli' : chooseUtility(choice, found).utility,
     clusters,
+    searchedOnly: discovery.searchedOnly,
     backups: (discovery.everyBackup ?? []).filter((backup) => isUsableBackup(backup, found)),
     findings: [
       ...clones.flatMap((clone) => lineageFindings(discovery, source as Cluster, clone)),
@@ -73,6 +77,10 @@ export const surveyOf = (
           ...(isEmpty(clone) && { isEmpty: true }),
         }),
       ),
+      // No change ends the warning about an expired backup, so a monitor would have it for good.
+      ...originNotices(discovery, refs)
+        .filter(({ reason }) => reason !== 'unknown')
+        .map(warn),
       ...gapNotices({ problems: problemsElsewhere(discovery, clusters) }).map(warn),
       ...backupFindings(discovery, clusters),
       ...migrationWarnings(found, now).map(warn),

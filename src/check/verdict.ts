@@ -29,6 +29,8 @@ export interface FamilyCheck {
   /** It's there if the admin's login was asked for, and lockstep has rotated that password. */
   readonly adminPassword?: AdminAge
   readonly rotation: OpenRotation | null
+  /** It's set if other Regions weren't searched for clones. */
+  readonly searchedOnly?: readonly RegionName[] | undefined
   /** The most severe come first. */
   readonly findings: readonly Finding[]
 }
@@ -70,6 +72,7 @@ export const judge = (seen: Seen, findings: readonly Finding[]): FamilyCheck => 
     regions,
     password: reading?.age ?? null,
     rotation,
+    searchedOnly: seen.survey?.searchedOnly,
     findings,
   }
 }

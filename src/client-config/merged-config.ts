@@ -11,6 +11,7 @@ import {
 } from '../clusters/cluster.js'
 import { type Discovery, findCluster } from '../clusters/discovery/discovery.js'
 import { gapNotices } from '../clusters/discovery/region-problems.js'
+import { originNotices } from '../clusters/discovery/unseen-origins.js'
 import { LockstepError } from '../common/errors.js'
 import { groupBy } from '../common/group-by.js'
 import type { ClusterId } from '../common/ids.js'
@@ -107,6 +108,7 @@ export const generateConfig = async (
   ])
   const config = request.allowOneHsm ? allowingOneHsm(updated, clusters) : updated
   const allWarnings: Notice[] = [
+    ...originNotices(discovery, all),
     ...gapNotices(discovery),
     ...otherClones(discovery, all).map(
       ({ clusterId, region }): Notice => ({

@@ -7,6 +7,7 @@ import { type Discovery, findCluster, lookForCluster } from './discovery/discove
 import type { DiscoveryScope } from './discovery/ports.js'
 import { gapNotices, unansweredIn } from './discovery/region-problems.js'
 import { scopeForClusters } from './discovery/scope.js'
+import { originNotices } from './discovery/unseen-origins.js'
 import { type Aws, findAccount } from './open-aws.js'
 
 /** The clusters of a rotation that is about to start. */
@@ -61,7 +62,7 @@ export const discoverFamily = async (
 
   const { first, whole } = await discoverNeededFirst(aws.api, scope)
   const final = whole.then((discovery) => chooseClusters(discovery, named, skip))
-  const searched = final.then(({ discovery }) => warningsOf(discovery))
+  const searched = final.then(warningsOf)
   // The caller waits for it later.
   searched.catch(() => undefined)
   // A clone that is skipped belongs to the rotation, and may be in any Region.
@@ -76,9 +77,9 @@ export const discoverFamily = async (
   return { ...chosen, clusters: await Promise.all(chosen.clusters.map(withAccount)), searched }
 }
 
-const warningsOf = (discovery: Discovery): readonly ClustersNotice[] => {
+const warningsOf = ({ discovery, clusters }: ChosenClusters): readonly ClustersNotice[] => {
   const { searchedOnly: regions } = discovery
-  const gaps = gapNotices(discovery)
+  const gaps = [...originNotices(discovery, clusters), ...gapNotices(discovery)]
   return regions === undefined ? gaps : [...gaps, { code: 'SEARCH_NARROWED', regions }]
 }
 

@@ -2,7 +2,15 @@ import { probeHsm } from '../client-config/addresses.js'
 import { PORTS } from '../client-config/config-file.js'
 import { activeHsms, type Cluster } from '../clusters/cluster.js'
 import { unansweredIn } from '../clusters/discovery/region-problems.js'
-import { caught, type Finding, failure, notChecked, ok, type PlanObstacle } from './finding.js'
+import {
+  caught,
+  type Finding,
+  failure,
+  notChecked,
+  ok,
+  type PlanObstacle,
+  warning,
+} from './finding.js'
 import { type Check, type Job, orNull, type Shared } from './job.js'
 
 export const checkUtility: Check = async (_job, shared) => {
@@ -31,9 +39,12 @@ const checkPlan = async (job: Job): Promise<Finding[]> => {
   const { summary, preview } = await job.plan()
   if (summary.problems.length > 0) return [failure({ code: 'PLAN_STOPPED', summary })]
 
+  // What this host's credentials can't see is a fact about the host.
+  const unseen = (preview?.warnings ?? []).filter(({ code }) => code === 'ORIGIN_NOT_SEEN')
   const needed = Math.max(0, ...(preview?.plan.quorums.map((quorum) => quorum.needed) ?? []))
   return [
     ok({ code: 'PLAN_PASSED' }),
+    ...unseen.map((notice) => warning({ code: 'NOTICE', notice })),
     ...(needed > 0 ? [notChecked({ code: 'KEYS_NOT_TRIED', needed })] : []),
   ]
 }

@@ -8,6 +8,7 @@ import type { DiscoveryScope } from '../clusters/discovery/ports.js'
 import { identitiesIn, scopeForClusters } from '../clusters/discovery/scope.js'
 import { tryOrNull } from '../common/errors.js'
 import type { UserKey } from '../common/hsm-user.js'
+import type { Notice } from '../common/problems/problem.js'
 import type { SecretPurpose } from '../common/problems/secrets.js'
 import type { Secret } from '../common/secret.js'
 import type { HsmClient } from '../hsm/hsm-client.js'
@@ -52,7 +53,7 @@ export interface Job {
   /** Runs the checks of a plan. What would stop a start is in the summary, or is thrown. */
   readonly plan: () => Promise<{
     readonly summary: Summary
-    readonly preview: { readonly plan: Plan } | null
+    readonly preview: { readonly plan: Plan; readonly warnings: readonly Notice[] } | null
   }>
 }
 

@@ -1,4 +1,4 @@
-import { LockstepError } from '../common/errors.js'
+import { LockstepError, stopAt } from '../common/errors.js'
 import type { RegionName } from '../common/ids.js'
 import {
   copiesAmong,
@@ -23,7 +23,7 @@ export const rivalsOf = (
 /**
  * Chooses the copy that has the passwords which count. It's the same on any host: the primary, or
  * if that is lost or has a rival, the highest note, else the newest version, else the first.
- * @throws {LockstepError} `NO_COPY_LEFT`, or why a primary that isn't lost can't be read
+ * @throws {LockstepError} `NO_COPY_LEFT`, or why a copy that isn't lost can't be read
  */
 export const choosePrimary = async (
   secret: SecretCopies,
@@ -42,8 +42,9 @@ export const choosePrimary = async (
   const highest = Math.max(...candidates.map(counterOf))
   const equals = candidates.filter((copy) => counterOf(copy) === highest)
   if (equals.length === 0) {
-    const others = left.flatMap((seen) => (seen.kind === 'silent' ? [seen.problem] : []))
-    throw new LockstepError({ code: 'NO_COPY_LEFT', name: secret.name }, { others })
+    // A Region that can't be read may have a replica.
+    stopAt(left.flatMap((seen) => (seen.kind === 'silent' ? [seen.problem] : [])))
+    throw new LockstepError({ code: 'NO_COPY_LEFT', name: secret.name })
   }
   // Home comes back, and only the primary that is given up has what happened without it.
   const successor = copiesAmong(sightings).find(

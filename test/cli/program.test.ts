@@ -25,7 +25,10 @@ testAsRoot('a command runs under a user ID without a name, HOME or SHELL', () =>
   const reading = '--inh-caps +dac_override --ambient-caps +dac_override'
   const lines = `setpriv ${user} ${reading} env -i "$NODE" "$BIN/run.js" rotate list`
   const { stdout, stderr } = bash(lines, '/')
-  expect({ stdout, stderr }).toEqual({ stdout: 'No rotation has run on this host.\n', stderr: '' })
+  expect({ stdout, stderr }).toEqual({
+    stdout: expect.stringMatching(/^This host's state folder has no/),
+    stderr: '',
+  })
 })
 
 test("NODE_ENV=development doesn't make oclif look for sources", async () => {
@@ -35,7 +38,10 @@ test("NODE_ENV=development doesn't make oclif look for sources", async () => {
 
 test('bin/dev.js runs a command from the sources', async () => {
   const { stdout, stderr } = bash('"$NODE" "$BIN/dev.js" rotate list', await newFolder())
-  expect({ stdout, stderr }).toEqual({ stdout: 'No rotation has run on this host.\n', stderr: '' })
+  expect({ stdout, stderr }).toEqual({
+    stdout: expect.stringMatching(/^This host's state folder has no/),
+    stderr: '',
+  })
 })
 
 test('bash completes commands and flags', async () => {

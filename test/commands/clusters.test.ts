@@ -32,9 +32,9 @@ test('clusters list groups clones, original first, and ends with the next comman
     '2 clones of each other',
     `  us-east-1  ${A}  3 HSMs  hsm2m.medium`,
     `  eu-west-1  ${B}  2 HSMs  hsm2m.medium`,
-    'No clone found',
+    'No clone seen from here',
     expect.stringMatching(`^  ap-south-1  ${C}  0 HSMs`),
-    'Searched only ap-south-1, eu-west-1, us-east-1.',
+    "Searched only ap-south-1, eu-west-1, us-east-1. Other accounts weren't searched.",
     'Write them to lockstep.yaml:',
     '  lockstep families init',
   ])
@@ -103,7 +103,7 @@ test('clusters list without clusters says where it searched', async () => {
   })
   expect([exitCode, stdout]).toEqual([
     0,
-    expect.stringMatching(/^No clusters found\nSearched only eu-west-1\./),
+    expect.stringMatching(/^No clusters seen from here\nSearched only eu-west-1\./),
   ])
 })
 
@@ -123,7 +123,7 @@ test.each([
 
 test("clusters list doesn't rule out clones in a Region that didn't answer", async () => {
   const { stdout } = await list(aws('two-regions-one-family', { 'eu-west-1': 'unreachable' }))
-  expect(stdout).toMatch(/^No clone found in the Regions that answered\n/)
+  expect(stdout).toMatch(/^No clone seen in the Regions that answered\n/)
 })
 
 test("clusters list names a Region that isn't enabled, and exits with 6 only if you asked for it", async () => {

@@ -47,6 +47,7 @@ export class FixtureApi implements CloudHsmApi {
   readonly opened: Place[] = []
   readonly askedBackups: string[] = []
   readonly enabledRegions = async () => []
+  readonly accountAt = async () => null
 
   constructor(
     private readonly answers: Record<string, RegionAnswers>,

@@ -101,6 +101,7 @@ export class MemoryAws implements Aws {
 
   readonly api: CloudHsmApi = {
     regions: ['us-east-1', 'eu-west-1', 'ap-south-1'] as RegionName[],
+    accountAt: async () => ACCOUNT,
     enabledRegions: async () => [],
     open: async ({ region, profile }) => ({
       describeClusters: async () => {

@@ -4,6 +4,7 @@ import type {
   CloneFact,
   ClustersNotice,
   ClustersProblem,
+  UnseenOrigin,
 } from '../../common/problems/clusters.js'
 import { counted, cutShort } from '../../common/text.js'
 import type { Advice } from '../error-report.js'
@@ -11,6 +12,7 @@ import { formatFailure, wordsOfFailure } from './aws-failures.js'
 import { ifAnyLost } from './dr-advice.js'
 import { formatCloneFact, formatDoubt } from './lineage.js'
 import { formatProblems, problemAdvice } from './regions.js'
+import type { Words } from './row.js'
 import { type Notices, type Rows, refused, warning } from './row.js'
 
 const explainLineage = (facts: readonly CloneFact[], doubts: readonly CloneDoubt[]): Advice[] => [
@@ -91,10 +93,35 @@ export const CLUSTERS_ROWS: Rows<ClustersProblem> = {
   ]),
 }
 
+const wordsOfOrigin = (unseen: UnseenOrigin): Words => {
+  const cluster = showCluster(unseen.cluster)
+  if (unseen.reason === 'unknown') {
+    return [
+      `can't tell which cluster ${cluster} was cloned from\nAWS didn't list its backup, which may have expired, or be another account's.`,
+    ]
+  }
+  const origin = showCluster(unseen.origin)
+  const headline = `${cluster} is a clone of ${origin}`
+  const effect = 'If that cluster still exists, it keeps its passwords when you change these.'
+  if (unseen.reason === 'other-region') {
+    return [
+      `${headline}\nlockstep has no list of the clusters in that Region. ${effect}`,
+      `To include it, add the destination ${origin}.`,
+    ]
+  }
+  const account = unseen.account === null ? 'another account' : `account ${unseen.account}`
+  return [
+    `${headline}\nIt's in ${account}, which wasn't searched. ${effect}`,
+    `To include it, add the destination PROFILE:${origin}, with a profile of that account.`,
+    'For a job, list both accounts in an --accounts file: see docs/aws-access.md.',
+  ]
+}
+
 export const CLUSTERS_NOTICES: Notices<ClustersNotice> = {
   CLUSTER_COLD: ({ cluster }) => `${showCluster(cluster)} is cold, and isn't included.`,
   CLONES_NOT_CHECKED: ({ problems }) =>
     warning(`Can't check for more clones: ${formatProblems(problems).join('; ')}`),
+  ORIGIN_NOT_SEEN: (unseen) => warning(...wordsOfOrigin(unseen)),
   SEARCH_NARROWED: ({ regions }) => warning(`Searched only ${regions.join(', ')} for more clones.`),
   CLONES_UNVERIFIED: ({ clusters, doubts }) =>
     `Can't verify that ${clusters.map(showCluster).join(' and ')} are clones: ${doubts.map(formatDoubt).join('; ')}`,

@@ -61,7 +61,7 @@ export const LOCKS_ROWS: Rows<LocksProblem> = {
   ),
   LOCK_TABLE: refused("The lock table doesn't exist, or has another key", {
     missing: ({ table, access }) => [
-      `the lock table ${table} doesn't exist`,
+      `the lock table ${table} doesn't exist in this account`,
       'If other hosts use a lock table, check its Region and account.',
       createTable('Otherwise, create it', table.slice(table.indexOf('/') + 1), access),
     ],

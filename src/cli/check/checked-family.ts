@@ -1,6 +1,6 @@
 import type { FamilyCheck } from '../../check/verdict.js'
 import { userKey } from '../../common/hsm-user.js'
-import { firstLine } from '../../common/text.js'
+import { firstLine, formatList } from '../../common/text.js'
 import type { CheckOptions } from '../../family/actions/check.js'
 import { explainError } from '../advice/advise.js'
 import type { CommandLine } from '../command-line.js'
@@ -11,7 +11,7 @@ import { whyOf, wordFinding } from './words.js'
 
 /** Words the check of one family. */
 export const checkedFamily = (
-  { state, regions, password, adminPassword, rotation, findings }: FamilyCheck,
+  { state, regions, password, adminPassword, rotation, findings, searchedOnly }: FamilyCheck,
   options: CheckOptions,
   called: Called,
 ): CheckedFamily => {
@@ -33,6 +33,9 @@ export const checkedFamily = (
       ...notAskedFor(options, called),
       ...keysNotCompared(regions, options),
       ...keysOfCold(regions, options),
+      searchedOnly
+        ? `clones in other accounts or outside ${formatList(searchedOnly)}`
+        : 'clones in other accounts',
     ],
   }
 }

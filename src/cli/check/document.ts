@@ -36,7 +36,7 @@ export interface CheckedFamily {
   readonly rotation: OpenRotation | null
   /** The most severe come first. */
   readonly findings: readonly WordedFinding[]
-  /** What wasn't asked for, such as `keys (--keys)`, and keys that couldn't be compared. */
+  /** What wasn't asked for, such as `keys (--keys)`, and what a check couldn't see. */
   readonly notChecked: readonly string[]
 }
 

@@ -152,7 +152,7 @@ const familySections = ({ regions, findings, notChecked }: CheckedFamily): Conte
   section(
     'findings',
     'Findings',
-    findings.length === 0 ? markup`<p>None.</p>` : findingList(findings),
+    findings.length === 0 ? markup`<p>None in what was checked.</p>` : findingList(findings),
   ),
   notChecked.length > 0 &&
     section(

@@ -1,11 +1,12 @@
 import { activeHsms, type Cluster, isDeleted, originalFirst } from '../../clusters/cluster.js'
 import type { Discovery } from '../../clusters/discovery/discovery.js'
 import { isGap, unansweredIn } from '../../clusters/discovery/region-problems.js'
+import { originNotices } from '../../clusters/discovery/unseen-origins.js'
 import type { CloneEvidence } from '../../clusters/lineage/group.js'
 import { migrationWarnings } from '../../clusters/migration.js'
 import { groupBy } from '../../common/group-by.js'
 import { counted, cutShort } from '../../common/text.js'
-import { formatWarning } from '../catalog/catalog.js'
+import { formatNotice, formatWarning } from '../catalog/catalog.js'
 import { formatCloneFact, formatDoubt } from '../catalog/lineage.js'
 import { formatProblems, problemAdvice } from '../catalog/regions.js'
 import { renderNext, resolveAdvice } from '../error-report.js'
@@ -13,8 +14,8 @@ import { columns, paint } from '../terminal/style.js'
 
 /** `clusters list`: each group of clones, then the clusters without clones. */
 export const renderClusters = (discovery: Discovery, verbose: boolean): string[] => {
-  const limit = unansweredIn(discovery).length > 0 ? ' in the Regions that answered' : ''
-  if (discovery.clusters.length === 0) return [`No clusters found${limit}`]
+  const limit = unansweredIn(discovery).length > 0 ? 'in the Regions that answered' : 'from here'
+  if (discovery.clusters.length === 0) return [`No clusters seen ${limit}`]
   const groups = discovery.families.map(({ clusterIds, evidence }) => ({
     members: discovery.clusters
       .filter(({ clusterId }) => clusterIds.includes(clusterId))
@@ -31,16 +32,28 @@ export const renderClusters = (discovery: Discovery, verbose: boolean): string[]
     ...(verbose ? formatEvidence(evidence, members.length).map((text) => `  Why: ${text}`) : []),
   ]
   const single = groups.flatMap(({ members }) => (members.length === 1 ? members : []))
+  const hasOrigin = ({ clusterId }: Cluster) =>
+    discovery.unseenOrigins?.some(({ cluster }) => cluster.clusterId === clusterId)
+  const cloned = single.filter(hasOrigin)
+  const alone = single.filter((cluster) => !hasOrigin(cluster))
   return [
     ...groups
       .filter(({ members }) => members.length > 1)
       .flatMap(({ members, evidence }) =>
         section(`${members.length} clones of each other`, members, evidence),
       ),
-    ...(single.length === 0 ? [] : section(`No clone found${limit}`, single)),
+    ...(cloned.length === 0
+      ? []
+      : section("Cloned from a cluster that isn't seen from here", cloned)),
+    ...(alone.length === 0 ? [] : section(`No clone seen ${limit}`, alone)),
+    ...renderOrigins(discovery),
     ...migrationWarnings(discovery.clusters, new Date()).map((notice) => formatWarning(notice)),
   ]
 }
+
+/** The warnings about clones that the search couldn't have listed. */
+export const renderOrigins = (discovery: Discovery): string[] =>
+  originNotices(discovery, discovery.clusters).map((notice) => formatNotice(notice))
 
 /** One line for each cluster. `verbose` adds one for each HSM. */
 export const clusterRows = (clusters: readonly Cluster[], verbose = false): readonly string[] => {
@@ -105,7 +118,7 @@ export const renderSearched = ({ asked, searchedOnly, problems }: Discovery): st
     ? `only ${searchedOnly.join(', ')}`
     : counted(regionsOf(asked).length, 'Region')
   const optIn = regionsOf(problems.filter((problem) => !isGap(problem)))
-  return `Searched ${searched}.${optIn.length > 0 ? ` Not enabled for these credentials: ${cutShort(optIn)}.` : ''}`
+  return `Searched ${searched}. Other accounts weren't searched.${optIn.length > 0 ? ` Not enabled for these credentials: ${cutShort(optIn)}.` : ''}`
 }
 
 /** For stderr: what AWS didn't answer, and what to do about it. */

@@ -1,10 +1,13 @@
 import { CloudHSMV2Client, CloudHsmServiceException } from '@aws-sdk/client-cloudhsm-v2'
 import { StandardRetryStrategy } from '@smithy/core/retry'
 import type { RetryErrorInfo, StandardRetryToken } from '@smithy/types'
+import { accountOf } from '../../aws/access.js'
+import { callerOf } from '../../aws/caller.js'
 import { clientOptions } from '../../aws/client-options.js'
 import { listEnabledRegions } from '../../aws/enabled-regions.js'
 import { ApiFailure, failureOf } from '../../aws/failure.js'
 import type { SignIn } from '../../aws/sign-in/credentials.js'
+import { within } from '../../aws/timeout.js'
 import { LockstepError } from '../../common/errors.js'
 import type { RegionName } from '../../common/ids.js'
 import type { SilenceWatch } from '../../common/silence.js'
@@ -22,6 +25,9 @@ export interface CallLimits {
 }
 
 const DEFAULT_LIMITS: CallLimits = { callMs: 10_000, placeMs: 30_000, attempts: 4 }
+
+/** A network may have no route to STS. */
+const ACCOUNT_MS = 2_000
 
 interface Options {
   readonly signIn: SignIn
@@ -54,6 +60,11 @@ export class AwsCloudHsmApi implements CloudHsmApi {
       retryStrategy: new CloudHsmRetries(attempts),
     })
     return new RegionApi(client, place, placeMs, this.options.watch)
+  }
+
+  async accountAt(place: Place, endpointUrl?: string): Promise<string | null> {
+    const ask = () => callerOf(this.options.signIn, { ...place, endpointUrl })
+    return accountOf(place.roleArn ?? (await within(ACCOUNT_MS, ask).catch(() => null)))
   }
 
   enabledRegions(place: Place, endpointUrl?: string): Promise<readonly RegionName[]> {

@@ -66,7 +66,11 @@ export class RegionApi implements PlaceApi {
       const missing = backupIds.filter((id) => !own.some(({ BackupId }) => BackupId === id))
       // AWS lists the backups that other accounts share separately.
       const shared = await this.#findBackups(missing, true)
-      return [...own, ...shared].map((backup) => toBackupRecord(backup, this.place.region))
+      const toRecord = (backup: Backup) => toBackupRecord(backup, this.place.region)
+      return [
+        ...own.map(toRecord),
+        ...shared.map((backup): BackupRecord => ({ ...toRecord(backup), isShared: true })),
+      ]
     })
   }
 

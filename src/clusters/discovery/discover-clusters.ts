@@ -15,6 +15,7 @@ import {
 import { type Discovery, groupDiscovery } from './discovery.js'
 import type { CloudHsmApi, DiscoveryScope, Place, PlaceApi } from './ports.js'
 import { identityKey, placesOf } from './scope.js'
+import { findUnseenOrigins } from './unseen-origins.js'
 
 /** What one Region returned to one identity. */
 interface Answer {
@@ -58,7 +59,13 @@ export const discoverClusters = async (
   if (answers.every(({ clusters }) => clusters === null)) throw noRegionAnswered(found.problems)
 
   const backups = await followCopies(answers, found.clusters, open)
-  const discovery = groupDiscovery({ ...found, backups, ...narrowed })
+  const grouped = groupDiscovery({ ...found, backups, ...narrowed })
+  const unseenOrigins = await findUnseenOrigins(grouped, {
+    answered: answers.filter(({ clusters }) => clusters !== null).map(({ place }) => place),
+    without: scope.without ?? [],
+    accountAt: cachedAccounts(api, scope),
+  })
+  const discovery = { ...grouped, unseenOrigins }
   if (!scope.withEveryBackup) return discovery
   const listed = answers.flatMap(({ everyBackup }) => everyBackup)
   return {
@@ -81,6 +88,16 @@ export const discoverNeededFirst = async (api: CloudHsmApi, scope: DiscoveryScop
     groupDiscovery({ ...findingsOf(answers), backups: answers.flatMap(({ backups }) => backups) }),
   )
   return { first: await Promise.race([first, whole]), whole }
+}
+
+/** All places of one identity share a request. */
+const cachedAccounts = (api: CloudHsmApi, { endpointUrl }: DiscoveryScope) => {
+  const accounts = new Map<string, Promise<string | null>>()
+  return (place: Place) => {
+    const account = accounts.get(identityKey(place)) ?? api.accountAt(place, endpointUrl)
+    accounts.set(identityKey(place), account)
+    return account
+  }
 }
 
 const findingsOf = (answers: readonly Answer[]) => ({

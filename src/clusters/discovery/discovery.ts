@@ -1,6 +1,6 @@
 import { LockstepError } from '../../common/errors.js'
 import type { RegionName } from '../../common/ids.js'
-import type { DiscoveryProblem } from '../../common/problems/clusters.js'
+import type { DiscoveryProblem, UnseenOrigin } from '../../common/problems/clusters.js'
 import { nearest } from '../../common/text.js'
 import {
   type Cluster,
@@ -21,6 +21,8 @@ export interface Discovery extends CloneGroups {
   readonly problems: readonly DiscoveryProblem[]
   /** The backups that the clusters were created from. */
   readonly backups: readonly BackupRecord[]
+  /** It's set once the whole search has ended. */
+  readonly unseenOrigins?: readonly UnseenOrigin[]
   /** Set if the scope has `withEveryBackup`. */
   readonly everyBackup?: readonly ClusterBackup[]
   /** Set if the scope or `LOCKSTEP_REGIONS` excluded Regions that have CloudHSM. */

@@ -63,4 +63,6 @@ export interface CloudHsmApi {
    * optional.
    */
   enabledRegions(place: Place, endpointUrl?: string): Promise<readonly RegionName[]>
+  /** The account of the place's identity. It's null if STS doesn't say so at once. */
+  accountAt(place: Place, endpointUrl?: string): Promise<string | null>
 }

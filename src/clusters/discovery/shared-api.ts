@@ -25,6 +25,8 @@ export const sharedApi = (api: CloudHsmApi, askOnce: AskOnce): CloudHsmApi => ({
     }
   },
 
+  accountAt: (place, endpointUrl) =>
+    askOnce([identityKey(place), endpointUrl, 'account'], () => api.accountAt(place, endpointUrl)),
   enabledRegions: (place, endpointUrl) =>
     askOnce([identityKey(place), endpointUrl, place.region, 'Regions'], () =>
       api.enabledRegions(place, endpointUrl),

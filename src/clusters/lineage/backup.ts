@@ -7,6 +7,8 @@ export interface BackupRecord {
   readonly region: RegionName
   /** From the backup's ARN; null if AWS doesn't send one. */
   readonly account: string | null
+  /** It's set if AWS lists it only among those that other accounts share. */
+  readonly isShared?: true
   readonly clusterId: string | null
   /** The three `source` fields are set only on a copy from another Region. */
   readonly sourceRegion: string | null
@@ -42,6 +44,10 @@ export interface Origin {
   readonly original: string
   /** The cluster that was backed up. */
   readonly parentId: string | null
+  /** That cluster's Region and account. A backup can't be copied to another account. */
+  readonly region: string
+  readonly account: string | null
+  readonly isShared: boolean
 }
 
 /** Limits a circular chain in a malformed answer. */
@@ -58,7 +64,13 @@ export const originOf = (
     const { sourceRegion, sourceBackup } = record
     const source =
       sourceRegion && sourceBackup ? { region: sourceRegion, backupId: sourceBackup } : undefined
-    origin = { original: backupKey(source ?? record), parentId: backedUpIn(record) }
+    origin = {
+      original: backupKey(source ?? record),
+      parentId: backedUpIn(record),
+      region: sourceRegion ?? record.region,
+      account: record.account,
+      isShared: record.isShared === true,
+    }
     record = source && lookup(source.region, source.backupId)
   }
   return origin

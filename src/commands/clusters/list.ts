@@ -37,6 +37,7 @@ export default class ClustersList extends FamilyCommand {
       backups,
       problems: problemsJson(problems),
       regions: asked,
+      unseenOrigins: discovery.unseenOrigins,
     }
   }
 

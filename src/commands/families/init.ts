@@ -4,7 +4,7 @@ import { checkNewFile, familiesIn, firstSteps, writeNewFile } from '../../cli/fa
 import { FamilyCommand } from '../../cli/family-command.js'
 import * as shared from '../../cli/flags.js'
 import { noteWorkDone } from '../../cli/terminal/output.js'
-import { renderProblems, renderSearched } from '../../cli/views/clusters.js'
+import { renderOrigins, renderProblems, renderSearched } from '../../cli/views/clusters.js'
 import { problemsJson } from '../../cli/views/clusters-json.js'
 import { renderNewFile } from '../../cli/views/families.js'
 import { isDeleted, isEmpty, showCluster } from '../../clusters/cluster.js'
@@ -60,6 +60,7 @@ export default class FamiliesInit extends FamilyCommand {
         .filter(isEmpty)
         .map((cluster) => `${showCluster(cluster)} has no HSMs, and is listed as cold.`),
       ...empty.map((cluster) => `${showCluster(cluster)} has no HSMs, and isn't included.`),
+      ...renderOrigins(discovery),
       searched,
       ...(families.length > 1 ? [RENAME] : []),
     ]
@@ -69,6 +70,14 @@ export default class FamiliesInit extends FamilyCommand {
       name,
       clusters: clusters.map(showCluster),
     }))
-    return { path, schema, families: written, problems: problemsJson(discovery.problems), next }
+    return {
+      path,
+      schema,
+      families: written,
+      problems: problemsJson(discovery.problems),
+      regions: discovery.asked,
+      unseenOrigins: discovery.unseenOrigins,
+      next,
+    }
   }
 }

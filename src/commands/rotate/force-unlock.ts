@@ -29,6 +29,6 @@ export default class RotateForceUnlock extends FamilyCommand {
     const where = lock ? `in ${lock.table}` : 'on this host. To check a lock table, add --lock.'
     const what = removed.length === 0 ? 'Found no lock to remove' : `Unlocked ${removed.join(', ')}`
     this.log(`${what} ${where}`)
-    return { rotationId: rotationId ?? null, removed }
+    return { rotationId: rotationId ?? null, removed, table: lock?.table ?? null }
   }
 }

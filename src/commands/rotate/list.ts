@@ -6,6 +6,9 @@ import { paint } from '../../cli/terminal/style.js'
 import { renderTable } from '../../cli/terminal/table.js'
 import type { Summary } from '../../rotation/history/summary.js'
 
+const NONE_HERE = `This host's state folder has no journal of a rotation.
+For one that ran elsewhere, give its family to "lockstep rotate status".`
+
 export default class RotateList extends FamilyCommand {
   static override summary = 'List the rotations that ran on this host.'
   static override description =
@@ -21,7 +24,7 @@ export default class RotateList extends FamilyCommand {
       rotationId,
       error: errorOf(problem, this.line),
     }))
-    if (rotations.length + unreadable.length === 0) this.log('No rotation has run on this host.')
+    if (rotations.length + unreadable.length === 0) this.log(NONE_HERE)
     if (rotations.length > 0) {
       this.log(renderTable(['ROTATION', 'FAMILY', 'USERS', 'OUTCOME'], rotations.map(rowOf)))
     }

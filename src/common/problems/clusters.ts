@@ -19,6 +19,19 @@ export interface ClusterInRegion {
   readonly region: string
 }
 
+/** A cluster was created from a backup of one that the search couldn't have listed. */
+export type UnseenOrigin = Readonly<
+  /** `account` owns the backup. It's null if AWS didn't say. */
+  | {
+      reason: 'other-account' | 'other-region'
+      cluster: ClusterInRegion
+      origin: ClusterInRegion
+      account: string | null
+    }
+  /** AWS didn't list the backup. */
+  | { reason: 'unknown'; cluster: ClusterInRegion }
+>
+
 /** What AWS shows about two clusters. Fingerprints are SHA-256, and `backup` is `region/id`. */
 export type CloneFact = Readonly<
   | { reason: 'same-certificate'; fingerprint: string }
@@ -83,6 +96,7 @@ export type ClustersNotice =
   | { code: 'CLUSTER_COLD'; cluster: ClusterInRegion }
   /** The problems have one cause. */
   | { code: 'CLONES_NOT_CHECKED'; problems: readonly DiscoveryProblem[] }
+  | ({ code: 'ORIGIN_NOT_SEEN' } & UnseenOrigin)
   | { code: 'SEARCH_NARROWED'; regions: readonly string[] }
   | {
       code: 'CLONES_UNVERIFIED'

@@ -10,6 +10,7 @@ import {
 } from '../../clusters/cluster.js'
 import { type Discovery, findCluster } from '../../clusters/discovery/discovery.js'
 import { unansweredIn } from '../../clusters/discovery/region-problems.js'
+import { originNotices } from '../../clusters/discovery/unseen-origins.js'
 import { findAccount, findLocations } from '../../clusters/open-aws.js'
 import { hasCode, LockstepError } from '../../common/errors.js'
 import type { UserKey } from '../../common/hsm-user.js'
@@ -166,6 +167,7 @@ const listHsms = async (context: Context<Services>): Promise<Hsms> => {
   const clusters = found.filter((answer) => 'hsms' in answer)
   requireDistinctAddresses(clusters)
   checkClones(discovery, clusters, 'warn').forEach(notify)
+  originNotices(discovery, all).forEach(notify)
   for (const { clusterId, region } of otherClones(discovery, refs)) {
     notify({ code: 'CLONE_NOT_INCLUDED', clusterId, region })
   }

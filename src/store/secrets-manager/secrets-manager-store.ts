@@ -438,10 +438,14 @@ class SecretsManagerStore implements Store {
 
   readonly #connect: Connect = (region) => {
     const { aws, clock, clientIn } = this.connection
-    const client = region === this.connection.region ? this.connection.client : clientIn?.(region)
+    const isHome = region === this.connection.region
+    const throttling = isHome ? this.connection.throttling : undefined
+    const client = isHome ? this.connection.client : clientIn?.(region)
     const access = { ...accessOf(this.connection), region }
     const connect = async () =>
-      client ? { ...access, client, clock } : { ...(await connectTo(aws, access)), clock }
+      client
+        ? { ...access, client, throttling, clock }
+        : { ...(await connectTo(aws, access)), clock }
     const connecting = this.#connections.get(region) ?? connect()
     this.#connections.set(region, connecting)
     return connecting

@@ -106,7 +106,11 @@ export const RUN_ROWS: RotationRows<Exclude<RunProblem, { code: 'EXTERNAL' }>> =
   },
   NO_ROTATION: {
     meaning: 'Neither the journal directory nor the store has the rotation',
-    message: () => ['no rotation found'],
+    message: (_, situation) => [
+      situation.line.family === null && !situation.has('store')
+        ? 'no rotation found on this host'
+        : 'no rotation found on this host or in the store',
+    ],
     next: (_, situation) => [
       situation.line.family === null &&
         situation.typed('store').length === 0 &&

@@ -152,9 +152,9 @@ export const ADMIN_ROWS: RotationRows<AdminProblem> = {
 /** A user can't be changed or verified. */
 export const USER_ROWS: RotationRows<UserProblem> = {
   USER_NOT_FOUND: {
-    meaning: 'No HSM has the user',
+    meaning: 'None of the HSMs that were asked has the user',
     message: ({ user, similar }) => [
-      `no HSM has the user ${user}`,
+      `none of the HSMs that were asked has the user ${user}`,
       similar.length === 0 ? '' : `Did you mean ${similar.join(' or ')}?`,
     ],
     next: (_, situation) => [step('List the users', situation.onClusters('users list'))],
