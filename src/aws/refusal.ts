@@ -35,7 +35,9 @@ export const readRefusal = (name: string, message: string, status?: number): Ref
   const text = `${name}: ${message}`.slice(0, MAX_LENGTH)
   const why = status === 429 ? 'throttled' : PATTERNS.find(([, words]) => words.test(text))?.[0]
   if (why === undefined) return null
-  const policy = POLICIES.find((kind) => text.includes(kind))
+  const policy = POLICIES.find((kind) =>
+    new RegExp(` ${kind.replaceAll('-', '[- ]')}`, 'i').test(text),
+  )
   const action = ACTION.exec(text)?.[1]
   const keyArn = KEY_ARN.exec(text)?.[0]
   return { why, ...(policy && { policy }), ...(action && { action }), ...(keyArn && { keyArn }) }

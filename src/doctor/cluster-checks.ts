@@ -2,6 +2,7 @@ import { probeHsm } from '../client-config/addresses.js'
 import { PORTS } from '../client-config/config-file.js'
 import { activeHsms, type Cluster } from '../clusters/cluster.js'
 import { unansweredIn } from '../clusters/discovery/region-problems.js'
+import type { Notice } from '../common/problems/problem.js'
 import {
   caught,
   type Finding,
@@ -35,16 +36,18 @@ export const checkClusters: Check = async (job, shared) => {
   return [...ports, ...planned]
 }
 
+/** These warnings of a plan come from what AWS lets this host's identity see or do. */
+const SHOWN: readonly Notice['code'][] = ['ORIGIN_NOT_SEEN', 'REPLICA_FAILED']
+
 const checkPlan = async (job: Job): Promise<Finding[]> => {
   const { summary, preview } = await job.plan()
   if (summary.problems.length > 0) return [failure({ code: 'PLAN_STOPPED', summary })]
 
-  // What this host's credentials can't see is a fact about the host.
-  const unseen = (preview?.warnings ?? []).filter(({ code }) => code === 'ORIGIN_NOT_SEEN')
+  const notices = (preview?.warnings ?? []).filter(({ code }) => SHOWN.includes(code))
   const needed = Math.max(0, ...(preview?.plan.quorums.map((quorum) => quorum.needed) ?? []))
   return [
     ok({ code: 'PLAN_PASSED' }),
-    ...unseen.map((notice) => warning({ code: 'NOTICE', notice })),
+    ...notices.map((notice) => warning({ code: 'NOTICE', notice })),
     ...(needed > 0 ? [notChecked({ code: 'KEYS_NOT_TRIED', needed })] : []),
   ]
 }

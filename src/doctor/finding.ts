@@ -17,7 +17,7 @@ export type Caught =
   /** A rotation would show this warning. */
   | { code: 'NOTICE'; notice: Notice }
   /** A rotation would stop on any host. A check of the family says more. */
-  | { code: 'FAMILY_IN_THE_WAY'; cause: Problem['code'] }
+  | { code: 'FAMILY_IN_THE_WAY'; problem: Problem; summary: Summary | null }
   | { code: 'AWS_FAILED'; failure: AwsFailure; identity?: Identity }
   | { code: 'TIMED_OUT'; limitMs: number }
   | { code: 'BUG'; error: string }
@@ -152,7 +152,8 @@ const problemOf = (finding: Finding): Problem | undefined => {
  * has stopped didn't pass.
  */
 export const aboutThisHost = (finding: Finding): Finding => {
-  const cause = problemOf(finding)?.code
-  if (cause === undefined || !OF_THE_FAMILY.includes(cause)) return finding
-  return warning({ code: 'FAMILY_IN_THE_WAY', cause })
+  const problem = problemOf(finding)
+  if (problem === undefined || !OF_THE_FAMILY.includes(problem.code)) return finding
+  const summary = finding.code === 'PLAN_STOPPED' ? finding.summary : null
+  return warning({ code: 'FAMILY_IN_THE_WAY', problem, summary })
 }

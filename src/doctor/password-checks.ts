@@ -1,11 +1,14 @@
 import { existsSync } from 'node:fs'
 import { LockstepError } from '../common/errors.js'
 import type { UserKey } from '../common/hsm-user.js'
+import type { RegionName } from '../common/ids.js'
 import type { Notify } from '../common/problems/problem.js'
+import { refusalBehind } from '../common/recorded-problems.js'
 import { absolutePath } from '../host/folders.js'
 import { readRotations } from '../rotation/history/history.js'
 import { journalDirectory } from '../rotation/journal/journal-directory.js'
 import { readPasswords } from '../rotation/passwords/passwords.js'
+import { secretsOf } from '../rotation/record/alternate.js'
 import { secretSource } from '../secrets/secret-source.js'
 import { checkStoreFile } from '../store/file-store.js'
 import type { Store } from '../store/store.js'
@@ -90,6 +93,7 @@ export const checkStore: Check = async (job, shared) => {
     const unknown = passwords.find(({ old }) => old === null)
     return [
       ok({ code: 'STORE_READABLE', store: store.description }),
+      ...(await checkReplicas(job, store)),
       ...checkRollback(job, unknown?.inUse),
     ]
   }
@@ -98,6 +102,19 @@ export const checkStore: Check = async (job, shared) => {
   await checkStoreFile(path)
   if (existsSync(path)) return [notChecked({ code: 'STORE_NOT_OPENED' })]
   return [ok({ code: 'STORE_CREATABLE', store: path }), ...checkRollback(job, job.users[0])]
+}
+
+/** Each Region has its own KMS key, and may have other policies. `check` reports a silent one. */
+const checkReplicas = async (job: Job, store: Store): Promise<readonly Finding[]> => {
+  const reads = secretsOf(job).flatMap((secret) =>
+    (store.replicaRegions?.(secret) ?? [])
+      .filter((region) => job.clusters.some((cluster) => cluster.region === region))
+      .map((region) => store.readCopy?.(secret, region as RegionName)),
+  )
+  return (await Promise.all(reads))
+    .filter((copy) => copy?.kind === 'unreadable')
+    .filter(({ problem }) => refusalBehind(problem) !== undefined)
+    .map(({ problem }) => failure({ code: 'PROBLEM', problem }))
 }
 
 /** @param user one whose old password isn't in the store */

@@ -631,7 +631,7 @@ test('runs that end before they move a label leave one temporary label, which th
   intercept('UpdateSecretVersionStage', async () => ({ __type: 'AccessDeniedException' }))
   for (const name of ['a', 'b', 'c']) {
     expect(await messageFrom(open().put(APP, 'pending', versionOf(name), null))).toContain(
-      'Access denied',
+      'AccessDenied',
     )
   }
   expect(await stages()).toEqual(['AWSCURRENT', 'LOCKSTEP_NEW'])
@@ -774,7 +774,7 @@ test("a state that is damaged or can't be decrypted is unreadable, but a passing
   failFor(idOf('kept'), 'DecryptionFailure')
   expect((await open().readState(APP))?.kept).toBeNull()
   failFor(idOf('kept'), 'AccessDeniedException')
-  expect(await messageFrom(open().readState(APP))).toContain('Access denied')
+  expect(await messageFrom(open().readState(APP))).toContain('AccessDenied')
   await otherToolPuts({ lockstepState: { kept: [] } }, ['LOCKSTEP_STATE'])
   expect((await open().readState(APP))?.kept).toBeNull()
 })

@@ -1,3 +1,5 @@
+import { refusalBehind } from '../../common/recorded-problems.js'
+import { adviceOnRefusal } from './refusals.js'
 import { basename } from 'node:path'
 import { showCluster } from '../../clusters/cluster.js'
 import type { FamilyNotice, FamilyProblem, FileMistake } from '../../common/problems/family.js'
@@ -244,7 +246,7 @@ export const FAMILY_NOTICES: Notices<FamilyNotice<Problem>> = {
   NEW_STORE: ({ path, key }) =>
     `${basename(path)} will be a new store. Without its ${key}, its passwords are lost.`,
   WRONG_STORE_KEY: ({ problem }, _, nested) => nested(problem)[0],
-  STORE_NOT_READ: ({ problem }, _, nested) => warning(nested(problem)[0]),
+  STORE_NOT_READ: ({ problem }, _, nested) => warning(nested(problem)[0], ...adviceOnRefusal(refusalBehind(problem))),
   JOURNAL_NOT_USED: ({ problem }, _, nested) => warning(...nested(problem)),
   ONLY_IN_JOURNAL: () =>
     warning("the store doesn't have this rotation. Only this host's journal says this."),

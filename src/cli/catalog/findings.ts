@@ -1,7 +1,7 @@
 import { showCluster } from '../../clusters/cluster.js'
 import type { AwsFailure } from '../../common/problems/aws-failure.js'
 import { refusalOf } from '../../common/problems/aws-failure.js'
-import { counted, shellWord } from '../../common/text.js'
+import { counted, firstLine, shellWord } from '../../common/text.js'
 import type {
   AwsFact,
   Caught,
@@ -44,7 +44,17 @@ const SUBJECTS: Readonly<Record<string, string>> = { clock: 'AWS', clusters: 'th
 const CAUGHT: Table<Caught> = {
   PROBLEM: ({ problem }, { start }) => wordsFor(problem, new Situation(null, start, [problem])),
   NOTICE: ({ notice }, { start }) => [formatWarning(notice, start)],
-  FAMILY_IN_THE_WAY: ({ cause }) => [`a rotation would stop on any host, with ${cause}`],
+  FAMILY_IN_THE_WAY: ({ problem, summary }, { start }) => {
+    const [message, first] = wordsFor(problem, new Situation(summary, start, [problem]))
+    // A change of the settings ends these two. For any other, `check` has the advice.
+    const isSetting =
+      problem.code === 'CLONE_NOT_LISTED' ||
+      ('state' in problem && problem.state === 'without HSMs')
+    return [
+      `a rotation would stop on any host, with ${problem.code}\nReason: ${firstLine(message)}`,
+      ...(isSetting && first ? [first] : []),
+    ]
+  },
   AWS_FAILED: ({ failure, identity }, { id }) => {
     const [message, ...next] = wordsOfFailure(failure)
     const subject = identity === undefined ? (SUBJECTS[id] ?? id) : nameOf(identity)

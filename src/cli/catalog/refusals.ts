@@ -18,14 +18,14 @@ export interface RefusedCall {
 }
 
 const PLACES: Readonly<Record<NonNullable<Refusal['policy']>, string>> = {
-  'identity-based policy': 'the IAM policy of your role or user',
-  'resource-based policy': "the resource's own policy",
-  'service control policy': "your organization's service control policy",
-  'resource control policy': "the resource control policy of the resource's organization",
-  'permissions boundary': 'the permissions boundary of your role or user',
-  'session policy': 'the session policy of these credentials',
-  'VPC endpoint policy': 'the policy of the VPC endpoint that this host uses',
-  'role trust policy': "the role's trust policy",
+  'identity-based-policy': 'the IAM policy of your role or user',
+  'resource-based-policy': "the resource's own policy",
+  'service-control-policy': "your organization's service control policy",
+  'resource-control-policy': "the resource control policy of the resource's organization",
+  'permissions-boundary': 'the permissions boundary of your role or user',
+  'session-policy': 'the session policy of these credentials',
+  'vpc-endpoint-policy': 'the policy of the VPC endpoint that this host uses',
+  'role-trust-policy': "the role's trust policy",
 }
 
 const CONDITION = "If that is allowed already, the request doesn't meet a Condition there."
@@ -66,8 +66,8 @@ const CURES: Readonly<Record<Refusal['why'], Cure>> = {
       region: access?.region,
     }),
   ],
-  'not-allowed': ({ policy = 'identity-based policy', action = 'the request' }, call) => [
-    ...(policy === 'identity-based policy' && call.allow
+  'not-allowed': ({ policy = 'identity-based-policy', action = 'the request' }, call) => [
+    ...(policy === 'identity-based-policy' && call.allow
       ? call.allow
       : [`Allow ${action} in ${PLACES[policy]}.`]),
     CONDITION,

@@ -141,8 +141,8 @@ export const SECRETS_ROWS: Rows<SecretsProblem> = {
     'not-json': (problem) => [inSecret(problem, `isn't JSON, so it has no key "${problem.key}"`)],
     'no-text': (problem) => [inSecret(problem, `has no text under the key "${problem.key}"`)],
     'not-found': (problem) => [
-      inSecret(problem, `isn't in ${problem.region} of this account, or has no value`),
-      'Check its name and account. For another Region, use its ARN.',
+      inSecret(problem, `isn't in ${problem.region}`),
+      'Check its name and account, and that it has a value. For another Region, use its ARN.',
     ],
     failed: (problem) => {
       const { secretId, access } = problem

@@ -2,14 +2,14 @@ import * as z from 'zod'
 
 /** The kinds of policy that can deny a request, in IAM's words. */
 export const POLICIES = [
-  'identity-based policy',
-  'resource-based policy',
-  'service control policy',
-  'resource control policy',
-  'permissions boundary',
-  'session policy',
-  'VPC endpoint policy',
-  'role trust policy',
+  'identity-based-policy',
+  'resource-based-policy',
+  'service-control-policy',
+  'resource-control-policy',
+  'permissions-boundary',
+  'session-policy',
+  'vpc-endpoint-policy',
+  'role-trust-policy',
 ] as const
 
 /** What a record or a journal keeps of a refusal. Others can write those, so it has only codes. */

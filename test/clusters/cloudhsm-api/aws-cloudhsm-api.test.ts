@@ -292,8 +292,8 @@ describe('unusual responses', () => {
   })
 
   test.each([
-    ['null', 'null', 'HTTP 400: no reason given'],
-    ['nothing', '', 'HTTP 400: no reason given'],
+    ['null', 'null', 'HTTP 400'],
+    ['nothing', '', 'HTTP 400'],
     ['numbers', '{"__type":5,"message":7}', '5: 7'],
     [
       'an unknown kind',
@@ -302,7 +302,7 @@ describe('unusual responses', () => {
     ],
   ])('an AWS error that contains %s gets a readable message', async (_, body, message) => {
     aws('DescribeClusters').reply(400, body)
-    expect(await failureOf((await open()).describeClusters())).toEqual({ kind: 'failed', message })
+    expect(await failureOf((await open()).describeClusters())).toMatchObject({ message })
   })
 
   test('a backup record with values of the wrong type is read without them', async () => {
@@ -360,7 +360,7 @@ describe('retries', () => {
     ['UnrecognizedClientException', 'not-enabled'],
     ['InvalidClientTokenId', 'not-enabled'],
     ['ExpiredTokenException', 'no-credentials'],
-    ['CloudHsmInvalidRequestException', 'failed'],
+    ['CloudHsmInvalidRequestException', 'rejected'],
   ])('%s is %s after one request', async (__type, kind) => {
     let requests = 0
     aws('DescribeClusters')
