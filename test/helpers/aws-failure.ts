@@ -1,4 +1,4 @@
-import { failureOf } from '../../src/aws/failure.js'
+import { awsErrorOf, failureOf } from '../../src/aws/failure.js'
 import { wordsOfFailure } from '../../src/cli/catalog/aws-failures.js'
 import type { AwsFailure } from '../../src/common/problems/aws-failure.js'
 
@@ -7,7 +7,10 @@ export const awsFailure = (
   kind: AwsFailure['kind'],
   message: string,
   name: string | null = null,
-): AwsFailure => ({ kind, cause: { reason: 'error', error: { name, message } } })
+): AwsFailure => ({
+  kind,
+  cause: { reason: 'error', error: awsErrorOf({ name: name ?? 'Error', message }) },
+})
 
 /** What a call to AWS threw, as the catalog words it. */
 export const wordedFailure = (error: unknown) => {

@@ -1,14 +1,14 @@
-import { refusalBehind } from '../../common/recorded-problems.js'
-import { adviceOnRefusal } from './refusals.js'
 import { basename } from 'node:path'
 import { showCluster } from '../../clusters/cluster.js'
 import type { FamilyNotice, FamilyProblem, FileMistake } from '../../common/problems/family.js'
 import type { Problem } from '../../common/problems/problem.js'
+import { refusalBehind } from '../../common/recorded-problems.js'
 import { cutShort, formatDay, formatDuration, formatTime, nearest } from '../../common/text.js'
 import { FAMILIES_FILE } from '../../family/file/read-families.js'
 import { type CommandLine, commandWithFile, formatCommand } from '../command-line.js'
 import type { Advice } from '../error-report.js'
 import { formatFault } from './file-faults.js'
+import { adviceOnRefusal } from './refusals.js'
 import {
   type Nested,
   type Notices,
@@ -246,7 +246,8 @@ export const FAMILY_NOTICES: Notices<FamilyNotice<Problem>> = {
   NEW_STORE: ({ path, key }) =>
     `${basename(path)} will be a new store. Without its ${key}, its passwords are lost.`,
   WRONG_STORE_KEY: ({ problem }, _, nested) => nested(problem)[0],
-  STORE_NOT_READ: ({ problem }, _, nested) => warning(nested(problem)[0], ...adviceOnRefusal(refusalBehind(problem))),
+  STORE_NOT_READ: ({ problem }, _, nested) =>
+    warning(nested(problem)[0], ...adviceOnRefusal(refusalBehind(problem))),
   JOURNAL_NOT_USED: ({ problem }, _, nested) => warning(...nested(problem)),
   ONLY_IN_JOURNAL: () =>
     warning("the store doesn't have this rotation. Only this host's journal says this."),
