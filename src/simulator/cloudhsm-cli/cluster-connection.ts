@@ -1,3 +1,4 @@
+import { randomInt } from 'node:crypto'
 import { CLIENT_PORT, type Hello, type HsmRequest } from '../hsm/protocol.js'
 import { type HsmReply, refused, STATUS } from '../hsm/status.js'
 import type { UserType } from '../hsm/user.js'
@@ -40,7 +41,7 @@ export class ClusterConnection {
   /** Connects to the configured HSMs, and then to those that they report. @throws {PlainOutput} */
   static async open(
     host: Host,
-    { servers, allowsOneHsm }: ConfiguredCluster,
+    { servers, allowsOneHsm, hasClientCertificate }: ConfiguredCluster,
     settings: Settings,
   ): Promise<ClusterConnection> {
     const connect = async (address: HsmAddress): Promise<HsmConnection[]> => {
@@ -51,8 +52,10 @@ export class ClusterConnection {
         settings.hostAddress,
       )
       if (typeof hsm !== 'string') {
-        if (!hsm.hello.limited) return [hsm]
+        const isRejected = hsm.hello.enforcesMtls && !hasClientCertificate
+        if (!hsm.hello.limited && !isRejected) return [hsm]
         hsm.close()
+        if (isRejected) throw fatal(TEXTS.disconnected)
       }
       if (settings.cliUnreachable === 'fail') throw fatal(TEXTS.cannotConnect)
       return []
@@ -102,12 +105,13 @@ export class ClusterConnection {
   sendForRole(
     role: Role,
     request: (type: UserType, hsmIndex: number) => HsmRequest,
+    hsms = this.hsms,
   ): Promise<HsmReply[]> {
     return Promise.all(
-      this.hsms.map(async (hsm, index) => {
+      hsms.map(async (hsm) => {
         let first: HsmReply | undefined
         for (const type of ROLE_TYPES[role]) {
-          const reply = await this.#sendTo<object>(hsm, request(type, index))
+          const reply = await this.#sendTo<object>(hsm, request(type, this.hsms.indexOf(hsm)))
           if (reply.ok || !UNKNOWN_USER_CODES.includes(reply.status.code)) return reply
           first ??= reply
         }
@@ -122,7 +126,7 @@ export class ClusterConnection {
    */
   async logIn({ password, role, username: name, signatures }: Login): Promise<void> {
     if (this.user) throw new CommandFailed(ASSUMED.alreadyLoggedIn)
-    const replies = await this.sendForRole(role, (type, index) => {
+    const replies = await this.#sendLogin(role, (type, index) => {
       return { op: 'login', type, name, password, signature: signatures?.[index] }
     })
     const refusals = refusalsIn(replies)
@@ -146,6 +150,17 @@ export class ClusterConnection {
 
   close(): void {
     for (const hsm of this.hsms) hsm.close()
+  }
+
+  async #sendLogin(
+    role: Role,
+    request: (type: UserType, hsmIndex: number) => HsmRequest,
+  ): Promise<HsmReply[]> {
+    if (this.settings.cliWrongPasswordCounts === 'every-hsm') return this.sendForRole(role, request)
+    const others = [...this.hsms]
+    const first = await this.sendForRole(role, request, others.splice(randomInt(others.length), 1))
+    if (refusalsIn(first)[0]?.code === STATUS.loginFailure.code) return first
+    return [...first, ...(await this.sendForRole(role, request, others))]
   }
 
   async #sendTo<T>(hsm: HsmConnection, request: HsmRequest): Promise<HsmReply<T>> {

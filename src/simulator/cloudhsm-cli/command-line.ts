@@ -178,7 +178,9 @@ const formatOption = ({ name, value }: Option): string =>
   value === undefined ? `--${name}` : `--${name} <${value}>`
 
 const commandHelp = (command: Syntax, settings: Settings): string => {
-  const options = optionsOf(command, settings)
+  const options = optionsOf(command, settings).filter(
+    (option) => option !== CONFIG || settings.cliConfigInHelp,
+  )
   const required = options.filter((option) => option.required).map(formatOption)
   const lines = options.map((option) => `      ${formatOption(option).padEnd(48)} ${option.about}`)
   const heading = `${command.about}\n\n${usage(command.name, '[OPTIONS]', ...required)}`

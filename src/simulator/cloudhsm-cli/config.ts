@@ -40,6 +40,8 @@ export interface ConfiguredCluster {
   readonly servers: readonly HsmAddress[]
   /** The option `disable_key_availability_check`. */
   readonly allowsOneHsm: boolean
+  /** Whether it names both files for mTLS, and they exist. */
+  readonly hasClientCertificate: boolean
 }
 
 /**
@@ -77,6 +79,8 @@ const readConfig = (path: string, settings: Settings): readonly ConfiguredCluste
   return clusters.map((entry: unknown, index) => readCluster(entry, `clusters[${index}]`, settings))
 }
 
+const MTLS_FILES = ['client_cert_hsm_tls_path', 'client_key_hsm_tls_path']
+
 const readCluster = (entry: unknown, path: string, settings: Settings): ConfiguredCluster => {
   const { cluster, type } = (entry ?? {}) as { cluster?: Record<string, unknown>; type?: unknown }
   if (type !== 'hsm1' && type !== 'hsm2m') throw malformed(`${path}.type`)
@@ -89,6 +93,7 @@ const readCluster = (entry: unknown, path: string, settings: Settings): Configur
   return {
     clusterId: id ?? null,
     allowsOneHsm: Object(options).disable_key_availability_check === true,
+    hasClientCertificate: MTLS_FILES.every((key) => existsSync(String(cluster?.[key] ?? ''))),
     servers: servers.flatMap((server: Record<string, unknown> | null) => {
       const { enable, hostname, port = CLIENT_PORT } = server ?? {}
       if (typeof hostname !== 'string' || hostname === '' || hostname === UNCONFIGURED_HOSTNAME) {

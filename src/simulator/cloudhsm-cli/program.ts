@@ -63,10 +63,14 @@ export class Program {
   }
 
   get prompt(): string {
-    const cluster = this.clusters.find(({ clusterId }) => clusterId === this.defaultClusterId)
-    const user = cluster && this.#connections.get(cluster)?.user
-    return user && this.clusters.length > 1
-      ? TEXTS.loggedInPrompt(user.username, cluster.clusterId ?? '')
+    const showsAll = this.settings.cliTwoLoginsPrompt === 'both'
+    const logins = [...this.#connections]
+      .filter(
+        ([{ clusterId }, { user }]) => user && (showsAll || clusterId === this.defaultClusterId),
+      )
+      .map(([{ clusterId }, { user }]) => `${user?.username}@${clusterId}`)
+    return logins.length > 0 && this.clusters.length > 1
+      ? TEXTS.loggedInPrompt(logins.join(', '))
       : TEXTS.prompt
   }
 

@@ -5,7 +5,7 @@ import { isRole, type Login } from './cluster-connection.js'
 import { parseCommand, splitWords, type Values } from './command-line.js'
 import { INTERACTIVE, INTERACTIVE_COMMANDS, SHELL_COMMANDS } from './commands/index.js'
 import { clustersFor, readSettings, type Settings } from './config.js'
-import { CommandFailed, PlainOutput } from './errors.js'
+import { CommandFailed, fatal, PlainOutput } from './errors.js'
 import { LogNoise } from './log-noise.js'
 import { type Command, Program } from './program.js'
 import { Prompts } from './prompts.js'
@@ -57,7 +57,7 @@ const runInteractive = async (host: Host, settings: Settings, values: Values): P
   program.defaultClusterId = values['cluster-id']
   await program.connect()
   while (!program.hasQuit) {
-    const line = await readLine(terminal, program.prompt)
+    const line = await readLine(terminal, program)
     if (line === null) break
     await runLine(program, terminal, line)
   }
@@ -66,8 +66,13 @@ const runInteractive = async (host: Host, settings: Settings, values: Values): P
 }
 
 /** A line that ends with `\` continues on the next one. */
-const readLine = async (terminal: Terminal, prompt: string): Promise<string | null> => {
-  let line = await terminal.ask(prompt)
+const readLine = async (
+  terminal: Terminal,
+  { host, settings, prompt }: Program,
+): Promise<string | null> => {
+  const repaints = settings.cliLineEditor === 'asks-cursor' && host.stdin.isTTY
+  if (repaints && !(await terminal.findCursor())) throw fatal(ASSUMED.noCursor)
+  let line = await (repaints ? terminal.askRepainting(prompt) : terminal.ask(prompt))
   while (line?.endsWith('\\')) {
     const next = await terminal.ask(ASSUMED.continuation)
     line = next === null ? line.slice(0, -1) : `${line.slice(0, -1)} ${next}`

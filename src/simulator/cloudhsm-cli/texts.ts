@@ -5,7 +5,7 @@
 export const TEXTS = {
   prompt: 'aws-cloudhsm > ',
   /** Only if the config has several clusters. */
-  loggedInPrompt: (username: string, clusterId: string): string => `${username}@${clusterId} > `,
+  loggedInPrompt: (logins: string): string => `${logins} > `,
   enterPassword: 'Enter password:',
   confirmPassword: 'Confirm password:',
   signedTokenFile: 'Enter signed token file path (press enter if same as the unsigned token file):',
@@ -48,7 +48,8 @@ export const ASSUMED = {
   inputEnded: 'Input ended while a password was asked',
   loginFailed: 'Authentication failed',
   mfaMissing: 'A signed token is required to log in',
-  tokenExists: 'A token of this user is active for this service',
+  tokenExists: 'A token is active for this service',
+  noCursor: 'The terminal did not report its cursor position',
   tokensFull: 'No room for another token',
   tokenUnwritable: (path: string): string => `Could not write token file at location ${path}`,
   tokenUnreadable: (path: string): string => `Could not read token file at location ${path}`,

@@ -26,6 +26,7 @@ export const FAULTS = {
   slow: { ...hsm, summary: 'Delay every operation', required: ['ms'] },
   busy: { ...hsm, summary: 'Throttle requests', optional: ['times'] },
   limited: { ...hsm, summary: 'Enter limited commands mode (no end-to-end encryption)' },
+  mtls: { ...hsm, summary: 'Disconnect a CloudHSM CLI without a client certificate' },
   'refuse-login': {
     ...hsm,
     summary: 'Reject correct passwords',
@@ -83,7 +84,7 @@ export const FAULTS = {
   },
   'left-token': {
     ...hsm,
-    summary: "Add a quorum token from an admin's earlier login",
+    summary: "Add a quorum token from a user's earlier login",
     required: ['user'],
   },
   'other-key': { ...hsm, summary: "Reject a user's signatures", required: ['user'] },

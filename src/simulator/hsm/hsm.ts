@@ -38,6 +38,7 @@ class Conditions {
   /** How many more requests are throttled. */
   busyRequests = 0
   full = false
+  enforcesMtls = false
   /** A migration is in progress, so users can't be changed. */
   limitedWrite = false
   /** Overrides the switches `syncUserExisting` and `userReplicateExisting`. */

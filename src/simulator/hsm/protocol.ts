@@ -9,11 +9,15 @@ export const CLIENT_PORT = 2223
 /** Services that a quorum can protect, by AWS's numbers. */
 export const SERVICE = { cloning: 2, userManagement: 3 } as const
 
+/** This is the service of a crypto user's token for a key. Its number is made up. */
+export const KEY_USAGE = 100
+
 /** The first line that an HSM sends. */
 export interface Hello {
   readonly hsmId: string
   /** End-to-end encryption couldn't be set up. */
   readonly limited: boolean
+  readonly enforcesMtls: boolean
   readonly hsmType: string
   /** `FIPS` or `NON_FIPS`; null on old clusters. */
   readonly mode: string | null

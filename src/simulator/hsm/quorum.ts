@@ -11,7 +11,7 @@ export const requiredApprovals = ({ conditions }: Hsm, service: number): number 
   return service === SERVICE.cloning ? conditions.cloningQuorum : 0
 }
 
-/** An admin can have one token per service. */
+/** A service can have one token, or one of each admin: `tokenLimit` decides. */
 export const createToken = (
   hsm: Hsm,
   session: Session,
@@ -19,7 +19,9 @@ export const createToken = (
 ): HsmReply<{ record: string }> => {
   const { user } = session
   if (!isAdmin(user)) return refused(STATUS.notPermitted)
-  if (hsm.tokens.active.some((token) => token.owner === user && token.service === service)) {
+  const isExclusive = session.sdk5 && hsm.rules.tokenLimit === 'per-service'
+  const ofService = hsm.tokens.active.filter((token) => token.service === service)
+  if (ofService.some(({ owner }) => isExclusive || owner === user)) {
     return refused(STATUS.tokenExists)
   }
   if (hsm.tokens.isFull) return refused(STATUS.tokensFull)

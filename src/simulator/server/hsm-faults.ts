@@ -8,7 +8,7 @@ import {
   usersOption,
 } from '../faults/options.js'
 import { deriveId } from '../fleet/ids.js'
-import { SERVICE } from '../hsm/protocol.js'
+import { KEY_USAGE, SERVICE } from '../hsm/protocol.js'
 import { aesKey } from '../hsm/token-key.js'
 import { hashPassword, keyOf, type User } from '../hsm/user.js'
 import type { ConnectionFault } from './connection-faults.js'
@@ -72,6 +72,9 @@ export const HSM_FAULTS: Record<FaultOf<'hsm'>, Toggle> = {
       ? (numberOption(options, 'times') ?? Number.POSITIVE_INFINITY)
       : 0
   },
+  mtls: ({ hsm }, _options, on) => {
+    hsm.conditions.enforcesMtls = on
+  },
   full: ({ hsm }, _options, on) => {
     hsm.conditions.full = on
   },
@@ -91,7 +94,8 @@ export const HSM_FAULTS: Record<FaultOf<'hsm'>, Toggle> = {
   },
   'left-token': userFault(({ hsm }, user, _options, on) => {
     const closedSession = { user: null, sdk5: true, challenge: null }
-    if (on) hsm.tokens.create(closedSession, user, SERVICE.userManagement, LEFT_TOKEN_SECONDS)
+    const service = user.type === 'CU' ? KEY_USAGE : SERVICE.userManagement
+    if (on) hsm.tokens.create(closedSession, user, service, LEFT_TOKEN_SECONDS)
     else hsm.tokens.remove(({ owner }) => owner === user)
   }),
   failures: userFault(({ hsm }, user, options, on) => {

@@ -196,6 +196,7 @@ export class HsmServer {
     return {
       hsmId,
       limited: faults.has('limited'),
+      enforcesMtls: hsm.conditions.enforcesMtls,
       hsmType: hsm.hsmType,
       mode: cluster.mode,
       peers: options.peers(),

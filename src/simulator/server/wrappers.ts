@@ -65,6 +65,7 @@ const clustersOf = (simulator: Simulator): Settings['fleetClusters'] =>
   simulator.allClusters.map((cluster) => ({
     clusterId: cluster.clusterId,
     allowsOneHsm: true,
+    hasClientCertificate: true,
     servers: simulator
       .serversOf(cluster)
       .map(({ address }) => ({ hostname: address, port: CLIENT_PORT })),

@@ -7,6 +7,9 @@ const CTRL_C = '\u0003'
 const CTRL_D = '\u0004'
 const CTRL_U = '\u0015'
 const DELETE = '\u007f'
+const CSI = '\u001b['
+const CURSOR_REPORT = new RegExp(`${CSI.replace('[', '\\[')}\\d+;\\d+R`)
+const CURSOR_WAIT_MS = 2_000
 
 /**
  * Reads lines from a terminal or a pipe, and keeps input that is typed ahead. On a terminal, it
@@ -17,6 +20,10 @@ export class Terminal {
   #partial = ''
   #ended = false
   #hidden = false
+  /** The prompt, while a line is repainted at each key. */
+  #repainted: string | null = null
+  /** Takes all input while the cursor's position is awaited. */
+  #onReport: ((keys: string) => void) | null = null
   #wake = (): void => undefined
 
   /**
@@ -49,6 +56,38 @@ export class Terminal {
     return this.#nextLine()
   }
 
+  /** Asks the terminal where its cursor is, and returns whether it answered in time. */
+  async findCursor(): Promise<boolean> {
+    let timer: NodeJS.Timeout | undefined
+    let received = ''
+    const hasAnswered = await new Promise<boolean>((resolve) => {
+      timer = setTimeout(resolve, CURSOR_WAIT_MS, false)
+      this.#onReport = (keys) => {
+        received += keys
+        if (CURSOR_REPORT.test(received)) resolve(true)
+      }
+      this.host.stdout.write(`${CSI}6n`)
+    })
+    clearTimeout(timer)
+    this.#onReport = null
+    this.#onKeys(received.replace(CURSOR_REPORT, ''))
+    return hasAnswered
+  }
+
+  /** Like `ask`, but it draws the prompt and the line again instead of echoing a key. */
+  async askRepainting(prompt: string): Promise<string | null> {
+    this.#repainted = prompt
+    // A line editor may also draw an empty line again, as after a resize.
+    this.print(this.#painted().repeat(2))
+    const line = await this.#nextLine()
+    this.#repainted = null
+    return line
+  }
+
+  #painted(): string {
+    return `${CSI}?25l${CSI}1G${CSI}J${this.#repainted}${this.#partial}${CSI}?25h`
+  }
+
   /** Like `ask`, but without echo. */
   async askHidden(
     prompt: string,
@@ -73,7 +112,8 @@ export class Terminal {
   }
 
   #onKeys(keys: string): void {
-    for (const key of keys) this.#onKey(key)
+    if (this.#onReport) this.#onReport(keys)
+    else for (const key of keys) this.#onKey(key)
   }
 
   #onKey(key: string): void {
@@ -100,7 +140,7 @@ export class Terminal {
         break
       default:
         this.#partial += key
-        this.#echo(key)
+        this.#echo(this.#repainted === null ? key : this.#painted())
     }
   }
 

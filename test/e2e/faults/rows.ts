@@ -61,6 +61,7 @@ export const ROWS: Readonly<Record<FaultName, readonly [Row, ...Row[]]>> = {
   slow: [harmless(`${HSM} --ms 20`)],
   busy: [row(HSM, '3 unknown HSM_BUSY', OFF)],
   limited: [row(HSM, NO_ANSWER, OFF), cmu(row(HSM, '3 unknown UTILITY_FAILED', OFF))],
+  mtls: [row(CLUSTER, NO_ANSWER, OFF)],
   'refuse-login': [
     row(`${HSM} ${OF_USER}`, REFUSED, OFF, RETRY),
     cmu(row(`${HSM} ${OF_USER}`, REFUSED, OFF, RETRY)),

@@ -1,4 +1,4 @@
-import { type ListedToken, SERVICE } from '../../hsm/protocol.js'
+import { KEY_USAGE, type ListedToken, SERVICE } from '../../hsm/protocol.js'
 import type { Command } from '../program.js'
 import { checkAllSucceeded, checkNotBusy, successesIn } from '../replies.js'
 import { TEXTS } from '../texts.js'
@@ -49,6 +49,14 @@ export const generateToken: Command = {
   },
 }
 
+/** Source of the fields: AWS CloudHSM User Guide, `cloudhsm_cli-qm-token-list`. */
+const keyToken = (user: string) => ({
+  username: user.toLowerCase(),
+  service: 'key-usage',
+  'key-reference': '0x0000000000000001',
+  'minimum-token-count': 1,
+})
+
 export const listTokens: Command = {
   name: 'quorum token-sign list',
   about: 'List the token-sign tokens in your cluster',
@@ -60,6 +68,7 @@ export const listTokens: Command = {
     const lists = successesIn(replies).map(({ tokens }) => tokens)
     const distinct = new Map(lists.flat().map((token) => [`${token.service} ${token.user}`, token]))
     const tokens = [...distinct.values()].map(({ user, service }) => {
+      if (service === KEY_USAGE) return keyToken(user)
       const copies = lists
         .flat()
         .filter((token) => token.user === user && token.service === service)

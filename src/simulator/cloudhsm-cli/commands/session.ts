@@ -58,19 +58,20 @@ export const hsmInfo: Command = {
   run: async (program, values) => {
     const { hellos } = await program.connectToRead(values['cluster-id'])
     if (hellos.length === 0) throw fatal(TEXTS.disconnected)
-    return { hsms: hellos.map(describeHsm) }
+    const isShared = program.settings.cliSerialNumbers === 'equal'
+    return { hsms: hellos.map((hello) => describeHsm(hello, isShared ? 'shared' : hello.hsmId)) }
   },
 }
 
 /**
  * The fields, the model of hsm1.medium and the FIPS states are AWS's. The other values are made up.
  */
-const describeHsm = ({ hsmId, hsmType, mode }: Hello): object => {
+const describeHsm = ({ hsmType, mode }: Hello, card: string): object => {
   const isHsm2 = hsmType === 'hsm2m.medium'
   return {
     vendor: 'Marvell Semiconductors, Inc.',
     model: isHsm2 ? 'LiquidSecurity 2' : 'NITROX-III CNN35XX-NFBE',
-    'serial-number': `SIM-${hash('sha256', hsmId).slice(0, 12).toUpperCase()}`,
+    'serial-number': `SIM-${hash('sha256', card).slice(0, 12).toUpperCase()}`,
     'hardware-version-major': '5',
     'hardware-version-minor': isHsm2 ? '0' : '3',
     'firmware-version-major': isHsm2 ? '10' : '2',
