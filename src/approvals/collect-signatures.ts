@@ -1,5 +1,5 @@
 import type { Clock } from '../common/clock.js'
-import { LockstepError } from '../common/errors.js'
+import { problemOfError } from '../common/errors.js'
 import { groupBy } from '../common/group-by.js'
 import { sameName } from '../common/hsm-user.js'
 import type { Problem } from '../common/problems/problem.js'
@@ -141,7 +141,7 @@ class Collector {
       }
     }
     if (asked.length + failures.size > 0) await this.#announce()
-    for (const [name, error] of failures) await this.#reject(name, problemOf(error))
+    for (const [name, error] of failures) await this.#reject(name, problemOfError(error))
     return asked
   }
 
@@ -150,7 +150,9 @@ class Collector {
       if (result === undefined) continue
       this.#running.delete(approver)
       const problem =
-        result instanceof Uint8Array ? await this.#accept(approver.name, result) : problemOf(result)
+        result instanceof Uint8Array
+          ? await this.#accept(approver.name, result)
+          : problemOfError(result)
       if (problem !== null) await this.#reject(approver.name, problem)
     }
   }
@@ -213,10 +215,4 @@ class Collector {
       expiresAt,
     })
   }
-}
-
-/** Rethrows a bug. */
-const problemOf = (error: unknown): Problem => {
-  if (error instanceof LockstepError) return error.problem
-  throw error
 }

@@ -36,6 +36,9 @@ export const arnIn = (region: string, arn: string): string =>
 export const idIn = (region: string, id: string): string =>
   id.startsWith('arn:') ? arnIn(region, id) : id
 
+/** A secret's name. If `id` is a whole ARN, it ends with the six characters that AWS has added. */
+export const secretNameOf = (id: string): string => id.replace(/^arn:.*:secret:/, '')
+
 /** The identity and the endpoint of something that has more, such as a client. */
 export const accessOf = ({ profile, roleArn, externalId, endpointUrl }: AwsAccess): AwsAccess => ({
   profile,

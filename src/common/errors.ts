@@ -46,6 +46,12 @@ export const nullIfSurvivable = (error: unknown): null => {
   throw error
 }
 
+/** The problem of something that was thrown. A bug is thrown again. */
+export const problemOfError = (error: unknown): Problem => {
+  if (error instanceof LockstepError) return error.problem
+  throw error
+}
+
 /** Throws if there is any problem. */
 export const stopAt = (problems: readonly Problem[]): void => {
   const [first, ...others] = new Map(

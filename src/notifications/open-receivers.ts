@@ -26,7 +26,7 @@ export const openReceivers = async (
       }),
     ),
   )
-  return (await Promise.all(opened)).flatMap((receiver) => receiver ?? [])
+  return (await Promise.all(opened)).filter((receiver) => receiver !== undefined)
 }
 
 /** Checks receivers without sending a message. Skips those that need a command or a prompt. */

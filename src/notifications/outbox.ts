@@ -109,7 +109,7 @@ export class Outbox {
     const problem = deliveryProblemOf(error)
     this.#lastProblem = problem
     if (!isFirst || this.#isClosing) return
-    const isFinal = error instanceof Undelivered && error.isFinal
+    const isFinal = isFinalRefusal(error)
     this.notify({ code: 'RECEIVER_FAILING', receiver: this.receiver.name, problem, isFinal })
   }
 }

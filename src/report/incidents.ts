@@ -1,9 +1,10 @@
 import { groupBy } from '../common/group-by.js'
 import type { ClusterId, HsmId } from '../common/ids.js'
 import type { Problem } from '../common/problems/problem.js'
+import type { Describe } from '../common/recorded-problems.js'
 import { formatWhere, type Where } from '../hsm/target.js'
-import type { Entry, RotationEvent } from '../rotation/journal/events.js'
-import { type EventOf, eventsOf, type RecordedRun } from './runs.js'
+import type { Entry, EventOf, RotationEvent } from '../rotation/journal/events.js'
+import { eventsOf, type RecordedRun } from './runs.js'
 
 /** A pause, an error, or a change that lockstep didn't make. Times are UTC, ISO 8601. */
 export interface Incident {
@@ -13,12 +14,10 @@ export interface Incident {
   resolution?: { readonly at: string; readonly text: string }
 }
 
-export type DescribeProblem = (problem: Problem) => string
-
 /** Oldest first. */
 export const incidentsOf = (
   runs: readonly RecordedRun[],
-  describe: DescribeProblem,
+  describe: Describe,
 ): readonly Incident[] => {
   const entries = runs.flatMap((run) => run.entries)
   const isRepair = runs.some(({ record }) => record.repair)
@@ -122,12 +121,12 @@ const hsmChanges = (entries: readonly Entry[]): readonly Incident[] => {
   )
 }
 
-const formatProblem = (problem: Problem, describe: DescribeProblem): string =>
+const formatProblem = (problem: Problem, describe: Describe): string =>
   problem.code === 'PAUSE_REQUESTED'
     ? 'The operator paused the rotation with --pause-before.'
     : `Problem: ${describe(problem)}`
 
-const textsOf = (event: RotationEvent, describe: DescribeProblem): readonly string[] => {
+const textsOf = (event: RotationEvent, describe: Describe): readonly string[] => {
   switch (event.type) {
     case 'problem':
       return [formatProblem(event.problem, describe)]
@@ -150,12 +149,14 @@ const textsOf = (event: RotationEvent, describe: DescribeProblem): readonly stri
 const runIncidents = (
   run: RecordedRun,
   runs: readonly RecordedRun[],
-  describe: DescribeProblem,
+  describe: Describe,
 ): readonly Incident[] => {
   // By text, because a run lists a problem again when it stops, and lists the users of a target
   // more than once.
   const incidents = new Map<string, Incident>()
-  const add = (at: string, text: string) => incidents.has(text) || incidents.set(text, { at, text })
+  const add = (at: string, text: string) => {
+    if (!incidents.has(text)) incidents.set(text, { at, text })
+  }
 
   const previous = run.record.owner
   if (!runs.some(({ owner }) => owner.runId === previous.runId)) {

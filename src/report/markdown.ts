@@ -57,7 +57,8 @@ const formatVerified = ({ verifiedAt, isFromEnding }: Row): string => {
 
 const list = (items: readonly string[]): string =>
   [...items.slice(0, MAX_ITEMS).map(text), omitted(items)]
-    .flatMap((item) => (item === '' ? [] : `- ${item}`))
+    .filter((item) => item !== '')
+    .map((item) => `- ${item}`)
     .join('\n')
 
 const omitted = ({ length }: readonly unknown[]): string =>

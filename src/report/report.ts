@@ -1,6 +1,7 @@
 import { type AwsLocation, formatAccount } from '../aws/location.js'
 import { groupBy } from '../common/group-by.js'
 import { formatUsers } from '../common/hsm-user.js'
+import type { Describe } from '../common/recorded-problems.js'
 import { counted, cutShort, formatDuration, formatMinute, formatSecond } from '../common/text.js'
 import type { Evidence } from '../rotation/history/evidence.js'
 import { hasRun, type PasswordState, type RotationState } from '../rotation/history/state.js'
@@ -9,7 +10,8 @@ import type { Summary } from '../rotation/history/summary.js'
 import type { Entry, Invocation } from '../rotation/journal/events.js'
 import { changingUsers, formatRotation } from '../rotation/record/alternate.js'
 import { exceptCold } from '../rotation/record/cold.js'
-import { type DescribeProblem, type Incident, incidentsOf } from './incidents.js'
+import type { Step } from './html/frame.js'
+import { type Incident, incidentsOf } from './incidents.js'
 import { journalWarningOf } from './journal-text.js'
 import { eventsOf, millisecondsBetween, type RecordedRun, runsOf } from './runs.js'
 import { type UserGroup, userGroupsOf } from './user-groups.js'
@@ -29,9 +31,9 @@ export interface Report {
   readonly headline: string
   /** What the logins showed, and what stopped or was skipped. */
   readonly remarks: readonly string[]
-  readonly next: readonly { readonly text: string; readonly command: string | null }[]
+  readonly next: readonly Step[]
   /** Says that the report is about the past, and how to see the present. */
-  readonly present: Report['next'][number]
+  readonly present: Step
   readonly facts: readonly Fact[]
   /** Where the clusters, the store and the lock table are. */
   readonly locations: readonly Fact[]
@@ -45,7 +47,7 @@ export const SIMULATOR_NOTICE = 'SIMULATOR: this rotation used a local endpoint 
 
 /** What the report needs from the command line's layer. */
 interface ReportContext {
-  readonly describe: DescribeProblem
+  readonly describe: Describe
   readonly next: Report['next']
   /** How to check the rotation's family. */
   readonly check: Report['present']

@@ -1,8 +1,6 @@
 import { groupBy } from '../common/group-by.js'
 import { formatDay, formatSecond } from '../common/text.js'
-import type { Entry, RotationEvent } from '../rotation/journal/events.js'
-
-export type EventOf<Type extends RotationEvent['type']> = Extract<RotationEvent, { type: Type }>
+import type { Entry, EventOf, RotationEvent } from '../rotation/journal/events.js'
 
 /**
  * The part of a journal that one `start`, `resume` or `rollback` wrote. Times are UTC, ISO 8601.

@@ -2,6 +2,7 @@ import { groupBy } from '../common/group-by.js'
 import type { UserKey } from '../common/hsm-user.js'
 import type { PasswordState } from '../rotation/history/state.js'
 import type { HsmUserRow, Summary } from '../rotation/history/summary.js'
+import { skippedIn } from '../rotation/record/skips.js'
 
 /** The HSMs of one cluster that have the same state. `verifiedAt` is the time of the last login. */
 export interface Row extends Omit<HsmUserRow, 'user'> {
@@ -33,9 +34,7 @@ export const userGroupsOf = (summary: Summary): readonly UserGroup[] => {
 }
 
 const splitSkipped = (row: HsmUserRow, summary: Summary): readonly Row[] => {
-  const inCluster = summary.skipped
-    .filter(({ clusterId }) => clusterId === row.clusterId)
-    .map(({ hsmId }) => hsmId)
+  const inCluster = skippedIn(summary.skipped, row.clusterId)
   const parts = groupBy(
     row.hsmIds,
     (hsmId) => inCluster.includes(null) || inCluster.includes(hsmId),
@@ -66,7 +65,10 @@ const keyOf = (row: Row): string =>
 
 const merge = (rows: readonly Row[]): readonly Row[] =>
   [...groupBy(rows, keyOf).values()].map((same) => {
-    const times = same.flatMap(({ verifiedAt }) => verifiedAt ?? []).sort()
+    const times = same
+      .map(({ verifiedAt }) => verifiedAt)
+      .filter((at) => at !== null)
+      .sort()
     const hsmIds = [...new Set(same.flatMap((row) => row.hsmIds))].sort()
     return { ...same[0], hsmIds, verifiedAt: times.at(-1) ?? null }
   })

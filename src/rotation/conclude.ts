@@ -8,7 +8,7 @@ import type { RotationPorts } from './engine/ports.js'
 import { Recorder } from './engine/recorder.js'
 import { isOpen } from './history/history.js'
 import { type RotationRef, readJournalState, readStatus, type Status } from './history/status.js'
-import type { PendingRecord } from './record/pending-record.js'
+import { firstUserOf, type PendingRecord } from './record/pending-record.js'
 import { wasSwitchedBack } from './switch-back.js'
 
 /**
@@ -52,7 +52,7 @@ export const concludeRotation = async (
 export const explainTooLate = async (store: Store, record: PendingRecord): Promise<Problem> => {
   const versions: Record<UserKey, string> = {}
   if (record.alternate !== null) {
-    const labels = await store.read(record.users[0] as UserKey)
+    const labels = await store.read(firstUserOf(record))
     const lastSwitch = wasSwitchedBack(labels) ? null : labels.current?.rotationId
     return {
       code: 'ROLLBACK_TOO_LATE',

@@ -3,13 +3,13 @@ import type { UserKey } from '../common/hsm-user.js'
 import type { RegionName } from '../common/ids.js'
 import type { Problem } from '../common/problems/problem.js'
 import { isPossiblePassword } from '../secrets/password.js'
-import type { Labels, Store, Version } from '../store/store.js'
+import { isOfOtherClusters, type Labels, type Store, type Version } from '../store/store.js'
 import type { UserPasswords } from './passwords/user-passwords.js'
 import { readNextRetryAt } from './preflight/room.js'
 import { secretsOf, userOf } from './record/alternate.js'
 import { behindProblem, readBehind, type Subjects, usersIn } from './record/behind.js'
 import { faultOfCopy } from './record/copy-faults.js'
-import type { PendingRecord, Skipped } from './record/pending-record.js'
+import { firstUserOf, type PendingRecord, type Skipped } from './record/pending-record.js'
 import { findOpenRecords, readLastEnding } from './record/record-store.js'
 import { hasSkips } from './record/skips.js'
 
@@ -36,7 +36,7 @@ export const readDue = async (store: Store, schedule: Schedule, now: Date) => {
   const [secrets, behind, lastEnding] = await Promise.all([
     Promise.all(secretsOf(schedule).map(async (user) => ({ user, ...(await store.read(user)) }))),
     readBehind(store, schedule),
-    readLastEnding(store, schedule.users[0] as UserKey),
+    readLastEnding(store, firstUserOf(schedule)),
   ])
   const versions = secrets.map(({ current }) => current)
   return { ...ageOf(versions, schedule, now), open, behind, secrets, lastEnding }
@@ -51,9 +51,8 @@ export const misfitsOf = (
   const sharing = usersIn(schedule, secret)
   const user = userOf(sharing, current)
   if (!sharing.includes(user)) return [{ code: 'OTHER_USER_IN_USE', user: secret, inUse: user }]
-  const clusters = current?.clusters ?? []
-  if (clusters.length > 0 && !clusters.some((id) => schedule.clusterIds.includes(id)))
-    return [{ code: 'STORE_OF_OTHER_CLUSTERS', user, clusters }]
+  if (current !== null && isOfOtherClusters(current, schedule.clusterIds))
+    return [{ code: 'STORE_OF_OTHER_CLUSTERS', user, clusters: current.clusters }]
   if (current?.password && !isPossiblePassword(current.password))
     return [{ code: 'STORED_PASSWORD_INVALID', user, label: 'current' }]
   return []
@@ -134,7 +133,7 @@ const dateOf = (version: Version | null, { clusterIds }: Schedule, now: Date): n
   const isOurs = clusters.length > 0
   // Without a rotation, it's what `currentPasswords` gave: an old password in a new version.
   const isTyped = rotationId === null && rotatedAt === undefined
-  if (isOurs && (isTyped || !clusters.some((id) => clusterIds.includes(id)))) return Number.NaN
+  if ((isOurs && isTyped) || isOfOtherClusters(version, clusterIds)) return Number.NaN
   // A host with a wrong clock must not stop rotations for years.
   return Date.parse(createdAt) > now.getTime() + 24 * HOUR_MS ? Number.NaN : Date.parse(createdAt)
 }
@@ -178,7 +177,7 @@ export const requireNothingBehind = async (
  * @throws {LockstepError} `LAST_ROLLED_BACK`
  */
 export const requireNotRolledBack = async (store: Store, schedule: Schedule): Promise<void> => {
-  const at = (await readLastEnding(store, schedule.users[0] as UserKey))?.rolledBackAt
+  const at = (await readLastEnding(store, firstUserOf(schedule)))?.rolledBackAt
   if (at !== undefined) throw new LockstepError({ code: 'LAST_ROLLED_BACK', at })
 }
 

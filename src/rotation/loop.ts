@@ -20,7 +20,7 @@ import {
   type Run,
   stopIfInterrupted,
 } from './engine/run.js'
-import type { TargetState, UserProgress } from './engine/target-states.js'
+import { changeQuorumOf, type TargetState, type UserProgress } from './engine/target-states.js'
 import type { WhichPassword } from './journal/events.js'
 import { keepUnverified } from './passwords/keep-passwords.js'
 import { changingUsers, secretsOf } from './record/alternate.js'
@@ -161,7 +161,7 @@ const knowledgeOf = (run: OwningRun): Knowledge => {
     targets: run.targets.all.map(({ target, group, inspection, hasSameKeys, error, users }) => ({
       hsms: whereOf(target).hsmIds,
       group,
-      quorum: (inspection?.quorum.change ?? 0) > 1,
+      quorum: changeQuorumOf({ inspection }) > 1,
       written: record.written.includes(target.clusterId),
       hasDowntime: !repair || record.downtime.includes(target.clusterId),
       hasSameKeys,

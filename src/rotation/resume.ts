@@ -22,6 +22,7 @@ import { secretsOf } from './record/alternate.js'
 import {
   clusterIdsOf,
   failedAfterHook,
+  firstUserOf,
   isIdle,
   type PendingRecord,
 } from './record/pending-record.js'
@@ -74,7 +75,7 @@ const resume = async (run: Run, request: ResumeRequest): Promise<void> => {
   const promoted = current?.rotationId === found.rotationId
   const { command, invocation } = request
   await recorder.emit({ type: 'run', command, owner, invocation, record: found })
-  const firstUser = found.users[0] as UserKey
+  const firstUser = firstUserOf(found)
   if (promoted) await recorder.emit({ type: 'store', user: firstUser, action: 'promoted' })
 
   if (request.due) stopAt((await heldBack(ports.store, found, ports.clock.now()))?.problems ?? [])

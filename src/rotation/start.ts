@@ -158,7 +158,7 @@ const start = async (
   const record = { ...checked, ...found, ...earlyClaimsOf(passwords), alternate, mfa }
 
   const rollback = rollbackVerdict({ ...record, written: clusterIdsOf(record) }, false)
-  const claims = passwords.flatMap(({ claim }) => claim ?? [])
+  const claims = passwords.map(({ claim }) => claim).filter((claim) => claim !== undefined)
   const ofStore = { alternate: alternate ?? false, rollback, ...(claims.length > 0 && { claims }) }
   const plan = await makePlan(run, record, { ...ofStore, defects })
   if (request.dryRun) return

@@ -1,12 +1,16 @@
 import type { KnownCluster } from '../clusters/cluster.js'
 import { LockstepError } from '../common/errors.js'
-import type { UserKey } from '../common/hsm-user.js'
 import type { Labels, Store } from '../store/store.js'
 import { guardStore } from './engine/ownership.js'
 import { newOwner, type OwnerPorts } from './engine/run.js'
 import type { RotationRef } from './history/status.js'
 import { switchesUser, userOf } from './record/alternate.js'
-import { clusterIdsOf, NO_PROGRESS, type PendingRecord } from './record/pending-record.js'
+import {
+  clusterIdsOf,
+  firstUserOf,
+  NO_PROGRESS,
+  type PendingRecord,
+} from './record/pending-record.js'
 import { recordIn } from './record/record-store.js'
 import { hasCluster, type Scope } from './record/scope.js'
 
@@ -60,7 +64,7 @@ const readSwitch = async (
   ended: PendingRecord,
   scope: Scope,
 ): Promise<Switch | null> => {
-  const user = ended.users[0] as UserKey
+  const user = firstUserOf(ended)
   const labels = await store.read(user)
   const { pending, current } = labels
   const isOfOther = pending !== null && pending.rotationId !== ended.rotationId

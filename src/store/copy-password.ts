@@ -8,7 +8,7 @@ import { faultOf } from '../host/files/file-error.js'
 import { requireReplaceable, writeAtomically } from '../host/files/write-atomically.js'
 import { absolutePath } from '../host/folders.js'
 import { runShell } from '../host/shell/run-shell.js'
-import type { Label, Store } from './store.js'
+import { isOfOtherClusters, type Label, type Store } from './store.js'
 
 const COMMAND_TIMEOUT_MS = 60_000
 
@@ -72,8 +72,8 @@ export const findPassword = async (
       labels: others,
     })
   }
-  const isOfFamily = clusters.some(({ clusterId }) => version.clusters.includes(clusterId))
-  if (clusters.length > 0 && version.clusters.length > 0 && !isOfFamily) {
+  const own = clusters.map(({ clusterId }) => clusterId)
+  if (own.length > 0 && isOfOtherClusters(version, own)) {
     throw new LockstepError({
       code: 'NOT_IN_STORE',
       reason: 'other-clusters',

@@ -23,7 +23,9 @@ export interface Medium extends Pick<Store, 'description' | 'checkWritable'> {
   withLock<T>(work: () => Promise<T>): Promise<T>
 }
 
+/** A document that was loaded longer ago than this is loaded again before it's saved. */
 const FRESH_MS = 5_000
+const MAX_ATTEMPTS = 3
 
 interface Request {
   readonly user: UserKey
@@ -136,7 +138,7 @@ export class DocumentStore implements Store {
       isChanged = true
     }
     // A process that has slept since it loaded would overwrite what another has written meanwhile.
-    if (isChanged && attempt < 3 && Date.now() - startedAt > FRESH_MS)
+    if (isChanged && attempt < MAX_ATTEMPTS && Date.now() - startedAt > FRESH_MS)
       return this.#apply(requests, attempt + 1)
     if (isChanged) await this.medium.save(document)
     return document

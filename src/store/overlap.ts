@@ -1,9 +1,9 @@
 import { realpathSync } from 'node:fs'
 import { basename, dirname, join } from 'node:path'
-import { parseResource } from '../aws/access.js'
-import { type UserKey, userName } from '../common/hsm-user.js'
+import { parseResource, secretNameOf } from '../aws/access.js'
+import type { UserKey } from '../common/hsm-user.js'
 import { absolutePath } from '../host/folders.js'
-import { formatStoreForm, type StoreForm } from './store-form.js'
+import { formatStoreForm, idFor, type StoreForm } from './store-form.js'
 
 /** What `{family}` and `{user}` may stand for. */
 interface Names {
@@ -36,10 +36,10 @@ const realPath = (path: string): string => {
 }
 
 const secretNames = (id: string, { family, users }: Names): readonly string[] => {
-  const name = id.replace(/^arn:.*:secret:/, '')
+  const name = secretNameOf(id)
   // The ARN of one secret may end with six characters that AWS has added to its name.
   const maybeWhole = name !== id && !name.includes('{user}')
   return [name, ...(maybeWhole ? [name.replace(/-[A-Za-z0-9]{6}$/, '')] : [])]
     .map((one) => one.replaceAll('{family}', family))
-    .flatMap((one) => users.map((user) => one.replaceAll('{user}', userName(user).toLowerCase())))
+    .flatMap((one) => users.map((user) => idFor(one, user)))
 }

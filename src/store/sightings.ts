@@ -45,7 +45,8 @@ export const counterOf = (copy: Pick<SeenCopy, 'note'> | undefined): number =>
 /** The note that counts. */
 export const highestNote = (sightings: readonly Sighting[]): Note | null =>
   copiesAmong(sightings)
-    .flatMap(({ note }) => note ?? [])
+    .map(({ note }) => note)
+    .filter((note) => note !== null)
     .toSorted((a, b) => compareNotes(b, a))[0] ?? null
 
 /**

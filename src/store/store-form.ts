@@ -1,4 +1,5 @@
 import { LockstepError } from '../common/errors.js'
+import { userName } from '../common/hsm-user.js'
 
 /**
  * Where passwords are kept. An `id` is a name or an ARN, and may contain `{user}` and `{family}`.
@@ -27,3 +28,7 @@ export const formatStoreForm = (form: StoreForm): string => {
   if (form.kind === 'file') return `file:${form.path}`
   return form.kind === 'command' ? `command:${form.command}` : `secretsmanager:${form.id}`
 }
+
+/** The ID of one user's secret. The name is in lowercase, because HSMs ignore its case. */
+export const idFor = (id: string, user: string): string =>
+  id.replaceAll('{user}', userName(user).toLowerCase())

@@ -48,6 +48,10 @@ export interface Version {
   readonly record?: unknown
 }
 
+/** Whether a version is for none of these clusters. Another tool's names none, and fits all. */
+export const isOfOtherClusters = ({ clusters }: Version, own: readonly ClusterId[]): boolean =>
+  clusters.length > 0 && !clusters.some((clusterId) => own.includes(clusterId))
+
 /** The versions of one secret. One version can be both pending and current. */
 export interface Labels extends Readonly<Record<Label, Version | null>> {
   /**

@@ -24,6 +24,15 @@ export const userList = (target: Target, users: readonly HsmUser[]): UserList =>
   return { target, users, findName }
 }
 
+/** Lists the users of these targets, which the session must have. */
+export const readUserLists = async (
+  session: HsmSession,
+  targets: readonly Target[],
+): Promise<readonly UserList[]> => {
+  const users = await session.listUsers()
+  return targets.map((target) => userList(target, users.get(target.id) ?? []))
+}
+
 /** The HSMs that a `users` command works on. */
 export interface ListedHsms {
   readonly client: HsmClient
@@ -72,9 +81,7 @@ export const connect = async (
   let session: HsmSession | undefined
   try {
     session = await client.open(targets, signal)
-    const users = await session.listUsers()
-    const lists = targets.map((target) => userList(target, users.get(target.id) ?? []))
-    return { session, lists, problems: [] }
+    return { session, lists: await readUserLists(session, targets), problems: [] }
   } catch (error) {
     await session?.close()
     if (!(error instanceof HsmFailure)) throw error

@@ -1,20 +1,15 @@
 import type { UtilityName } from '../clusters/choose-utility.js'
 import { readClusterRef } from '../clusters/cluster.js'
 import { LockstepError } from '../common/errors.js'
-import {
-  findUser,
-  type HsmUser,
-  type HsmUserRef,
-  sameName,
-  sameUser,
-  userKey,
-} from '../common/hsm-user.js'
+import { findUser, type HsmUser, type HsmUserRef, sameUser, userKey } from '../common/hsm-user.js'
 import { looksLikePlace } from '../common/ids.js'
 import type { TargetProblem } from '../common/problems/rotation.js'
 import type { SyncObstacle, UsersProblem } from '../common/problems/users.js'
 import { nearest } from '../common/text.js'
 import { type Target, whereOf } from '../hsm/target.js'
-import { distinctUsers, isPartial } from './drift.js'
+import { whyReserved } from '../rotation/steps/eligibility.js'
+import { isMissing } from '../rotation/steps/inspect.js'
+import { distinctUsers } from './drift.js'
 import { type UserList, userList } from './list.js'
 
 /** An HSM that was named by its place in CMU's merged config, counted from 0. */
@@ -70,10 +65,8 @@ export const planSync = (
     const similar = nearest(key, distinctUsers(lists).map(userKey))
     throw new LockstepError({ code: 'USER_NOT_FOUND', user: key, similar })
   }
-  if (user.type === 'AU' || sameName(user.name, 'app_user') || sameName(user.name, 'kmsuser')) {
-    const reason = sameName(user.name, 'kmsuser') ? 'kms' : 'service'
-    throw new LockstepError({ code: 'USER_NOT_ROTATABLE', user: key, reason })
-  }
+  const reason = whyReserved(user)
+  if (reason !== null) throw new LockstepError({ code: 'USER_NOT_ROTATABLE', user: key, reason })
   const attributes = user.inconsistent
   if (attributes.length > 0) {
     throw new LockstepError({
@@ -88,14 +81,12 @@ export const planSync = (
     .filter((target) => target.id !== from.id)
     .map((target) => ({
       target,
-      exists: isWhole(listOn(target).findName(user.name)),
+      exists: !isMissing(listOn(target).findName(user.name) ?? null),
       obstacle: obstacleOn(utility, user, listOn(target)),
     }))
   const command = utility === 'cmu' ? 'syncUser' : 'user replicate'
   return { command, servers: choice.servers ?? [], user, from, to }
 }
-
-const isWhole = (user?: HsmUser): boolean => user !== undefined && !isPartial(user)
 
 const obstacleOn = (
   utility: UtilityName,

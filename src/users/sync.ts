@@ -11,7 +11,7 @@ import type { LoginGate } from '../locks/failed-logins/login-gate.js'
 import type { RotationPorts } from '../rotation/engine/ports.js'
 import { readRotations } from '../rotation/history/history.js'
 import type { Journals } from '../rotation/journal/journal.js'
-import type { PendingRecord } from '../rotation/record/pending-record.js'
+import { firstUserOf, type PendingRecord } from '../rotation/record/pending-record.js'
 import { findOpenRecords } from '../rotation/record/record-store.js'
 import {
   adminLogin,
@@ -20,7 +20,7 @@ import {
   signerProblems,
 } from '../rotation/steps/admin-login.js'
 import type { Store } from '../store/store.js'
-import { type UserList, userList } from './list.js'
+import { readUserLists, type UserList } from './list.js'
 import { planSync, type SyncChoice, type SyncPlan } from './sync-plan.js'
 
 export interface SyncPorts
@@ -65,7 +65,7 @@ export const syncUser = async (
   try {
     await ports.refuseOpenRotation(clusterIds)
     session = await client.open(targets, signal)
-    const lists = await listUsers(session, targets)
+    const lists = await readUserLists(session, targets)
     plan = planSync(client.utility, choice, lists)
     const replicator = new Replicator(session, plan, ports)
     if (replicator.destinations.length > 0) await replicator.preflight(lists)
@@ -117,7 +117,11 @@ const confirmPlan = async (
   const answer = await ports.confirm(plan)
   if (!answer)
     throw new LockstepError({ code: answer === null ? 'CONFIRMATION_REQUIRED' : 'DECLINED' })
-  const now = planSync(ports.client.utility, choice, await listUsers(session, targetsOf(choice)))
+  const now = planSync(
+    ports.client.utility,
+    choice,
+    await readUserLists(session, targetsOf(choice)),
+  )
   if (fingerprintOf(now) !== fingerprintOf(plan)) throw new LockstepError({ code: 'USERS_CHANGED' })
 }
 
@@ -126,14 +130,6 @@ const errorOfFailure = (failure: HsmFailure, signal: AbortSignal): LockstepError
 
 const fingerprintOf = ({ user, from, to }: SyncPlan): string =>
   JSON.stringify([user.userId, from.id, to.map(({ exists, obstacle }) => [exists, obstacle])])
-
-const listUsers = async (
-  session: HsmSession,
-  targets: readonly Target[],
-): Promise<readonly UserList[]> => {
-  const lists = await session.listUsers()
-  return targets.map((target) => userList(target, lists.get(target.id) ?? []))
-}
 
 interface Sources {
   /** Without it, only this host's journals are read. */
@@ -164,7 +160,7 @@ export const refuseOpenRotation = async (
   throw new LockstepError({
     code: 'ROTATION_IN_PROGRESS',
     rotationId: open.rotationId,
-    user: open.users[0] as UserKey,
+    user: firstUserOf(open),
   })
 }
 

@@ -1,18 +1,20 @@
 import { LockstepError } from '../../common/errors.js'
 import type { HsmUserRef } from '../../common/hsm-user.js'
 import type { ClusterId } from '../../common/ids.js'
-import type { Target } from '../../hsm/target.js'
 import {
   type FailureFiles,
   failureKey,
   isClear,
   sameFailures,
 } from '../failed-logins/failure-files.js'
-import { type FailedLogins, type Failures, NO_FAILURES } from '../failed-logins/failures.js'
+import {
+  type CountedTarget,
+  type FailedLogins,
+  type Failures,
+  NO_FAILURES,
+} from '../failed-logins/failures.js'
 import type { LockItem } from './lock-item.js'
 import type { LockTable } from './lock-table.js'
-
-type TargetRef = Pick<Target, 'id' | 'clusterId'>
 
 type Counted = LockItem['failedLogins']
 
@@ -45,7 +47,7 @@ export const sharedFailures = (
    */
   const merge = async (
     user: HsmUserRef,
-    target: TargetRef,
+    target: CountedTarget,
     shared = NO_FAILURES,
   ): Promise<Failures> => {
     if (files.sharedIn(user, target) === table.name) return shared
@@ -59,7 +61,7 @@ export const sharedFailures = (
   /** Returns null if the table no longer has what was `seen`. */
   const tryUpdate = async (
     user: HsmUserRef,
-    target: TargetRef,
+    target: CountedTarget,
     change: (failures: Failures) => Failures,
     seen: Counted,
   ): Promise<Failures | null> => {
@@ -76,7 +78,7 @@ export const sharedFailures = (
 
   const updateTable = async (
     user: HsmUserRef,
-    target: TargetRef,
+    target: CountedTarget,
     change: (failures: Failures) => Failures,
   ) => {
     const { clusterId } = target

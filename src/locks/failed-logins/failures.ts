@@ -44,6 +44,9 @@ export const failuresSchema = z.strictObject({
 
 export const NO_FAILURES: Failures = { refused: 0, unanswered: 0, refusedAt: null }
 
+/** Where logins are counted. The cluster chooses the item of the lock table. */
+export type CountedTarget = Pick<Target, 'id' | 'clusterId'>
+
 /**
  * Remembers failures for all who share the state folder or the lock table. User names ignore case.
  * Both methods throw `LockstepError` if they can't do their work: a forgotten failure may be the
@@ -52,14 +55,14 @@ export const NO_FAILURES: Failures = { refused: 0, unanswered: 0, refusedAt: nul
 export interface FailedLogins {
   /** A command with several gates gives them this, for the refusals that it has had itself. */
   readonly ownRefusals?: Set<string> | undefined
-  read(user: HsmUserRef, target: Pick<Target, 'id' | 'clusterId'>): Promise<Failures>
+  read(user: HsmUserRef, target: CountedTarget): Promise<Failures>
   /**
    * Returns when the result is on disk. Writes nothing if `change` changes nothing; may call it
    * more than once.
    */
   update(
     user: HsmUserRef,
-    target: Pick<Target, 'id' | 'clusterId'>,
+    target: CountedTarget,
     change: (failures: Failures) => Failures,
   ): Promise<void>
 }
@@ -69,7 +72,7 @@ export interface FailedLogins {
  * counts.
  */
 export const simulatorFailures = (all: FailedLogins): FailedLogins => {
-  const apart = ({ id, clusterId }: Pick<Target, 'id' | 'clusterId'>) => ({
+  const apart = ({ id, clusterId }: CountedTarget) => ({
     id: `${id}.simulator` as ClusterId,
     clusterId,
   })

@@ -4,7 +4,7 @@ import type { ClusterId } from '../../common/ids.js'
 import type { Problem } from '../../common/problems/problem.js'
 import type { Secret } from '../../common/secret.js'
 import { isPossiblePassword } from '../../secrets/password.js'
-import type { Labels, SecretState, Store } from '../../store/store.js'
+import { isOfOtherClusters, type Labels, type SecretState, type Store } from '../../store/store.js'
 import type { Ending, PendingRecord } from '../record/pending-record.js'
 import { findOpenRecords, readLastEnding } from '../record/record-store.js'
 import { lastSetAt } from '../record/skips.js'
@@ -57,8 +57,8 @@ const rowOf = ({ user, state }: StoredAdmin, clusterId: ClusterId) =>
 
 /** Whether a cluster has joined the family since the admin was set. It may be from any backup. */
 export const isNewTo = (admin: StoredAdmin, clusterId: ClusterId): boolean => {
-  const { clusters = [] } = admin.labels.current ?? {}
-  if (clusters.length === 0 || clusters.includes(clusterId)) return false
+  const { current } = admin.labels
+  if (current === null || !isOfOtherClusters(current, [clusterId])) return false
   return rowOf(admin, clusterId) === undefined && lastSetAt(admin.ending, clusterId) === undefined
 }
 

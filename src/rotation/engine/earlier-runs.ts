@@ -10,7 +10,7 @@ import {
   hasRun,
   type RotationState,
 } from '../history/state.js'
-import type { Entry } from '../journal/events.js'
+import type { Entry, EventOf } from '../journal/events.js'
 import type { Journals } from '../journal/journal.js'
 import { secretsOf, switchesUser } from '../record/alternate.js'
 import { haveSameSubjects, isIdle, type PendingRecord } from '../record/pending-record.js'
@@ -110,5 +110,4 @@ const latestArrivals = (entries: readonly Entry[]): number[] => {
   return [...unclear, ...unanswered.values()]
 }
 
-const keyOf = ({ user, where }: Extract<Entry['event'], { type: 'write' | 'answer' }>) =>
-  `${user} ${where.hsmIds}`
+const keyOf = ({ user, where }: EventOf<'write' | 'answer'>) => `${user} ${where.hsmIds}`

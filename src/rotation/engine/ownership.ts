@@ -4,7 +4,7 @@ import type { ClusterId } from '../../common/ids.js'
 import { MAX_RESPONSE_TIMEOUT_MS } from '../../common/owner.js'
 import { REUSE_MS, type Version } from '../../store/store.js'
 import type { WhichPassword } from '../journal/events.js'
-import { clusterIdsOf, isIdle, type PendingRecord } from '../record/pending-record.js'
+import { clusterIdsOf, firstUserOf, isIdle, type PendingRecord } from '../record/pending-record.js'
 import { findEnding, readOwned, recordIn } from '../record/record-store.js'
 import { changingClusters, quietAtOf } from '../record/scope.js'
 import { skippedRegions } from '../record/skips.js'
@@ -129,7 +129,7 @@ export class Ownership {
   }
 
   get firstUser(): UserKey {
-    return this.record.users[0] as UserKey
+    return firstUserOf(this.record)
   }
 
   /**

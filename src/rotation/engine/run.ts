@@ -11,7 +11,7 @@ import type { HeldLock, IfLeased } from '../../locks/cluster-lock.js'
 import { LoginGate } from '../../locks/failed-logins/login-gate.js'
 import type { Labels, Version } from '../../store/store.js'
 import type { RotationState } from '../history/state.js'
-import { clusterIdsOf } from '../record/pending-record.js'
+import { clusterIdsOf, firstUserOf } from '../record/pending-record.js'
 import type { Knowledge } from './next-steps.js'
 import type { Ownership } from './ownership.js'
 import type { EngineOptions, RotationPorts } from './ports.js'
@@ -113,7 +113,7 @@ export const withRun = async (
         ...options,
         now: () => clock.now(),
         requireAuthority: (where) =>
-          ports.store.requireAuthority?.(state.record.users[0] as UserKey, where),
+          ports.store.requireAuthority?.(firstUserOf(state.record), where),
       })
       const approvals = ports.openApprovals({
         describe: ports.describe,

@@ -61,6 +61,10 @@ export interface TargetState {
   readonly users: readonly UserProgress[]
 }
 
+/** How many admins must approve a password change. It's 0 until the target is inspected. */
+export const changeQuorumOf = ({ inspection }: Pick<TargetState, 'inspection'>): number =>
+  inspection?.quorum.change ?? 0
+
 /**
  * A new serial number needs a new session once. If an address keeps leading to another HSM, the run
  * pauses.
@@ -111,7 +115,8 @@ export class TargetStates {
 
   /** Everything that keeps the run from using a target. */
   get problems(): readonly Problem[] {
-    return [...this.all.flatMap(({ error }) => error ?? []), ...this.unusable]
+    const errors = this.all.map(({ error }) => error).filter((error) => error !== null)
+    return [...errors, ...this.unusable]
   }
 
   /** Whether AWS didn't answer when it was asked about a cluster. */

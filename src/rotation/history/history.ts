@@ -39,14 +39,13 @@ export interface RotationFilter {
 export const matchesFilter = (
   { rotationId, clusterIds, users }: RotationFilter,
   record: PendingRecord,
-): boolean =>
-  rotationId !== null
-    ? rotationId === record.rotationId
-    : !record.ofAdmin &&
-      (clusterIds.length === 0 ||
-        record.clusters.some(({ clusterId }) => clusterIds.includes(clusterId))) &&
-      (users.length === 0 ||
-        record.users.some((user) => users.some((name) => sameName(name, user))))
+): boolean => {
+  if (rotationId !== null) return rotationId === record.rotationId
+  if (record.ofAdmin) return false
+  const hasCluster = record.clusters.some(({ clusterId }) => clusterIds.includes(clusterId))
+  const hasUser = record.users.some((user) => users.some((name) => sameName(name, user)))
+  return (clusterIds.length === 0 || hasCluster) && (users.length === 0 || hasUser)
+}
 
 /** Whether the journal shows work that is left. Another host may have done it. */
 export const isOpen = ({ begun, finished, stopped }: RotationState): boolean =>

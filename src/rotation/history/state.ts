@@ -3,7 +3,7 @@ import type { UserKey } from '../../common/hsm-user.js'
 import type { ClusterId, HsmId, RegionName } from '../../common/ids.js'
 import { codeOf, type Problem } from '../../common/problems/problem.js'
 import type { Where } from '../../hsm/target.js'
-import type { Entry, RotationEvent, RotationStep } from '../journal/events.js'
+import type { Entry, EventOf, RotationStep } from '../journal/events.js'
 import type { Behind } from '../record/behind.js'
 import type { PendingRecord } from '../record/pending-record.js'
 import type { Plan } from '../record/plan.js'
@@ -20,8 +20,6 @@ interface HsmUserState {
   /** A login to a cluster of several HSMs took the place of a write. */
   readonly isClusterOnly?: boolean
 }
-
-type EventOf<Type extends RotationEvent['type']> = Extract<RotationEvent, { type: Type }>
 
 /** What a journal says about a rotation. It's for people and scripts; `nextSteps` never sees it. */
 export interface RotationState {

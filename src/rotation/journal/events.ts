@@ -179,6 +179,9 @@ const eventSchema = z.discriminatedUnion('type', [
 /** What a run does and sees. Each event is one line of the journal. */
 export type RotationEvent = Readonly<z.infer<typeof eventSchema>>
 
+/** The events of some types. */
+export type EventOf<Type extends RotationEvent['type']> = Extract<RotationEvent, { type: Type }>
+
 /**
  * The time of an entry becomes that of a file in an evidence bundle, and `tar` has no room for
  * others.

@@ -3,7 +3,7 @@ import { sameName, type UserKey } from '../../common/hsm-user.js'
 import type { ClusterId } from '../../common/ids.js'
 import type { Secret } from '../../common/secret.js'
 import type { Credentials } from '../../store/copy-password.js'
-import type { Labels, Store } from '../../store/store.js'
+import { isOfOtherClusters, type Labels, type Store } from '../../store/store.js'
 import { KeptRows, labeledPasswords } from '../record/behind.js'
 import { readEndingOf, readRecordFor } from '../record/record-store.js'
 import { keepPending, orphanIn } from './keep-passwords.js'
@@ -51,11 +51,7 @@ export const findClusterPassword = async (
   const { inUse } = usersOfSecret(secret, labels)
   const hasRow = rows.passwordsOf(clusterId, inUse) !== undefined
   const candidates = candidatesOf(rows, labels, request)
-  const isListed =
-    hasRow ||
-    current === null ||
-    current.clusters.length === 0 ||
-    current.clusters.includes(clusterId)
+  const isListed = hasRow || current === null || !isOfOtherClusters(current, [clusterId])
   const unknown = (reason: 'list-unreadable' | 'never-rotated' | 'never-stored') =>
     new LockstepError({ code: 'NOT_IN_STORE', reason, user: wanted ?? inUse, clusterId })
   if (state?.kept === null) throw unknown('list-unreadable')

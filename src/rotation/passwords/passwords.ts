@@ -1,14 +1,15 @@
 import { allSettled } from '../../common/all-settled.js'
 import { LockstepError } from '../../common/errors.js'
 import { sameName, type UserKey } from '../../common/hsm-user.js'
+import type { ClusterId } from '../../common/ids.js'
 import { isRotationError } from '../../common/recorded-problems.js'
 import type { Secret } from '../../common/secret.js'
 import { isPossiblePassword } from '../../secrets/password.js'
 import { findSharedSecret } from '../../store/shared-secret.js'
-import type { Labels, Store, Version } from '../../store/store.js'
+import { isOfOtherClusters, type Labels, type Store, type Version } from '../../store/store.js'
 import type { RotationPorts } from '../engine/ports.js'
 import { otherUser, secretsOf, userOf } from '../record/alternate.js'
-import { clusterIdsOf, type PendingRecord } from '../record/pending-record.js'
+import { clusterIdsOf, firstUserOf, type PendingRecord } from '../record/pending-record.js'
 import { findOpenRecords, readEndingOf, readRecordFor } from '../record/record-store.js'
 import { isOldTested, keepAtStart, type Starting } from './keep-passwords.js'
 import type { UserPasswords } from './user-passwords.js'
@@ -16,8 +17,11 @@ import type { UserPasswords } from './user-passwords.js'
 /** A password, or a version that the store still keeps. */
 export type NewPassword = Secret | { readonly versionId: string }
 
-type Request = Pick<PendingRecord, 'users'> &
-  Parameters<typeof clusterIdsOf>[0] & { readonly alternate: boolean }
+interface Request {
+  readonly users: readonly UserKey[]
+  readonly clusters: readonly { readonly clusterId: ClusterId }[]
+  readonly alternate: boolean
+}
 
 /** What the operator says about the passwords of a start. */
 export interface Given {
@@ -81,11 +85,9 @@ const requireOwnSecrets = async (store: Store, record: Request): Promise<void> =
 
 /** A secret whose password was set on none of the rotation's clusters is another family's. */
 const requireSameClusters = (record: Request, user: UserKey, { current }: Labels): void => {
-  const clusters = current?.clusters ?? []
-  const rotatedClusters = clusterIdsOf(record)
-  if (clusters.length === 0 || rotatedClusters.length === 0) return
-  if (clusters.some((clusterId) => rotatedClusters.includes(clusterId))) return
-  throw new LockstepError({ code: 'STORE_OF_OTHER_CLUSTERS', user, clusters })
+  const own = clusterIdsOf(record)
+  if (current === null || own.length === 0 || !isOfOtherClusters(current, own)) return
+  throw new LockstepError({ code: 'STORE_OF_OTHER_CLUSTERS', user, clusters: current.clusters })
 }
 
 const resolveOld = (
@@ -153,7 +155,7 @@ const requireFreeClusters = async (
   const open = records.find((other) =>
     clusterIdsOf(other).some((id) => rotatedClusters.includes(id)),
   )
-  if (open !== undefined) throw inProgress(open, open.users[0] as UserKey)
+  if (open !== undefined) throw inProgress(open, firstUserOf(open))
 }
 
 /** A pending version whose record was removed is no obstacle. One that another tool added is. */

@@ -56,7 +56,8 @@ export const earlyClaimsOf = (
   passwords: readonly UserPasswords[],
 ): Pick<PendingRecord, 'earlyClaims'> => {
   const earlyClaims = passwords
-    .flatMap(({ labels }) => labels.claim?.versionId ?? [])
+    .map(({ labels }) => labels.claim?.versionId)
+    .filter((versionId) => versionId !== undefined)
     .filter((versionId) => opaqueIdSchema.safeParse(versionId).success)
   return earlyClaims.length === 0 ? {} : { earlyClaims }
 }

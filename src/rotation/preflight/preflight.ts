@@ -8,9 +8,9 @@ import { claimLabels, labelOf } from '../../locks/failed-logins/login-gate.js'
 import { attemptWithRetries } from '../engine/attempt.js'
 import type { EngineOptions } from '../engine/ports.js'
 import { type ReadingRun, type Run, stopIfInterrupted } from '../engine/run.js'
-import type { TargetState } from '../engine/target-states.js'
+import { changeQuorumOf, type TargetState } from '../engine/target-states.js'
 import type { UserPasswords } from '../passwords/user-passwords.js'
-import type { PendingRecord } from '../record/pending-record.js'
+import { firstUserOf, type PendingRecord } from '../record/pending-record.js'
 import type { Plan } from '../record/plan.js'
 import { readLastEnding } from '../record/record-store.js'
 import {
@@ -125,7 +125,7 @@ const labelFor = ({ typed, labels, claim }: UserPasswords): string => {
 export const refusedEarlier = async (run: Run, target: Target, key: UserKey, label: string) => {
   const user = userOfKey(key)
   if ((await run.gate.refusedAt(user, target, label)) === null) return null
-  const firstUser = run.recorder.state.record.users[0] as UserKey
+  const firstUser = firstUserOf(run.recorder.state.record)
   const ending = await readLastEnding(run.ports.store, firstUser)
   return run.gate.refusedAt(user, target, label, lastSetAt(ending, target.clusterId))
 }
@@ -220,7 +220,7 @@ export const makePlan = async (
   const { utility, clusters, skipped, rollout, repair } = record
   const rowOn = (state: TargetState, index: number) => state.users[index]?.row ?? null
   const users = record.users.map((user, index) => {
-    const rows = targets.flatMap((state) => rowOn(state, index) ?? [])
+    const rows = targets.map((state) => rowOn(state, index)).filter((row) => row !== null)
     const [userId = null, ...otherIds] = new Set(rows.map((row) => row.userId))
     return { user, userId: otherIds.length === 0 ? userId : null, mfa: rows.some(hasMfa) }
   })
@@ -230,10 +230,7 @@ export const makePlan = async (
       .map(({ target }) => ({ user, where: whereOf(target) })),
   )
   const quorums = targets
-    .map(({ target, inspection }) => ({
-      where: whereOf(target),
-      needed: inspection?.quorum.change ?? 0,
-    }))
+    .map((state) => ({ where: whereOf(state.target), needed: changeQuorumOf(state) }))
     .filter(({ needed }) => needed > 1)
 
   const utilityVersion = await run.ports.client.version()

@@ -1,9 +1,8 @@
 import { allSettled } from '../../common/all-settled.js'
 import { LockstepError } from '../../common/errors.js'
-import type { UserKey } from '../../common/hsm-user.js'
 import type { Store } from '../../store/store.js'
 import { secretsOf } from '../record/alternate.js'
-import type { PendingRecord } from '../record/pending-record.js'
+import { firstUserOf, type PendingRecord } from '../record/pending-record.js'
 
 // Each write of the record is a version, and a secret has room for only so many in a day. In a full
 // secret, a rotation could neither continue nor roll back.
@@ -51,7 +50,7 @@ export const readNextRetryAt = async (
   now: Date,
 ): Promise<string | null> => {
   const fullUntil = async (versions: number) =>
-    (await store.fullUntil?.(record.users[0] as UserKey, versions)) ?? null
+    (await store.fullUntil?.(firstUserOf(record), versions)) ?? null
   if ((await fullUntil(VERSIONS_TO_HURRY)) === null) return null
   // Another host's clock may be ahead.
   const sinceMs = now.getTime() - Date.parse(record.owner.since)

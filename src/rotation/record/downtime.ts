@@ -1,6 +1,6 @@
 import type { Behind } from './behind.js'
 import type { PendingRecord } from './pending-record.js'
-import { isClusterSkipped } from './skips.js'
+import { changingClusters } from './scope.js'
 
 // The record says whose applications the hooks stop and start, so that any host starts those that
 // another one has stopped.
@@ -8,10 +8,10 @@ import { isClusterSkipped } from './skips.js'
 type Clusters = PendingRecord['clusters']
 
 /** The clusters whose applications `beforeChange` stops: in a rotation, all that it changes. */
-export const clustersToStop = ({ clusters, skipped, repair, downtime }: PendingRecord): Clusters =>
-  clusters
-    .filter(({ clusterId }) => !isClusterSkipped(skipped, clusterId))
-    .filter(({ clusterId }) => !repair || downtime.includes(clusterId))
+export const clustersToStop = (record: PendingRecord): Clusters =>
+  changingClusters(record).filter(
+    ({ clusterId }) => !record.repair || record.downtime.includes(clusterId),
+  )
 
 /**
  * The clusters whose applications `afterChange` starts. One that was skipped after they had stopped

@@ -1,7 +1,7 @@
 import { isDeepStrictEqual } from 'node:util'
 import * as z from 'zod'
 import { UTILITIES } from '../../clusters/choose-utility.js'
-import { sameName, userName } from '../../common/hsm-user.js'
+import { sameName, type UserKey, userName } from '../../common/hsm-user.js'
 import type { ClusterId } from '../../common/ids.js'
 import { ownerSchema } from '../../common/owner.js'
 import type { Problem } from '../../common/problems/problem.js'
@@ -64,8 +64,8 @@ export type RunCheckpoint = Readonly<z.infer<typeof checkpointSchema>>
 export const alternationSchema = z.strictObject({ from: userKeySchema, to: userKeySchema })
 
 /**
- * The user in use before a rotation with `alternate`, and after it. They are the same if it sets
- * no new password.
+ * The user in use before a rotation with `alternate`, and after it. In a repair, they are
+ * the same.
  */
 export type Alternation = Readonly<z.infer<typeof alternationSchema>>
 
@@ -243,6 +243,9 @@ export const isProblemOf = ({ users, clusters }: PendingRecord, problem: Problem
 }
 
 type Clusters = PendingRecord['clusters']
+
+/** The user whose secret has the record and the ending. There is always at least one user. */
+export const firstUserOf = ({ users }: Pick<PendingRecord, 'users'>): UserKey => users[0] as UserKey
 
 /** The IDs of a record's clusters, in their order. It includes skipped clusters. */
 export const clusterIdsOf = (record: {

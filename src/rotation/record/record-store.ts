@@ -9,6 +9,7 @@ import type { SecretState, Store, Version } from '../../store/store.js'
 import {
   type Ending,
   endingSchema,
+  firstUserOf,
   OUTCOMES,
   type PendingRecord,
   recordSchema,
@@ -48,7 +49,7 @@ export const recordIn = (user: UserKey, version: Version | null): PendingRecord 
  *   `RECORD_DAMAGED`
  */
 export const readOwned = async (store: Store, known: PendingRecord) => {
-  const firstUser = known.users[0] as UserKey
+  const firstUser = firstUserOf(known)
   const { pending, ...labels } = await store.read(firstUser)
   const found = recordIn(firstUser, pending)
   if (pending !== null && found?.owner.runId === known.owner.runId)
@@ -121,7 +122,7 @@ export const findOpenRecords = async (store: Store, users: readonly UserKey[]) =
  * The ending of a record's rotation, if it has one. Then the record only awaits its removal.
  */
 export const readEndingOf = async (store: Store, record: PendingRecord) => {
-  const ending = record.finishing ? await readLastEnding(store, record.users[0] as UserKey) : null
+  const ending = record.finishing ? await readLastEnding(store, firstUserOf(record)) : null
   // Not by its owner: one that was taken over may still have written it, under the same ID.
   const { rotationId, direction } = ending?.record ?? {}
   return rotationId === record.rotationId && direction === record.direction ? ending : null

@@ -3,7 +3,7 @@ import { LockstepError } from '../../common/errors.js'
 import { sameName, type UserKey } from '../../common/hsm-user.js'
 import type { ClusterId } from '../../common/ids.js'
 import { MAX_RESPONSE_TIMEOUT_MS } from '../../common/owner.js'
-import { clusterIdsOf, type PendingRecord } from './pending-record.js'
+import { clusterIdsOf, firstUserOf, type PendingRecord } from './pending-record.js'
 import { isClusterSkipped } from './skips.js'
 
 // Settings decide what may change. A record only says how far a change has got.
@@ -55,7 +55,7 @@ export const isWithin = (record: PendingRecord, scope: Scope): boolean =>
     (record.alternate === null || scope.alternate))
 
 /** Whether a record asks for a longer wait than any run can have caused. */
-export const waitsTooLong = ({ quietAt }: PendingRecord, now: Date): boolean =>
+const waitsTooLong = ({ quietAt }: PendingRecord, now: Date): boolean =>
   quietAt !== null && Date.parse(quietAt) > now.getTime() + MAX_QUIET_MS
 
 /** A record's `quietAt` in milliseconds since 1970. It's 0 if it has none, or a forged one. */
@@ -72,7 +72,7 @@ export const requireFit = (record: PendingRecord, scope: Scope, now: Date): void
   if (!waitsTooLong(record, now)) return
   throw new LockstepError({
     code: 'RECORD_DAMAGED',
-    user: record.users[0] as UserKey,
+    user: firstUserOf(record),
     field: 'quietAt',
   })
 }

@@ -70,14 +70,14 @@ export const logInAdmin = async (run: Run, session: HsmSession, target: Target):
   const users = run.targets.get(target.id)?.inspection?.users
   if (users === undefined)
     throw new HsmFailure('disconnected', 'its users must be listed again', where)
-  const login = adminLogin(run.approvals, run.ports.adminOf(target.clusterId), target, users)
-  const { user: admin } = run.ports.adminOf(target.clusterId)
+  const admin = run.ports.adminOf(target.clusterId)
+  const login = adminLogin(run.approvals, admin, target, users)
 
   const refusedOn = (refusingTarget: Target) =>
     new LockstepError({
       code: 'ADMIN_LOGIN_FAILED',
       where: whereOf(refusingTarget),
-      admin: admin.name,
+      admin: admin.user.name,
       at: null,
     })
   let mayHaveFailed = false

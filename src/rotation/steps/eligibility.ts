@@ -6,6 +6,7 @@ import {
   sameUser,
   type UserKey,
   userKey,
+  userName,
   userOfKey,
 } from '../../common/hsm-user.js'
 import type { ClusterId } from '../../common/ids.js'
@@ -13,7 +14,7 @@ import type { Problem } from '../../common/problems/problem.js'
 import { nearest } from '../../common/text.js'
 import { type Target, whereOf } from '../../hsm/target.js'
 import type { Run } from '../engine/run.js'
-import type { TargetState } from '../engine/target-states.js'
+import { changeQuorumOf, type TargetState } from '../engine/target-states.js'
 import type { PendingRecord } from '../record/pending-record.js'
 import { signerProblems } from './admin-login.js'
 import { isMissing } from './inspect.js'
@@ -24,6 +25,12 @@ import { isMissing } from './inspect.js'
  */
 const FIXED_BY_WRITE = ['cluster-coverage', 'locked', 'mfa', 'quorum']
 
+/** Returns null unless AWS manages the user's password, so that lockstep must not change it. */
+export const whyReserved = ({ type, name }: HsmUserRef): 'service' | 'kms' | null => {
+  if (type === 'AU' || sameName(name, 'app_user')) return 'service'
+  return sameName(name, 'kmsuser') ? 'kms' : null
+}
+
 /** Why a user can't be rotated on these targets, as far as their listings show. */
 export const userProblems = (
   record: PendingRecord,
@@ -32,23 +39,21 @@ export const userProblems = (
   record.users.flatMap((user, index): Problem[] => {
     // A repair doesn't need the standby. The next switch creates it.
     if (record.repair && record.alternate !== null && user !== record.alternate.to) return []
-    const { type, name } = userOfKey(user)
-    if (type === 'AU' || sameName(name, 'app_user'))
-      return [{ code: 'USER_NOT_ROTATABLE', user, reason: 'service' }]
-    if (sameName(name, 'kmsuser')) return [{ code: 'USER_NOT_ROTATABLE', user, reason: 'kms' }]
+    const reason = whyReserved(userOfKey(user))
+    if (reason !== null) return [{ code: 'USER_NOT_ROTATABLE', user, reason }]
 
     const rowOn = (state: TargetState) => state.users[index]?.row ?? null
     // The store's current password shows that the name isn't a typo.
     const mayBeGone = (record.repair && record.createMissing) || record.alternate?.to === user
     if (!mayBeGone && !record.ofAdmin && targets.every((state) => rowOn(state) === null)) {
       const listed = targets[0]?.inspection?.users ?? []
-      const sameNamed = listed.filter((row) => sameName(row.name, name)).map(userKey)
+      const sameNamed = listed.filter((row) => sameName(row.name, userName(user))).map(userKey)
       const similar = [...new Set([...sameNamed, ...nearest(user, listed.map(userKey))])]
       return [{ code: 'USER_NOT_FOUND', user, similar }]
     }
-    return targets.flatMap(
-      (state) => rowProblem(user, rowOn(state), state.target, mayCreate(record, user)) ?? [],
-    )
+    return targets
+      .map((state) => rowProblem(user, rowOn(state), state.target, mayCreate(record, user)))
+      .filter((problem) => problem !== null)
   })
 
 /**
@@ -97,7 +102,7 @@ export const adminAndSignerProblems = (
     admin,
     target,
     inspection?.users ?? [],
-    inspection?.quorum.change ?? 0,
+    changeQuorumOf(state),
   )
   const lacksMfa = row !== null && hasMfa(row) && !run.approvals.hasMfaSigner(target.clusterId, row)
   return lacksMfa

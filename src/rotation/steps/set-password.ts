@@ -12,7 +12,7 @@ import { type Target, whereOf } from '../../hsm/target.js'
 import type { WriteCommand } from '../../hsm/write-command.js'
 import { MAX_RETRIES } from '../engine/attempt.js'
 import type { OwningRun } from '../engine/run.js'
-import type { TargetState } from '../engine/target-states.js'
+import { changeQuorumOf } from '../engine/target-states.js'
 import { keepSpread } from '../passwords/keep-passwords.js'
 import { logInAdmin, lostConnection } from './admin-login.js'
 import {
@@ -52,8 +52,6 @@ export const setPassword = async (run: OwningRun, job: Job): Promise<void> => {
   if (row === null || isMissing(row)) return createUser(run, job)
   return changePassword(run, job, row)
 }
-
-const changeQuorumOf = ({ inspection }: TargetState): number => inspection?.quorum.change ?? 0
 
 const createUser = async (run: OwningRun, job: Job): Promise<void> => {
   const { state, progress, user, password } = job

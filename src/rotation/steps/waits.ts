@@ -5,13 +5,13 @@ import { type Target, whereOf } from '../../hsm/target.js'
 import { isLocked } from '../../locks/failed-logins/login-gate.js'
 import { type OwningRun, type ReadingRun, stopIfInterrupted } from '../engine/run.js'
 import type { UserProgress } from '../engine/target-states.js'
-import type { RotationEvent } from '../journal/events.js'
+import type { EventOf } from '../journal/events.js'
 import { inspect } from './inspect.js'
 
 /** How often a write is repeated while a user is logged in. No command shows who is. */
 const DRAIN_INTERVAL_MS = 2_000
 
-type WaitReason = Extract<RotationEvent, { type: 'wait' }>['reason']
+type WaitReason = EventOf<'wait'>['reason']
 
 /**
  * Reports until when the run waits, unless that time has passed. Times here are milliseconds since

@@ -9,7 +9,6 @@ import { copiesAmong, counterOf, isDetached, isRival, type Sighting } from '../s
 import { REUSE_MS } from '../store.js'
 import type { AwsSecret } from './aws-secret.js'
 import type { RegionalSecret } from './regional-secret.js'
-import { stateIn } from './secret-value.js'
 
 /**
  * Whether a secret is still the primary. One that comes back, or was only cut off, has missed what
@@ -93,8 +92,7 @@ export class Authority {
   async #refuse(seen: Sighting): Promise<void> {
     if (seen.kind !== 'copy' || !isDetached(seen, this.#region)) return
     const { primary } = this
-    const { state } = await primary.recentHolders()
-    const own = state === null ? null : stateIn(state, await primary.valueIfDecryptable(state))
+    const own = await primary.readState(await primary.recentHolders())
     if (!isRival(seen, this.#region, counterOf({ note: own?.note ?? null }))) return
     throw new LockstepError({
       code: 'STORE_OUTDATED',

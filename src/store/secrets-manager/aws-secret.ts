@@ -21,10 +21,10 @@ import type { SecretRef } from '../../common/problems/store.js'
 import { Secret } from '../../common/secret.js'
 import { KMS_KEY } from '../note.js'
 import type { Replication } from '../sightings.js'
-import { REUSE_MS } from '../store.js'
+import { REUSE_MS, type SecretState } from '../store.js'
 import { type Checkpoint, checkpointOf, isSameState } from './checkpoints.js'
 import type { WatchCall } from './primary-watch.js'
-import { parseValue, type SecretValue } from './secret-value.js'
+import { parseValue, type SecretValue, stateIn } from './secret-value.js'
 
 const AWS_LABELS = {
   pending: 'AWSPENDING',
@@ -301,6 +301,16 @@ export class AwsSecret {
     }
   }
 
+  /** The state that these labels name, or null if the secret has none yet. */
+  async readState({ state }: Holders): Promise<SecretState | null> {
+    return state === null ? null : stateIn(state, await this.valueIfDecryptable(state))
+  }
+
+  /** When the newest of these versions was stored, in milliseconds since 1970. */
+  async readNewestAt(versionIds: readonly (string | null)[]): Promise<number> {
+    return newestOf(await Promise.all(versionIds.map((id) => this.findInHistory(id ?? undefined))))
+  }
+
   /**
    * Like `find`, for a version that may have no label. That is history, so it's null if it can't be
    * read.
@@ -520,8 +530,7 @@ export class AwsSecret {
     const seen = checkpoints.find(({ secret }) => secret === answer.secret)
     if (seen === undefined || isSameState(seen, answer)) return false
     const ids = [holders.current, holders.pending, holders.state]
-    const values = await Promise.all(ids.map((id) => this.findInHistory(id ?? undefined)))
-    return newestOf(values) <= seen.newestAt
+    return (await this.readNewestAt(ids)) <= seen.newestAt
   }
 
   async #get(which: { VersionId?: string; VersionStage?: string }): Promise<SecretValue | null> {

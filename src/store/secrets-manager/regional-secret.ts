@@ -3,7 +3,7 @@ import {
   ReplicateSecretToRegionsCommand,
   StopReplicationToReplicaCommand,
 } from '@aws-sdk/client-secrets-manager'
-import { idIn } from '../../aws/access.js'
+import { idIn, secretNameOf } from '../../aws/access.js'
 import type { AwsContext } from '../../aws/context.js'
 import { failureOf } from '../../aws/failure.js'
 import { TimedOut, within } from '../../aws/timeout.js'
@@ -53,7 +53,7 @@ export class RegionalSecret implements SecretCopies {
   }
 
   get name(): string {
-    return this.id.replace(/^arn:.*:secret:/, '')
+    return secretNameOf(this.id)
   }
 
   /** Like `look`, but it waits only briefly, and for each silent Region only once in an action. */
@@ -109,18 +109,12 @@ export class RegionalSecret implements SecretCopies {
   async changedAt(region: RegionName, what: 'current' | 'any'): Promise<number> {
     const copy = await this.#in(region)
     const { current, pending, state } = await copy.holders()
-    const values = await Promise.all(
-      (what === 'any' ? [current, pending, state] : [current]).map((id) =>
-        copy.findInHistory(id ?? undefined),
-      ),
-    )
-    return Math.max(0, ...values.map((value) => (value ? Date.parse(value.storedAt) : 0)))
+    return copy.readNewestAt(what === 'any' ? [current, pending, state] : [current])
   }
 
   async readState(region: RegionName): Promise<SecretState | null> {
     const copy = await this.#in(region)
-    const { state } = await copy.holders()
-    return state === null ? null : stateIn(state, await copy.valueIfDecryptable(state))
+    return copy.readState(await copy.holders())
   }
 
   async putState(region: RegionName, state: SecretState, replaces: string | null) {

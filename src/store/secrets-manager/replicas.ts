@@ -1,7 +1,7 @@
 import type { AwsContext } from '../../aws/context.js'
 import { failureOf } from '../../aws/failure.js'
 import { TimedOut, within } from '../../aws/timeout.js'
-import { LockstepError } from '../../common/errors.js'
+import { problemOfError } from '../../common/errors.js'
 import { sameName, type UserKey, userName } from '../../common/hsm-user.js'
 import type { Problem } from '../../common/problems/problem.js'
 import type { ReplicaRef, StoreNotice } from '../../common/problems/store.js'
@@ -31,7 +31,7 @@ export class CopyReader {
   /** Implements `Store.readCopy`. The primary was described by an earlier read, if it answers. */
   async read(primary: AwsSecret, region: string): Promise<Copy> {
     // If the primary fails meanwhile, its own Region's copy shows that.
-    await primary.awaitReplica(region).catch(problemOf)
+    await primary.awaitReplica(region).catch(problemOfError)
     const ref = replicaRef(primary, region)
     const replication = primary.replication.get(region) ?? null
     try {
@@ -47,7 +47,7 @@ export class CopyReader {
         return { ...seen, detached: this.#detached(primary, region) }
       })
     } catch (error) {
-      const problem = problemOf(error)
+      const problem = problemOfError(error)
       if (replication === 'failed') return { kind: 'none', replication, ref }
       if (problem.code === 'STORE_MISSING') return { kind: 'none', replication: null, ref }
       return { kind: 'unreadable', problem }
@@ -108,7 +108,7 @@ export class CopyReader {
     }
     const ask = async (region: string) => {
       const answer = this.#in(region, primary, hasPassword, signal)
-      const problem = await answer.then(() => null, problemOf)
+      const problem = await answer.then(() => null, problemOfError)
       return { region, problem, hasPassword: problem === null && (await answer) }
     }
 
@@ -201,12 +201,6 @@ const kindOf = (copy: AwsSecret, primary: AwsSecret): 'primary' | 'replica' | 's
   const home = primary.primaryRegion ?? primary.region
   if (copy.region === home) return 'primary'
   return copy.primaryRegion === home ? 'replica' : 'separate'
-}
-
-/** @throws the error itself if it's a bug */
-const problemOf = (error: unknown): Problem => {
-  if (error instanceof LockstepError) return error.problem
-  throw error
 }
 
 /** Whether a read has failed for a cause that no wait ends. */

@@ -91,7 +91,8 @@ export const replaceLogin = (
  */
 export const keysThatKeep = (text: string, olds: readonly Login[]): readonly string[] => {
   const spellings = olds
-    .flatMap(({ password }) => password?.reveal() ?? [])
+    .map(({ password }) => password?.reveal())
+    .filter((password) => password !== undefined)
     .flatMap((password) => [password, percentEncode(password)])
   const isIn = (value: unknown) => spellings.some((old) => String(value ?? '').includes(old))
   const containsOld = ({ value, children = [] }: Node): boolean =>

@@ -12,6 +12,7 @@ import type { Secret } from '../../common/secret.js'
 import type { Where } from '../../hsm/target.js'
 import { notedPrimary } from '../sightings.js'
 import type { Copy, Labels, SecretState, Store, Version, Wanted } from '../store.js'
+import { idFor } from '../store-form.js'
 import { Authority } from './authority.js'
 import { AwsSecret, type Connection } from './aws-secret.js'
 import { CHECKPOINTS_VARIABLE, formatCheckpoints } from './checkpoints.js'
@@ -154,7 +155,7 @@ class SecretsManagerStore implements Store {
   async warnings(
     users: readonly UserKey[],
     regions: readonly string[],
-    typed: ReadonlyMap<UserKey, Secret> = new Map(),
+    typed?: ReadonlyMap<UserKey, Secret>,
   ): Promise<readonly StoreNotice[]> {
     const snapshots = await this.#readAll(users)
     const aboutReplicas = await Promise.all(
@@ -166,7 +167,9 @@ class SecretsManagerStore implements Store {
   }
 
   hookVariables(): Readonly<Record<string, string>> {
-    const checkpoints = [...this.#secrets.values()].flatMap(({ checkpoint }) => checkpoint ?? [])
+    const checkpoints = [...this.#secrets.values()]
+      .map(({ checkpoint }) => checkpoint)
+      .filter((checkpoint) => checkpoint !== null)
     return { [CHECKPOINTS_VARIABLE]: formatCheckpoints(checkpoints) }
   }
 
@@ -330,8 +333,7 @@ class SecretsManagerStore implements Store {
   readState(user: UserKey): Promise<SecretState | null> {
     return this.#readLimit(async () => {
       const secret = await this.#secret(user)
-      const { state } = await secret.recentHolders()
-      return state === null ? null : stateIn(state, await secret.valueIfDecryptable(state))
+      return secret.readState(await secret.recentHolders())
     })
   }
 
@@ -451,9 +453,6 @@ class SecretsManagerStore implements Store {
     return connecting
   }
 }
-
-const idFor = (id: string, user: string): string =>
-  id.replaceAll('{user}', userName(user).toLowerCase())
 
 const fillIfEmpty = async ({ secret, user, holders }: Snapshot): Promise<void> => {
   if (holders.current === null) await secret.fill(userName(user))

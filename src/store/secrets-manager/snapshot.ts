@@ -35,7 +35,7 @@ export const usersOf = (
   values: readonly (SecretValue | null)[],
 ) => {
   const pairs = values.map((value) =>
-    [value?.version?.user ?? [], value?.version?.standby ?? []].flat(),
+    [value?.version?.user, value?.version?.standby].filter((name) => name !== undefined),
   )
   return [
     user,
