@@ -7,7 +7,12 @@ import type { Describe } from '../common/recorded-problems.js'
 import { type ApprovalEvent, NotApproved } from './approvals.js'
 import { checkSignatures } from './signature.js'
 import type { Approver, PostedRequest, ProgramSigner } from './signers.js'
-import { codeOf, describeRequest, digestsOf, type SigningRequest } from './signing-request.js'
+import {
+  describeRequest,
+  digestsOf,
+  requestCodeOf,
+  type SigningRequest,
+} from './signing-request.js'
 
 const POLL_MS = 500
 
@@ -211,7 +216,7 @@ class Collector {
       signers,
       needed,
       folders: this.#posted.map(({ folder }) => folder),
-      code: codeOf(request),
+      code: requestCodeOf(request),
       expiresAt,
     })
   }

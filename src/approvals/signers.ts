@@ -8,10 +8,10 @@ import { createFolder, listFiles, readInFolder, writeInFolder } from './request-
 import type { NamedKey } from './signature.js'
 import {
   CLOSED,
-  codeOf,
   describeEffect,
   describeRequest,
   formatRequest,
+  requestCodeOf,
   type SigningRequest,
 } from './signing-request.js'
 
@@ -67,7 +67,7 @@ export const commandSigner = (command: string): ProgramSigner => ({
       const variables = {
         LOCKSTEP_REQUEST_SENTENCE: describeRequest(request),
         LOCKSTEP_REQUEST_EFFECT: describeEffect(request).replaceAll('\n', ' '),
-        LOCKSTEP_REQUEST_CODE: codeOf(request),
+        LOCKSTEP_REQUEST_CODE: requestCodeOf(request),
         LOCKSTEP_REQUEST_ROTATION: request.rotationId ?? '',
         LOCKSTEP_REQUEST_KIND: request.kind,
         LOCKSTEP_REQUEST_OPERATION: request.operation,

@@ -139,7 +139,7 @@ Both write a file with your name, such as ${name}.sig. lockstep reads it from he
 export const CLOSED = 'This signing request is closed'
 
 /** What operator and approver read to each other, such as `4f2a 91c3 07de b1c0`. */
-export const codeOf = (request: SigningRequest): string =>
+export const requestCodeOf = (request: SigningRequest): string =>
   sha256Of(formatRequest(request))
     .slice(0, 16)
     .replace(/.{4}(?=.)/g, '$& ')

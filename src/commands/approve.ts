@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs'
 import { Args, Flags } from '@oclif/core'
 import { readRequest, signRequest } from '../approvals/approve.js'
-import { codeOf, describeEffect, formatFacts } from '../approvals/signing-request.js'
+import { describeEffect, formatFacts, requestCodeOf } from '../approvals/signing-request.js'
 import { FamilyCommand } from '../cli/family-command.js'
 import { secretFlag, yesFlag } from '../cli/flags.js'
 import { confirm } from '../cli/terminal/question.js'
@@ -39,7 +39,7 @@ export default class Approve extends FamilyCommand {
     const passphrase = this.readSecretFlag('key-passphrase', flags['key-passphrase'])
     const family = await this.open()
     const request = await readRequest(args.dir, new Date())
-    const code = paint('heading', codeOf(request))
+    const code = paint('heading', requestCodeOf(request))
     this.note(
       `${formatFacts(request)}\nCode     ${code}\n\n${describeEffect(request)}\n\nSign only if the operator's screen shows this code.`,
     )

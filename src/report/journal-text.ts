@@ -1,9 +1,9 @@
 import { counted } from '../common/text.js'
-import { type Evidence, type Finding, journalCheckOf } from '../rotation/history/evidence.js'
+import { type Evidence, type JournalFinding, journalCheckOf } from '../rotation/history/evidence.js'
 
 const UNVERIFIED = 'Nothing verifies the journal that this is taken from:'
 
-const WARNINGS: Readonly<Record<Exclude<Finding, 'partly-covered'>, string | null>> = {
+const WARNINGS: Readonly<Record<Exclude<JournalFinding, 'partly-covered'>, string | null>> = {
   intact: null,
   'no-journal': 'This host has no journal of the rotation, so this is only what the store says.',
   modified:

@@ -4,7 +4,7 @@ import { describeJournal } from './journal-text.js'
 import { code, codeBlock, table, text } from './markdown-text.js'
 import { type Report, SIMULATOR_NOTICE } from './report.js'
 import { formatClock } from './runs.js'
-import { conditionsOf, formatPasswordState, type Row } from './user-groups.js'
+import { conditionsOf, formatPasswordState, type GroupRow } from './user-groups.js'
 
 /** The length of a list that still fits in a ticket. */
 const MAX_ITEMS = 20
@@ -50,7 +50,7 @@ export const renderMarkdown = (report: Report): string => {
   return `${paragraphs.filter((paragraph) => paragraph !== '').join('\n\n')}\n`
 }
 
-const formatVerified = ({ verifiedAt, isFromEnding }: Row): string => {
+const formatVerified = ({ verifiedAt, isFromEnding }: GroupRow): string => {
   if (verifiedAt === null) return ''
   return isFromEnding ? `by ${formatSecond(verifiedAt)}` : formatSecond(verifiedAt)
 }

@@ -10,13 +10,18 @@ import type { Summary } from '../rotation/history/summary.js'
 import type { Entry, Invocation } from '../rotation/journal/events.js'
 import { changingUsers, formatRotation } from '../rotation/record/alternate.js'
 import { exceptCold } from '../rotation/record/cold.js'
-import type { Step } from './html/frame.js'
 import { type Incident, incidentsOf } from './incidents.js'
 import { journalWarningOf } from './journal-text.js'
 import { eventsOf, millisecondsBetween, type RecordedRun, runsOf } from './runs.js'
 import { type UserGroup, userGroupsOf } from './user-groups.js'
 
 export type Fact = readonly [name: string, value: string]
+
+/** One thing that the reader can do. `command` is ready to paste. */
+export interface PageAdvice {
+  readonly text: string
+  readonly command: string | null
+}
 
 /** What the HTML and Markdown reports show. All of it is plain text. */
 export interface Report {
@@ -31,9 +36,9 @@ export interface Report {
   readonly headline: string
   /** What the logins showed, and what stopped or was skipped. */
   readonly remarks: readonly string[]
-  readonly next: readonly Step[]
+  readonly next: readonly PageAdvice[]
   /** Says that the report is about the past, and how to see the present. */
-  readonly present: Step
+  readonly present: PageAdvice
   readonly facts: readonly Fact[]
   /** Where the clusters, the store and the lock table are. */
   readonly locations: readonly Fact[]

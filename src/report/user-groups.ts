@@ -5,7 +5,7 @@ import type { HsmUserRow, Summary } from '../rotation/history/summary.js'
 import { skippedIn } from '../rotation/record/skips.js'
 
 /** The HSMs of one cluster that have the same state. `verifiedAt` is the time of the last login. */
-export interface Row extends Omit<HsmUserRow, 'user'> {
+export interface GroupRow extends Omit<HsmUserRow, 'user'> {
   readonly skipped: boolean
   /** Whether only the ending tells the state. Then `verifiedAt` is the time of the end. */
   readonly isFromEnding: boolean
@@ -14,7 +14,7 @@ export interface Row extends Omit<HsmUserRow, 'user'> {
 /** Users that have the same state on every HSM. */
 export interface UserGroup {
   readonly users: readonly UserKey[]
-  readonly rows: readonly Row[]
+  readonly rows: readonly GroupRow[]
 }
 
 /**
@@ -33,7 +33,7 @@ export const userGroupsOf = (summary: Summary): readonly UserGroup[] => {
   }))
 }
 
-const splitSkipped = (row: HsmUserRow, summary: Summary): readonly Row[] => {
+const splitSkipped = (row: HsmUserRow, summary: Summary): readonly GroupRow[] => {
   const inCluster = skippedIn(summary.skipped, row.clusterId)
   const parts = groupBy(
     row.hsmIds,
@@ -60,10 +60,10 @@ export const stateByEnding = (
   return outcome === 'rolled-back' && !repair && state === 'unknown' ? 'old' : null
 }
 
-const keyOf = (row: Row): string =>
+const keyOf = (row: GroupRow): string =>
   [row.clusterId, row.state, row.isFromEnding, ...conditionsOf(row)].join()
 
-const merge = (rows: readonly Row[]): readonly Row[] =>
+const merge = (rows: readonly GroupRow[]): readonly GroupRow[] =>
   [...groupBy(rows, keyOf).values()].map((same) => {
     const times = same
       .map(({ verifiedAt }) => verifiedAt)
@@ -88,7 +88,12 @@ const STATES: Readonly<Record<PasswordState, string>> = {
 export const formatPasswordState = (state: PasswordState, repair: boolean): string =>
   repair && (state === 'new' || state === 'old') ? "store's password" : STATES[state]
 
-export const conditionsOf = ({ clusterOnly, locked, answers, skipped }: Row): readonly string[] =>
+export const conditionsOf = ({
+  clusterOnly,
+  locked,
+  answers,
+  skipped,
+}: GroupRow): readonly string[] =>
   [
     clusterOnly && 'the cluster accepted it',
     locked === true && 'locked',

@@ -33,13 +33,13 @@ import { inspect } from './steps/inspect.js'
 import { readBackBeforeChange } from './steps/read-back.js'
 import { setPassword } from './steps/set-password.js'
 import {
-  checkpointOf,
   followUserInUse,
   isPromoted,
   promote,
   readLabels,
   revert,
   runAfterHook,
+  runCheckpointOf,
   storePending,
   writeEnding,
 } from './steps/store-steps.js'
@@ -82,7 +82,7 @@ export const runToEnd = async (
   } catch (error) {
     const problems = problemsToHold(problemsOf(error))
     const byCtrlC = run.ports.signal.reason === 'SIGINT'
-    const held = { problems, byCtrlC, checkpoint: checkpointOf(run) }
+    const held = { problems, byCtrlC, checkpoint: runCheckpointOf(run) }
     // If this fails too, the next owner treats the run as killed.
     const failure = await run.ownership.update({ held }).catch((other: unknown) => other)
     // What this run has seen is outdated if another one has taken over.

@@ -6,14 +6,14 @@ import { alwaysWait, type IfLeased, waitIfExpired } from '../locks/cluster-lock.
 import type { Version } from '../store/store.js'
 import { explainTooLate } from './conclude.js'
 import { heldBack } from './due.js'
-import { knownQuietAt, ranHere, readHistory } from './engine/earlier-runs.js'
+import { ranHere, readHistory, readKnownQuietAt } from './engine/earlier-runs.js'
 import { isMixed } from './engine/mixed.js'
 import { isEnding, needsHsms, switchesBack } from './engine/next-steps.js'
 import { guardStore, Ownership } from './engine/ownership.js'
 import type { EngineOptions, RotationPorts } from './engine/ports.js'
 import { newOwner, type Run, stopIfInterrupted, withRun } from './engine/run.js'
 import { applyRecord, type RotationState, stateOf } from './history/state.js'
-import { endingOf } from './history/summary.js'
+import { finalOutcomeOf } from './history/summary.js'
 import { runToEnd } from './loop.js'
 import { newVersion } from './passwords/passwords.js'
 import { readColdClusters, readInventory } from './preflight/preflight.js'
@@ -102,7 +102,7 @@ const resume = async (run: Run, request: ResumeRequest): Promise<void> => {
   if (changing) requireSomethingLeft(record)
   if (request.dryRun) return
 
-  const knownQuiet = await knownQuietAt(found, history, ports)
+  const knownQuiet = await readKnownQuietAt(found, history, ports)
   await takeOverAndWork(run, request, { found, pending, record, changing, knownQuiet })
 
   const wantsRollback = command === 'rollback' || record.direction === 'back'
@@ -252,7 +252,7 @@ const requireFailedHook = async (
 ): Promise<void> => {
   const failed = failedAfterHook(found)
   if (failed === null || ports.hooks['after-change']) return
-  await recorder.emit({ type: 'finished', outcome: endingOf(found, promoted) })
+  await recorder.emit({ type: 'finished', outcome: finalOutcomeOf(found, promoted) })
   throw new LockstepError({ ...failed, isMissing: true })
 }
 

@@ -54,7 +54,7 @@ export const syncUser = async (
   ports: SyncPorts,
 ): Promise<SyncOutcome> => {
   const { client, clock, signal } = ports
-  const targets = targetsOf(choice)
+  const targets = chosenTargets(choice)
   const clusterIds = [...new Set(targets.map(({ clusterId }) => clusterId))]
   const written = new Map<TargetId, 'replicated' | 'unknown'>()
   const commands = new Set<WriteCommand>()
@@ -103,7 +103,7 @@ export const syncUser = async (
   }
 }
 
-const targetsOf = ({ origins, destinations }: SyncChoice): readonly Target[] => [
+const chosenTargets = ({ origins, destinations }: SyncChoice): readonly Target[] => [
   ...new Set([...origins, ...destinations]),
 ]
 
@@ -120,7 +120,7 @@ const confirmPlan = async (
   const now = planSync(
     ports.client.utility,
     choice,
-    await readUserLists(session, targetsOf(choice)),
+    await readUserLists(session, chosenTargets(choice)),
   )
   if (fingerprintOf(now) !== fingerprintOf(plan)) throw new LockstepError({ code: 'USERS_CHANGED' })
 }

@@ -3,7 +3,7 @@ import { readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { expect, test } from '@jest/globals'
 import { readPublicKey } from '../../src/approvals/key-file.js'
-import { codeOf, formatRequest } from '../../src/approvals/signing-request.js'
+import { formatRequest, requestCodeOf } from '../../src/approvals/signing-request.js'
 import { projectPath } from '../helpers/lockstep.js'
 import { isSignedBy } from '../helpers/rsa-keys.js'
 import { tempFolders } from '../helpers/temp-folder.js'
@@ -22,7 +22,7 @@ test('the openssl commands in docs/approvals.md make a key, the code and a valid
         execFileSync('/bin/sh', ['-ec', block], { cwd, env, stdio: ['ignore', 'pipe', 'ignore'] }),
       ),
   )
-  expect(code.trim()).toBe(codeOf(requestOf()).replaceAll(' ', ''))
+  expect(code.trim()).toBe(requestCodeOf(requestOf()).replaceAll(' ', ''))
   expect(
     isSignedBy(await readPublicKey(join(cwd, 'alice.pem')), DIGEST, Buffer.from(signature)),
   ).toBe(true)

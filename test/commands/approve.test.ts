@@ -4,7 +4,7 @@ import { mkdir, readFile, rename, rm, symlink, writeFile } from 'node:fs/promise
 import { dirname, join } from 'node:path'
 import { beforeAll, expect, test } from '@jest/globals'
 import { directorySigner } from '../../src/approvals/signers.js'
-import { codeOf, type SigningRequest } from '../../src/approvals/signing-request.js'
+import { requestCodeOf, type SigningRequest } from '../../src/approvals/signing-request.js'
 import type { UserKey } from '../../src/common/hsm-user.js'
 import { sha256 } from '../../src/common/sha256.js'
 import { DIGEST, requestOf, TOKEN } from '../approvals/fixtures.js'
@@ -70,7 +70,7 @@ test.each([
     { path: folder, name: 'alice', signature: join(folder, 'alice.sig') },
   ])
   expect(stderr).toContain('to set a new password for CU:app on us-east-1/cluster-aaaaaaaaaaa')
-  expect(stderr).toContain(codeOf(requestOf()))
+  expect(stderr).toContain(requestCodeOf(requestOf()))
   expect(await isSigned(folder)).toBe(true)
 })
 

@@ -7,7 +7,7 @@ import type { RotationId } from '../../src/common/ids.js'
 import type { Problem } from '../../src/common/problems/problem.js'
 import type { Where } from '../../src/hsm/target.js'
 import { reportOf } from '../../src/report/report.js'
-import type { Finding } from '../../src/rotation/history/evidence.js'
+import type { JournalFinding } from '../../src/rotation/history/evidence.js'
 import { applyEntry, type RotationState } from '../../src/rotation/history/state.js'
 import { summarize } from '../../src/rotation/history/summary.js'
 import type {
@@ -134,7 +134,10 @@ export const entriesOf = (events: readonly RotationEvent[]): Entry[] => {
 export const stateAfter = (events: readonly RotationEvent[]) =>
   entriesOf(events).reduce<RotationState | null>(applyEntry, null) as RotationState
 
-export const reportAfter = (events: readonly RotationEvent[], finding: Finding = 'intact') => {
+export const reportAfter = (
+  events: readonly RotationEvent[],
+  finding: JournalFinding = 'intact',
+) => {
   const state = stateAfter(events)
   const summary = summarize(state)
   const evidence = {

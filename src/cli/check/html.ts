@@ -1,6 +1,6 @@
 import type { Readiness, RegionCheck, RegionState } from '../../check/result.js'
 import { counted, formatDay, formatList, formatSecond } from '../../common/text.js'
-import { nextSteps, renderPage, type Sign, sign } from '../../report/html/frame.js'
+import { adviceList, renderPage, type Sign, sign } from '../../report/html/frame.js'
 import { type Content, factList, type Markup, markup, section } from '../../report/html/markup.js'
 import { type Fact, knownFacts } from '../../report/report.js'
 import { describeAge } from './age.js'
@@ -237,7 +237,7 @@ const findingList = (findings: readonly WordedFinding[]): Markup =>
 const findingItem = ({ severity, region, code, message, next }: WordedFinding): Markup => {
   const [headline = '', ...sentences] = message.split('\n')
   return markup`<li><div>${label(SEVERITIES[severity])}${region !== null && markup`<small>${region}</small>`}</div>
-<div><p><b>${headline}</b></p>${sentences.map((sentence) => markup`<p>${sentence}</p>`)}${nextSteps(next)}
+<div><p><b>${headline}</b></p>${sentences.map((sentence) => markup`<p>${sentence}</p>`)}${adviceList(next)}
 <p class="note"><code>${code}</code></p></div></li>\n`
 }
 

@@ -1,4 +1,5 @@
 import { sha256 } from '../../common/sha256.js'
+import type { PageAdvice } from '../report.js'
 import { type Content, Markup, markup } from './markup.js'
 import { STYLE } from './style.js'
 
@@ -47,14 +48,8 @@ export type Sign = keyof typeof SIGNS
 export const sign = (name: Sign): Markup =>
   markup`<svg class="sign ${name}" viewBox="0 0 32 32" aria-hidden="true">${SIGNS[name]}</svg>`
 
-/** One thing that the reader can do. `command` is ready to paste. */
-export interface Step {
-  readonly text: string
-  readonly command: string | null
-}
-
 /** Sentences with their commands. Commands with the same sentence share it. */
-export const nextSteps = (steps: readonly Step[]): Content =>
+export const adviceList = (steps: readonly PageAdvice[]): Content =>
   steps.map(({ text, command }, index) => {
     if (command === null) return markup`<p>${text}</p>`
     const isRepeated = text === steps[index - 1]?.text

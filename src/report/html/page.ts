@@ -9,7 +9,7 @@ import { describeJournal } from '../journal-text.js'
 import { type Fact, knownFacts, type Report, SIMULATOR_NOTICE } from '../report.js'
 import { eventsOf, formatClock, type RecordedRun, signingRequestsOf } from '../runs.js'
 import { conditionsOf, formatPasswordState, type UserGroup } from '../user-groups.js'
-import { nextSteps, renderPage, sign } from './frame.js'
+import { adviceList, renderPage, sign } from './frame.js'
 import { type Content, factList, limited, type Markup, markup, section, table } from './markup.js'
 import { timeline } from './timeline.js'
 
@@ -20,8 +20,8 @@ export const renderHtml = (report: Report): string => {
   return renderPage('report', title, [
     header(report),
     passwordsSection(report),
-    nextSteps([present]),
-    next.length > 0 && section('next', 'What to do next', nextSteps(next)),
+    adviceList([present]),
+    next.length > 0 && section('next', 'What to do next', adviceList(next)),
     runs.length > 0 && [incidentsSection(report), runsSection(report)],
     journalSection(report),
   ])

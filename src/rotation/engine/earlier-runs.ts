@@ -68,7 +68,7 @@ export const ranHere = (owner: Owner, { state }: History, host: string): boolean
  * @returns null if neither the record nor the journal says, or if the journal asks for more than
  *   any run can cause
  */
-export const knownQuietAt = async (
+export const readKnownQuietAt = async (
   record: PendingRecord,
   history: History,
   { process, clock, store }: Pick<RotationPorts, 'process' | 'clock' | 'store'>,

@@ -56,7 +56,7 @@ export interface Stored {
 }
 
 /** What comparing a journal with the store has shown. */
-export type Finding =
+export type JournalFinding =
   /**
    * The checkpoint covers every line, except for those that close a run. Nothing is taken from
    * them.
@@ -76,7 +76,7 @@ export type Finding =
 
 /** How far a journal can be believed. */
 export interface Evidence {
-  readonly finding: Finding
+  readonly finding: JournalFinding
   /**
    * The lines to take facts from: the covered ones, all if nothing verifies them, none if the store
    * contradicts them.
@@ -99,7 +99,10 @@ export const journalCheckOf = ({ finding }: Evidence) => {
 }
 
 /** The evidence of a journal that is taken at its word. */
-export const unverified = ({ entries, hashes }: JournalLines, finding: Finding): Evidence => ({
+export const unverified = (
+  { entries, hashes }: JournalLines,
+  finding: JournalFinding,
+): Evidence => ({
   finding: entries.length === 0 ? 'no-journal' : finding,
   entries,
   sha256: hashes.at(-1) ?? null,
@@ -115,7 +118,12 @@ export const compareWithStore = (
   const { entries, hashes, record, damage } = journal
   const { checkpoint } = stored
   const lines = damage === null ? entries.length : 0
-  const rejected = (finding: Finding): Evidence => ({ finding, entries: [], sha256: null, lines })
+  const rejected = (finding: JournalFinding): Evidence => ({
+    finding,
+    entries: [],
+    sha256: null,
+    lines,
+  })
   if (damage !== null || (record !== null && !haveSameSubjects(record, stored.record)))
     return rejected('modified')
   if (checkpoint === null || record === null) return unverified(journal, 'no-checkpoint')

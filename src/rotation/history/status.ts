@@ -20,7 +20,7 @@ import {
   unverified,
 } from './evidence.js'
 import { applyEntry, applyRecord, hasRun, type RotationState, stateOf } from './state.js'
-import { endingOf, type Summary, summarize } from './summary.js'
+import { finalOutcomeOf, type Summary, summarize } from './summary.js'
 
 export interface RotationRef {
   readonly rotationId: RotationId
@@ -237,7 +237,7 @@ const applyStored = (
   } else if (record.held !== null) {
     const at = state.stopped?.at ?? state.finished?.at ?? record.owner.since
     const isDone = record.finishing && failedAfterHook(record) !== null
-    state.finished = isDone ? { outcome: endingOf(record, promoted), at } : null
+    state.finished = isDone ? { outcome: finalOutcomeOf(record, promoted), at } : null
     if (!isLocal) state.stopped = { problems: record.held.problems, at }
     else
       state.stopped ??= {

@@ -92,7 +92,7 @@ export interface Summary {
 }
 
 /** How a rotation ends once every target is verified. */
-export const endingOf = (
+export const finalOutcomeOf = (
   { direction }: PendingRecord,
   promoted: boolean,
 ): 'completed' | 'rolled-back' => (direction === 'back' && !promoted ? 'rolled-back' : 'completed')

@@ -78,7 +78,11 @@ const clustersAtStake = (
  * Which clusters a rotation that ends has verified for the user that it changes, and which it
  * leaves in doubt.
  */
-const outcomeOf = ({ ownership, leftOut }: OwningRun, labels: Labels, isPromoted: boolean) => {
+const splitByVerified = (
+  { ownership, leftOut }: OwningRun,
+  labels: Labels,
+  isPromoted: boolean,
+) => {
   const { record } = ownership
   const { direction, alternate, written, skipped } = record
   const unskipped = clusterIdsOf(record).filter((id) => !hasSkips(skipped, id))
@@ -106,7 +110,7 @@ export const keepUnverified = async (run: OwningRun, isPromoted: boolean): Promi
   const ofSecret = (secret: UserKey, index: number) => {
     const labels = run.labels[index] as Labels
     const user = record.alternate === null ? secret : (changingUsers(record)[0] as UserKey)
-    const { verified, inDoubt } = outcomeOf(run, labels, isPromoted)
+    const { verified, inDoubt } = splitByVerified(run, labels, isPromoted)
     return changeRows(run, secret, (rows) => {
       for (const clusterId of verified) rows.forget(clusterId, user)
       keepPending(rows, record, secret, labels, inDoubt)

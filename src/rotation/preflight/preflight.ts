@@ -122,7 +122,7 @@ const labelFor = ({ typed, labels, claim }: UserPasswords): string => {
  * When a target refused the password with this label, or null. Another host may have repaired the
  * cluster since, which only the store shows.
  */
-export const refusedEarlier = async (run: Run, target: Target, key: UserKey, label: string) => {
+export const readRefusedAt = async (run: Run, target: Target, key: UserKey, label: string) => {
   const user = userOfKey(key)
   if ((await run.gate.refusedAt(user, target, label)) === null) return null
   const firstUser = firstUserOf(run.recorder.state.record)
@@ -157,7 +157,7 @@ export const checkOldPasswords = async (
 
   const recall = async ({ target }: TargetState) => {
     for (const ofUser of passwords) {
-      const at = await refusedEarlier(run, target, ofUser.inUse, labelFor(ofUser))
+      const at = await readRefusedAt(run, target, ofUser.inUse, labelFor(ofUser))
       if (at !== null) return noteRefusal(target, ofUser, at)
     }
   }

@@ -14,7 +14,7 @@ import type { Defect } from '../record/plan.js'
 import { changingClusters } from '../record/scope.js'
 import { inspect, isMissing } from '../steps/inspect.js'
 import { logInOnce } from '../steps/verify.js'
-import { refusedEarlier, stopIfFailed } from './preflight.js'
+import { readRefusedAt, stopIfFailed } from './preflight.js'
 
 // What a repair finds out before it changes anything: which clusters are running, and on which of
 // them applications can't log in.
@@ -126,7 +126,7 @@ const findReason = async (
   const label = currentLabelOf(labels)
   try {
     const job = { state, progress, user, password, which: 'old' } as const
-    const wasRefused = (await refusedEarlier(run, state.target, user, label)) !== null
+    const wasRefused = (await readRefusedAt(run, state.target, user, label)) !== null
     if (!wasRefused && (await logInOnce(run, job, row, { label })) === 'accepted') return null
     progress.needsWrite = true
     return wasRefused ? 'refused-earlier' : 'refused'

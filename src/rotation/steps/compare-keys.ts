@@ -17,7 +17,7 @@ import { type Job, logInOnce } from './verify.js'
  */
 const UNKNOWN_OWNER = 'OWNER'
 
-interface Listing {
+interface KeyListing {
   readonly user: UserKey
   readonly keys: readonly Pick<TokenKey, 'reference' | 'label' | 'owner' | 'users'>[]
 }
@@ -39,7 +39,7 @@ export const compareKeys = async (run: OwningRun, inUse: Job, standby: Job): Pro
 }
 
 /** If only some clusters accept a claim, the user in use has that password there. */
-const listKeysInUse = async (run: OwningRun, job: Job): Promise<Listing> => {
+const listKeysInUse = async (run: OwningRun, job: Job): Promise<KeyListing> => {
   const { current = null, claim } = run.labels[0] ?? {}
   const { knowsOld, users } = run.ownership.record
   if (knowsOld || !claim?.password || userOf(users, claim) !== job.user)
@@ -61,7 +61,7 @@ const listKeysInUse = async (run: OwningRun, job: Job): Promise<Listing> => {
 }
 
 /** @param label under which a refusal is remembered */
-const listKeys = async (run: OwningRun, job: Job, label?: string): Promise<Listing> => {
+const listKeys = async (run: OwningRun, job: Job, label?: string): Promise<KeyListing> => {
   const { user, which, state, progress } = job
   const where = whereOf(state.target)
   if (progress.row === null || isMissing(progress.row))
@@ -87,7 +87,7 @@ const listKeys = async (run: OwningRun, job: Job, label?: string): Promise<Listi
  * Applications may create and delete keys between the two listings, so what a key says about its
  * users counts too.
  */
-export const unsharedKeys = (listings: readonly Listing[]): readonly UnsharedKey[] => {
+export const unsharedKeys = (listings: readonly KeyListing[]): readonly UnsharedKey[] => {
   const sightings = listings.flatMap(({ user, keys }) =>
     keys.map((key) => ({ ...key, seenBy: userName(user) })),
   )

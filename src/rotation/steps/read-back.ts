@@ -18,11 +18,11 @@ const FIRST_PAUSE_MS = 50
 const MAX_PAUSE_MS = 1_000
 
 /** One secret, and what its copies should return. */
-interface Question extends Wanted {
+interface CopyQuestion extends Wanted {
   readonly user: UserKey
 }
 
-interface Answer extends ReadBack {
+interface CopyAnswer extends ReadBack {
   readonly user: UserKey
   /** It's from a replica in a Region that has none of the rotation's clusters. */
   readonly isElsewhere: boolean
@@ -32,7 +32,7 @@ interface Answer extends ReadBack {
  * A Region without a cluster can't be skipped, and lockstep's policy doesn't cover it. So a replica
  * there that can't be read is only a warning, unless AWS says that it has failed.
  */
-const counts = ({ isElsewhere, problem, hasFailed }: Answer): boolean =>
+const counts = ({ isElsewhere, problem, hasFailed }: CopyAnswer): boolean =>
   !isElsewhere || problem === null || hasFailed
 
 /**
@@ -73,7 +73,7 @@ const questionsOf = (
   { labels, ownership }: OwningRun,
   label: Wanted['label'],
   choose: (labels: Labels) => Version | null,
-): readonly Question[] =>
+): readonly CopyQuestion[] =>
   labels.flatMap((ofSecret, index) => {
     const version = choose(ofSecret)
     const user = ownership.record.users[index] as UserKey
@@ -83,8 +83,8 @@ const questionsOf = (
 /** Asks the replica in each Region that isn't skipped, once. */
 const ask = async (
   { ports: { store }, ownership: { record } }: OwningRun,
-  { user, ...wanted }: Question,
-): Promise<readonly Answer[]> => {
+  { user, ...wanted }: CopyQuestion,
+): Promise<readonly CopyAnswer[]> => {
   const hasCluster = (region: string) => record.clusters.some((one) => one.region === region)
   const others = (store.replicaRegions?.(user) ?? []).filter((region) => !hasCluster(region))
   const skipped = skippedRegions(record)
@@ -97,7 +97,7 @@ const ask = async (
 /** Names the replicas that don't answer at all, since their Regions can still be skipped. */
 const watchSilences = ({ ports }: OwningRun) => {
   let ends: (() => void)[] = []
-  const update = (awaited: readonly Answer[], waitedMs: number) => {
+  const update = (awaited: readonly CopyAnswer[], waitedMs: number) => {
     const silent = waitedMs < SILENT_MS ? [] : awaited.filter(isUnanswered)
     // These end last, so that a silence that goes on stays the same one.
     const earlier = ends
@@ -109,7 +109,7 @@ const watchSilences = ({ ports }: OwningRun) => {
   return { update, end: () => update([], 0) }
 }
 
-const isUnanswered = ({ problem }: Answer): boolean =>
+const isUnanswered = ({ problem }: CopyAnswer): boolean =>
   problem?.code === 'STORE_UNREADABLE' &&
   problem.reason === 'no-access' &&
   problem.failure.kind === 'unreachable'
@@ -120,20 +120,20 @@ const isUnanswered = ({ problem }: Answer): boolean =>
  */
 const awaitCopies = async (
   run: OwningRun,
-  questions: readonly Question[],
+  questions: readonly CopyQuestion[],
   lagging: readonly string[],
-  onWaiting?: (awaited: readonly Answer[], waitedMs: number) => void,
-): Promise<readonly Answer[]> => {
+  onWaiting?: (awaited: readonly CopyAnswer[], waitedMs: number) => void,
+): Promise<readonly CopyAnswer[]> => {
   const { clock, signal } = run.ports
-  const isAwaited = (answer: Answer) =>
+  const isAwaited = (answer: CopyAnswer) =>
     counts(answer) &&
     !answer.hasPassword &&
     answer.mayChange &&
     !lagging.includes(answer.ref.region)
 
   const startedAt = clock.now().getTime()
-  const bySecret = new Map<Question, readonly Answer[]>()
-  const askAgain = async (question: Question) => {
+  const bySecret = new Map<CopyQuestion, readonly CopyAnswer[]>()
+  const askAgain = async (question: CopyQuestion) => {
     // An interrupt ends any question but the first, and then the last answers count.
     const isFirst = !bySecret.has(question)
     const answers = await ask(run, isFirst ? question : { ...question, signal })
@@ -159,7 +159,7 @@ const awaitCopies = async (
   }
 }
 
-const problemOf = ({ ref, hasFailed, problem }: Answer): Problem => {
+const problemOf = ({ ref, hasFailed, problem }: CopyAnswer): Problem => {
   if (problem?.code === 'COPY_DETACHED') return problem
   if (hasFailed) return { code: 'REPLICA_BEHIND', reason: 'failed', replica: ref }
   if (problem?.code === 'STORE_UNREADABLE')
@@ -170,9 +170,9 @@ const problemOf = ({ ref, hasFailed, problem }: Answer): Problem => {
 const report = async (
   { recorder }: OwningRun,
   label: 'stored' | 'current',
-  answers: readonly Answer[],
+  answers: readonly CopyAnswer[],
 ): Promise<void> => {
-  const emit = ({ user, ref, hasPassword, hasFailed }: Answer) => {
+  const emit = ({ user, ref, hasPassword, hasFailed }: CopyAnswer) => {
     const region = ref.region as RegionName
     return recorder.emit({ type: 'copy', user, region, label, hasPassword, hasFailed })
   }

@@ -3,7 +3,7 @@ import { LockstepError } from '../../common/errors.js'
 import type { UserKey } from '../../common/hsm-user.js'
 import type { Labels } from '../../store/store.js'
 import type { OwningRun } from '../engine/run.js'
-import { endingOf } from '../history/summary.js'
+import { finalOutcomeOf } from '../history/summary.js'
 import { keepLateClaim, keepReplaced } from '../passwords/keep-passwords.js'
 import { secretsOf, switchesUser, userOf } from '../record/alternate.js'
 import { changeState, readBehind, subjectsOf } from '../record/behind.js'
@@ -180,7 +180,7 @@ export const runAfterHook = async (run: OwningRun): Promise<void> => {
     skipped.length === 0 ? [] : await readBehind(run.ports.store, subjectsOf(ownership.record))
   const clusters = clustersToStart(ownership.record, behind)
   await ownership.check()
-  const outcome = endingOf(ownership.record, isPromoted(run))
+  const outcome = finalOutcomeOf(ownership.record, isPromoted(run))
   const missesHsms = exceptCold(skipped, coldIn(skipped)).length > 0
   const hasIssues = outcome === 'completed' && (missesHsms || !isServed)
   const error = await hook(
@@ -198,7 +198,7 @@ export const runAfterHook = async (run: OwningRun): Promise<void> => {
 export const writeEnding = async (run: OwningRun): Promise<void> => {
   const { ownership, ports } = run
   const { record, firstUser } = ownership
-  const outcome = endingOf(record, isPromoted(run))
+  const outcome = finalOutcomeOf(record, isPromoted(run))
   const versionId = endingId(record.rotationId, outcome)
   // A version never changes, and an earlier run may have added this one.
   const earlier = ports.store.findState(firstUser, versionId)
@@ -212,7 +212,7 @@ export const writeEnding = async (run: OwningRun): Promise<void> => {
 
   const endedAt = run.recorder.state.finished?.at ?? ports.clock.now().toISOString()
   const history = await historyToNote(run, outcome, endedAt)
-  const json: Ending = { outcome, endedAt, record, checkpoint: checkpointOf(run), ...history }
+  const json: Ending = { outcome, endedAt, record, checkpoint: runCheckpointOf(run), ...history }
   const ending = { versionId, json, isNew: (await earlier) === null }
   await changeState(ports, subjects, firstUser, { ending, guard: () => ownership.guard() })
 }
@@ -235,7 +235,7 @@ const historyToNote = async (
   return last?.rolledBackAt === undefined ? { set } : { set, rolledBackAt: last.rolledBackAt }
 }
 
-export const checkpointOf = ({ recorder, ownership }: OwningRun): RunCheckpoint | null => {
+export const runCheckpointOf = ({ recorder, ownership }: OwningRun): RunCheckpoint | null => {
   const { runId, host } = ownership.record.owner
   return recorder.checkpoint && { ...recorder.checkpoint, runId, host }
 }

@@ -22,7 +22,7 @@ import { Secret } from '../../common/secret.js'
 import { KMS_KEY } from '../note.js'
 import type { Replication } from '../sightings.js'
 import { REUSE_MS, type SecretState } from '../store.js'
-import { type Checkpoint, checkpointOf, isSameState } from './checkpoints.js'
+import { checkpointOf, isSameState, type SecretCheckpoint } from './checkpoints.js'
 import type { WatchCall } from './primary-watch.js'
 import { parseValue, type SecretValue, stateIn } from './secret-value.js'
 
@@ -43,7 +43,7 @@ const AWS_LABELS = {
   state: 'LOCKSTEP_STATE',
 } as const
 
-export type Label = keyof typeof AWS_LABELS
+export type SecretLabel = keyof typeof AWS_LABELS
 
 /**
  * A new version needs a label, and `PutSecretValue` takes it from whichever version has it. So one
@@ -102,14 +102,14 @@ export interface Connection extends RegionalClient {
   /** Names this Region if it's silent. A read with `fallback` doesn't wait that long. */
   readonly watch?: WatchCall | undefined
   /** What the run has seen whose hook has started this process. */
-  readonly checkpoints?: readonly Checkpoint[]
+  readonly checkpoints?: readonly SecretCheckpoint[]
   readonly notify?: Notify | undefined
   /** Where the family's clusters are. A secret that is created should be in each. */
   readonly clusterRegions?: readonly string[]
 }
 
 /** The ID of the version that has each label. */
-export type Holders = Readonly<Record<Label, string | null>>
+export type Holders = Readonly<Record<SecretLabel, string | null>>
 
 /**
  * The calls to one secret. They hide eventual consistency and lost answers, as far as a client can.
@@ -126,7 +126,7 @@ export class AwsSecret {
    * Where each label was before this process moved it. An answer that shows it there is probably
    * outdated.
    */
-  readonly #movedFrom = new Map<Label, string | null>()
+  readonly #movedFrom = new Map<SecretLabel, string | null>()
 
   /** When this process last moved a label, in milliseconds since 1970. */
   #movedAt: number | null = null
@@ -212,7 +212,7 @@ export class AwsSecret {
   }
 
   /** What this process has last seen. It's null before the first answer. */
-  get checkpoint(): Checkpoint | null {
+  get checkpoint(): SecretCheckpoint | null {
     const newestAt = newestOf([...this.#values.values()])
     return this.#holders && checkpointOf(this.details.ARN ?? '', this.#holders, newestAt)
   }
@@ -273,7 +273,7 @@ export class AwsSecret {
   }
 
   /** What an application gets that asks for a label. Null if no version has it. */
-  served(label: Label): Promise<SecretValue | null> {
+  served(label: SecretLabel): Promise<SecretValue | null> {
     return this.#get({ VersionStage: AWS_LABELS[label] })
   }
 
@@ -381,7 +381,7 @@ export class AwsSecret {
   /**
    * Compare-and-set: AWS refuses unless `from` has the label. Removes the label if `to` is null.
    */
-  async move(label: Label, from: string | null, to: string | null): Promise<boolean> {
+  async move(label: SecretLabel, from: string | null, to: string | null): Promise<boolean> {
     return this.#readBack(label, from, to, await this.#sendMove(label, from, to))
   }
 
@@ -395,7 +395,7 @@ export class AwsSecret {
       await this.#readBack(label, from, to, failure)
   }
 
-  async #sendMove(label: Label, from: string | null, to: string | null) {
+  async #sendMove(label: SecretLabel, from: string | null, to: string | null) {
     const command = new UpdateSecretVersionStageCommand({
       SecretId: this.id,
       VersionStage: AWS_LABELS[label],
@@ -413,7 +413,12 @@ export class AwsSecret {
    * Only the labels show the outcome: if an answer is lost, the SDK repeats the call and AWS
    * refuses the repetition.
    */
-  async #readBack(label: Label, from: string | null, to: string | null, failure: Error | null) {
+  async #readBack(
+    label: SecretLabel,
+    from: string | null,
+    to: string | null,
+    failure: Error | null,
+  ) {
     const holder = (await this.holders())[label]
     if (holder === from) throw failure ?? this.#notReadBack()
     return holder === to
@@ -558,7 +563,7 @@ export class AwsSecret {
       throw new LockstepError({ code: 'STORE_MISSING', reason: 'deleted', secret: this.ref })
     }
     const versions = Object.entries(this.details.VersionIdsToStages ?? {})
-    const holder = (label: Label) =>
+    const holder = (label: SecretLabel) =>
       versions.find(([, stages]) => stages.includes(AWS_LABELS[label]))?.[0] ?? null
     return {
       pending: holder('pending'),

@@ -7,7 +7,7 @@ import { hash } from 'node:crypto'
 export const CHECKPOINTS_VARIABLE = 'LOCKSTEP_STORE_SEEN'
 
 /** What a process has seen of one secret. It has no secrets, only hashes of IDs. */
-export interface Checkpoint {
+export interface SecretCheckpoint {
   /** The same in every Region. */
   readonly secret: string
   /** The versions of AWSCURRENT and LOCKSTEP_STATE. */
@@ -24,7 +24,7 @@ const digest = (...parts: readonly (string | null)[]): string =>
   hash('sha256', JSON.stringify(parts), 'hex').slice(0, 12)
 
 /** The checkpoint of a secret whose labels are on these versions. */
-export const checkpointOf = (arn: string, ids: VersionIds, newestAt: number): Checkpoint => ({
+export const checkpointOf = (arn: string, ids: VersionIds, newestAt: number): SecretCheckpoint => ({
   secret: digest(...arn.split(':').slice(4)),
   settled: digest(ids.current, ids.state),
   pending: ids.pending === null ? '' : digest(ids.pending),
@@ -32,17 +32,17 @@ export const checkpointOf = (arn: string, ids: VersionIds, newestAt: number): Ch
 })
 
 /** A program that a hook has started may read after the pending label was removed. */
-export const isSameState = (seen: Checkpoint, answer: Checkpoint): boolean =>
+export const isSameState = (seen: SecretCheckpoint, answer: SecretCheckpoint): boolean =>
   answer.settled === seen.settled && [seen.pending, ''].includes(answer.pending)
 
 /** The value of the variable. */
-export const formatCheckpoints = (checkpoints: readonly Checkpoint[]): string =>
+export const formatCheckpoints = (checkpoints: readonly SecretCheckpoint[]): string =>
   checkpoints
     .map(({ secret, settled, pending, newestAt }) => [secret, settled, pending, newestAt].join(':'))
     .join(' ')
 
 /** Reads the variable. What it can't read names no secret. */
-export const parseCheckpoints = (text = ''): readonly Checkpoint[] =>
+export const parseCheckpoints = (text = ''): readonly SecretCheckpoint[] =>
   text.split(' ').flatMap((entry) => {
     const [, secret, settled = '', pending = '', at] = /^(\w+):(\w+):(\w*):(\d+)$/.exec(entry) ?? []
     return secret === undefined ? [] : [{ secret, settled, pending, newestAt: Number(at) }]

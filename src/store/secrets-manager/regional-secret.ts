@@ -11,7 +11,7 @@ import { hasCode, LockstepError } from '../../common/errors.js'
 import type { RegionName } from '../../common/ids.js'
 import type { SeenCopy, Sighting } from '../sightings.js'
 import type { SecretCopies, SecretState } from '../store.js'
-import { AwsSecret, type Connection, type Label } from './aws-secret.js'
+import { AwsSecret, type Connection, type SecretLabel } from './aws-secret.js'
 import { formatState, stateIn } from './secret-value.js'
 
 /** The SDK would try for half a minute. */
@@ -136,7 +136,7 @@ export class RegionalSecret implements SecretCopies {
         await copy.add(value.versionId, value.text.reveal())
     }
     // AWS moves AWSPREVIOUS along with AWSCURRENT.
-    const labels: readonly Label[] = ['ours', 'current', 'previous', 'promoted', 'pending']
+    const labels: readonly SecretLabel[] = ['ours', 'current', 'previous', 'promoted', 'pending']
     for (const label of labels) {
       const holder = (await copy.holders())[label]
       const isKept = label === 'current' && wanted[label] === null

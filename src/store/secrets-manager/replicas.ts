@@ -7,13 +7,13 @@ import type { Problem } from '../../common/problems/problem.js'
 import type { ReplicaRef, StoreNotice } from '../../common/problems/store.js'
 import { refusalBehind } from '../../common/recorded-problems.js'
 import type { Copy, ReadBack, Wanted } from '../store.js'
-import { type AwsSecret, type Label, ownKmsKey } from './aws-secret.js'
+import { type AwsSecret, ownKmsKey, type SecretLabel } from './aws-secret.js'
 import { type Connect, SILENT_MS } from './regional-secret.js'
 import { alignKeys } from './secret-text.js'
 import type { SecretValue } from './secret-value.js'
 
 /** Where a password may be, the likeliest first. A replica may lack a version without a label. */
-const LABELS: Readonly<Record<Wanted['label'], readonly Label[]>> = {
+const LABELS: Readonly<Record<Wanted['label'], readonly SecretLabel[]>> = {
   pending: ['pending'],
   current: ['current'],
   any: ['current', 'pending', 'previous', 'ours'],

@@ -7,7 +7,7 @@ import { Secret } from '../../common/secret.js'
 // again would reorder keys, round big numbers and change escapes. Every text here is a JSON object.
 
 /** What an application logs in with. */
-export interface Login {
+export interface SecretLogin {
   /** Without `CU:`. */
   readonly name: string
   readonly password: Secret | null
@@ -35,7 +35,7 @@ const METADATA_KEY = 'lockstep'
 export const blankMark = (text: string): string => text.replace(/^\ufeff/, ' ')
 
 /** The login in a text. Null if it names no user. */
-export const readLogin = (text: string): Login | null => {
+export const readLogin = (text: string): SecretLogin | null => {
   const root = parse(text)
   const keys = loginKeysOf(root)
   const name = stringAt(root, keys.name)
@@ -61,8 +61,8 @@ export const findPinKey = (text: string, name: string): string | undefined => {
  */
 export const replaceLogin = (
   text: string,
-  olds: readonly Login[],
-  login: Login,
+  olds: readonly SecretLogin[],
+  login: SecretLogin,
   metadata?: string,
 ): string => {
   const root = parse(text)
@@ -89,7 +89,7 @@ export const replaceLogin = (
  * The top-level keys that would still contain an old password after `replaceLogin`, as in a URL. A
  * key whose own name contains one is returned as an empty string.
  */
-export const keysThatKeep = (text: string, olds: readonly Login[]): readonly string[] => {
+export const keysThatKeep = (text: string, olds: readonly SecretLogin[]): readonly string[] => {
   const spellings = olds
     .map(({ password }) => password?.reveal())
     .filter((password) => password !== undefined)
@@ -175,14 +175,14 @@ const loginKeysOf = (root: Node): LoginKeys => {
 
 const pinOf = (name: string, password: Secret): string => `${name}:${password.reveal()}`
 
-const readPin = (value: string): Login | null => {
+const readPin = (value: string): SecretLogin | null => {
   const colon = value.indexOf(':')
   if (colon < 0) return null
   return { name: value.slice(0, colon), password: new Secret(value.slice(colon + 1)) }
 }
 
 /** The new value of each string, at any depth, that is part of an old login. */
-const followers = (root: Node, olds: readonly Login[], name: string, password: Secret) => {
+const followers = (root: Node, olds: readonly SecretLogin[], name: string, password: Secret) => {
   const isOldPassword = (value: string | undefined) =>
     value !== undefined && olds.some((old) => old.password?.reveal() === value)
   const isOldName = (value: string) => olds.some((old) => sameName(old.name, value))

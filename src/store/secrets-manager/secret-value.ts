@@ -7,7 +7,7 @@ import { Secret } from '../../common/secret.js'
 import { metadataSchema } from '../document.js'
 import { parseState, revealState } from '../state.js'
 import type { SecretState, Version } from '../store.js'
-import { blankMark, type Login, readLogin, replaceLogin } from './secret-text.js'
+import { blankMark, readLogin, replaceLogin, type SecretLogin } from './secret-text.js'
 
 /** What lockstep notes about the secret when it writes a version. */
 interface Context {
@@ -26,7 +26,7 @@ export interface SecretValue extends Context {
   /** It's a `SecretBinary`, and `text` is what that contains. */
   readonly isBinary: boolean
   /** Null unless it's a JSON object that names a user. */
-  readonly login: Login | null
+  readonly login: SecretLogin | null
   /** The user of the login. It's taken for a crypto user unless lockstep wrote it. */
   readonly user: UserKey | null
   /** Null if another tool wrote it without a user and a password. */
@@ -38,7 +38,7 @@ export interface SecretValue extends Context {
 export interface Template {
   readonly text: Secret
   /** The logins whose passwords follow. */
-  readonly logins: readonly Login[]
+  readonly logins: readonly SecretLogin[]
 }
 
 const objectSchema = z.looseObject({})
@@ -53,7 +53,7 @@ export const isJsonObject = (text: Secret): boolean =>
   objectSchema.safeParse(parseJson(blankMark(text.reveal()))).success
 
 /** The login that a version of this user's secret has. */
-export const loginOf = (user: UserKey, version: Version): Login => ({
+export const loginOf = (user: UserKey, version: Version): SecretLogin => ({
   name: userName(version.user ?? user),
   password: version.password,
 })

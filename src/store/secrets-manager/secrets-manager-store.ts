@@ -27,7 +27,7 @@ import {
   refuseOtherTools,
   refuseReplicas,
 } from './secret-checks.js'
-import { type Login, replaceLogin } from './secret-text.js'
+import { replaceLogin, type SecretLogin } from './secret-text.js'
 import {
   formatState,
   formatValue,
@@ -36,7 +36,7 @@ import {
   stateIn,
   type Template,
 } from './secret-value.js'
-import { isOtherUser, type Snapshot, snapshotOf, usersOf, valuesOf } from './snapshot.js'
+import { isOtherUser, readSnapshot, readValues, type Snapshot, usersOf } from './snapshot.js'
 
 export interface SecretsOptions extends Omit<Connection, 'clock' | 'fallback' | 'watch'> {
   /** Reaches the secret's replicas. */
@@ -187,7 +187,7 @@ class SecretsManagerStore implements Store {
 
   async users(): Promise<readonly UserKey[]> {
     if (this.id.includes('{user}')) return []
-    const values = await valuesOf(await this.#secret(''))
+    const values = await readValues(await this.#secret(''))
     const user = [values.pending, values.current, values.previous].find(
       (value) => value?.user,
     )?.user
@@ -326,7 +326,7 @@ class SecretsManagerStore implements Store {
       if (holders.promoted !== null && holders.promoted !== current?.versionId)
         await secret.mark('promoted', holders.promoted, null)
       if (holders.pending !== null) return secret.move('pending', versionId, null)
-      return (await valuesOf(secret)).pending?.versionId !== versionId
+      return (await readValues(secret)).pending?.versionId !== versionId
     })
   }
 
@@ -371,7 +371,7 @@ class SecretsManagerStore implements Store {
 
   async #snapshot(user: UserKey): Promise<Snapshot> {
     const authority = await this.#open(user)
-    const snapshot = await snapshotOf(authority.primary, user, this.sharing)
+    const snapshot = await readSnapshot(authority.primary, user, this.sharing)
     if (!this.connection.readsIn) await authority.refuseFormerReplicas(snapshot.replicas)
     if (!this.connection.reportsClaims) this.#warnOfClaim(snapshot)
     return snapshot
@@ -464,7 +464,7 @@ const textOf = ({ secret, user, labels, template }: Snapshot, version: Version):
     replicas: secret.replicas,
   })
 
-const withLogin = ({ text, logins }: Template, login: Login, metadata?: string): string =>
+const withLogin = ({ text, logins }: Template, login: SecretLogin, metadata?: string): string =>
   replaceLogin(text.reveal(), logins, login, metadata)
 
 /** Whether a version has the keys of other tools as they are now. */

@@ -68,7 +68,7 @@ const isSameLogin = (a: SecretValue, b: SecretValue): boolean =>
   Boolean(b.version?.password && a.version?.password?.equals(b.version.password))
 
 /** The labeled versions. A replica may lose one with its label, just after it has listed it. */
-export const valuesOf = async (secret: AwsSecret) => {
+export const readValues = async (secret: AwsSecret) => {
   const values = await readLabeled(secret, await secret.recentHolders())
   const { holders, pending, current } = values
   const isLost = (holders.pending && !pending) || (holders.current && !current)
@@ -91,7 +91,7 @@ const readLabeled = async (secret: AwsSecret, holders: Holders) => {
   }
 }
 
-type Values = Awaited<ReturnType<typeof valuesOf>>
+type Values = Awaited<ReturnType<typeof readValues>>
 
 /** An earlier owner's promotion may land after the next one has marked its own version. */
 const isLatePromotion = ({ holders, pending }: Values, current: SecretValue): boolean => {
@@ -216,12 +216,12 @@ const pinKeyOf = ({ text, isBinary }: SecretValue, user: UserKey): string | null
 }
 
 /** @throws {LockstepError} `STORE_OTHER_USER`, `STORE_MALFORMED` */
-export const snapshotOf = async (
+export const readSnapshot = async (
   secret: AwsSecret,
   user: UserKey,
   sharing: readonly UserKey[],
 ): Promise<Snapshot> => {
-  const values = await valuesOf(secret)
+  const values = await readValues(secret)
   const { holders, pending, current } = values
   const lastGood = withCautiousAge(secret, values, await findLastGood(secret, values))
   const older = await findOlder(secret, values, lastGood)
