@@ -76,7 +76,7 @@ Resources:
                 kms:EncryptionContext:SecretARN: ['arn:*:secret:hsm/*', 'arn:*:secret:hsm-admin/*']
           - Sid: EncryptSecrets
             Effect: Allow
-            Action: [kms:GenerateDataKey]
+            Action: [kms:Encrypt, kms:GenerateDataKey]
             Resource: !Sub arn:${AWS::Partition}:kms:*:${AWS::AccountId}:key/*
             Condition:
               StringLike:
@@ -127,14 +127,14 @@ Resources:
                   - !Sub arn:${AWS::Partition}:secretsmanager:*:${AWS::AccountId}:secret:hsm-admin/*/*
                 Condition:
                   ForAllValues:StringEquals: { secretsmanager:AddReplicaRegions: !Ref Regions }
-              - Sid: EncryptCopies
+              - Sid: EncryptAdminStore
                 Effect: Allow
                 Action: [kms:Encrypt, kms:GenerateDataKey]
                 Resource: !Sub arn:${AWS::Partition}:kms:*:${AWS::AccountId}:key/*
                 Condition:
                   StringLike:
                     kms:ViaService: secretsmanager.*
-                    kms:EncryptionContext:SecretARN: ['arn:*:secret:hsm/*', 'arn:*:secret:hsm-admin/*/*']
+                    kms:EncryptionContext:SecretARN: ['arn:*:secret:hsm-admin/*/*']
 
   # It can't read the admin's password, or write the store.
   CheckRole:

@@ -26,6 +26,12 @@ export interface PolicyScope {
 
 const READ_STORE = ['DescribeSecret', 'ListSecretVersionIds', 'GetSecretValue']
 const WRITE_STORE = ['PutSecretValue', 'UpdateSecretVersionStage']
+/**
+ * A replica's key needs both, and a failover can make any copy a replica. AWS doesn't say whether
+ * that holds only for adding a replica, so every writer gets them. Source: AWS Secrets Manager User
+ * Guide, "Troubleshoot replication".
+ */
+const WRITE_WITH_KEY = ['Encrypt', 'GenerateDataKey']
 const DETACH_REPLICAS = ['StopReplicationToReplica', 'RemoveRegionsFromReplication']
 
 /**
@@ -77,7 +83,7 @@ export const leastPolicy = async (
     // DescribeSecret tells a replica from another secret of the same name.
     allow('ReadPasswords', 'secretsmanager', ['DescribeSecret', 'GetSecretValue'], read),
     allowKeys('DecryptSecrets', ['Decrypt'], [...stored, ...ofAdmins, ...read]),
-    allowKeys('EncryptSecrets', ['GenerateDataKey'], written),
+    allowKeys('EncryptSecrets', WRITE_WITH_KEY, written),
     { ...allow('ShareLocks', 'dynamodb', ['GetItem', 'UpdateItem'], tables), ...ownItems },
     allow('Notify', 'sns', ['Publish'], readOnly ? [] : topics),
     ...(dr ? allowRecovery(written, ofAdmins) : []),
@@ -99,7 +105,7 @@ const allowRecovery = (ofUsers: readonly string[], ofAdmins: readonly string[]) 
       ...allow('AddReplicas', 'secretsmanager', ['ReplicateSecretToRegions'], secrets),
       Condition: { 'ForAllValues:StringEquals': { 'secretsmanager:AddReplicaRegions': regions } },
     },
-    allowKeys('EncryptCopies', ['Encrypt', 'GenerateDataKey'], secrets),
+    allowKeys('EncryptAdminStore', WRITE_WITH_KEY, ofAdmins),
   ]
 }
 

@@ -394,8 +394,8 @@ test('--print-policy allows only what the flags need, and calls no AWS service',
       Sid,
       Resource: ['arn:aws:secretsmanager:eu-west-1:*:secret:hsm/app-??????'],
     })),
-    ...['kms:Decrypt', 'kms:GenerateDataKey'].map((action) => ({
-      Action: [action],
+    ...[['kms:Decrypt'], ['kms:Encrypt', 'kms:GenerateDataKey']].map((Action) => ({
+      Action,
       Resource: ['arn:aws:kms:eu-west-1:*:key/*'],
       Condition: {
         StringLike: {
