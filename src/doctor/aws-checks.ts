@@ -6,6 +6,7 @@ import type { SignIn } from '../aws/sign-in/credentials.js'
 import { isGap } from '../clusters/discovery/region-problems.js'
 import { groupBy } from '../common/group-by.js'
 import { checkLockTable } from '../locks/dynamodb/lock-table.js'
+import { notifiesOnlyIn } from '../notifications/notify-form.js'
 import { checkReceivers } from '../notifications/open-receivers.js'
 import { caught, type Finding, failure, type Identity, notChecked, ok, warning } from './finding.js'
 import { type Check, identitiesOf, mainIdentity } from './job.js'
@@ -103,4 +104,12 @@ export const checkNotify: Check = async ({ sources, notifying }) => {
   )
   if (results.length === notifying.forms.length) return findings
   return [...findings, notChecked({ code: 'RECEIVER_NOT_RUN' })]
+}
+
+/** Warns if a failover from the source's Region couldn't notify. */
+export const checkNotifyRegion: Check = async ({ notifying }, shared) => {
+  const [region, ...others] = new Set((await shared.clusters).map((cluster) => cluster.region))
+  if (region === undefined || others.length === 0) return []
+  if (!notifiesOnlyIn(notifying.forms, region)) return []
+  return [warning({ code: 'RECEIVERS_IN_ONE_REGION', region })]
 }

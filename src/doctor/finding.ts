@@ -73,6 +73,7 @@ export type AwsFact =
   | { code: 'CLUSTERS_NOT_LISTED'; problems: readonly DiscoveryProblem[] }
   | { code: 'LOCK_TABLE_USABLE'; table: string }
   | { code: 'LOCK_TABLE_NOT_TRIED' | 'RECEIVER_NOT_RUN' }
+  | { code: 'RECEIVERS_IN_ONE_REGION'; region: RegionName }
   | { code: 'RECEIVER_REACHED'; receiver: string }
   | { code: 'RECEIVER_FAILED'; receiver: string; problem: Problem }
 

@@ -10,6 +10,7 @@ import {
   checkCredentials,
   checkLock,
   checkNotify,
+  checkNotifyRegion,
   checkPermissions,
 } from './aws-checks.js'
 import { checkCertificates } from './certificate-check.js'
@@ -54,7 +55,7 @@ const CHECKS = {
     permissions: checkPermissions,
     lock: checkLock,
   },
-  notifications: { notify: checkNotify },
+  notifications: { notify: checkNotify, 'notify-region': checkNotifyRegion },
   clusters: { clusters: checkClusters },
 } as const satisfies Record<string, Record<string, Check>>
 

@@ -1,3 +1,4 @@
+import { parseResource } from '../aws/access.js'
 import { LockstepError } from '../common/errors.js'
 import { readSecretForm, type SecretForm } from '../secrets/secret-form.js'
 
@@ -53,3 +54,8 @@ export const parseWebhookUrl = (text: string): URL => {
   if (url.protocol === 'https:' || LOOPBACK.test(url.hostname)) return url
   throw new LockstepError({ code: 'NOTIFY_WITHOUT_TLS', setting: 'notify', origin })
 }
+
+/** Whether there are receivers, and all of them are lost with this Region. */
+export const notifiesOnlyIn = (forms: readonly NotifyForm[], region: string | undefined): boolean =>
+  forms.length > 0 &&
+  forms.every((form) => form.kind === 'sns' && parseResource(form.arn).region === region)

@@ -178,6 +178,10 @@ const AWS: Table<AwsFact> = {
     const [message, ...next] = wordsFor(problem)
     return [`can't notify ${receiver}: ${message}`, ...next]
   },
+  RECEIVERS_IN_ONE_REGION: ({ region }) => [
+    `notifications go only to ${region}, so you get none if it's lost`,
+    'Add a topic in another Region, or a webhook, to "notify".',
+  ],
   RECEIVER_NOT_RUN: () => ["--notify, because doctor doesn't run its command"],
 }
 
