@@ -19,6 +19,7 @@ import type { Store } from '../store/store.js'
 import { type Connection, connect } from '../users/list.js'
 import { adminAgeOf, adminFindings } from './admins.js'
 import { coldClustersIn, type ListedCluster, type Survey, targetsIn } from './clusters.js'
+import { coldBackupFindings } from './cold-backups.js'
 import { error, type Finding, Findings, findingOf, unknown, warning } from './findings.js'
 import { keyFindings } from './keys.js'
 import { logInOn, type Outcome, type Trial } from './logins.js'
@@ -105,6 +106,7 @@ export const checkFamily = async (
   const clusters = survey?.clusters ?? request.clusters
   const regions = [...new Set(clusters.flatMap(({ region }) => region ?? []))]
   const cold = coldClustersIn(survey, request.cold)
+  findings.add(cold.flatMap((cluster) => coldBackupFindings(cluster, ports.clock.now())))
   const run = { request, ports, findings, survey, cold, regions, store, given }
 
   const connections = await connectToClusters(run)

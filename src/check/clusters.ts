@@ -31,6 +31,8 @@ export interface ListedCluster
   readonly restoredFrom?: string | null
   /** If it has no HSMs, its next one comes from the newest of these. */
   readonly backups?: Survey['backups']
+  /** Those that AWS is about to delete. They can still be restored. */
+  readonly deletedBackups?: Survey['backups']
 }
 
 /** What AWS says about a family. */
@@ -67,7 +69,9 @@ export const surveyOf = (
     utility: source === undefined ? 'cloudhsm-cli' : chooseUtility(choice, found).utility,
     clusters,
     searchedOnly: discovery.searchedOnly,
-    backups: (discovery.everyBackup ?? []).filter((backup) => isUsableBackup(backup, found)),
+    backups: (discovery.everyBackup ?? []).filter(
+      (backup) => backup.state === 'READY' && isBackupOf(backup, found),
+    ),
     findings: [
       ...clones.flatMap((clone) => lineageFindings(discovery, source as Cluster, clone)),
       ...otherClones(discovery, refs).map((clone) =>
@@ -93,6 +97,9 @@ const listedIn = (discovery: Discovery, ref: ClusterRef): ListedCluster => {
   if (region === undefined || lookForCluster(discovery, ref) !== undefined) {
     const cluster = findCluster(discovery, ref)
     const { profile, roleArn, zones = [] } = cluster
+    const backups = (discovery.everyBackup ?? []).filter(
+      (backup) => backup.region === cluster.region && isBackupOf(backup, [cluster]),
+    )
     return {
       clusterId,
       region: cluster.region,
@@ -104,9 +111,8 @@ const listedIn = (discovery: Discovery, ref: ClusterRef): ListedCluster => {
       restoredFrom:
         discovery.everyBackup?.find(({ backupId }) => backupId === cluster.sourceBackupId)
           ?.createdAt ?? null,
-      backups: (discovery.everyBackup ?? []).filter(
-        (backup) => backup.region === cluster.region && isUsableBackup(backup, [cluster]),
-      ),
+      backups: backups.filter((backup) => backup.state === 'READY'),
+      deletedBackups: backups.filter((backup) => backup.state === 'PENDING_DELETION'),
     }
   }
   const [gap] = unansweredIn(discovery, region)
@@ -114,8 +120,7 @@ const listedIn = (discovery: Discovery, ref: ClusterRef): ListedCluster => {
   return { clusterId, region, listing }
 }
 
-const isUsableBackup = (backup: ClusterBackup, clusters: readonly Cluster[]): boolean =>
-  backup.state === 'READY' &&
+const isBackupOf = (backup: ClusterBackup, clusters: readonly Cluster[]): boolean =>
   clusters.some(
     ({ clusterId, sourceBackupId }) =>
       clusterId === backedUpIn(backup) || sourceBackupId === backup.backupId,

@@ -1,3 +1,4 @@
+import type { AwsAccess } from '../aws/access.js'
 import { isSurvivable } from '../common/errors.js'
 import type { HsmUserRef, UserKey } from '../common/hsm-user.js'
 import type { ClusterId, RegionName, RotationId } from '../common/ids.js'
@@ -19,6 +20,8 @@ type ClusterFact =
   | { code: 'CLONE_NOT_LISTED'; clusterId: ClusterId; isEmpty?: true }
   /** `answers`: CloudHSM's API does there. */
   | { code: 'REGION_LOST'; answers: boolean }
+  | { code: 'COLD_BACKUP_OLD'; clusterId: ClusterId; days: number }
+  | { code: 'COLD_BACKUP_DELETED'; cluster: AwsAccess & { clusterId: ClusterId }; backupId: string }
   | { code: 'BACKUPS_NOT_LISTED'; problem: DiscoveryProblem }
 
 /** How a user differs from the source's. `partly` are clusters in which only some HSMs differ. */

@@ -1,3 +1,4 @@
+import { OLD_BACKUP_DAYS } from '../../check/cold-backups.js'
 import type { Fact, Finding, UserDifference } from '../../check/findings.js'
 import { showCluster } from '../../clusters/cluster.js'
 import { userKey } from '../../common/hsm-user.js'
@@ -9,6 +10,7 @@ import { formatWhere } from '../../hsm/target.js'
 import type { DriftField } from '../../users/drift.js'
 import { errorOf } from '../advice/advise.js'
 import { formatWarning, headlineOf } from '../catalog/catalog.js'
+import { awsCliAdvice, formatFlags } from '../catalog/command-words.js'
 import { toFailBack } from '../catalog/dr-advice.js'
 import { formatProblems, problemAdvice } from '../catalog/regions.js'
 import { step } from '../catalog/row.js'
@@ -127,6 +129,24 @@ export const FINDING_ROWS: Rows<OwnCode> = {
         called.line.family === null
           ? step('Check it too', command(called, 'check', { [flag]: clones }))
           : step(`Add it to ${list} in lockstep.yaml, then run`, command(called, 'check')),
+      ]
+    },
+  },
+  COLD_BACKUP_OLD: {
+    meaning: `A cold cluster's newest backup is more than ${OLD_BACKUP_DAYS} days old`,
+    say: ({ region, clusterId, days }, called) => [
+      `the backup of cold ${region}/${clusterId} is ${days} days old\nIf you have made keys since, start the cluster, copy them, and go cold again.`,
+      called.line.family !== null &&
+        step('The runbook has the steps', command(called, 'dr runbook')),
+    ],
+  },
+  COLD_BACKUP_DELETED: {
+    meaning: "A cold cluster's newest backup was deleted or has expired, and can still be restored",
+    say: ({ cluster, backupId }) => {
+      const backup = formatFlags({ 'backup-id': backupId })
+      return [
+        `AWS is deleting the newest backup of cold ${cluster.region}/${cluster.clusterId}\nIt's gone within 7 days. If it has expired, first extend its cluster's backup retention.`,
+        awsCliAdvice('Restore it', `cloudhsmv2 restore-backup ${backup}`, cluster),
       ]
     },
   },

@@ -77,6 +77,14 @@ const deleteBackup: Provisioning = async (simulator, call) => {
   return { Backup: toBackupRecord(backup) }
 }
 
+const restoreBackup: Provisioning = async (simulator, call) => {
+  const id = required(call, 'BackupId')
+  const backup = ownedBy(call, simulator.backups()).find(({ backupId }) => backupId === id)
+  if (backup?.state !== 'PENDING_DELETION') throw invalidRequest(`${id} isn't pending deletion`)
+  backup.state = 'READY'
+  return { Backup: toBackupRecord(backup) }
+}
+
 const createCluster: Provisioning = async (simulator, call) => {
   const { account, region } = call
   const backup = findSourceBackup(simulator, call)
@@ -116,6 +124,7 @@ export const PROVISIONING: Readonly<Record<string, Provisioning>> = {
   DeleteHsm: deleteHsm,
   CopyBackupToRegion: copyBackupToRegion,
   DeleteBackup: deleteBackup,
+  RestoreBackup: restoreBackup,
   CreateCluster: createCluster,
 }
 
