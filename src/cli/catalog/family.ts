@@ -89,7 +89,11 @@ const unknownKey = (
 /** In the file, advice to change a flag is advice to change its key. */
 const asKeys = (advice: Advice): Advice => {
   if (typeof advice === 'string' || !('flags' in advice)) return advice
-  const keys = Object.entries(advice.flags).map(([key, value]) => `"${key}: ${value}"`)
+  const keys = Object.entries(advice.flags).map(([key, value]) =>
+    Array.isArray(value) && value.length > 1
+      ? `"${key}: [${value.join(', ')}]"`
+      : `"${key}: ${value}"`,
+  )
   return `${advice.text} with ${keys.join(' and ')}.`
 }
 

@@ -16,14 +16,17 @@ import { exceptCold } from '../../rotation/record/cold.js'
 import { clusterIdsOf, type PendingRecord } from '../../rotation/record/pending-record.js'
 import { requireFit } from '../../rotation/record/scope.js'
 import type { Store } from '../../store/store.js'
+import { requireAdmins } from '../inputs/admin-store.js'
+import { chooseAdmins } from '../inputs/admins.js'
 import { formsByUser } from '../inputs/passwords.js'
 import { clustersOf, coldIdsIn, scheduleOf, scopeOf } from '../members.js'
 import type { Context } from '../services/services.js'
 import { NEEDED_TO_START, requireSettings, type Settings } from '../settings.js'
 import { cleanUp } from './leftovers.js'
 import { refuseWhileLost } from './lost.js'
+import { requireUsers } from './plan.js'
 import { takeOverRotation } from './resume.js'
-import { openForChange, type RotateOptions, start } from './rotate.js'
+import { chooseForms, openForChange, type RotateOptions, start } from './rotate.js'
 import { type RotationResult, resultOf } from './run.js'
 
 /**
@@ -191,5 +194,32 @@ const requireSchedulable = (settings: Settings): void => {
   const forms = formsByUser('new-password', settings.newPasswords, settings.users)
   if ([...forms.values()].some(({ kind }) => kind === 'store')) {
     throw new LockstepError({ code: 'USAGE', reason: 'due-needs-new-password' })
+  }
+}
+
+/**
+ * Finds what would stop a scheduled job, as far as the settings alone show it. A job can't answer a
+ * prompt, so that counts as no password.
+ */
+export const findScheduleProblem = (given: Settings): Problem | null => {
+  const { adminPasswords, newPasswords, ...rest } = given
+  const ofAdmins = adminPasswords?.filter(({ value }) => value.kind !== 'prompt') ?? []
+  const ofUsers = newPasswords?.filter(({ value }) => value.kind !== 'prompt') ?? []
+  const settings = {
+    ...rest,
+    ...(ofAdmins.length > 0 && { adminPasswords: ofAdmins }),
+    ...(ofUsers.length > 0 && { newPasswords: ofUsers }),
+  }
+  const clusters = clustersOf(settings)
+  const hasAdminStore = settings.adminStore !== undefined
+  try {
+    requireSchedulable(settings)
+    chooseForms(settings, {}, requireUsers(settings))
+    chooseAdmins(settings, { used: clusters, all: clusters }, hasAdminStore)
+    if (hasAdminStore) requireAdmins(settings)
+    return null
+  } catch (error) {
+    if (!(error instanceof LockstepError)) throw error
+    return error.problem
   }
 }

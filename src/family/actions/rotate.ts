@@ -21,7 +21,7 @@ import {
 import { requireSameHsms } from '../inputs/saved-plan.js'
 import { clustersOf, declaredIn, scheduleOf, userKeysIn } from '../members.js'
 import type { Context } from '../services/services.js'
-import { requireSettings } from '../settings.js'
+import { requireSettings, type Settings } from '../settings.js'
 import type { ForUser } from '../values.js'
 import { cleanUp, makeWay } from './leftovers.js'
 import { hooksWithoutLost, learnLost, skipLost } from './lost.js'
@@ -90,7 +90,7 @@ export const start = async (
   const { settings } = context
   const needed = ['source', 'users', 'admins', ...unprompted(context)] as const
   requireSettings(settings, ...needed, 'newPasswords', 'store')
-  const forms = chooseForms(context, options, requireUsers(settings))
+  const forms = chooseForms(settings, options, requireUsers(settings))
   return startWith(context, options, { ...scheduled, forms, repair: false })
 }
 
@@ -222,8 +222,12 @@ interface Forms {
   readonly fallback: PasswordForms<SecretForm>
 }
 
-const chooseForms = (
-  { settings }: Context,
+/**
+ * Gives each user the sources of its passwords.
+ * @throws {LockstepError} `FLAG_MISSING`, `FLAG_TWICE`, `PASSWORD_FOR_OTHER_USER`
+ */
+export const chooseForms = (
+  settings: Settings,
   options: RotateOptions,
   users: readonly HsmUserRef[],
 ): Forms => {

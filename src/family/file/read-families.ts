@@ -27,6 +27,8 @@ export interface FileOptions {
 export interface FamiliesFile {
   readonly path: string
   readonly families: readonly FamilyEntry[]
+  /** The line on which each family begins, by its name. */
+  readonly lines: ReadonlyMap<string, number>
   /**
    * Every variable that the file names for a secret, also in a setting that is overridden, or in a
    * family that has a mistake.
@@ -74,7 +76,8 @@ export const readFamilies = async (options: FileOptions = {}): Promise<FamiliesF
     if (mistakes.length > 0) families.push({ name, settings: null, problem, readable })
     else families.push({ name, settings: { ...readable, name }, problem: null })
   }
-  return { path, families, secretVariables: [...new Set(written.flatMap(variablesIn))] }
+  const lines = new Map(written.map(({ name, line }) => [name, line]))
+  return { path, families, lines, secretVariables: [...new Set(written.flatMap(variablesIn))] }
 }
 
 /** Where a family's own value is wrong, that of the defaults is left. */
@@ -161,3 +164,17 @@ export const familyNamed = (file: FamiliesFile, name: string): NamedSettings => 
  */
 export const readFamily = async (name: string, options?: FileOptions): Promise<NamedSettings> =>
   familyNamed(await readFamilies(options), name)
+
+/** The families of a file, with what `findProblem` finds in their settings as a mistake too. */
+export const withFurtherCheck = (
+  { path, families, lines }: FamiliesFile,
+  findProblem: (settings: Settings) => Problem | null,
+): readonly FamilyEntry[] =>
+  families.map((family) => {
+    if (family.settings === null) return family
+    const { name, settings: readable } = family
+    const problem = findProblem(readable)
+    if (problem === null) return family
+    const mistakes = [{ kind: 'wrong-value', line: lines.get(name) ?? 1, problem } as const]
+    return { name, settings: null, problem: { code: 'BAD_FAMILIES', path, mistakes }, readable }
+  })
