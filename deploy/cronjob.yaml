@@ -12,6 +12,8 @@ kind: CronJob
 metadata:
   name: lockstep-rotate
 spec:
+  # Set this to false once you have tried the pod.
+  suspend: true
   # Every day. `every` in lockstep.yaml decides which run rotates.
   schedule: '0 3 * * *'
   timeZone: Etc/UTC
@@ -49,9 +51,12 @@ spec:
                 requests: { cpu: 500m, memory: 1Gi }
               volumeMounts:
                 - { name: state, mountPath: /var/lib/lockstep }
+                - { name: mtls, mountPath: /etc/lockstep/mtls, readOnly: true }
           volumes:
             # To keep the journals for `lockstep report`, use a persistentVolumeClaim.
             - { name: state, emptyDir: {} }
+            # The key for mTLS. 288 is the mode 0440.
+            - { name: mtls, secret: { secretName: lockstep-mtls, optional: true, defaultMode: 288 } }
 ---
 apiVersion: v1
 kind: ServiceAccount
@@ -104,5 +109,8 @@ spec:
                 requests: { cpu: 500m, memory: 1Gi }
               volumeMounts:
                 - { name: state, mountPath: /var/lib/lockstep }
+                - { name: mtls, mountPath: /etc/lockstep/mtls, readOnly: true }
           volumes:
             - { name: state, emptyDir: {} }
+            # The key for mTLS. 288 is the mode 0440.
+            - { name: mtls, secret: { secretName: lockstep-mtls, optional: true, defaultMode: 288 } }

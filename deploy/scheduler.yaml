@@ -14,6 +14,18 @@ Parameters:
   OrganizationId:
     Type: String
     AllowedPattern: o-[a-z0-9]{10,32}
+  Rotation:
+    Type: String
+    Description: Enable the daily rotation once you have tried the task
+    AllowedValues: [DISABLED, ENABLED]
+    Default: DISABLED
+  ClientKeyArn:
+    Type: String
+    Description: For mTLS, the full ARN of the secret that has the client's private key
+    Default: ''
+
+Conditions:
+  HasClientKey: { 'Fn::Not': [{ 'Fn::Equals': [!Ref ClientKeyArn, ''] }] }
 
 Resources:
   RotateSchedule:
@@ -21,6 +33,7 @@ Resources:
     Properties:
       # `every` in lockstep.yaml decides which run rotates. A second start does no harm.
       ScheduleExpression: cron(0 3 * * ? *)
+      State: !Ref Rotation
       FlexibleTimeWindow: { Mode: 'OFF' }
       Target:
         Arn: !Ref RotateMachine
@@ -64,15 +77,19 @@ Resources:
       Memory: '4096'
       TaskRoleArn: !GetAtt RotateRole.Arn
       ExecutionRoleArn: !GetAtt ExecutionRole.Arn
-      # To keep the journals for `lockstep report`, make this an EFS volume.
-      Volumes: [{ Name: state }]
+      # To keep the journals for `lockstep report`, make `state` an EFS volume.
+      Volumes: [{ Name: state }, { Name: mtls }]
       ContainerDefinitions:
         - Name: lockstep
           Image: !Ref Image
           Command: [rotate, start, --all, --due, --yes]
           ReadonlyRootFilesystem: true
           LinuxParameters: { Capabilities: { Drop: [ALL] } }
-          MountPoints: [{ SourceVolume: state, ContainerPath: /var/lib/lockstep }]
+          MountPoints:
+            - { SourceVolume: state, ContainerPath: /var/lib/lockstep }
+            - { SourceVolume: mtls, ContainerPath: /etc/lockstep/mtls }
+          Secrets:
+            Fn::If: [HasClientKey, [{ Name: HSM_CLIENT_KEY, ValueFrom: !Ref ClientKeyArn }], !Ref AWS::NoValue]
           # Fargate's maximum. If it has to kill lockstep, the next run resumes.
           StopTimeout: 120
           LogConfiguration:
@@ -121,7 +138,7 @@ Resources:
       Memory: '4096'
       TaskRoleArn: !GetAtt CheckRole.Arn
       ExecutionRoleArn: !GetAtt ExecutionRole.Arn
-      Volumes: [{ Name: state }]
+      Volumes: [{ Name: state }, { Name: mtls }]
       ContainerDefinitions:
         - Name: lockstep
           Image: !Ref Image
@@ -129,7 +146,11 @@ Resources:
           Command: [check, --role-name, lockstep-check, --format, emf]
           ReadonlyRootFilesystem: true
           LinuxParameters: { Capabilities: { Drop: [ALL] } }
-          MountPoints: [{ SourceVolume: state, ContainerPath: /var/lib/lockstep }]
+          MountPoints:
+            - { SourceVolume: state, ContainerPath: /var/lib/lockstep }
+            - { SourceVolume: mtls, ContainerPath: /etc/lockstep/mtls }
+          Secrets:
+            Fn::If: [HasClientKey, [{ Name: HSM_CLIENT_KEY, ValueFrom: !Ref ClientKeyArn }], !Ref AWS::NoValue]
           LogConfiguration:
             LogDriver: awslogs
             Options: { awslogs-group: !Ref Logs, awslogs-region: !Ref AWS::Region, awslogs-stream-prefix: check }
@@ -327,6 +348,16 @@ Resources:
         Statement: [{ Effect: Allow, Action: sts:AssumeRole, Principal: { Service: ecs-tasks.amazonaws.com } }]
       ManagedPolicyArns: [!Sub 'arn:${AWS::Partition}:iam::aws:policy/service-role/AmazonECSTaskExecutionRolePolicy']
 
+  ClientKeyPolicy:
+    Type: AWS::IAM::RolePolicy
+    Condition: HasClientKey
+    Properties:
+      RoleName: !Ref ExecutionRole
+      PolicyName: read-client-key
+      PolicyDocument:
+        Version: '2012-10-17'
+        Statement: [{ Effect: Allow, Action: secretsmanager:GetSecretValue, Resource: !Ref ClientKeyArn }]
+
   StateMachineRole:
     Type: AWS::IAM::Role
     Properties:
@@ -366,8 +397,12 @@ Resources:
             Version: '2012-10-17'
             Statement: [{ Effect: Allow, Action: states:StartExecution, Resource: [!Ref RotateMachine, !Ref CheckMachine] }]
 
-# The parameters of member-role.yaml.
 Outputs:
+  # For in-job.sh.
+  Cluster: { Value: !Ref Cluster }
+  RotateTask: { Value: !Ref RotateTask }
+  LogGroup: { Value: !Ref Logs }
+  # The parameters of member-role.yaml.
   CallerRoleArn: { Value: !GetAtt RotateRole.Arn }
   CheckerRoleArn: { Value: !GetAtt CheckRole.Arn }
   LockTableArn: { Value: !GetAtt LockTable.Arn }

@@ -1,3 +1,4 @@
+import { join } from 'node:path'
 import { CreateTableCommand } from '@aws-sdk/client-dynamodb'
 import {
   CreateSecretCommand,
@@ -5,16 +6,19 @@ import {
   SecretsManagerClient,
 } from '@aws-sdk/client-secrets-manager'
 import { startLockTables } from '../helpers/dynamodb.js'
+import { lockstepInWorker, projectPath } from '../helpers/lockstep.js'
 import { simulate } from '../helpers/simulator.js'
 import { deployFile, stackOf } from './files.js'
 import { allows, type Call, startIam } from './iam.js'
-import { readPolicies } from './policies.js'
+import { REGIONS, readPolicies } from './policies.js'
 
 // What deploy/lockstep.yaml describes: one account that runs lockstep, and one with the family.
 
 const MEMBER = { account: '444455556666', accessKeyId: 'AKIAMEMBERMEMBER0000' }
 const FLEET = {
   version: 1,
+  // Other suites test the waits for AWS.
+  behaviour: { promotedListedMs: 0, removalMs: 0, overwriteMs: 0 },
   accounts: [{ account: '111122223333' }, MEMBER],
   families: [
     {
@@ -71,6 +75,20 @@ export const startAccounts = async () => {
       AWS_ACCESS_KEY_ID: fleet.env['AWS_ACCESS_KEY_ID'] ?? '',
       AWS_SECRET_ACCESS_KEY: 'simulated',
     },
+    createSecret: (Name: string) =>
+      secrets.send(new CreateSecretCommand({ Name, AddReplicaRegions })),
+    /** Runs a command line much faster than a job: outside the sandbox, and in two Regions. */
+    run: (line: string, file = projectPath('deploy/lockstep.yaml')) =>
+      lockstepInWorker(line.split(' '), {
+        cwd: fleet.dir,
+        env: {
+          ...fleet.env,
+          AWS_ENDPOINT_URL: iam.endpoint,
+          LOCKSTEP_FILE: file,
+          LOCKSTEP_REGIONS: REGIONS.join(),
+          LOCKSTEP_STATE_DIR: join(fleet.dir, '../state'),
+        },
+      }),
     /** The user in the secret, and whether each HSM has the secret's password. */
     inUse: async () => {
       const { SecretString = '' } = await secrets.send(
@@ -94,7 +112,9 @@ const startPolicies = async (aws: string, dynamodb: string) => {
     const role = call.role ?? call.resource
     const job = [rotate, check, recover].find((policies) => policies.role === role)
     if (job === undefined) return false
-    const policies = [call.role === null ? job.ofTask : job.ofMember, job.printed]
+    const policies = [call.role === null ? job.ofTask : job.ofMember]
+    // The printed policy is that of `payments`.
+    if (!call.resource.includes(':hsm/trial/')) policies.push(job.printed)
     if (call.action.startsWith('dynamodb:')) policies.push(ofTable)
     return policies.every((statements) => allows(statements, call))
   }

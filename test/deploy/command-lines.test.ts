@@ -2,7 +2,7 @@ import { spawnSync } from 'node:child_process'
 import { readFileSync, statSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterEach, beforeEach, expect } from '@jest/globals'
-import type { Ended } from '../helpers/lockstep.js'
+import { type Ended, projectPath } from '../helpers/lockstep.js'
 import { startReceiver } from '../helpers/receiver.js'
 import { tempFolders } from '../helpers/temp-folder.js'
 import { type Accounts, startAccounts } from './accounts.js'
@@ -47,7 +47,7 @@ const container = (args: readonly string[], writable: readonly string[]): Job =>
     uid,
     workingFolder: last('WORKDIR'),
     writable,
-    files: {},
+    files: { '/usr/local/bin/entrypoint.sh': projectPath('deploy/entrypoint.sh') },
     program: `${/--prefix (\S+)/.exec(dockerfile)?.[1]}/bin/lockstep`,
   }
 }
@@ -64,6 +64,11 @@ const runCheck = async (job: Job): Promise<Ended> => {
   expect([...new Set(roles)]).toEqual([CHECK_ROLE])
   return ended
 }
+
+type Runner = (job: Job) => Promise<Ended>
+
+/** One run of each container in the sandbox is enough. */
+const runOutside: Runner = ({ command }) => accounts.run(command.slice(1).join(' '))
 
 const expectReady = (metrics: string) => {
   expect(metrics).toContain('lockstep_ready{family="payments"} 1\n')
@@ -108,7 +113,7 @@ testNeeding(
     const [{ error, rotationId }] = stopped.json.families
     expect(error.code).toBe('INTERRUPTED')
 
-    const resumed = await runJob(pod('lockstep-rotate', { args: ['--json'] }), accounts)
+    const resumed = await runOutside(pod('lockstep-rotate', { args: ['--json'] }))
     expectExit(resumed, 0)
     expect(resumed.json.families).toMatchObject([{ rotationId, outcome: 'completed' }])
     expect(await accounts.inUse()).toEqual(ROTATED)
@@ -127,10 +132,10 @@ const task = ({ Command, MountPoints }: Document): Job =>
   )
 
 /** Runs the check's schedule, and returns the alarms that ring because of its log. */
-const alarmsAfterCheck = async (): Promise<string[]> => {
+const alarmsAfterCheck = async (run: Runner): Promise<string[]> => {
   const tasks: Job[] = []
   await runSchedule('CheckSchedule', async (definition) => void tasks.push(task(definition)))
-  const { stdout, stderr } = await runCheck(tasks[0] as Job)
+  const { stdout, stderr } = await run(tasks[0] as Job)
   expect(stderr).toMatch(/payments is(n't)? ready/)
   return ringingAlarms(stdout.trim().split('\n'), Date.now())
 }
@@ -140,16 +145,24 @@ testNeeding(
   'tini',
   'validators',
 )('a family that was never rotated rings, until the daily task has rotated it once', async () => {
-  const rotate = async (definition: Document) => {
-    const { exitCode, stderr } = await runJob(task(definition), accounts)
-    if (exitCode !== 0) throw taskError(stderr)
+  const mtls = await newFolder()
+  const runWithKey: Runner = (job) => {
+    const env = { ...job.env, HSM_CLIENT_KEY: 'TEST\nkey' }
+    return runJob({ ...job, env, shared: { '/etc/lockstep/mtls': mtls } }, accounts)
   }
-  expect(await alarmsAfterCheck()).toContain('lockstep-overdue payments')
-  for (const _ of ['due', 'not due']) {
-    expect(await runSchedule('RotateSchedule', rotate)).toBeNull()
+  expect(await alarmsAfterCheck(runOutside)).toContain('lockstep-overdue payments')
+  // The second run isn't due.
+  for (const run of [runWithKey, runOutside]) {
+    const failure = await runSchedule('RotateSchedule', async (definition) => {
+      const { exitCode, stderr } = await run(task(definition))
+      if (exitCode !== 0) throw taskError(stderr)
+    })
+    expect(failure).toBeNull()
     expect(await accounts.inUse()).toEqual(ROTATED)
   }
-  expect(await alarmsAfterCheck()).toEqual([])
+  expect(await alarmsAfterCheck(runCheck)).toEqual([])
+  expect(readFileSync(join(mtls, 'client.key'), 'utf8')).toBe('TEST\nkey\n')
+  expect(statSync(join(mtls, 'client.key')).mode & 0o777).toBe(0o600)
 })
 
 /** What systemd makes of a unit. It has the AWS credentials in a file. */

@@ -1,26 +1,31 @@
 import { expect, test } from '@jest/globals'
-import { lockstepInWorker, projectPath } from '../helpers/lockstep.js'
-import { tempFolders } from '../helpers/temp-folder.js'
 import { startAccounts } from './accounts.js'
+import { CHECK_ROLE } from './policies.js'
 
-const newFolder = tempFolders()
 const FAILOVER = 'dr failover payments --lost us-east-1'
 
-test("the role lockstep-dr can fail over and back, and the job's role can't", async () => {
-  const { fleet, endpoints, denied, inUse, stop } = await startAccounts()
+test('each role can run its own commands, and only lockstep-dr can fail over and back', async () => {
+  const { fleet, run, denied, inUse, stop } = await startAccounts()
   await using _ = { [Symbol.asyncDispose]: stop }
-  const env = {
-    ...fleet.env,
-    ...endpoints,
-    LOCKSTEP_FILE: projectPath('deploy/lockstep.yaml'),
-    LOCKSTEP_STATE_DIR: await newFolder(),
-  }
-  const asJob = (line: string) => lockstepInWorker(`${line} --yes --json`.split(' '), { env })
+  const asJob = (line: string) => run(`${line} --yes --json`)
   const asOperator = (line: string) => asJob(`${line} --role-name lockstep-dr`)
   expect((await asJob('rotate start payments')).json.error).toBeNull()
   expect((await asOperator('rotate admin payments')).json.error).toBeNull()
-  await fleet.fault('region-lost', '--region', 'us-east-1', '--fast')
+  expect((await run('rotate status payments')).exitCode).toBe(0)
+  expect((await run('rotate force-unlock payments')).exitCode).toBe(0)
+  expect((await run('doctor payments --verbose')).stdout).toContain(
+    'can read and write the lock table',
+  )
+  // doctor only tries this one, and accepts a denial.
+  expect(denied.splice(0)).toMatchObject([{ action: 'sns:GetTopicAttributes' }])
 
+  expect((await run('check payments --role-name lockstep-check --admin-login')).exitCode).toBe(3)
+  expect(denied.splice(0)[0]).toMatchObject({
+    role: CHECK_ROLE,
+    resource: expect.stringContaining('hsm-admin/payments'),
+  })
+
+  await fleet.fault('region-lost', '--region', 'us-east-1', '--fast')
   expect((await asJob(FAILOVER)).json.error).toMatchObject({ code: 'REPLICATION_REFUSED' })
   const refused = new Set(denied.splice(0).map(({ action }) => action))
   expect([...refused]).toEqual(['secretsmanager:StopReplicationToReplica'])

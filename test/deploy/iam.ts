@@ -1,4 +1,9 @@
-import { createServer, type IncomingHttpHeaders } from 'node:http'
+import {
+  createServer,
+  type IncomingHttpHeaders,
+  type IncomingMessage,
+  request as send,
+} from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { text } from 'node:stream/consumers'
 import type { Document } from './files.js'
@@ -63,20 +68,20 @@ export const startIam = async ({ aws, dynamodb, isAllowed }: Proxied) => {
     if (call !== null) calls.push(call)
     if (call !== null && !isAllowed(call)) {
       denied.push(call)
-      const error = { __type: 'AccessDeniedException', message: `${call.action} is denied` }
-      return void response.writeHead(400).end(JSON.stringify(error))
+      return void response.writeHead(400).end(denialOf(call))
     }
-    const answer = await fetch(new URL(url, call?.action.startsWith('dynamodb') ? dynamodb : aws), {
-      method,
-      headers: forwarded(Object.entries(headers)),
-      // dynalite knows a table only by its name.
-      body: body.replace(/arn:aws:dynamodb:[^/"]*\//, '') || null,
-    }).catch(() => null)
+    const target = new URL(url, call?.action.startsWith('dynamodb') ? dynamodb : aws)
+    const answer = await new Promise<IncomingMessage | null>((resolve) => {
+      send(target, { method, headers: forwarded(headers) }, resolve)
+        .on('error', () => resolve(null))
+        // dynalite knows a table only by its name.
+        .end(body.replace(/arn:aws:dynamodb:[^/"]*\//, ''))
+    })
     if (answer === null) return void response.destroy()
-    const answered = await answer.text()
+    const answered = await text(answer)
     const token = /<SessionToken>(.*?)</.exec(answered)?.[1]
     if (token !== undefined && call !== null) rolesByToken.set(token, call.resource)
-    response.writeHead(answer.status, forwarded([...answer.headers])).end(answered)
+    response.writeHead(answer.statusCode ?? 500, forwarded(answer.headers)).end(answered)
   })
   await new Promise<void>((resolve) => proxy.listen(0, '127.0.0.1', resolve))
   return {
@@ -90,10 +95,13 @@ export const startIam = async ({ aws, dynamodb, isAllowed }: Proxied) => {
   }
 }
 
-const forwarded = (headers: readonly [string, unknown][]): Record<string, string> =>
-  Object.fromEntries(
-    headers.filter(([name]) => FORWARDED.test(name)).map(([name, value]) => [name, String(value)]),
-  )
+const forwarded = (headers: IncomingHttpHeaders): IncomingHttpHeaders =>
+  Object.fromEntries(Object.entries(headers).filter(([name]) => FORWARDED.test(name)))
+
+const denialOf = ({ action }: Call): string =>
+  action.startsWith('sns:')
+    ? '<ErrorResponse><Error><Code>AuthorizationError</Code></Error></ErrorResponse>'
+    : JSON.stringify({ __type: 'AccessDeniedException', message: `${action} is denied` })
 
 /** It returns null for a call that needs no permission. */
 const readCall = (role: string | null, headers: IncomingHttpHeaders, body: string): Call | null => {

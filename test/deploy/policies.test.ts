@@ -1,7 +1,4 @@
 import { expect, test } from '@jest/globals'
-import { lockstep, projectPath } from '../helpers/lockstep.js'
-import { tempFolders } from '../helpers/temp-folder.js'
-import { startAccounts } from './accounts.js'
 import { type Document, deployFile } from './files.js'
 import { allows, matches } from './iam.js'
 import {
@@ -14,7 +11,7 @@ import {
   readPolicies,
 } from './policies.js'
 
-const newFolder = tempFolders()
+const policies = await readPolicies()
 
 const actionsOf = (statements: readonly Document[]) =>
   Object.fromEntries(statements.map(({ Sid, Action }) => [Sid, Action]))
@@ -27,8 +24,8 @@ test.each([
   'rotate',
   'check',
   'recover',
-] as const)('the roles that %s allow the actions that doctor prints, and no others', async (job) => {
-  const { ofTask, ofMember, printed } = (await readPolicies())[job]
+] as const)('the roles that %s allow the actions that doctor prints, and no others', (job) => {
+  const { ofTask, ofMember, printed } = policies[job]
   const allowed = [...ofTask, ...ofMember]
 
   expect(actionsOf(allowed)).toEqual(actionsOf(printed))
@@ -45,8 +42,8 @@ test.each([
   expect(uncovered).toEqual([])
 })
 
-test("the table and the topic, in another account, allow what the member's role needs", async () => {
-  const { rotate, ofTable, ofTopic } = await readPolicies()
+test("the table and the topic, in another account, allow what the member's role needs", () => {
+  const { rotate, ofTable, ofTopic } = policies
   expect(actionsOf(rotate.printed)).toMatchObject({
     ShareLocks: ofTable[0].Action,
     Notify: ofTopic[0].Action,
@@ -55,8 +52,8 @@ test("the table and the topic, in another account, allow what the member's role 
     expect(outside(Condition.ArnLike['aws:PrincipalArn'], [ROTATE_ROLE, DR_ROLE])).toEqual([])
 })
 
-test("every policy allows only the items of the account's own clusters in the lock table", async () => {
-  const { rotate, check, ofTable } = await readPolicies()
+test("every policy allows only the items of the account's own clusters in the lock table", () => {
+  const { rotate, check, ofTable } = policies
   const update = { role: ROTATE_ROLE, action: 'dynamodb:UpdateItem', resource: LOCK_TABLE }
   const keys = [...CLUSTER_IDS, 'cluster-ccccccccccc']
   for (const policy of [ofTable, rotate.ofMember, rotate.printed, check.ofMember, check.printed]) {
@@ -91,8 +88,7 @@ test.each([
   ['hsm-admin/payments/admin2', [...WRITE, ...MOVE], ['recover']],
   ['hsm-admin/payments', READ, ['rotate', 'recover']],
   ['hsm-admin/payments', [...WRITE, ...MOVE], []],
-])('in every Region, %s allows %j only to the roles that %j', async (name, actions, jobs) => {
-  const policies = await readPolicies()
+])('in every Region, %s allows %j only to the roles that %j', (name, actions, jobs) => {
   const calls = REGIONS.flatMap((region) => actions.map((action) => callTo(name, action, region)))
   for (const call of calls) {
     expect(JOBS.filter((job) => allows(policies[job].ofMember, call))).toEqual(jobs)
@@ -100,8 +96,8 @@ test.each([
   }
 })
 
-test("a secret can be replicated only to the family's Regions", async () => {
-  const { ofMember, printed } = (await readPolicies()).recover
+test("a secret can be replicated only to the family's Regions", () => {
+  const { ofMember, printed } = policies.recover
   const call = callTo('hsm/payments/app_a', 'ReplicateSecretToRegions', 'eu-west-1')
   for (const policy of [ofMember, printed]) {
     expect(allows(policy, { ...call, replicas: REGIONS })).toBe(true)
@@ -113,42 +109,9 @@ test("the member's roles are the same in whichever Region their stack is", () =>
   expect(deployFile('member-role.yaml')).not.toContain('AWS::Region')
 })
 
-test.each([
-  'check',
-  'rotate',
-] as const)('the task to %s can assume only its own role', async (job) => {
-  const { ofTask, role } = (await readPolicies())[job]
+test.each(['check', 'rotate'] as const)('the task to %s can assume only its own role', (job) => {
+  const { ofTask, role } = policies[job]
   const mayAssume = (resource: string) =>
     allows(ofTask, { role: null, action: 'sts:AssumeRole', resource })
   expect([ROTATE_ROLE, CHECK_ROLE, DR_ROLE].filter(mayAssume)).toEqual([role])
-})
-
-test("an operator's commands make no call that is denied, but the check's role gets no admin's password", async () => {
-  const accounts = await startAccounts()
-  const env = {
-    ...accounts.fleet.env,
-    ...accounts.endpoints,
-    LOCKSTEP_FILE: projectPath('deploy/lockstep.yaml'),
-    LOCKSTEP_STATE_DIR: await newFolder(),
-  }
-  const run = (line: string) => lockstep(line.split(' '), { env })
-  try {
-    expect((await run('rotate start payments --yes')).exitCode).toBe(0)
-    expect((await run(`rotate admin payments --yes --role-arn ${DR_ROLE}`)).exitCode).toBe(0)
-    expect((await run('rotate status payments')).exitCode).toBe(0)
-    expect((await run('rotate force-unlock payments')).exitCode).toBe(0)
-    expect((await run('doctor payments --verbose')).stdout).toContain(
-      'can read and write the lock table',
-    )
-    // doctor only tries this one, and accepts a denial.
-    expect(accounts.denied.splice(0)).toMatchObject([{ action: 'sns:GetTopicAttributes' }])
-
-    expect((await run('check payments --role-name lockstep-check --admin-login')).exitCode).toBe(3)
-    expect(accounts.denied[0]).toMatchObject({
-      role: CHECK_ROLE,
-      resource: expect.stringContaining('hsm-admin/payments'),
-    })
-  } finally {
-    await accounts.stop()
-  }
 })

@@ -30,18 +30,23 @@ const outputOf = async (
   return stdout + stderr
 }
 
-testNeeding('cfn-lint')('cfn-lint accepts both templates, but not a misspelled key', async () => {
+testNeeding('cfn-lint')('cfn-lint accepts the templates, but not a misspelled key', async () => {
   const files = {
     'scheduler.yaml': deployFile('scheduler.yaml'),
     'member-role.yaml': deployFile('member-role.yaml'),
-    'wrong.yaml': withMistake(deployFile('scheduler.yaml'), 'StopTimeout', 'StopTimeOut'),
+    'hsm-access.yaml': deployFile('hsm-access.yaml'),
+    'wrong.yaml': withMistake(
+      deployFile('hsm-access.yaml'),
+      'Description: !Ref',
+      'Descripton: !Ref',
+    ),
   }
   const output = await outputOf(
     'cfn-lint',
     ['--format=parseable', '--', ...Object.keys(files)],
     files,
   )
-  expect(output.trim().split('\n')).toEqual([expect.stringMatching(/^wrong\.yaml:.*StopTimeOut/)])
+  expect(output.trim().split('\n')).toEqual([expect.stringMatching(/^wrong\.yaml:.*Descripton/)])
 })
 
 testNeeding('validators')(
