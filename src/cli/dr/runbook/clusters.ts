@@ -109,7 +109,12 @@ export const restore = (page: Page): Paragraphs => {
     ),
     `Create two HSMs. ${HSMS_TAKE}`,
     createHsms(at, '"$RESTORED"'),
-    "Let this host and the applications into the new cluster's security group. In `lockstep.yaml`, on every host, add what this prints to the list `destination`, or put it in the place of a cluster that you have deleted, even the `source`:",
+    'The new cluster has a new security group, without your rules. Let this host, the scheduled jobs and the applications in on TCP 2223-2225, as in "Open the network" of `docs/production.md`. This prints the group:',
+    shell(
+      `${describeCluster(at, '"$RESTORED"')} \\`,
+      `  --query 'Clusters[0].SecurityGroup' --output text`,
+    ),
+    'In `lockstep.yaml`, on every host, add what this prints to the list `destination`, or put it in the place of a cluster that you have deleted, even the `source`:',
     shell('echo "$REGION/$RESTORED"'),
     lock !== undefined &&
       "Add its ID to your roles' policies too: they name each cluster for the lock table.",

@@ -1,6 +1,7 @@
-import { arnIn, parseResource } from '../../../aws/access.js'
+import { arnIn } from '../../../aws/access.js'
 import { formatDay, formatList, shellWord } from '../../../common/text.js'
 import { regionsUsedBy } from '../../../family/members.js'
+import { notifiesOnlyIn } from '../../../notifications/notify-form.js'
 import { code, table, text } from '../../../report/markdown-text.js'
 import { formatCommand, hasFlag } from '../../command-line.js'
 import { byHand } from './by-hand.js'
@@ -99,8 +100,7 @@ const gapInNotifications = ({ settings, clusters }: Page): string | false => {
   const { notify = [] } = settings
   const home = clusters[0]?.region
   return (
-    notify.length > 0 &&
-    notify.every((form) => form.kind === 'sns' && parseResource(form.arn).region === home) &&
+    notifiesOnlyIn(notify, home) &&
     `notifications go only to ${home}. If it's lost, you get none. Add a receiver elsewhere to "notify".`
   )
 }
@@ -189,14 +189,15 @@ const leak = (page: Page): Paragraphs => {
       ]
   return [
     '**No rotation ends a session that is open**, and it pauses while the user is logged in. So first cut the intruder off, in each Region:',
-    // Sources: AWS CloudHSM User Guide (understand-audit-logs, configure-sg), and Amazon VPC User
-    // Guide (flow-log-records, vpc-network-acls).
+    // Sources: AWS CloudHSM User Guide (understand-audit-logs, configure-sg), Amazon VPC User Guide
+    // (flow-logs-limitations, vpc-network-acls), Amazon EC2 User Guide
+    // (security-group-connection-tracking), AWS Secrets Manager User Guide (cloudtrail_log_entries).
     bullets(
       '**When:** the CloudWatch log group `/aws/cloudhsm/CLUSTER_ID` has each `CN_LOGIN`, with its user and time.',
-      "**From where:** if you have VPC Flow Logs, read `srcaddr` for the HSMs' network interfaces, on ports 2223-2225. If not, go through the hosts that the cluster's security group lets in.",
-      "**Stop that host**, or deny it in the network ACL of the HSMs' subnets. An ACL doesn't stop a host in the same subnet, and a change to a security group keeps open connections.",
+      "**From where:** if VPC Flow Logs were on, read `srcaddr` for the HSMs' network interfaces, where `dstport` is 2223-2225. They can lack records, so also go through the hosts that the cluster's security group lets in.",
+      "**Stop that host**, or deny it in the network ACL of the HSMs' subnets, with a lower number than the rule that allows it, and for IPv6 too. An ACL doesn't stop a host in the same subnet, and a change to a security group keeps open connections.",
       store?.kind === 'secretsmanager' &&
-        '**If it can read the secret**, revoke that, or it gets the new password too. CloudTrail has each `GetSecretValue`.',
+        '**If it can read the secret**, revoke that, or it gets the new password too. CloudTrail has each `GetSecretValue`, in the Region of the copy that was read.',
     ),
     "If you find no host, rotate anyway. If an admin's password has leaked, first rotate the admins, and look for `CN_CREATE_USER` in that log. Delete the intruder's users with AWS's utility, on each cluster.",
     ...steps,
