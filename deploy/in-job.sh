@@ -16,6 +16,7 @@ in_ecs() {
     --overrides "{\"containerOverrides\": [{\"name\": \"lockstep\", \"command\": $(as_json "$@")}]}" --output json)
   task=$(jq --raw-output '.tasks[0].taskArn // error(.failures | tostring)' <<< "$started")
   echo "Waiting for $task" >&2
+  # This gives up after ten minutes, and the task keeps running.
   aws ecs wait tasks-stopped --cluster "$cluster" --tasks "$task"
   code=$(aws ecs describe-tasks --cluster "$cluster" --tasks "$task" --output json |
     jq '.tasks[0] | .containers[0].exitCode // error(.stoppedReason)')
