@@ -469,7 +469,7 @@ test("--print-policy --dr covers the source's Region, the secret's own and those
     '--region=eu-west-1',
     '--store=secretsmanager:arn:aws:secretsmanager:us-east-2:111122223333:secret:hsm',
   )
-  expect(all.at(-2).Condition['ForAllValues:StringEquals']).toEqual({
+  expect(all.at(-1).Condition['ForAllValues:StringEquals']).toEqual({
     'secretsmanager:AddReplicaRegions': ['eu-west-1', 'us-east-1', 'us-east-2'],
   })
 })
