@@ -27,7 +27,10 @@ test.each<[string, DiscoveryProblem, string[]]>([
       failure: awsFailure('denied', 'no', 'AccessDenied'),
       operation: 'DescribeBackups',
     }),
-    ['Allow cloudhsm:DescribeBackups in your IAM and service control policies.'],
+    [
+      'Allow cloudhsm:DescribeBackups in your IAM and service control policies.',
+      "If that is allowed already, the request doesn't meet a Condition there.",
+    ],
   ],
   [
     'no opt-in',
