@@ -31,6 +31,9 @@ export interface HsmUser extends HsmUserRef {
   readonly inconsistent: readonly string[]
 }
 
+/** This is among a user's `inconsistent` attributes if one of them has an unknown value. */
+export const UNREADABLE = 'unreadable'
+
 export const userKey = (user: HsmUserRef): UserKey => `${user.type}:${user.name}` as UserKey
 
 /** `app_crypto` for `CU:app_crypto`. */

@@ -29,6 +29,11 @@ export interface HsmClient {
    * @throws {LockstepError} if the program is missing, is too old, can't run or doesn't answer
    */
   open(targets: readonly Target[], signal: AbortSignal): Promise<HsmSession>
+  /**
+   * Checks without a login that this host's setup allows `listKeys`. A session must have been open.
+   * @throws {LockstepError} `CLI_CONFIG_DIFFERS`
+   */
+  requireKeyListing?(targets: readonly Target[]): Promise<void>
 }
 
 /**
@@ -89,9 +94,15 @@ export interface HsmSession {
    */
   replicate(from: Target, to: Target, user: HsmUser, options: WriteOptions): Promise<Answer>
   /**
+   * Checks that no other admin's token is in the way of `requestApproval`. Needs an admin login.
+   * @throws {LockstepError} `TOKEN_IN_USE`
+   */
+  requireRoomForToken?(target: Target, admin: HsmUserRef): Promise<void>
+  /**
    * Generates a quorum token, which lives as long as the admin's login. Deletes the admin's earlier
    * token.
    * @returns null if the utility takes no approval for this operation
+   * @throws {LockstepError} `TOKEN_IN_USE`
    */
   requestApproval(
     target: Target,
@@ -223,6 +234,8 @@ export type HsmFailureKind =
   | 'not-responding'
   /** The utility ended or lost a connection. A new session may work. */
   | 'disconnected'
+  /** The port accepts connections, but the utility was disconnected before its first answer. */
+  | 'turned-away'
   /** An address leads to another HSM than before, or the cluster has more HSMs than AWS listed. */
   | 'hsms-changed'
   | 'busy'

@@ -20,7 +20,7 @@ export interface ClientOptions {
   readonly utility: UtilityName
   readonly responseTimeoutMs?: number | undefined
   readonly onSilence?: OnSilence | undefined
-  /** Shares the program's version and options with other clients that have the same `env`. */
+  /** Shares the program's version with other clients that have the same `env`. */
   readonly askOnce?: AskOnce | undefined
   readonly transcript?: Transcript | undefined
   /** Each session asks again, because AWS's list may be read after the client is opened. */

@@ -224,5 +224,7 @@ export const problemOfFailure = ({
   network,
 }: HsmFailure): TargetProblem => {
   if (kind === 'not-understood') return { code: 'UTILITY_FAILED', where, detail, transcript }
+  if (kind === 'turned-away')
+    return { code: 'HSM_NOT_RESPONDING', where, detail, wasTurnedAway: true }
   return { code: FAILURE_CODES[kind], where, detail, ...(network && { network }) }
 }

@@ -34,6 +34,7 @@ import {
   checkAdminAndSigners,
   checkOldPasswords,
   checkTargets,
+  checkTokens,
   makePlan,
   readInventory,
 } from './preflight/preflight.js'
@@ -150,6 +151,8 @@ const start = async (
   await allSettled([checkTargets(run, checked, true), requireRoom(ports.store, checked), ...states])
   await checkMore?.(run.targets.all)
   await checkAdminAndSigners(run)
+  // A repair does what it can on the other clusters.
+  if (!repair) await checkTokens(run)
   const passwords = await testClaims(run, checked, stored, request.noRollback === 'accepted')
   // A claim may have changed which user is in use.
   const alternate = alternationOf(request, passwords[0] as UserPasswords, repair)

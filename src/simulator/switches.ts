@@ -59,7 +59,7 @@ export const CLI_SWITCHES = {
   cliExitStatus: z.enum(['error-code', 'zero']).default('error-code'),
   cliPromptStream: z.enum(['terminal', 'stdout', 'stderr']).default('terminal'),
   cliConfigOption: z.boolean().default(true),
-  cliConfigInHelp: z.boolean().default(true),
+  cliConfigInHelp: z.boolean().default(false),
   cliLineEditor: z.enum(['plain', 'asks-cursor']).default('plain'),
   cliTwoLoginsPrompt: z.enum(['default', 'both']).default('default'),
   cliSerialNumbers: z.enum(['distinct', 'equal']).default('distinct'),

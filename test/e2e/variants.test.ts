@@ -18,15 +18,12 @@ test.each<[string, SiteOptions]>([
   await expectCompleted(site, await site.start())
 })
 
-test('a CloudHSM CLI without --config works once the printed commands have written its client config', async () => {
+test('a CloudHSM CLI without --config works once the printed command has written its client config', async () => {
   await using site = await openSite(withSwitches({ cliConfigOption: false }))
   const env = { LOCKSTEP_CLOUDHSM_CLI_CONFIG: site.env['LOCKSTEP_SIM_CLOUDHSM_CLI_CONFIG'] ?? '' }
-  let started = await site.start([], { env })
+  const started = await site.start([], { env })
   expect(endOf(started)).toBe('3 refused CLI_CONFIG_DIFFERS')
-  for (let clusters = 2; clusters > 0 && started.exitCode === 3; clusters--) {
-    const [, ...words] = started.json.error.next[0].command.split(' ')
-    expect(await site.run(words)).toMatchObject({ exitCode: 0 })
-    started = await site.start([], { env })
-  }
-  await expectCompleted(site, started)
+  const [, ...words] = started.json.error.next[0].command.split(' ')
+  expect(await site.run(words)).toMatchObject({ exitCode: 0 })
+  await expectCompleted(site, await site.start([], { env }))
 })

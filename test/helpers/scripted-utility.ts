@@ -24,13 +24,7 @@ export const scriptedUtility = async (
   const lines =
     utility === 'cmu'
       ? [script]
-      : [
-          'case "$*" in',
-          '--version) echo "cloudhsm-cli 5.17.1";;',
-          '*--help) echo "  --config <CONFIG>";;',
-          `*) ${script};;`,
-          'esac',
-        ]
+      : ['case "$*" in', '--version) echo "cloudhsm-cli 5.17.1";;', `*) ${script};;`, 'esac']
   await writeFile(path, `${['#!/bin/sh', ...lines].join('\n')}\n`)
   await chmod(path, 0o755)
   return path

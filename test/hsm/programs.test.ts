@@ -140,7 +140,7 @@ describe('cloudhsm-cli', () => {
   /** Takes `--config` only before the mode, keeps a copy of that file, and fails. */
   const FAILING = `case "$*" in
     --version) echo 'CloudHSM CLI, version 5.17.1-1.el9 (10.0.0.1)' ;;
-    --help) echo '  --config <CONFIG>' ;;
+    interactive*) echo "error: unexpected argument '--config' found" ;;
     --config*) cp "$2" "$0.cfg"
       echo '2026-11-29T02:31:02.150Z ERROR unknown issuer' > session.log.2026-11-29
       echo 'Error: "Could not read certificate"'; exit 1 ;;
@@ -192,11 +192,6 @@ describe('cloudhsm-cli', () => {
     ],
     ['hangs on --help', `[ "$1" = --help ] && { echo Pulling; read -r _; }; ${HELP}`, '"--help"'],
     [
-      'refuses one help text',
-      `[ "$1" = interactive ] && { echo Pulling; exit 1; }; ${HELP}`,
-      '"interactive --help"',
-    ],
-    [
       "prints docker's usage",
       "echo 'Usage: docker --config string'; echo Pulling; exit 125",
       '"--help"',
@@ -247,13 +242,18 @@ describe('cloudhsm-cli', () => {
     )
   })
 
-  test('a program without --config works once its fixed client config lists the cluster', async () => {
-    const { sim, a, open } = await startFleet('cloudhsm-cli', {
+  test('a program without --config works once its fixed client config lists the cluster, but lists no keys of one HSM', async () => {
+    const { sim, a, open, client } = await startFleet('cloudhsm-cli', {
       behaviour: { cliConfigOption: false },
     })
     expect((await operatorErrorOf(() => open([a]))).code).toBe('CLI_CONFIG_DIFFERS')
     const config = { clusters: [clusterElement(A, a.hsms, undefined)] }
     await writeFile(join(sim.dir, 'cloudhsm-cli.cfg'), JSON.stringify(config))
     expect((await (await open([a])).listUsers()).get(a.id)).not.toHaveLength(0)
+    await client.requireKeyListing?.([a])
+    const error = await operatorErrorOf(() =>
+      client.requireKeyListing?.([{ ...a, hsms: a.hsms.slice(0, 1) }]),
+    )
+    expect(error.next[0]).toMatchObject({ command: expect.stringContaining('--allow-one-hsm') })
   })
 })

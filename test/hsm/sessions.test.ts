@@ -47,6 +47,13 @@ const VARIANTS = {
   ],
   'cloudhsm-cli': [
     {},
+    {
+      cliLineEditor: 'asks-cursor',
+      cliTwoLoginsPrompt: 'both',
+      cliSerialNumbers: 'equal',
+      cliWrongPasswordCounts: 'one-hsm',
+      cliLogNoise: 1,
+    },
     { cliPromptStream: 'stderr', cliLogNoise: 3, cliDiscovery: false, cliVersion: '5.15.0' },
   ],
 }

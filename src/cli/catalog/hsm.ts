@@ -1,13 +1,16 @@
 import { basename } from 'node:path'
+import { showCluster } from '../../clusters/cluster.js'
 import type {
   ConfigDifference,
+  FixedConfig,
   HsmProblem,
   ProgramEnd,
   ProgramSetting,
 } from '../../common/problems/hsm.js'
 import { shellWord } from '../../common/text.js'
-import { formatClusterFlags, REPORT_DIALOG } from './command-words.js'
+import { REPORT_DIALOG } from './command-words.js'
 import { type Rows, refused } from './row.js'
+import type { Situation } from './situation.js'
 
 const WRAPPER_ADVICE =
   "If it's a wrapper, it must start AWS's utility without asking questions. " +
@@ -68,20 +71,29 @@ export const HSM_ROWS: Rows<HsmProblem> = {
   ),
   CLI_CONFIG_DIFFERS: refused(
     "CloudHSM CLI reads only its own client config, which doesn't match the clusters",
-    ({ path, clusters, differences }) => {
-      const flags = formatClusterFlags(clusters.map((cluster) => ({ ...cluster, profile: null })))
-      const found = differences.map(formatDifference).join('; ')
-      return [
+    {
+      hsms: ({ differences, ...config }, situation) => [
         "the client config of CloudHSM CLI doesn't match these clusters\n" +
-          `The program's help lists no --config, so it only reads ${path}, which ${found}.`,
+          `${readsOnly(config)}, which ${differences.map(formatDifference).join('; ')}.`,
         differences.some(({ kind }) => kind === 'disables-hsm') &&
           'In that file, set "enable": true for each disabled HSM.',
         differences.some(({ kind }) => kind !== 'disables-hsm') && {
-          text: "Update it with AWS's list of HSMs",
-          command: `lockstep config generate ${flags} --out ${shellWord(path)} --utility cloudhsm-cli`,
+          text: "Update it with AWS's list of HSMs, from an account that can write it",
+          command: generateCommand(config, situation),
         },
+        differences.some(({ kind }) => kind === 'lacks-cluster') &&
+          "Once it has several clusters, this host's other scripts must pass --cluster-id to cloudhsm-cli, and configure-cli can only add or remove clusters. To avoid that, run lockstep in a container.",
         'If the program reads another file, set LOCKSTEP_CLOUDHSM_CLI_CONFIG to its path.',
-      ]
+      ],
+      'key-availability': ({ withOneHsm, ...config }, situation) => [
+        "CloudHSM CLI won't list the keys of a cluster with one HSM\n" +
+          `Alternating users need that list. ${readsOnly(config)}, which lacks disable_key_availability_check for ${withOneHsm.join(', ')}.`,
+        {
+          text: "Add a second HSM, or set that option for the family's clusters",
+          command: `${generateCommand(config, situation)} --allow-one-hsm`,
+        },
+        "With that option, this host's other scripts can use keys that only one HSM has.",
+      ],
     },
   ),
   NOT_TYPABLE: refused("A name or a password isn't safe to type into AWS's utility", {
@@ -104,6 +116,20 @@ export const HSM_ROWS: Rows<HsmProblem> = {
   }),
 }
 
+const readsOnly = ({ path }: FixedConfig): string =>
+  `The program rejected --config, so it only reads ${path}`
+
+/** A family or the typed flags also have the profile of each cluster. */
+const generateCommand = ({ path, clusters }: FixedConfig, situation: Situation): string => {
+  const [source = false, ...destination] = clusters.map(showCluster)
+  const areNamed = situation.line.family !== null || situation.has('source')
+  return situation.command('config generate', {
+    ...(!areNamed && { source, destination }),
+    out: path,
+    utility: 'cloudhsm-cli',
+  })
+}
+
 const setVariable = ({ variable, program }: ProgramSetting): string =>
   `Set ${variable} to the path of ${program}.`
 
@@ -124,6 +150,8 @@ const formatDifference = (difference: ConfigDifference): string => {
   switch (difference.kind) {
     case 'lacks-cluster':
       return `lacks ${difference.clusterId}`
+    case 'lacks-id':
+      return `has ${difference.clusterId} without its ID`
     case 'lacks-hsm':
       return `lacks ${difference.address} of ${difference.clusterId}`
     case 'disables-hsm':

@@ -31,7 +31,8 @@ export const wordsOfTarget = (problem: Problem, message: string, called: Called)
       return [message, ...notActiveSteps(problem.state, where, called)]
     case 'HSM_UNREACHABLE':
     case 'HSM_NOT_RESPONDING':
-      if (problem.network) return [message, step('Test the connections', command(called, 'doctor'))]
+      if (problem.network || problem.wasTurnedAway)
+        return [message, step('Test the connections', command(called, 'doctor'))]
       return [message, ...unreachableSteps(where, called)]
     default:
       return null

@@ -1,8 +1,9 @@
+import { resolve } from 'node:path'
 import { hostnameOf } from '../../client-config/addresses.js'
 import type { GeneratedConfig } from '../../client-config/merged-config.js'
 import { groupBy } from '../../common/group-by.js'
 import { counted, shellWord } from '../../common/text.js'
-import { programPath } from '../../hsm/installed-config.js'
+import { configPath, programPath } from '../../hsm/installed-config.js'
 import { columns, marks } from '../terminal/style.js'
 
 interface ConfigResult extends Pick<GeneratedConfig, 'servers'> {
@@ -42,8 +43,10 @@ export const renderConfigResult = (
           return [members[0].region, clusterId, members.map(hostnameOf).join(', ')]
         })
   const file = shellWord(path)
+  // A program that reads this file anyway may have no such option.
+  const option = resolve(path) === resolve(configPath(utility)) ? '' : ` --config ${file}`
   const args =
-    utility === 'cmu' ? file : `interactive --config ${file} --cluster-id ${servers[0]?.clusterId}`
+    utility === 'cmu' ? file : `interactive${option} --cluster-id ${servers[0]?.clusterId}`
   return [
     `${ok} ${isNew ? 'Wrote' : 'Updated'} ${path} with ${hsms}`,
     ...columns(rows),

@@ -13,9 +13,16 @@ export interface ProgramEnd {
 
 /** One way in which the installed client config differs from what AWS lists. */
 export type ConfigDifference =
-  | { kind: 'lacks-cluster'; clusterId: ClusterId }
+  | { kind: 'lacks-cluster' | 'lacks-id'; clusterId: ClusterId }
   | { kind: 'lacks-hsm' | 'disables-hsm'; clusterId: ClusterId; address: string }
   | { kind: 'more-addresses'; clusterId: ClusterId; addresses: readonly string[] }
+
+/** This is the only client config that the program reads, and the clusters that it must serve. */
+export interface FixedConfig {
+  readonly code: 'CLI_CONFIG_DIFFERS'
+  readonly path: string
+  readonly clusters: readonly { clusterId: ClusterId; region: RegionName }[]
+}
 
 /** The environment variable that can name another program, and the program's usual file name. */
 export interface ProgramSetting {
@@ -39,12 +46,8 @@ export type HsmProblem =
   | { code: 'UTILITY_CANNOT_RUN'; reason: 'no-terminal'; detail: string }
   | { code: 'UTILITY_NO_ANSWER'; reason: 'probe' | 'session'; end: ProgramEnd }
   | { code: 'CLI_TOO_OLD'; path: string; version: string; feature: string; since: string }
-  | {
-      code: 'CLI_CONFIG_DIFFERS'
-      path: string
-      clusters: readonly { clusterId: ClusterId; region: RegionName }[]
-      differences: readonly ConfigDifference[]
-    }
+  | (FixedConfig & { reason: 'hsms'; differences: readonly ConfigDifference[] })
+  | (FixedConfig & { reason: 'key-availability'; withOneHsm: readonly ClusterId[] })
   | { code: 'NOT_TYPABLE'; reason: 'password' | 'command' }
   /** `text` is the beginning of the name, or the user. */
   | { code: 'NOT_TYPABLE'; reason: 'name' | 'role'; text: string }

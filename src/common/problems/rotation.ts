@@ -60,6 +60,8 @@ const TARGET_PROBLEMS = [
   at(['HSM_UNREACHABLE', 'HSM_NOT_RESPONDING', 'HSM_BUSY', 'HSMS_CHANGED'], {
     detail: text,
     network,
+    /** The port was open, and the utility was disconnected at its start. */
+    wasTurnedAway: z.boolean().optional(),
   }),
   at(['COPY_NOT_RESPONDING'], { failure, refusal }),
   at(['CLUSTER_NOT_FOUND'], {}),
@@ -78,6 +80,8 @@ const ADMIN_PROBLEMS = [
    */
   at(['LOCKOUT_RISK'], { user, isAdmin: z.boolean(), failures: count, unanswered: count, stored }),
   at(['QUORUM_REQUIRED'], { needed: count, approvers: listOf(text) }),
+  /** `admin` is the other one, whose token it is. */
+  at(['TOKEN_IN_USE'], { admin: name, detail: text }),
   at(['NOT_APPROVED'], { detail: text }),
 ] as const
 

@@ -20,15 +20,22 @@ import type { Target } from '../target.js'
 import type { Transcript } from '../transcript/transcript.js'
 import { oneWord } from '../typable.js'
 import { type CliDialog, findPrompt } from './commands.js'
-import { requireFixedConfig } from './fixed-config.js'
+import { requireFixedConfig, requireKeyListing } from './fixed-config.js'
 import { connectFailure, HsmCheck, SeenHsms } from './hsm-check.js'
 import { errorLine } from './json-answer.js'
 import { loggedErrors, sessionLog, withoutLog } from './log.js'
-import { type CliProgram, inspectCli } from './program.js'
+import { type CliProgram, inspectCli, rejectsConfig } from './program.js'
 import { CliSession } from './session.js'
 
 /** How the program itself reports that it can't start. */
 const OWN_OUTPUT = /^[ \t]*error:|"error_code"|panicked at/im
+
+/**
+ * These are tried in turn, because AWS's help no longer lists `--config`, which may still work.
+ * Without it, the program reads a fixed file.
+ */
+const CONFIG_OPTIONS = ['after-interactive', 'before-interactive', 'none'] as const
+type ConfigOption = (typeof CONFIG_OPTIONS)[number]
 
 /**
  * Runs `cloudhsm-cli`, one process for each session. A process outlives lockstep until its command
@@ -49,8 +56,16 @@ export const cliClient = async (
   inspected.catch(() => undefined)
   const installed = (await installedConfig('cloudhsm-cli', env))?.document
   const seen = new SeenHsms()
+  const rejected = new Set<ConfigOption>()
+  const chooseOption = () => CONFIG_OPTIONS.find((option) => !rejected.has(option)) ?? 'none'
 
-  const connect = async (program: CliProgram, targets: readonly Target[], signal: AbortSignal) => {
+  const connect = async (
+    program: CliProgram,
+    targets: readonly Target[],
+    signal: AbortSignal,
+  ): Promise<CliSession> => {
+    const option = chooseOption()
+    if (option === 'none') await requireFixedConfig(env, targets, surroundings())
     const clusters = await Promise.all(
       targets.map((target) => prepareCluster(installed, target, surroundings())),
     )
@@ -59,7 +74,7 @@ export const cliClient = async (
       'session.cfg',
       JSON.stringify(sessionConfig(installed, clusters, folder), null, 2),
     )
-    const args = interactiveArguments(program, config, targets)
+    const args = interactiveArguments(option, config, targets)
     const terminal = startInTerminal(program, {
       args,
       cwd: folder.path,
@@ -78,6 +93,10 @@ export const cliClient = async (
     try {
       const explain = async (error: unknown) => {
         const run = runOf(program, args, dialog.driver)
+        if (option !== 'none' && rejectsConfig(run)) {
+          rejected.add(option)
+          throw error
+        }
         const notStarted = noSession(run, OWN_OUTPUT)
         if (notStarted === null) throw (await startFailure(dialog, targets)) ?? error
         // Unknown words may also be the program's own, about HSMs that it can't reach.
@@ -89,6 +108,7 @@ export const cliClient = async (
       return new CliSession(dialog, check, program, targets)
     } catch (error) {
       await dialog.close()
+      if (rejected.has(option) && !signal.aborted) return connect(program, targets, signal)
       throw error
     }
   }
@@ -97,12 +117,14 @@ export const cliClient = async (
     utility: 'cloudhsm-cli',
     responseTimeoutMs: timeouts.responseMs,
     version: async () => (await inspected).version,
+    async requireKeyListing(targets) {
+      if (chooseOption() === 'none') await requireKeyListing(env, targets)
+    },
     async open(targets, signal) {
       // Every command names its cluster.
       for (const { clusterId } of targets) oneWord(clusterId)
       // Another family may have inspected it.
       const program = { ...(await inspected), transcript }
-      if (program.configOption === null) await requireFixedConfig(env, targets)
       return retryBusyFailure(() => connect(program, targets, signal), signal)
     },
   }
@@ -140,7 +162,7 @@ const sessionConfig = (
 })
 
 const interactiveArguments = (
-  { configOption }: CliProgram,
+  configOption: ConfigOption,
   config: string,
   [first]: readonly Target[],
 ): string[] => [

@@ -7,12 +7,12 @@ import { type CliAnswer, failureText, parseAnswer } from './json-answer.js'
 
 /**
  * Every known prompt. Each is a whole line, so an incomplete JSON answer never ends in one. With
- * several clusters the command prompt shows who is logged in.
+ * several clusters the command prompt shows who is logged in. How it joins two logins isn't known.
  * Source: AWS CloudHSM User Guide, pages `cloudhsm_cli-*`. Their examples differ in the blank
  * before `>`.
  */
 const PROMPTS = {
-  command: /^[\w.@-]+ ?> ?$/,
+  command: /^(?:[\w.@-]+ ?|(?=\S.*@cluster-)[\w.@,;|&+/()[\] -]+)> ?$/,
   password: /^Enter password: ?$/i,
   confirmation: /^Confirm password: ?$/i,
   tokenFile: /^Enter signed token file path[^\n]*: ?$/i,

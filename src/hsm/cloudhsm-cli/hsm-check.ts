@@ -1,9 +1,11 @@
+import { isDeepStrictEqual } from 'node:util'
 import * as z from 'zod'
 import { isBusy, retryBusyFailure } from '../busy.js'
 import { type HsmFailure, understood } from '../hsm-client.js'
 import { whereAmong } from '../reachability.js'
 import type { Target, TargetId } from '../target.js'
 import { type CliDialog, dataOf, isSuccess, runOn } from './commands.js'
+import { anyText } from './fields.js'
 import { failureText } from './json-answer.js'
 
 const HSM_INFO = 'cluster hsm-info'
@@ -21,7 +23,10 @@ export class SeenHsms {
   add({ clusterId, hsms, ignored }: Target, serials: readonly string[]): boolean {
     const listed = [...ignored, ...hsms.flatMap(({ hsmId, eniIp }) => [hsmId, `${hsmId} ${eniIp}`])]
     const isListNew = addAll(this.#listed, listed)
-    const qualified = serials.map((serial) => `${clusterId} ${serial}`)
+    // HSMs may share hardware, so the second one with a number is another than the first.
+    const qualified = serials.map(
+      (serial, at) => `${clusterId} ${serial} ${at - serials.indexOf(serial)}`,
+    )
     const isSerialNew = addAll(this.#serials, qualified)
     return isListNew || !isSerialNew
   }
@@ -59,9 +64,11 @@ export class HsmCheck {
       const message = `only ${serials.length} of ${hsms.length} HSMs of ${clusterId} respond`
       throw await this.dialog.diagnose('not-responding', message, [target])
     }
-    // An ignored HSM may be among them, instead of one that is needed.
+    // An ignored HSM, or one that is shown twice, may stand in for one that is needed.
     const unreachable =
-      serials.length < hsms.length + ignored.length ? await this.dialog.probe([target]) : null
+      new Set(serials).size < hsms.length + ignored.length
+        ? await this.dialog.probe([target])
+        : null
     if (unreachable !== null) throw unreachable
     this.#requireKnown(target, serials)
     this.#serials.set(target.id, serials)
@@ -72,7 +79,7 @@ export class HsmCheck {
     const serials = parseHsmInfo(
       await retryBusyFailure(() => dataOf(this.dialog, target, HSM_INFO)),
     )
-    if (serials.join() === this.#serials.get(target.id)?.join()) return
+    if (isDeepStrictEqual(serials, this.#serials.get(target.id))) return
     this.#requireKnown(target, serials)
     throw await this.dialog.diagnose(
       'disconnected',
@@ -92,7 +99,6 @@ export class HsmCheck {
     const listed = target.hsms.length + target.ignored.length
     if (serials.length > listed)
       throw changed(`has ${serials.length} HSMs, and AWS listed ${listed}`)
-    if (new Set(serials).size < serials.length) throw changed('shows one serial number twice')
     if (!this.seen.add(target, serials)) throw changed('has an HSM with a new serial number')
   }
 }
@@ -107,20 +113,20 @@ export const connectFailure = async (
   if (isBusy(text)) return dialog.failure('busy', message, whereAmong(targets))
   if (NOT_ABOUT_HSMS.test(text))
     return dialog.failure('not-understood', message, whereAmong(targets))
-  return dialog.diagnose('not-responding', message, targets)
+  // It says no more than that if mTLS is enforced. Source: a published measurement of 5.18.0.
+  const kind = /disconnected/i.test(text) ? 'turned-away' : 'not-responding'
+  return dialog.diagnose(kind, message, targets)
 }
 
-const INFO = z.looseObject({
-  hsms: z.array(z.looseObject({ 'serial-number': z.string().regex(/^[^\p{Cc}\p{Cf}]{1,100}$/u) })),
-})
+const INFO = z.object({ hsms: z.array(z.object({ 'serial-number': anyText })) })
 
 /**
  * The sorted serial numbers of the HSMs that the program is connected to. It shows no other
- * identifier.
+ * identifier. They may be equal, or empty.
  * Source: AWS CloudHSM User Guide, `cloudhsm_cli-cluster-hsm-info`.
  * @throws {NotUnderstood}
  */
 export const parseHsmInfo = (data: unknown): readonly string[] => {
-  const { hsms } = understood(INFO, data, `"${HSM_INFO}" doesn't show a serial number for each HSM`)
+  const { hsms } = understood(INFO, data, `"${HSM_INFO}" has an unknown form`)
   return hsms.map((hsm) => hsm['serial-number']).sort()
 }

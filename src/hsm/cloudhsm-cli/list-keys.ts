@@ -2,6 +2,7 @@ import * as z from 'zod'
 import { NotUnderstood, type TokenKey, understood } from '../hsm-client.js'
 import type { Target } from '../target.js'
 import { type CliDialog, dataOf } from './commands.js'
+import { anyText, count, entriesLike } from './fields.js'
 
 /**
  * The default is 10. The program prints nothing while it reads a page, so a page must fit the
@@ -10,15 +11,12 @@ import { type CliDialog, dataOf } from './commands.js'
 const KEY_LIST = 'key list --filter attr.token=true --verbose --max-items 200'
 
 /** Names and references end up in commands that people paste. */
-const keyUsers = z
-  .array(z.object({ username: z.string().regex(/^[\w.-]+$/), 'key-coverage': z.string() }))
-  .default([])
+const keyUsers = entriesLike(
+  z.object({ username: z.string().regex(/^[\w.-]+$/), 'key-coverage': anyText }),
+).catch([])
 
 /** No bytes are `""` in AWS's examples, and `"0x"` on real HSMs. */
-const bytes = z
-  .string()
-  .nullish()
-  .transform((text) => (text ?? '').toLowerCase().replace(/^0x/, ''))
+const bytes = anyText.transform((text) => text.toLowerCase().replace(/^0x/, ''))
 
 /**
  * Source: AWS CloudHSM User Guide, `cloudhsm_cli-key-list`. It doesn't show the `key-info` of a
@@ -30,14 +28,14 @@ const KEY = z.object({
     .object({
       'key-owners': keyUsers,
       'shared-users': keyUsers,
-      'cluster-coverage': z.string().default('full'),
+      'cluster-coverage': anyText.transform((coverage) => coverage || 'full'),
     })
-    .prefault({}),
+    .catch({ 'key-owners': [], 'shared-users': [], 'cluster-coverage': 'full' }),
   attributes: z.object({
-    label: z.string().default(''),
+    label: anyText,
     class: z.string(),
-    token: z.boolean(),
-    'key-type': z.string().default(''),
+    token: anyText,
+    'key-type': anyText,
     'check-value': bytes,
     id: bytes,
   }),
@@ -46,9 +44,9 @@ type ListedKey = z.infer<typeof KEY>
 
 const PAGE = z.object({
   matched_keys: z.array(KEY),
-  total_key_count: z.int(),
-  returned_key_count: z.int(),
-  next_token: z.string().nullish(),
+  total_key_count: count,
+  returned_key_count: count,
+  next_token: anyText,
 })
 
 /**
@@ -87,7 +85,7 @@ export const listKeys = async (dialog: CliDialog, target: Target): Promise<reado
     }
   }
   return keys
-    .filter(({ attributes }) => attributes.token && attributes.class !== 'public-key')
+    .filter(({ attributes }) => attributes.token !== 'false' && attributes.class !== 'public-key')
     .map(tokenKey)
 }
 
@@ -101,7 +99,7 @@ const tokenKey = ({
   reference,
   label: attributes.label.replace(/[\p{Cc}\p{Cf}\p{Zl}\p{Zp}]/gu, '?'),
   identity: JSON.stringify(IDENTITY.map((name) => attributes[name])),
-  hasCheckValue: /[^0]/.test(attributes['check-value']),
+  hasCheckValue: /^0*[1-9a-f][\da-f]*$/.test(attributes['check-value']),
   isOnEveryHsm: info['cluster-coverage'] === 'full',
   owner: info['key-owners'][0]?.username ?? null,
   users: [...info['key-owners'], ...info['shared-users']].map((user) => ({

@@ -1,8 +1,15 @@
 import * as z from 'zod'
 import { LockstepError } from '../../common/errors.js'
-import { type HsmUser, type HsmUserRef, type HsmUserType, userKey } from '../../common/hsm-user.js'
+import {
+  type HsmUser,
+  type HsmUserRef,
+  type HsmUserType,
+  UNREADABLE,
+  userKey,
+} from '../../common/hsm-user.js'
 import { NotUnderstood, understood } from '../hsm-client.js'
 import { oneWord } from '../typable.js'
+import { entriesLike } from './fields.js'
 
 /** Roles that can be typed. Source: AWS CloudHSM User Guide, `cloudhsm_cli-login`. */
 type CliRole = 'admin' | 'crypto-user'
@@ -42,34 +49,39 @@ const flag = z.union([
 ])
 const strategies = z
   .array(z.looseObject({ status: z.enum(['enabled', 'inconsistent']) }))
-  .default([])
+  .nullish()
+  .transform((listed) => listed ?? [])
 
-/** `quorum` is missing before 5.8. */
+/** `quorum` is missing before 5.8. An unknown value becomes null, so that it stops no other user. */
 export const LISTED_USER = z.looseObject({
   // No control characters and no invisible ones.
   username: z.string().regex(/^[^\p{Cc}\p{Cf}]{1,255}$/u),
   role: z.string(),
-  locked: flag,
-  mfa: strategies,
-  quorum: strategies,
-  'cluster-coverage': z.enum(['full', 'inconsistent']),
+  locked: flag.nullable().catch(null),
+  mfa: strategies.or(z.null()).catch(null),
+  quorum: strategies.or(z.null()).catch(null),
+  'cluster-coverage': z.enum(['full', 'inconsistent']).nullable().catch(null),
 })
 type ListedUser = z.infer<typeof LISTED_USER>
 
-const LISTING = z.looseObject({ users: z.array(LISTED_USER) })
+const LISTING = z.looseObject({ users: entriesLike(LISTED_USER) })
 
 /** For a name that is a crypto user on some HSMs of the cluster and an admin on others. */
 const EITHER: readonly HsmUserType[] = ['CO', 'CU']
 
 /**
  * A user whose role is inconsistent is listed under both roles, so that either finds it. A user
- * that is locked on some HSMs counts as locked.
+ * that is locked on some HSMs counts as locked. One in an unknown role is left out.
  * Source: AWS CloudHSM User Guide, `cloudhsm_cli-user-list`,
  * `troubleshoot-sdk5-inconsistent-value`.
  * @throws {NotUnderstood}
  */
-export const parseUserList = (data: unknown): readonly HsmUser[] =>
-  understood(LISTING, data, '"user list" has an unknown form').users.flatMap(usersOf)
+export const parseUserList = (data: unknown): readonly HsmUser[] => {
+  const users = understood(LISTING, data, '"user list" has an unknown form').users.flatMap(usersOf)
+  // Every cluster has an admin.
+  if (users.length === 0) throw new NotUnderstood('"user list" shows no user in a known form')
+  return users
+}
 
 /**
  * The keys of a row whose value differs between the HSMs of the cluster, as the program names them.
@@ -78,8 +90,8 @@ export const inconsistentKeys = (user: ListedUser): readonly string[] =>
   [
     { key: 'role', values: [user.role] },
     { key: 'locked', values: [user.locked] },
-    { key: 'mfa', values: user.mfa.map(({ status }) => status) },
-    { key: 'quorum', values: user.quorum.map(({ status }) => status) },
+    { key: 'mfa', values: (user.mfa ?? []).map(({ status }) => status) },
+    { key: 'quorum', values: (user.quorum ?? []).map(({ status }) => status) },
     { key: 'cluster-coverage', values: [user['cluster-coverage']] },
   ].flatMap(({ key, values }) => (values.some((value) => value === 'inconsistent') ? [key] : []))
 
@@ -88,17 +100,18 @@ const usersOf = (row: ListedUser): readonly HsmUser[] =>
     userId: null,
     type,
     name: row.username,
-    mofnPubKey: row.quorum.length > 0,
+    mofnPubKey: Boolean(row.quorum?.length),
     loginFailureCount: null,
-    mfa: row.mfa.length > 0,
-    locked: row.locked !== 'false',
-    inconsistent: inconsistentKeys(row),
+    mfa: Boolean(row.mfa?.length),
+    locked: row.locked === 'true' || row.locked === 'inconsistent',
+    inconsistent: [...inconsistentKeys(row), ...(isReadable(row) ? [] : [UNREADABLE])],
   }))
 
-const typesOf = ({ role, username }: ListedUser): readonly HsmUserType[] => {
+const isReadable = (row: ListedUser): boolean =>
+  ![row.locked, row.mfa, row.quorum, row['cluster-coverage']].includes(null)
+
+const typesOf = ({ role }: ListedUser): readonly HsmUserType[] => {
   if (role === 'inconsistent') return EITHER
   const type = typeOf(role)
-  if (type === null)
-    throw new NotUnderstood(`"user list" shows "${username}" in the unknown role "${role}"`)
-  return [type]
+  return type === null ? [] : [type]
 }

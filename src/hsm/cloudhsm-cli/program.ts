@@ -7,11 +7,6 @@ import { withoutLog } from './log.js'
 export interface CliProgram extends Program {
   /** For example `5.17.1`. Null if the program doesn't print one; then every feature is tried. */
   readonly version: string | null
-  /**
-   * Where it takes `--config FILE`. Null if its help doesn't list that, so that it reads a fixed
-   * file.
-   */
-  readonly configOption: 'after-interactive' | 'before-interactive' | null
 }
 
 /** Source: AWS CloudHSM User Guide, `client-version-previous`. */
@@ -28,10 +23,8 @@ const SINCE = {
  */
 const VERSION = /(?:^|cloudhsm[^\d\n]{0,80})([5-9]\.\d{1,4}\.\d{1,4})(?![\d.])/gim
 
-type Probe = (...args: string[]) => Promise<ProgramRun>
-
 /**
- * Reads the program's version and options. It connects to no HSM for that.
+ * Reads the program's version. It connects to no HSM for that.
  * @throws {LockstepError} those of `findProgram` and `probe`; `UTILITY_CANNOT_RUN`,
  *   `UTILITY_NO_ANSWER`, `CLI_TOO_OLD`
  */
@@ -41,12 +34,12 @@ export const inspectCli = async (
   transcript?: Transcript,
 ): Promise<CliProgram> => {
   const program = { ...(await findProgram('cloudhsm-cli', env)), transcript }
-  const run: Probe = (...args) => probe(program, args, { timeoutMs, withoutLog })
-  const [versionRun, modeHelp] = await Promise.all([run('--version'), run('interactive', '--help')])
-  const version = versionOf(versionRun)
+  const run = (option: string) => probe(program, [option], { timeoutMs, withoutLog })
+  const version = versionOf(await run('--version'))
+  if (version === null) requireHelp(await run('--help'))
   const tooOld = tooOldFor({ ...program, version }, '--cluster-id')
   if (tooOld !== null) throw tooOld
-  return { ...program, version, configOption: await configOptionOf(modeHelp, run) }
+  return { ...program, version }
 }
 
 /** AWS doesn't document `--version`, so a program that rejects it may still work. */
@@ -55,25 +48,20 @@ const versionOf = (run: ProgramRun): string | null => {
   return run.exitCode === 0 ? ([...run.output.matchAll(VERSION)].at(-1)?.[1] ?? null) : null
 }
 
-/** The option counts as missing only if both help texts were seen without it. */
-const configOptionOf = async (
-  modeHelp: ProgramRun,
-  run: Probe,
-): Promise<CliProgram['configOption']> => {
-  if (listsConfig(modeHelp)) return 'after-interactive'
-  if (modeHelp.exitCode === null) throw noAnswer(modeHelp)
-  const mainHelp = await run('--help')
-  if (listsConfig(mainHelp)) return 'before-interactive'
-  const unanswered = [mainHelp, modeHelp].find((help) => !isHelp(help))
-  if (unanswered !== undefined) throw noAnswer(unanswered)
-  return null
+/** Without a version, only the help shows that a wrapper has started the program. */
+const requireHelp = (run: ProgramRun): void => {
+  if (run.exitCode !== 0 || !/\binteractive\b|--config\b/.test(run.output)) throw noAnswer(run)
 }
 
-const listsConfig = ({ exitCode, output }: ProgramRun): boolean =>
-  exitCode === 0 && /(?:^|[\s[])--config(?![\w-])/.test(output)
+/** Argument parsers usually exit with this code. A wrapper may not pass it on. */
+const USAGE_ERROR = 2
+const UNKNOWN_CONFIG = /(?:argument|option|flag)\W{1,4}-config\b/i
 
-const isHelp = ({ exitCode, output }: ProgramRun): boolean =>
-  exitCode === 0 && /\busage:/i.test(output) && /\sinteractive\b/.test(output)
+/** Whether a start with `--config` ended because the program doesn't take that option there. */
+export const rejectsConfig = (run: ProgramRun): boolean =>
+  run.exitCode !== null &&
+  cannotRun(run) === null &&
+  (run.exitCode === USAGE_ERROR || UNKNOWN_CONFIG.test(run.output))
 
 /** `CLI_TOO_OLD` if the program is known to lack a feature, otherwise null. */
 export const tooOldFor = (

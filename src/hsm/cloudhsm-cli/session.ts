@@ -1,3 +1,4 @@
+import { LockstepError } from '../../common/errors.js'
 import { type HsmUser, type HsmUserRef, sameName } from '../../common/hsm-user.js'
 import type { Secret } from '../../common/secret.js'
 import { retryBusyFailure } from '../busy.js'
@@ -7,6 +8,7 @@ import {
   type ApprovalToken,
   type ApproverSignature,
   type CommandOptions,
+  HsmFailure,
   type HsmSession,
   type Mfa,
   NotUnderstood,
@@ -15,7 +17,7 @@ import {
   type WriteOptions,
 } from '../hsm-client.js'
 import type { SessionFolder } from '../process/session-folder.js'
-import { hasSeveralHsms, type Target, type TargetId } from '../target.js'
+import { hasSeveralHsms, type Target, type TargetId, whereOf } from '../target.js'
 import type { WriteCommand } from '../write-command.js'
 import { askEveryHsm, type CliDialog, type CliPrompt, dataOf } from './commands.js'
 import type { HsmCheck } from './hsm-check.js'
@@ -25,6 +27,7 @@ import { parseUserList, typedUser } from './list-users.js'
 import { type CliProgram, tooOldFor } from './program.js'
 import { changeResult, loginResult, replicateResult } from './results.js'
 import {
+  type ListedToken,
   parseQuorumValues,
   parseTokenList,
   readMfaToken,
@@ -167,25 +170,39 @@ export class CliSession implements HsmSession {
     admin: HsmUserRef,
   ): Promise<ApprovalToken | null> {
     if (operation === 'replicate') return null
-    const canList = tooOldFor(this.program, 'quorum token-sign list') === null
-    const ownTokens = async () => {
-      const tokens = canList
-        ? parseTokenList(await dataOf(this.dialog, target, 'quorum token-sign list'))
-        : []
-      return tokens.filter(
-        ({ username, service }) => sameName(username, admin.name) && service === 'user',
-      )
-    }
-    return this.dialog.read([target], async () => {
-      const mayHaveToken = !canList || (await ownTokens()).length > 0
-      if (mayHaveToken)
-        await dataOf(this.dialog, target, 'quorum token-sign delete --scope user', null)
+    const isOwn = ({ username }: ListedToken) => sameName(username, admin.name)
+    const result = await this.dialog.read([target], async () => {
+      const earlier = await this.#listTokens(target)
+      if (earlier?.some(isOwn) ?? true) await this.#deleteOwnTokens(target)
       const id = this.#folder.newTokenName()
-      await dataOf(this.dialog, target, `quorum token-sign generate --service user --token ${id}`)
+      try {
+        await dataOf(this.dialog, target, `quorum token-sign generate --service user --token ${id}`)
+      } catch (error) {
+        const other = earlier?.find((token) => !isOwn(token))
+        const wasRefused = error instanceof HsmFailure && error.kind === 'not-understood'
+        if (other === undefined || !wasRefused) throw error
+        // Throwing here would end the session, which still works.
+        return new LockstepError({
+          code: 'TOKEN_IN_USE',
+          where: whereOf(target),
+          admin: other.username,
+          detail: error.message,
+        })
+      }
       const token = readQuorumToken(this.#folder.read(id))
-      const [listed] = await ownTokens()
+      const listed = (await this.#listTokens(target))?.find(isOwn)
       return { ...token, id, leftMs: (listed?.['token-timeout-seconds'] ?? TOKEN_SECONDS) * 1000 }
     })
+    if (result instanceof LockstepError) throw result
+    return result
+  }
+
+  /** AWS's pages differ on whether each admin can have a token, so it tries to get one. */
+  async requireRoomForToken(target: Target, admin: HsmUserRef): Promise<void> {
+    const tokens = (await this.dialog.read([target], () => this.#listTokens(target))) ?? []
+    if (tokens.every(({ username }) => sameName(username, admin.name))) return
+    await this.requestApproval(target, 'change', admin)
+    await this.dialog.read([target], () => this.#deleteOwnTokens(target))
   }
 
   /** The HSMs check the signatures with the command that they approve. */
@@ -200,6 +217,16 @@ export class CliSession implements HsmSession {
 
   close(): Promise<void> {
     return this.dialog.close()
+  }
+
+  /** Returns null if the program can't list them. A rotation works without the list. */
+  async #listTokens(target: Target): Promise<readonly ListedToken[] | null> {
+    if (tooOldFor(this.program, 'quorum token-sign list') !== null) return null
+    return parseTokenList(await dataOf(this.dialog, target, 'quorum token-sign list', null))
+  }
+
+  #deleteOwnTokens(target: Target): Promise<unknown> {
+    return dataOf(this.dialog, target, 'quorum token-sign delete --scope user', null)
   }
 
   async #change(

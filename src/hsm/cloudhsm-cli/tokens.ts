@@ -1,6 +1,8 @@
 import * as z from 'zod'
 import { parseJson } from '../../common/errors.js'
+import { isUserName } from '../../common/hsm-user.js'
 import { type ApproverSignature, type UnsignedToken, understood } from '../hsm-client.js'
+import { count, entriesLike } from './fields.js'
 
 const digest = z.string().regex(/^[A-Za-z0-9+/]{43}=$/, 'expected a SHA-256 digest in base64')
 
@@ -8,11 +10,7 @@ const digest = z.string().regex(/^[A-Za-z0-9+/]{43}=$/, 'expected a SHA-256 dige
  * A quorum token: one digest for all HSMs. Source: AWS CloudHSM User Guide,
  * `quorum-auth-chsm-cli-admin`.
  */
-const QUORUM = z.looseObject({
-  approval_data: z.string(),
-  token: digest,
-  signatures: z.array(z.unknown()),
-})
+const QUORUM = z.looseObject({ token: digest })
 /** MFA tokens: one for each HSM. Source: the same guide, `reference-mfa-cloudhsm-cli`. */
 const MFA = z.looseObject({ tokens: z.array(z.looseObject({ unsigned: digest })).min(1) })
 
@@ -62,32 +60,26 @@ export const signedMfaToken = (file: Uint8Array, signatures: readonly Uint8Array
   return JSON.stringify({ ...document, tokens }, null, 2)
 }
 
-const count = z.union([z.number(), z.string().regex(/^\d+$/).transform(Number)])
-
-/** One page of the guide prints numbers, another objects around them. */
-const wrappedNumber = z.union([
-  count,
-  z.looseObject({ value: count }).transform(({ value }) => value),
-])
-const LIST = z.looseObject({
-  tokens: z.array(
-    z.looseObject({
-      username: z.string(),
-      service: z.string(),
-      'token-timeout-seconds': wrappedNumber,
-    }),
-  ),
+const USER_TOKEN = z.object({
+  username: z.string().refine(isUserName),
+  // A token file has the second name.
+  service: z.enum(['user', 'user-management']),
+  'token-timeout-seconds': count.nullable().catch(null),
 })
+const LIST = z.object({ tokens: entriesLike(USER_TOKEN) })
+
+/** This is an admin's token for a change to users. */
+export type ListedToken = z.infer<typeof USER_TOKEN>
 
 /**
- * Reads `quorum token-sign list`.
+ * Reads `quorum token-sign list`, without the tokens of other services, which have other fields.
  * Source: AWS CloudHSM User Guide, `cloudhsm_cli-qm-token-list`, `quorum-auth-chsm-cli-admin`.
- * @throws {NotUnderstood}
+ * @returns null if it isn't a list of tokens
  */
-export const parseTokenList = (data: unknown) =>
-  understood(LIST, data, '"quorum token-sign list" has an unknown form').tokens
+export const parseTokenList = (data: unknown): readonly ListedToken[] | null =>
+  LIST.safeParse(data).data?.tokens ?? null
 
-const VALUES = z.looseObject({ user: wrappedNumber.pipe(z.int().nonnegative()) })
+const VALUES = z.looseObject({ user: count.pipe(z.int().nonnegative()) })
 
 /**
  * How many admins must approve a change to users. 0 if the answer has no number.

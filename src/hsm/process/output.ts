@@ -109,7 +109,7 @@ export class Output<Name extends string> {
     const answer = (text: string) => withoutEcho(text, this.input?.line).replace(/\n$/, '')
     return {
       prompt,
-      promptLine: plainText(line),
+      promptLine: lastPainted(line),
       text: answer(plainText(printed)),
       verbatim: answer(withPlainLineEnds(printed)),
     }
@@ -152,7 +152,7 @@ export class Output<Name extends string> {
   }
 
   #findPrompt(line: string, isOwnLine: boolean): Name | null {
-    return line.length > MAX_PROMPT ? null : this.syntax.findPrompt(plainText(line), isOwnLine)
+    return line.length > MAX_PROMPT ? null : this.syntax.findPrompt(lastPainted(line), isOwnLine)
   }
 
   #withoutLog(text: string): string | null {
@@ -162,6 +162,9 @@ export class Output<Name extends string> {
 
 const withoutEcho = (text: string, typed: string | undefined): string => {
   if (typed === undefined) return text
+  // A line editor that repaints shows the prompt again, with the input after it.
+  const firstLine = text.slice(0, text.indexOf('\n') + 1)
+  if (plainText(firstLine).endsWith(`> ${typed}\n`)) return text.slice(firstLine.length)
   const body = text.startsWith(' ') ? text.slice(1) : text
   return body.startsWith(`${typed}\n`) ? body.slice(typed.length + 1) : text
 }
@@ -185,6 +188,16 @@ export const SEQUENCE = new RegExp(
 export const plainText = (text: string): string =>
   // biome-ignore lint/suspicious/noControlCharactersInRegex: removing them is the point
   text.replace(SEQUENCE, '').replace(/[\u0000-\u0008\u000b-\u001f\u007f-\u009f]+/g, '')
+
+/** These move the cursor to the first column. */
+const LINE_START = new RegExp(String.raw`\r|${ESCAPE}\[(?:[01]?G|\d*(?:;1?)?H)`)
+
+/** The text of a line that may have been drawn several times. */
+const lastPainted = (line: string): string =>
+  line
+    .split(LINE_START)
+    .map(plainText)
+    .findLast((text) => text !== '') ?? ''
 
 /**
  * Removes only the carriage returns before line feeds. The look-behind keeps a long run of them

@@ -58,6 +58,7 @@ export const startInTerminal = (
   const pty = spawnShell(script, [path, ...args], cwd, env)
   // The package's types omit `fd`.
   terminalDescriptors.add((pty as typeof pty & { fd: number }).fd)
+  const answerTo = cursorAnswers()
   let markedCode: number | null = null
   const terminal: Terminal = {
     type: (text) => pty.write(text),
@@ -65,6 +66,9 @@ export const startInTerminal = (
     onOutput: (listener) => {
       pty.onData((piece) => {
         const { text, exitCode } = mark.take(piece)
+        // The answer goes first, because the listener may type a command.
+        const answer = answerTo(text)
+        if (answer !== '') pty.write(answer)
         if (text !== '') listener(text)
         if (exitCode === null) return
         markedCode = exitCode
@@ -79,6 +83,23 @@ export const startInTerminal = (
     },
   }
   return transcript?.record(terminal, path, args) ?? terminal
+}
+
+/** Source: ECMA-48, sections 8.3.35 and 8.3.14. */
+const CURSOR_QUESTION = '\u001b[6n'
+const CURSOR_AT_START = '\u001b[1;1R'
+
+/**
+ * Returns a function that gives a terminal's answer to each piece of output. Some line editors ask
+ * for the cursor's position even on a dumb terminal, and show no prompt until they have it.
+ */
+export const cursorAnswers = (): ((piece: string) => string) => {
+  let end = ''
+  return (piece) => {
+    const text = end + piece
+    end = text.slice(1 - CURSOR_QUESTION.length)
+    return CURSOR_AT_START.repeat(text.split(CURSOR_QUESTION).length - 1)
+  }
 }
 
 const BASH = '/bin/bash'

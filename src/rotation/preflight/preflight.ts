@@ -21,7 +21,7 @@ import {
   namesCluster,
   resolveSkips,
 } from '../record/skips.js'
-import { adminTargetsOf, logInAdmins } from '../steps/admin-login.js'
+import { adminTargetsOf, logInAdmin, logInAdmins } from '../steps/admin-login.js'
 import {
   type AdminAndSigners,
   adminAndSignerProblems,
@@ -84,6 +84,8 @@ export const checkTargets = async (
   await allSettled(prepareAdmins ? [inspected, openAdminSessions(run, done.signal)] : [inspected])
   stopIfFailed(run)
   stopAt(userProblems(record, targets.all))
+  if (record.alternate && !record.repair)
+    await run.ports.client.requireKeyListing?.(targets.all.map(({ target }) => target))
 }
 
 /** About the time of a listing, after which the admins' sessions are needed. */
@@ -109,6 +111,20 @@ export const checkSigners = (run: AdminAndSigners, targets: readonly TargetState
 export const checkAdminAndSigners = async (run: Run): Promise<void> => {
   checkSigners(run, run.targets.all)
   await logInAdmins(run)
+  stopIfFailed(run)
+}
+
+/** Checks that the admin can get a token on each target that has a quorum. */
+export const checkTokens = async (run: Run): Promise<void> => {
+  const check = ({ target }: TargetState) =>
+    run.sessions.use(target, async ({ admin }) => {
+      const session = await admin([target], (opened) => logInAdmin(run, opened, target))
+      await session.requireRoomForToken?.(target, run.ports.adminOf(target.clusterId).user)
+    })
+  const withQuorum = run.targets.all.filter(
+    ({ inspection }) => (inspection?.quorum.change ?? 0) > 1,
+  )
+  await allSettled(withQuorum.map((state) => attemptWithRetries(run, state, () => check(state))))
   stopIfFailed(run)
 }
 

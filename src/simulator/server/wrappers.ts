@@ -110,7 +110,7 @@ const PACKAGED_CONFIG = {
 
 /** The real program answers these at once, so the script does too, without starting Node. */
 const quickAnswers = (settings: Settings): string => {
-  const cases = ['--version', '--help', 'interactive --help'].map(
+  const cases = ['--version', '--help'].map(
     (line) =>
       `${shellQuote(line)}) printf %s ${shellQuote(helpOrVersion(line.split(' '), settings))}; exit ;;`,
   )

@@ -166,6 +166,15 @@ export const HSM_SCENES: readonly Scene[] = [
     results: [COMPLETED],
   },
   {
+    code: 'TOKEN_IN_USE',
+    site: QUORUM_AND_MFA,
+    stage: async (site) => {
+      await site.fault(`left-token --user CO:bob ${IN_EU}`)
+      return site.start(signingFlags(site.fleet.dir))
+    },
+    results: [COMPLETED],
+  },
+  {
     code: 'NOT_APPROVED',
     site: QUORUM_AND_MFA,
     stage: async (site) => {

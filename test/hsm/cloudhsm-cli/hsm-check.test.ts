@@ -86,8 +86,11 @@ test.each([
   expect(await failureOf(session.login(a, APP, OLD, SEND))).toMatchObject({ kind: 'disconnected' })
 })
 
-test("a list of users doesn't count if an HSM was lost in it", async () => {
-  const { sim, a, open } = await startFleet('cloudhsm-cli')
+test.each([
+  'distinct',
+  'equal',
+])("with %s serial numbers, a list of users doesn't count if an HSM was lost in it", async (cliSerialNumbers) => {
+  const { sim, a, open } = await startFleet('cloudhsm-cli', { behaviour: { cliSerialNumbers } })
   const session = await open([a])
   await sim.fault('drop', '--hsm', lastHsm(a), '--operation', 'list')
   expect(await failureOf(session.listUsers())).toMatchObject({ kind: 'disconnected' })

@@ -82,6 +82,9 @@ test.each<[object, object[]]>([
   [{ mfa: [{ status: 'inconsistent' }] }, [{ mfa: true, inconsistent: ['mfa'] }]],
   [{ quorum: [{ status: 'inconsistent' }] }, [{ inconsistent: ['quorum'] }]],
   [{ 'cluster-coverage': 'inconsistent' }, [{ inconsistent: ['cluster-coverage'] }]],
+  [{ locked: 'maybe' }, [{ inconsistent: ['unreadable'] }]],
+  [{ mfa: [{ status: 'pending' }] }, [{ inconsistent: ['unreadable'] }]],
+  [{ 'cluster-coverage': undefined }, [{ inconsistent: ['unreadable'] }]],
   [{ role: 'inconsistent' }, [{ type: 'CO', inconsistent: ['role'] }, { type: 'CU' }]],
 ])('a listed user with %j is %j', (more, expected) => {
   expect(parseUserList({ users: [{ ...ROW, ...more }] })).toMatchObject(expected)
@@ -89,11 +92,8 @@ test.each<[object, object[]]>([
 
 test.each<object>([
   { role: 'operator' },
-  { locked: 'maybe' },
-  { mfa: [{ status: 'pending' }] },
-  { 'cluster-coverage': undefined },
   { username: 'a\u001b[2J' },
-])("a listed user with %j isn't understood", (more) => {
+])("a list whose only user has %j isn't understood", (more) => {
   expect(() => parseUserList({ users: [{ ...ROW, ...more }] })).toThrow(NotUnderstood)
 })
 
@@ -181,10 +181,10 @@ test("a command prompt that is drawn again around the input isn't a new one", ()
   ])
 })
 
-test("serial numbers are sorted, and an HSM without one isn't understood", () => {
+test('serial numbers are sorted, and an HSM without one still counts', () => {
   const hsms = [{ 'serial-number': 'b', model: 'x' }, { 'serial-number': 'a' }]
   expect(parseHsmInfo({ hsms })).toEqual(['a', 'b'])
-  expect(() => parseHsmInfo({ hsms: [...hsms, { model: 'x' }] })).toThrow(NotUnderstood)
+  expect(parseHsmInfo({ hsms: [...hsms, { model: 'x' }] })).toHaveLength(3)
 })
 
 test('the quorum is a number, a string or an object, and otherwise 0', () => {

@@ -163,6 +163,12 @@ describe('switches of CloudHSM CLI', () => {
     expect(ran[cliPromptStream]).toMatch(/^Enter password:\n/)
   })
 
+  test('with cliSerialNumbers equal, hsm-info shows one number for each HSM', async () => {
+    const { run } = bound(await start({ cliSerialNumbers: 'equal' }))
+    const serials = (await run(`cluster hsm-info --cluster-id ${A}`)).stdout.match(/SIM-\w+/g)
+    expect(serials).toEqual(Array(3).fill(serials?.[0]))
+  })
+
   test('with cliConfigOption off, --config is an unknown option', async () => {
     const { run } = bound(await start({ cliConfigOption: false }))
     expect(await run('user list')).toMatchObject({

@@ -19,7 +19,10 @@ const formatHsms = ({ region, clusterId, hsmIds }: Where): string =>
 
 /** lockstep sets that option itself, unless the program takes no `--config`. */
 const KEY_AVAILABILITY =
-  "With one HSM, CloudHSM CLI lists keys only if its client config has disable_key_availability_check. Set it with AWS's configure-cli --disable-key-availability-check."
+  'With one HSM, CloudHSM CLI lists keys only if its client config has disable_key_availability_check. lockstep config generate sets it with --allow-one-hsm.'
+
+const MTLS =
+  "Its HSMs' port is open, so the cluster may enforce mTLS. Then this host's client config needs a client certificate that the cluster trusts. Set it with AWS's configure-cli --client-cert-hsm-tls-file FILE --client-key-hsm-tls-file FILE, or pass these to its add-cluster."
 
 const retryWhen = (condition: string) => (_: unknown, situation: Situation) => [
   step(`${situation.hasBegun ? 'Continue' : 'Try again'} ${condition}`, situation.retry()),
@@ -120,12 +123,18 @@ export const TARGET_ROWS: RotationRows<TargetProblem> = {
   HSM_NOT_RESPONDING: {
     meaning: "An HSM didn't answer within `--response-timeout`",
     skip: true,
-    message: ({ where, detail }) => [
-      `no answer from ${formatHsms(where)}`,
-      where.hsmIds.length === 0 ? "The utility doesn't say which one." : '',
-      reason(detail),
-    ],
-    next: retryWhenBack,
+    message: ({ where, detail, wasTurnedAway }) => {
+      if (wasTurnedAway) return [`CloudHSM CLI was disconnected from ${formatWhere(where)}`, MTLS]
+      return [
+        `no answer from ${formatHsms(where)}`,
+        where.hsmIds.length === 0 ? "The utility doesn't say which one." : '',
+        reason(detail),
+      ]
+    },
+    next: (problem, situation) =>
+      problem.wasTurnedAway
+        ? retryWhen('when this host can connect')(problem, situation)
+        : retryWhenBack(problem, situation),
   },
   HSM_BUSY: {
     meaning: 'An HSM stayed busy through all retries',

@@ -1,3 +1,4 @@
+import { UNREADABLE } from '../../../common/hsm-user.js'
 import type { AdminProblem, UserProblem } from '../../../common/problems/rotation.js'
 import { counted, formatTime } from '../../../common/text.js'
 import { formatWhere } from '../../../hsm/target.js'
@@ -139,6 +140,20 @@ export const ADMIN_ROWS: RotationRows<AdminProblem> = {
     ],
     next: addSigners,
   },
+  TOKEN_IN_USE: {
+    meaning: 'The HSMs refused a quorum token while another admin has one',
+    message: ({ where, admin }) => [
+      `can't get a quorum token on ${formatWhere(where)}`,
+      `The admin ${admin} has one for user management, and an HSM may allow only one. Tokens expire after 10 minutes by default.`,
+    ],
+    details: ({ detail }) => [reason(detail)],
+    next: ({ admin }, situation) => [
+      step(
+        `Wait, or ask ${admin} to use it or to run "quorum token-sign delete --scope user". Then run`,
+        situation.retry(),
+      ),
+    ],
+  },
   NOT_APPROVED: {
     meaning: "Signatures didn't arrive in time, or the HSMs rejected them",
     message: ({ where, detail }) => [
@@ -215,12 +230,20 @@ export const USER_ROWS: RotationRows<UserProblem> = {
   USER_INCONSISTENT: {
     meaning: "The user's attributes differ between HSMs",
     skip: true,
-    message: ({ user, where, attributes }) => [
-      `${user} differs between HSMs on ${formatWhere(where)}`,
-      attributes.length === 0 ? '' : `What differs: ${attributes.join(', ')}.`,
-    ],
-    next: (_, situation) => [
-      step("Make them the same with AWS's utility, then run", situation.retry()),
+    message: ({ user, where, attributes }) =>
+      attributes.includes(UNREADABLE)
+        ? [
+            `can't read the attributes of ${user} on ${formatWhere(where)}`,
+            `"user list" shows a value that lockstep doesn't know.`,
+          ]
+        : [
+            `${user} differs between HSMs on ${formatWhere(where)}`,
+            attributes.length === 0 ? '' : `What differs: ${attributes.join(', ')}.`,
+          ],
+    next: ({ attributes }, situation) => [
+      attributes.includes(UNREADABLE)
+        ? step(REPORT_DIALOG)
+        : step("Make them the same with AWS's utility, then run", situation.retry()),
     ],
   },
   USER_LOCKED: {
