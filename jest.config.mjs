@@ -11,6 +11,7 @@ const SLOW = [
   // Each test starts a program once or more: for signals, kills and real terminals.
   'cli/program',
   'cli/terminal-host',
+  'contract/rehearsal',
   'hsm/programs',
   'hsm/sessions',
   'hsm/signals',

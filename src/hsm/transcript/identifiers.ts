@@ -33,7 +33,7 @@ const BY_FORM: Patterns = [
 /** What only the words around it give away. */
 const BY_PLACE: Patterns = [
   ['user', /--username[ =](\w+)/dg],
-  ['cluster', /cluster-id[ =](\w[\w-]*)/dg],
+  ['cluster', /cluster-id[ =](cluster-\w+)/dg],
   ['label', /(?:[-.]label[ =])([^\s<]+)/dg],
   ['user', /(?<![\w.-])([\w.-]+)@\w/dg],
   ['host', /\w@([\w.-]+)/dg],

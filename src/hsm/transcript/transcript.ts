@@ -10,6 +10,7 @@ import { type RecordedTurn, recording } from './recording.js'
 /** One start of a utility. */
 interface Start {
   readonly command: string
+  readonly heading: string | null
   readonly at: number
   readonly turns: RecordedTurn[]
 }
@@ -28,6 +29,12 @@ export class Transcript {
   readonly #beganAt = performance.now()
   readonly #starts: Start[] = []
   readonly #known = new Map([[hostname(), 'host']])
+  #heading: string | null = null
+
+  /** Puts a heading before the next start of a utility. Nothing in it is hidden. */
+  mark(heading: string): void {
+    this.#heading = heading
+  }
 
   /** Hides these values wherever they appear, with placeholders of this kind. */
   hide(kind: string, values: readonly string[]): void {
@@ -39,9 +46,11 @@ export class Transcript {
     const turns: RecordedTurn[] = []
     this.#starts.push({
       command: [basename(path), ...args].join(' '),
+      heading: this.#heading,
       at: performance.now(),
       turns,
     })
+    this.#heading = null
     return recording(terminal, turns)
   }
 
@@ -60,8 +69,8 @@ export class Transcript {
     return blocks.map((lines) => `${lines.join('\n')}\n\n`).join('')
   }
 
-  #formatStart({ command, at, turns }: Start, placeholders: Placeholders): string[] {
-    const lines: string[] = []
+  #formatStart({ command, heading, at, turns }: Start, placeholders: Placeholders): string[] {
+    const lines = heading === null ? [] : [`# ${heading}`]
     const add = (time: number, mark: string, text: string) => {
       const seconds = ((time - this.#beganAt) / 1000).toFixed(2).padStart(7)
       for (const line of text.match(/[^\n]*\n|[^\n]+/g) ?? [])
