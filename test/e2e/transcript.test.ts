@@ -16,7 +16,9 @@ test.each([
   ['cloudhsm-cli', /> user change-password --username <user-\d>/],
   ['cmu', /> changePswd CU <user-\d>/],
 ] as const)('the transcript of a rotation with %s names nothing', async (utility, change) => {
-  await using site = await openSite({ utility })
+  // This line editor draws each beginning of a name.
+  const fleet = { behaviour: { cliLineEditor: 'asks-cursor' } }
+  await using site = await openSite({ utility, fleet })
   expect((await site.start([FLAG])).exitCode).toBe(0)
   const text = await read(site)
   expect(text).toMatch(change)

@@ -14,10 +14,10 @@ import type { HsmClient, HsmFailure } from '../hsm-client.js'
 import { installedConfig } from '../installed-config.js'
 import { cannotRun, noSession, runOf } from '../process/program.js'
 import { SessionFolder } from '../process/session-folder.js'
+import type { Recorder } from '../process/terminal.js'
 import { startInTerminal } from '../process/terminal.js'
 import { TerminalDriver } from '../process/terminal-driver.js'
 import type { Target } from '../target.js'
-import type { Transcript } from '../transcript/transcript.js'
 import { oneWord } from '../typable.js'
 import { type CliDialog, findPrompt } from './commands.js'
 import { requireFixedConfig, requireKeyListing } from './fixed-config.js'
@@ -46,7 +46,7 @@ export const cliClient = async (
   surroundings: () => Surroundings,
   timeouts: Timeouts,
   askOnce = askAgain,
-  transcript?: Transcript,
+  transcript?: Recorder,
 ): Promise<HsmClient> => {
   const { connectMs } = timeouts
   const inspected = askOnce(['cloudhsm-cli', connectMs], () =>

@@ -1,7 +1,6 @@
 import { LockstepError } from '../../common/errors.js'
 import { cannotRun, findProgram, noAnswer, type ProgramRun, probe } from '../process/program.js'
-import type { Program } from '../process/terminal.js'
-import type { Transcript } from '../transcript/transcript.js'
+import type { Program, Recorder } from '../process/terminal.js'
 import { withoutLog } from './log.js'
 
 export interface CliProgram extends Program {
@@ -31,7 +30,7 @@ const VERSION = /(?:^|cloudhsm[^\d\n]{0,80})([5-9]\.\d{1,4}\.\d{1,4})(?![\d.])/g
 export const inspectCli = async (
   env: NodeJS.ProcessEnv,
   timeoutMs: number,
-  transcript?: Transcript,
+  transcript?: Recorder,
 ): Promise<CliProgram> => {
   const program = { ...(await findProgram('cloudhsm-cli', env)), transcript }
   const run = (option: string) => probe(program, [option], { timeoutMs, withoutLog })

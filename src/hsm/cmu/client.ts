@@ -11,9 +11,9 @@ import { type HsmClient, HsmFailure } from '../hsm-client.js'
 import { installedConfig } from '../installed-config.js'
 import { cannotRun, findProgram, noSession, runOf } from '../process/program.js'
 import { SessionFolder } from '../process/session-folder.js'
+import type { Recorder } from '../process/terminal.js'
 import { startInTerminal } from '../process/terminal.js'
 import { TerminalDriver } from '../process/terminal-driver.js'
-import type { Transcript } from '../transcript/transcript.js'
 import { findPrompt } from './screens.js'
 import { type CmuDialog, Servers } from './servers.js'
 import { CmuSession } from './session.js'
@@ -26,7 +26,7 @@ export const cmuClient = async (
   env: NodeJS.ProcessEnv,
   surroundings: () => Surroundings,
   timeouts: Timeouts,
-  transcript?: Transcript,
+  transcript?: Recorder,
 ): Promise<HsmClient> => {
   const installed = (await installedConfig('cmu', env))?.document ?? CMU_DEFAULTS
   return {
