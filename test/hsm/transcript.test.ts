@@ -42,6 +42,7 @@ test.each([
   ['"new": ["bob", "eve"], "cut": "off', '"new": ["<value-1>", "<value-2>"], "cut": "<value-3>'],
   ['"username": "admin", "role": "admin"', '"username": "<user-1>", "role": "admin"'],
   ['  3  CU  bob  NO  0', '  3  CU  <user-1>  NO  0'],
+  ['--username bo\x1b[1Gaws', '--username <user-1>\\x1b[1Gaws'],
   ['in /home/alice/x.cfg', 'in <path-1>'],
   ['\x1b[1m10.0.\x1b[0m1.7 ', '\\x1b[1m<ipv4-1>\\x1b[0m\\x20'],
   ['\x1b]0;bob@jump\x07', '\\x1b]0;<user-1>@<host-1>\\x07'],

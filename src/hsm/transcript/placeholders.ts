@@ -31,9 +31,11 @@ export class Placeholders {
   constructor(texts: readonly string[], known: ReadonlyMap<string, string>) {
     for (const [value, kind] of known) this.#kinds.set(value.toLowerCase(), kind)
     for (const text of texts) {
-      for (const { value, kind } of findByPlace(text.replace(WITHOUT_LOG, ''))) {
-        // Otherwise a label such as "0" would hide every error code.
-        if (!/^(?:\d{1,3}|\W+)$/.test(value)) this.#kinds.set(value.toLowerCase(), kind)
+      for (const { value, kind } of findByPlace(
+        withMovesAsReturns(text).replace(WITHOUT_LOG, ''),
+      )) {
+        // Otherwise a label such as "0" would hide every error code. Long values are no names.
+        if (!/^(?:\d{1,3}|\W+|.{256,})$/.test(value)) this.#kinds.set(value.toLowerCase(), kind)
       }
     }
     const names = [...this.#kinds.keys()]
@@ -58,7 +60,7 @@ export class Placeholders {
 
   /** Returns the text with placeholders. Its control characters stay. */
   replaceIn(raw: string, passwords: readonly TypedPassword[] = []): string {
-    const readings = readingsOf(raw)
+    const readings = readingsOf(withMovesAsReturns(raw))
     const places = [
       ...placesIn([...readings, without(raw, WITHOUT_LINES)], (text) =>
         passwords.flatMap((typed) => findPassword(text, typed)),
@@ -91,6 +93,10 @@ interface Reading {
   readonly text: string
   readonly positions: readonly number[]
 }
+
+/** What is drawn after a move of the cursor doesn't continue the last word. The length stays. */
+const withMovesAsReturns = (raw: string): string =>
+  raw.replace(SEQUENCE, (part) => (/\[.*[GH]$/.test(part) ? '\r'.repeat(part.length) : part))
 
 const placesIn = (readings: readonly Reading[], find: (text: string) => Found[]) =>
   readings.flatMap(({ text, positions }) =>
