@@ -1,3 +1,5 @@
+import { messageOf } from '../../src/cli/catalog/catalog.js'
+import { LockstepError } from '../../src/common/errors.js'
 import type { Switches } from '../../src/simulator/switches.js'
 
 /** One thing that the simulator does, and that we believe of the real thing. */
@@ -27,6 +29,10 @@ export const tryBelief = async <Lab>(belief: Belief<Lab>, lab: Lab): Promise<Ver
     return { outcome: (await belief.holds(lab)) ? 'held' : 'not held' }
   } catch (error) {
     const outcome = error instanceof Skipped ? 'skipped' : 'unsettled'
-    return { outcome, reason: (error as Error).message }
+    return { outcome, reason: formatError(error as Error) }
   }
 }
+
+/** Words any error, also one of lockstep's own. */
+export const formatError = (error: Error): string =>
+  error instanceof LockstepError ? messageOf(error.problem) : error.message

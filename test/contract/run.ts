@@ -4,14 +4,12 @@ import { join, resolve } from 'node:path'
 import { setTimeout } from 'node:timers/promises'
 import { STS } from '@aws-sdk/client-sts'
 import { endpointOf } from '../../src/aws/endpoint.js'
-import { messageOf } from '../../src/cli/catalog/catalog.js'
 import { SIGNALS } from '../../src/cli/interrupts.js'
-import { LockstepError } from '../../src/common/errors.js'
 import { printableLines } from '../../src/common/printable.js'
 import { VERSION } from '../../src/common/version.js'
 import { openClient } from '../../src/hsm/open-client.js'
 import { Transcript } from '../../src/hsm/transcript/transcript.js'
-import { type Belief, tryBelief } from './belief.js'
+import { type Belief, formatError, tryBelief } from './belief.js'
 import { CLI_BELIEFS, REPLICA_BELIEFS } from './beliefs/index.js'
 import { ClusterLab, describeCluster, type TestCluster } from './cluster-lab.js'
 import { formatRequest } from './guided.js'
@@ -25,7 +23,7 @@ const EXIT = { notHeld: 1, stopped: 3, leftovers: 6, interrupted: 130 }
 const say = (text: string) => void process.stderr.write(`${printableLines(text)}\n`)
 
 const fail = (error: Error) => {
-  say(`Error: ${error instanceof LockstepError ? messageOf(error.problem) : error.message}`)
+  say(`Error: ${formatError(error)}`)
   process.exitCode = EXIT.stopped
 }
 
