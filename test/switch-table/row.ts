@@ -27,7 +27,12 @@ const installUtilities = async (site: ReadySite): Promise<void> => {
   const packaged = await readFile(cliConfig, 'utf8')
   await writeFile(cliConfig, packaged.replace('/opt/cloudhsm/etc/customerCA.crt', certificate))
   const servers = [
-    { name: 'first', hostname: '192.0.2.1', port: 2225, owner_cert_path: certificate },
+    {
+      name: 'first',
+      hostname: '192.0.2.1',
+      port: 2225,
+      e2e_encryption: { enable: 'yes', owner_cert_path: certificate },
+    },
   ]
   const cmuConfig = await site.write('cmu.cfg', JSON.stringify({ servers }))
   Object.assign(site.env, {
