@@ -4,6 +4,7 @@ const SLOW = [
   // Whole rotations on the simulator, except for the main suite of each utility.
   'test/e2e/(?!rotation.test|cmu.test)',
   'test/library/',
+  'test/switch-table/',
   // Pages run in a shell, and other people's programs.
   'test/readme',
   'test/deploy/',

@@ -5,7 +5,7 @@ import type { Problem } from '../common/problems/problem.js'
 
 /**
  * One message, without secrets. It also has the keys of the rotation's document; see
- * `docs/scripts.md`.
+ * `docs/notifications.md`.
  */
 export interface Notification {
   /** The same in every retry. */

@@ -78,7 +78,7 @@ const job = async (name: keyof typeof families, others: Record<string, object> =
   return place
 }
 
-test('the cron line of docs/scripts.md needs doctor once, and rotates once in ten runs', async () => {
+test('the cron line of docs/schedule.md needs doctor once, and rotates once in ten runs', async () => {
   const place = await job('cron')
   const refused = await place.run(DUE)
   expect([refused.exitCode, refused.json.error.code]).toEqual([3, 'STATE_NOT_PREPARED'])
@@ -99,7 +99,7 @@ test('the cron line of docs/scripts.md needs doctor once, and rotates once in te
   }
 
   const [, line = ''] =
-    /^\S+ \S+ \* \* \* (.*)$/m.exec(await readFile(projectPath('docs/scripts.md'), 'utf8')) ?? []
+    /^\S+ \S+ \* \* \* (.*)$/m.exec(await readFile(projectPath('docs/schedule.md'), 'utf8')) ?? []
   await symlink(projectPath('bin/run.js'), join(place.folder, 'lockstep'))
   const env = { ...place.env, PATH: `${place.folder}:${process.env['PATH']}` }
   expect(await promisify(execFile)('sh', ['-c', line], { cwd: place.folder, env })).toEqual({

@@ -11,9 +11,9 @@ const fleet = sharedFleet({
   slow: testFamily('slow', { source: 1, destination: 1 }),
 })
 
-/** The function that `docs/scripts.md` gives to those who write a webhook. */
+/** The function that `docs/notifications.md` gives to those who write a webhook. */
 const documentedCheck = async () => {
-  const page = await readFile(projectPath('docs/scripts.md'), 'utf8')
+  const page = await readFile(projectPath('docs/notifications.md'), 'utf8')
   const [, code = ''] = /```js\n([\s\S]*?)```/.exec(page) ?? []
   return new Function('createHmac', 'timingSafeEqual', `${code}; return isGenuine`)(
     createHmac,

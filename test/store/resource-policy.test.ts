@@ -8,7 +8,7 @@ interface Statement {
   readonly Condition: Readonly<Record<string, Readonly<Record<string, Values>>>>
 }
 
-const page = readFileSync(new URL('../../../docs/stores.md', import.meta.url), 'utf8')
+const page = readFileSync(new URL('../../../docs/secrets-manager.md', import.meta.url), 'utf8')
 const statements: Statement[] = JSON.parse(
   /^\{\n {2}"Version".*?^\}/ms.exec(page)?.[0] ?? '',
 ).Statement

@@ -1,7 +1,7 @@
 import type { FleetBackup, FleetCluster } from './fleet.js'
 import { deriveId } from './ids.js'
 
-const HOUR_SECONDS = 3600
+const MINUTE_SECONDS = 60
 
 /** All clones of a cluster come from one backup, or from its copy in their Region. */
 export const backupIdIn = (
@@ -24,11 +24,11 @@ export const backupsOf = (
   const hasHadHsms = cluster.hsms.length > 0 || cluster.state === 'ACTIVE'
   if (!hasHadHsms && clones.length === 0) return []
   const { account, clusterId, hsmType, mode, region: home } = cluster
-  const createdAt = cluster.createdAt + 24 * HOUR_SECONDS
+  const createdAt = cluster.createdAt + MINUTE_SECONDS
   const source = {
     region: home,
     backupId: backupIdIn(home, cluster),
-    copiedAt: createdAt + HOUR_SECONDS,
+    copiedAt: createdAt + MINUTE_SECONDS,
   }
   return [...new Set([home, ...clones.map(({ region }) => region)])].flatMap((region) => {
     const local = clones.filter((clone) => clone.region === region)

@@ -15,9 +15,10 @@ import type { FileCluster, FileFamily, FileHsm, FleetFile } from './schema.js'
 import { mergeUsers } from './users.js'
 
 const DEFAULT_ACCOUNT = '111122223333'
-/** 2025-01-01. Each further cluster was created a week later. */
-const FIRST_CREATED_AT = 1_735_689_600
-const WEEK_SECONDS = 7 * 86_400
+/** The first cluster is two days old, so that its backup is as recent as a real one. */
+const FIRST_CREATED_AT = Math.floor(Date.now() / 1000) - 2 * 86_400
+/** A cluster is backed up, and that backup is copied, before the next cluster is created. */
+const SECONDS_APART = 180
 
 /** A cluster in the file, with its position for error messages. */
 interface Entry extends Omit<FileCluster, 'clusterId'> {
@@ -140,7 +141,7 @@ const toCluster = (
     mode: mode === 'absent' ? null : mode,
     state,
     sourceBackupId: source ? backupIdIn(region, source) : null,
-    createdAt: FIRST_CREATED_AT + index * WEEK_SECONDS,
+    createdAt: FIRST_CREATED_AT + index * SECONDS_APART,
     certificate: certificates[entry.certificate],
     quorum,
     cloningQuorum,
