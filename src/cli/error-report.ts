@@ -21,20 +21,22 @@ export interface ErrorReport {
 }
 
 /**
- * Turns advice into commands to paste.
+ * Turns advice into commands to paste. Advice that is `false` is dropped.
  * @param retyped returns the typed command with other flags
  */
 export const resolveAdvice = (
-  advice: readonly Advice[],
+  advice: readonly (Advice | false)[],
   retyped?: (flags: FlagChanges) => string,
 ): NextStep[] =>
-  advice.map((step) => {
-    if (typeof step === 'string') return { text: step, command: null }
-    return {
-      text: step.text,
-      command: 'command' in step ? step.command : (retyped?.(step.flags) ?? null),
-    }
-  })
+  advice
+    .filter((step) => step !== false)
+    .map((step) => {
+      if (typeof step === 'string') return { text: step, command: null }
+      return {
+        text: step.text,
+        command: 'command' in step ? step.command : (retyped?.(step.flags) ?? null),
+      }
+    })
 
 /** An error as people see it, with its code in the last line. */
 export const renderError = ({ code, message, next }: ErrorReport): string =>

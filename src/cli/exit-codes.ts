@@ -29,3 +29,12 @@ const WORST_FIRST: readonly ExitCode[] = [
 /** The exit code of a command that has rotated several families. */
 export const worstExitCode = (codes: readonly ExitCode[]): ExitCode =>
   WORST_FIRST.find((code) => codes.includes(code)) ?? EXIT.done
+
+/** What help says about the exit codes of a command that runs a rotation or a repair. */
+export const RUN_EXIT_CODES = {
+  0: 'done',
+  3: 'nothing changed',
+  4: 'paused',
+  5: 'in use',
+  6: 'done with issues',
+}

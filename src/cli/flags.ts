@@ -173,6 +173,13 @@ export const createMissingFlag = {
   }),
 }
 
+export const discardFlag = {
+  'discard-pending': Flags.boolean({
+    summary: "Replace a rotation that can't be continued or rolled back",
+    helpGroup: 'failures',
+  }),
+}
+
 export const retryFlag = {
   retry: Flags.boolean({
     summary: 'Try a password again that a cluster has refused',
@@ -366,10 +373,7 @@ export const recoveryFlags = {
   }),
   ...storeKeyFlags,
   ...ofWholeRun,
-  'discard-pending': Flags.boolean({
-    summary: "Replace a rotation whose record can't be used",
-    helpGroup: 'failures',
-  }),
+  ...discardFlag,
 }
 
 /** The flags of one run, as the library takes them. */

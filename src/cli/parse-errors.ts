@@ -7,7 +7,6 @@ import { nearest } from '../common/text.js'
 
 /** What an error needs to know of a flag, whether it comes from a class or from the manifest. */
 interface Flag {
-  readonly required?: boolean
   readonly exclusive?: readonly string[]
   readonly dependsOn?: readonly string[]
   readonly options?: readonly string[]
@@ -81,8 +80,7 @@ const unknownFlag = (error: ParseError, command: string, flags: Flags): Mistake 
 const wrongCombination = ({ parse }: ParseError, command: string, flags: Flags): Mistake => {
   const { flags: values = {}, metadata } = parse?.output ?? {}
   const isGiven = (flag: string) => flag in values && !metadata?.flags[flag]?.setFromDefault
-  for (const [flag, { required, exclusive = [], dependsOn = [] }] of Object.entries(flags)) {
-    if (required && !(flag in values)) return { reason: 'missing-flag', command, flag }
+  for (const [flag, { exclusive = [], dependsOn = [] }] of Object.entries(flags)) {
     if (!isGiven(flag)) continue
     const [other, needed] = [exclusive.find(isGiven), dependsOn.find((name) => !isGiven(name))]
     if (other !== undefined) return { reason: 'exclusive-flags', command, flag, other }

@@ -1,4 +1,4 @@
-import { Flags } from '@oclif/core'
+import { RUN_EXIT_CODES } from '../cli/exit-codes.js'
 import { FamilyCommand } from '../cli/family-command.js'
 import * as shared from '../cli/flags.js'
 import { RunFollower } from '../cli/progress/follow-run.js'
@@ -7,13 +7,7 @@ export default class Repair extends FamilyCommand {
   static override summary = "Make every running cluster accept the store's current passwords."
   static override description =
     'Creates a missing user, unlocks it, sets its password and verifies it. Asks first.'
-  static exitCodes = {
-    0: 'done',
-    3: 'nothing changed',
-    4: 'paused',
-    5: 'in use',
-    6: 'done with issues',
-  }
+  static exitCodes = RUN_EXIT_CODES
   static override examples = ['lockstep repair payments', 'lockstep repair payments --dry-run']
   static override args = shared.familyArg
   static override flags = {
@@ -22,16 +16,10 @@ export default class Repair extends FamilyCommand {
     ...shared.userFlag,
     ...shared.alternateFlag,
     ...shared.adminFlags,
-    'current-password': shared.listFlag({
-      summary: 'The password to set, if the store has none',
-      helpValue: '[USER=]SECRET',
-    }),
+    'current-password': shared.recoveryFlags['current-password'],
     ...shared.storeFlags,
     ...shared.runFlags,
-    'discard-pending': Flags.boolean({
-      summary: "Replace a rotation that can't be resumed or rolled back",
-      helpGroup: 'failures',
-    }),
+    ...shared.discardFlag,
   }
 
   async run() {

@@ -13,5 +13,5 @@ export const ownerSchema = z.strictObject({
   responseTimeoutMs: z.int().min(0).max(MAX_RESPONSE_TIMEOUT_MS),
 })
 
-/** One run of `start`, `resume` or `rollback`. */
+/** One run of `start`, `repair`, `resume` or `rollback`. */
 export type Owner = Readonly<z.infer<typeof ownerSchema>>

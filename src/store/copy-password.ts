@@ -130,7 +130,7 @@ const toFile = async (password: Secret, name: string, force: boolean): Promise<N
     await writeAtomically(path, password.reveal(), { mode: 0o600, exclusive: !force })
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code === 'EEXIST') {
-      throw new LockstepError({ code: 'FILE_EXISTS', reason: 'to', path: name })
+      throw new LockstepError({ code: 'FILE_EXISTS', path: name })
     }
     throw new LockstepError({ code: 'TO_UNWRITABLE', path, fault: faultOf(error) })
   }

@@ -1,6 +1,6 @@
 import { LockstepError } from '../../common/errors.js'
 import { groupBy } from '../../common/group-by.js'
-import { isClusterId, isHsmId, isRegionName } from '../../common/ids.js'
+import { isClusterId, isRegionName } from '../../common/ids.js'
 import { codeOf, type Problem } from '../../common/problems/problem.js'
 import { isRotationProblem } from '../../common/recorded-problems.js'
 import type { Where } from '../../hsm/target.js'
@@ -144,12 +144,11 @@ export const valuesToSkip = (
 
   const values = new Set(
     obstacles.flatMap(({ where }): readonly string[] => {
-      const isSilent = obstacles.some((other) => {
-        return (
+      const isSilent = obstacles.some(
+        (other) =>
           ['REGION_NOT_RESPONDING', 'COPY_NOT_RESPONDING'].includes(other.code) &&
-          other.where.region === where.region
-        )
-      })
+          other.where.region === where.region,
+      )
       if (
         isSilent &&
         summary.clusters.filter(({ region }) => region === where.region).every(isUnusable)
@@ -166,7 +165,7 @@ export const valuesToSkip = (
 export const nameOfSkipped = ([first = '', ...others]: readonly string[]): string => {
   if (others.length > 0) return 'them'
   if (isRegionName(first)) return 'the whole Region'
-  return isClusterId(first) && !isHsmId(first) ? 'the whole cluster' : first
+  return isClusterId(first) ? 'the whole cluster' : first
 }
 
 /** Whether every HSM of a cluster has a problem or is already skipped. */

@@ -57,23 +57,22 @@ const isStored = (context: UsersContext, user: HsmUserRef): boolean =>
   declaredIn(context.settings).store !== undefined &&
   familyUsers(context).some((known) => sameUser(known, user))
 
-const setCurrent = (text: string, context: UsersContext, user: HsmUserRef): NextStep => {
-  if (isStored(context, user) && declaredIn(context.settings).alternate) {
-    const command = formatCommand(context.line, 'repair', { user: false })
+/** Setting a password works on any user that exists, whatever its ID, and unlocks it. */
+const setPasswordStep = (context: UsersContext, user: HsmUserRef): NextStep => {
+  const { line, settings } = context
+  const isFamilys = isStored(context, user)
+  if (!isFamilys && !hasFlag(line, 'store'))
+    return step(`To set one password on every HSM, rotate ${userKey(user)}.`)
+  const text = "Set the store's current password on every HSM"
+  if (isFamilys && declaredIn(settings).alternate) {
     return step(
       `If ${keyOf(user)} is the standby, the next rotation fixes it. ${text}, if it's in use`,
-      command,
+      formatCommand(line, 'repair', { user: false }),
     )
   }
-  const isOnlyUser = isStored(context, user) && familyUsers(context).length === 1
-  return step(text, formatCommand(context.line, 'repair', { user: !isOnlyUser && keyOf(user) }))
+  const isOnlyUser = isFamilys && familyUsers(context).length === 1
+  return step(text, formatCommand(line, 'repair', { user: !isOnlyUser && keyOf(user) }))
 }
-
-/** Setting a password works on any user that exists, whatever its ID, and unlocks it. */
-const setPasswordStep = (context: UsersContext, user: HsmUserRef): NextStep =>
-  isStored(context, user) || hasFlag(context.line, 'store')
-    ? setCurrent("Set the store's current password on every HSM", context, user)
-    : step(`To set one password on every HSM, rotate ${userKey(user)}.`)
 
 /** The report of a `users sync` that has left targets unchanged, with what works there. */
 export const explainObstacle = (

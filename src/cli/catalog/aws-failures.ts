@@ -17,15 +17,14 @@ import type { Advice } from '../error-report.js'
 import { formatFault } from './file-faults.js'
 import type { RefusedCall } from './refusals.js'
 import { adviceOnRefusal } from './refusals.js'
-
-type FailureWords = readonly [message: string, ...next: Advice[]]
+import type { Said } from './row.js'
 
 type Causes<Cause extends FailureCause> = {
-  readonly [Reason in Cause['reason']]: (cause: Cause & { readonly reason: Reason }) => FailureWords
+  readonly [Reason in Cause['reason']]: (cause: Cause & { readonly reason: Reason }) => Said
 }
 
 /** Says in one line why a call to AWS failed, and what to do about it. */
-export const wordsOfFailure = (failure: AwsFailure, call: RefusedCall = {}): FailureWords => {
+export const wordsOfFailure = (failure: AwsFailure, call: RefusedCall = {}): Said => {
   const { cause } = failure
   // What the call itself needs is no help if the sign-in before it was denied.
   const refused = cause.reason === 'role-denied' ? assuming(cause.roleArn) : call
@@ -36,8 +35,8 @@ const assuming = (roleArn: string): RefusedCall => ({
   allow: [`Allow sts:AssumeRole on ${roleArn}, and check its trust policy.`],
 })
 
-const wordsOfCause = ({ cause, signIn }: AwsFailure): FailureWords => {
-  const say = CAUSES[cause.reason] as (cause: FailureCause) => FailureWords
+const wordsOfCause = ({ cause, signIn }: AwsFailure): Said => {
+  const say = CAUSES[cause.reason] as (cause: FailureCause) => Said
   const [message, ...next] = say(cause)
   if (signIn === undefined) return [message, ...next]
   const { profile, roleArn } = signIn
@@ -90,7 +89,7 @@ const bypassProxy = ({ hostname }: HttpHost): Advice => ({
 const formatSetting = ({ setting }: NamedCaBundle): string =>
   setting === 'ca_bundle' ? "the profile's ca_bundle" : setting
 
-const unusableBundle = (caBundle: NamedCaBundle, why: string): FailureWords => [
+const unusableBundle = (caBundle: NamedCaBundle, why: string): Said => [
   `the CA bundle ${caBundle.file} ${why}`,
   `Correct ${formatSetting(caBundle)}, or remove it.`,
 ]

@@ -38,6 +38,7 @@ import {
   type RotationRows,
   type Row,
   type Rows,
+  type Said,
   type Say,
   type SayNotice,
   step,
@@ -116,7 +117,7 @@ const rotationRowOf = (problem: RotationProblem) =>
 const OUTSIDE = new Situation(null, NO_LINE)
 
 /** The message of a problem and its advice, without what a rotation would add. */
-export const wordsFor = (problem: Problem, situation = OUTSIDE): ReturnType<Nested> => {
+export const wordsFor = (problem: Problem, situation = OUTSIDE): Said => {
   const [message, ...next] = isRotationProblem(problem)
     ? sayOfRotation(problem, situation)
     : sayOf(problem)(problem, situation, nestedIn(situation))

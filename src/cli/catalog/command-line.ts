@@ -71,7 +71,6 @@ export const COMMAND_LINE_ROWS: Rows<CommandLineProblem> = {
         : `${command} needs ${formatList(options, 'or')}`,
       seeHelp(command),
     ],
-    'missing-flag': ({ command, flag }) => [`--${flag} is missing`, seeHelp(command)],
     'repeated-flag': ({ command, flag }) => [`--${flag} can be used only once`, seeHelp(command)],
     'switch-value': ({ command, flag }) => [
       `--${flag} takes no value`,

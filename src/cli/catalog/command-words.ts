@@ -1,6 +1,6 @@
 import { type AwsAccess, accountOf, type Identity } from '../../aws/access.js'
-import { type ClusterLocation, refOf, showClusterRef } from '../../clusters/cluster.js'
 import { shellWord } from '../../common/text.js'
+import { programPath } from '../../hsm/installed-config.js'
 
 /** Names an identity in a sentence. */
 export const formatIdentity = ({ profile, roleArn }: Identity): string =>
@@ -27,15 +27,6 @@ export const formatFlags = (flags: Record<string, string | null | undefined>): s
     .flatMap(([name, value]) => (value ? `--${name} ${shellWord(value)}` : []))
     .join(' ')
 
-/** Clusters as flags, the source first, for a command that can be pasted. */
-export const formatClusterFlags = (clusters: readonly ClusterLocation[]): string =>
-  clusters
-    .map(
-      (cluster, index) =>
-        `${index === 0 ? '--source' : '--destination'} ${shellWord(showClusterRef(refOf(cluster)))}`,
-    )
-    .join(' ')
-
 /** Advice for a cluster without HSMs that the settings don't list as cold. */
 export const LIST_AS_COLD =
   'If it\'s a standby, list it under "cold:" in lockstep.yaml, or with --cold, instead of as a destination.'
@@ -43,3 +34,18 @@ export const LIST_AS_COLD =
 /** Advice for text of a utility that lockstep doesn't know. */
 export const REPORT_DIALOG =
   "For a bug report, add --transcript transcript.txt to lockstep's command, and send that file."
+
+/** For more keys than this, the advice is a loop. */
+const MAX_KEY_COMMANDS = 3
+
+/** Returns the commands that run CloudHSM CLI once for each key. */
+export const commandsForKeys = (
+  keys: readonly { readonly reference: string }[],
+  argumentsFor: (reference: string) => string,
+): string[] => {
+  // AWS's package doesn't put it on the PATH.
+  const run = (key: string) => `${shellWord(programPath('cloudhsm-cli'))} ${argumentsFor(key)}`
+  const references = keys.map(({ reference }) => reference)
+  if (keys.length <= MAX_KEY_COMMANDS) return references.map(run)
+  return [`for key in ${references.join(' ')}; do ${run('$key')} || break; done`]
+}

@@ -15,6 +15,7 @@ import {
   needsPerson,
   type Rows,
   refused,
+  type Said,
   usage,
   warning,
 } from './row.js'
@@ -34,11 +35,7 @@ const EXPECTED = {
   keys: 'must have indented keys below it',
 }
 
-const wordsOfMistake = (
-  mistake: Mistake,
-  situation: Situation,
-  nested: Nested,
-): readonly [string, ...Advice[]] => {
+const wordsOfMistake = (mistake: Mistake, situation: Situation, nested: Nested): Said => {
   switch (mistake.kind) {
     case 'syntax':
       return ['invalid YAML', `${mistake.detail ?? 'A value that starts with * needs quotes'}.`]
@@ -78,7 +75,7 @@ const wordsOfMistake = (
 const unknownKey = (
   { key, similar }: Mistake & { kind: 'unknown-key' },
   { line }: Situation,
-): readonly [string, ...Advice[]] => {
+): Said => {
   if (key === null) return ['unknown key', 'A key needs a space after its colon.']
   if (key === 'json' || key in line.flagsOf('rotate start')) {
     return [`${key} can't be set in this file`, `Add --${key} to the command instead.`]

@@ -21,11 +21,9 @@ import { formatWarning, wordsFor } from './catalog.js'
 import { formatFault } from './file-faults.js'
 import { explainNetwork, formatConnections } from './network.js'
 import { formatProblems, problemAdvice } from './regions.js'
+import type { Words } from './row.js'
 import { formatPurpose } from './secrets.js'
 import { Situation } from './situation.js'
-
-/** The first line of the message names what was checked. It may continue "not checked: ". */
-type Words = readonly [message: string, ...next: Advice[]]
 
 interface Context {
   /** The ID of the check. */
@@ -34,6 +32,7 @@ interface Context {
   readonly start: CommandLine
 }
 
+/** The first line of the message names what was checked. It may continue "not checked: ". */
 type Table<F extends Fact> = {
   readonly [Code in F['code']]: (fact: F & { readonly code: Code }, context: Context) => Words
 }
@@ -52,7 +51,7 @@ const CAUGHT: Table<Caught> = {
       ('state' in problem && problem.state === 'without HSMs')
     return [
       `a rotation would stop on any host, with ${problem.code}\nReason: ${firstLine(message)}`,
-      ...(isSetting && first ? [first] : []),
+      isSetting && (first ?? false),
     ]
   },
   AWS_FAILED: ({ failure, identity }, { id }) => {

@@ -74,7 +74,7 @@ export const LOCKS_ROWS: Rows<LocksProblem> = {
     "The lock table doesn't answer, or denies access",
     ({ table, failure, access }, situation) => {
       const [message, ...advice] = wordsOfFailure(failure, {
-        ...(access && { access }),
+        access,
         allow: [
           'Allow dynamodb:GetItem and UpdateItem on the table, for the items of these clusters.',
         ],

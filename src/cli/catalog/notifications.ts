@@ -1,7 +1,4 @@
-import type {
-  NotificationsNotice,
-  NotificationsProblem,
-} from '../../common/problems/notifications.js'
+import type { DeliveryProblem, NotificationsNotice } from '../../common/problems/notifications.js'
 import type { Problem } from '../../common/problems/problem.js'
 import { refusalBehind } from '../../common/recorded-problems.js'
 import { renderNext, resolveAdvice } from '../error-report.js'
@@ -9,7 +6,7 @@ import { wordsOfFailure } from './aws-failures.js'
 import { adviceOnRefusal } from './refusals.js'
 import { type Notices, type Rows, refused } from './row.js'
 
-export const NOTIFICATIONS_ROWS: Rows<NotificationsProblem> = {
+export const NOTIFICATIONS_ROWS: Rows<DeliveryProblem> = {
   NOTIFY_FAILED: refused("A receiver can't be notified, which never stops a rotation", {
     command: ({ ending }) => [`the command ${ending}`],
     status: ({ status }) => [`it answered HTTP ${status}`],

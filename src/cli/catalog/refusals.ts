@@ -1,3 +1,4 @@
+import { parseResource } from '../../aws/access.js'
 import type { AwsCaller } from '../../common/problems/aws.js'
 import type { Refusal } from '../../common/problems/refusal.js'
 import { shellWord } from '../../common/text.js'
@@ -33,7 +34,11 @@ const CONDITION = "If that is allowed already, the request doesn't meet a Condit
 /** The key may be in another Region than the call, as that of a replica is. */
 const onKey = (text: string, action: string, { keyArn }: Refusal, call: RefusedCall): Advice => {
   if (keyArn === undefined) return `${text}, with "aws kms ${action}".`
-  const access = { profile: null, ...call.access, region: keyArn.split(':')[3] }
+  const access = {
+    profile: null,
+    ...call.access,
+    region: parseResource(keyArn).region ?? undefined,
+  }
   return awsCliAdvice(text, `kms ${action} --key-id ${keyArn}`, access)
 }
 

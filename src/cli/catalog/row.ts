@@ -9,11 +9,11 @@ import type { Situation } from './situation.js'
  */
 export type Words = readonly [message: string, ...next: (Advice | false)[]]
 
+/** The same without the advice that was dropped. */
+export type Said = readonly [message: string, ...next: Advice[]]
+
 /** Words a problem that is a fact of another one. By default, in the same situation. */
-export type Nested = (
-  problem: Problem,
-  situation?: Situation,
-) => readonly [message: string, ...next: Advice[]]
+export type Nested = (problem: Problem, situation?: Situation) => Said
 
 /** Words one problem. */
 export type Say<P> = (problem: P, situation: Situation, nested: Nested) => Words
@@ -54,7 +54,7 @@ export type Notices<N extends Notice> = {
 /** The words of a notice that is a warning. */
 export const warning = (...[message, ...advice]: Words): Warning => ({
   message,
-  next: resolveAdvice(advice.filter((next) => next !== false)),
+  next: resolveAdvice(advice),
 })
 
 const exitingWith =

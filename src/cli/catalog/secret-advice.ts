@@ -14,7 +14,7 @@ import { awsCliAdvice } from './command-words.js'
 import { ifLost, mayBeOutage } from './dr-advice.js'
 import type { RefusedCall } from './refusals.js'
 import { adviceOnRefusal } from './refusals.js'
-import type { Words } from './row.js'
+import type { Said, Words } from './row.js'
 import type { Situation } from './situation.js'
 
 /** Advice to run a command of the AWS CLI on a secret. */
@@ -50,7 +50,7 @@ const replicateTo = ({ region, kmsKeyId }: ReplicaRef): string => {
  * For a secret that has the store's name and doesn't follow it. Overwriting deletes its versions,
  * so a person must first see that it isn't the newer one.
  */
-export const copyIsSeparate = (copy: ReplicaRef): readonly [string, ...Advice[]] => {
+export const copyIsSeparate = (copy: ReplicaRef): Said => {
   const { secret, region } = copy
   const home = secret.access.region
   const there = { ...secret, id: idIn(region, secret.id), access: { ...secret.access, region } }
@@ -84,7 +84,7 @@ export const replaceReplica = (replica: ReplicaRef): readonly [Advice, Advice] =
 export const REPLICATION_CALL = { keyActions: 'kms:Decrypt, kms:Encrypt and kms:GenerateDataKey' }
 
 /** For a replica that AWS reports as failed. A new one fails too unless the cause is gone. */
-export const replicationFailed = (replica: ReplicaRef): readonly [string, ...Advice[]] => {
+export const replicationFailed = (replica: ReplicaRef): Said => {
   const { secret, region, error } = replica
   const headline = `replication of the secret ${secret.name} to ${region} has failed`
   const cures = adviceOnRefusal(error?.refusal, { ...REPLICATION_CALL, access: secret.access })

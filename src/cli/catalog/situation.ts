@@ -93,7 +93,11 @@ export class Situation {
     const { summary } = this
     if (summary?.ofAdmin || this.isRecovery) return false
     const isOpen = summary?.outcome === 'paused' || summary?.outcome === 'running'
-    return isOpen && summary.rollback.possible === true && this.retryCommand !== 'rotate rollback'
+    // If the record itself skips everything, the run stops before it knows, and nothing else helps.
+    const isStuck = this.problems[0]?.code === 'EVERYTHING_SKIPPED' && !this.has('skip')
+    return (
+      isOpen && (summary.rollback.possible ?? isStuck) && this.retryCommand !== 'rotate rollback'
+    )
   }
 
   /**

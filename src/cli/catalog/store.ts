@@ -400,9 +400,10 @@ export const STORE_ROWS: Rows<StoreProblem> = {
     formatWriteFault(path, fault),
     'Choose another file for --to.',
   ]),
-  FILE_EXISTS: refused('The file exists, and only `--force` replaces it', {
-    to: ({ path }) => [`${path} already exists`, { text: 'To replace it', flags: { force: true } }],
-  }),
+  FILE_EXISTS: refused('The file exists, and only `--force` replaces it', ({ path }) => [
+    `${path} already exists`,
+    { text: 'To replace it', flags: { force: true } },
+  ]),
 }
 
 export const STORE_NOTICES: Notices<StoreNotice> = {

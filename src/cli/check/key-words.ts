@@ -1,15 +1,13 @@
 import type { KeyFact, MissingKey, NamedKey } from '../../check/findings.js'
 import { groupBy } from '../../common/group-by.js'
 import { sameName, type UserKey, userName } from '../../common/hsm-user.js'
-import { counted, cutShort, shellWord } from '../../common/text.js'
-import { programPath } from '../../hsm/installed-config.js'
+import { counted, cutShort } from '../../common/text.js'
+import { commandsForKeys } from '../catalog/command-words.js'
 import { step } from '../catalog/row.js'
 import type { NextStep } from '../error-report.js'
 import { type Called, command, type Rows } from './row.js'
 
 const CONFIG = 'clones.cfg'
-/** For more keys of one owner and origin, the advice is a loop. */
-const MAX_COMMANDS = 3
 
 /**
  * Any user of the key chooses its label, and this one would end its quotes or hide what follows.
@@ -134,12 +132,9 @@ const storeGet = (user: UserKey, file: string, called: Called): string => {
 }
 
 /** @param keys of one origin */
-const replicateCommands = (keys: readonly [MissingKey, ...MissingKey[]], to: string): string[] => {
-  // AWS's package doesn't put it on the PATH.
-  const program = shellWord(programPath('cloudhsm-cli'))
-  const replicate = (key: string) =>
-    `${program} key replicate --filter key-reference=${key} --source-cluster-id ${keys[0].from} --destination-cluster-id ${to} --config ${CONFIG}`
-  const references = keys.map(({ reference }) => reference)
-  if (keys.length <= MAX_COMMANDS) return references.map(replicate)
-  return [`for key in ${references.join(' ')}; do ${replicate('$key')} || break; done`]
-}
+const replicateCommands = (keys: readonly [MissingKey, ...MissingKey[]], to: string): string[] =>
+  commandsForKeys(
+    keys,
+    (key) =>
+      `key replicate --filter key-reference=${key} --source-cluster-id ${keys[0].from} --destination-cluster-id ${to} --config ${CONFIG}`,
+  )

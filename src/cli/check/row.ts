@@ -1,16 +1,13 @@
 import type { Finding } from '../../check/findings.js'
 import type { Settings } from '../../family/settings.js'
+import type { Words } from '../catalog/row.js'
 import { type CommandLine, type FlagChanges, formatCommand } from '../command-line.js'
-import type { NextStep } from '../error-report.js'
 
 /** How the check of one family was called. */
 export interface Called {
   readonly line: CommandLine
   readonly settings: Settings
 }
-
-/** A message, whose first line is a fragment, and what to do. A step that is false is dropped. */
-export type Words = readonly [message: string, ...next: (NextStep | false)[]]
 
 /** The words of one finding. */
 export interface Row<F> {

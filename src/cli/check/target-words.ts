@@ -6,10 +6,10 @@ import { mayPass } from '../catalog/cluster-states.js'
 import { awsCliAdvice, LIST_AS_COLD } from '../catalog/command-words.js'
 import { ifLost, mayBeOutage } from '../catalog/dr-advice.js'
 import { problemAdvice } from '../catalog/regions.js'
-import { step } from '../catalog/row.js'
+import { step, type Words } from '../catalog/row.js'
 import { formatCommand } from '../command-line.js'
 import { type NextStep, resolveAdvice } from '../error-report.js'
-import { type Called, command, type Words } from './row.js'
+import { type Called, command } from './row.js'
 
 /**
  * The words for a cluster or an HSM that can't be used. A rotation only waits for it, but a check

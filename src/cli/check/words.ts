@@ -13,7 +13,7 @@ import { formatWarning, headlineOf } from '../catalog/catalog.js'
 import { awsCliAdvice, formatFlags } from '../catalog/command-words.js'
 import { toFailBack } from '../catalog/dr-advice.js'
 import { formatProblems, problemAdvice } from '../catalog/regions.js'
-import { step } from '../catalog/row.js'
+import { step, type Words } from '../catalog/row.js'
 import {
   addReplica,
   copyIsSeparate,
@@ -28,27 +28,23 @@ import {
 } from '../catalog/secret-shapes.js'
 import { formatTargets } from '../catalog/users.js'
 import { typedValues } from '../command-line.js'
-import { type NextStep, resolveAdvice } from '../error-report.js'
+import { type Advice, type NextStep, resolveAdvice } from '../error-report.js'
 import { formatAge } from './age.js'
 import type { WordedFinding } from './document.js'
 import { KEY_ROWS } from './key-words.js'
-import { type Called, CHECK_ONLY, command, type Row, type Rows, type Words } from './row.js'
+import { type Called, CHECK_ONLY, command, type Row, type Rows } from './row.js'
 import { wordsOfTarget } from './target-words.js'
 
 type OwnCode = Exclude<Fact['code'], 'PROBLEM' | 'NOTICE'>
 
-const unlessItCatchesUp = (copy: ReplicaRef, called: Called): readonly NextStep[] => {
+const unlessItCatchesUp = (copy: ReplicaRef, called: Called): readonly Advice[] => {
   const again = step(
     'AWS usually catches up within seconds, so check again',
     command(called, 'check'),
   )
   // The primary can differ from itself only for a moment.
   if (copy.region === copy.secret.access.region) return [again]
-  return [
-    again,
-    step('If it stays that way, replace the replica.'),
-    ...resolveAdvice(replaceReplica(copy)),
-  ]
+  return [again, step('If it stays that way, replace the replica.'), ...replaceReplica(copy)]
 }
 
 /** Without a store, only a new rotation can give every HSM one password. */
@@ -154,7 +150,7 @@ export const FINDING_ROWS: Rows<OwnCode> = {
     meaning: "AWS didn't list the backups of a Region",
     say: ({ region, problem }, called) => [
       `can't list the backups in ${region}\n${formatProblems([problem]).join('\n')}`,
-      ...resolveAdvice(problemAdvice([problem])),
+      ...problemAdvice([problem]),
       step(
         'To see the permissions that it needs',
         command(called, 'doctor', { 'print-policy': true }),
@@ -345,25 +341,19 @@ export const FINDING_ROWS: Rows<OwnCode> = {
   COPY_SEPARATE: {
     meaning: 'A Region has another secret of the same name, instead of a replica',
     why: ({ region }) => `the secret in ${region} isn't a replica`,
-    say: ({ copy }) => {
-      const [message, ...advice] = copyIsSeparate(copy)
-      return [message, ...resolveAdvice(advice)]
-    },
+    say: ({ copy }) => copyIsSeparate(copy),
   },
   REPLICA_FAILED: {
     meaning: 'AWS has stopped replicating the secret to a Region',
     why: ({ region }) => `replication to ${region} failed`,
-    say: ({ copy }) => {
-      const [message, ...advice] = replicationFailed(copy)
-      return [message, ...resolveAdvice(advice)]
-    },
+    say: ({ copy }) => replicationFailed(copy),
   },
   NO_REPLICA: {
     meaning: 'A Region of the family has no replica of the secret',
     why: ({ copy }) => `no replica in ${copy.region}`,
     say: ({ copy }) => [
       `${copy.secret.name} has no replica in ${copy.region}`,
-      ...resolveAdvice([addReplica(copy, "Add one, or it can't be read without the primary")]),
+      addReplica(copy, "Add one, or it can't be read without the primary"),
     ],
   },
   PASSWORD_DUE: {
@@ -467,7 +457,7 @@ const rowOf = (code: OwnCode) => FINDING_ROWS[code] as Row<Finding>
 export const wordFinding = (finding: Finding, called: Called): WordedFinding => {
   const { severity, region } = finding
   const worded = (code: string, [message, ...steps]: Words): WordedFinding => {
-    return { code, severity, region, message, next: steps.filter((next) => next !== false) }
+    return { code, severity, region, message, next: resolveAdvice(steps) }
   }
   if (finding.code === 'NOTICE')
     return worded(finding.notice.code, [formatWarning(finding.notice, called.line)])

@@ -119,12 +119,12 @@ export class RunFollower extends Follower {
 
   protected exitNow(): never {
     if (this.#document !== null) return this.exitWith(this.#document)
-    const [screen, state] = [this.output, this.state]
+    const { output, state } = this
     this.display.release()
     if (state === null) return this.exitUnchanged()
     const summary = summarizeInterrupted(state)
-    this.listeners.endNow(documentOf(summary, screen.line), exitCodeOfRotation(summary))
-    return this.exitWith(showRotation(screen, summary, this.settings))
+    this.listeners.endNow(documentOf(summary, output.line), exitCodeOfRotation(summary))
+    return this.exitWith(showRotation(output, summary, this.settings))
   }
 }
 

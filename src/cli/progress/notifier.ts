@@ -58,12 +58,13 @@ export class Notifier {
 
   onEvent({ event }: Entry, state: RotationState): void {
     const document = () => forOthers(documentOf(summarize(state, true), this.line))
-    // The flags don't show the profiles that a rotation began with.
-    if (event.type === 'run')
+    if (event.type === 'run') {
+      // The flags don't show the profiles that a rotation began with.
       this.#isSimulator ||= event.invocation.locations.clusters.some(
         ({ isSimulator }) => isSimulator,
       )
-    if (event.type === 'run') this.#ownsRecord = false
+      this.#ownsRecord = false
+    }
     if (event.type === 'record' && !this.#ownsRecord) {
       this.#ownsRecord = true
       const beginnings = state.record.repair ? REPAIR_BEGINNINGS : BEGINNINGS

@@ -1,3 +1,4 @@
+import { accountOf } from '../../aws/access.js'
 import { activeHsms, type Cluster, isDeleted, originalFirst } from '../../clusters/cluster.js'
 import type { Discovery } from '../../clusters/discovery/discovery.js'
 import { isGap, unansweredIn } from '../../clusters/discovery/region-problems.js'
@@ -96,7 +97,7 @@ const remarksOn = (cluster: Cluster, verbose: boolean): string[] => {
     ...[...otherTypes].map((type) => `partly ${type}`),
     verbose && mode,
     profile && `profile ${profile}`,
-    roleArn && `account ${roleArn.split(':')[4]}`,
+    roleArn && `account ${accountOf(roleArn)}`,
   ].filter((remark) => typeof remark === 'string')
 }
 

@@ -1,3 +1,4 @@
+import { secretNameOf } from '../../aws/access.js'
 import { type AwsLocations, formatAccount } from '../../aws/location.js'
 import { groupBy } from '../../common/group-by.js'
 import { formatUsers } from '../../common/hsm-user.js'
@@ -233,7 +234,7 @@ const placesOf = ({ locations, store }: PlanContext): Facts => {
   const { store: secret, lock } = locations
   const file = /^file:(.*)/s.exec(store)?.[1]
   // The next line has the Region and the account, with which an ARN is wider than the screen.
-  const name = store.replace(/^secretsmanager:arn:.*?:secret:/, 'secretsmanager:')
+  const name = store.replace(/(?<=^secretsmanager:).*/, secretNameOf)
   // Without a store there is no family, whose settings might have a lock.
   const withoutLock =
     store === '' ? [] : ['this host only: another host could rotate at the same time']
@@ -245,8 +246,8 @@ const placesOf = ({ locations, store }: PlanContext): Facts => {
     ),
     Passwords:
       file === undefined
-        ? [name, secret && `in ${secret.region}, account ${formatAccount(secret)}`].flatMap(
-            (line) => line || [],
+        ? [name, secret ? `in ${secret.region}, account ${formatAccount(secret)}` : ''].filter(
+            Boolean,
           )
         : [`only on this host, back it up: ${file}`],
     Lock: lock === null ? withoutLock : [`dynamodb:${lock.table}, account ${formatAccount(lock)}`],

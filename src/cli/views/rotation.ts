@@ -375,6 +375,7 @@ const formatSilent = (silent: number, hsms: number, isPast: boolean): readonly s
 }
 
 const lastLogin = (rows: readonly HsmUserRow[]): string => {
-  const at = rows.flatMap(({ verifiedAt }) => verifiedAt ?? []).sort()
-  return at.length === 0 ? '' : paint('detail', formatTime(at.at(-1) as string))
+  const times = rows.map(({ verifiedAt }) => verifiedAt).filter((at) => at !== null)
+  const last = times.sort().at(-1)
+  return last === undefined ? '' : paint('detail', formatTime(last))
 }

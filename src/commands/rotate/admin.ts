@@ -1,4 +1,5 @@
 import { Flags } from '@oclif/core'
+import { RUN_EXIT_CODES } from '../../cli/exit-codes.js'
 import { FamilyCommand } from '../../cli/family-command.js'
 import * as shared from '../../cli/flags.js'
 import { RunFollower } from '../../cli/progress/follow-run.js'
@@ -15,13 +16,7 @@ export default class RotateAdmin extends FamilyCommand {
   static override summary = "Change the admin's password, through a second admin."
   static override description =
     "The two change each other's password. Asks first. If it stops, run it again."
-  static exitCodes = {
-    0: 'done',
-    3: 'nothing changed',
-    4: 'paused',
-    5: 'in use',
-    6: 'done with issues',
-  }
+  static exitCodes = RUN_EXIT_CODES
   static override examples = [
     'lockstep rotate admin payments',
     'lockstep rotate admin payments --dry-run',
@@ -44,10 +39,7 @@ export default class RotateAdmin extends FamilyCommand {
       helpValue: 'HSM|CLUSTER|REGION',
       helpGroup: 'failures',
     }),
-    'discard-pending': Flags.boolean({
-      summary: "Replace a rotation that can't be continued",
-      helpGroup: 'failures',
-    }),
+    ...shared.discardFlag,
   }
 
   async run() {

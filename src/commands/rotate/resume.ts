@@ -1,3 +1,4 @@
+import { RUN_EXIT_CODES } from '../../cli/exit-codes.js'
 import { FamilyCommand } from '../../cli/family-command.js'
 import * as shared from '../../cli/flags.js'
 import { RunFollower } from '../../cli/progress/follow-run.js'
@@ -5,13 +6,7 @@ import { RunFollower } from '../../cli/progress/follow-run.js'
 export default class RotateResume extends FamilyCommand {
   static override summary = 'Continue a rotation or repair that has stopped, on any host.'
   static override description = 'If a rollback has started, it continues the rollback.'
-  static exitCodes = {
-    0: 'done',
-    3: 'no rotation',
-    4: 'paused',
-    5: 'in use',
-    6: 'done with issues',
-  }
+  static exitCodes = { ...RUN_EXIT_CODES, 3: 'no rotation' }
   static override examples = [
     'lockstep rotate resume payments',
     'lockstep rotate resume payments --skip eu-west-1',

@@ -1,4 +1,5 @@
 import { Args, Flags } from '@oclif/core'
+import { RUN_EXIT_CODES } from '../../cli/exit-codes.js'
 import { FamilyCommand } from '../../cli/family-command.js'
 import * as shared from '../../cli/flags.js'
 import { rotateFleet } from '../../cli/fleet/rotate-fleet.js'
@@ -12,13 +13,7 @@ export default class RotateStart extends FamilyCommand {
   static override summary = 'Change the password of HSM users on every HSM of cloned clusters.'
   static override description =
     'Runs all checks, shows the plan and asks before it changes anything.'
-  static exitCodes = {
-    0: 'done',
-    3: 'nothing changed',
-    4: 'paused',
-    5: 'in use',
-    6: 'done with issues',
-  }
+  static exitCodes = RUN_EXIT_CODES
   static override examples = ['lockstep rotate start payments --current-password prompt']
   static override args = {
     family: Args.string({
@@ -76,10 +71,7 @@ export default class RotateStart extends FamilyCommand {
       summary: "Continue even if you won't be able to roll back",
       helpGroup: 'failures',
     }),
-    'discard-pending': Flags.boolean({
-      summary: "Replace a rotation that can't be resumed or rolled back",
-      helpGroup: 'failures',
-    }),
+    ...shared.discardFlag,
   }
 
   async run() {

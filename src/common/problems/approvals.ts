@@ -1,4 +1,4 @@
-import type { ClusterId, RegionName } from '../ids.js'
+import type { ClusterInRegion } from './clusters.js'
 import type { FileFault } from './host.js'
 
 /** A signer failed, or what it returned isn't its signature of this request. */
@@ -11,21 +11,16 @@ export type SignerProblem = { code: 'SIGNER_FAILED' } & (
   | { reason: 'misnamed'; name: string; signers: readonly string[] }
 )
 
-interface Cluster {
-  readonly clusterId: ClusterId
-  readonly region: RegionName
-}
-
 /**
  * Why signatures are missing. A rotation keeps the words for it as the `detail` of its own
  * `NOT_APPROVED`. `request` is the first sentence of `REQUEST.txt`.
  */
 export type NotApprovedProblem = { code: 'NOT_APPROVED' } & (
-  | { reason: 'too-few'; cluster: Cluster; needed: number; named: number }
-  | { reason: 'approvals-late'; cluster: Cluster; needed: number; waitMs: number }
-  | { reason: 'mfa-late'; cluster: Cluster; name: string; waitMs: number }
+  | { reason: 'too-few'; cluster: ClusterInRegion; needed: number; named: number }
+  | { reason: 'approvals-late'; cluster: ClusterInRegion; needed: number; waitMs: number }
+  | { reason: 'mfa-late'; cluster: ClusterInRegion; name: string; waitMs: number }
   /** `detail` is the utility's message. */
-  | { reason: 'rejected'; cluster: Cluster; names: readonly string[]; detail: string }
+  | { reason: 'rejected'; cluster: ClusterInRegion; names: readonly string[]; detail: string }
   | { reason: 'interrupted'; request: string }
   | { reason: 'signers-failed'; request: string; rejections: readonly string[] }
 )

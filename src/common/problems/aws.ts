@@ -15,7 +15,6 @@ export type ValueOrigin = { readonly setting: string } | { readonly source: stri
 export type AwsProblem =
   /** `text` is null if it may be a misplaced password. */
   | { code: 'BAD_REGION'; text: string | null; origin: ValueOrigin }
-  /** The URL is without its login. */
   | { code: 'BAD_ENDPOINT_URL' }
   | { code: 'REGION_UNKNOWN'; secretId: string }
   | { code: 'ACCOUNTS_UNREADABLE'; file: string; fault: FileFault }

@@ -1,13 +1,9 @@
-import type { ClusterId, HsmId, RegionName } from '../ids.js'
+import type { HsmId } from '../ids.js'
+import type { ClusterInRegion } from './clusters.js'
 import type { FileFault } from './host.js'
 
-interface Cluster {
-  readonly clusterId: ClusterId
-  readonly region: RegionName
-}
-
 /** An HSM that a client config can't list. If its state is `ACTIVE`, it has no address yet. */
-export interface InactiveHsm extends Cluster {
+export interface InactiveHsm extends ClusterInRegion {
   readonly hsmId: HsmId
   readonly state: string
 }
@@ -28,12 +24,12 @@ export type ClientConfigProblem =
       variable: string
     }
   /** If the state is `ACTIVE`, no HSM is. */
-  | { code: 'CLUSTER_NOT_ACTIVE'; reason: 'config'; cluster: Cluster; state: string }
+  | { code: 'CLUSTER_NOT_ACTIVE'; reason: 'config'; cluster: ClusterInRegion; state: string }
   | { code: 'HSM_NOT_ACTIVE'; reason: 'config'; hsms: readonly InactiveHsm[] }
 
 /** The notices of the utilities' config files. */
 export type ClientConfigNotice =
-  | { code: 'CONFIG_LACKS_CLONE'; cluster: Cluster }
+  | { code: 'CONFIG_LACKS_CLONE'; cluster: ClusterInRegion }
   | { code: 'CONFIG_LACKS_HSM'; hsm: InactiveHsm }
   /** An entry of the file needs no ID, so `address` is that of its first server. */
   | { code: 'CONFIG_HAS_OTHER_CLUSTER'; clusterId: string | null; address: string | null }

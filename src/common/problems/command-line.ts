@@ -24,7 +24,7 @@ export type Mistake =
   | { reason: 'unknown-flag'; command: string; similar: string | null; place: number }
   | { reason: 'stray-argument'; command: string; argument: string | null }
   | { reason: 'wrong-argument'; command: string; argument: string; options: readonly string[] }
-  | { reason: 'missing-flag' | 'repeated-flag' | 'switch-value'; command: string; flag: string }
+  | { reason: 'repeated-flag' | 'switch-value'; command: string; flag: string }
   | { reason: 'missing-value' | 'wrong-value'; command: string; flag: string; takes: FlagValue }
   | { reason: 'exclusive-flags' | 'dependent-flag'; command: string; flag: string; other: string }
   | { reason: 'unparsable'; command: string }

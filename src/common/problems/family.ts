@@ -4,9 +4,9 @@ import type { Owner } from '../owner.js'
 import type { FileFault } from './host.js'
 
 /** Something wrong in `lockstep.yaml`. It never has a value, which may be a password. */
-export type FileMistake<Nested> = {
-  line: number
-} /** `detail` is the YAML parser's. It's null for a value that starts with `*`. */ & (
+export type FileMistake<Nested> = { line: number } & (
+  | { kind: 'overlap'; family: string; other: string; clusterId: ClusterId }
+  /** `detail` is the YAML parser's. It's null for a value that starts with `*`. */
   | { kind: 'syntax'; detail: string | null }
   /** `key` is null if it may contain a password. */
   | { kind: 'unknown-key'; key: string | null; similar: string | null }
@@ -16,7 +16,6 @@ export type FileMistake<Nested> = {
   | { kind: 'wrong-choice'; key: string; choices: readonly string[] }
   | { kind: 'too-small' | 'too-big'; key: string; limit: number }
   | ({ kind: 'wrong-value' } & Nested)
-  | { kind: 'overlap'; family: string; other: string; clusterId: ClusterId }
 )
 
 /** The problems of `lockstep.yaml` and of a family's actions. `Nested` holds another `problem`. */

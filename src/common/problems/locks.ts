@@ -25,7 +25,7 @@ export interface TableItems {
 /** A call to the lock table failed. */
 export type LockTableProblem =
   | { code: 'LOCK_TABLE'; reason: 'missing' | 'wrong-key'; table: string; access: AwsCaller }
-  | { code: 'LOCK_UNREACHABLE'; table: string; failure: AwsFailure; access?: AwsCaller }
+  | { code: 'LOCK_UNREACHABLE'; table: string; failure: AwsFailure; access: AwsCaller }
 
 /** The problems of locks, and of the counts of failed logins. A `table` is `REGION/TABLE`. */
 export type LocksProblem =

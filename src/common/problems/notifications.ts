@@ -8,9 +8,6 @@ export type DeliveryProblem = { code: 'NOTIFY_FAILED' } & (
   | { reason: 'request'; failure: AwsFailure }
 )
 
-/** The problems of notifications. */
-export type NotificationsProblem = DeliveryProblem
-
 /** The notices of notifications. `receiver` is its name, which has no secret. */
 export type NotificationsNotice<Problem> =
   | { code: 'RECEIVER_SKIPPED'; receiver: string; problem: Problem }

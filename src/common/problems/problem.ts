@@ -10,7 +10,7 @@ import type { HostProblem } from './host.js'
 import type { HsmProblem } from './hsm.js'
 import type { JournalNotice, JournalProblem } from './journal.js'
 import type { LocksNotice, LocksProblem } from './locks.js'
-import type { NotificationsNotice, NotificationsProblem } from './notifications.js'
+import type { DeliveryProblem, NotificationsNotice } from './notifications.js'
 import type { QuestionsProblem } from './questions.js'
 import type { ReportProblem } from './report.js'
 import type { RotationProblem } from './rotation.js'
@@ -33,7 +33,7 @@ export type GeneralProblem =
   | HsmProblem
   | JournalProblem
   | LocksProblem
-  | NotificationsProblem
+  | DeliveryProblem
   | QuestionsProblem
   | ReportProblem
   | SecretsProblem

@@ -129,11 +129,10 @@ type CopyProblem =
       clusterId: ClusterId
     }
   | { code: 'NOT_IN_STORE'; reason: 'no-candidate'; clusterId: ClusterId; count: number }
-  /** `shown` is the value up to where a secret might begin. */
   | { code: 'TO_MALFORMED' }
   | { code: 'TO_COMMAND'; detail: string }
   | { code: 'TO_UNWRITABLE'; path: string; fault: FileFault }
-  | { code: 'FILE_EXISTS'; reason: 'to'; path: string }
+  | { code: 'FILE_EXISTS'; path: string }
 
 /** Says whether a problem is about `adminStore` instead of `store`. */
 export interface WhichStore {

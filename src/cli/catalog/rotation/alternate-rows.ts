@@ -1,16 +1,13 @@
 import { groupBy } from '../../../common/group-by.js'
 import { sameName, userName } from '../../../common/hsm-user.js'
 import type { AlternateProblem, UnsharedKey } from '../../../common/problems/rotation.js'
-import { counted, cutShort, shellWord } from '../../../common/text.js'
-import { programPath } from '../../../hsm/installed-config.js'
+import { counted, cutShort } from '../../../common/text.js'
 import { formatWhere } from '../../../hsm/target.js'
 import type { NextStep } from '../../error-report.js'
+import { commandsForKeys } from '../command-words.js'
 import { type RotationRows, step } from '../row.js'
 import type { Situation } from '../situation.js'
 import { storeGet } from '../store-get.js'
-
-/** For more keys of one owner and cluster, the advice is a loop. */
-const MAX_COMMANDS = 3
 
 const keyProblemsOf = ({ problems }: Situation) =>
   problems.filter((problem) => problem.code === 'KEYS_NOT_SHARED')
@@ -37,13 +34,11 @@ const logInAs = (owner: string, { summary, line }: Situation): NextStep => {
 /** @param keys of one cluster, one owner and one user to share with */
 const shareCommands = (keys: readonly [Located, ...Located[]]): readonly string[] => {
   const [{ clusterId, shareWith }] = keys
-  // AWS's package doesn't put it on the PATH.
-  const program = shellWord(programPath('cloudhsm-cli'))
-  const share = (key: string) =>
-    `${program} key share --cluster-id ${clusterId} --filter key-reference=${key} --username ${shareWith} --role crypto-user`
-  const references = keys.map(({ reference }) => reference)
-  if (keys.length <= MAX_COMMANDS) return references.map(share)
-  return [`for key in ${references.join(' ')}; do ${share('$key')} || break; done`]
+  return commandsForKeys(
+    keys,
+    (key) =>
+      `key share --cluster-id ${clusterId} --filter key-reference=${key} --username ${shareWith} --role crypto-user`,
+  )
 }
 
 type Located = UnsharedKey & { readonly clusterId: string }

@@ -76,14 +76,6 @@ export const RUN_ROWS: RotationRows<Exclude<RunProblem, { code: 'EXTERNAL' }>> =
       situation.hasBegun || situation.has('skip') || !situation.summary?.cold.length
         ? step('Run without --skip', situation.retryReplacing({ skip: false }))
         : step('Start a cold cluster, then run', situation.retryReplacing()),
-      // The record itself may skip them all.
-      ...(situation.hasBegun &&
-      !situation.has('skip') &&
-      !situation.offersRollback &&
-      !situation.isRecovery &&
-      !situation.summary?.ofAdmin
-        ? [step('Or roll back', situation.onRotation('rotate rollback'))]
-        : []),
     ],
   },
   CONFIRMATION_REQUIRED: {

@@ -1,4 +1,5 @@
 import { arnIn } from '../../../aws/access.js'
+import { userKey } from '../../../common/hsm-user.js'
 import { formatDay, formatList, shellWord } from '../../../common/text.js'
 import { regionsUsedBy } from '../../../family/members.js'
 import { notifiesOnlyIn } from '../../../notifications/notify-form.js'
@@ -20,7 +21,7 @@ import {
 const BLANK = '\\_'.repeat(20)
 
 const rolesOf = ({ clusters }: Page): readonly string[] => [
-  ...new Set(clusters.flatMap(({ roleArn }) => roleArn ?? [])),
+  ...new Set(clusters.map(({ roleArn }) => roleArn).filter((arn) => arn !== null)),
 ]
 
 /** The page for an operator who has nothing else, as Markdown. The most urgent task comes first. */
@@ -165,7 +166,7 @@ const leak = (page: Page): Paragraphs => {
           'Copy the new password into a file:',
           ...owners.map((user) =>
             lockstep(page, 'store get', {
-              ...(user && { user: `${user.type}:${user.name}` }),
+              ...(user && { user: userKey(user) }),
               to: `file:${fileOf(user)}`,
               force: true,
             }),
