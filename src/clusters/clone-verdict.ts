@@ -5,57 +5,28 @@ import { type Cluster, inRegion, isDeleted } from './cluster.js'
 import type { Discovery } from './discovery/discovery.js'
 import { groupByCause, isGap } from './discovery/region-problems.js'
 import { backupLookup, originOf } from './lineage/backup.js'
-import { type Certainty, type CloneEvidence, contradiction, familyOf } from './lineage/group.js'
+import { contradiction, familyOf } from './lineage/group.js'
 
-/** Whether two clusters are clones, and why. */
-export interface CloneVerdict {
-  readonly verdict: 'not-a-clone' | 'unknown' | 'probably-clone' | 'clone'
-  readonly certainty: Certainty
-  readonly evidence: readonly CloneEvidence[]
-  /** Why the verdict isn't certain. */
-  readonly doubts: readonly CloneDoubt[]
-}
+const conflictsOf = ({ conflicts }: Discovery, pair: readonly Cluster[]): CloneDoubt[] =>
+  conflicts
+    .filter(({ clusterIds }) => pair.every(({ clusterId }) => clusterIds.includes(clusterId)))
+    .map(({ link, against }) => ({ reason: 'conflict', link, against }))
 
-/**
- * `not-a-clone` needs different certificates or modes, or two clusters that weren't created from a
- * backup.
- */
-export const judgePair = (discovery: Discovery, a: Cluster, b: Cluster): CloneVerdict => {
-  const isPair = ({ clusterIds }: Pick<CloneEvidence, 'clusterIds'>) =>
-    clusterIds.includes(a.clusterId) && clusterIds.includes(b.clusterId)
-  const conflicts = discovery.conflicts
-    .filter(isPair)
-    .map(({ link, against }): CloneDoubt => ({ reason: 'conflict', link, against }))
-  const against = contradiction(a, b)
-  if (against !== null)
-    return { verdict: 'not-a-clone', certainty: 4, evidence: [against], doubts: conflicts }
-
-  const noCertificate = [a, b]
-    .filter(({ certificateFingerprint }) => certificateFingerprint === null)
-    .map(({ clusterId }): CloneDoubt => ({ reason: 'no-certificate', clusterId }))
-  const family = familyOf(discovery, a.clusterId)
-  if (family?.clusterIds.includes(b.clusterId)) {
-    const direct = family.evidence.filter(isPair)
-    const certainty = direct[0]?.certainty ?? 2
-    if (certainty > 2) return { verdict: 'clone', certainty, evidence: direct, doubts: [] }
-    // Without direct evidence, other clones link the two.
-    const evidence = direct.length > 0 ? direct : family.evidence
-    return { verdict: 'probably-clone', certainty, evidence, doubts: noCertificate }
-  }
-
+/** Says why AWS shows neither that two clusters are clones nor that they aren't. */
+const doubtsAbout = (discovery: Discovery, pair: readonly Cluster[]): CloneDoubt[] => {
+  const doubts = [
+    ...conflictsOf(discovery, pair),
+    ...pair
+      .filter(({ certificateFingerprint }) => certificateFingerprint === null)
+      .map(({ clusterId }): CloneDoubt => ({ reason: 'no-certificate', clusterId })),
+    ...pair.flatMap((cluster) => originDoubts(discovery, cluster)),
+  ]
   const gaps = groupByCause(discovery.problems.filter(isGap)).map(
     (problems): CloneDoubt => ({ reason: 'unanswered', problems }),
   )
-  const doubts = [
-    ...conflicts,
-    ...noCertificate,
-    ...[a, b].flatMap((cluster) => originDoubts(discovery, cluster)),
-  ]
-  if (a.sourceBackupId === null && b.sourceBackupId === null && gaps.length === 0) {
-    const reason: CloneDoubt = { reason: 'no-backups' }
-    return { verdict: 'not-a-clone', certainty: 3, evidence: [], doubts: [reason, ...doubts] }
-  }
-  return { verdict: 'unknown', certainty: 0, evidence: [], doubts: [...doubts, ...gaps] }
+  if (gaps.length === 0 && pair.every(({ sourceBackupId }) => sourceBackupId === null))
+    return [{ reason: 'no-backups' }, ...doubts]
+  return [...doubts, ...gaps]
 }
 
 const originDoubts = ({ clusters, backups }: Discovery, cluster: Cluster): CloneDoubt[] => {
@@ -81,14 +52,17 @@ export const checkClones = (
 ): readonly ClustersNotice[] =>
   others.flatMap((other): ClustersNotice[] => {
     if (source === undefined) return []
-    const { verdict, certainty, evidence, doubts } = judgePair(discovery, source, other)
-    if (verdict === 'clone' || verdict === 'probably-clone') return []
     const pair = [source, other]
     const clusterIds = [source.clusterId, other.clusterId] as const
-    const facts = evidence.map(({ fact }) => fact)
-    if (certainty === 4) throw new LockstepError({ code: 'NOT_A_CLONE', clusterIds, facts, doubts })
+    const against = contradiction(source, other)
+    if (against !== null) {
+      const doubts = conflictsOf(discovery, pair)
+      throw new LockstepError({ code: 'NOT_A_CLONE', clusterIds, facts: [against.fact], doubts })
+    }
+    if (familyOf(discovery, source.clusterId)?.clusterIds.includes(other.clusterId)) return []
+    const doubts = doubtsAbout(discovery, pair)
     if (unverified === 'refuse')
-      throw new LockstepError({ code: 'CLONE_NOT_VERIFIED', clusterIds, facts, doubts })
+      throw new LockstepError({ code: 'CLONE_NOT_VERIFIED', clusterIds, facts: [], doubts })
     return [{ code: 'CLONES_UNVERIFIED', clusters: pair.map(inRegion), doubts }]
   })
 

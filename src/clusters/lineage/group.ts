@@ -3,17 +3,12 @@ import type { CloneFact } from '../../common/problems/clusters.js'
 import type { Cluster } from '../cluster.js'
 import { type BackupRecord, backupLookup, type Origin, originOf } from './backup.js'
 
-/**
- * 4: AWS shows it now. 3: it depends on a deleted cluster. 2: inferred. 0:
- * unknown.
- */
-export type Certainty = 0 | 2 | 3 | 4
-
 /** Why two clusters are clones, or why they can't be. */
 export interface CloneEvidence {
   /** Sorted. */
   readonly clusterIds: readonly [ClusterId, ClusterId]
-  readonly certainty: Certainty
+  /** With 4, AWS shows it now. With 3, it depends on a deleted cluster. With 2, it's inferred. */
+  readonly certainty: 2 | 3 | 4
   readonly fact: CloneFact
 }
 

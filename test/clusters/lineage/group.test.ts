@@ -1,6 +1,5 @@
 import { expect, test } from '@jest/globals'
 import fc from 'fast-check'
-import { judgePair } from '../../../src/clusters/clone-verdict.js'
 import type { Cluster } from '../../../src/clusters/cluster.js'
 import { groupDiscovery } from '../../../src/clusters/discovery/discovery.js'
 import type { BackupRecord } from '../../../src/clusters/lineage/backup.js'
@@ -84,31 +83,6 @@ test("the order of the answers doesn't change the families", () => {
     fc.property(found, ({ clusters, backups }) => {
       const reversed = { clusters: [...clusters].reverse(), backups: [...backups].reverse() }
       expect(grouped(reversed).families).toEqual(grouped({ clusters, backups }).families)
-    }),
-  )
-})
-
-test('two clusters get the same verdict in either order, and are clones only inside one family', () => {
-  fc.assert(
-    fc.property(found, (answer) => {
-      const discovery = grouped(answer)
-      for (const a of answer.clusters) {
-        for (const b of answer.clusters) {
-          if (a === b) continue
-          const verdict = judgePair(discovery, a, b)
-          expect(judgePair(discovery, b, a)).toMatchObject({
-            verdict: verdict.verdict,
-            certainty: verdict.certainty,
-          })
-          const together = discovery.families.some(
-            ({ clusterIds }) =>
-              clusterIds.includes(a.clusterId) && clusterIds.includes(b.clusterId),
-          )
-          expect(verdict.verdict.endsWith('clone') && verdict.verdict !== 'not-a-clone').toBe(
-            together,
-          )
-        }
-      }
     }),
   )
 })
