@@ -21,7 +21,7 @@ export const HSM_SWITCHES = {
 }
 
 /** These switches change AWS's APIs. */
-export const AWS_SWITCHES = {
+const AWS_SWITCHES = {
   posesAsAws: z.boolean().default(false),
   secretVersionsOverQuota: z.enum(['keep', 'refuse']).default('keep'),
   replicasHaveUnlabeled: z.boolean().default(false),
@@ -61,7 +61,7 @@ export const CLI_SWITCHES = {
   cliConfigOption: z.boolean().default(true),
   cliConfigInHelp: z.boolean().default(false),
   cliLineEditor: z.enum(['plain', 'asks-cursor']).default('plain'),
-  cliTwoLoginsPrompt: z.enum(['default', 'both']).default('default'),
+  cliTwoLoginsPrompt: z.enum(['both', 'default']).default('both'),
   cliSerialNumbers: z.enum(['distinct', 'equal']).default('distinct'),
   cliWrongPasswordCounts: z.enum(['every-hsm', 'one-hsm']).default('every-hsm'),
   cliDiscovery: z.boolean().default(true),

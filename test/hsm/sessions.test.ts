@@ -49,7 +49,7 @@ const VARIANTS = {
     {},
     {
       cliLineEditor: 'asks-cursor',
-      cliTwoLoginsPrompt: 'both',
+      cliTwoLoginsPrompt: 'default',
       cliSerialNumbers: 'equal',
       cliWrongPasswordCounts: 'one-hsm',
       cliLogNoise: 1,

@@ -111,8 +111,7 @@ const PACKAGED_CONFIG = {
 /** The real program answers these at once, so the script does too, without starting Node. */
 const quickAnswers = (settings: Settings): string => {
   const cases = ['--version', '--help'].map(
-    (line) =>
-      `${shellQuote(line)}) printf %s ${shellQuote(helpOrVersion(line.split(' '), settings))}; exit ;;`,
+    (option) => `${option}) printf %s ${shellQuote(helpOrVersion([option], settings))}; exit ;;`,
   )
   return `case "$*" in\n${cases.join('\n')}\nesac\n`
 }

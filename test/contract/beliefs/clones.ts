@@ -34,12 +34,12 @@ const NO_OVERWRITE = "`user replicate` doesn't overwrite any password"
 /** These are about `user replicate`. */
 export const CLONE_BELIEFS: readonly Belief<ClusterLab>[] = [
   {
-    name: 'With two logins, the prompt shows only one',
+    name: 'With two logins, the prompt shows both',
     switch: 'cliTwoLoginsPrompt',
     holds: async (lab) => {
       const { admin } = await prepareReplication(lab)
       const prompt = admin.driver.lastOutput().split('\n').at(-1) ?? ''
-      return lab.clusters.filter(({ clusterId }) => prompt.includes(clusterId)).length === 1
+      return lab.clusters.filter(({ clusterId }) => prompt.includes(clusterId)).length === 2
     },
   },
   {

@@ -63,11 +63,11 @@ describe('interactive mode', () => {
     }
   })
 
-  test('user replicate works after a login to both clusters, and the prompt shows the default one', async () => {
+  test('user replicate works after a login to both clusters, and the prompt shows both', async () => {
     const session = await cli.open('--cluster-id', A)
     await session.run(`${LOGIN} --cluster-id ${B}`, /Enter password:$/)
-    expect(await session.run('TEST-officer-1', CLI_PROMPT)).toMatch(/\naws-cloudhsm > $/)
-    expect(await logIn(session)).toMatch(new RegExp(`\nadmin@${A} > $`))
+    expect(await session.run('TEST-officer-1', CLI_PROMPT)).toContain(`\nadmin@${B} > `)
+    expect(await logIn(session)).toContain(`\nadmin@${A}, admin@${B} > `)
     const output = await session.run(
       `user replicate --username app_crypto --role crypto-user --source-cluster-id ${A} --destination-cluster-id ${B}`,
       CLI_PROMPT,

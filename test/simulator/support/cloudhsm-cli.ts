@@ -5,7 +5,7 @@ import type { RunningFleet } from '../../helpers/simulator.js'
 import { TypedSession } from './typed-session.js'
 
 /** The prompt of CloudHSM CLI at the end of the output. */
-export const CLI_PROMPT = /(?:^|\n)(aws-cloudhsm|\w+@cluster-\w+) > $/
+export const CLI_PROMPT = /(?:^|\n)(aws-cloudhsm|(?:\w+@cluster-\w+(?:, )?)+) > $/
 
 /** The admin's login for both clusters. */
 export const ADMIN = {
