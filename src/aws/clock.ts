@@ -1,8 +1,8 @@
 import { CloudHSMV2Client } from '@aws-sdk/client-cloudhsm-v2'
-import { HttpRequest } from '@smithy/core/protocols'
 import type { AwsAccess } from './access.js'
 import { clientOptions } from './client-options.js'
 import { ApiFailure, toFailure } from './failure.js'
+import { unsignedRequest } from './http/handler.js'
 import type { SignIn } from './sign-in/credentials.js'
 
 const TIMEOUTS = { connectionTimeout: 5_000, requestTimeout: 5_000 }
@@ -25,15 +25,8 @@ export const clockAhead = async (signIn: SignIn, access: AwsAccess): Promise<num
       UseFIPS: await config.useFipsEndpoint(),
       UseDualStack: await config.useDualstackEndpoint(),
     })
-    const { protocol, hostname, host, port } = url
-    const request = new HttpRequest({
-      protocol,
-      hostname,
-      ...(port && { port: Number(port) }),
-      headers: { host },
-    })
     const sentAt = Date.now()
-    const { response } = await options.requestHandler.handle(request)
+    const { response } = await options.requestHandler.handle(unsignedRequest(url))
     const date = Date.parse(response.headers['date'] ?? '')
     if (Number.isNaN(date))
       throw new ApiFailure({

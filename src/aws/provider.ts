@@ -1,7 +1,6 @@
-import { HttpRequest } from '@smithy/core/protocols'
 import type { AwsAccess } from './access.js'
 import { endpointOf, type Service } from './endpoint.js'
-import { AwsHttpHandler } from './http/handler.js'
+import { AwsHttpHandler, unsignedRequest } from './http/handler.js'
 
 /** Who answers at an endpoint. Whatever doesn't say that it's the simulator counts as AWS. */
 export type Provider = 'aws' | 'simulator'
@@ -21,17 +20,9 @@ export const findProvider = async (
   const endpoint = await endpointOf(service, access)
   // AWS's endpoints, also those in a VPC, use HTTPS. The simulator has only plain HTTP.
   if (endpoint === undefined || new URL(endpoint).protocol !== 'http:') return 'aws'
-  const { protocol, hostname, host, port, pathname: path } = new URL(endpoint)
-  const request = new HttpRequest({
-    protocol,
-    hostname,
-    ...(port && { port: Number(port) }),
-    path,
-    headers: { host },
-  })
   const handler = new AwsHttpHandler(access.profile, process.env, TIMEOUTS)
   try {
-    const { response } = await handler.handle(request)
+    const { response } = await handler.handle(unsignedRequest(new URL(endpoint)))
     if (response.headers[SIMULATOR_HEADER] !== undefined) return 'simulator'
     // A proxy answers like this if it can't reach the endpoint.
     return response.statusCode >= 500 ? null : 'aws'

@@ -1,4 +1,4 @@
-import { type ClusterRef, isEmpty } from '../clusters/cluster.js'
+import { type ClusterRef, isEmpty, namedRegions } from '../clusters/cluster.js'
 import type { Clock } from '../common/clock.js'
 import { hasCode, LockstepError } from '../common/errors.js'
 import { findUser, type HsmUserRef, type UserKey, userKey, userOfKey } from '../common/hsm-user.js'
@@ -104,7 +104,7 @@ export const checkFamily = async (
   ])
   findings.add(survey?.findings ?? [])
   const clusters = survey?.clusters ?? request.clusters
-  const regions = [...new Set(clusters.flatMap(({ region }) => region ?? []))]
+  const regions = [...new Set(namedRegions(clusters))]
   const cold = coldClustersIn(survey, request.cold)
   findings.add(cold.flatMap((cluster) => coldBackupFindings(cluster, ports.clock.now())))
   const run = { request, ports, findings, survey, cold, regions, store, given }

@@ -10,7 +10,7 @@ import { isLocked, type LoginGate } from '../locks/failed-logins/login-gate.js'
 import { loginResult, requireClear } from '../rotation/steps/admin-login.js'
 import { hasMfa } from '../rotation/steps/eligibility.js'
 import { isMissing } from '../rotation/steps/inspect.js'
-import { type Connection, type UserList, userList } from '../users/list.js'
+import { type Connection, readUserLists, type UserList } from '../users/list.js'
 import { type Finding, type Findings, findingOf, unknown } from './findings.js'
 
 /** One login that a check wants to make. */
@@ -83,8 +83,8 @@ const withCurrentCounts = async (
 ): Promise<readonly UserList[]> => {
   const hasCounts = lists.some(({ users }) => users.some((user) => user.loginFailureCount !== null))
   if (!hasCounts) return lists
-  const users = await session.listUsers()
-  return lists.map(({ target }) => userList(target, users.get(target.id) ?? []))
+  const targets = lists.map(({ target }) => target)
+  return readUserLists(session, targets)
 }
 
 /**

@@ -24,7 +24,6 @@ export const CLI_PORT = 2223
  */
 export const CLI_DEFAULTS = {
   type: 'hsm1',
-  hsmCaFile: DEFAULT_CA_FILE,
   logging: {
     log_type: 'file',
     log_file: '/opt/cloudhsm/run/cloudhsm-cli.log',

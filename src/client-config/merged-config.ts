@@ -111,10 +111,7 @@ export const generateConfig = async (
     ...originNotices(discovery, all),
     ...gapNotices(discovery),
     ...otherClones(discovery, all).map(
-      ({ clusterId, region }): Notice => ({
-        code: 'CONFIG_LACKS_CLONE',
-        cluster: { clusterId, region },
-      }),
+      (clone): Notice => ({ code: 'CONFIG_LACKS_CLONE', cluster: inRegion(clone) }),
     ),
     ...warnings,
     ...cold.map((cluster): Notice => ({ code: 'CLUSTER_COLD', cluster: inRegion(cluster) })),
@@ -170,12 +167,7 @@ const requireActive = (cluster: Cluster): void => {
 const inactiveHsms = (cluster: Cluster): InactiveHsm[] =>
   cluster.hsms
     .filter(({ hsmId }) => !activeHsms(cluster).some((active) => active.hsmId === hsmId))
-    .map(({ hsmId, state }) => ({
-      hsmId,
-      state,
-      clusterId: cluster.clusterId,
-      region: cluster.region,
-    }))
+    .map(({ hsmId, state }) => ({ hsmId, state, ...inRegion(cluster) }))
 
 /** If one cluster finds nothing of the family in the file, none does. */
 const inheritanceWarnings = (

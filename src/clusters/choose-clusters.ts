@@ -1,7 +1,13 @@
 import { LockstepError, tryOrNull } from '../common/errors.js'
 import type { ClustersNotice } from '../common/problems/clusters.js'
 import { checkClones, otherClones } from './clone-verdict.js'
-import { type Cluster, type ClusterRef, type KnownCluster, readClusterRef } from './cluster.js'
+import {
+  type Cluster,
+  type ClusterRef,
+  type KnownCluster,
+  namedRegions,
+  readClusterRef,
+} from './cluster.js'
 import { discoverNeededFirst } from './discovery/discover-clusters.js'
 import { type Discovery, findCluster, lookForCluster } from './discovery/discovery.js'
 import type { DiscoveryScope } from './discovery/ports.js'
@@ -37,7 +43,7 @@ const GRACE_MS = 3_000
 
 /** Keeps a search from waiting long for other Regions, if those of these clusters are known. */
 export const urgencyFor = (clusters: readonly ClusterRef[]): Pick<DiscoveryScope, 'needed'> => {
-  const regions = clusters.flatMap(({ region }) => region ?? [])
+  const regions = namedRegions(clusters)
   return regions.length === clusters.length ? { needed: { regions, graceMs: GRACE_MS } } : {}
 }
 
@@ -54,10 +60,8 @@ export const discoverFamily = async (
   skip: readonly string[],
 ): Promise<ChosenClusters & { readonly searched: Promise<readonly ClustersNotice[]> }> => {
   const wanted = named.filter((ref) => !isSkipped(ref, skip))
-  const needed = wanted.flatMap(({ region }) => region ?? [])
-  const without = named
-    .flatMap(({ region }) => region ?? [])
-    .filter((region) => !needed.includes(region))
+  const needed = namedRegions(wanted)
+  const without = namedRegions(named).filter((region) => !needed.includes(region))
   const scope = { ...scopeForClusters(aws.scope, named), without, ...urgencyFor(wanted) }
 
   const { first, whole } = await discoverNeededFirst(aws.api, scope)

@@ -80,6 +80,10 @@ export interface ClusterRef {
 export const showClusterRef = ({ clusterId, region, profile }: ClusterRef): string =>
   `${profile === undefined ? '' : `${profile}:`}${region === undefined ? '' : `${region}/`}${clusterId}`
 
+/** Returns the Region of each cluster that names one, with repetitions. */
+export const namedRegions = (refs: readonly Pick<ClusterRef, 'region'>[]): RegionName[] =>
+  refs.map(({ region }) => region).filter((region) => region !== undefined)
+
 /** What it takes to find a cluster again. */
 export type ClusterLocation = Pick<Cluster, 'clusterId' | 'region' | 'profile'>
 
@@ -105,12 +109,15 @@ export const matchesRef = (cluster: Cluster, ref: ClusterRef): boolean =>
     (cluster.otherProfiles ?? []).includes(ref.profile))
 
 /** Returns what a problem keeps of a cluster. */
-export const inRegion = ({ clusterId, region }: Cluster): ClusterInRegion => ({ clusterId, region })
+export const inRegion = ({ clusterId, region }: Pick<Cluster, 'clusterId' | 'region'>) => ({
+  clusterId,
+  region,
+})
 
 export const showCluster = (cluster: ClusterInRegion): string =>
   `${cluster.region}/${cluster.clusterId}`
 
-/** A cluster that is being deleted has no HSMs, and can't come back. */
+/** A cluster or an HSM that is being deleted counts too, because it can't come back. */
 export const isDeleted = ({ state }: Pick<Cluster, 'state'>): boolean =>
   state === 'DELETED' || state === 'DELETE_IN_PROGRESS'
 

@@ -25,7 +25,7 @@ import type { CloudHsmApi, DiscoveryScope, Place } from './discovery/ports.js'
 import { unansweredIn } from './discovery/region-problems.js'
 import { allRegionsFor, identitiesIn, scopeForClusters } from './discovery/scope.js'
 
-/** AWS as the flags describe it. */
+/** This is AWS as the settings describe it. */
 export interface Aws {
   readonly context: AwsContext
   readonly api: CloudHsmApi

@@ -1,14 +1,13 @@
 import { usesSimulator } from '../aws/provider.js'
-import { hasIssued, parseChain } from '../client-config/certificates.js'
-import { CLI_DEFAULTS } from '../client-config/cloudhsm-cli.js'
+import { DEFAULT_CA_FILE, hasIssued, parseChain } from '../client-config/certificates.js'
 import { type ClientConfig, inheritFrom } from '../client-config/config-file.js'
-import type { Cluster } from '../clusters/cluster.js'
+import { type Cluster, inRegion } from '../clusters/cluster.js'
 import { groupBy } from '../common/group-by.js'
 import { readText } from '../host/files/decode-text.js'
 import { faultOf } from '../host/files/file-error.js'
 import { installedConfig } from '../hsm/installed-config.js'
 import { type Finding, failure, ok, warning } from './finding.js'
-import { type Check, mainIdentity, orNull, readSurroundings } from './job.js'
+import { type Check, mainIdentity, orNull } from './job.js'
 
 const SOON_MS = 30 * 24 * 3_600_000
 
@@ -19,21 +18,20 @@ const SOON_MS = 30 * 24 * 3_600_000
 export const checkCertificates: Check = async (job, shared) => {
   const config = await orNull(shared.utility.then(installedConfig))
   const clusters = await shared.clusters
-  const surroundings = await readSurroundings(job, shared)
+  const family = job.clusters.map(({ clusterId }) => clusterId)
+  const listed = (await orNull(shared.discovery))?.clusters ?? []
   const caFileOf = (cluster: Cluster) => {
-    const { caFile, wrongCaFile } = inheritFrom(config, cluster, surroundings)
+    const { caFile, wrongCaFile } = inheritFrom(config, cluster, { family, listed })
     return wrongCaFile ?? caFile
   }
   const files: Iterable<readonly [string, readonly Cluster[]]> =
-    clusters.length === 0
-      ? [[guessCaFile(config, surroundings.family), []]]
-      : groupBy(clusters, caFileOf)
+    clusters.length === 0 ? [[guessCaFile(config, family), []]] : groupBy(clusters, caFileOf)
   const isSimulator = await usesSimulator(mainIdentity(job))
   const findings = [...files].map(async ([path, issued]) => {
     try {
       return checkFile(path, await readText(path), issued)
     } catch (error) {
-      if (path === CLI_DEFAULTS.hsmCaFile && isSimulator) return ok({ code: 'CA_NOT_NEEDED' })
+      if (path === DEFAULT_CA_FILE && isSimulator) return ok({ code: 'CA_NOT_NEEDED' })
       // A utility in a container has its own files. If there are clusters, connecting to them
       // decides.
       const finding = clusters.length === 0 ? failure : warning
@@ -46,13 +44,13 @@ export const checkCertificates: Check = async (job, shared) => {
 /** Without AWS's list, only an ID shows whose entry it is. */
 const guessCaFile = (config: ClientConfig | null, family: readonly string[]): string => {
   if (config?.utility === 'cmu') {
-    return config.document.servers[0]?.e2e_encryption?.owner_cert_path ?? CLI_DEFAULTS.hsmCaFile
+    return config.document.servers[0]?.e2e_encryption?.owner_cert_path ?? DEFAULT_CA_FILE
   }
   const clusters = config?.document.clusters ?? []
   const own =
     clusters.find(({ cluster }) => family.includes(cluster.cluster_id ?? '')) ??
     clusters.find(({ cluster }) => family.length === 0 || cluster.cluster_id === undefined)
-  return own?.cluster.hsm_ca_file ?? CLI_DEFAULTS.hsmCaFile
+  return own?.cluster.hsm_ca_file ?? DEFAULT_CA_FILE
 }
 
 const checkFile = (path: string, text: string, clusters: readonly Cluster[]): Finding => {
@@ -65,10 +63,8 @@ const checkFile = (path: string, text: string, clusters: readonly Cluster[]): Fi
   const foreign = clusters.filter(
     ({ certificate }) => certificate && !hasIssued(chain, certificate),
   )
-  if (foreign.length > 0) {
-    const places = foreign.map(({ clusterId, region }) => ({ clusterId, region }))
-    return failure({ code: 'CA_FOREIGN', path, clusters: places })
-  }
+  if (foreign.length > 0)
+    return failure({ code: 'CA_FOREIGN', path, clusters: foreign.map(inRegion) })
   if (until - Date.now() < SOON_MS) return warning({ code: 'CA_EXPIRING', path, day: dayOf(until) })
   return ok({ code: 'CA_VALID', path, day: dayOf(until) })
 }

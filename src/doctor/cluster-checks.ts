@@ -1,6 +1,6 @@
 import { probeHsm } from '../client-config/addresses.js'
 import { PORTS } from '../client-config/config-file.js'
-import { activeHsms, type Cluster } from '../clusters/cluster.js'
+import { activeHsms, type Cluster, inRegion } from '../clusters/cluster.js'
 import { unansweredIn } from '../clusters/discovery/region-problems.js'
 import type { Notice } from '../common/problems/problem.js'
 import {
@@ -67,8 +67,8 @@ const checkPort = async (cluster: Cluster, port: number): Promise<Finding> => {
     hsms.map(async (hsm) => ({ hsmId: hsm.hsmId, ...(await probeHsm(hsm, { port })) })),
   )
   const unreachable = tried.filter(({ failures }) => failures.length > 0)
-  const { clusterId, region, securityGroup } = cluster
-  const facts = { cluster: { clusterId, region }, port, hsms: hsms.length }
+  const { securityGroup } = cluster
+  const facts = { cluster: inRegion(cluster), port, hsms: hsms.length }
   if (unreachable.length === 0) return ok({ code: 'PORT_OPEN', ...facts })
   return failure({ code: 'PORT_CLOSED', ...facts, securityGroup, unreachable })
 }

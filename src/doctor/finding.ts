@@ -2,9 +2,9 @@ import type { AwsAccess } from '../aws/access.js'
 import { ApiFailure, failureOf } from '../aws/failure.js'
 import type { UtilityName } from '../clusters/choose-utility.js'
 import { LockstepError } from '../common/errors.js'
-import type { ClusterId, HsmId, RegionName } from '../common/ids.js'
+import type { HsmId, RegionName } from '../common/ids.js'
 import type { AwsFailure } from '../common/problems/aws-failure.js'
-import type { DiscoveryProblem } from '../common/problems/clusters.js'
+import type { ClusterInRegion, DiscoveryProblem } from '../common/problems/clusters.js'
 import type { FailedConnection, FileFault, ModeKeeper } from '../common/problems/host.js'
 import type { Notice, Problem } from '../common/problems/problem.js'
 import type { SecretPurpose } from '../common/problems/secrets.js'
@@ -55,7 +55,7 @@ export type UtilityFact =
   | { code: 'CA_UNREADABLE'; path: string; fault: FileFault }
   | { code: 'CA_EMPTY'; path: string }
   | { code: 'CA_VALID' | 'CA_EXPIRING' | 'CA_EXPIRED' | 'CA_NOT_YET'; path: string; day: string }
-  | { code: 'CA_FOREIGN'; path: string; clusters: readonly ClusterPlace[] }
+  | { code: 'CA_FOREIGN'; path: string; clusters: readonly ClusterInRegion[] }
 
 /** Whose AWS credentials were checked. */
 export type Identity = Pick<AwsAccess, 'profile' | 'roleArn'>
@@ -77,20 +77,15 @@ export type AwsFact =
   | { code: 'RECEIVER_REACHED'; receiver: string }
   | { code: 'RECEIVER_FAILED'; receiver: string; problem: Problem }
 
-interface ClusterPlace {
-  readonly clusterId: ClusterId
-  readonly region: RegionName
-}
-
 /** Why the checks of a plan can't run. */
 export type PlanObstacle = 'hsm-unreachable' | 'not-listed' | 'utility'
 
 /** What the checks of the clusters find. `hsms` counts the active ones. */
 export type ClusterFact =
-  | { code: 'PORT_OPEN'; cluster: ClusterPlace; port: number; hsms: number }
+  | { code: 'PORT_OPEN'; cluster: ClusterInRegion; port: number; hsms: number }
   | {
       code: 'PORT_CLOSED'
-      cluster: ClusterPlace
+      cluster: ClusterInRegion
       port: number
       hsms: number
       securityGroup: string | undefined

@@ -9,6 +9,7 @@ import {
   isProtected,
   locksFolder,
   prepareStateFolder,
+  STICKY,
   stateDirectory,
 } from '../host/folders.js'
 import { checkLockFolder } from '../locks/machine-locks.js'
@@ -60,8 +61,6 @@ export const checkTemp: Check = async () => {
     return [ok({ code: 'TEMP_WRITABLE', folder })]
   return [warning({ code: 'TEMP_SHARED', folder })]
 }
-
-const STICKY = 0o1000
 
 export const checkStoreFolder: Check = async ({ store }) => {
   if (store?.form.kind !== 'file') return []

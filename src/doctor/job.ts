@@ -1,8 +1,7 @@
 import type { AwsAccess } from '../aws/access.js'
 import type { AwsContext } from '../aws/context.js'
-import type { Surroundings } from '../client-config/inheritance.js'
 import { chooseUtility, type UtilityChoice, type UtilityName } from '../clusters/choose-utility.js'
-import type { Cluster, ClusterRef } from '../clusters/cluster.js'
+import { type Cluster, type ClusterRef, namedRegions } from '../clusters/cluster.js'
 import { type Discovery, lookForCluster } from '../clusters/discovery/discovery.js'
 import type { DiscoveryScope } from '../clusters/discovery/ports.js'
 import { identitiesIn, scopeForClusters } from '../clusters/discovery/scope.js'
@@ -93,12 +92,6 @@ export const identitiesOf = ({ scope, clusters }: Job): readonly AwsAccess[] =>
 
 export const mainIdentity = (job: Job): AwsAccess => identitiesOf(job)[0] ?? { profile: null }
 
-/** Returns what tells the job's entries in a client config from the others. */
-export const readSurroundings = async (job: Job, shared: Shared): Promise<Surroundings> => ({
-  family: job.clusters.map(({ clusterId }) => clusterId),
-  listed: (await orNull(shared.discovery))?.clusters ?? [],
-})
-
 export const startShared = (job: Job): Shared => {
   const discovery = discover(job)
   const clusters = orNull(discovery).then((found) =>
@@ -125,7 +118,7 @@ export const startShared = (job: Job): Shared => {
 const discover = async (job: Job): Promise<Discovery | null> => {
   const { clusters, scope } = job
   if (clusters.length === 0 && scope.regions.length === 0) return null
-  const own = clusters.flatMap(({ region }) => region ?? [])
+  const own = namedRegions(clusters)
   const regions =
     scope.regions.length === 0 && own.length === clusters.length ? [...new Set(own)] : scope.regions
   return job.discover(scopeForClusters({ ...scope, regions }, clusters))

@@ -1,10 +1,11 @@
-const TICK_MS = 250
+/** A wait reads the clock this often. */
+export const TICK_MS = 250
 
 /**
  * If a tick is this late, the process was frozen: by Ctrl-Z, `docker pause`, or a snapshot of the
  * host.
  */
-const FROZEN_MS = 1_000
+export const FROZEN_MS = 1_000
 
 /**
  * Like `setTimeout`, but the time in which this process is frozen doesn't count.

@@ -88,7 +88,8 @@ export const requirePreparedStateFolder = (): void => {
   throw new LockstepError({ code: 'STATE_NOT_PREPARED', folder: stateDirectory() })
 }
 
-const STICKY = 0o1000
+/** In a folder with this bit, only a file's owner can rename or remove it. */
+export const STICKY = 0o1000
 
 /**
  * Whether no other account can rename what this one creates in a folder, or swap the folder itself.

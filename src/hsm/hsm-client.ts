@@ -213,6 +213,9 @@ export interface Mfa {
   readonly sign: (token: UnsignedToken) => Promise<readonly Uint8Array[]>
 }
 
+/** A quorum token lives this long by default. Source: AWS CloudHSM User Guide, `quorum-auth-chsm-cli`. */
+export const TOKEN_SECONDS = 600
+
 export interface ApprovalToken extends UnsignedToken {
   /** The session's name for it. */
   readonly id: string

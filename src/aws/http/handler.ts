@@ -124,6 +124,16 @@ const readBody = async (body: Readable, limitMs: number | undefined): Promise<Bu
   }
 }
 
+/** Returns a GET request without a signature. */
+export const unsignedRequest = ({ protocol, hostname, host, port, pathname }: URL): HttpRequest =>
+  new HttpRequest({
+    protocol,
+    hostname,
+    ...(port && { port: Number(port) }),
+    path: pathname,
+    headers: { host },
+  })
+
 /** The form in which a proxy takes plain HTTP. The signed headers don't change. */
 const inAbsoluteForm = (
   request: HttpRequest,

@@ -1,6 +1,7 @@
 import { X509Certificate } from 'node:crypto'
 import { isIPv4, isIPv6 } from 'node:net'
 import type { Cluster as AwsCluster, Hsm as AwsHsm, Backup } from '@aws-sdk/client-cloudhsm-v2'
+import { accountOf } from '../../aws/access.js'
 import { ApiFailure } from '../../aws/failure.js'
 import { tryOrNull } from '../../common/errors.js'
 import {
@@ -18,8 +19,7 @@ import type { Place } from '../discovery/ports.js'
 import type { BackupRecord, ClusterBackup } from '../lineage/backup.js'
 
 /** The failure for a response that the SDK can parse, but that lockstep can't use. */
-export const badResponse = (cause: ResponseCause): ApiFailure =>
-  new ApiFailure({ kind: 'failed', cause })
+const badResponse = (cause: ResponseCause): ApiFailure => new ApiFailure({ kind: 'failed', cause })
 
 const badField = (field: string, ownerId: string | null, value: unknown): ApiFailure => {
   if (value === undefined) return badResponse({ reason: 'missing-field', field, ownerId })
@@ -130,7 +130,7 @@ export const toBackupRecord = (aws: Backup, region: RegionName): BackupRecord =>
     backupId,
     region,
     // No other field names an account.
-    account: textIn(textIn(aws.BackupArn)?.split(':')[4]),
+    account: accountOf(textIn(aws.BackupArn)),
     clusterId: textIn(aws.ClusterId),
     sourceRegion: textIn(aws.SourceRegion),
     sourceBackup: textIn(aws.SourceBackup),

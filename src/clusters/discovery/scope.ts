@@ -1,7 +1,7 @@
 import type { Identity } from '../../aws/access.js'
 import { regionsToSearch } from '../../aws/regions.js'
 import type { RegionName } from '../../common/ids.js'
-import type { ClusterRef } from '../cluster.js'
+import { type ClusterRef, namedRegions } from '../cluster.js'
 import type { DiscoveryScope, DiscoveryTarget, Place } from './ports.js'
 
 /**
@@ -38,7 +38,7 @@ export const scopeForClusters = (
   scope: DiscoveryScope,
   refs: readonly ClusterRef[],
 ): DiscoveryScope => {
-  const clusterRegions = unique(refs.flatMap(({ region }) => region ?? []))
+  const clusterRegions = unique(namedRegions(refs))
   const regions = scope.regions.length === 0 ? [] : unique([...scope.regions, ...clusterRegions])
   const profiles = unique([...scope.profiles, ...refs.flatMap(({ profile }) => profile ?? [])])
   // Only an empty list of profiles implies the default credentials.

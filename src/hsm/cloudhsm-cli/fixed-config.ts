@@ -1,6 +1,6 @@
 import { NO_SURROUNDINGS } from '../../client-config/inheritance.js'
 import type { CliConfigDocument } from '../../client-config/schemas.js'
-import { activeHsms, hasAddress, shortAddress } from '../../clusters/cluster.js'
+import { activeHsms, hasAddress, inRegion, shortAddress } from '../../clusters/cluster.js'
 import { LockstepError } from '../../common/errors.js'
 import type { ConfigDifference } from '../../common/problems/hsm.js'
 import { configPath, installedConfig } from '../installed-config.js'
@@ -30,7 +30,7 @@ export const requireFixedConfig = async (
     code: 'CLI_CONFIG_DIFFERS',
     reason: 'hsms',
     path: configPath('cloudhsm-cli', env),
-    clusters: clusters.map(placeOf),
+    clusters: clusters.map(inRegion),
     differences: clusters.flatMap((cluster) => differencesOf(entries, cluster)),
   })
 }
@@ -55,15 +55,13 @@ export const requireKeyListing = async (
     code: 'CLI_CONFIG_DIFFERS',
     reason: 'key-availability',
     path: configPath('cloudhsm-cli', env),
-    clusters: targets.map(placeOf),
+    clusters: targets.map(inRegion),
     withOneHsm: refusing.map(({ clusterId }) => clusterId),
   })
 }
 
 const readEntries = async (env: NodeJS.ProcessEnv) =>
   (await installedConfig('cloudhsm-cli', env))?.document.clusters ?? []
-
-const placeOf = ({ clusterId, region }: Omit<Target, 'id'>) => ({ clusterId, region })
 
 const differencesOf = (
   entries: CliConfigDocument['clusters'],

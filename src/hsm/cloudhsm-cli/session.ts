@@ -13,6 +13,7 @@ import {
   type Mfa,
   NotUnderstood,
   type Quorum,
+  TOKEN_SECONDS,
   type TokenKey,
   type WriteOptions,
 } from '../hsm-client.js'
@@ -35,9 +36,6 @@ import {
   signedMfaToken,
   signedQuorumToken,
 } from './tokens.js'
-
-/** A quorum token's default lifetime. Source: AWS CloudHSM User Guide, `quorum-auth-chsm-cli`. */
-const TOKEN_SECONDS = 600
 
 /**
  * CloudHSM CLI in interactive mode. Every command names its cluster, and passwords are typed at

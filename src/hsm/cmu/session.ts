@@ -11,6 +11,7 @@ import {
   type Mfa,
   NotUnderstood,
   type Quorum,
+  TOKEN_SECONDS,
   type WriteOptions,
 } from '../hsm-client.js'
 import type { SessionFolder } from '../process/session-folder.js'
@@ -29,8 +30,6 @@ import {
   validityOf,
 } from './tokens.js'
 
-/** A quorum token's default lifetime. Source: AWS CloudHSM User Guide, quorum authentication. */
-const TOKEN_SECONDS = 600
 /** The flag of `delToken` that deletes all tokens of a user. */
 const DELETE_ALL = 4
 

@@ -1,4 +1,5 @@
 import { truncate } from '../../common/text.js'
+import { FROZEN_MS, TICK_MS } from '../../host/awake-time.js'
 import { requireOneLine } from '../typable.js'
 import { type Input, MAX_TRANSCRIPT, Output, type Reply, type Syntax } from './output.js'
 import type { Terminal } from './terminal.js'
@@ -27,12 +28,7 @@ export interface Limits {
 
 const TRANSCRIPT_LINES = 40
 const TRANSCRIPT_COLUMNS = 200
-const TICK_MS = 250
-/**
- * If a tick takes this long, this process was frozen (SIGSTOP, `docker pause`), and that time isn't
- * the HSM's.
- */
-const FROZEN_MS = 1_000
+
 /**
  * What `sudo`, `su` and `ssh` ask before they start a program. lockstep has no answer to any of it.
  */

@@ -1,3 +1,4 @@
+import { DEFAULT_CA_FILE } from '../../../client-config/certificates.js'
 import { CLI_DEFAULTS, CLI_PORT } from '../../../client-config/cloudhsm-cli.js'
 import { CMU_DEFAULTS } from '../../../client-config/cmu.js'
 import { PORTS } from '../../../client-config/config-file.js'
@@ -196,7 +197,7 @@ const jqLines = (value: unknown): readonly string[] => {
 }
 
 const cliConfig = (address: string) => [
-  `  jq '{clusters: [{type: "${CLI_DEFAULTS.type}", cluster: {hsm_ca_file: "${CLI_DEFAULTS.hsmCaFile}",`,
+  `  jq '{clusters: [{type: "${CLI_DEFAULTS.type}", cluster: {hsm_ca_file: "${DEFAULT_CA_FILE}",`,
   `    servers: [${HSMS} | ${address}`,
   `      | {hostname: ., port: ${CLI_PORT}, enable: true}]}}], logging:`,
   ...jqLines(CLI_DEFAULTS.logging),
