@@ -61,7 +61,7 @@ export const surveyOf = (
   now: Date,
 ): Survey => {
   const clusters = refs.map((ref) => listedIn(discovery, ref))
-  const found = refs.flatMap((ref) => lookForCluster(discovery, ref) ?? [])
+  const found = refs.map((ref) => lookForCluster(discovery, ref)).filter((one) => one !== undefined)
   requireDistinctAddresses(found)
   const [source, ...clones] = found
   const warn = (notice: Notice) => warning(null, { code: 'NOTICE', notice })

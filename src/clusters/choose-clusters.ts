@@ -102,7 +102,8 @@ const chooseClusters = (
     return lookForCluster(discovery, ref) ?? placeholder ?? findCluster(discovery, ref)
   })
   const listed = named
-    .flatMap((ref) => lookForCluster(discovery, ref) ?? [])
+    .map((ref) => lookForCluster(discovery, ref))
+    .filter((found) => found !== undefined)
     .filter((found) => !isSkipped(found, skip))
   checkClones(discovery, listed, 'refuse')
 
@@ -114,10 +115,12 @@ const chooseClusters = (
   if (forgotten.length > 0) throw new LockstepError({ code: 'CLONE_NOT_LISTED', clones: forgotten })
 
   const unansweredClones = skip
-    .flatMap((value) => readClusterRef(value) ?? [])
+    .map(readClusterRef)
+    .filter((ref) => ref !== null)
     .filter((ref) => !named.some(({ clusterId }) => clusterId === ref.clusterId))
     .filter((ref) => isUnanswered(ref) && lookForCluster(discovery, ref) === undefined)
-    .flatMap((ref) => placeholderFor(ref) ?? [])
+    .map(placeholderFor)
+    .filter((clone) => clone !== undefined)
   return {
     clusters: [...clusters, ...clones, ...unansweredClones].map(knownOf),
     listed,

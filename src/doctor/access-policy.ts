@@ -51,7 +51,7 @@ export const leastPolicy = async (
   const inRegions = places.every(({ named }) => named) && {
     Condition: { StringEquals: { 'aws:RequestedRegion': regions } },
   }
-  const roles = places.flatMap(({ roleArn }) => roleArn ?? [])
+  const roles = places.map(({ roleArn }) => roleArn).filter((arn) => arn !== undefined)
   // Users that alternate share the first one's secret. lockstep reads the second one's too, to
   // notice if their order has changed.
   const stored = await secretArns(storeSecrets(job.store, family, job.users), job)

@@ -117,7 +117,7 @@ const newPlaces = (
 ): Place[] => {
   const known = [...REGIONS, ...(scope.without ?? []), ...answers.map(({ place }) => place.region)]
   const origins = answers.flatMap(({ backups }) =>
-    backups.flatMap(({ sourceRegion }) => sourceRegion ?? []),
+    backups.map(({ sourceRegion }) => sourceRegion).filter((region) => region !== null),
   )
   const newer = [...enabled, ...origins.filter(isRegionName)].filter(
     (region) => !known.includes(region),
@@ -175,7 +175,7 @@ const askRegion = async (
   try {
     const clusters = await region.describeClusters()
     const sourceIds = [
-      ...new Set(clusters.flatMap(({ sourceBackupId }) => sourceBackupId ?? [])),
+      ...new Set(clusters.map(({ sourceBackupId }) => sourceBackupId).filter((id) => id !== null)),
     ].sort()
     let problem: DiscoveryProblem | undefined
     // The clusters count even if their backups can't be listed.

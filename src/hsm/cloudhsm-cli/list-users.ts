@@ -93,7 +93,9 @@ export const inconsistentKeys = (user: ListedUser): readonly string[] =>
     { key: 'mfa', values: (user.mfa ?? []).map(({ status }) => status) },
     { key: 'quorum', values: (user.quorum ?? []).map(({ status }) => status) },
     { key: 'cluster-coverage', values: [user['cluster-coverage']] },
-  ].flatMap(({ key, values }) => (values.some((value) => value === 'inconsistent') ? [key] : []))
+  ]
+    .filter(({ values }) => values.some((value) => value === 'inconsistent'))
+    .map(({ key }) => key)
 
 const usersOf = (row: ListedUser): readonly HsmUser[] =>
   typesOf(row).map((type) => ({

@@ -69,7 +69,7 @@ export class ClusterConnection {
       [...peers].map((hostname) => connect({ hostname, port: CLIENT_PORT })),
     )
     // The config may list an HSM at its other address.
-    const isKnown = ({ hello }: (typeof configured)[number]) =>
+    const isKnown = ({ hello }: HsmConnection) =>
       configured.some((hsm) => hsm.hello.hsmId === hello.hsmId)
     for (const hsm of discovered.flat().filter(isKnown)) hsm.close()
     const added = discovered.flat().filter((hsm) => !isKnown(hsm))
