@@ -8,6 +8,7 @@ import {
 import type { RegionName } from '../common/ids.js'
 import type { AwsFailure } from '../common/problems/aws-failure.js'
 import type { Notify } from '../common/problems/problem.js'
+import { rememberAnswers } from '../common/shared-answers.js'
 import { idIn } from './access.js'
 import type { AwsContext } from './context.js'
 import { failureOf, isOutage } from './failure.js'
@@ -41,7 +42,7 @@ export class ReplicaFallback {
   outage: AwsFailure | null = null
   /** By the secret's ID. Later reads stay there, so that they fit together. */
   readonly #chosen = new Map<string, Replica>()
-  readonly #connections = new Map<string, Promise<RegionalClient>>()
+  readonly #askOnce = rememberAnswers()
 
   constructor(
     private readonly aws: AwsContext,
@@ -113,10 +114,8 @@ export class ReplicaFallback {
 
   /** @throws unless that Region has a copy of this very secret */
   async #ask(region: string, id: string, abortSignal: AbortSignal): Promise<Replica> {
-    const connecting =
-      this.#connections.get(region) ?? connectTo(this.aws, { ...this.home, region })
-    this.#connections.set(region, connecting)
-    const connection = await connecting
+    const connect = () => connectTo(this.aws, { ...this.home, region })
+    const connection = await this.#askOnce([region], connect)
     const { client } = connection
     const SecretId = idIn(region, id)
     const current = new GetSecretValueCommand({ SecretId, VersionStage: 'AWSCURRENT' })

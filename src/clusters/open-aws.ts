@@ -8,6 +8,7 @@ import type { AwsLocation, AwsLocations } from '../aws/location.js'
 import { signInProfile } from '../aws/profiles.js'
 import { usesSimulator } from '../aws/provider.js'
 import type { AwsFailure } from '../common/problems/aws-failure.js'
+import { rememberAnswers } from '../common/shared-answers.js'
 import type { SilenceWatch } from '../common/silence.js'
 import { AwsCloudHsmApi } from './cloudhsm-api/aws-cloudhsm-api.js'
 import {
@@ -51,13 +52,11 @@ export const openAws = async (
     watch,
   })
 
-  const callers = new Map<string, Promise<string | null>>()
+  const askOnce = rememberAnswers()
   const fetchCaller = (access: AwsAccess) =>
     callerOf(context.signIn, { ...access, endpointUrl: scope.endpointUrl }).catch(() => null)
   const callerAt = (access: AwsAccess) => {
-    const key = `${access.profile} ${access.roleArn}`
-    const caller = callers.get(key) ?? fetchCaller(access)
-    callers.set(key, caller)
+    const caller = askOnce([access.profile, access.roleArn], () => fetchCaller(access))
     return Promise.race([caller, sleep(CALLER_MS, null, { ref: false })])
   }
   return { context, api, scope, callerAt }
@@ -193,7 +192,7 @@ type Describe = (place: Place) => Promise<readonly Cluster[] | ApiFailure>
 
 /** Clusters in one place share a request. */
 const cachedDescribe = ({ api, scope }: Aws): Describe => {
-  const answers = new Map<string, ReturnType<Describe>>()
+  const askOnce = rememberAnswers()
   const describe: Describe = async (place) => {
     try {
       const region = await api.open(place, scope.endpointUrl)
@@ -203,12 +202,7 @@ const cachedDescribe = ({ api, scope }: Aws): Describe => {
       throw error
     }
   }
-  return (place) => {
-    const key = JSON.stringify(place)
-    const answer = answers.get(key) ?? describe(place)
-    answers.set(key, answer)
-    return answer
-  }
+  return (place) => askOnce([place], () => describe(place))
 }
 
 const lookUp = async (

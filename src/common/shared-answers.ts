@@ -10,13 +10,24 @@ export type AskOnce = <Answer>(
 /** Shares nothing. */
 export const askAgain: AskOnce = (_, find) => find()
 
+/** Returns an `AskOnce` with a memory of its own. */
+export const rememberAnswers = (): AskOnce => {
+  const answers = new Map<string, Promise<unknown>>()
+  return <Answer>(question: readonly unknown[], find: () => Promise<Answer>) => {
+    const key = JSON.stringify(question)
+    const answer = answers.get(key) ?? find()
+    answers.set(key, answer)
+    return answer as Promise<Answer>
+  }
+}
+
 /** How long after the first caller of a round others may still join it. */
 const ROUND_MS = 60_000
 
 interface Round {
   readonly startedAt: number
   readonly callers: Set<object>
-  readonly answers: Map<string, Promise<unknown>>
+  readonly askOnce: AskOnce
 }
 
 /** Lets callers that run at about the same time share what they find out. */
@@ -33,15 +44,10 @@ export class SharedAnswers {
       round.callers.has(caller) || Math.abs(now - round.startedAt) > ROUND_MS
     const round: Round =
       present === null || isOver(present)
-        ? { startedAt: now, callers: new Set(), answers: new Map() }
+        ? { startedAt: now, callers: new Set(), askOnce: rememberAnswers() }
         : present
     this.#round = round
     round.callers.add(caller)
-    return <Answer>(question: readonly unknown[], find: () => Promise<Answer>) => {
-      const key = JSON.stringify(question)
-      const answer = round.answers.get(key) ?? find()
-      round.answers.set(key, answer)
-      return answer as Promise<Answer>
-    }
+    return round.askOnce
   }
 }

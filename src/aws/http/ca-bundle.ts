@@ -1,6 +1,7 @@
 import { readFile } from 'node:fs/promises'
 import { createSecureContext, type SecureContext } from 'node:tls'
 import type { ConnectionCause, NamedCaBundle } from '../../common/problems/aws-failure.js'
+import { rememberAnswers } from '../../common/shared-answers.js'
 import { faultOf } from '../../host/files/file-error.js'
 import { absolutePath } from '../../host/folders.js'
 import { NoAccess } from '../failure.js'
@@ -13,7 +14,7 @@ export interface CaBundle extends NamedCaBundle {
 
 /** Reads each file once: parsing hundreds of certificates is slow, and all Regions need them. */
 export class CaBundles {
-  readonly #contexts = new Map<string, Promise<SecureContext>>()
+  readonly #askOnce = rememberAnswers()
 
   /**
    * Reads `AWS_CA_BUNDLE`, or else the profile's `ca_bundle`, as the AWS CLI does. It returns null
@@ -24,9 +25,8 @@ export class CaBundles {
     const file = env['AWS_CA_BUNDLE'] || (await settingsOf(profile, env))['ca_bundle']
     if (!file) return null
     const setting = env['AWS_CA_BUNDLE'] ? 'AWS_CA_BUNDLE' : 'ca_bundle'
-    const context = this.#contexts.get(file) ?? readContext({ file, setting })
-    this.#contexts.set(file, context)
-    return { file, setting, context: await context }
+    const context = await this.#askOnce([file], () => readContext({ file, setting }))
+    return { file, setting, context }
   }
 }
 

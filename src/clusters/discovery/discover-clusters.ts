@@ -5,6 +5,7 @@ import { LockstepError } from '../../common/errors.js'
 import { groupBy } from '../../common/group-by.js'
 import { isRegionName, type RegionName } from '../../common/ids.js'
 import type { DiscoveryProblem } from '../../common/problems/clusters.js'
+import { rememberAnswers } from '../../common/shared-answers.js'
 import { type Cluster, showCluster } from '../cluster.js'
 import {
   type BackupRecord,
@@ -60,10 +61,12 @@ export const discoverClusters = async (
 
   const backups = await followCopies(answers, found.clusters, open)
   const grouped = groupDiscovery({ ...found, backups, ...narrowed })
+  const askOnce = rememberAnswers()
   const unseenOrigins = await findUnseenOrigins(grouped, {
     answered: answers.filter(({ clusters }) => clusters !== null).map(({ place }) => place),
     without: scope.without ?? [],
-    accountAt: cachedAccounts(api, scope),
+    accountAt: (place) =>
+      askOnce([identityKey(place)], () => api.accountAt(place, scope.endpointUrl)),
   })
   const discovery = { ...grouped, unseenOrigins }
   if (!scope.withEveryBackup) return discovery
@@ -88,16 +91,6 @@ export const discoverNeededFirst = async (api: CloudHsmApi, scope: DiscoveryScop
     groupDiscovery({ ...findingsOf(answers), backups: answers.flatMap(({ backups }) => backups) }),
   )
   return { first: await Promise.race([first, whole]), whole }
-}
-
-/** All places of one identity share a request. */
-const cachedAccounts = (api: CloudHsmApi, { endpointUrl }: DiscoveryScope) => {
-  const accounts = new Map<string, Promise<string | null>>()
-  return (place: Place) => {
-    const account = accounts.get(identityKey(place)) ?? api.accountAt(place, endpointUrl)
-    accounts.set(identityKey(place), account)
-    return account
-  }
 }
 
 const findingsOf = (answers: readonly Answer[]) => ({
