@@ -43,6 +43,10 @@ test.each([
   ['"username": "admin", "role": "admin"', '"username": "<user-1>", "role": "admin"'],
   ['  3  CU  bob  NO  0', '  3  CU  <user-1>  NO  0'],
   ['--username bo\x1b[1Gaws', '--username <user-1>\\x1b[1Gaws'],
+  ['/usr/home/al/x ~al/x file:///home/al/x', '<path-1> <path-2> file://<path-3>'],
+  ['/opt/cloudhsm/etc/acme.crt CN=Acme CA, O=Bank', '<path-1> CN=<subject-1>, O=<subject-2>'],
+  ['failed:\\neni-0a1b2c3d', 'failed:\\\\n<id-1>'],
+  ['{ username: "bob", label: "ca" }', '{ username: "<user-1>", label: "<label-1>" }'],
   ['in /home/alice/x.cfg', 'in <path-1>'],
   ['\x1b[1m10.0.\x1b[0m1.7 ', '\\x1b[1m<ipv4-1>\\x1b[0m\\x20'],
   ['\x1b]0;bob@jump\x07', '\\x1b]0;<user-1>@<host-1>\\x07'],
@@ -75,6 +79,7 @@ test.each(
     'as it was typed': PASSWORD,
     'in part': PASSWORD.slice(0, 2),
     repainted: [...PASSWORD].map((_, at) => `\r\x1b[K${PASSWORD.slice(0, at + 1)}`).join(''),
+    'repainted on the next line': `\n> Zq\r> Zq7\r> ${PASSWORD}`,
     'in color': `\n${[...PASSWORD].join('\x1b[1m')}`,
     'between log entries': [...PASSWORD].join(LOG),
     wrapped: `\n${PASSWORD.slice(0, 2)}\r\n${PASSWORD.slice(2, -1)}\r\n${PASSWORD.slice(-1)}`,
@@ -84,6 +89,17 @@ test.each(
   const [, typed, ...rest] = linesOf('Enter password:', { password: PASSWORD }, echo)
   expect(typed).toBe('<password-1>\\r')
   expect(rest.join()).not.toMatch(/[qXJ]|Kw|\b5/)
+})
+
+test.each([
+  'a\\$B\\&c\\!7',
+  'a%24B%26c!7',
+  'a$B\\u0026c!7',
+  'A $ B & C ! 7',
+  '97, 36, 66, 38, 99, 33, 55',
+  'YSRCJmMhNw==',
+])('a password is hidden as %s, also before it is typed', (spelling) => {
+  expect(linesOf(spelling, { password: 'a$B&c!7' })[0]).toBe('<password-1>')
 })
 
 test("a prompt's word stays if the password contains it", () => {

@@ -13,10 +13,14 @@ type Patterns = readonly (readonly [kind: string, pattern: RegExp])[]
 /** These look like host names, but are files, key attributes and HSM types. */
 const NO_HOST = /^attr\.|\.(?:cfg|crt|json|key|log|medium|pem|rs|sig|so|txt)$/i
 
+/** These paths are the same on every host. */
+const COMMON_PATH =
+  /^\/(?:opt\/cloudhsm\/\w+\/(?:cloudhsm|customerCA\.)|(?:usr\/)?(?:s?bin|lib\d*)\/|dev\/)/
+
 /** What its form gives away, wherever it is. The first group is the value. */
 const BY_FORM: Patterns = [
   ['arn', /\b(arn:aws[^\s"']+)/dg],
-  ['path', /(?<![\w/)])(\/(?!opt\/cloudhsm\/|usr\/|lib|dev\/)[\w.-]+\/[^\s"':\\]+)/dg],
+  ['path', /(?<![\w)])([/~][\w.-]+\/[^\s"':\\]+)/dg],
   ['cluster', /(cluster-[a-z\d]{11,})/dgi],
   ['hsm', /(hsm-[a-z\d]{11,})/dgi],
   ['id', /\b((?:eni|vpc|subnet|sg|i)-[\da-f]{8,}|backup-[a-z\d]{11,})/dgi],
@@ -38,6 +42,10 @@ const BY_PLACE: Patterns = [
   ['user', /(?<![\w.-])([\w.-]+)@\w/dg],
   ['host', /\w@([\w.-]+)/dg],
   ['serial', /\bserial[ _-]?(?:number|no)?"? *[:=] *([\w.-]+)/dgi],
+  // Rust's debug output, JSON inside a string, and a certificate's subject
+  ['user', /\buser_?name(?:\\")?: *\\?"([^\n"\\]+)/dg],
+  ['label', /\blabel(?:\\")?: *\\?"([^\n"\\]+)/dg],
+  ['subject', /\b(?:CN|OU?|L|ST) ?= ?([^\r\n,/"\\]+)/dg],
   // sudo and ssh
   ['user', /\[sudo\] password for ([\w.-]+)/dg],
   ['host', /(?:host(?:name)? '|(?:resolve|connect to) host(?:name)? )([\w.-]+)/dg],
@@ -69,6 +77,7 @@ export const findByForm = (text: string): Found[] =>
   findAll(text, BY_FORM).filter(({ kind, value }) => {
     // A port or a colon may follow an address.
     if (kind === 'ipv6') return value !== '::' && [value, value.replace(/:\d*$/, '')].some(isIPv6)
+    if (kind === 'path') return !COMMON_PATH.test(value)
     return kind !== 'host' || !NO_HOST.test(value)
   })
 

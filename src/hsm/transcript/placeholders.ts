@@ -1,34 +1,33 @@
 import { LOG_ENTRY } from '../cloudhsm-cli/log.js'
 import { SEQUENCE } from '../process/output.js'
 import { type Found, findAll, findByForm, findByPlace } from './identifiers.js'
-
-/** A password that was typed into a program, and the program's dialog until then. */
-export interface TypedPassword {
-  readonly password: string
-  readonly before: string
-}
+import { anySpelling, findPieces, type TypedPassword } from './passwords.js'
 
 /** Colors and log entries can be in the middle of a word, so text is also read without them. */
 const WITHOUT_COLORS = new RegExp(`${SEQUENCE.source}|[^\\P{Cc}\\t\\r\\n]`, 'gu')
 const WITHOUT_LOG = new RegExp(`${LOG_ENTRY.source}|${SEQUENCE.source}`, 'g')
 const WITHOUT_LINES = new RegExp(`${WITHOUT_LOG.source}|[\\r\\n]`, 'g')
 
-/** Parts of a password from this length on are hidden, because echoes get cut and wrapped. */
-const PIECE = 4
-
 /** Replaces passwords, addresses, IDs and names by placeholders such as `<user-1>`. */
 export class Placeholders {
   /** By value, in lower case, because the utilities change the case of names. */
   readonly #kinds = new Map<string, string>()
   readonly #names: RegExp
+  readonly #passwords: readonly { readonly value: string; readonly pattern: RegExp }[]
   readonly #given = new Map<string, string>()
   readonly #counts = new Map<string, number>()
 
   /**
    * @param texts a name that one of these has in a known place is then hidden in any place
    * @param known more such names, with their kinds
+   * @param passwords those of all sessions, because a wrapper may show what another one typed
    */
-  constructor(texts: readonly string[], known: ReadonlyMap<string, string>) {
+  constructor(
+    texts: readonly string[],
+    known: ReadonlyMap<string, string>,
+    passwords: ReadonlySet<string>,
+  ) {
+    this.#passwords = [...passwords].map((value) => ({ value, pattern: anySpelling(value) }))
     for (const [value, kind] of known) this.#kinds.set(value.toLowerCase(), kind)
     for (const text of texts) {
       for (const { value, kind } of findByPlace(
@@ -62,9 +61,12 @@ export class Placeholders {
   replaceIn(raw: string, passwords: readonly TypedPassword[] = []): string {
     const readings = readingsOf(withMovesAsReturns(raw))
     const places = [
-      ...placesIn([...readings, without(raw, WITHOUT_LINES)], (text) =>
-        passwords.flatMap((typed) => findPassword(text, typed)),
-      ),
+      ...placesIn([...readings, without(raw, WITHOUT_LINES)], (text) => [
+        ...passwords.flatMap((typed) => findPieces(text, typed)),
+        ...this.#passwords.flatMap(({ value, pattern }) =>
+          findAll(text, [['password', pattern]]).map((found) => ({ ...found, value })),
+        ),
+      ]),
       ...placesIn(readings, (text) => [
         ...findByForm(text),
         ...findByPlace(text),
@@ -112,7 +114,9 @@ const readingsOf = (raw: string): Reading[] => {
     positions: Array.from({ length: text.length }, (_, at) => index + at),
   }))
   const titles = sequences.filter(({ text }) => text[1] === ']')
-  return [whole, ...(answer.text === whole.text ? [] : [answer]), ...titles]
+  // In a string, the letter of an escaped line end would pass for the beginning of the next word.
+  const unescaped = { ...whole, text: whole.text.replace(/\\[nrt]/g, '  ') }
+  return [whole, ...[answer, unescaped].filter(({ text }) => text !== whole.text), ...titles]
 }
 
 const without = (raw: string, skipped: RegExp): Reading => {
@@ -123,19 +127,4 @@ const without = (raw: string, skipped: RegExp): Reading => {
     at += part.length
   }
   return { text: raw.replace(skipped, ''), positions }
-}
-
-const findPassword = (text: string, { password, before }: TypedPassword): Found[] => {
-  const found: Found[] = []
-  for (const form of new Set([password, JSON.stringify(password).slice(1, -1)])) {
-    for (let from = 0; from < text.length; from += 1) {
-      let to = from
-      while (to < text.length && form.includes(text.slice(from, to + 1))) to += 1
-      const piece = text.slice(from, to)
-      // To hide one of the utility's own words would tell that the password contains it.
-      if (piece === form || (piece.length >= PIECE && !before.includes(piece)))
-        found.push({ from, to, kind: 'password', value: password })
-    }
-  }
-  return found
 }

@@ -4,7 +4,8 @@ import { printable } from '../../common/printable.js'
 import { VERSION } from '../../common/version.js'
 import { SEQUENCE } from '../process/output.js'
 import type { Terminal } from '../process/terminal.js'
-import { Placeholders, type TypedPassword } from './placeholders.js'
+import type { TypedPassword } from './passwords.js'
+import { Placeholders } from './placeholders.js'
 import { type RecordedTurn, recording } from './recording.js'
 
 /** One start of a utility. */
@@ -56,7 +57,8 @@ export class Transcript {
 
   /** Returns the dialog so far, without passwords, names, addresses and IDs. */
   format(title: string): string {
-    const placeholders = new Placeholders(this.#starts.flatMap(textsOf), this.#known)
+    const passwords = new Set(this.#starts.flatMap(passwordsOf))
+    const placeholders = new Placeholders(this.#starts.flatMap(textsOf), this.#known, passwords)
     const { version, platform, arch } = process
     const head = [
       `lockstep transcript: ${title}`,
@@ -107,6 +109,9 @@ const textsOf = ({ turns }: Start): string[] =>
     index === 0 ? printed : printed.replace(/^[^\n]*/, ''),
     isPassword ? '' : (typed ?? ''),
   ])
+
+const passwordsOf = ({ turns }: Start): string[] =>
+  turns.filter(({ isPassword }) => isPassword).map(({ typed }) => (typed ?? '').replace(/\r$/, ''))
 
 const SEQUENCE_OR_TEXT = new RegExp(`(${SEQUENCE.source})|\\P{Cc}+`, 'gu')
 
