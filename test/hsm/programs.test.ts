@@ -226,6 +226,36 @@ describe('cloudhsm-cli', () => {
     })
   })
 
+  test.each([
+    ['--config is not supported', 1, { code: 'CLI_CONFIG_DIFFERS' }],
+    ['permission denied', 2, { kind: 'not-understood' }],
+    ['received fatal alert: CertificateRequired', 1, { kind: 'turned-away' }],
+  ])('a start that fails with "%s" and exit code %d is %j', async (words, exitCode, expected) => {
+    const { a } = await startFleet('cloudhsm-cli')
+    const path = await script(
+      `[ "$1" = --version ] && exec echo 5.17.1; echo "Error: ${words}"; exit ${exitCode}`,
+    )
+    const client = await clientWith('cloudhsm-cli', path)
+    await expect(client.open([a], new AbortController().signal)).rejects.toMatchObject(expected)
+  })
+
+  test.each([
+    ['its client config', true],
+    ['equal serial numbers', false],
+  ])('a program that ignores --config is found out by %s', async (_, isVisible) => {
+    const { sim, a, b } = await startFleet('cloudhsm-cli')
+    const path = await script(`[ "$1" = --version ] && exec echo 5.17.1
+      exec '${sim.env['LOCKSTEP_CLOUDHSM_CLI']}' "$1" "$2" "$3" --config "$0.cfg"`)
+    const targets = [{ ...a, hsms: a.hsms.slice(1) }, ...(isVisible ? [] : [b])]
+    const clusters = targets.map(({ clusterId }) => clusterElement(clusterId, b.hsms, undefined))
+    await writeFile(`${path}.cfg`, JSON.stringify({ clusters }))
+    const env = isVisible ? { LOCKSTEP_CLOUDHSM_CLI_CONFIG: `${path}.cfg` } : {}
+    const client = await clientWith('cloudhsm-cli', path, env, 30_000)
+    await expect(client.open(targets, new AbortController().signal)).rejects.toMatchObject({
+      code: 'CLI_CONFIG_DIFFERS',
+    })
+  })
+
   test('a CloudHSM CLI too old for --cluster-id is refused', async () => {
     const error = await operatorErrorOf(async () =>
       openWith('cloudhsm-cli', await script('echo cloudhsm-cli 5.9.0')),

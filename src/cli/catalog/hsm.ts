@@ -117,7 +117,7 @@ export const HSM_ROWS: Rows<HsmProblem> = {
 }
 
 const readsOnly = ({ path }: FixedConfig): string =>
-  `The program rejected --config, so it only reads ${path}`
+  `The program rejected or ignored --config, so it only reads ${path}`
 
 /** A family or the typed flags also have the profile of each cluster. */
 const generateCommand = ({ path, clusters }: FixedConfig, situation: Situation): string => {

@@ -81,7 +81,7 @@ const ADMIN_PROBLEMS = [
   at(['LOCKOUT_RISK'], { user, isAdmin: z.boolean(), failures: count, unanswered: count, stored }),
   at(['QUORUM_REQUIRED'], { needed: count, approvers: listOf(text) }),
   /** `admin` is the other one, whose token it is. */
-  at(['TOKEN_IN_USE'], { admin: name, detail: text }),
+  at(['TOKEN_IN_USE'], { admin: name.nullable(), detail: text }),
   at(['NOT_APPROVED'], { detail: text }),
 ] as const
 

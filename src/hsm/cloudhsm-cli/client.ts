@@ -10,7 +10,7 @@ import type { CliConfigDocument } from '../../client-config/schemas.js'
 import { askAgain } from '../../common/shared-answers.js'
 import { retryBusyFailure } from '../busy.js'
 import { Dialog, type Timeouts } from '../dialog.js'
-import type { HsmClient, HsmFailure } from '../hsm-client.js'
+import { type HsmClient, HsmFailure } from '../hsm-client.js'
 import { installedConfig } from '../installed-config.js'
 import { cannotRun, noSession, runOf } from '../process/program.js'
 import { SessionFolder } from '../process/session-folder.js'
@@ -20,7 +20,7 @@ import { TerminalDriver } from '../process/terminal-driver.js'
 import type { Target } from '../target.js'
 import { oneWord } from '../typable.js'
 import { type CliDialog, findPrompt } from './commands.js'
-import { requireFixedConfig, requireKeyListing } from './fixed-config.js'
+import { leadsElsewhere, requireFixedConfig, requireKeyListing } from './fixed-config.js'
 import { connectFailure, HsmCheck, SeenHsms } from './hsm-check.js'
 import { errorLine } from './json-answer.js'
 import { loggedErrors, sessionLog, withoutLog } from './log.js'
@@ -36,6 +36,13 @@ const OWN_OUTPUT = /^[ \t]*error:|"error_code"|panicked at/im
  */
 const CONFIG_OPTIONS = ['after-interactive', 'before-interactive', 'none'] as const
 type ConfigOption = (typeof CONFIG_OPTIONS)[number]
+
+interface Start {
+  readonly program: CliProgram
+  readonly option: ConfigOption
+  readonly targets: readonly Target[]
+  readonly signal: AbortSignal
+}
 
 /**
  * Runs `cloudhsm-cli`, one process for each session. A process outlives lockstep until its command
@@ -57,18 +64,13 @@ export const cliClient = async (
   const installed = (await installedConfig('cloudhsm-cli', env))?.document
   const seen = new SeenHsms()
   const rejected = new Set<ConfigOption>()
+  let readsConfig = false
   const chooseOption = () => CONFIG_OPTIONS.find((option) => !rejected.has(option)) ?? 'none'
 
-  const connect = async (
-    program: CliProgram,
-    targets: readonly Target[],
-    signal: AbortSignal,
-  ): Promise<CliSession> => {
-    const option = chooseOption()
-    if (option === 'none') await requireFixedConfig(env, targets, surroundings())
-    const clusters = await Promise.all(
-      targets.map((target) => prepareCluster(installed, target, surroundings())),
-    )
+  const start = (
+    { program, option, targets, signal }: Start,
+    clusters: CliConfigDocument['clusters'],
+  ) => {
     const folder = new SessionFolder()
     const config = folder.write(
       'session.cfg',
@@ -89,6 +91,46 @@ export const cliClient = async (
       mainPrompt: 'command',
       logLines: () => loggedErrors(folder.path),
     })
+    return { dialog, args }
+  }
+
+  /**
+   * A program that ignored `--config` could send every cluster's commands to one, and nothing in its
+   * answers would say so. If there is a reason to suspect that, it gets a config without clusters.
+   */
+  const ignoresConfig = async (request: Start): Promise<boolean> => {
+    const { option, targets, signal } = request
+    const suspect = targets.find(
+      (target) => seen.hasTwins || (installed && leadsElsewhere(installed, target)),
+    )
+    if (option === 'none' || readsConfig || suspect === undefined) return false
+    const { dialog } = start(request, [])
+    dialog.driver.note('this config has no clusters, so the program is expected to fail')
+    try {
+      await dialog.read(targets, () => dialog.begin())
+      await dialog.read(targets, () => new HsmCheck(dialog, new SeenHsms()).connect(suspect))
+      return true
+    } catch (error) {
+      if (signal.aborted || !(error instanceof HsmFailure) || error.kind === 'busy') throw error
+      readsConfig = true
+      return false
+    } finally {
+      await dialog.close()
+    }
+  }
+
+  const connect = async (
+    program: CliProgram,
+    targets: readonly Target[],
+    signal: AbortSignal,
+  ): Promise<CliSession> => {
+    const option = chooseOption()
+    if (option === 'none') await requireFixedConfig(env, targets, surroundings())
+    const clusters = await Promise.all(
+      targets.map((target) => prepareCluster(installed, target, surroundings())),
+    )
+    const request = { program, option, targets, signal }
+    const { dialog, args } = start(request, clusters)
     const check = new HsmCheck(dialog, seen)
     try {
       const explain = async (error: unknown) => {
@@ -105,6 +147,10 @@ export const cliClient = async (
       }
       await dialog.read(targets, () => dialog.begin()).catch(explain)
       for (const target of targets) await dialog.read([target], () => check.connect(target))
+      if (await ignoresConfig(request)) {
+        rejected.add('after-interactive').add('before-interactive')
+        throw dialog.failure('not-understood', 'cloudhsm-cli ignores --config')
+      }
       return new CliSession(dialog, check, program, targets)
     } catch (error) {
       await dialog.close()

@@ -14,14 +14,28 @@ const HSM_INFO = 'cluster hsm-info'
 const NOT_ABOUT_HSMS =
   /config|certificate|\bpath\b|cluster.id|argument|option|usage|permission|not found/i
 
+/**
+ * What the program may say if mTLS is enforced. The first word is from a published measurement of
+ * 5.18.0, and the others are usual for TLS.
+ */
+const TURNED_AWAY =
+  /disconnected|connection (?:was )?(?:reset|closed)|handshake|\balert|\bm(?:utual )?tls|certificate ?required/i
+
 /** What all sessions of a client have seen of each cluster. */
 export class SeenHsms {
   readonly #listed = new Set<string>()
   readonly #serials = new Set<string>()
+  readonly #byCluster = new Map<string, string>()
+
+  /** Whether two clusters have shown the same serial numbers. */
+  get hasTwins(): boolean {
+    return new Set(this.#byCluster.values()).size < this.#byCluster.size
+  }
 
   /** @returns false if a serial number is new although AWS's list has nothing new */
   add({ clusterId, hsms, ignored }: Target, serials: readonly string[]): boolean {
     const listed = [...ignored, ...hsms.flatMap(({ hsmId, eniIp }) => [hsmId, `${hsmId} ${eniIp}`])]
+    this.#byCluster.set(clusterId, serials.join())
     const isListNew = addAll(this.#listed, listed)
     // HSMs may share hardware, so the second one with a number is another than the first.
     const qualified = serials.map(
@@ -111,22 +125,24 @@ export const connectFailure = async (
 ): Promise<HsmFailure> => {
   const message = `cloudhsm-cli can't connect: ${text}`
   if (isBusy(text)) return dialog.failure('busy', message, whereAmong(targets))
+  if (TURNED_AWAY.test(text)) return dialog.diagnose('turned-away', message, targets)
   if (NOT_ABOUT_HSMS.test(text))
     return dialog.failure('not-understood', message, whereAmong(targets))
-  // It says no more than that if mTLS is enforced. Source: a published measurement of 5.18.0.
-  const kind = /disconnected/i.test(text) ? 'turned-away' : 'not-responding'
-  return dialog.diagnose(kind, message, targets)
+  return dialog.diagnose('not-responding', message, targets)
 }
 
 const INFO = z.object({ hsms: z.array(z.object({ 'serial-number': anyText })) })
 
 /**
  * The sorted serial numbers of the HSMs that the program is connected to. It shows no other
- * identifier. They may be equal, or empty.
+ * identifier. They may be equal, or all empty.
  * Source: AWS CloudHSM User Guide, `cloudhsm_cli-cluster-hsm-info`.
  * @throws {NotUnderstood}
  */
 export const parseHsmInfo = (data: unknown): readonly string[] => {
   const { hsms } = understood(INFO, data, `"${HSM_INFO}" has an unknown form`)
-  return hsms.map((hsm) => hsm['serial-number']).sort()
+  const serials = hsms.map((hsm) => hsm['serial-number']).sort()
+  // Beside entries with a number, one without may stand for an HSM that didn't answer.
+  const shown = serials.filter((serial) => serial !== '')
+  return shown.length > 0 ? shown : serials
 }

@@ -10,9 +10,11 @@ import { anyText, count, entriesLike } from './fields.js'
  */
 const KEY_LIST = 'key list --filter attr.token=true --verbose --max-items 200'
 
+const coverage = anyText.transform((text) => text || 'full')
+
 /** Names and references end up in commands that people paste. */
 const keyUsers = entriesLike(
-  z.object({ username: z.string().regex(/^[\w.-]+$/), 'key-coverage': anyText }),
+  z.object({ username: z.string().regex(/^[\w.-]+$/), 'key-coverage': coverage }),
 ).catch([])
 
 /** No bytes are `""` in AWS's examples, and `"0x"` on real HSMs. */
@@ -28,7 +30,7 @@ const KEY = z.object({
     .object({
       'key-owners': keyUsers,
       'shared-users': keyUsers,
-      'cluster-coverage': anyText.transform((coverage) => coverage || 'full'),
+      'cluster-coverage': coverage,
     })
     .catch({ 'key-owners': [], 'shared-users': [], 'cluster-coverage': 'full' }),
   attributes: z.object({

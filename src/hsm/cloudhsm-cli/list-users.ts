@@ -19,20 +19,21 @@ export interface TypedUser {
   readonly role: CliRole
 }
 
-/** One page prints `crypto_user` for `crypto-user`. */
-const folded = (role: string): string => role.toLowerCase().replaceAll('_', '-')
+/** One page prints `crypto_user` for `crypto-user`, so only the letters count. */
+const folded = (role: string): string => role.toLowerCase().replace(/[^a-z]/g, '')
 
 const TYPES: ReadonlyMap<string, HsmUserType> = new Map([
   ['admin', 'CO'],
-  ['crypto-user', 'CU'],
-  ['unactivated-admin', 'PRECO'],
-  ['internal(appliance-user)', 'AU'],
+  ['cryptouser', 'CU'],
+  ['unactivatedadmin', 'PRECO'],
+  ['internalapplianceuser', 'AU'],
 ])
 
 /** Null for an unknown role. */
 export const typeOf = (role: string): HsmUserType | null => TYPES.get(folded(role)) ?? null
 
-export const sameRole = (printed: string, typed: CliRole): boolean => folded(printed) === typed
+export const sameRole = (printed: string, typed: CliRole): boolean =>
+  folded(printed) === folded(typed)
 
 /** @throws {LockstepError} `NOT_TYPABLE` */
 export const typedUser = (user: HsmUserRef): TypedUser => {
@@ -56,7 +57,7 @@ const strategies = z
 export const LISTED_USER = z.looseObject({
   // No control characters and no invisible ones.
   username: z.string().regex(/^[^\p{Cc}\p{Cf}]{1,255}$/u),
-  role: z.string(),
+  role: z.string().nullable().catch(null),
   locked: flag.nullable().catch(null),
   mfa: strategies.or(z.null()).catch(null),
   quorum: strategies.or(z.null()).catch(null),
@@ -70,8 +71,8 @@ const LISTING = z.looseObject({ users: entriesLike(LISTED_USER) })
 const EITHER: readonly HsmUserType[] = ['CO', 'CU']
 
 /**
- * A user whose role is inconsistent is listed under both roles, so that either finds it. A user
- * that is locked on some HSMs counts as locked. One in an unknown role is left out.
+ * A user whose role is inconsistent or unreadable is listed under both, so that either finds it. A
+ * user that is locked on some HSMs counts as locked. One in an unknown role is left out.
  * Source: AWS CloudHSM User Guide, `cloudhsm_cli-user-list`,
  * `troubleshoot-sdk5-inconsistent-value`.
  * @throws {NotUnderstood}
@@ -110,10 +111,10 @@ const usersOf = (row: ListedUser): readonly HsmUser[] =>
   }))
 
 const isReadable = (row: ListedUser): boolean =>
-  ![row.locked, row.mfa, row.quorum, row['cluster-coverage']].includes(null)
+  ![row.role, row.locked, row.mfa, row.quorum, row['cluster-coverage']].includes(null)
 
 const typesOf = ({ role }: ListedUser): readonly HsmUserType[] => {
-  if (role === 'inconsistent') return EITHER
+  if (role === null || role === 'inconsistent') return EITHER
   const type = typeOf(role)
   return type === null ? [] : [type]
 }

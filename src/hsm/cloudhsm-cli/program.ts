@@ -52,15 +52,18 @@ const requireHelp = (run: ProgramRun): void => {
   if (run.exitCode !== 0 || !/\binteractive\b|--config\b/.test(run.output)) throw noAnswer(run)
 }
 
-/** Argument parsers usually exit with this code. A wrapper may not pass it on. */
+/** Argument parsers usually exit with this code. But so do shells, and a wrapper may change it. */
 const USAGE_ERROR = 2
-const UNKNOWN_CONFIG = /(?:argument|option|flag)\W{1,4}-config\b/i
+const USAGE = /usage|argument|option|flag|--help|-config\b|^\s*$/i
+/** A wrapper may print its command line, so the option's name alone says nothing. */
+const UNKNOWN_CONFIG =
+  /^(?=.*--config\b).*(?:argument|option|flag|unknown|invalid|expected|recogni|support)/im
 
 /** Whether a start with `--config` ended because the program doesn't take that option there. */
 export const rejectsConfig = (run: ProgramRun): boolean =>
   run.exitCode !== null &&
   cannotRun(run) === null &&
-  (run.exitCode === USAGE_ERROR || UNKNOWN_CONFIG.test(run.output))
+  (run.exitCode === USAGE_ERROR ? USAGE : UNKNOWN_CONFIG).test(run.output)
 
 /** `CLI_TOO_OLD` if the program is known to lack a feature, otherwise null. */
 export const tooOldFor = (

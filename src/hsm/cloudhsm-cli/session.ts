@@ -178,12 +178,12 @@ export class CliSession implements HsmSession {
       } catch (error) {
         const other = earlier?.find((token) => !isOwn(token))
         const wasRefused = error instanceof HsmFailure && error.kind === 'not-understood'
-        if (other === undefined || !wasRefused) throw error
+        if (!wasRefused || (earlier !== null && other === undefined)) throw error
         // Throwing here would end the session, which still works.
         return new LockstepError({
           code: 'TOKEN_IN_USE',
           where: whereOf(target),
-          admin: other.username,
+          admin: other?.username ?? null,
           detail: error.message,
         })
       }
@@ -197,8 +197,8 @@ export class CliSession implements HsmSession {
 
   /** AWS's pages differ on whether each admin can have a token, so it tries to get one. */
   async requireRoomForToken(target: Target, admin: HsmUserRef): Promise<void> {
-    const tokens = (await this.dialog.read([target], () => this.#listTokens(target))) ?? []
-    if (tokens.every(({ username }) => sameName(username, admin.name))) return
+    const tokens = await this.dialog.read([target], () => this.#listTokens(target))
+    if (tokens?.every(({ username }) => sameName(username, admin.name))) return
     await this.requestApproval(target, 'change', admin)
     await this.dialog.read([target], () => this.#deleteOwnTokens(target))
   }

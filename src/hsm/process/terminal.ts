@@ -96,8 +96,10 @@ const CURSOR_AT_START = '\u001b[1;1R'
 export const cursorAnswers = (): ((piece: string) => string) => {
   let end = ''
   return (piece) => {
-    const text = end + piece
-    end = text.slice(1 - CURSOR_QUESTION.length)
+    const text = end.slice(1 - CURSOR_QUESTION.length) + piece
+    end = (end + piece).slice(-COLUMNS)
+    // An answer that the program doesn't wait for would become the beginning of the password.
+    if (/password:[^\n]*$/i.test(end)) return ''
     return CURSOR_AT_START.repeat(text.split(CURSOR_QUESTION).length - 1)
   }
 }

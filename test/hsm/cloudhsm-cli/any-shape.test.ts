@@ -53,7 +53,7 @@ test.each<[string, (any: Noise) => unknown, unknown]>([
   ],
   [
     'cluster hsm-info',
-    (any) => parseHsmInfo({ hsms: [any('serial-number'), any('model')], ...any() }).length,
+    (any) => parseHsmInfo({ hsms: Array(2).fill(any('serial-number', 'model')), ...any() }).length,
     2,
   ],
   ['list-quorum-values', (any) => parseQuorumValues({ user: 3, ...any('quorum', 'cluster') }), 3],
@@ -105,4 +105,24 @@ test.each<[string, (any: Noise) => unknown, unknown]>([
     expect([await read(any)]).toMatchObject([expected])
   })
   await fc.assert(property, { seed: 43, numRuns: 60 })
+})
+
+test("beside an HSM with a serial number, an entry without one doesn't count", () => {
+  expect(parseHsmInfo({ hsms: [{ 'serial-number': 'A' }, { error: 'lost' }] })).toEqual(['A'])
+})
+
+test.each([
+  ['CryptoUser', []],
+  [{ value: 'crypto-user' }, ['unreadable']],
+])("a user with the role %j isn't missing", (role, inconsistent) => {
+  expect(parseUserList({ users: [{ ...ROW, role }] }).at(-1)).toMatchObject({
+    type: 'CU',
+    inconsistent,
+  })
+})
+
+test('a share counts without a coverage', async () => {
+  const info = { 'shared-users': [{ username: 'app' }] }
+  const [shared] = await readKeys(pageOf(key('0x1', 'secret-key', () => ({ 'key-info': info }))))
+  expect(shared?.users).toEqual([{ name: 'app', isEverywhere: true }])
 })

@@ -218,6 +218,11 @@ describe('what could stop a first run', () => {
       expect(pieces.map(cursorAnswers()).join('')).toBe('\u001b[1;1R'.repeat(2))
   })
 
+  test("a question for the cursor gets no answer at a password's prompt", () => {
+    const pieces = ['\u001b[6nEnter password:', '\u001b[6n', '\n\u001b[6n']
+    expect(pieces.map(cursorAnswers())).toEqual(['', '', '\u001b[1;1R'])
+  })
+
   test('"HSM is disconnected" at an open port leads to mTLS (pix-proxy-samples)', async () => {
     const { sim, a, open } = await startFleet('cloudhsm-cli')
     await sim.fault('mtls')
@@ -226,13 +231,14 @@ describe('what could stop a first run', () => {
   })
 
   test.each([
-    ['per-service', 'TOKEN_IN_USE'],
-    ['per-user', 'a token'],
-  ])("with one token %s, another admin's leads to %s (quorum-auth-chsm-cli, cloudhsm_cli-qm-token-gen)", async (tokenLimit, expected) => {
+    ['per-service', '5.17.1', 'TOKEN_IN_USE'],
+    ['per-service', '5.16.1', 'TOKEN_IN_USE'],
+    ['per-user', '5.17.1', 'a token'],
+  ])("with one token %s in %s, another admin's leads to %s (quorum-auth-chsm-cli, cloudhsm_cli-qm-token-gen)", async (tokenLimit, cliVersion, expected) => {
     const users = [{ type: 'CO', name: 'night_ops', password: 'TEST-other-1' }]
     const { sim, a, openAsAdmin } = await startFleet('cloudhsm-cli', {
       users,
-      behaviour: { tokenLimit },
+      behaviour: { tokenLimit, cliVersion },
     })
     for (const user of ['CO:night_ops', 'CU:app']) await sim.fault('left-token', '--user', user)
     const checked = (await openAsAdmin(a)).requireRoomForToken?.(a, ADMIN)

@@ -124,7 +124,8 @@ export const TARGET_ROWS: RotationRows<TargetProblem> = {
     meaning: "An HSM didn't answer within `--response-timeout`",
     skip: true,
     message: ({ where, detail, wasTurnedAway }) => {
-      if (wasTurnedAway) return [`CloudHSM CLI was disconnected from ${formatWhere(where)}`, MTLS]
+      if (wasTurnedAway)
+        return [`CloudHSM CLI was disconnected from ${formatWhere(where)}`, MTLS, reason(detail)]
       return [
         `no answer from ${formatHsms(where)}`,
         where.hsmIds.length === 0 ? "The utility doesn't say which one." : '',

@@ -141,15 +141,18 @@ export const ADMIN_ROWS: RotationRows<AdminProblem> = {
     next: addSigners,
   },
   TOKEN_IN_USE: {
-    meaning: 'The HSMs refused a quorum token while another admin has one',
+    meaning: 'The HSMs refused a quorum token, and another admin has one or may have',
     message: ({ where, admin }) => [
       `can't get a quorum token on ${formatWhere(where)}`,
-      `The admin ${admin} has one for user management, and an HSM may allow only one. Tokens expire after 10 minutes by default.`,
+      admin === null
+        ? "Another admin may have one. This CloudHSM CLI can't list tokens."
+        : `The admin ${admin} has one for user management.`,
+      'An HSM may allow only one. Tokens expire after 10 minutes by default.',
     ],
     details: ({ detail }) => [reason(detail)],
     next: ({ admin }, situation) => [
       step(
-        `Wait, or ask ${admin} to use it or to run "quorum token-sign delete --scope user". Then run`,
+        `Wait, or ask ${admin ?? 'its owner'} to use it or to run "quorum token-sign delete --scope user". Then run`,
         situation.retry(),
       ),
     ],
