@@ -65,6 +65,12 @@ export class Cli {
     }
   }
 
+  /** Returns whether an HSM answers. The program may connect only at its first command. */
+  async reachesHsm(): Promise<boolean> {
+    if (!(await this.reaches('command'))) return false
+    return (await this.serialNumbers().catch(() => [])).length > 0
+  }
+
   /** Waits for the end of a single command. */
   async answer(): Promise<CliAnswer> {
     await this.reaches()
@@ -109,6 +115,13 @@ export class Cli {
 
   async find(user: User, clusterId?: string): Promise<ListedUser | undefined> {
     return (await this.listUsers(clusterId)).get(user.name)
+  }
+
+  /** Returns `true`, `false` or `inconsistent`. Anything else would settle nothing, so it throws. */
+  async readLocked(user: User, clusterId?: string): Promise<string> {
+    const locked = String((await this.find(user, clusterId))?.locked)
+    if (['true', 'false', 'inconsistent'].includes(locked)) return locked
+    throw new Error("the list doesn't show whether the user is locked")
   }
 
   async serialNumbers(clusterId = this.clusterId): Promise<string[]> {

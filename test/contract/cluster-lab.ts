@@ -4,9 +4,11 @@ import { chooseAddresses, hostnameOf } from '../../src/client-config/addresses.j
 import { CLI_PORT, clusterElement } from '../../src/client-config/cloudhsm-cli.js'
 import type { HsmEndpoint } from '../../src/clusters/cluster.js'
 import { isSuccess } from '../../src/hsm/cloudhsm-cli/commands.js'
+import { requireFixedConfig } from '../../src/hsm/cloudhsm-cli/fixed-config.js'
 import { sessionLog } from '../../src/hsm/cloudhsm-cli/log.js'
+import { rejectsConfig } from '../../src/hsm/cloudhsm-cli/program.js'
 import { installedConfig } from '../../src/hsm/installed-config.js'
-import { findProgram } from '../../src/hsm/process/program.js'
+import { findProgram, runOf } from '../../src/hsm/process/program.js'
 import { SessionFolder } from '../../src/hsm/process/session-folder.js'
 import type { Target } from '../../src/hsm/target.js'
 import type { Transcript } from '../../src/hsm/transcript/transcript.js'
@@ -123,8 +125,23 @@ export class ClusterLab {
       this.configOption = option
       const cli = await this.start()
       if (await cli.reaches('command')) return cli
+      const run = runOf({ path: 'cloudhsm-cli', env: {} }, [], cli.driver)
+      if (!rejectsConfig(run)) throw new Error(`CloudHSM CLI ended: ${run.output}`)
     }
     throw new Error("CloudHSM CLI didn't start a session, with --config or without")
+  }
+
+  /** Returns whether the program obeys `--config`. One that ignored it would reach an HSM. */
+  async readsConfig(): Promise<boolean> {
+    if (this.configOption === 'none') return false
+    return !(await (await this.start({ config: { hsms: [] } })).reachesHsm())
+  }
+
+  /** Throws unless the program's config leads to the confirmed clusters, and to no others. */
+  async requireConfirmedClusters(): Promise<void> {
+    if (await this.readsConfig()) return
+    this.configOption = 'none'
+    await requireFixedConfig(this.setup.env, this.clusters)
   }
 
   async start({ command = 'interactive', as, script, config }: StartOptions = {}): Promise<Cli> {

@@ -64,6 +64,13 @@ test("the admin's first refused login ends the run", async () => {
   expect(read('transcript.txt').match(/ > login /g)).toHaveLength(1)
 })
 
+test("without --config, nobody logs in unless the host's config leads to the confirmed cluster", async () => {
+  await using fleet = await startFleet({ ...POSING, cliConfigOption: false })
+  const { exitCode, read } = await rehearse(fleet, CONFIRMED)
+  expect(exitCode).toBe(3)
+  expect(read('transcript.txt')).not.toContain(' > login ')
+})
+
 test('Ctrl-C cleans up, also on an HSM that is joining', async () => {
   await using fleet = await startFleet(POSING)
   const args = `${CONFIRMED} --guided --only cliLoginRefusedByOne`

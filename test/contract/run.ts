@@ -61,6 +61,7 @@ class Run {
     this.result.cluster = { cliVersion: version ?? 'unknown', hsmType: lab.cluster.hsmType }
     const serials = await (await lab.connect()).serialNumbers().catch(() => [])
     if (serials.some((serial) => /^SIM-/.test(serial))) this.result.against = 'rehearsal'
+    await lab.requireConfirmedClusters()
     // A wrong password shows before there is anything to clean up.
     for (const cluster of lab.clusters) await lab.openAsAdmin(cluster)
     for (const belief of chosen(CLI_BELIEFS, this.options)) {

@@ -115,6 +115,8 @@ export class SecretLab {
     this.#secrets.add(copies)
     const [primary, ...others] = copies as [Copy, Copy, Copy]
     await primary.create()
+    // Secrets Manager is eventually consistent.
+    await this.waitFor('the new secret', async () => (await primary.read()) !== undefined)
     for (const copy of others.slice(0, replicas)) await this.replicate(primary, copy)
     return [primary, ...others]
   }

@@ -76,7 +76,7 @@ export const CLONE_BELIEFS: readonly Belief<ClusterLab>[] = [
       await lab.changePassword(user)
       dataOf(await replicate())
       await failLogins(cli, user, 3, cloneId)
-      return (await cli.find(user, cloneId))?.locked === 'true'
+      return (await cli.readLocked(user, cloneId)) === 'true'
     },
   },
 ]

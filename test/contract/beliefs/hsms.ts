@@ -90,7 +90,7 @@ export const HSM_BELIEFS: readonly Belief<ClusterLab>[] = [
   {
     name: "It starts without an HSM that it can't reach",
     switch: 'cliUnreachable',
-    holds: (lab) => whileBlocked(lab, 'REJECT', async () => (await lab.start()).reaches('command')),
+    holds: (lab) => whileBlocked(lab, 'REJECT', async () => (await lab.start()).reachesHsm()),
   },
   {
     name: 'If an HSM is lost, `list-quorum-values` fails, and `cluster hsm-info` omits that HSM',

@@ -19,11 +19,7 @@ export const PROGRAM_BELIEFS: readonly Belief<ClusterLab>[] = [
   {
     name: 'It reads the client config that `--config` names',
     switch: 'cliConfigOption',
-    holds: async (lab) => {
-      if (lab.configOption === 'none') return false
-      // A program that ignored the option would start.
-      return !(await (await lab.start({ config: { hsms: [] } })).reaches('command'))
-    },
+    holds: (lab) => lab.readsConfig(),
   },
   {
     name: "Its help doesn't list `--config`",

@@ -98,7 +98,7 @@ export const USER_BELIEFS: readonly Belief<ClusterLab>[] = [
     holds: async (lab) => {
       const [user, cli] = [await lab.createUser(), await lab.open()]
       await failLogins(cli, user, 6 * lab.cluster.hsms.length)
-      if ((await cli.find(user))?.locked === 'false') return false
+      if ((await cli.readLocked(user)) === 'false') return false
       return cli.accepts(await lab.changePassword(user))
     },
   },
@@ -109,7 +109,7 @@ export const USER_BELIEFS: readonly Belief<ClusterLab>[] = [
       if (lab.cluster.hsms.length < 2) throw new Skipped('it needs a cluster with two HSMs')
       const [user, cli] = [await lab.createUser(), await lab.open()]
       await failLogins(cli, user, 6)
-      return (await cli.find(user))?.locked === 'true'
+      return (await cli.readLocked(user)) === 'true'
     },
   },
   {
