@@ -1,6 +1,13 @@
 import type { UtilityName } from '../clusters/choose-utility.js'
 import { groupBy } from '../common/group-by.js'
-import { adminType, findUser, type HsmUserRef, sameUser, userKey } from '../common/hsm-user.js'
+import {
+  adminType,
+  findUser,
+  type HsmUserRef,
+  sameUser,
+  UNREADABLE,
+  userKey,
+} from '../common/hsm-user.js'
 import type { ClusterId } from '../common/ids.js'
 import { isRotationError } from '../common/recorded-problems.js'
 import { type Target, whereOf } from '../hsm/target.js'
@@ -40,12 +47,22 @@ export const userFindings = (listings: Listings): readonly Finding[] => [
 const findingsOfUserInUse = (user: HsmUserRef, { lists, lockoutLimit }: Listings): Finding[] => {
   const missing: Target[] = []
   const locked: Target[] = []
+  const unreadable: Target[] = []
   for (const { target, users } of lists) {
     const row = findUser(users, user)
     if (row === undefined || isPartial(row)) missing.push(target)
     else if (isLocked(row, lockoutLimit)) locked.push(target)
+    else if (row.inconsistent.includes(UNREADABLE)) unreadable.push(target)
   }
   return [
+    ...unreadable.map((target) =>
+      findingOf({
+        code: 'USER_INCONSISTENT',
+        where: whereOf(target),
+        user: userKey(user),
+        attributes: [UNREADABLE],
+      }),
+    ),
     ...byRegion({ user, field: 'missing', targets: missing }, lists).map(([region, facts]) =>
       error(region, { code: 'USER_MISSING', ...facts }),
     ),

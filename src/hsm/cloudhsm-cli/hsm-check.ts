@@ -12,7 +12,7 @@ const HSM_INFO = 'cluster hsm-info'
 
 /** A start that failed because of the client config or an option. */
 const NOT_ABOUT_HSMS =
-  /config|certificate|\bpath\b|cluster.id|argument|option|usage|permission|not found/i
+  /config|certificate|\bpath\b|cluster.id|argument|option|usage|permission|not found|no such file/i
 
 /**
  * What the program may say if mTLS is enforced. The first word is from a published measurement of
