@@ -6,7 +6,16 @@ import { chained, forge, replacing } from '../helpers/journals.js'
 import { sharedFleet } from '../helpers/shared-fleet.js'
 import { STORE_RECIPIENT } from '../helpers/stores.js'
 
-const NAMES = ['stray', 'settings', 'misfit', 'tokens', 'newer', 'subset', 'reason'] as const
+const NAMES = [
+  'stray',
+  'settings',
+  'misfit',
+  'tokens',
+  'newer',
+  'subset',
+  'reason',
+  'list',
+] as const
 const families = Object.fromEntries(NAMES.map((name) => [name, testFamily(name)]))
 const fleet = sharedFleet(families)
 
@@ -221,4 +230,12 @@ test('a journal has the message that paused a run, and status tells the code in 
     code: 'LOCK_LOST',
     message: 'the run has lost the lock of a cluster',
   })
+})
+
+test("rotate list has the code of an error that isn't the rotation's own", async () => {
+  const { run, journalOf } = await withFamily('list')
+  const { rotationId } = (await run('rotate start payments --yes --pause-before source')).json
+  const busy = '"EXTERNAL","cause":{"code":"STORE_BUSY","message":""}'
+  await forge(journalOf(rotationId), replacing('"PAUSE_REQUESTED","before":"source"', busy))
+  expect((await run('rotate list')).json).toMatchObject({ rotations: [{ code: 'STORE_BUSY' }] })
 })

@@ -1,6 +1,6 @@
 import { type AwsAccess, accountOf, type Identity } from '../../aws/access.js'
 import { shellWord } from '../../common/text.js'
-import { programPath } from '../../hsm/installed-config.js'
+import { configPath, programPath } from '../../hsm/installed-config.js'
 
 /** Names an identity in a sentence. */
 export const formatIdentity = ({ profile, roleArn }: Identity): string =>
@@ -34,6 +34,10 @@ export const LIST_AS_COLD =
 /** Advice for text of a utility that lockstep doesn't know. */
 export const REPORT_DIALOG =
   "For a bug report, add --transcript transcript.txt to lockstep's command, and send that file."
+
+/** Advice for a printed command that has `--config`, which CloudHSM CLI may not take. */
+export const ifConfigIsRejected = (): string =>
+  `If CloudHSM CLI rejects --config, leave that out, and generate its own client config instead, with --out ${shellWord(configPath('cloudhsm-cli'))}.`
 
 /** For more keys than this, the advice is a loop. */
 const MAX_KEY_COMMANDS = 3

@@ -150,7 +150,7 @@ export const DR_NOTICES: Notices<DrNotice> = {
     isKept
       ? 'Kept the password that another tool put into the secret: the running clusters accepted it.'
       : warning(
-          "the running clusters didn't accept the password that another tool put into the secret\nThe secret has the last one that lockstep stored again.",
+          "the running clusters didn't accept the password that another tool put into the secret\nThe secret has the one from before that change again.",
         ),
   LOCK_TABLE_LOST: ({ table }) =>
     warning(

@@ -189,12 +189,12 @@ export const FAMILY_ROWS: Rows<FamilyProblem<{ problem: Problem }>> = {
     ],
   ),
   SECRET_CHANGED: needsPerson(
-    "`--due` found that another tool has replaced lockstep's password in the secret",
+    '`--due` found that another tool has replaced the password in the secret',
     ({ user }, situation) => [
       `another tool changed the password of ${user} in the secret`,
       'Applications get it, and no HSM is known to have it. --due starts no rotation meanwhile.',
       {
-        text: "Test it, and restore lockstep's if the HSMs refuse it",
+        text: 'Test it, and restore the earlier one if the HSMs refuse it',
         command: situation.command('repair', { skip: false }),
       },
     ],

@@ -54,7 +54,7 @@ export const wordsOfClaim: SayNotice<Extract<Notice, { code: 'SECRET_CHANGED' }>
   if (hasPending) return warning(message, 'If a rotation is open, it undoes that when it ends.')
   if (['repair', 'rotate start'].includes(situation.line.command)) return warning(message)
   return warning(
-    `${message}\nThis command uses the last password that lockstep stored.`,
+    `${message}\nThis command uses the password from before that change.`,
     toRepair('To keep the change if the clusters accept it, and else undo it', situation),
   )
 }

@@ -3,7 +3,7 @@ import type { SettingsProblem } from '../../common/problems/settings.js'
 import { cutShort, formatList } from '../../common/text.js'
 import { type Rows, type Say, usage } from './row.js'
 
-/** Values for the advice on a missing flag. Without one, it's `prompt`. */
+/** Values for the advice on a missing flag. A guess at a lost Region must not be pasted. */
 const EXAMPLES: Readonly<Record<string, string>> = {
   source: 'us-east-1/cluster-aaaaaaaaaaa',
   user: 'CU:app_crypto',
@@ -11,6 +11,9 @@ const EXAMPLES: Readonly<Record<string, string>> = {
   'admin-password': 'env:ADMIN_PASSWORD',
   'new-password': 'generate',
   store: 'file:passwords.age',
+  'second-admin': 'admin2',
+  'admin-store': 'file:admins.age',
+  lost: 'REGION',
   from: 'cluster-aaaaaaaaaaa',
   to: 'file:app-password',
   out: 'merged.cfg',
@@ -162,10 +165,21 @@ export const SETTINGS_ROWS: Rows<SettingsProblem> = {
     settings: ({ settings }, situation) => {
       const names = formatList(settings.map((name) => situation.setting(name)))
       const [is, it] = settings.length === 1 ? ['is', 'it'] : ['are', 'them']
-      const flags = Object.fromEntries(settings.map((name) => [name, EXAMPLES[name] ?? 'prompt']))
+      const flags = Object.fromEntries(settings.map((name) => [name, EXAMPLES[name] ?? 'VALUE']))
       const message = `${names} ${is} missing`
       if (/^rotate (resume|rollback)$/.test(situation.line.command) && settings.includes('store')) {
         return [message, 'Name the family, or repeat the flags of the start.']
+      }
+      const { line, isRecovery } = situation
+      // Every later command needs admin-store too, and a recovery has no flags for the others.
+      const belongsInFile = (name: string) =>
+        name === 'admin-store' || (isRecovery && !(name in line.flagsOf(line.command)))
+      if (line.family !== null && settings.some(belongsInFile)) {
+        const keys = formatList(settings.map((name) => `"${name}: ${flags[name]}"`))
+        return [
+          `family ${line.family} has no ${formatList(settings, 'or')}`,
+          `Add ${it} to lockstep.yaml, for example ${keys}.`,
+        ]
       }
       if (!settings.includes('source')) return [message, { text: `Add ${it}, for example`, flags }]
       return [

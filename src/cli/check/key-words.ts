@@ -2,7 +2,7 @@ import type { KeyFact, MissingKey, NamedKey } from '../../check/findings.js'
 import { groupBy } from '../../common/group-by.js'
 import { sameName, type UserKey, userName } from '../../common/hsm-user.js'
 import { counted, cutShort } from '../../common/text.js'
-import { commandsForKeys } from '../catalog/command-words.js'
+import { commandsForKeys, ifConfigIsRejected } from '../catalog/command-words.js'
 import { step } from '../catalog/row.js'
 import type { NextStep } from '../error-report.js'
 import { type Called, command, type Rows } from './row.js'
@@ -91,6 +91,7 @@ const replicateSteps = (
         .flatMap((same) => replicateCommands(same, clusterId))
         .map((replicate) => step('Replicate', replicate)),
     ]),
+    step(ifConfigIsRejected()),
     step(
       'Log out',
       'unset CLOUDHSM_ROLE CLOUDHSM_PIN DESTINATION_CLOUDHSM_ROLE DESTINATION_CLOUDHSM_PIN',

@@ -300,7 +300,7 @@ export const FINDING_ROWS: Rows<OwnCode> = {
     },
   },
   SECRET_CHANGED: {
-    meaning: "Another tool has replaced lockstep's password in the secret",
+    meaning: 'Another tool has replaced the password in the secret',
     why: () => 'another tool changed the secret',
     say: ({ user, at, hasPassword, isRotating }, called) => {
       const cure = hasPassword

@@ -4,7 +4,7 @@ import { printableOn, type Stream, widthOf } from './style.js'
 
 /** What is never split, so that you can paste it: a command, a flag with its value, a word. */
 const UNBREAKABLE =
-  /\b(?:lockstep (?:rotate|users|clusters|families|config|store|approve|report|doctor) |aws [a-z])(?:\S| (?! ))*|--[a-z][\w-]* (?:[A-Z]|\w+:)\S+|\S+/g
+  /\b(?:lockstep (?:rotate|users|clusters|families|config|store|approve|report|doctor|check|repair|dr) |aws [a-z])(?:\S| (?! ))*|--[a-z][\w-]* (?:[A-Z]|\w+:)\S+|\S+/g
 
 /**
  * Splits a line between words. What is too long for any line is left to the terminal, which copies

@@ -4,6 +4,7 @@ import type { GeneratedConfig } from '../../client-config/merged-config.js'
 import { groupBy } from '../../common/group-by.js'
 import { counted, shellWord } from '../../common/text.js'
 import { configPath, programPath } from '../../hsm/installed-config.js'
+import { ifConfigIsRejected } from '../catalog/command-words.js'
 import { columns, marks } from '../terminal/style.js'
 
 interface ConfigResult extends Pick<GeneratedConfig, 'servers'> {
@@ -52,5 +53,6 @@ export const renderConfigResult = (
     ...columns(rows),
     `Try it with ${utility === 'cmu' ? 'CMU' : 'CloudHSM CLI'}:`,
     `  ${shellWord(programPath(utility))} ${args}`,
+    ...(utility === 'cmu' || option === '' ? [] : [ifConfigIsRejected()]),
   ].join('\n')
 }

@@ -4,6 +4,7 @@ import { EXIT } from '../../cli/exit-codes.js'
 import { FamilyCommand } from '../../cli/family-command.js'
 import { paint } from '../../cli/terminal/style.js'
 import { renderTable } from '../../cli/terminal/table.js'
+import { codeOf } from '../../common/problems/problem.js'
 import type { Summary } from '../../rotation/history/summary.js'
 
 const NONE_HERE = `This host's state folder has no journal of a rotation.
@@ -39,9 +40,9 @@ export default class RotateList extends FamilyCommand {
   }
 }
 
-const briefOf = ({ hsmUsers: _hsmUsers, problems, ...brief }: Summary) => ({
+const briefOf = ({ hsmUsers: _hsmUsers, problems: [first], ...brief }: Summary) => ({
   ...brief,
-  code: problems[0]?.code ?? null,
+  code: first === undefined ? null : codeOf(first),
 })
 
 const rowOf = ({

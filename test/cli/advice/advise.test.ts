@@ -1,6 +1,7 @@
 import { expect, test } from '@jest/globals'
 import { advise, errorOf } from '../../../src/cli/advice/advise.js'
 import { exitCodeOfRotation } from '../../../src/cli/advice/exit-code.js'
+import { formatNotice } from '../../../src/cli/catalog/catalog.js'
 import type { Problem } from '../../../src/common/problems/problem.js'
 import { withoutText } from '../../../src/common/recorded-problems.js'
 import type { RotationEvent } from '../../../src/rotation/journal/events.js'
@@ -201,4 +202,30 @@ test('where a record has only the code of a failure, its meaning says why the ru
     code: 'STORE_BUSY',
     message: "another process is writing to the store's file",
   })
+})
+
+test('a record that skips everything is offered a rollback that was not checked', () => {
+  const paused = summaryAfter([...begun(), stopped({ code: 'EVERYTHING_SKIPPED' })])
+  const summary = { ...paused, rollback: { possible: null, reason: 'not-checked' } as const }
+  expect(advise(summary, lineOf('rotate resume'))?.next.at(-1)?.command).toBe(
+    'lockstep rotate rollback payments',
+  )
+})
+
+test.each([
+  ['dr failover', ['lost'], 'lockstep dr failover payments --lost REGION'],
+  ['dr failover', ['user'], 'lockstep.yaml, for example "user: CU:app_crypto"'],
+  ['rotate admin', ['second-admin'], 'lockstep rotate admin payments --second-admin admin2'],
+  ['rotate admin', ['admin-store'], 'lockstep.yaml, for example "admin-store: file:admins.age"'],
+])('%s without %j says where to add it', (command, settings, advice) => {
+  const { next } = errorOf({ code: 'FLAG_MISSING', reason: 'settings', settings }, lineOf(command))
+  expect(next[0]?.command ?? next[0]?.text).toContain(advice)
+})
+
+test("the warning of a changed secret doesn't say who stored the earlier password", () => {
+  const secret = { id: 'app', name: 'app', access: { profile: null, region: 'us-east-1' } }
+  const notice = { code: 'SECRET_CHANGED', secret, hasPassword: false, hasPending: false } as const
+  expect(formatNotice(notice, lineOf('store get'))).toContain(
+    'the password from before that change',
+  )
 })

@@ -29,8 +29,13 @@ test('commands below a colon never wrap, and the text after them does', () => {
   ])
 })
 
-test('a command at the end of a sentence moves to the next line whole', () => {
-  const command = 'lockstep doctor payments --verbose'
+test.each([
+  'doctor',
+  'check',
+  'repair',
+  'dr failback',
+])('%s at the end of a sentence moves to the next line whole', (name) => {
+  const command = `lockstep ${name} payments --verbose`
   expect(wrapped(30, `All 20 checks: ${command}`)).toEqual(['All 20 checks:', command])
 })
 

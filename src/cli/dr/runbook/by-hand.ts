@@ -227,6 +227,8 @@ const setPassword = (page: Page): Paragraphs => {
       `  }' > by-hand.cfg &&`,
       `PATH=$PATH:/opt/cloudhsm/bin ${isCmu ? 'cloudhsm_mgmt_util' : 'cloudhsm-cli interactive --config'} by-hand.cfg`,
     ),
+    !isCmu &&
+      'If it rejects `--config`, keep a copy of `/opt/cloudhsm/etc/cloudhsm-cli.cfg`, put `by-hand.cfg` in its place, and run `/opt/cloudhsm/bin/cloudhsm-cli interactive`. Restore the copy at the end.',
     ...others.map(
       ({ cluster, value }) => `On ${cluster?.clusterId}, the admin is ${code(value.name)}.`,
     ),
