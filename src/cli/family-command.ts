@@ -212,7 +212,8 @@ export abstract class FamilyCommand extends BaseCommand {
     const [family] = names
     if (family === undefined) return explained
 
-    const text = names.length === 1 ? 'Add it to the command' : `Choose one of ${cutShort(names)}`
+    const text =
+      names.length === 1 ? 'Add the family to the command' : `Choose one of ${cutShort(names)}`
     const command = formatCommand({ ...this.line, family }, this.line.command)
     const { code } = explained.report
     const message =

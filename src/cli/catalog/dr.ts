@@ -76,7 +76,7 @@ export const DR_ROWS: Rows<DrProblem<{ problem: Problem }>> = {
   ),
   NO_COPY_LEFT: refused('A secret has no replica outside the lost Regions', ({ name }) => [
     `found no replica of the secret ${name} in the family's other Regions`,
-    'No other Region was asked. If one has a replica, promote it, and name it by its ARN in lockstep.yaml.',
+    'No Region outside the family was asked. If one has a replica, promote it, and name it by its ARN in lockstep.yaml.',
     'Otherwise, create a secret in a Region that is left, and name it by its ARN in lockstep.yaml. See "Without a replica" in docs/disaster-recovery.md.',
   ]),
   HOME_SECRET_GONE: refused(

@@ -132,6 +132,7 @@ export const STORE_CALLS = {
       'Allow secretsmanager:DescribeSecret, ListSecretVersionIds, GetSecretValue, PutSecretValue and UpdateSecretVersionStage on it.',
     ],
     condition: 'One on secretsmanager:VersionStage must also allow the labels LOCKSTEP_*.',
+    keyActions: 'kms:Decrypt, kms:GenerateDataKey, and for replicas kms:Encrypt',
   },
 } satisfies Record<string, RefusedCall>
 

@@ -151,10 +151,11 @@ export const FINDING_ROWS: Rows<OwnCode> = {
     say: ({ region, problem }, called) => [
       `can't list the backups in ${region}\n${formatProblems([problem]).join('\n')}`,
       ...problemAdvice([problem]),
-      step(
-        'To see the permissions that it needs',
-        command(called, 'doctor', { 'print-policy': true }),
-      ),
+      problem.failure.kind === 'denied' &&
+        step(
+          'To see the permissions that it needs',
+          command(called, 'doctor', { 'print-policy': true }),
+        ),
     ],
   },
 

@@ -55,11 +55,9 @@ export class AwsCloudHsmApi implements CloudHsmApi {
       maxAttempts: attempts,
       timeouts: { connectionTimeout: 5_000, requestTimeout: callMs },
     })
-    const client = new CloudHSMV2Client({
-      ...options,
-      retryStrategy: new CloudHsmRetries(attempts),
-    })
-    return new RegionApi(client, place, placeMs, this.options.watch)
+    const retryStrategy = new CloudHsmRetries(attempts)
+    const client = new CloudHSMV2Client({ ...options, retryStrategy })
+    return new RegionApi(client, place, placeMs, () => retryStrategy.throttling, this.options.watch)
   }
 
   async accountAt(place: Place, endpointUrl?: string): Promise<string | null> {
@@ -76,8 +74,13 @@ export class AwsCloudHsmApi implements CloudHsmApi {
 
 /** The SDK's standard retries, with some errors classified differently. */
 class CloudHsmRetries extends StandardRetryStrategy {
+  /** The last error, if it said that AWS throttles. */
+  throttling: RetryErrorInfo['error']
+
   override refreshRetryTokenForRetry(token: StandardRetryToken, info: RetryErrorInfo) {
-    return super.refreshRetryTokenForRetry(token, { ...info, errorType: classify(info) })
+    const errorType = classify(info)
+    this.throttling = errorType === 'THROTTLING' ? info.error : undefined
+    return super.refreshRetryTokenForRetry(token, { ...info, errorType })
   }
 }
 

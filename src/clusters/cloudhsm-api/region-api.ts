@@ -37,6 +37,7 @@ export class RegionApi implements PlaceApi {
     private readonly client: CloudHSMV2Client,
     private readonly place: Place,
     limitMs: number,
+    private readonly throttling: () => Error | undefined,
     watch?: SilenceWatch,
   ) {
     this.#cleanups.push(setAwakeTimeout(() => this.#giveUp(limitMs), limitMs))
@@ -44,7 +45,11 @@ export class RegionApi implements PlaceApi {
     const afterMs = Math.min(REGION_SILENT_AFTER_MS, limitMs / 3)
     const silent = { kind: 'aws', region: place.region } as const
     const giveUp = () => this.#giveUp(afterMs)
-    const begin = () => this.#cleanups.push(beginSilence(watch, silent, limitMs - afterMs, giveUp))
+    const begin = () => {
+      // The pauses between throttled attempts are no sign of a lost Region.
+      const heard = throttling() ? { ...watch, onSilence: () => () => {} } : watch
+      this.#cleanups.push(beginSilence(heard, silent, limitMs - afterMs, giveUp))
+    }
     this.#cleanups.push(setAwakeTimeout(begin, afterMs))
   }
 
@@ -89,7 +94,7 @@ export class RegionApi implements PlaceApi {
   }
 
   #giveUp(waitedMs: number): void {
-    this.#deadline.abort(new TimedOut(waitedMs))
+    this.#deadline.abort(this.throttling() ?? new TimedOut(waitedMs))
   }
 
   /** Splits a list that is too long, or that AWS rejects because one of its backups was purged. */

@@ -1,5 +1,7 @@
+import { once } from 'node:events'
 import { createServer, type RequestListener, type Server } from 'node:http'
 import type { AddressInfo } from 'node:net'
+import { CloudHSMV2Client } from '@aws-sdk/client-cloudhsm-v2'
 import { afterAll, afterEach, beforeEach, describe, expect, jest, test } from '@jest/globals'
 import nock from 'nock'
 import { ApiFailure } from '../../../src/aws/failure.js'
@@ -7,6 +9,7 @@ import {
   AwsCloudHsmApi,
   type CallLimits,
 } from '../../../src/clusters/cloudhsm-api/aws-cloudhsm-api.js'
+import { RegionApi } from '../../../src/clusters/cloudhsm-api/region-api.js'
 import type { Place, PlaceApi } from '../../../src/clusters/discovery/ports.js'
 import type { RegionName } from '../../../src/common/ids.js'
 import type { OnSilence, SilenceWatch } from '../../../src/common/silence.js'
@@ -595,4 +598,17 @@ describe('credentials', () => {
     expect(kind).toBe('denied')
     expect(message).toContain(`assuming ${roleArn}: AccessDenied: not allowed`)
   })
+})
+
+test("a Region that throttles until the deadline isn't called silent", async () => {
+  const client = new CloudHSMV2Client({ region: EU })
+  jest.spyOn(client, 'send').mockImplementation(async (_, options) => {
+    await once((options as { abortSignal: AbortSignal }).abortSignal, 'abort')
+    throw new Error('aborted')
+  })
+  const onSilence = jest.fn<OnSilence>()
+  const region = new RegionApi(client, place(), 30, () => new Error('Rate exceeded'), { onSilence })
+  opened.push(region)
+  expect((await failureOf(region.describeClusters())).kind).toBe('throttled')
+  expect(onSilence).not.toHaveBeenCalled()
 })
