@@ -1,4 +1,4 @@
-import { type HsmAddresses, hasAddress, shortAddress } from '../clusters/cluster.js'
+import { type Cluster, type HsmAddresses, hasAddress, shortAddress } from '../clusters/cluster.js'
 import type { EniIp } from '../common/ids.js'
 import type { FailedConnection } from '../common/problems/host.js'
 import { tryConnection } from '../host/connection.js'
@@ -8,7 +8,9 @@ export interface Probe {
   readonly port: number
   /** What a client config lists for the cluster, or for a clone. That version of IP goes first. */
   readonly hostnames?: readonly string[]
-  /** How long the first address may be silent before the other is tried too. */
+  /** Every cluster that AWS has listed, in any family. */
+  readonly listed?: readonly Pick<Cluster, 'hsms'>[]
+  /** How long the IPv4 address may be silent before the other is tried too. */
   readonly headStartMs?: number
   readonly connect?: typeof tryConnection
 }
@@ -22,9 +24,15 @@ const HEAD_START_MS = 250
  */
 export const probeHsm = async (
   hsm: HsmAddresses,
-  { port, hostnames = [], headStartMs = HEAD_START_MS, connect = tryConnection }: Probe,
+  {
+    port,
+    hostnames = [],
+    listed = [],
+    headStartMs = HEAD_START_MS,
+    connect = tryConnection,
+  }: Probe,
 ): Promise<{ readonly address: EniIp; readonly failures: readonly FailedConnection[] }> => {
-  const [first, second] = inOrder(hsm, hostnames)
+  const [first, second] = inOrder(hsm, hostnames, listed)
   const ended = new AbortController()
   const attempt = async (address: EniIp) => {
     const fault = await connect(address, port, ended.signal)
@@ -33,7 +41,8 @@ export const probeHsm = async (
   const leading = attempt(first)
   let timer: NodeJS.Timeout | undefined
   const headStart = new Promise((resolve) => {
-    timer = setTimeout(resolve, headStartMs)
+    // A private IPv4 address may lead to a nearer host of another network, which would win a race.
+    if (first === hsm.eniIp) timer = setTimeout(resolve, headStartMs)
     leading.catch(resolve)
   })
   const attempts = second ? [leading, headStart.then(() => attempt(second))] : [leading]
@@ -47,9 +56,18 @@ export const probeHsm = async (
   }
 }
 
-const inOrder = (hsm: HsmAddresses, hostnames: readonly string[]): readonly [EniIp, EniIp?] => {
+const inOrder = (
+  hsm: HsmAddresses,
+  hostnames: readonly string[],
+  listed: readonly Pick<Cluster, 'hsms'>[],
+): readonly [EniIp, EniIp?] => {
   const { eniIp, eniIpV6 } = hsm
   if (eniIpV6 === undefined) return [eniIp]
+  // Networks may overlap, and a utility doesn't say which cluster it has reached.
+  const isShared = listed.some(({ hsms }) =>
+    hsms.some((other) => other.eniIp === eniIp && other.eniIpV6 !== eniIpV6),
+  )
+  if (isShared && !hostnames.includes(eniIp)) return [eniIpV6]
   const model = hostnames.find((hostname) => hasAddress(hsm, hostname)) ?? hostnames[0]
   return model?.includes(':') ? [eniIpV6, eniIp] : [eniIp, eniIpV6]
 }

@@ -5,9 +5,11 @@ import {
   type Cluster,
   type ClusterRef,
   type HsmEndpoint,
+  hasAddress,
   inRegion,
   isEmpty,
   requireDistinctAddresses,
+  shortAddress,
 } from '../clusters/cluster.js'
 import { type Discovery, findCluster } from '../clusters/discovery/discovery.js'
 import { gapNotices } from '../clusters/discovery/region-problems.js'
@@ -18,7 +20,7 @@ import type { ClusterId } from '../common/ids.js'
 import type { InactiveHsm } from '../common/problems/client-config.js'
 import type { Notice } from '../common/problems/problem.js'
 import { CONNECT_MS } from '../host/connection.js'
-import { chooseAddresses, isHostname, type RoutedHsm } from './addresses.js'
+import { chooseAddresses, hostnameOf, isHostname, type RoutedHsm } from './addresses.js'
 import { updatedCliConfig, withoutKeyAvailabilityCheck } from './cloudhsm-cli.js'
 import { updatedCmuConfig } from './cmu.js'
 import { type ClientConfig, inheritFrom, PORTS } from './config-file.js'
@@ -90,12 +92,18 @@ export const generateConfig = async (
 
   const family = [...named, ...(request.lost ?? [])].map(({ clusterId }) => clusterId)
   const surroundings = { family, listed: discovery.clusters }
+  const hostnamesOf = (cluster: Cluster) => inheritFrom(existing, cluster, surroundings).hostnames
   const routed = clusters.map((cluster) => {
     const { clusterId, region } = cluster
-    const { hostnames } = inheritFrom(existing, cluster, surroundings)
+    const hostnames = hostnamesOf(cluster)
     const hsms = activeHsms(cluster).map((hsm) => ({ ...hsm, clusterId, region }))
     // A file must not change only because an address was slow once.
-    return chooseAddresses(hsms, { port: PORTS[utility], hostnames, headStartMs: CONNECT_MS })
+    return chooseAddresses(hsms, {
+      port: PORTS[utility],
+      hostnames,
+      listed: discovery.clusters,
+      headStartMs: CONNECT_MS,
+    })
   })
   // HSMs are sorted by ID, so adding or removing one never reorders the others.
   const servers = (await Promise.all(routed))
@@ -117,6 +125,7 @@ export const generateConfig = async (
     ...cold.map((cluster): Notice => ({ code: 'CLUSTER_COLD', cluster: inRegion(cluster) })),
     ...skipped.map((hsm): Notice => ({ code: 'CONFIG_LACKS_HSM', hsm })),
     ...inheritanceWarnings(existing, clusters, surroundings),
+    ...addressWarnings(servers, clusters.flatMap(hostnamesOf)),
     ...fileWarnings(config, clusters),
   ]
   return { config, servers, skipped, warnings: allWarnings }
@@ -181,6 +190,16 @@ const inheritanceWarnings = (
   const isUnsure = from === 'defaults' || (from === 'unidentified' && address !== null)
   return isUnsure ? [{ code: 'CONFIG_LACKS_FAMILY', address, caFile }] : []
 }
+
+/** The file may be meant for a host with other routes. */
+const addressWarnings = (servers: readonly Server[], hostnames: readonly string[]): Notice[] =>
+  servers.flatMap((server) => {
+    const own = hostnames.filter((hostname) => hasAddress(server, hostname)).map(shortAddress)
+    const [from, to] = [own[0], hostnameOf(server)]
+    return from === undefined || own.includes(to)
+      ? []
+      : [{ code: 'CONFIG_CHANGES_ADDRESS', from, to }]
+  })
 
 const fileWarnings = (config: ClientConfig, clusters: readonly Cluster[]): Notice[] => {
   if (config.utility === 'cmu') {

@@ -2,6 +2,7 @@ import { LockstepError, tryOrNull } from '../common/errors.js'
 import type { ClustersNotice } from '../common/problems/clusters.js'
 import { checkClones, otherClones } from './clone-verdict.js'
 import {
+  addressNotices,
   type Cluster,
   type ClusterRef,
   type KnownCluster,
@@ -81,9 +82,13 @@ export const discoverFamily = async (
   return { ...chosen, clusters: await Promise.all(chosen.clusters.map(withAccount)), searched }
 }
 
-const warningsOf = ({ discovery, clusters }: ChosenClusters): readonly ClustersNotice[] => {
+const warningsOf = ({ discovery, clusters, listed }: ChosenClusters): readonly ClustersNotice[] => {
   const { searchedOnly: regions } = discovery
-  const gaps = [...originNotices(discovery, clusters), ...gapNotices(discovery)]
+  const gaps = [
+    ...originNotices(discovery, clusters),
+    ...gapNotices(discovery),
+    ...addressNotices(listed, discovery.clusters),
+  ]
   return regions === undefined ? gaps : [...gaps, { code: 'SEARCH_NARROWED', regions }]
 }
 

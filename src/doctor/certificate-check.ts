@@ -1,6 +1,8 @@
 import { usesSimulator } from '../aws/provider.js'
+import { isHostname } from '../client-config/addresses.js'
 import { DEFAULT_CA_FILE, hasIssued, parseChain } from '../client-config/certificates.js'
 import { type ClientConfig, inheritFrom } from '../client-config/config-file.js'
+import type { Surroundings } from '../client-config/inheritance.js'
 import { type Cluster, inRegion } from '../clusters/cluster.js'
 import { groupBy } from '../common/group-by.js'
 import { readText } from '../host/files/decode-text.js'
@@ -38,7 +40,20 @@ export const checkCertificates: Check = async (job, shared) => {
       return finding({ code: 'CA_UNREADABLE', path, fault: faultOf(error) })
     }
   })
-  return Promise.all(findings)
+  return [...(await Promise.all(findings)), ...checkEntry(config, clusters, { family, listed })]
+}
+
+/** An entry without an ID may be that of a replaced HSM, or of a cluster in another account. */
+const checkEntry = (
+  config: ClientConfig | null,
+  [cluster]: readonly Cluster[],
+  surroundings: Surroundings,
+): Finding[] => {
+  if (cluster === undefined) return []
+  const { from, hostnames, caFile } = inheritFrom(config, cluster, surroundings)
+  const address = hostnames.find(isHostname)
+  if (from !== 'unidentified' || address === undefined) return []
+  return [warning({ code: 'NOTICE', notice: { code: 'CONFIG_LACKS_FAMILY', address, caFile } })]
 }
 
 /** Without AWS's list, only an ID shows whose entry it is. */

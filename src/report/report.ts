@@ -229,9 +229,13 @@ const doubtsOf = ({ unconfirmed }: Summary): readonly string[] =>
     ? []
     : ['Not confirmed yet: an earlier command may change a password after its login.']
 
-const skipsOf = ({ skipped, cold }: Summary): readonly string[] => [
+const skipsOf = ({ skipped, cold, originsLeftOut = [] }: Summary): readonly string[] => [
   ...skipped.map(
     ({ clusterId, hsmId }) => `Skipped: ${hsmId === null ? clusterId : `${hsmId} of ${clusterId}`}`,
+  ),
+  ...originsLeftOut.map(
+    ({ clusterId, region, account }) =>
+      `Not included: ${clusterId} (${region}, account ${account ?? 'unknown'}), which one of these clusters was cloned from. lockstep didn't see whether it still exists.`,
   ),
   ...cold.map(
     (clusterId) => `Cold: ${clusterId} had no HSMs. Its backup keeps the passwords that it had.`,

@@ -47,6 +47,7 @@ import {
   NO_PROGRESS,
   type PendingRecord,
 } from './record/pending-record.js'
+import type { OriginLeftOut } from './record/plan.js'
 import { rollbackVerdict } from './record/rollback-verdict.js'
 import { changingClusters, clustersLeftOut } from './record/scope.js'
 import type { Rollout } from './record/targets.js'
@@ -64,6 +65,8 @@ interface PlanRequest
   /** Whether the two users alternate. */
   readonly alternate: boolean
   readonly rollout: Rollout
+  /** The search for clones runs beside the checks. */
+  readonly findOriginsLeftOut?: () => Promise<readonly OriginLeftOut[]>
 }
 
 interface StartRequest extends PlanRequest, EngineOptions, Given {
@@ -96,11 +99,9 @@ export const planRotation = (
     const [from, to] = request.alternate ? request.users : []
     await checkTargets(run, { ...record, alternate: from && to ? { from, to } : null })
     await checkMore?.(run.targets.all)
-    await makePlan(run, record, {
-      alternate: request.alternate,
-      defects: [],
-      rollback: { possible: null, reason: 'not-checked' },
-    })
+    const rollback = { possible: null, reason: 'not-checked' } as const
+    const ofStore = { alternate: request.alternate, defects: [], rollback }
+    await makePlan(run, record, ofStore, await request.findOriginsLeftOut?.())
   })
 }
 
@@ -163,7 +164,8 @@ const start = async (
   const rollback = rollbackVerdict({ ...record, written: clusterIdsOf(record) }, false)
   const claims = passwords.map(({ claim }) => claim).filter((claim) => claim !== undefined)
   const ofStore = { alternate: alternate ?? false, rollback, ...(claims.length > 0 && { claims }) }
-  const plan = await makePlan(run, record, { ...ofStore, defects })
+  const origins = await request.findOriginsLeftOut?.()
+  const plan = await makePlan(run, record, { ...ofStore, defects }, origins)
   if (request.dryRun) return
   const answer = await ports.confirm({ about: 'start', plan })
   if (answer !== true)

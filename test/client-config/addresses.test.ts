@@ -1,12 +1,15 @@
 import { expect, test } from '@jest/globals'
 import { chooseAddresses, hostnameOf, probeHsm } from '../../src/client-config/addresses.js'
+import { addressNotices, type Hsm } from '../../src/clusters/cluster.js'
 import type { EniIp } from '../../src/common/ids.js'
+import { twoClones } from '../helpers/clusters.js'
 
 const [V4, V6] = ['10.1.0.2', '2001:db8::2'] as [EniIp, EniIp]
 const hsm = { eniIp: V4, eniIpV6: V6 }
 const WAYS = {
   open: async () => null,
   refused: async () => 'refused' as const,
+  slow: () => new Promise<null>((resolve) => setTimeout(resolve, 5, null)),
   silent: () => new Promise<never>(() => {}),
 }
 const network = (v4: keyof typeof WAYS, v6: keyof typeof WAYS) => ({
@@ -19,7 +22,8 @@ test.each([
   ['open', 'open', [], V4],
   ['refused', 'open', [], V6],
   ['silent', 'open', [V4], V6],
-  ['open', 'silent', [V6], V4],
+  ['open', 'refused', [V6], V4],
+  ['open', 'slow', [V6], V6],
   ['open', 'open', ['10.1.0.9', '[2001:0DB8:0::2]'], V6],
   ['refused', 'refused', ['2001:db8::9'], V6],
 ] as const)('with IPv4 %s, IPv6 %s and %j in the config, an HSM is used at %s', async (v4, v6, hostnames, address) => {
@@ -36,4 +40,23 @@ test('choosing the address of an HSM that has only one waits for no connection',
 test('an unreachable HSM has a failure for each address', async () => {
   const { failures } = await probeHsm(hsm, network('refused', 'refused'))
   expect(failures.map(({ address }) => address)).toEqual([V4, V6])
+})
+
+test.each([
+  [[], V6],
+  [[V6], V6],
+  [[V4], V4],
+])('if another HSM has its IPv4 address, and the config has %j, an HSM is used at %s', async (hostnames, address) => {
+  const listed = [{ hsms: [{ eniIp: V4, eniIpV6: null } as Hsm] }]
+  expect(await probeHsm(hsm, { ...network('open', 'refused'), hostnames, listed })).toMatchObject({
+    address,
+  })
+})
+
+test("another cluster with an HSM's only address is a warning", () => {
+  const { a, b } = twoClones()
+  expect(addressNotices([a], [a, b])).toEqual([])
+  expect(addressNotices([a], [a, { ...b, hsms: a.hsms }])).toMatchObject([
+    { other: { clusterId: b.clusterId } },
+  ])
 })

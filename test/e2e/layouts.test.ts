@@ -6,13 +6,25 @@ import { NEW_PASSWORD } from '../helpers/workplace.js'
 const DUAL = { networkType: 'DUALSTACK' }
 const dualStack = { sourceFields: DUAL, destinationFields: DUAL }
 const DELETED = [{ state: 'DELETED' }, { state: 'DELETE_IN_PROGRESS' }]
-const fleet = sharedFleet({
-  CLI: testFamily('cli', dualStack),
-  CMU: testFamily('cmu', { ...dualStack, hsmType: 'hsm1.medium' }),
-  deleted: testFamily('deleted', { source: [{}, ...DELETED] }),
-  apart: testFamily('apart'),
-  back: testFamily('back', { destinationFields: { state: 'PENDING_ROLLBACK' } }),
-})
+const accounts = [
+  { account: '111122223333', accessKeyId: 'AKIATESTTESTTESTTEST' },
+  { account: '444455556666', accessKeyId: 'AKIAOTHEROTHEROTHER2' },
+]
+const fleet = sharedFleet(
+  {
+    CLI: testFamily('cli', dualStack),
+    CMU: testFamily('cmu', { ...dualStack, hsmType: 'hsm1.medium' }),
+    deleted: testFamily('deleted', { source: [{}, ...DELETED] }),
+    lone: testFamily('lone'),
+    shared: testFamily('shared', {
+      sourceFields: { account: '444455556666' },
+      destinationFields: { account: '111122223333' },
+    }),
+    apart: testFamily('apart'),
+    back: testFamily('back', { destinationFields: { state: 'PENDING_ROLLBACK' } }),
+  },
+  { accounts },
+)
 
 test.each([
   'CLI',
@@ -51,4 +63,34 @@ test('if no HSM of a cluster can be reached, the advice names the network and th
 test('a cluster that is PENDING_ROLLBACK is refused, with what that does to passwords', async () => {
   const { json } = await (await fleet.at('back')).start()
   expect(json.error.message).toMatch(/PENDING_ROLLBACK\n.*older users and passwords/)
+})
+
+test("doctor warns if the family gets the settings of an entry that it can't identify", async () => {
+  const place = await fleet.at('lone')
+  const clusters = [
+    { type: 'hsm1', cluster: { servers: [{ hostname: '192.0.2.1', port: 2223, enable: true }] } },
+  ]
+  const env = {
+    LOCKSTEP_CLOUDHSM_CLI_CONFIG: await place.write('host.cfg', JSON.stringify({ clusters })),
+  }
+  const { stdout, exitCode } = await place.run(['doctor', ...place.clusterFlags], { env })
+  expect([exitCode, stdout]).toEqual([0, expect.stringContaining('the settings of 192.0.2.1')])
+})
+
+test("a rotation's JSON and report name an origin in another account", async () => {
+  const place = await fleet.at('shared')
+  const { json } = await place.run([
+    ...['rotate', 'start', '--source=eu-west-1/cluster-sharedxxxxxdst', '--region=eu-west-1'],
+    ...['--user=CU:app_crypto', '--current-password=env:OLD', '--new-password=env:NEW'],
+    ...[...place.resumeFlags, '--yes', '--json'],
+  ])
+  const origin = {
+    clusterId: 'cluster-sharedxxxxxsrc',
+    region: 'us-east-1',
+    account: '444455556666',
+  }
+  expect(json).toMatchObject({ outcome: 'completed', originsLeftOut: [origin] })
+  expect((await place.run(['report', ...place.storeFlags])).stdout).toContain(
+    `Not included: ${origin.clusterId}`,
+  )
 })

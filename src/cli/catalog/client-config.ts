@@ -70,10 +70,14 @@ export const CLIENT_CONFIG_NOTICES: Notices<ClientConfigNotice> = {
     warning(
       `The file also lists ${address}, which isn't in these clusters. In global mode, CMU changes users there too.`,
     ),
+  CONFIG_CHANGES_ADDRESS: ({ from, to }) =>
+    warning(
+      `This host reaches an HSM at ${to}, but not at ${from}. Every host that uses the new file needs that route.`,
+    ),
   CONFIG_LACKS_FAMILY: ({ address, caFile }) => {
     const settings = address === null ? "AWS's defaults" : `the settings of ${address}`
     return warning(
-      `Found none of these clusters in the file, so they get ${settings}. Check their CA file, ${caFile}, and their key for mutual TLS.`,
+      `Found none of these clusters in the client config, so they get ${settings}. Check their CA file, ${caFile}, and their key for mutual TLS.`,
     )
   },
   CONFIG_DISABLES_HSM: ({ address }) =>

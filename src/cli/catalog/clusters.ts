@@ -96,8 +96,13 @@ export const CLUSTERS_ROWS: Rows<ClustersProblem> = {
 const wordsOfOrigin = (unseen: UnseenOrigin): Words => {
   const cluster = showCluster(unseen.cluster)
   if (unseen.reason === 'unknown') {
+    const problems = unseen.problem ? [unseen.problem] : []
+    const why =
+      formatProblems(problems)[0] ??
+      "AWS didn't list its backup, which may have expired, or be another account's."
     return [
-      `can't tell which cluster ${cluster} was cloned from\nAWS didn't list its backup, which may have expired, or be another account's.`,
+      `can't tell which cluster ${cluster} was cloned from\n${why}`,
+      ...problemAdvice(problems),
     ]
   }
   const origin = showCluster(unseen.origin)
@@ -122,6 +127,11 @@ export const CLUSTERS_NOTICES: Notices<ClustersNotice> = {
   CLONES_NOT_CHECKED: ({ problems }) =>
     warning(`Can't check for more clones: ${formatProblems(problems).join('; ')}`),
   ORIGIN_NOT_SEEN: (unseen) => warning(...wordsOfOrigin(unseen)),
+  ADDRESS_SHARED: ({ address, cluster, other }) =>
+    warning(
+      `two clusters have an HSM at ${address}\nlockstep can't tell which one answers there.`,
+      `Check that this host's route leads to ${showCluster(cluster)}, and not to ${showCluster(other)}.`,
+    ),
   SEARCH_NARROWED: ({ regions }) => warning(`Searched only ${regions.join(', ')} for more clones.`),
   CLONES_UNVERIFIED: ({ clusters, doubts }) =>
     `Can't verify that ${clusters.map(showCluster).join(' and ')} are clones: ${doubts.map(formatDoubt).join('; ')}`,

@@ -129,8 +129,8 @@ export const toBackupRecord = (aws: Backup, region: RegionName): BackupRecord =>
   return {
     backupId,
     region,
-    // No other field names an account.
-    account: accountOf(textIn(aws.BackupArn)),
+    // No other field names an account. A journal accepts only twelve digits.
+    account: accountOf(textIn(aws.BackupArn))?.match(/^\d{12}$/)?.[0] ?? null,
     clusterId: textIn(aws.ClusterId),
     sourceRegion: textIn(aws.SourceRegion),
     sourceBackup: textIn(aws.SourceBackup),

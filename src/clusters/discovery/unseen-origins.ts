@@ -1,5 +1,9 @@
 import { isClusterId, isRegionName } from '../../common/ids.js'
-import type { ClustersNotice, UnseenOrigin } from '../../common/problems/clusters.js'
+import type {
+  ClustersNotice,
+  DiscoveryProblem,
+  UnseenOrigin,
+} from '../../common/problems/clusters.js'
 import { type Cluster, inRegion, isDeleted } from '../cluster.js'
 import { type BackupRecord, backupLookup, type Origin, originOf } from '../lineage/backup.js'
 import { type CloneGroups, familyOf } from '../lineage/group.js'
@@ -8,6 +12,7 @@ import type { Place } from './ports.js'
 interface Found extends CloneGroups {
   readonly clusters: readonly Cluster[]
   readonly backups: readonly BackupRecord[]
+  readonly problems?: readonly DiscoveryProblem[]
 }
 
 interface Search {
@@ -35,8 +40,14 @@ const trace = async (
 ): Promise<UnseenOrigin | null> => {
   const cluster = inRegion(child)
   const origin = originOf(child, backupLookup(found.backups))
-  if (!origin?.parentId || !isClusterId(origin.parentId) || !isRegionName(origin.region))
-    return hasOriginal(child, found) ? null : { reason: 'unknown', cluster }
+  if (!origin?.parentId || !isClusterId(origin.parentId) || !isRegionName(origin.region)) {
+    const problem = found.problems?.find(
+      ({ region, operation }) => region === child.region && operation === 'DescribeBackups',
+    )
+    return hasOriginal(child, found)
+      ? null
+      : { reason: 'unknown', cluster, ...(problem && { problem }) }
+  }
 
   const { parentId, region, account } = origin
   if (found.clusters.some(({ clusterId }) => clusterId === parentId)) return null

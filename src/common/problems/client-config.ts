@@ -34,5 +34,6 @@ export type ClientConfigNotice =
   /** An entry of the file needs no ID, so `address` is that of its first server. */
   | { code: 'CONFIG_HAS_OTHER_CLUSTER'; clusterId: string | null; address: string | null }
   | { code: 'CONFIG_DISABLES_HSM' | 'CONFIG_HAS_OTHER_SERVER'; address: string }
+  | { code: 'CONFIG_CHANGES_ADDRESS'; from: string; to: string }
   /** The family gets the settings of the entry with this `address`, or else AWS's defaults. */
   | { code: 'CONFIG_LACKS_FAMILY'; address: string | null; caFile: string }

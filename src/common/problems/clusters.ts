@@ -1,3 +1,4 @@
+import type { ClusterId, RegionName } from '../ids.js'
 import type { AwsFailure } from './aws-failure.js'
 
 /** A request to one Region that failed. */
@@ -25,11 +26,11 @@ export type UnseenOrigin = Readonly<
   | {
       reason: 'other-account' | 'other-region'
       cluster: ClusterInRegion
-      origin: ClusterInRegion
+      origin: { readonly clusterId: ClusterId; readonly region: RegionName }
       account: string | null
     }
-  /** AWS didn't list the backup. */
-  | { reason: 'unknown'; cluster: ClusterInRegion }
+  /** AWS didn't list the backup. `problem` is set if the request failed. */
+  | { reason: 'unknown'; cluster: ClusterInRegion; problem?: DiscoveryProblem }
 >
 
 /** What AWS shows about two clusters. Fingerprints are SHA-256, and `backup` is `region/id`. */
@@ -97,6 +98,7 @@ export type ClustersNotice =
   /** The problems have one cause. */
   | { code: 'CLONES_NOT_CHECKED'; problems: readonly DiscoveryProblem[] }
   | ({ code: 'ORIGIN_NOT_SEEN' } & UnseenOrigin)
+  | { code: 'ADDRESS_SHARED'; address: string; cluster: ClusterInRegion; other: ClusterInRegion }
   | { code: 'SEARCH_NARROWED'; regions: readonly string[] }
   | {
       code: 'CLONES_UNVERIFIED'

@@ -91,11 +91,22 @@ export const prepareRotation = async (context: Context, options: PlanOptions) =>
     throw new LockstepError({ code: 'CANNOT_ALTERNATE', reason: 'cmu' })
   }
   const subjects = { family: name, clusters, users: userKeysIn(settings), alternate, rollout }
+  const findOriginsLeftOut = () => found.finishSearch().then(originsIn)
   return {
     found,
-    request: { ...engineOptions(context, options), ...subjects, skip },
+    request: { ...engineOptions(context, options), ...subjects, skip, findOriginsLeftOut },
     ports: { inventory, client: await services.openClient(utility) },
   }
+}
+
+/** Several clones may have one origin. */
+const originsIn = (notices: readonly Notice[]) => {
+  const origins = notices.flatMap((notice) =>
+    notice.code === 'ORIGIN_NOT_SEEN' && notice.reason !== 'unknown'
+      ? [{ ...notice.origin, account: notice.account }]
+      : [],
+  )
+  return [...new Map(origins.map((origin) => [origin.clusterId, origin])).values()]
 }
 
 /**

@@ -182,7 +182,11 @@ const prepareCluster = async (
   surroundings: Surroundings,
 ) => {
   const { hostnames } = inheritFromCli(installed, target, surroundings)
-  const hsms = await chooseAddresses(target.hsms, { port: CLI_PORT, hostnames })
+  const hsms = await chooseAddresses(target.hsms, {
+    port: CLI_PORT,
+    hostnames,
+    listed: surroundings.listed,
+  })
   // That check protects new keys, and a session creates none.
   return withoutKeyAvailabilityCheck(
     clusterElement(target.clusterId, hsms, installed, surroundings),

@@ -35,12 +35,13 @@ export const cmuClient = async (
     version: () => findProgram('cmu', env).then(() => null),
     async open(targets, signal) {
       const program = { ...(await findProgram('cmu', env)), transcript }
+      const { listed } = surroundings()
       const routed = await Promise.all(
         targets.map(async (target) => {
           const { hostnames } = inheritFromCmu(installed, target, surroundings())
           return {
             ...target,
-            hsms: await chooseAddresses(target.hsms, { port: CMU_PORT, hostnames }),
+            hsms: await chooseAddresses(target.hsms, { port: CMU_PORT, hostnames, listed }),
           }
         }),
       )

@@ -8,6 +8,7 @@ import { changingUsers, switchesUser } from '../record/alternate.js'
 import { type Behind, behindProblem } from '../record/behind.js'
 import { coldIn, exceptCold } from '../record/cold.js'
 import type { Alternation, PendingRecord, Skipped } from '../record/pending-record.js'
+import type { OriginLeftOut } from '../record/plan.js'
 import { type RollbackVerdict, rollbackVerdict } from '../record/rollback-verdict.js'
 import { hsmUserOf, type PasswordState, type RotationState } from './state.js'
 
@@ -70,6 +71,8 @@ export interface Summary {
    */
   readonly unconfirmed: { readonly until: string | null } | null
   readonly skipped: readonly Skipped[]
+  /** It's set if the plan has some. They keep their passwords, if they still exist. */
+  readonly originsLeftOut?: readonly OriginLeftOut[]
   /** The cold clusters that had no HSMs. They aren't in `skipped`, and being behind is no issue. */
   readonly cold: readonly ClusterId[]
   /**
@@ -137,6 +140,7 @@ export const summarize = (state: RotationState, running = false): Summary => {
     hsmUsers: users.flatMap((user) => clusters.flatMap((cluster) => rowsOf(state, user, cluster))),
     unconfirmed: record.mixed ? { until: record.quietAt } : null,
     skipped: exceptCold(skipped, cold),
+    ...(state.plan?.originsLeftOut && { originsLeftOut: state.plan.originsLeftOut }),
     cold,
     downtime: record.downtime,
     behind: state.behind,

@@ -231,6 +231,7 @@ export const makePlan = async (
   run: ReadingRun,
   record: PendingRecord,
   ofStore: OfStore,
+  originsLeftOut: Plan['originsLeftOut'] = [],
 ): Promise<Plan> => {
   const { all: targets, groups } = run.targets
   const { utility, clusters, skipped, rollout, repair } = record
@@ -251,7 +252,8 @@ export const makePlan = async (
 
   const utilityVersion = await run.ports.client.version()
   const scope = { users, clusters, skipped, rollout, groups, repair }
-  const plan = { utility, utilityVersion, ...scope, missing, quorums, ...ofStore }
+  const origins = originsLeftOut.length > 0 && { originsLeftOut }
+  const plan = { utility, utilityVersion, ...scope, ...origins, missing, quorums, ...ofStore }
   await run.recorder.emit({ type: 'plan', plan })
   return plan
 }

@@ -51,6 +51,15 @@ const defectSchema = z.strictObject({
 /** Why applications may be unable to log in to a target with the current password. */
 export type Defect = Readonly<z.infer<typeof defectSchema>>
 
+const originSchema = z.strictObject({
+  clusterId: clusterIdSchema,
+  region: regionSchema,
+  account: knownClusterSchema.shape.account,
+})
+
+/** A cluster that one of the rotation's was cloned from, in a place that wasn't searched. */
+export type OriginLeftOut = Readonly<z.infer<typeof originSchema>>
+
 export const planSchema = z.strictObject({
   utility: z.enum(UTILITIES),
   utilityVersion: z.string().nullable(),
@@ -63,6 +72,7 @@ export const planSchema = z.strictObject({
   /** The source first. Includes skipped clusters. */
   clusters: listOf(knownClusterSchema),
   skipped: listOf(skippedSchema),
+  originsLeftOut: listOf(originSchema).optional(),
   rollout: z.enum(ROLLOUTS),
   groups: listOf(groupSchema),
   /** A repair sets the store's current password again. */

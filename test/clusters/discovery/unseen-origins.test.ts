@@ -2,6 +2,7 @@ import { expect, test } from '@jest/globals'
 import { findUnseenOrigins, originNotices } from '../../../src/clusters/discovery/unseen-origins.js'
 import type { BackupRecord } from '../../../src/clusters/lineage/backup.js'
 import { groupClones } from '../../../src/clusters/lineage/group.js'
+import type { DiscoveryProblem } from '../../../src/common/problems/clusters.js'
 import { ACCOUNT, twoClones } from '../../helpers/clusters.js'
 
 const { a, b } = twoClones()
@@ -22,11 +23,12 @@ const find = ({
   clusters = [clone] as (typeof a)[],
   backups = [own],
   regions = [a.region, b.region],
+  problems = [] as DiscoveryProblem[],
   without = [] as string[],
   account = ACCOUNT as string | null,
 }) =>
   findUnseenOrigins(
-    { clusters, backups, ...groupClones(clusters, backups) },
+    { clusters, backups, problems, ...groupClones(clusters, backups) },
     {
       answered: regions.map((region) => ({ region, profile: null, named: false })),
       without,
@@ -54,4 +56,9 @@ test("an unseen origin is a warning only for a family that has the clone, and do
   expect(originNotices(found, [b])).toMatchObject([{ origin, account: shared.account }])
   expect(originNotices(found, [a, b])).toEqual([])
   expect(originNotices(found, [])).toEqual([])
+})
+
+test('an origin that is unknown because a request failed has that failure', async () => {
+  const problem = { region: b.region as string, operation: 'DescribeBackups' } as DiscoveryProblem
+  expect(await find({ backups: [], problems: [problem] })).toMatchObject([{ problem }])
 })
