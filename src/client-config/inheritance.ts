@@ -36,6 +36,7 @@ export interface Entry<Element> {
 export interface Inheritance<Element> extends Pick<Entry<Element>, 'hostnames' | 'caFile'> {
   readonly from: 'own' | 'clone' | 'unidentified' | 'defaults'
   readonly element?: Element
+  readonly keyFile?: string | undefined
   /** The CA file of an entry that could be the family's, except that it has the wrong CA. */
   readonly wrongCaFile?: string | undefined
 }

@@ -43,16 +43,16 @@ export const checkCertificates: Check = async (job, shared) => {
   return [...(await Promise.all(findings)), ...checkEntry(config, clusters, { family, listed })]
 }
 
-/** An entry without an ID may be that of a replaced HSM, or of a cluster in another account. */
+/** An entry without an ID may be an unrelated cluster's. Its CA is checked, but its key can't be. */
 const checkEntry = (
   config: ClientConfig | null,
   [cluster]: readonly Cluster[],
   surroundings: Surroundings,
 ): Finding[] => {
   if (cluster === undefined) return []
-  const { from, hostnames, caFile } = inheritFrom(config, cluster, surroundings)
+  const { from, hostnames, caFile, keyFile } = inheritFrom(config, cluster, surroundings)
   const address = hostnames.find(isHostname)
-  if (from !== 'unidentified' || address === undefined) return []
+  if (from !== 'unidentified' || address === undefined || keyFile === undefined) return []
   return [warning({ code: 'NOTICE', notice: { code: 'CONFIG_LACKS_FAMILY', address, caFile } })]
 }
 

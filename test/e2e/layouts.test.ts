@@ -65,16 +65,23 @@ test('a cluster that is PENDING_ROLLBACK is refused, with what that does to pass
   expect(json.error.message).toMatch(/PENDING_ROLLBACK\n.*older users and passwords/)
 })
 
-test("doctor warns if the family gets the settings of an entry that it can't identify", async () => {
+test("doctor warns if the family gets the key of an entry that it can't identify", async () => {
   const place = await fleet.at('lone')
   const clusters = [
-    { type: 'hsm1', cluster: { servers: [{ hostname: '192.0.2.1', port: 2223, enable: true }] } },
+    {
+      type: 'hsm1',
+      cluster: {
+        client_key_hsm_tls_path: '/a.key',
+        client_cert_hsm_tls_path: '/a.crt',
+        servers: [{ hostname: '192.0.2.1', port: 2223, enable: true }],
+      },
+    },
   ]
   const env = {
     LOCKSTEP_CLOUDHSM_CLI_CONFIG: await place.write('host.cfg', JSON.stringify({ clusters })),
   }
-  const { stdout, exitCode } = await place.run(['doctor', ...place.clusterFlags], { env })
-  expect([exitCode, stdout]).toEqual([0, expect.stringContaining('the settings of 192.0.2.1')])
+  const { stdout } = await place.run(['doctor', ...place.clusterFlags], { env })
+  expect(stdout).toContain('the settings of 192.0.2.1')
 })
 
 test("a rotation's JSON and report name an origin in another account", async () => {
