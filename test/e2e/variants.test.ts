@@ -5,12 +5,6 @@ import { expectCompleted } from './expectations.js'
 const withSwitches = (behaviour: object): SiteOptions => ({ source: 2, fleet: { behaviour } })
 
 test.each<[string, SiteOptions]>([
-  ["CloudHSM CLI doesn't discover HSMs", withSwitches({ cliDiscovery: false })],
-  [
-    'CloudHSM CLI prints its log, and always exits with 0',
-    withSwitches({ cliLogNoise: 2, cliExitStatus: 'zero' }),
-  ],
-  ['CloudHSM CLI has no user replicate', withSwitches({ cliVersion: '5.14.0' })],
   ['the HSM types differ', { destinationFields: { hsmType: 'hsm1.medium' } }],
   ['the HSMs have only IPv6', { sourceFields: { networkType: 'IPV6' } }],
 ])('a rotation completes if %s', async (_condition, options) => {

@@ -23,6 +23,9 @@ export const [US_1, US_2, EU_1, EU_2] = [
   hsmId('eu', 1),
 ]
 
+/** With these variables, a process of its own skips the wait for late commands, as a worker does. */
+export const SKIP_WAITS = { NODE_OPTIONS: `--import=${projectPath('test/support/skip-waits.mjs')}` }
+
 export interface SiteOptions extends FamilyOptions {
   readonly utility?: 'cloudhsm-cli' | 'cmu'
   /** Top-level keys of the fleet file, for example `behaviour`. */

@@ -3,7 +3,7 @@ import { runAdminStory } from './admin-story.js'
 import { runStory } from './run-story.js'
 import { randomStory } from './story.js'
 
-// .ci/run judges the first 1,000.
+// .ci/run continues with the next seeds.
 test.each([
   'cloudhsm-cli',
   'cmu',

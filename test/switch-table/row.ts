@@ -1,7 +1,7 @@
 import { readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { openReadySite, type ReadySite } from '../e2e/faults/ready-site.js'
-import { projectPath } from '../helpers/lockstep.js'
+import { SKIP_WAITS } from '../helpers/site.js'
 import { Operator } from './operator.js'
 import { STORIES, type Story } from './stories.js'
 import type { Variant } from './variants.js'
@@ -65,10 +65,7 @@ export const play = async ({ variant, story }: Row, ownProcess = false): Promise
   })
   await installUtilities(site)
   await addSettings(site, story.settings?.(site.fleet.dir) ?? {})
-  if (ownProcess)
-    Object.assign(site.env, {
-      NODE_OPTIONS: `--import=${projectPath('test/support/skip-waits.mjs')}`,
-    })
+  if (ownProcess) Object.assign(site.env, SKIP_WAITS)
   const operator = new Operator(site)
   try {
     await operator.finish('lockstep check payments')

@@ -2,7 +2,7 @@ import { execFileSync } from 'node:child_process'
 import type { Problem } from '../../../src/common/problems/problem.js'
 import { OLD_PASSWORD } from '../../helpers/families.js'
 import { type Ended, projectPath } from '../../helpers/lockstep.js'
-import { type Site, type SiteOptions, USER } from '../../helpers/site.js'
+import { type Site, type SiteOptions, SKIP_WAITS, USER } from '../../helpers/site.js'
 import { lockstepOnTerminal, onTerminal } from '../../helpers/terminal.js'
 import { NEW_PASSWORD } from '../../helpers/workplace.js'
 
@@ -106,7 +106,11 @@ export const paste = async (site: Site, command: string) => {
   const asks = args[0] === 'repair' || args[1] === 'start' || args[1] === 'sync'
   if (asks && !args.includes('--yes')) answers.push([/\(y\/N\)/, 'y'])
   if (answers.length > 0)
-    return lockstepOnTerminal(args, { env: site.env, cwd: site.folder }, answers)
+    return lockstepOnTerminal(
+      args,
+      { env: { ...site.env, ...SKIP_WAITS }, cwd: site.folder },
+      answers,
+    )
   const { exitCode, stdout, stderr } = await site.run(args)
   return { exitCode, screen: stderr + stdout }
 }
