@@ -176,7 +176,9 @@ test("an update of CMU's file keeps its settings and lists the HSMs by server ID
   await copyFile(projectPath('fixtures/configs/own-paths.cfg'), out)
   const before = JSON.parse(await text())
   await generate([a, b].map(hsm1))
-  await generate([replaced, b].map(hsm1))
+  const { stdout } = await generate([replaced, b].map(hsm1))
+  expect(stdout).toMatch(/server 0 .* 10.1.0.3 +\(was 1\)\n.*\(new\)\n.* 10.2.0.2\n/)
+  expect(stdout).toMatch(/removed +10.1.0.2 +\(was 0\)/)
   const servers = ['10.1.0.3', '10.1.0.4', '10.2.0.2'].map((ip) => ({
     ...before.servers[0],
     hostname: ip,

@@ -57,7 +57,8 @@ export const adviseApplications = (
   if (outcome === 'rolled-back') return adviseAfterRollback(context)
   if (!byNeed.has('new') && !byNeed.has('unknown')) return adviseUnchanged(context)
   if (outcome === 'paused') {
-    return [...adviseUnchanged(context), ...adviseStopped(context), copyPending(context)]
+    const copying = byNeed.has('new') ? [copyPending(context)] : []
+    return [...adviseUnchanged(context), ...adviseStopped(context), ...copying]
   }
   return [...adviseLeftBehind(context), ...adviseAfterChange(context)]
 }
@@ -144,7 +145,7 @@ const copyPending = (context: Context): NextStep => {
   const { reason } = context.summary.rollback
   const mayBeCurrent = reason === 'too-late' || reason === 'not-checked'
   const label = mayBeCurrent ? 'AWSPENDING, maybe not AWSCURRENT yet' : 'AWSPENDING, not AWSCURRENT'
-  const who = whoNeedsNew(context)
+  const who = `${applicationsThatNeed(context, 'new')} need the new password`
   const text = usesSecretsManager(context) ? `${who} (${label})` : who
   return copyForEachUser(context, text, { label: 'pending', to: 'file:new-password' })
 }

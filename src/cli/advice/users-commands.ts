@@ -3,6 +3,7 @@ import type { Problem } from '../../common/problems/problem.js'
 import type { TargetProblem } from '../../common/problems/rotation.js'
 import { declaredIn } from '../../family/members.js'
 import type { Settings } from '../../family/settings.js'
+import { whyReserved } from '../../rotation/steps/eligibility.js'
 import type { SyncPlan } from '../../users/sync-plan.js'
 import { step } from '../catalog/row.js'
 import { type CommandLine, formatCommand, hasFlag } from '../command-line.js'
@@ -57,12 +58,52 @@ const isStored = (context: UsersContext, user: HsmUserRef): boolean =>
   declaredIn(context.settings).store !== undefined &&
   familyUsers(context).some((known) => sameUser(known, user))
 
+/**
+ * Repairs a user whose password isn't in the store. Any store but a file may have room for only one
+ * user, or be read by applications that mustn't have this password.
+ * @returns null if these settings allow no such repair. No flag turns `alternate` off.
+ */
+export const repairOtherUser = (
+  user: HsmUserRef,
+  { line, settings }: UsersContext,
+): NextStep | null => {
+  if (settings.alternate || settings.admins === undefined) return null
+  if (user.type !== 'CU' || whyReserved(user) !== null) return null
+  const hooks = settings.beforeChange || settings.afterChange ? " and runs the family's hooks" : ''
+  return step(
+    `If you know its password, set that on every HSM. This also stores it${hooks}`,
+    formatCommand(line, 'repair', {
+      user: keyOf(user),
+      ...(settings.store?.kind !== 'file' && { store: `file:${user.name}.age` }),
+      'current-password': 'prompt',
+    }),
+  )
+}
+
+/** A repair creates the user everywhere, although the source may have lost it on purpose. */
+const isInSource = ({ from, to }: SyncPlan, { settings }: UsersContext): boolean =>
+  [
+    from,
+    ...to
+      .filter(({ exists, obstacle }) => exists || obstacle === 'USER_EXISTS')
+      .map(({ target }) => target),
+  ].some(({ clusterId }) => clusterId === settings.source?.clusterId)
+
 /** Setting a password works on any user that exists, whatever its ID, and unlocks it. */
-const setPasswordStep = (context: UsersContext, user: HsmUserRef): NextStep => {
+const setPasswordStep = (context: UsersContext, plan: SyncPlan): NextStep => {
+  const { user } = plan
   const { line, settings } = context
   const isFamilys = isStored(context, user)
-  if (!isFamilys && !hasFlag(line, 'store'))
-    return step(`To set one password on every HSM, rotate ${userKey(user)}.`)
+  if (!isFamilys && !hasFlag(line, 'store')) {
+    const repair = isInSource(plan, context) && repairOtherUser(user, context)
+    if (repair) return repair
+    return plan.to.every(({ exists }) => exists)
+      ? step(`To set one password on every HSM, rotate ${userKey(user)}.`)
+      : step(
+          'See where it is missing, and what to do',
+          formatCommand(line, 'check', { user: false, 'no-login': true }),
+        )
+  }
   const text = "Set the store's current password on every HSM"
   if (isFamilys && declaredIn(settings).alternate) {
     return step(
@@ -77,8 +118,8 @@ const setPasswordStep = (context: UsersContext, user: HsmUserRef): NextStep => {
 /** The report of a `users sync` that has left targets unchanged, with what works there. */
 export const explainObstacle = (
   problem: Problem,
-  { user }: SyncPlan,
+  plan: SyncPlan,
   context: UsersContext,
 ): ErrorReport => {
-  return { ...errorOf(problem, context.line), next: [setPasswordStep(context, user)] }
+  return { ...errorOf(problem, context.line), next: [setPasswordStep(context, plan)] }
 }

@@ -1,5 +1,6 @@
 import { showCluster } from '../../clusters/cluster.js'
 import { groupBy } from '../../common/group-by.js'
+import { isClusterId } from '../../common/ids.js'
 import type { TargetName, UsersProblem } from '../../common/problems/users.js'
 import { cutShort } from '../../common/text.js'
 import { type Rows, refused, usage, type Words } from './row.js'
@@ -40,7 +41,7 @@ export const USERS_ROWS: Rows<UsersProblem> = {
   USER_EXISTS: refused('A destination of `users sync` has the user already', (problem) =>
     cannotReplicate(
       problem,
-      'It exists there. With CloudHSM CLI, lockstep replicates only missing users.',
+      'At least one HSM there has it. With CloudHSM CLI, lockstep replicates only to clusters without the user.',
     ),
   ),
   USER_ID_TAKEN: refused(
@@ -65,6 +66,9 @@ export const USERS_ROWS: Rows<UsersProblem> = {
   BAD_TARGET: usage('`--from` or `--to` names nothing that `users sync` can use', {
     unknown: ({ side, value, targets }) => [
       value === null ? `--${side} names no HSM or cluster` : `--${side} can't be ${value}`,
+      /^\d+$/.test(value ?? '') &&
+        targets.every(isClusterId) &&
+        'Only CMU has server IDs. CloudHSM CLI replicates whole clusters.',
       `Name one of these: ${targets.join(', ')}.`,
     ],
     hsm: ({ side, value, corrected }) => [

@@ -9,6 +9,7 @@ import { declaredIn } from '../../family/members.js'
 import { formatWhere } from '../../hsm/target.js'
 import type { DriftField } from '../../users/drift.js'
 import { errorOf } from '../advice/advise.js'
+import { repairOtherUser } from '../advice/users-commands.js'
 import { formatWarning, headlineOf } from '../catalog/catalog.js'
 import { awsCliAdvice, formatFlags } from '../catalog/command-words.js'
 import { toFailBack } from '../catalog/dr-advice.js'
@@ -184,8 +185,11 @@ export const FINDING_ROWS: Rows<OwnCode> = {
     meaning: 'A user is missing or locked on some HSMs, or has other attributes there',
     why: ({ user, field, region }) => `${userKey(user)} ${DIFFERENCES[field][0]} in ${region}`,
     say: (finding, called) => {
-      const { user, field, targets, origin } = finding
-      if (origin === null) return [formatDifference(finding), step(DIFFERENCES[field][1])]
+      const { user, field, targets, partly, origin, severity } = finding
+      // A missing user is an error only if it's a crypto user that the source has.
+      const isNeeded = field === 'missing' && severity === 'error'
+      const repair = isNeeded && partly.length > 0 && repairOtherUser(user, called)
+      if (origin === null) return [formatDifference(finding), repair || step(DIFFERENCES[field][1])]
       const sync = command(called, 'users sync', {
         user: userKey(user),
         from: origin.id,

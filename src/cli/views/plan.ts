@@ -2,6 +2,7 @@ import { secretNameOf } from '../../aws/access.js'
 import { type AwsLocations, formatAccount } from '../../aws/location.js'
 import { groupBy } from '../../common/group-by.js'
 import { formatUsers } from '../../common/hsm-user.js'
+import { isAfterPause, STAGES, type Stage } from '../../common/stages.js'
 import { counted, cutShort, formatDuration, formatList } from '../../common/text.js'
 import type { AdminChange, Preview } from '../../family/host.js'
 import type { Settings } from '../../family/settings.js'
@@ -13,6 +14,7 @@ import type { RollbackVerdict } from '../../rotation/record/rollback-verdict.js'
 import type { PlannedTarget } from '../../rotation/record/targets.js'
 import { formatNotice } from '../catalog/catalog.js'
 import { formatWhyLeft } from '../catalog/rotation/left-alone.js'
+import { typedValues } from '../command-line.js'
 import type { Output } from '../output.js'
 import { columns, paint } from '../terminal/style.js'
 import { formatDefects, formatDowntime } from './repair.js'
@@ -25,6 +27,7 @@ interface PlanContext {
   readonly hooks?: readonly string[]
   readonly adminChanges?: Preview['admins']
   readonly bakeMs?: number | undefined
+  readonly pauseBefore?: Stage | undefined
   readonly verbose?: boolean | undefined
 }
 
@@ -49,17 +52,19 @@ export const renderPreview = (
   { plan, invocation, warnings, admins }: Preview,
   { bakeMs }: Settings,
   { line, verbose }: Pick<Output, 'line' | 'verbose'>,
-): string =>
-  [
-    renderPlan(plan, { ...invocation, adminChanges: admins, bakeMs, verbose }),
+): string => {
+  const pauseBefore = STAGES.find((stage) => typedValues(line, 'pause-before').includes(stage))
+  return [
+    renderPlan(plan, { ...invocation, adminChanges: admins, bakeMs, pauseBefore, verbose }),
     ...warnings.map((warning) => formatNotice(warning, line)),
   ].join('\n')
+}
 
 /** What a rotation will do, to read before you confirm it. */
 export const renderPlan = (plan: Plan, context: PlanContext): string => {
   const hsms = plan.groups.flatMap(({ targets }) => targets.flatMap((target) => target.hsms)).length
   const password = plan.repair ? "the store's current password" : 'a new password'
-  const order = plan.groups.flatMap(({ targets }, index) =>
+  const order = plan.groups.map(({ stage, targets }, index) =>
     [...groupBy(targets, ({ clusterId }) => clusterId)].flatMap(([clusterId, some]) => {
       const endpoints = some.flatMap((target) => target.hsms)
       const details = context.verbose
@@ -68,6 +73,7 @@ export const renderPlan = (plan: Plan, context: PlanContext): string => {
       return [
         [
           String(index + 1),
+          ...(plan.repair ? [] : [stage]),
           some[0].region,
           clusterId,
           counted(endpoints.length, 'HSM'),
@@ -77,14 +83,31 @@ export const renderPlan = (plan: Plan, context: PlanContext): string => {
       ]
     }),
   )
+  const { pauseBefore = null } = context
+  const beforePause = plan.groups.filter(({ stage }) => !isAfterPause(stage, pauseBefore))
+  if (pauseBefore !== null) order.splice(beforePause.length, 0, ['-- pause until you resume --'])
   return [
     `${plan.repair ? 'Repair: ' : ''}${whoGets(plan, context)} ${password} on ${counted(hsms, 'HSM')}:`,
-    ...columns(order),
+    ...columns(order.flat()),
     '',
     ...factLines(exceptionsOf(plan, context)),
     ...renderLocations(context),
     ...(plan.repair && plan.defects.length === 0 ? [] : hookWarning(context)),
+    ...pauseWarning(plan, context),
   ].join('\n')
+}
+
+/** Only with `finalize` does the operator expect that every HSM changes before the pause. */
+const pauseWarning = (
+  { groups }: Plan,
+  { pauseBefore = 'finalize' }: PlanContext,
+): readonly string[] => {
+  const last = groups.at(-1)?.stage ?? 'finalize'
+  if (pauseBefore === 'finalize' || isAfterPause(last, pauseBefore)) return []
+  return [
+    `Warning: there is no ${pauseBefore} step, so every HSM above changes before the pause.`,
+    `To pause earlier, use --pause-before ${last}.`,
+  ]
 }
 
 /** AWS's command that a rotation tries first on a target. */

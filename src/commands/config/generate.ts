@@ -63,7 +63,7 @@ export default class ConfigGenerate extends FamilyCommand {
     if (discovery.searchedOnly) this.log(renderSearched(discovery))
     if (file.config !== null && diff !== '') this.logRaw(diff.replaceAll('\t', '  '))
     const writeCommand = formatCommand(this.line, 'config generate', { check: false })
-    this.log(renderConfigResult(result, file.config === null, writeCommand))
+    this.log(renderConfigResult(result, file.config, writeCommand))
     return result
   }
 }

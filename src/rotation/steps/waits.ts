@@ -1,6 +1,6 @@
 import { allSettled } from '../../common/all-settled.js'
 import { LockstepError } from '../../common/errors.js'
-import { STAGES } from '../../common/stages.js'
+import { isAfterPause } from '../../common/stages.js'
 import { type Target, whereOf } from '../../hsm/target.js'
 import { isLocked } from '../../locks/failed-logins/login-gate.js'
 import { type OwningRun, type ReadingRun, stopIfInterrupted } from '../engine/run.js'
@@ -45,8 +45,7 @@ export const enterGroup = async (run: OwningRun, index: number): Promise<void> =
   const { pauseBefore, bakeMs, drainMs } = run.options
   const group = run.targets.groups[index]
   const stage = group?.stage ?? 'finalize'
-  // A small family may have no canary or no rollout. Then the pause comes before the next group.
-  if (pauseBefore !== null && STAGES.indexOf(stage) >= STAGES.indexOf(pauseBefore)) {
+  if (isAfterPause(stage, pauseBefore)) {
     throw new LockstepError({ code: 'PAUSE_REQUESTED', before: stage })
   }
 

@@ -41,8 +41,13 @@ test.each<[string, RotationEvent[], string[]]>([
     [...begun(), ...change(US), ...write(EU, UNANSWERED), PAUSED],
     [
       'Applications in eu-west-1 should stay stopped until you resume or roll back.',
-      'Applications in us-east-1 need the new password; those in eu-west-1 may too: payments --label pending --to file:new-password',
+      'Applications in us-east-1 need the new password: payments --label pending --to file:new-password',
     ],
+  ],
+  [
+    'a pause with two passwords in each cluster',
+    [...begun(), ...change(hsmOf(US, 0)), ...change(hsmOf(EU, 0)), PAUSED],
+    ['Applications should stay stopped until you resume or roll back.'],
   ],
   [
     'a skipped cluster',

@@ -45,8 +45,8 @@ const locations = {
 test('a plan shows the order, the rollback, the account, the store and the lock', () => {
   expect(renderPlan(PLAN, { locations, store: 'file:passwords.age' }).split('\n')).toEqual([
     'CU:app gets a new password on 4 HSMs:',
-    '  1  us-east-1  cluster-a  2 HSMs  user change-password',
-    '  2  eu-west-1  cluster-b  2 HSMs  user change-password',
+    '  1  source  us-east-1  cluster-a  2 HSMs  user change-password',
+    '  2  canary  eu-west-1  cluster-b  2 HSMs  user change-password',
     '',
     'Downtime   applications must log out first, or the rotation pauses',
     'Rollback   possible until the rotation finishes',
@@ -66,10 +66,10 @@ test('a plan for CMU names syncUser with the ID of the user, if every HSM has th
     )
   }
   expect(linesWith(6).slice(1, 3)).toEqual([
-    '  1  us-east-1  cluster-a  1 HSM  changePswd',
-    '  2  eu-west-1  cluster-b  1 HSM  syncUser 6 1',
+    '  1  source   us-east-1  cluster-a  1 HSM  changePswd',
+    '  2  canary   eu-west-1  cluster-b  1 HSM  syncUser 6 1',
   ])
-  expect(linesWith(null)[2]).toBe('  2  eu-west-1  cluster-b  1 HSM  syncUser')
+  expect(linesWith(null)[2]).toBe('  2  canary   eu-west-1  cluster-b  1 HSM  syncUser')
 })
 
 test.each([
@@ -123,4 +123,15 @@ test('a plan shows all that is unusual before you confirm it', () => {
     'Downtime   applications must log out first, or the rotation pauses',
     'Rollback   NOT POSSIBLE without the old password (--current-password)',
   ])
+})
+
+test.each([
+  ['source', 0, false],
+  ['canary', 1, false],
+  ['rollout', 2, true],
+  ['finalize', 2, false],
+] as const)('a plan marks the pause before %s after %i rows; it warns: %s', (pauseBefore, rows, warns) => {
+  const text = renderPlan(PLAN, { locations, store: '', pauseBefore })
+  expect(text.split('\n')[rows + 1]).toBe('  -- pause until you resume --')
+  expect(text.includes('every HSM above changes before the pause')).toBe(warns)
 })

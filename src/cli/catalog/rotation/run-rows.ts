@@ -159,7 +159,7 @@ export const RUN_ROWS: RotationRows<Exclude<RunProblem, { code: 'EXTERNAL' }>> =
   },
   PAUSE_REQUESTED: {
     meaning: 'The rotation reached `--pause-before`',
-    message: ({ before }) => [`stopped before the ${before} step, as you asked`],
+    message: ({ before }) => [`stopped before the ${before} step, because of --pause-before`],
     next: (_, situation) => [step('Continue', situation.retry({ 'pause-before': false }))],
   },
   HOOK_FAILED: {
