@@ -41,7 +41,10 @@ export interface Survey {
   /** The source comes first. */
   readonly clusters: readonly ListedCluster[]
   /** The usable backups of these clusters, and their copies in other Regions. */
-  readonly backups: readonly Pick<ClusterBackup, 'backupId' | 'region' | 'createdAt'>[]
+  readonly backups: readonly Pick<
+    ClusterBackup,
+    'backupId' | 'clusterId' | 'sourceCluster' | 'region' | 'createdAt'
+  >[]
   /** It's set if other Regions weren't searched for clones. */
   readonly searchedOnly?: readonly RegionName[] | undefined
   /** They are about the clones and the search, not about the state of a cluster. */

@@ -47,7 +47,7 @@ export interface RegionCheck {
     readonly backupId: string
     readonly createdAt: string
     /** It's null if the store doesn't show when the passwords were changed. */
-    readonly hasOlderPasswords: boolean | null
+    readonly mayHaveOlderPasswords: boolean | null
   } | null
 }
 

@@ -1,8 +1,10 @@
 import type { ClusterRef } from '../clusters/cluster.js'
-import type { RegionName } from '../common/ids.js'
+import { backedUpIn } from '../clusters/lineage/backup.js'
+import type { ClusterId, RegionName } from '../common/ids.js'
 import type { Schedule } from '../rotation/due.js'
 import { secretsOf } from '../rotation/record/alternate.js'
 import { clusterIdsOf } from '../rotation/record/pending-record.js'
+import { lastSetAt } from '../rotation/record/skips.js'
 import type { UserList } from '../users/list.js'
 import { countHsms, type ListedCluster, type Survey } from './clusters.js'
 import { error, type Finding } from './findings.js'
@@ -115,7 +117,7 @@ const judgeRegion = (seen: Seen, region: RegionName, all: readonly Finding[]): R
     users: usersOf(lists, findings),
     keys: isCold ? null : keys,
     secret: reading && copyStateIn(reading, region),
-    backup: backupOf(survey?.backups.filter(isHere) ?? [], reading?.age.changedAt ?? null),
+    backup: backupOf(survey?.backups.filter(isHere) ?? [], reading),
   }
 }
 
@@ -128,7 +130,7 @@ const coldClusterOf = (
   profile,
   ...(roleArn && { roleArn }),
   zones,
-  backup: backupOf(backups, reading?.age.changedAt ?? null),
+  backup: backupOf(backups, reading),
   isBehind: reading?.behind.some((row) => row.clusterId === clusterId) ?? false,
 })
 
@@ -205,14 +207,21 @@ const usersOf = (
   return findings.some(isAboutUser) ? 'different' : 'same'
 }
 
-const backupOf = (backups: Survey['backups'], changedAt: string | null): RegionCheck['backup'] => {
-  const dated = backups.flatMap(({ backupId, createdAt }) =>
-    createdAt === null ? [] : [{ backupId, createdAt }],
-  )
-  const newest = dated.sort((a, b) => Date.parse(a.createdAt) - Date.parse(b.createdAt)).at(-1)
-  if (newest === undefined) return null
-  const isOlder = changedAt === null ? null : Date.parse(newest.createdAt) < Date.parse(changedAt)
-  return { ...newest, hasOlderPasswords: isOlder }
+/** Returns the newest of these backups. */
+const backupOf = (
+  backups: Survey['backups'],
+  reading: StoreReading | null,
+): RegionCheck['backup'] => {
+  const [newest] = backups.toSorted((a, b) => (b.createdAt ?? '').localeCompare(a.createdAt ?? ''))
+  if (!newest?.createdAt) return null
+  const { backupId, createdAt } = newest
+  const clusterId = backedUpIn(newest) as ClusterId
+  if (!reading?.age.changedAt) return { backupId, createdAt, mayHaveOlderPasswords: null }
+  // A cluster that was cold, skipped or restored gets the password only with its repair.
+  const isBehind = reading.behind.some((row) => row.clusterId === clusterId)
+  const changes = [reading.age.changedAt, lastSetAt(reading.lastEnding, clusterId)]
+  const isOlder = changes.some((at) => at !== undefined && Date.parse(createdAt) < Date.parse(at))
+  return { backupId, createdAt, mayHaveOlderPasswords: isBehind || isOlder }
 }
 
 /**

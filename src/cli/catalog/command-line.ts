@@ -42,6 +42,11 @@ export const COMMAND_LINE_ROWS: Rows<CommandLineProblem> = {
     ],
     'unknown-command': ({ similar, topic }) => [
       'unknown command',
+      similar === null &&
+        topic === 'rotate' && {
+          text: 'To change a password',
+          command: 'lockstep rotate start --help',
+        },
       similar === null
         ? seeCommands(topic)
         : { text: 'You may have meant', command: `lockstep ${similar} --help` },

@@ -7,6 +7,7 @@ import type {
 import { shellWord } from '../../common/text.js'
 import { absolutePath } from '../../host/folders.js'
 import { wordsOfFailure } from './aws-failures.js'
+import { ifLost } from './dr-advice.js'
 import { formatFault } from './file-faults.js'
 import { type Notices, type Rows, refused, usage, warning } from './row.js'
 
@@ -170,9 +171,11 @@ export const SECRETS_NOTICES: Notices<SecretsNotice> = {
     }
     return warning(`other accounts can read ${path}.`, advice[keeper])
   },
-  READ_FROM_REPLICA: ({ id, region, replica, isThrottled }) =>
+  READ_FROM_REPLICA: ({ id, region, replica, isThrottled }, called) =>
     warning(
       `${isThrottled ? 'AWS is throttling' : "can't read"} Secrets Manager in ${region}\nlockstep reads ${id} from its replica in ${replica}, which may lack the last changes.`,
+      // Its other advice needs the primary. A check says this with its findings.
+      !isThrottled && called.line.command === 'rotate status' && ifLost(region, called),
     ),
   ASKING_INSTEAD: ({ problem }, _, nested) => warning(nested(problem)[0]),
 }

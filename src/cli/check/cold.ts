@@ -15,7 +15,7 @@ export const describeCold = (regions: readonly RegionCheck[]): readonly string[]
       if (backup === null) return `${place} has no HSMs, and no backup was seen to start from.`
       const start = `${place} will start from a backup of ${formatDay(backup.createdAt)}`
       if (isBehind) return `${start}, and need a repair then.`
-      return backup.hasOlderPasswords ? `${start}, and may need a repair then.` : `${start}.`
+      return backup.mayHaveOlderPasswords ? `${start}, and may need a repair then.` : `${start}.`
     }),
   )
 

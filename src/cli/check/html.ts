@@ -221,8 +221,8 @@ const hsmsCell = ({ hsms }: RegionCheck): Content => {
 
 const backupCell = ({ backup }: RegionCheck): Content => {
   if (backup === null) return markup`<small>none seen</small>`
-  const { createdAt, hasOlderPasswords } = backup
-  return markup`<time datetime="${createdAt}">${formatDay(createdAt)}</time>${hasOlderPasswords === true && markup`<small>older than the password</small>`}`
+  const { createdAt, mayHaveOlderPasswords } = backup
+  return markup`<time datetime="${createdAt}">${formatDay(createdAt)}</time>${mayHaveOlderPasswords === true && markup`<small>may have an older password</small>`}`
 }
 
 const SEVERITIES: Readonly<Record<WordedFinding['severity'], Label>> = {

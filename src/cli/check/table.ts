@@ -72,8 +72,8 @@ const adminAgeLines = ({ adminPassword: age }: CheckedFamily): readonly string[]
 
 /** Explains the table's asterisk, if it has one. */
 export const backupLegend = (regions: readonly RegionCheck[]): readonly string[] =>
-  regions.some(({ backup }) => backup?.hasOlderPasswords)
-    ? ['  * older than the password: repair a cluster that you restore from it']
+  regions.some(({ backup }) => backup?.mayHaveOlderPasswords)
+    ? ['  * may have an older password: repair a cluster that you restore from it']
     : []
 
 /**
@@ -146,7 +146,7 @@ const formatHsms = (region: RegionCheck): string => {
 
 const formatBackup = (backup: RegionCheck['backup']): string => {
   if (backup === null) return '-'
-  return `${formatDay(backup.createdAt)}${backup.hasOlderPasswords ? '*' : ''}`
+  return `${formatDay(backup.createdAt)}${backup.mayHaveOlderPasswords ? '*' : ''}`
 }
 
 const formatCell = (value: RegionCheck['login' | 'users' | 'secret']): string => {

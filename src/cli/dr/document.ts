@@ -53,6 +53,7 @@ export const recoveryDocument = (result: RecoveryResult, called: Called): Recove
     check: check && checkedFamily(check, {}, asCheck(called)),
     next: [
       ...stepsAfterFailback(result, called),
+      ...(check !== null && plan.returning.length > 0 ? [toCompareKeys(called)] : []),
       ...(check !== null && plan.lost.length > 0 ? stepsWhileLost(check, called) : []),
     ],
     error: errorIn(result, called),
@@ -167,12 +168,21 @@ const stepsToTakeBack = ({ findings }: FamilyCheck, called: Called): readonly Ne
 const stepsWhileLost = (check: FamilyCheck, called: Called): readonly NextStep[] => [
   ...stepsToTakeBack(check, called),
   ...coldSteps(check, called),
-  toFailBack('When every Region answers again, and before its applications start', called),
+  toFailBack(
+    'When every Region answers again, and before applications start in a lost one',
+    called,
+  ),
 ]
 
 const newerRegions = ({ secrets }: Pick<RecoveryPlan, 'secrets'>): readonly string[] => [
   ...new Set(secrets.flatMap(({ newerIn }) => newerIn)),
 ]
+
+const toCompareKeys = (called: Called): NextStep =>
+  step(
+    'Before you move traffic back, compare the keys (needs CloudHSM CLI)',
+    formatCommand(asCheck(called).line, 'check', { keys: true }),
+  )
 
 /** The password that is back may have been replaced because it had leaked. */
 const stepsAfterFailback = ({ plan }: RecoveryResult, { line }: Called): readonly NextStep[] => {

@@ -18,7 +18,7 @@ const DEFECTS: Readonly<Record<Defect['reason'], (place: string, users: string) 
 export const formatDefects = ({ defects, utility }: Plan): readonly string[] => {
   if (defects.length === 0)
     return [
-      "the store's password logs in on every cluster that was tried;",
+      'the password logs in on every cluster that was tried;',
       "it's set anyway, because a login may not reach every HSM",
     ]
   const alike = groupBy(defects, ({ where, reason }) => `${where.clusterId} ${reason}`)

@@ -25,8 +25,10 @@ export interface ClusterBackup extends BackupRecord {
 }
 
 /** The cluster that was backed up. A copy may name it in either field. */
-export const backedUpIn = ({ sourceCluster, clusterId }: BackupRecord): string | null =>
-  sourceCluster ?? clusterId
+export const backedUpIn = ({
+  sourceCluster,
+  clusterId,
+}: Pick<BackupRecord, 'sourceCluster' | 'clusterId'>): string | null => sourceCluster ?? clusterId
 
 export const backupKey = ({ region, backupId }: { region: string; backupId: string }): string =>
   `${region}/${backupId}`

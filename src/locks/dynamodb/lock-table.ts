@@ -77,7 +77,12 @@ export class LockTable {
       Key: keyOf(clusterId),
       ConsistentRead: true,
     })
-    const { Item } = await this.#call((client) => client.send(command))
+    // If the secret is silent there too, the Region is likely down, and retries only delay that news.
+    const { Item } = await this.#call((client) =>
+      this.aws.silent.has(this.form.region)
+        ? within(TIMEOUTS.requestTimeout, (abortSignal) => client.send(command, { abortSignal }))
+        : client.send(command),
+    )
     return Item === undefined ? null : parseItem(clusterId, Item)
   }
 

@@ -14,7 +14,7 @@ const regionOf = (name: string, letter: string, changes: Partial<RegionCheck>): 
   users: 'same',
   keys: null,
   secret: 'replica',
-  backup: { backupId: 'backup-a', createdAt: '2026-12-25T03:00:00Z', hasOlderPasswords: false },
+  backup: { backupId: 'backup-a', createdAt: '2026-12-25T03:00:00Z', mayHaveOlderPasswords: false },
   ...changes,
 })
 

@@ -5,7 +5,11 @@ import { renderPrometheus } from '../../../src/cli/check/metrics.js'
 import type { ClusterId, RegionName } from '../../../src/common/ids.js'
 import { checkOf, readyFamily } from './checked-families.js'
 
-const backup = { backupId: 'backup-b', createdAt: '2026-09-30T03:00:00Z', hasOlderPasswords: false }
+const backup = {
+  backupId: 'backup-b',
+  createdAt: '2026-09-30T03:00:00Z',
+  mayHaveOlderPasswords: false,
+}
 const COLD: ColdCluster = {
   clusterId: 'cluster-bbbbbbbbbbb' as ClusterId,
   region: 'eu-west-1' as RegionName,
@@ -21,7 +25,7 @@ const familyWith = (changes: Partial<ColdCluster>) =>
 test.each<[string, Partial<ColdCluster>]>([
   ['from a backup of 2026-09-30.', {}],
   ['and need a repair then.', { isBehind: true }],
-  ['and may need a repair then.', { backup: { ...backup, hasOlderPasswords: true } }],
+  ['and may need a repair then.', { backup: { ...backup, mayHaveOlderPasswords: true } }],
   ['no backup was seen', { backup: null }],
 ])('a check says "%s" of a cold cluster with %j', (words, changes) => {
   expect(describeCold(familyWith(changes).regions).join()).toContain(words)

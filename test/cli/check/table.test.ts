@@ -32,7 +32,7 @@ test("the verdict blames no single Region if the others aren't known to be ready
 })
 
 test('the table fits 80 columns with keys, faults and an old backup', () => {
-  const backup = { backupId: 'a', createdAt: '2026-01-02T03:00:00Z', hasOlderPasswords: true }
+  const backup = { backupId: 'a', createdAt: '2026-01-02T03:00:00Z', mayHaveOlderPasswords: true }
   const family = readyFamily('payments', { users: 'different', keys: 'different', backup })
   expect(linesOf(family).filter((line) => line.length > 80)).toEqual([])
 })
