@@ -78,6 +78,13 @@ export abstract class FamilyCommand extends BaseCommand {
    * @param between settings that override the family's, and that the flags override
    */
   protected async readSettings(name?: string, between?: Settings): Promise<Settings> {
+    const settings = await this.mergeSettings(name, between)
+    this.#warnOfUnusedRoleName([settings])
+    return settings
+  }
+
+  /** Like `readSettings`, without its warning, for settings that may yet be added to. */
+  protected async mergeSettings(name?: string, between?: Settings): Promise<Settings> {
     const [family] = name === undefined ? [] : await this.#findFamilies([name])
     this.#readOverrides(family)
     if (family?.problem) throw new LockstepError(family.problem)
@@ -104,7 +111,7 @@ export abstract class FamilyCommand extends BaseCommand {
     const families = await this.#findFamilies([...new Set(names)])
     this.#readOverrides(families[0])
     const flags = this.line.flags.filter(({ name }) => !CHOOSING_FLAGS.includes(name))
-    return families.map((family) => {
+    const chosen = families.map((family) => {
       const { name } = family
       const line = { ...this.line, family: name, flags }
       if (family.problem !== null) {
@@ -113,6 +120,19 @@ export abstract class FamilyCommand extends BaseCommand {
       const settings = { ...withOverrides(family.settings, this.overrides), name }
       return { ...family, settings, line }
     })
+    this.#warnOfUnusedRoleName(chosen.map(({ settings }) => settings ?? {}))
+    return chosen
+  }
+
+  /** It's no error, because one job may serve families with a role and without. */
+  #warnOfUnusedRoleName(families: readonly Settings[]): void {
+    const names = families
+      .filter(({ roleName, roleArn, accountsFile }) => roleName && !roleArn && !accountsFile)
+      .map(({ name }) => name ?? 'this command')
+    if (names.length === 0) return
+    this.note(
+      `Warning: --role-name has no effect on ${cutShort(names)}\n  There is no role to replace. To assume one, set role-arn or add --role-arn.`,
+    )
   }
 
   /**
@@ -183,7 +203,13 @@ export abstract class FamilyCommand extends BaseCommand {
    * the operator's families.
    */
   protected async findRotation(name: string | undefined, { awaitsStart = false } = {}) {
-    const named = await this.open(name)
+    const found = await this.#searchRotation(name, awaitsStart)
+    this.#warnOfUnusedRoleName([found.settings])
+    return found
+  }
+
+  async #searchRotation(name: string | undefined, awaitsStart: boolean) {
+    const named = this.openWith(await this.mergeSettings(name))
     const { rotationId } = this
     if (awaitsStart) await named.awaitStart(rotationId)
     const journals = await named.searchJournals(rotationId)

@@ -50,6 +50,8 @@ export interface Cluster {
   readonly zones?: readonly string[]
   /** The group that AWS created for its HSMs, such as `sg-0123abcd`. */
   readonly securityGroup?: string
+  /** Its tag `Name`, if that is one word that begins with a letter. Others may have written it. */
+  readonly nameTag?: string
   /** `IPV4` or `DUALSTACK`. Older clusters have none. */
   readonly networkType?: string
   /** Sorted by ID. It has none that AWS has deleted, or is deleting. */

@@ -90,6 +90,8 @@ It changes nothing, and locks no user. Without FAMILY, it checks all families.`
     ...shared.lockFlag,
   }
 
+  readonly #screen = new SharedScreen(new AbortController())
+
   async run() {
     const { args, flags } = await this.parse(Check)
     const { format, out } = destinationOf(flags)
@@ -103,7 +105,7 @@ It changes nothing, and locks no user. Without FAMILY, it checks all families.`
       retry: flags.retry,
       currentPasswords: this.overrides.currentPasswords,
     }
-    const families = await pLimit(FAMILIES_AT_ONCE).map(chosen, (one) => checkOne(one, options))
+    const families = await this.#checkAll(chosen, options)
     const document: CheckDocument = { schemaVersion: 1, checkedAt, families }
     if (families.some(({ state }) => state === 'unknown')) process.exitCode = EXIT.refused
     if (families.some(({ state }) => state === 'not-ready')) process.exitCode = EXIT.issues
@@ -136,6 +138,18 @@ It changes nothing, and locks no user. Without FAMILY, it checks all families.`
     else if (!this.jsonEnabled()) process.stdout.write(content)
   }
 
+  #checkAll(chosen: readonly Chosen[], options: CheckOptions): Promise<CheckedFamily[]> {
+    let checked = 0
+    const work = pLimit(FAMILIES_AT_ONCE).map(chosen, async (one) => {
+      const family = await checkOne(one, options)
+      checked += 1
+      return family
+    })
+    const canRedraw = process.stderr.isTTY && process.env['TERM'] !== 'dumb'
+    if (chosen.length === 1 || !canRedraw) return work
+    return this.#screen.showProgress(() => `Checked ${checked} of ${chosen.length}`, work)
+  }
+
   /** Opens the named families, the one that the flags describe, or all. */
   async #open(names: readonly string[], hasSource: boolean): Promise<readonly Chosen[]> {
     if (names.length === 0 && hasSource) return [{ family: await this.open(), line: this.line }]
@@ -154,13 +168,12 @@ It changes nothing, and locks no user. Without FAMILY, it checks all families.`
   /** If there are several families, each warning and each question names its own. */
   #hostsFor(count: number): [ofAll: Host, ofOne?: (settings: Settings) => Host] {
     if (count === 1) return [terminalHost(this.output)]
-    const screen = new SharedScreen(new AbortController())
     const hostOf = (family: string | null) =>
       terminalHost({
         ...this.output,
         line: { ...this.line, family },
-        note: (text) => screen.print(family, text),
-        suspend: (question) => screen.ask(family, question),
+        note: (text) => this.#screen.print(family, text),
+        suspend: (question) => this.#screen.ask(family, question),
       })
     return [hostOf(null), ({ name = null }) => hostOf(name)]
   }

@@ -262,7 +262,12 @@ export const parseSettings = (text: SettingsText, options: ParseOptions = {}): S
     if (field === undefined)
       throw new LockstepError({ code: 'BAD_SETTING', reason: 'key', setting })
     if (value === undefined) continue
-    settings[field] = SETTINGS[field].read(value as never, { setting, folder, region })
+    settings[field] = SETTINGS[field].read(value as never, {
+      setting,
+      folder,
+      region,
+      family: name,
+    })
   }
   return settings
 }

@@ -29,6 +29,8 @@ export interface Place {
   readonly setting: string
   /** What its paths are relative to. Without it, they stay as they are. */
   readonly folder?: string | undefined
+  /** What `{family}` stands for in the name of a secret. */
+  readonly family?: string | undefined
   /** The Region of the source, if it's known. */
   readonly region?: string | undefined
 }
@@ -94,8 +96,24 @@ export const forUser =
 export const path: Parser<string> = (text, { folder }) =>
   folder === undefined || text.startsWith('~/') ? text : resolve(folder, text)
 
-const inFolder = <Form extends NewPasswordForm | StoreForm>(form: Form, place: Place): Form =>
-  form.kind === 'file' ? { ...form, path: path(form.path, place) } : form
+const inFolder = <Form extends NewPasswordForm | StoreForm>(form: Form, place: Place): Form => {
+  if (form.kind !== 'file') return form
+  if (/\{(family|user)\}/.test(form.path)) throw badPlaceholder(place)
+  return { ...form, path: path(form.path, place) }
+}
+
+/** Completes the path or the name of one secret. A store fills in its own placeholders. */
+const completed = <Form extends NewPasswordForm>(form: Form, place: Place): Form => {
+  if (form.kind !== 'secretsmanager') return inFolder(form, place)
+  const { id, key } = form
+  // No secret has a brace in its name, and a job would find that out only when it's due.
+  if (/\{(?!family\})/.test(id) || key?.includes('{user}')) throw badPlaceholder(place)
+  const fill = (text: string) => text.replaceAll('{family}', (same) => place.family ?? same)
+  return { ...form, id: fill(id), key: key && fill(key) }
+}
+
+const badPlaceholder = ({ setting }: Place) =>
+  new LockstepError({ code: 'BAD_PLACEHOLDER', setting })
 
 /** Reads `[[PROFILE:]REGION/]CLUSTER-ID`. */
 export const cluster: Parser<ClusterRef> = (text, { setting }) => {
@@ -130,14 +148,14 @@ export const admin: Parser<ForCluster<HsmUserRef>> = (text, place) => {
 export const secret: Parser<SecretForm> = (text, place) => {
   const form = readSecretForm(text)
   if (form === null) throw new LockstepError({ code: 'LITERAL_SECRET', setting: place.setting })
-  return inFolder(form, place)
+  return completed(form, place)
 }
 
 /** Reads where a new password comes from. */
 export const newPassword: Parser<NewPasswordForm> = (text, place) => {
   const form = readNewPasswordForm(text)
   if (form === null) throw new LockstepError({ code: 'LITERAL_SECRET', setting: place.setting })
-  return inFolder(form, place)
+  return completed(form, place)
 }
 
 /** Reads `file:PATH`, `secretsmanager:ID` or `command:CMD`. */
@@ -188,7 +206,7 @@ export const receiver: Parser<NotifyForm | null> = (text, place) => {
   if (text === '') return null
   const form = parseNotifyForm(text)
   if (form.kind !== 'webhook' || form.url instanceof URL) return form
-  return { ...form, url: inFolder(form.url, place) }
+  return { ...form, url: completed(form.url, place) }
 }
 
 /** Reads a lock table. An empty text turns off the family's. */

@@ -144,3 +144,29 @@ test('families list shows each family, and exits with 2 if one has a mistake', a
   expect(stdout).toMatch(/^payments +2 +90 d +CU:app$/m)
   expect(stdout).toMatch(/ledger can't be used.*unknown key "sorce"/s)
 })
+
+test.each([
+  [[], 'payments', 'ledger', ['payments', 'ledger']],
+  [[], 'prod', 'Prod', ['main', 'main-2']],
+  [[], 'main-2', 'ledger', ['main', 'ledger']],
+  [['hsm'], 'payments', 'ledger', ['hsm', 'hsm-2']],
+])('families init %j with the tags %s and %s writes %j', async (words, first, second, names) => {
+  await init([{ ...a, nameTag: first }, b, { ...unrelated, nameTag: second }], words)
+  expect((await readFamilies(path)).map(({ name }) => name)).toEqual(names)
+})
+
+test("families list --scheduled says once that a job can't answer the prompt of the defaults", async () => {
+  await init([a, b, unrelated], ['--user=CU:app'])
+  const { stdout, exitCode } = await run(['families', 'list', '--scheduled', `--file=${path}`])
+  expect(exitCode).toBe(2)
+  expect(stdout).toContain("2 families can't be used")
+  expect(stdout.match(/admin-password is a prompt/g)).toHaveLength(1)
+})
+
+test.each([
+  [[], true],
+  [['--role-arn=arn:aws:iam::111122223333:role/Rotation'], false],
+])('with %j, that --role-name gets a warning is %s', async (words, warns) => {
+  const { stderr } = await init([a], ['--role-name=Reader', ...words])
+  expect(stderr.includes('--role-name has no effect')).toBe(warns)
+})

@@ -92,7 +92,9 @@ test('--all --due gives each family its own result, log lines, events and notifi
   expect(again.exitCode).toBe(2)
   expect(again.stdout).toMatch(/^payments +not due +0 +due on \d{4}-/m)
   expect(again.stdout).toMatch(/^Family typo\nError: .*unknown key/m)
-  expect(again.stdout).toMatch(/\n\d of \d without a problem\. Look at .*typo.*\.\n$/)
+  expect(again.stdout).toMatch(
+    /\n1 refused, 1 not due\. 1 of 2 without a problem\. Look at .*typo.*\.\n$/,
+  )
 })
 
 test('SIGTERM pauses the family that runs, and no other one starts', async () => {

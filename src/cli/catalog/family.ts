@@ -147,6 +147,12 @@ export const FAMILY_ROWS: Rows<FamilyProblem<{ problem: Problem }>> = {
     "that can't name a family",
     NAME_RULE,
   ]),
+  PROMPT_IN_JOB: usage('`families list --scheduled` found a prompt', ({ setting }) => [
+    `${setting} is a prompt, which a job can't answer`,
+    setting === 'new-password'
+      ? 'Use generate.'
+      : 'Use a source such as secretsmanager:hsm-admin/{family}#admin.',
+  ]),
   FAMILIES_EXIST: usage('`families init` would replace a file', ({ path }) => [
     `${path} already exists`,
     { text: 'See its families', command: commandWithFile('families list', path) },

@@ -90,6 +90,14 @@ export const SETTINGS_ROWS: Rows<SettingsProblem> = {
     `${situation.setting(setting)} isn't the ARN of a role`,
     'Use an ARN such as arn:aws:iam::111122223333:role/NAME.',
   ]),
+  BAD_PLACEHOLDER: usage(
+    "A value has a placeholder that can't be filled in",
+    ({ setting }, situation) => [
+      `${situation.setting(setting)} has a placeholder that can't be filled in`,
+      '{family} works only after secretsmanager:, and {user} only in such a store.',
+      'Write the name instead.',
+    ],
+  ),
   BAD_ROLE_NAME: usage("A role's name isn't valid", ({ setting }, situation) => [
     `${situation.setting(setting)} isn't the name of a role`,
     'Give the part of its ARN that follows role/, such as lockstep-check.',

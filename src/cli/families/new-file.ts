@@ -27,6 +27,7 @@ export interface NewFamily {
   readonly clusters: readonly Cluster[]
 }
 
+const DEFAULT_NAME = 'main'
 const SCHEMA_FILE = 'lockstep.schema.json'
 
 /**
@@ -39,7 +40,7 @@ const AWS_KEYS = ['profile', 'role-arn', 'accounts', 'endpoint-url'] as const
  * Checks what `families init` can check before it asks AWS.
  * @throws {LockstepError} `BAD_FAMILY_NAME`, `FAMILIES_EXIST`, `OUT_UNWRITABLE`
  */
-export const checkNewFile = async (path: string, name: string): Promise<void> => {
+export const checkNewFile = async (path: string, name = DEFAULT_NAME): Promise<void> => {
   if (!FAMILY_NAME.test(name)) throw new LockstepError({ code: 'BAD_FAMILY_NAME' })
   if (await lstat(path).catch(() => null)) throw new LockstepError({ code: 'FAMILIES_EXIST', path })
   await probeFolderOf(path).catch((error) => {
@@ -48,18 +49,36 @@ export const checkNewFile = async (path: string, name: string): Promise<void> =>
 }
 
 /**
- * One family for each group of clones that has HSMs. The largest gets the name.
+ * One family for each group of clones that has HSMs. The largest gets the name, and the others a
+ * number after it. Without a name, each gets its source's tag, unless another could have that name.
  */
-export const familiesIn = ({ clusters, families }: Discovery, name: string): readonly NewFamily[] =>
-  families
+export const familiesIn = (
+  { clusters, families }: Discovery,
+  name?: string,
+): readonly NewFamily[] => {
+  const groups = families
     .map(({ clusterIds }) => clusters.filter((cluster) => clusterIds.includes(cluster.clusterId)))
     .filter((members) => members.some(hasHsms))
     .map((members) => [...members.filter(hasHsms).sort(originalFirst), ...members.filter(isEmpty)])
     .sort((a, b) => b.length - a.length)
-    .map((members, index) => ({
-      name: index === 0 ? name : `${name}-${index + 1}`,
-      clusters: members,
-    }))
+  const base = name ?? DEFAULT_NAME
+  const numbered = groups.map((members, index) => ({
+    name: index === 0 ? base : `${base}-${index + 1}`,
+    clusters: members,
+  }))
+  return name === undefined ? namedByTags(numbered) : numbered
+}
+
+/** Case doesn't tell names apart, because some file systems would give them one store. */
+const namedByTags = (families: readonly NewFamily[]): readonly NewFamily[] => {
+  const names = families.flatMap(({ name, clusters }) => [name, clusters[0]?.nameTag])
+  return families.map((family) => {
+    const tag = family.clusters[0]?.nameTag
+    if (tag === undefined) return family
+    const alike = names.filter((name) => name?.toLowerCase() === tag.toLowerCase())
+    return alike.length === 1 ? { ...family, name: tag } : family
+  })
+}
 
 const hasHsms = (cluster: Cluster): boolean => cluster.hsms.length > 0 && !isDeleted(cluster)
 

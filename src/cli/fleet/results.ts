@@ -1,3 +1,4 @@
+import { groupBy } from '../../common/group-by.js'
 import { firstLine, formatDay, formatList } from '../../common/text.js'
 import type { NotDue } from '../../family/actions/due.js'
 import type { RotationResult } from '../../family/actions/run.js'
@@ -109,8 +110,20 @@ export const renderFleet = (results: readonly FamilyResult[]): string => {
   return [table, ...screens, verdictOf(results)].join('\n\n')
 }
 
+const COUNTED_AS: Readonly<Record<string, string>> = {
+  completed: 'rotated',
+  planned: 'would rotate',
+}
+
+/** Those that weren't due come last. */
+const countOutcomes = (results: readonly FamilyResult[]): string =>
+  [...groupBy(results, ({ outcome }) => outcome)]
+    .sort(([a], [b]) => Number(a === 'not-due') - Number(b === 'not-due') || a.localeCompare(b))
+    .map(([outcome, { length }]) => `${length} ${COUNTED_AS[outcome] ?? outcome.replace('-', ' ')}`)
+    .join(', ')
+
 const verdictOf = (results: readonly FamilyResult[]): string => {
   const names = results.filter(({ exitCode }) => exitCode !== EXIT.done).map(({ family }) => family)
-  const verdict = `${results.length - names.length} of ${results.length} without a problem.`
+  const verdict = `${countOutcomes(results)}. ${results.length - names.length} of ${results.length} without a problem.`
   return names.length === 0 ? verdict : `${verdict} Look at ${formatList(names)}.`
 }

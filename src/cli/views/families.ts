@@ -1,3 +1,4 @@
+import { groupBy } from '../../common/group-by.js'
 import { cutShort, formatDuration } from '../../common/text.js'
 import type { FamilyEntry } from '../../family/file/read-families.js'
 import { clusterIdsIn, userKeysIn } from '../../family/members.js'
@@ -44,17 +45,22 @@ const rowOf = ({ name, clusterIds, users, everyMs, error }: ListedFamily): reado
   return [name, String(clusterIds.length), every, cutShort(users) || '-']
 }
 
-const renderMistakes = ({ name, error }: ListedFamily): readonly string[] => {
+/** Several families have the same mistake if it's in the defaults. */
+const renderMistakes = (alike: readonly [ListedFamily, ...ListedFamily[]]): readonly string[] => {
+  const [{ name, error }] = alike
   if (error === null) return []
   // The only command in the advice is this one.
   const sentences = error.next.filter(({ command }) => command === null).map(({ text }) => text)
   const lines = [error.message, ...sentences].map((line) => `  ${line}`)
-  return ['', `${marks().failed} ${name} can't be used until you edit the file`, ...lines]
+  const who = alike.length === 1 ? name : `${alike.length} families`
+  return ['', `${marks().failed} ${who} can't be used until you edit the file`, ...lines]
 }
 
 /** `families list`. */
 export const renderFamilies = (families: readonly ListedFamily[]): string =>
   [
     renderTable(['FAMILY', 'CLUSTERS', 'EVERY', 'USERS'], families.map(rowOf)),
-    ...families.flatMap(renderMistakes),
+    ...[...groupBy(families, ({ error }) => JSON.stringify(error)).values()].flatMap(
+      renderMistakes,
+    ),
   ].join('\n')

@@ -62,6 +62,7 @@ export const toCluster = (aws: AwsCluster, place: Place): Cluster => {
     // It's shown in advice.
     ...(aws.SecurityGroup &&
       /^sg-\w{1,32}$/.test(aws.SecurityGroup) && { securityGroup: aws.SecurityGroup }),
+    ...nameTagIn(aws.TagList),
     ...(aws.NetworkType && { networkType: aws.NetworkType }),
     ...withoutDeleted(
       requireList(aws.Hsms ?? [], 'Hsms', clusterId)
@@ -69,6 +70,13 @@ export const toCluster = (aws: AwsCluster, place: Place): Cluster => {
         .sort((a, b) => (a.hsmId < b.hsmId ? -1 : 1)),
     ),
   }
+}
+
+/** The name may end up in commands, in paths and in the names of secrets. */
+const nameTagIn = (tags: AwsCluster['TagList']): Pick<Cluster, 'nameTag'> => {
+  if (!Array.isArray(tags)) return {}
+  const nameTag = textIn(tags.find((tag) => tag?.Key === 'Name')?.Value) ?? ''
+  return /^[a-z][\w-]{0,63}$/i.test(nameTag) ? { nameTag } : {}
 }
 
 const toHsm = (aws: AwsHsm, clusterId: ClusterId): Hsm => {

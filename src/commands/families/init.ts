@@ -11,7 +11,7 @@ import { isDeleted, isEmpty, showCluster } from '../../clusters/cluster.js'
 import { LockstepError } from '../../common/errors.js'
 import { FAMILIES_FILE } from '../../family/file/read-families.js'
 
-const RENAME = "Rename the families first: a store's name may contain its family's."
+const RENAME = "Check the families' names first: a store's name may contain its family's."
 
 export default class FamiliesInit extends FamilyCommand {
   static override summary = 'Write lockstep.yaml from the clusters that AWS lists.'
@@ -23,7 +23,10 @@ export default class FamiliesInit extends FamilyCommand {
     'lockstep families init payments --user CU:app_crypto',
   ]
   static override args = {
-    name: Args.string({ description: 'Name for the family, instead of main', ignoreStdin: true }),
+    name: Args.string({
+      description: "Name for the family (default: its source's Name tag, or main)",
+      ignoreStdin: true,
+    }),
   }
   static override flags = {
     ...shared.userFlag,
@@ -36,7 +39,7 @@ export default class FamiliesInit extends FamilyCommand {
 
   async run() {
     const { args, flags } = await this.parse(FamiliesInit)
-    const [path, name] = [flags.file ?? FAMILIES_FILE, args.name ?? 'main']
+    const [path, name] = [flags.file ?? FAMILIES_FILE, args.name]
     const everything = await this.open()
     await checkNewFile(path, name)
     const discovery = await everything.discover()

@@ -109,7 +109,7 @@ export default class RotateStart extends FamilyCommand {
 
   /** The family comes first, so that advice about the plan names it. */
   async #readPlan(path: string, family: string | undefined) {
-    await this.readSettings(family)
+    await this.mergeSettings(family)
     return readSavedPlan(path)
   }
 }

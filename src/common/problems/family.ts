@@ -25,6 +25,7 @@ export type FamilyProblem<Nested> =
   | { code: 'BAD_FAMILIES'; path: string; mistakes: readonly FileMistake<Nested>[] }
   | { code: 'UNKNOWN_FAMILY'; path: string; name: string; known: readonly string[] }
   | { code: 'BAD_FAMILY_NAME' }
+  | { code: 'PROMPT_IN_JOB'; setting: string }
   | { code: 'FAMILIES_EXIST'; path: string }
   | { code: 'NO_CLUSTERS'; searched: string }
   | {

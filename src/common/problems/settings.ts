@@ -12,6 +12,7 @@ export type ValueProblem = { setting: string } & (
         | 'ADMIN_MALFORMED'
         | 'SIGNER_MALFORMED'
         | 'KEY_MALFORMED'
+        | 'BAD_PLACEHOLDER'
         | 'BAD_PROFILE'
         | 'BAD_ROLE_ARN'
         | 'BAD_ROLE_NAME'

@@ -197,27 +197,20 @@ const requireSchedulable = (settings: Settings): void => {
   }
 }
 
-/**
- * Finds what would stop a scheduled job, as far as the settings alone show it. A job can't answer a
- * prompt, so that counts as no password.
- */
-export const findScheduleProblem = (given: Settings): Problem | null => {
-  const { adminPasswords, newPasswords, ...rest } = given
-  const ofAdmins = adminPasswords?.filter(({ value }) => value.kind !== 'prompt') ?? []
-  const ofUsers = newPasswords?.filter(({ value }) => value.kind !== 'prompt') ?? []
-  const settings = {
-    ...rest,
-    ...(ofAdmins.length > 0 && { adminPasswords: ofAdmins }),
-    ...(ofUsers.length > 0 && { newPasswords: ofUsers }),
-  }
+/** Finds what would stop a scheduled job, as far as the settings alone show it. */
+export const findScheduleProblem = (settings: Settings): Problem | null => {
   const clusters = clustersOf(settings)
   const hasAdminStore = settings.adminStore !== undefined
   try {
     requireSchedulable(settings)
     chooseForms(settings, {}, requireUsers(settings))
-    chooseAdmins(settings, { used: clusters, all: clusters }, hasAdminStore)
+    const admins = chooseAdmins(settings, { used: clusters, all: clusters }, hasAdminStore)
     if (hasAdminStore) requireAdmins(settings)
-    return null
+    else if (admins.some(({ form }) => form.kind === 'prompt'))
+      return { code: 'PROMPT_IN_JOB', setting: 'admin-password' }
+    const forms = formsByUser('new-password', settings.newPasswords ?? [], settings.users ?? [])
+    const asks = [...forms.values()].some(({ kind }) => kind === 'prompt')
+    return asks ? { code: 'PROMPT_IN_JOB', setting: 'new-password' } : null
   } catch (error) {
     if (!(error instanceof LockstepError)) throw error
     return error.problem

@@ -20,7 +20,8 @@ interface Found {
 /** One family as the file has it, with the file's defaults. */
 export interface FamilyText {
   readonly name: string
-  readonly line: number
+  /** Finds its first line, or that of one of its settings, which may be in the defaults. */
+  readonly lineOf: (key?: string) => number
   /** If there are `mistakes`, it may have any keys and values. */
   readonly text: SettingsText
   /** The file's defaults, also those that the family overrides. */
@@ -56,7 +57,10 @@ export const parseFamiliesFile = (path: string, text: string): readonly FamilyTe
   }
   return families.map(([name, own]) => ({
     name,
-    line: lineOf(['families', name]),
+    lineOf: (key) => {
+      if (key === undefined) return lineOf(['families', name])
+      return lineOf(key in Object(own) ? ['families', name, key] : ['defaults', key])
+    },
     text: { ...content.defaults, ...own },
     defaults: content.defaults ?? {},
     mistakes: found.filter(({ keys }) => keys[1] === name).map(({ mistake }) => mistake),

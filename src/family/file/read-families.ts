@@ -27,8 +27,8 @@ export interface FileOptions {
 export interface FamiliesFile {
   readonly path: string
   readonly families: readonly FamilyEntry[]
-  /** The line on which each family begins, by its name. */
-  readonly lines: ReadonlyMap<string, number>
+  /** Finds the line on which a family begins, or that gives it the setting `key`. */
+  readonly lineOf: (family: string, key?: string) => number
   /**
    * Every variable that the file names for a secret, also in a setting that is overridden, or in a
    * family that has a mistake.
@@ -67,8 +67,11 @@ export const readFamilies = async (options: FileOptions = {}): Promise<FamiliesF
   const written = parseFamiliesFile(path, await readFile(file))
   const families: FamilyEntry[] = []
   for (const family of written) {
-    const { name, line } = family
-    const readable = parseSettings(belowEnvironment(readableText(family), env), { folder })
+    const { name } = family
+    const line = family.lineOf()
+    const text = belowEnvironment(readableText(family), env)
+    // The name may be the mistake.
+    const { name: _, ...readable } = parseSettings(text, { name, folder })
     const overlap = findOverlap(readable, families)
     const mistakes = [...family.mistakes]
     if (overlap !== null) mistakes.push({ kind: 'overlap', line, family: name, ...overlap })
@@ -76,8 +79,9 @@ export const readFamilies = async (options: FileOptions = {}): Promise<FamiliesF
     if (mistakes.length > 0) families.push({ name, settings: null, problem, readable })
     else families.push({ name, settings: { ...readable, name }, problem: null })
   }
-  const lines = new Map(written.map(({ name, line }) => [name, line]))
-  return { path, families, lines, secretVariables: [...new Set(written.flatMap(variablesIn))] }
+  const lineOf = (family: string, key?: string) =>
+    written.find(({ name }) => name === family)?.lineOf(key) ?? 1
+  return { path, families, lineOf, secretVariables: [...new Set(written.flatMap(variablesIn))] }
 }
 
 /** Where a family's own value is wrong, that of the defaults is left. */
@@ -167,7 +171,7 @@ export const readFamily = async (name: string, options?: FileOptions): Promise<N
 
 /** The families of a file, with what `findProblem` finds in their settings as a mistake too. */
 export const withFurtherCheck = (
-  { path, families, lines }: FamiliesFile,
+  { path, families, lineOf }: FamiliesFile,
   findProblem: (settings: Settings) => Problem | null,
 ): readonly FamilyEntry[] =>
   families.map((family) => {
@@ -175,6 +179,7 @@ export const withFurtherCheck = (
     const { name, settings: readable } = family
     const problem = findProblem(readable)
     if (problem === null) return family
-    const mistakes = [{ kind: 'wrong-value', line: lines.get(name) ?? 1, problem } as const]
+    const line = lineOf(name, problem.code === 'PROMPT_IN_JOB' ? problem.setting : undefined)
+    const mistakes = [{ kind: 'wrong-value', line, problem } as const]
     return { name, settings: null, problem: { code: 'BAD_FAMILIES', path, mistakes }, readable }
   })

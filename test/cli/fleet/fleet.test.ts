@@ -1,7 +1,7 @@
 import { afterEach, expect, jest, test } from '@jest/globals'
 import { worstExitCode } from '../../../src/cli/exit-codes.js'
 import { FamilyRun } from '../../../src/cli/fleet/family-run.js'
-import { resultOfRun } from '../../../src/cli/fleet/results.js'
+import { type FamilyResult, renderFleet, resultOfRun } from '../../../src/cli/fleet/results.js'
 import { SharedScreen } from '../../../src/cli/fleet/shared-screen.js'
 import type { Output } from '../../../src/cli/output.js'
 import { LockstepError } from '../../../src/common/errors.js'
@@ -10,6 +10,7 @@ import { lineOf } from '../../helpers/command-line.js'
 
 afterEach(() => {
   jest.restoreAllMocks()
+  jest.useRealTimers()
 })
 
 const openScreen = () => {
@@ -88,4 +89,29 @@ test('Ctrl-C at a question stops all families, and none asks any more', async ()
   ])
   expect(signal.reason).toBe('SIGINT')
   expect(next).not.toHaveBeenCalled()
+})
+
+test('the last line counts the families by their outcome', () => {
+  const results = ['not-due', 'completed', 'not-due'].map(
+    (outcome) => ({ family: 'a', outcome, exitCode: 0, detail: '', screen: null }) as FamilyResult,
+  )
+  expect(renderFleet(results)).toMatch(/\n1 rotated, 2 not due\. 3 of 3 without a problem\.$/)
+})
+
+test('the progress gives way to lines and questions, and is gone at the end', async () => {
+  jest.useFakeTimers()
+  const { screen, shown } = openScreen()
+  const frame = async () => jest.advanceTimersToNextTimer()
+  const work = async () => {
+    await frame()
+    screen.print('a', 'warning')
+    await frame()
+    await screen.ask(null, frame)
+    await frame()
+  }
+  const read = jest.fn(() => '')
+  await screen.showProgress(read, Promise.resolve().then(work))
+  await frame()
+  expect(read).toHaveBeenCalledTimes(3)
+  expect(shown().replaceAll('\r\u001b[K', '<clear>')).toBe('<clear>a: warning\n<clear><clear>')
 })

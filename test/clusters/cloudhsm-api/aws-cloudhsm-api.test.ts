@@ -253,6 +253,16 @@ describe('unusual responses', () => {
     expect(await (await open()).describeClusters()).toMatchObject([read])
   })
 
+  test("a cluster's Name tag is read only if it's a plain word", async () => {
+    const Clusters = ['pay_1', '--yes', '../a', 'a b', 'a\n', 'a'.repeat(65)].map((Value) => ({
+      ...cluster,
+      TagList: [{ Key: 'Name', Value }],
+    }))
+    aws('DescribeClusters').reply(200, { Clusters })
+    const read = await (await open()).describeClusters()
+    expect(read.map(({ nameTag }) => nameTag).filter(Boolean)).toEqual(['pay_1'])
+  })
+
   test.each([
     ['no ID', { Clusters: [{ State: 'ACTIVE' }] }, 'the response has no ClusterId'],
     [

@@ -144,6 +144,10 @@ test.each([
   ['defaluts: {}', '5: unknown key "defaluts" Did you mean "defaults"?'],
   ['admin: admin', '5: admin must be indented below a family'],
   ['  admin: admin', '5: admin must have indented keys below it'],
+  ['    current-password: secretsmanager:a/{user}', '5: current-password has a placeholder'],
+  ['    admin-password: secretsmanager:a#{user}', '5: admin-password has a placeholder'],
+  ['    admin-password: secretsmanager:{famly}', '5: admin-password has a placeholder'],
+  ['    store: file:{family}.age', '5: store has a placeholder'],
   ['    user:', '5: user is empty'],
   ['    user: []', '5: user is empty'],
   ['    admin-password: 123456', '5: admin-password must be text'],
@@ -228,4 +232,19 @@ test('the variables of a family with a mistake count as secrets, also below a mi
   ])
   const { secretVariables } = await readFamilies({ file: path })
   expect(secretVariables).toEqual(expect.arrayContaining(['ADMIN', 'NEXT', 'HOOK_URL']))
+})
+
+test("{family} is the family's name in every secret of Secrets Manager, but not in a command", async () => {
+  const path = await file([
+    ...[...FAMILY, 'defaults:', '  admin-password: secretsmanager:hsm/{family}#admin'],
+    '  new-password: CU:app=secretsmanager:next#{family}',
+    '  notify: webhook:secretsmanager:{family}',
+    '  before-change: A=secretsmanager:{family} ./drain',
+  ])
+  expect(await readFamily('payments', { file: path })).toMatchObject({
+    adminPasswords: [{ value: { id: 'hsm/payments', key: 'admin' } }],
+    newPasswords: [{ value: { id: 'next', key: 'payments' } }],
+    notify: [{ url: { id: 'payments' } }],
+    beforeChange: 'A=secretsmanager:{family} ./drain',
+  })
 })

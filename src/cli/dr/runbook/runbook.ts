@@ -84,12 +84,7 @@ export const gapsIn = (page: Page): readonly string[] => {
 
 const gapInRoles = (page: Page): string | false => {
   const { line, secrets } = page
-  if (rolesOf(page).length === 0) {
-    return (
-      hasFlag(line, 'role-name') &&
-      '--role-name has no effect, since the family has no role. Write the page with --role-arn.'
-    )
-  }
+  if (rolesOf(page).length === 0) return false
   return (
     secrets.some(({ setting }) => setting !== 'admin-password') &&
     !['role-name', 'role-arn', 'accounts'].some((flag) => hasFlag(line, flag)) &&
