@@ -12,6 +12,8 @@ export interface RecordedTurn extends Turn {
   printedAt: number
   typedAt: number
   isPassword: boolean
+  /** Whether the program ended during this turn. */
+  hasEnded: boolean
   /** What else happened before the next input, such as the program's end. */
   readonly notes: { readonly at: number; readonly text: string }[]
 }
@@ -28,6 +30,7 @@ export const recording = (terminal: Terminal, turns: RecordedTurn[]): Terminal =
       printedAt: 0,
       typedAt: 0,
       isPassword: false,
+      hasEnded: false,
       notes: [],
     }
     turns.push(next)
@@ -56,6 +59,7 @@ export const recording = (terminal: Terminal, turns: RecordedTurn[]): Terminal =
       }),
     onExit: (listener) =>
       terminal.onExit((exitCode) => {
+        turn.hasEnded = true
         note(`ended with exit code ${exitCode}`)
         listener(exitCode)
       }),

@@ -97,8 +97,7 @@ export class Transcript {
         add(turn.typedAt, '>', placeholders.replaceIn(typed))
       }
     }
-    const hasEnded = turns.at(-1)?.notes.some(({ text }) => text.startsWith('ended'))
-    if (!hasEnded) add(performance.now(), '!', 'still running')
+    if (!turns.some(({ hasEnded }) => hasEnded)) add(performance.now(), '!', 'still running')
     return lines
   }
 }
