@@ -13,7 +13,7 @@ import { secretSource } from '../secrets/secret-source.js'
 import { checkStoreFile } from '../store/file-store.js'
 import type { Store } from '../store/store.js'
 import { caught, type Finding, failure, notChecked, ok, warning } from './finding.js'
-import { type Check, type Job, type JobSecret, orNull } from './job.js'
+import { type Check, type Job, type JobSecret, orNull, type Shared } from './job.js'
 
 /** Fetches each secret and discards it. It doesn't prompt or run commands. */
 export const checkSecrets: Check = (job, shared) =>
@@ -93,7 +93,7 @@ export const checkStore: Check = async (job, shared) => {
     const unknown = passwords.find(({ old }) => old === null)
     return [
       ok({ code: 'STORE_READABLE', store: store.description }),
-      ...(await checkReplicas(job, store)),
+      ...(await checkReplicas(job, shared, store)),
       ...checkRollback(job, unknown?.inUse),
     ]
   }
@@ -105,10 +105,16 @@ export const checkStore: Check = async (job, shared) => {
 }
 
 /** Each Region has its own KMS key, and may have other policies. `check` reports a silent one. */
-const checkReplicas = async (job: Job, store: Store): Promise<readonly Finding[]> => {
+export const checkReplicas = async (
+  job: Job,
+  shared: Shared,
+  store: Store,
+): Promise<readonly Finding[]> => {
+  // The settings may name a cluster without its Region.
+  const clusters = [...job.clusters, ...(await shared.clusters)]
   const reads = secretsOf(job).flatMap((secret) =>
     (store.replicaRegions?.(secret) ?? [])
-      .filter((region) => job.clusters.some((cluster) => cluster.region === region))
+      .filter((region) => clusters.some((cluster) => cluster.region === region))
       .map((region) => store.readCopy?.(secret, region as RegionName)),
   )
   return (await Promise.all(reads))
