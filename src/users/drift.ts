@@ -1,4 +1,4 @@
-import { adminType, type HsmUser } from '../common/hsm-user.js'
+import { adminType, type HsmUser, UNREADABLE } from '../common/hsm-user.js'
 import type { Target } from '../hsm/target.js'
 import { isLocked } from '../locks/failed-logins/login-gate.js'
 import type { UserList } from './list.js'
@@ -47,14 +47,17 @@ export const findDrift = (
     .toSorted((first, second) => Number(first.type === 'CU') - Number(second.type === 'CU'))
     .flatMap((user) => {
       const rows = lists.map((list) => list.findName(user.name))
+      // A value that lockstep can't read is no reason to advise deleting the user.
+      const isReadable = !rows.some((row) => row?.inconsistent.includes(UNREADABLE))
       const tests: Record<DriftField, (row: HsmUser) => boolean> = {
         role: (row) =>
-          adminType(row.type) !== adminType(user.type) || row.inconsistent.includes('role'),
+          (isReadable && adminType(row.type) !== adminType(user.type)) ||
+          row.inconsistent.includes('role'),
         missing: isPartial,
         locked: (row) => isLocked(row, lockoutLimit),
-        mfa: (row) => row.mfa !== user.mfa || row.inconsistent.includes('mfa'),
+        mfa: (row) => (isReadable && row.mfa !== user.mfa) || row.inconsistent.includes('mfa'),
         quorumKey: (row) =>
-          row.mofnPubKey !== user.mofnPubKey || row.inconsistent.includes('quorum'),
+          (isReadable && row.mofnPubKey !== user.mofnPubKey) || row.inconsistent.includes('quorum'),
         userId: (row) => row.userId !== user.userId,
         failedLogins: (row) => (row.loginFailureCount ?? 0) > 0 && !isLocked(row, lockoutLimit),
       }

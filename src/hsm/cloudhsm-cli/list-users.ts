@@ -57,7 +57,11 @@ const strategies = z
 export const LISTED_USER = z.looseObject({
   // No control characters and no invisible ones.
   username: z.string().regex(/^[^\p{Cc}\p{Cf}]{1,255}$/u),
-  role: z.string().nullable().catch(null),
+  role: z
+    .string()
+    .refine((role) => role === 'inconsistent' || typeOf(role) !== null)
+    .nullable()
+    .catch(null),
   locked: flag.nullable().catch(null),
   mfa: strategies.or(z.null()).catch(null),
   quorum: strategies.or(z.null()).catch(null),
@@ -71,8 +75,8 @@ const LISTING = z.looseObject({ users: entriesLike(LISTED_USER) })
 const EITHER: readonly HsmUserType[] = ['CO', 'CU']
 
 /**
- * A user whose role is inconsistent or unreadable is listed under both, so that either finds it. A
- * user that is locked on some HSMs counts as locked. One in an unknown role is left out.
+ * A user whose role is inconsistent or unknown is listed under both, so that either finds it. A
+ * user that is locked on some HSMs counts as locked.
  * Source: AWS CloudHSM User Guide, `cloudhsm_cli-user-list`,
  * `troubleshoot-sdk5-inconsistent-value`.
  * @throws {NotUnderstood}
@@ -114,7 +118,6 @@ const isReadable = (row: ListedUser): boolean =>
   ![row.role, row.locked, row.mfa, row.quorum, row['cluster-coverage']].includes(null)
 
 const typesOf = ({ role }: ListedUser): readonly HsmUserType[] => {
-  if (role === null || role === 'inconsistent') return EITHER
-  const type = typeOf(role)
-  return type === null ? [] : [type]
+  const type = typeOf(role ?? '')
+  return type === null ? EITHER : [type]
 }

@@ -14,6 +14,9 @@ import {
   readMfaToken,
   readQuorumToken,
 } from '../../../src/hsm/cloudhsm-cli/tokens.js'
+import type { Target } from '../../../src/hsm/target.js'
+import { findDrift } from '../../../src/users/drift.js'
+import { userList } from '../../../src/users/list.js'
 import { pageOf, readKeys } from './printed.js'
 
 const APP = { name: 'app', role: 'crypto-user' } as const
@@ -113,6 +116,7 @@ test("beside an HSM with a serial number, an entry without one doesn't count", (
 
 test.each([
   ['CryptoUser', []],
+  ['operator', ['unreadable']],
   [{ value: 'crypto-user' }, ['unreadable']],
 ])("a user with the role %j isn't missing", (role, inconsistent) => {
   expect(parseUserList({ users: [{ ...ROW, role }] }).at(-1)).toMatchObject({
@@ -125,4 +129,9 @@ test('a share counts without a coverage', async () => {
   const info = { 'shared-users': [{ username: 'app' }] }
   const [shared] = await readKeys(pageOf(key('0x1', 'secret-key', () => ({ 'key-info': info }))))
   expect(shared?.users).toEqual([{ name: 'app', isEverywhere: true }])
+})
+
+test("a user in an unknown role doesn't differ from itself", () => {
+  const list = userList({} as Target, parseUserList({ users: [{ ...ROW, role: 'auditor' }] }))
+  expect(findDrift([list, list], 5)).toEqual([])
 })

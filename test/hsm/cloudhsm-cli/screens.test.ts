@@ -91,7 +91,7 @@ test.each<[object, object[]]>([
 })
 
 test.each<object>([
-  { role: 'operator' },
+  { username: 7 },
   { username: 'a\u001b[2J' },
 ])("a list whose only user has %j isn't understood", (more) => {
   expect(() => parseUserList({ users: [{ ...ROW, ...more }] })).toThrow(NotUnderstood)
