@@ -67,7 +67,7 @@ const inOrder = (
   const isShared = listed.some(({ hsms }) =>
     hsms.some((other) => other.eniIp === eniIp && other.eniIpV6 !== eniIpV6),
   )
-  if (isShared && !hostnames.includes(eniIp)) return [eniIpV6]
+  if (isShared && !hostnames.includes(eniIp)) return [eniIpV6, eniIp]
   const model = hostnames.find((hostname) => hasAddress(hsm, hostname)) ?? hostnames[0]
   return model?.includes(':') ? [eniIpV6, eniIp] : [eniIp, eniIpV6]
 }

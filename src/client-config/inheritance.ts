@@ -33,7 +33,8 @@ export interface Entry<Element> {
 }
 
 /** What a cluster takes from a client config. Without an `element`, AWS's defaults apply. */
-export interface Inheritance<Element> extends Pick<Entry<Element>, 'hostnames' | 'caFile'> {
+export interface Inheritance<Element>
+  extends Pick<Entry<Element>, 'clusterId' | 'hostnames' | 'caFile'> {
   readonly from: 'own' | 'clone' | 'unidentified' | 'defaults'
   readonly element?: Element
   readonly keyFile?: string | undefined

@@ -8,6 +8,7 @@ import {
   hasAddress,
   inRegion,
   isEmpty,
+  othersAt,
   requireDistinctAddresses,
   shortAddress,
 } from '../clusters/cluster.js'
@@ -126,6 +127,7 @@ export const generateConfig = async (
     ...skipped.map((hsm): Notice => ({ code: 'CONFIG_LACKS_HSM', hsm })),
     ...inheritanceWarnings(existing, clusters, surroundings),
     ...addressWarnings(servers, clusters.flatMap(hostnamesOf)),
+    ...servers.flatMap((server) => sharingWarnings(server, discovery.clusters)),
     ...fileWarnings(config, clusters),
   ]
   return { config, servers, skipped, warnings: allWarnings }
@@ -200,6 +202,15 @@ const addressWarnings = (servers: readonly Server[], hostnames: readonly string[
       ? []
       : [{ code: 'CONFIG_CHANGES_ADDRESS', from, to }]
   })
+
+/** Sessions trust an address that the client config has for a cluster. */
+const sharingWarnings = (server: Server, listed: readonly Cluster[]): Notice[] =>
+  othersAt(hostnameOf(server), server.clusterId, listed).map((other) => ({
+    code: 'ADDRESS_SHARED',
+    address: hostnameOf(server),
+    cluster: inRegion(server),
+    other: inRegion(other),
+  }))
 
 const fileWarnings = (config: ClientConfig, clusters: readonly Cluster[]): Notice[] => {
   if (config.utility === 'cmu') {

@@ -2,7 +2,6 @@ import { LockstepError, tryOrNull } from '../common/errors.js'
 import type { ClustersNotice } from '../common/problems/clusters.js'
 import { checkClones, otherClones } from './clone-verdict.js'
 import {
-  addressNotices,
   type Cluster,
   type ClusterRef,
   type KnownCluster,
@@ -66,7 +65,11 @@ export const discoverFamily = async (
   const scope = { ...scopeForClusters(aws.scope, named), without, ...urgencyFor(wanted) }
 
   const { first, whole } = await discoverNeededFirst(aws.api, scope)
-  const final = whole.then((discovery) => chooseClusters(discovery, named, skip))
+  const final = whole.then((discovery) => {
+    // An unrelated cluster elsewhere may have the same addresses. The needed Regions are listed again.
+    aws.onListed?.(discovery.clusters.filter(({ region }) => !needed.includes(region)))
+    return chooseClusters(discovery, named, skip)
+  })
   const searched = final.then(warningsOf)
   // The caller waits for it later.
   searched.catch(() => undefined)
@@ -82,13 +85,9 @@ export const discoverFamily = async (
   return { ...chosen, clusters: await Promise.all(chosen.clusters.map(withAccount)), searched }
 }
 
-const warningsOf = ({ discovery, clusters, listed }: ChosenClusters): readonly ClustersNotice[] => {
+const warningsOf = ({ discovery, clusters }: ChosenClusters): readonly ClustersNotice[] => {
   const { searchedOnly: regions } = discovery
-  const gaps = [
-    ...originNotices(discovery, clusters),
-    ...gapNotices(discovery),
-    ...addressNotices(listed, discovery.clusters),
-  ]
+  const gaps = [...originNotices(discovery, clusters), ...gapNotices(discovery)]
   return regions === undefined ? gaps : [...gaps, { code: 'SEARCH_NARROWED', regions }]
 }
 

@@ -10,7 +10,7 @@ import {
   type Sha256,
 } from '../common/ids.js'
 import type { AwsFailure } from '../common/problems/aws-failure.js'
-import type { ClusterInRegion, ClustersNotice } from '../common/problems/clusters.js'
+import type { ClusterInRegion } from '../common/problems/clusters.js'
 
 /** An HSM as `DescribeClusters` reports it. */
 export interface Hsm {
@@ -192,26 +192,14 @@ export const requireDistinctAddresses = (clusters: readonly Cluster[]): void => 
   }
 }
 
-/** Warns if another cluster has the only address of an HSM. Their networks may well be separate. */
-export const addressNotices = (
-  used: readonly Cluster[],
+/** Returns the clusters other than this one that have an HSM at the address. */
+export const othersAt = (
+  address: string,
+  clusterId: ClusterId,
   all: readonly Cluster[],
-): ClustersNotice[] =>
-  used.flatMap((cluster) =>
-    all
-      .filter((other) => !used.includes(other))
-      .flatMap((other) => {
-        const address = activeHsms(cluster).find(
-          ({ eniIp, eniIpV6 }) => !eniIpV6 && other.hsms.some((hsm) => hasAddress(hsm, eniIp)),
-        )?.eniIp
-        if (address === undefined) return []
-        return {
-          code: 'ADDRESS_SHARED',
-          address,
-          cluster: inRegion(cluster),
-          other: inRegion(other),
-        }
-      }),
+): Cluster[] =>
+  all.filter(
+    (other) => other.clusterId !== clusterId && other.hsms.some((hsm) => hasAddress(hsm, address)),
   )
 
 /** A cluster of a rotation, and how to find it again on any host. */

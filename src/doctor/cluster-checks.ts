@@ -37,7 +37,7 @@ export const checkClusters: Check = async (job, shared) => {
 }
 
 /** These warnings of a plan come from what AWS lets this host's identity see or do. */
-const SHOWN: readonly Notice['code'][] = ['ORIGIN_NOT_SEEN', 'ADDRESS_SHARED', 'REPLICA_FAILED']
+const SHOWN: readonly Notice['code'][] = ['ORIGIN_NOT_SEEN', 'REPLICA_FAILED']
 
 const checkPlan = async (job: Job): Promise<Finding[]> => {
   const { summary, preview } = await job.plan()

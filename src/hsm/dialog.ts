@@ -1,5 +1,6 @@
 import { setMaxListeners } from 'node:events'
-import type { Surroundings } from '../client-config/inheritance.js'
+import type { ClientConfig } from '../client-config/config-file.js'
+import type { Member, Surroundings } from '../client-config/inheritance.js'
 import type { NetworkFacts } from '../common/problems/host.js'
 import { Secret } from '../common/secret.js'
 import { beginSilence, type OnSilence, SILENT_AFTER_MS } from '../common/silence.js'
@@ -9,6 +10,7 @@ import type { Input, Reply } from './process/output.js'
 import type { SessionFolder } from './process/session-folder.js'
 import { NoPrompt, type TerminalDriver } from './process/terminal-driver.js'
 import { findUnreachable, formatHsms, whereAmong } from './reachability.js'
+import { findSharedAddress } from './shared-address.js'
 import { hasSeveralHsms, type Target, whereOf } from './target.js'
 import { requireOneLine } from './typable.js'
 
@@ -24,8 +26,11 @@ interface DialogOptions<Name extends string> extends Timeouts {
   readonly signal: AbortSignal
   /** The port that the utility connects to. */
   readonly port: number
-  /** Advice takes a cluster's security group from these. */
-  readonly surroundings?: Surroundings
+  readonly surroundings: () => Surroundings
+  /** The host's own client config. */
+  readonly config: ClientConfig | null
+  /** The session's targets, with the addresses that the utility connects to. */
+  readonly routed: readonly (Target & Member)[]
   /** The prompt at which the utility understands `quit`. */
   readonly mainPrompt: Name
   /** Lines to show after the transcript of a failure. */
@@ -115,6 +120,8 @@ export class Dialog<Name extends string> {
     const { signal } = this.options
     const isOneHsm = targets.length === 1 && !targets.some(hasSeveralHsms)
     const once = async () => {
+      // The search of other Regions may have ended after the session began.
+      await this.requireOwnAddresses()
       if (signal.aborted) throw this.#interrupted()
       const answer = await work()
       // If there is only one HSM, its busy code is an answer.
@@ -227,8 +234,20 @@ export class Dialog<Name extends string> {
     if (found === null) return null
     const { target, failures } = found
     if (failures === null) return this.unreachable(target)
-    const cluster = surroundings?.listed.find(({ clusterId }) => clusterId === target.clusterId)
+    const cluster = surroundings().listed.find(({ clusterId }) => clusterId === target.clusterId)
     return this.unreachable(target, { port, securityGroup: cluster?.securityGroup, failures })
+  }
+
+  /** @throws {HsmFailure} if the session may have reached another cluster than a target's */
+  async requireOwnAddresses(): Promise<void> {
+    const { routed, config, surroundings, port } = this.options
+    for (const target of routed) {
+      const shared = await findSharedAddress(target, config, surroundings(), port)
+      if (shared === null) continue
+      const message = `can't tell which cluster answers at ${shared.address}`
+      const network = { port, securityGroup: undefined, failures: [], shared }
+      throw this.failure('unreachable', message, whereOf(target), network)
+    }
   }
 
   /** Like `failure`, unless an unreachable HSM explains it. */

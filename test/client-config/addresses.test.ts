@@ -1,8 +1,7 @@
 import { expect, test } from '@jest/globals'
 import { chooseAddresses, hostnameOf, probeHsm } from '../../src/client-config/addresses.js'
-import { addressNotices, type Hsm } from '../../src/clusters/cluster.js'
+import type { Hsm } from '../../src/clusters/cluster.js'
 import type { EniIp } from '../../src/common/ids.js'
-import { twoClones } from '../helpers/clusters.js'
 
 const [V4, V6] = ['10.1.0.2', '2001:db8::2'] as [EniIp, EniIp]
 const hsm = { eniIp: V4, eniIpV6: V6 }
@@ -48,15 +47,7 @@ test.each([
   [[V4], V4],
 ])('if another HSM has its IPv4 address, and the config has %j, an HSM is used at %s', async (hostnames, address) => {
   const listed = [{ hsms: [{ eniIp: V4, eniIpV6: null } as Hsm] }]
-  expect(await probeHsm(hsm, { ...network('open', 'refused'), hostnames, listed })).toMatchObject({
+  expect(await probeHsm(hsm, { ...network('open', 'slow'), hostnames, listed })).toMatchObject({
     address,
   })
-})
-
-test("another cluster with an HSM's only address is a warning", () => {
-  const { a, b } = twoClones()
-  expect(addressNotices([a], [a, b])).toEqual([])
-  expect(addressNotices([a], [a, { ...b, hsms: a.hsms }])).toMatchObject([
-    { other: { clusterId: b.clusterId } },
-  ])
 })

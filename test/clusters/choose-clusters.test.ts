@@ -104,3 +104,10 @@ test('a Region that hangs and has no named cluster costs 3 seconds and a warning
   })
   expect(hsmCounts(await found)).toEqual(['us-east-1 3', 'eu-west-1 2', 'ap-south-1 0'])
 })
+
+test('the unrelated clusters of other Regions are reported when the search ends', async () => {
+  const unrelated = { ...c, certificateFingerprint: 'e'.repeat(64) as Sha256 }
+  const aws = Object.assign(new MemoryAws([a, b, unrelated]), { onListed: jest.fn() })
+  await (await discover(aws, [A, B])).searched
+  expect(aws.onListed).toHaveBeenCalledWith([unrelated])
+})

@@ -1,3 +1,4 @@
+import { CMU_PORT } from '../../client-config/cmu.js'
 import type { ConnectionFault, FailedConnection, NetworkFacts } from '../../common/problems/host.js'
 import { CONNECT_MS } from '../../host/connection.js'
 
@@ -19,4 +20,13 @@ export const explainNetwork = ({ port, securityGroup, failures }: NetworkFacts):
   // A security group drops packets, and so does a VPC without a route.
   if (failures.some(({ fault }) => fault !== 'refused')) return needs
   return `A refusal comes from an HSM that is down, a firewall, or another host with that address. ${needs}`
+}
+
+/** The client config with which an operator confirms where a shared address leads. */
+export const CONFIRMED_CONFIG = 'client.cfg'
+
+/** These words come before the `config generate` that writes that file. */
+export const explainConfirming = ({ port }: NetworkFacts, clusterId: string): string => {
+  const variable = port === CMU_PORT ? 'LOCKSTEP_CMU_CONFIG' : 'LOCKSTEP_CLOUDHSM_CLI_CONFIG'
+  return `Check this host's routes. If they lead to ${clusterId}, copy the client config to ${CONFIRMED_CONFIG}, set ${variable} to that file, and run`
 }

@@ -5,6 +5,7 @@ import type { Where } from '../../hsm/target.js'
 import { mayPass } from '../catalog/cluster-states.js'
 import { awsCliAdvice, LIST_AS_COLD } from '../catalog/command-words.js'
 import { ifLost, mayBeOutage } from '../catalog/dr-advice.js'
+import { CONFIRMED_CONFIG, explainConfirming } from '../catalog/network.js'
 import { problemAdvice } from '../catalog/regions.js'
 import { step, type Words } from '../catalog/row.js'
 import { formatCommand } from '../command-line.js'
@@ -31,6 +32,10 @@ export const wordsOfTarget = (problem: Problem, message: string, called: Called)
       return [message, ...notActiveSteps(problem.state, where, called)]
     case 'HSM_UNREACHABLE':
     case 'HSM_NOT_RESPONDING':
+      if (problem.network?.shared) {
+        const generate = command(called, 'config generate', { out: CONFIRMED_CONFIG })
+        return [message, step(explainConfirming(problem.network, where.clusterId), generate)]
+      }
       if (problem.network || problem.wasTurnedAway)
         return [message, step('Test the connections', command(called, 'doctor'))]
       return [message, ...unreachableSteps(where, called)]

@@ -1,3 +1,5 @@
+import type { ClusterId, RegionName } from '../ids.js'
+
 /** The kinds of files that lockstep recognizes by their content. A `secret` has any other. */
 export type FileContentKind =
   | 'bundle'
@@ -62,4 +64,12 @@ export interface NetworkFacts {
   readonly port: number
   readonly securityGroup: string | undefined
   readonly failures: readonly FailedConnection[]
+  /** If this is set, a cluster did answer, but it may be the wrong one. */
+  readonly shared?: SharedAddress
+}
+
+/** Another cluster has an HSM at this address too. */
+export interface SharedAddress {
+  readonly address: string
+  readonly other: { readonly clusterId: ClusterId; readonly region: RegionName }
 }

@@ -5,7 +5,7 @@ import {
   inheritFromCli,
   withoutKeyAvailabilityCheck,
 } from '../../client-config/cloudhsm-cli.js'
-import type { Surroundings } from '../../client-config/inheritance.js'
+import type { Member, Surroundings } from '../../client-config/inheritance.js'
 import type { CliConfigDocument } from '../../client-config/schemas.js'
 import { askAgain } from '../../common/shared-answers.js'
 import { retryBusyFailure } from '../busy.js'
@@ -61,7 +61,8 @@ export const cliClient = async (
   )
   // The first session reports a missing program.
   inspected.catch(() => undefined)
-  const installed = (await installedConfig('cloudhsm-cli', env))?.document
+  const hostConfig = await installedConfig('cloudhsm-cli', env)
+  const installed = hostConfig?.document
   const seen = new SeenHsms()
   const rejected = new Set<ConfigOption>()
   let readsConfig = false
@@ -69,8 +70,12 @@ export const cliClient = async (
 
   const start = (
     { program, option, targets, signal }: Start,
-    clusters: CliConfigDocument['clusters'],
+    routed: readonly (Target & Member)[],
   ) => {
+    // That check protects new keys, and a session creates none.
+    const clusters = routed.map(({ clusterId, hsms }) =>
+      withoutKeyAvailabilityCheck(clusterElement(clusterId, hsms, installed, surroundings())),
+    )
     const folder = new SessionFolder()
     const config = folder.write(
       'session.cfg',
@@ -87,7 +92,9 @@ export const cliClient = async (
       folder,
       signal,
       port: CLI_PORT,
-      surroundings: surroundings(),
+      surroundings,
+      config: hostConfig,
+      routed,
       mainPrompt: 'command',
       logLines: () => loggedErrors(folder.path),
     })
@@ -126,11 +133,11 @@ export const cliClient = async (
   ): Promise<CliSession> => {
     const option = chooseOption()
     if (option === 'none') await requireFixedConfig(env, targets, surroundings())
-    const clusters = await Promise.all(
-      targets.map((target) => prepareCluster(installed, target, surroundings())),
+    const routed = await Promise.all(
+      targets.map((target) => chooseRoute(installed, target, surroundings())),
     )
     const request = { program, option, targets, signal }
-    const { dialog, args } = start(request, clusters)
+    const { dialog, args } = start(request, routed)
     const check = new HsmCheck(dialog, seen)
     try {
       const explain = async (error: unknown) => {
@@ -151,6 +158,7 @@ export const cliClient = async (
         rejected.add('after-interactive').add('before-interactive')
         throw dialog.failure('not-understood', 'cloudhsm-cli ignores --config')
       }
+      await dialog.requireOwnAddresses()
       return new CliSession(dialog, check, program, targets)
     } catch (error) {
       await dialog.close()
@@ -176,7 +184,7 @@ export const cliClient = async (
   }
 }
 
-const prepareCluster = async (
+const chooseRoute = async (
   installed: CliConfigDocument | undefined,
   target: Target,
   surroundings: Surroundings,
@@ -187,10 +195,7 @@ const prepareCluster = async (
     hostnames,
     listed: surroundings.listed,
   })
-  // That check protects new keys, and a session creates none.
-  return withoutKeyAvailabilityCheck(
-    clusterElement(target.clusterId, hsms, installed, surroundings),
-  )
+  return { ...target, hsms }
 }
 
 /**

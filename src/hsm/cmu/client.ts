@@ -28,7 +28,8 @@ export const cmuClient = async (
   timeouts: Timeouts,
   transcript?: Recorder,
 ): Promise<HsmClient> => {
-  const installed = (await installedConfig('cmu', env))?.document ?? CMU_DEFAULTS
+  const hostConfig = await installedConfig('cmu', env)
+  const installed = hostConfig?.document ?? CMU_DEFAULTS
   return {
     utility: 'cmu',
     responseTimeoutMs: timeouts.responseMs,
@@ -59,10 +60,16 @@ export const cmuClient = async (
       })
       const driver = new TerminalDriver(terminal, { findPrompt })
       const options = { ...timeouts, folder, signal, port: CMU_PORT, mainPrompt: 'global' as const }
-      const dialog: CmuDialog = new Dialog(driver, { ...options, surroundings: surroundings() })
+      const dialog: CmuDialog = new Dialog(driver, {
+        ...options,
+        surroundings,
+        config: hostConfig,
+        routed,
+      })
       const servers = new Servers(dialog, routed)
       try {
         await servers.connect()
+        await dialog.requireOwnAddresses()
         return new CmuSession(dialog, servers)
       } catch (error) {
         const run = { ...runOf(program, [config], driver), output: driver.transcript() }

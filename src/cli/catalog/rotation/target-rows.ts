@@ -7,7 +7,12 @@ import { formatFailure } from '../aws-failures.js'
 import { explainState, mayPass } from '../cluster-states.js'
 import { LIST_AS_COLD, REPORT_DIALOG } from '../command-words.js'
 import { ifLost, mayBeOutage } from '../dr-advice.js'
-import { explainNetwork, formatConnections } from '../network.js'
+import {
+  CONFIRMED_CONFIG,
+  explainConfirming,
+  explainNetwork,
+  formatConnections,
+} from '../network.js'
 import type { RefusedCall } from '../refusals.js'
 import { adviceOnRefusal } from '../refusals.js'
 import { type RotationRows, reason, step } from '../row.js'
@@ -108,17 +113,39 @@ export const TARGET_ROWS: RotationRows<TargetProblem> = {
     next: retryWhen('when the HSM is ACTIVE'),
   },
   HSM_UNREACHABLE: {
-    meaning: "The utility can't connect to an HSM",
+    meaning: "The utility can't connect to an HSM, or another cluster may answer at its address",
     skip: true,
-    // The detail adds the addresses, which fit in the line only for one HSM.
-    message: ({ where, detail, network }) => [
-      where.hsmIds.length === 1 && detail !== '' ? detail : `can't reach ${formatHsms(where)}`,
-      network ? `${formatConnections(network.failures)}. ${explainNetwork(network)}` : '',
-    ],
-    next: (problem, situation) =>
-      problem.network
-        ? retryWhen('when this host can connect')(problem, situation)
-        : retryWhenBack(problem, situation),
+    message: ({ where, detail, network }) => {
+      if (network?.shared) {
+        const { clusterId, region } = network.shared.other
+        return [
+          detail,
+          `Both ${where.clusterId} (${where.region}) and ${clusterId} (${region}) have an HSM at that address.`,
+        ]
+      }
+      // The detail adds the addresses, which fit in the line only for one HSM.
+      return [
+        where.hsmIds.length === 1 && detail !== '' ? detail : `can't reach ${formatHsms(where)}`,
+        network ? `${formatConnections(network.failures)}. ${explainNetwork(network)}` : '',
+      ]
+    },
+    next: (problem, situation) => {
+      const { network, where } = problem
+      if (!network) return retryWhenBack(problem, situation)
+      if (!network.shared) return retryWhen('when this host can connect')(problem, situation)
+      const areNamed = situation.line.family !== null || situation.has('source')
+      const source = `${where.region}/${where.clusterId}`
+      return [
+        step(
+          explainConfirming(network, where.clusterId),
+          situation.command('config generate', {
+            ...(!areNamed && { source }),
+            out: CONFIRMED_CONFIG,
+          }),
+        ),
+        ...retryWhen('after that')(problem, situation),
+      ]
+    },
   },
   HSM_NOT_RESPONDING: {
     meaning: "An HSM didn't answer within `--response-timeout`",
@@ -159,6 +186,7 @@ export const TARGET_ROWS: RotationRows<TargetProblem> = {
     message: ({ where, detail }) => [
       `AWS's utility failed on ${formatWhere(where)}`,
       reason(detail),
+      // Only a rotation looks for that option beforehand, and `check --keys` doesn't.
       /availab.*2 HSMs/i.test(detail) ? KEY_AVAILABILITY : '',
     ],
     details: ({ transcript }) => transcript.split('\n').map((line) => line && `  | ${line}`),
