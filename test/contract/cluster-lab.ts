@@ -6,7 +6,7 @@ import type { HsmEndpoint } from '../../src/clusters/cluster.js'
 import { isSuccess } from '../../src/hsm/cloudhsm-cli/commands.js'
 import { requireFixedConfig } from '../../src/hsm/cloudhsm-cli/fixed-config.js'
 import { sessionLog } from '../../src/hsm/cloudhsm-cli/log.js'
-import { rejectsConfig } from '../../src/hsm/cloudhsm-cli/program.js'
+import { rejectsConfig, USAGE_ERROR } from '../../src/hsm/cloudhsm-cli/program.js'
 import { installedConfig } from '../../src/hsm/installed-config.js'
 import { findProgram, runOf } from '../../src/hsm/process/program.js'
 import { SessionFolder } from '../../src/hsm/process/session-folder.js'
@@ -126,7 +126,8 @@ export class ClusterLab {
       const cli = await this.start()
       if (await cli.reaches('command')) return cli
       const run = runOf({ path: 'cloudhsm-cli', env: {} }, [], cli.driver)
-      if (!rejectsConfig(run)) throw new Error(`CloudHSM CLI ended: ${run.output}`)
+      if (!rejectsConfig(run) && run.exitCode !== USAGE_ERROR)
+        throw new Error(`CloudHSM CLI ended: ${run.output}`)
     }
     throw new Error("CloudHSM CLI didn't start a session, with --config or without")
   }

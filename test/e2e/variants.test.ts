@@ -13,7 +13,9 @@ test.each<[string, SiteOptions]>([
 })
 
 test('a CloudHSM CLI without --config works once the printed command has written its client config', async () => {
-  await using site = await openSite(withSwitches({ cliConfigOption: false }))
+  await using site = await openSite(
+    withSwitches({ cliConfigOption: false, errorTexts: 'nonsense' }),
+  )
   const env = { LOCKSTEP_CLOUDHSM_CLI_CONFIG: site.env['LOCKSTEP_SIM_CLOUDHSM_CLI_CONFIG'] ?? '' }
   const started = await site.start([], { env })
   expect(endOf(started)).toBe('3 refused CLI_CONFIG_DIFFERS')

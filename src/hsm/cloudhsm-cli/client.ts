@@ -12,7 +12,7 @@ import { retryBusyFailure } from '../busy.js'
 import { Dialog, type Timeouts } from '../dialog.js'
 import { type HsmClient, HsmFailure } from '../hsm-client.js'
 import { installedConfig } from '../installed-config.js'
-import { cannotRun, noSession, runOf } from '../process/program.js'
+import { cannotRun, noSession, type ProgramRun, runOf } from '../process/program.js'
 import { SessionFolder } from '../process/session-folder.js'
 import type { Recorder } from '../process/terminal.js'
 import { startInTerminal } from '../process/terminal.js'
@@ -24,7 +24,7 @@ import { leadsElsewhere, requireFixedConfig, requireKeyListing } from './fixed-c
 import { connectFailure, HsmCheck, SeenHsms } from './hsm-check.js'
 import { errorLine } from './json-answer.js'
 import { loggedErrors, sessionLog, withoutLog } from './log.js'
-import { type CliProgram, inspectCli, rejectsConfig } from './program.js'
+import { type CliProgram, inspectCli, rejectsConfig, USAGE_ERROR } from './program.js'
 import { CliSession } from './session.js'
 
 /** How the program itself reports that it can't start. */
@@ -101,6 +101,17 @@ export const cliClient = async (
     return { dialog, args }
   }
 
+  /** If the words of a usage error don't say its cause, a start without `--config` does. */
+  const blamesConfig = async (request: Start, run: ProgramRun): Promise<boolean> => {
+    if (rejectsConfig(run)) return true
+    if (run.exitCode !== USAGE_ERROR) return false
+    const { dialog, args } = start({ ...request, option: 'none' }, [])
+    await dialog.read(request.targets, () => dialog.begin()).catch(() => undefined)
+    const { exitCode } = runOf(request.program, args, dialog.driver)
+    await dialog.close()
+    return exitCode !== USAGE_ERROR
+  }
+
   /**
    * A program that ignored `--config` could send every cluster's commands to one, and nothing in its
    * answers would say so. If there is a reason to suspect that, it gets a config without clusters.
@@ -142,7 +153,7 @@ export const cliClient = async (
     try {
       const explain = async (error: unknown) => {
         const run = runOf(program, args, dialog.driver)
-        if (option !== 'none' && rejectsConfig(run)) {
+        if (option !== 'none' && (await blamesConfig(request, run))) {
           rejected.add(option)
           throw error
         }

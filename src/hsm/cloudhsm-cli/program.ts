@@ -53,7 +53,7 @@ const requireHelp = (run: ProgramRun): void => {
 }
 
 /** Argument parsers usually exit with this code. But so do shells, and a wrapper may change it. */
-const USAGE_ERROR = 2
+export const USAGE_ERROR = 2
 const USAGE = /usage|argument|option|flag|--help|-config\b|^\s*$/i
 /** A wrapper may print its command line, so the option's name alone says nothing. */
 const UNKNOWN_CONFIG =
