@@ -216,12 +216,17 @@ const backupOf = (
   if (!newest?.createdAt) return null
   const { backupId, createdAt } = newest
   const clusterId = backedUpIn(newest) as ClusterId
-  if (!reading?.age.changedAt) return { backupId, createdAt, mayHaveOlderPasswords: null }
+  if (reading === null) return { backupId, createdAt, mayHaveOlderPasswords: null }
   // A cluster that was cold, skipped or restored gets the password only with its repair.
   const isBehind = reading.behind.some((row) => row.clusterId === clusterId)
   const changes = [reading.age.changedAt, lastSetAt(reading.lastEnding, clusterId)]
-  const isOlder = changes.some((at) => at !== undefined && Date.parse(createdAt) < Date.parse(at))
-  return { backupId, createdAt, mayHaveOlderPasswords: isBehind || isOlder }
+  const isOlder = changes.some((at) => at && Date.parse(createdAt) < Date.parse(at))
+  if (isBehind || isOlder) return { backupId, createdAt, mayHaveOlderPasswords: true }
+  return {
+    backupId,
+    createdAt,
+    mayHaveOlderPasswords: reading.age.changedAt === null ? null : false,
+  }
 }
 
 /**

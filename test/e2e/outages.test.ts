@@ -2,6 +2,7 @@ import { expect, test } from '@jest/globals'
 import { EU, EU_1, EU_2, endOf, openSite, type Site, US, US_2, USER } from '../helpers/site.js'
 import { NEW_PASSWORD } from '../helpers/workplace.js'
 import { expectCompleted, expectRolledBack } from './expectations.js'
+import { openReadySite } from './faults/ready-site.js'
 
 /** The Region's API and its HSMs stop answering. @returns a function that restores them */
 const loseRegion = async (site: Site, region: string) => {
@@ -88,4 +89,14 @@ test('a rollback in an outage restores the HSMs that answer, and names the one t
   expect(await site.passwords()).toBe('old new new')
   await repair()
   await expectRolledBack(site, await site.resume())
+})
+
+test("a check doesn't first advise a resume that needs the silent primary", async () => {
+  await using site = await openReadySite()
+  await site.rotate('start', '--new-password=generate', '--pause-before=canary')
+  await site.fault('region-lost --region us-east-1 --fast')
+  const [family] = (await site.run(['check', 'payments', '--json'])).json.families
+  expect(family.findings[0].code).toBe('ROTATION_PAUSED')
+  expect(family.findings[0].next[0].command).toBe('lockstep dr failover payments --lost us-east-1')
+  expect(family.notChecked).toContain('logins (a rotation is open)')
 })

@@ -3,6 +3,7 @@ import { userKey } from '../../common/hsm-user.js'
 import { firstLine, formatList } from '../../common/text.js'
 import type { CheckOptions } from '../../family/actions/check.js'
 import { explainError } from '../advice/advise.js'
+import { mayBeOutage } from '../catalog/dr-advice.js'
 import type { CommandLine } from '../command-line.js'
 import { isAllCold } from './cold.js'
 import type { CheckedFamily } from './document.js'
@@ -16,6 +17,7 @@ export const checkedFamily = (
   called: Called,
 ): CheckedFamily => {
   const [worst] = findings
+  const silentPrimary = findSilentPrimary({ regions, findings })
   return {
     family: called.line.family,
     state,
@@ -28,8 +30,9 @@ export const checkedFamily = (
     password,
     ...(adminPassword && { adminPassword }),
     rotation,
-    findings: findings.map((finding) => wordFinding(finding, called)),
+    findings: findings.map((finding) => wordFinding(finding, { ...called, silentPrimary })),
     notChecked: [
+      ...(rotation !== null && options.login !== false ? ['logins (a rotation is open)'] : []),
       ...notAskedFor(options, called),
       ...keysNotCompared(regions, options),
       ...keysOfCold(regions, options),
@@ -38,6 +41,18 @@ export const checkedFamily = (
         : 'clones in other accounts',
     ],
   }
+}
+
+/** If no copy was seen to be the primary, it's the first that didn't answer. */
+const findSilentPrimary = ({ regions, findings }: Pick<FamilyCheck, 'regions' | 'findings'>) => {
+  if (regions.some(({ secret }) => secret === 'primary')) return null
+  const silent = findings
+    .filter((finding) => finding.code === 'PROBLEM')
+    .find(
+      ({ problem }) =>
+        problem.code === 'STORE_UNREADABLE' && 'failure' in problem && mayBeOutage(problem.failure),
+    )
+  return silent?.region ?? null
 }
 
 const notAskedFor = (options: CheckOptions, { settings }: Called): readonly string[] =>

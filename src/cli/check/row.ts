@@ -7,6 +7,8 @@ import { type CommandLine, type FlagChanges, formatCommand } from '../command-li
 export interface Called {
   readonly line: CommandLine
   readonly settings: Settings
+  /** The Region of the secret's primary, if that didn't answer. */
+  readonly silentPrimary?: string | null
 }
 
 /** The words of one finding. */

@@ -12,7 +12,7 @@ import { errorOf } from '../advice/advise.js'
 import { repairOtherUser } from '../advice/users-commands.js'
 import { formatWarning, headlineOf } from '../catalog/catalog.js'
 import { awsCliAdvice, formatFlags } from '../catalog/command-words.js'
-import { toFailBack } from '../catalog/dr-advice.js'
+import { toFailBack, toFailOver } from '../catalog/dr-advice.js'
 import { formatProblems, problemAdvice } from '../catalog/regions.js'
 import { step, type Words } from '../catalog/row.js'
 import {
@@ -384,9 +384,9 @@ export const FINDING_ROWS: Rows<OwnCode> = {
     meaning: 'The last rotation was rolled back, so `--due` starts none until you complete one',
     why: () => 'not rotated since a rollback',
     say: ({ at }, called) => [
-      `the last rotation was rolled back on ${formatDay(at)}\nNo job starts the next one.`,
+      `the last rotation was rolled back on ${formatDay(at)}\nScheduled rotations (--due) are on hold.`,
       step(
-        called.line.command.startsWith('dr ')
+        called.line.command === 'dr failover'
           ? 'After the failback, rotate once'
           : 'When the cause of the rollback is fixed, rotate',
         command(called, 'rotate start'),
@@ -405,7 +405,7 @@ export const FINDING_ROWS: Rows<OwnCode> = {
     meaning: 'A rotation has paused, so the HSMs may have different passwords',
     why: ({ problem }) => `paused${causeOf(problem, ': ')}`,
     say: ({ rotationId, since, problem }, called) => [
-      `rotation ${rotationId} is paused\nIts last run began at ${formatMinute(since)}${causeOf(problem, ', and stopped: ')}.`,
+      `rotation ${rotationId} is paused\nIts last run began at ${formatMinute(since)}${causeOf(problem, '. Reason for the pause: ')}.`,
       ...continueSteps(called),
     ],
   },
@@ -423,17 +423,23 @@ export const FINDING_ROWS: Rows<OwnCode> = {
 const causeOf = (problem: Problem | null, before: string): string =>
   problem === null ? '' : `${before}${headlineOf(problem)}`
 
-const continueSteps = (called: Called): NextStep[] => [
-  step('See how far it got', command(called, 'rotate status')),
-  step('Continue it', command(called, 'rotate resume')),
-]
+const continueSteps = (called: Called): NextStep[] => {
+  const { silentPrimary: region } = called
+  const status = step('See how far it got', command(called, 'rotate status'))
+  const resume = command(called, 'rotate resume')
+  if (!region) return [status, step('Continue it', resume)]
+  return [
+    toFailOver(`If ${region} is lost, fail over, which also ends this rotation`, [region], called),
+    step(`Or, when ${region} is back, continue it`, resume),
+  ]
+}
 
 const firstSteps = (called: Called): NextStep[] => {
   const isSet = declaredIn(called.settings).currentPasswords !== undefined
   const password = isSet ? {} : { 'current-password': 'prompt' }
   return [
     step('Rotate it for the first time', command(called, 'rotate start', password)),
-    step('Or store the one that the HSMs have', command(called, 'repair', password)),
+    step('Or store the password that the HSMs have', command(called, 'repair', password)),
   ]
 }
 

@@ -52,6 +52,13 @@ export const recoveryDocument = (result: RecoveryResult, called: Called): Recove
     rotations: runs.filter((run) => run.outcome !== 'refused').map(({ rotationId }) => rotationId),
     check: check && checkedFamily(check, {}, asCheck(called)),
     next: [
+      ...runs
+        .filter((run) => run.outcome === 'rolled-back' && !run.repair)
+        .map(({ rotationId }) =>
+          step(
+            `Rotation ${rotationId} was rolled back. If you gave an application its new password, give it the store's current one again.`,
+          ),
+        ),
       ...stepsAfterFailback(result, called),
       ...(check !== null && plan.returning.length > 0 ? [toCompareKeys(called)] : []),
       ...(check !== null && plan.lost.length > 0 ? stepsWhileLost(check, called) : []),
