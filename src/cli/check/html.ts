@@ -140,7 +140,7 @@ const factsOf = ({ users, password, rotation }: CheckedFamily): readonly Fact[] 
   knownFacts({
     Users: users.join(', '),
     'Password age': password === null ? '' : describeAge(password),
-    'Last changed': password?.changedAt ? formatDay(password.changedAt) : '',
+    'Password stored on': password?.changedAt ? formatDay(password.changedAt) : '',
     'Open rotation':
       rotation === null
         ? ''

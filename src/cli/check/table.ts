@@ -49,7 +49,7 @@ const renderFamily = (family: CheckedFamily, checkedAt: string, screen: Screen):
     ...(regions.length > 0 ? regionLines(regions) : []),
     ...(isDated
       ? [
-          `  Password age: ${formatAge(password.ageMs, password.everyMs)}, changed on ${formatDay(password.changedAt)}`,
+          `  Password age: ${formatAge(password.ageMs, password.everyMs)}, stored on ${formatDay(password.changedAt)}`,
         ]
       : []),
     ...adminAgeLines(family),
@@ -67,7 +67,7 @@ const adminAgeLines = ({ adminPassword: age }: CheckedFamily): readonly string[]
   age === undefined
     ? []
     : [
-        `  Admin's password age: ${formatAge(age.ageMs, null)}, changed on ${formatDay(age.changedAt)}`,
+        `  Admin's password age: ${formatAge(age.ageMs, null)}, stored on ${formatDay(age.changedAt)}`,
       ]
 
 /** Explains the table's asterisk, if it has one. */
