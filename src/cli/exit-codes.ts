@@ -24,11 +24,16 @@ const WORST_FIRST: readonly ExitCode[] = [
   EXIT.refused,
   EXIT.locked,
   EXIT.interrupted,
+  EXIT.done,
 ]
 
 /** The exit code of a command that has rotated several families. */
 export const worstExitCode = (codes: readonly ExitCode[]): ExitCode =>
   WORST_FIRST.find((code) => codes.includes(code)) ?? EXIT.done
+
+/** Sorts exit codes so that the worst comes last. */
+export const worstLast = (a: ExitCode, b: ExitCode): number =>
+  WORST_FIRST.indexOf(b) - WORST_FIRST.indexOf(a)
 
 /** What help says about the exit codes of a command that runs a rotation or a repair. */
 export const RUN_EXIT_CODES = {

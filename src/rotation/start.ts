@@ -196,8 +196,12 @@ const tryPasswords = async (
 /** Refuses a start that needs an old password which isn't known. */
 const requireOldPasswords = (passwords: readonly UserPasswords[], request: StartRequest): void => {
   const unknown = passwords.find(({ old }) => old === null)
+  // A scheduled dry run stands for the job, which has nobody to ask.
+  const needsRollback = request.dryRun
+    ? request.schedule !== undefined && request.noRollback !== 'accepted'
+    : request.noRollback === 'refused'
   // Only a login as the user in use shows its keys.
-  const needsOld = request.alternate || (request.noRollback === 'refused' && !request.dryRun)
+  const needsOld = request.alternate || needsRollback
   if (unknown !== undefined && needsOld) {
     throw new LockstepError({
       code: 'OLD_PASSWORD_UNKNOWN',

@@ -146,9 +146,9 @@ test('families list shows each family, and exits with 2 if one has a mistake', a
 })
 
 test.each([
-  [[], 'payments', 'ledger', ['payments', 'ledger']],
+  [[], 'payments', 'ledger', ['ledger', 'payments']],
   [[], 'prod', 'Prod', ['main', 'main-2']],
-  [[], 'main-2', 'ledger', ['main', 'ledger']],
+  [[], 'main-2', 'ledger', ['ledger', 'main']],
   [['hsm'], 'payments', 'ledger', ['hsm', 'hsm-2']],
 ])('families init %j with the tags %s and %s writes %j', async (words, first, second, names) => {
   await init([{ ...a, nameTag: first }, b, { ...unrelated, nameTag: second }], words)
@@ -169,4 +169,24 @@ test.each([
 ])('with %j, that --role-name gets a warning is %s', async (words, warns) => {
   const { stderr } = await init([a], ['--role-name=Reader', ...words])
   expect(stderr.includes('--role-name has no effect')).toBe(warns)
+})
+
+test.each([
+  ['', 0, ['no lock table']],
+  ['lock: dynamodb:us-east-1/lockstep', 0, null],
+  ['store-passphrase: prompt', 2, ['store-passphrase is a prompt']],
+])('families list --scheduled with the default "%s" exits with %d, and says %j', async (line, code, said) => {
+  await init([a, b, unrelated], ['--user=CU:app'])
+  const text = await readFile(path, 'utf8')
+  await writeFile(path, text.replace('password: prompt', `password: env:ADMIN\n  ${line}`))
+  const { stdout, stderr, exitCode } = await run([
+    'families',
+    'list',
+    '--scheduled',
+    `--file=${path}`,
+  ])
+  expect([exitCode, (stdout + stderr).match(/no lock table|\S+ is a prompt/g)]).toEqual([
+    code,
+    said,
+  ])
 })

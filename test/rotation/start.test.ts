@@ -239,3 +239,11 @@ test("one login that a cluster is too busy for doesn't pause a rotation", async 
   world.at('login app new', 'busy')
   expect((await world.A.run('start')).outcome).toBe('completed')
 })
+
+test.each([
+  ['--due', ['OLD_PASSWORD_UNKNOWN']],
+  ['--due --no-rollback', []],
+])('with an empty store, a dry run with %s finds what the job would: %j', async (flags, codes) => {
+  const world = new World({ stored: null })
+  expect((await world.A.run(`start --dry-run ${flags}`)).codes).toEqual(codes)
+})

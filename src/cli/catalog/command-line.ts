@@ -67,6 +67,7 @@ export const COMMAND_LINE_ROWS: Rows<CommandLineProblem> = {
       argument === null
         ? `${command} takes no argument`
         : `${command} takes only one argument, ${argument.toUpperCase()}`,
+      argument === 'family' && 'For several families, run it once for each.',
       'Give each value its own flag, and put quotes around one with spaces.',
       seeHelp(command),
     ],

@@ -151,7 +151,7 @@ export const FAMILY_ROWS: Rows<FamilyProblem<{ problem: Problem }>> = {
     `${setting} is a prompt, which a job can't answer`,
     setting === 'new-password'
       ? 'Use generate.'
-      : 'Use a source such as secretsmanager:hsm-admin/{family}#admin.',
+      : `Use a source such as ${setting === 'admin-password' ? 'secretsmanager:hsm-admin/{family}#admin' : 'file:PATH'}.`,
   ]),
   FAMILIES_EXIST: usage('`families init` would replace a file', ({ path }) => [
     `${path} already exists`,

@@ -51,6 +51,7 @@ export const checkNewFile = async (path: string, name = DEFAULT_NAME): Promise<v
 /**
  * One family for each group of clones that has HSMs. The largest gets the name, and the others a
  * number after it. Without a name, each gets its source's tag, unless another could have that name.
+ * They are sorted by name.
  */
 export const familiesIn = (
   { clusters, families }: Discovery,
@@ -66,7 +67,8 @@ export const familiesIn = (
     name: index === 0 ? base : `${base}-${index + 1}`,
     clusters: members,
   }))
-  return name === undefined ? namedByTags(numbered) : numbered
+  const named = name === undefined ? namedByTags(numbered) : numbered
+  return named.toSorted((a, b) => a.name.localeCompare(b.name, 'en', { numeric: true }))
 }
 
 /** Case doesn't tell names apart, because some file systems would give them one store. */

@@ -7,7 +7,7 @@ import { documentOf, explainError } from '../advice/advise.js'
 import { exitCodeOfRotation } from '../advice/exit-code.js'
 import type { CommandLine } from '../command-line.js'
 import { renderError } from '../error-report.js'
-import { EXIT, type ExitCode, worstExitCode } from '../exit-codes.js'
+import { EXIT, type ExitCode, worstExitCode, worstLast } from '../exit-codes.js'
 import type { Output } from '../output.js'
 import type { FinalDocument } from '../progress/notifier.js'
 import { paint } from '../terminal/style.js'
@@ -80,7 +80,7 @@ const resultOfNotDue = (document: NotDueDocument): FamilyResult => {
     const detail = rolledBackAt === null ? due : `rolled back, so rotate it by hand; ${due}`
     return { ...common, exitCode: EXIT.done, detail, screen: null }
   }
-  const detail = firstLine(error.message)
+  const detail = `needs attention: ${firstLine(error.message)}`
   return { ...common, exitCode: EXIT.issues, detail, screen: renderError(error) }
 }
 
@@ -96,14 +96,15 @@ export const fleetDocument = (results: readonly FamilyResult[]) => ({
   })),
 })
 
-/** A row for each family, the screen of each that has one, and last which need a person. */
+/** A row and perhaps a screen for each family, the worst last, and then which need a person. */
 export const renderFleet = (results: readonly FamilyResult[]): string => {
-  const rows = results.map(({ family, outcome, exitCode, detail }) => {
+  const sorted = results.toSorted((a, b) => worstLast(a.exitCode, b.exitCode))
+  const rows = sorted.map(({ family, outcome, exitCode, detail }) => {
     const words = outcome.replace('-', ' ')
     const result = exitCode === EXIT.done ? words : paint('failed', words)
     return [family, result, String(exitCode), detail]
   })
-  const screens = results
+  const screens = sorted
     .filter(({ screen }) => screen !== null)
     .map(({ family, screen }) => `${paint('heading', `Family ${family}`)}\n${screen}`)
   const table = renderTable(['FAMILY', 'RESULT', 'EXIT', 'DETAIL'], rows)

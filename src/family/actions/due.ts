@@ -208,6 +208,10 @@ export const findScheduleProblem = (settings: Settings): Problem | null => {
     if (hasAdminStore) requireAdmins(settings)
     else if (admins.some(({ form }) => form.kind === 'prompt'))
       return { code: 'PROMPT_IN_JOB', setting: 'admin-password' }
+    if (settings.storePassphrase?.kind === 'prompt')
+      return { code: 'PROMPT_IN_JOB', setting: 'store-passphrase' }
+    if (settings.storeIdentity?.kind === 'prompt')
+      return { code: 'PROMPT_IN_JOB', setting: 'store-identity' }
     const forms = formsByUser('new-password', settings.newPasswords ?? [], settings.users ?? [])
     const asks = [...forms.values()].some(({ kind }) => kind === 'prompt')
     return asks ? { code: 'PROMPT_IN_JOB', setting: 'new-password' } : null

@@ -229,3 +229,21 @@ test("the warning of a changed secret doesn't say who stored the earlier passwor
     'the password from before that change',
   )
 })
+
+test('a job without the old password is told the key, since it has no prompt', () => {
+  const summary = summaryAfter([run(), stopped({ code: 'OLD_PASSWORD_UNKNOWN', user: APP })])
+  expect(advise(summary, lineOf('rotate start', ['--due']))?.next[0]).toEqual({
+    text: expect.stringContaining('set "current-password"'),
+    command: 'lockstep rotate start payments --due',
+  })
+})
+
+test('a command for one family says how to run it for several', () => {
+  const problem = {
+    code: 'USAGE',
+    reason: 'stray-argument',
+    command: 'repair',
+    argument: 'family',
+  } as const
+  expect(errorOf(problem, lineOf('repair')).next[0]?.text).toContain('once for each')
+})

@@ -115,3 +115,20 @@ test('the progress gives way to lines and questions, and is gone at the end', as
   expect(read).toHaveBeenCalledTimes(3)
   expect(shown().replaceAll('\r\u001b[K', '<clear>')).toBe('<clear>a: warning\n<clear><clear>')
 })
+
+test('the table has the worst family last', () => {
+  const results = [4, 0, 6, 3].map(
+    (exitCode) =>
+      ({ family: `f${exitCode}`, outcome: '', exitCode, detail: '', screen: null }) as FamilyResult,
+  )
+  expect(renderFleet(results).match(/^f\d/gm)).toEqual(['f0', 'f3', 'f6', 'f4'])
+})
+
+test("the row of a family that isn't due, but has a problem, says that it needs attention", () => {
+  const problem = { code: 'STORE_BUSY', store: 'file:store.age' } as const
+  const notDue = { changedAt: null, dueAt: null, rolledBackAt: null, behind: [], cold: [], problem }
+  const output = { line: lineOf('rotate start', [], 'payments') } as Output
+  expect(renderFleet([resultOfRun(notDue, {}, output, false)])).toMatch(
+    /not due +6 +needs attention: /,
+  )
+})
