@@ -53,7 +53,7 @@ test('with CloudHSM CLI, the command that check prints creates a missing user on
   const sync = () => place.run([...advised, ...ADMIN.slice(1), '--json'])
   expect(await sync()).toMatchObject({
     exitCode: 0,
-    json: { to: [{ result: 'replicated' }], error: null },
+    json: { to: [{ existed: false, result: 'replicated' }], error: null },
   })
   expect(await place.holds(USER, OLD_PASSWORD)).toEqual([true, true, true])
   expect(await sync()).toMatchObject({ exitCode: 3, json: { error: { code: 'USER_EXISTS' } } })
@@ -121,6 +121,7 @@ test('users sync takes the server IDs of the merged config, and says which HSMs 
   expect((await place.run(['users', 'sync', ...flags, '--to=3'])).exitCode).toBe(2)
 
   const { stdout } = await place.run(['users', 'sync', ...flags, '--to=2'])
+  expect(stdout).toContain('replicated as a new user')
   expect(stdout).toContain(`Server 2 of the merged config is ${hsmId} (eu-west-1)`)
   expect(stdout).toMatch(/Sent syncUser \d+ 1 /)
   expect(await place.holds(USER, OLD_PASSWORD)).toEqual([true, true, true])

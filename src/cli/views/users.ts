@@ -172,16 +172,18 @@ export const renderSyncOutcome = (
   const hsms = countHsms(plan.to.filter(({ target }) => written.get(target.id) === 'replicated'))
   // Its config has only the HSMs that take part, so the IDs can differ from the merged config's.
   const ids = plan.command === 'syncUser' ? " (server IDs of lockstep's own session)" : ''
-  const words = {
-    replicated: paint('new', 'replicated'),
-    unknown: paint('unknown', 'result not known'),
-    unchanged: paint('old', 'unchanged'),
+  const formatResult = ({ target, exists }: SyncPlan['to'][number]) => {
+    const result = written.get(target.id)
+    if (result === undefined) return paint('old', 'unchanged')
+    if (result === 'unknown') return paint('unknown', 'result not known')
+    // The list showed whether the user was there, but no login has shown its password.
+    return paint('new', `replicated ${exists ? 'over the existing user' : 'as a new user'}`)
   }
   return [
     isDone
       ? `${marks().ok} ${userKey(plan.user)} was replicated to ${counted(hsms, 'HSM')}`
       : `${marks().failed} The replication of ${userKey(plan.user)} is incomplete`,
-    ...syncLines(plan, ({ target }) => words[written.get(target.id) ?? 'unchanged'], verbose),
+    ...syncLines(plan, formatResult, verbose),
     `Sent ${cutShort([...commands])}${ids}`,
   ]
 }

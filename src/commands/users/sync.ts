@@ -83,8 +83,9 @@ It doesn't verify the password or update the store.`
     if (error !== null && !this.jsonEnabled()) this.logError(error)
     const unwritten = (isPossible: boolean) =>
       flags['dry-run'] && isPossible ? 'planned' : 'unchanged'
-    const to = plan.to.map(({ target, obstacle }) => ({
+    const to = plan.to.map(({ target, exists, obstacle }) => ({
       ...whereOf(target),
+      existed: exists,
       result: written.get(target.id) ?? unwritten(obstacle === null),
     }))
     return { user: userKey(plan.user), from: whereOf(plan.from), to, error }
