@@ -162,8 +162,16 @@ const start = async (
   const record = { ...checked, ...found, ...earlyClaimsOf(passwords), alternate, mfa }
 
   const rollback = rollbackVerdict({ ...record, written: clusterIdsOf(record) }, false)
+  const unstored = passwords
+    .filter(({ typed, claim }) => repair && typed && claim !== 'accepted')
+    .map(({ inUse }) => inUse)
   const claims = passwords.map(({ claim }) => claim).filter((claim) => claim !== undefined)
-  const ofStore = { alternate: alternate ?? false, rollback, ...(claims.length > 0 && { claims }) }
+  const ofStore = {
+    alternate: alternate ?? false,
+    rollback,
+    ...(claims.length > 0 && { claims }),
+    ...(unstored.length > 0 && { unstored }),
+  }
   const origins = await request.findOriginsLeftOut?.()
   const plan = await makePlan(run, record, { ...ofStore, defects }, origins)
   if (request.dryRun) return

@@ -156,8 +156,9 @@ export class Step {
     if (this.status === 'stopped') {
       return hsms === 0 ? 'stopped' : `${counted(hsms, 'HSM')} verified, then stopped`
     }
-    const { record, promoted } = this.state
+    const { record, promoted, plan } = this.state
     if (this.name === 'store') {
+      if (plan?.unstored) return "given password stored; age not known, so it's due"
       return record.repair ? "using the store's current password" : 'new password stored'
     }
     if (this.name === 'keys') return 'both users can use the same keys'

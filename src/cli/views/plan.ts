@@ -17,7 +17,7 @@ import { formatWhyLeft } from '../catalog/rotation/left-alone.js'
 import { typedValues } from '../command-line.js'
 import type { Output } from '../output.js'
 import { columns, paint } from '../terminal/style.js'
-import { formatDefects, formatDowntime } from './repair.js'
+import { formatDefects, formatDowntime, formatRepairPassword, formatUnstored } from './repair.js'
 
 interface PlanContext {
   readonly locations: AwsLocations
@@ -63,7 +63,7 @@ export const renderPreview = (
 /** What a rotation will do, to read before you confirm it. */
 export const renderPlan = (plan: Plan, context: PlanContext): string => {
   const hsms = plan.groups.flatMap(({ targets }) => targets.flatMap((target) => target.hsms)).length
-  const password = plan.repair ? "the store's current password" : 'a new password'
+  const password = plan.repair ? formatRepairPassword(plan) : 'a new password'
   const order = plan.groups.map(({ stage, targets }, index) =>
     [...groupBy(targets, ({ clusterId }) => clusterId)].flatMap(([clusterId, some]) => {
       const endpoints = some.flatMap((target) => target.hsms)
@@ -208,6 +208,7 @@ const exceptionsOf = (plan: Plan, context: PlanContext): Facts => {
   )
   return {
     Secret: (plan.claims ?? []).map((verdict) => CLAIMS[verdict]),
+    Password: formatUnstored(plan),
     Found: plan.repair ? formatDefects(plan) : [],
     Admins: (context.adminChanges ?? []).map((change, index) =>
       formatAdminChange(change, index, plan),

@@ -41,3 +41,18 @@ export const formatDowntime = ({ defects }: Plan, hasHook: boolean): readonly st
     ? [`--before-change stops applications in ${regions}`]
     : [`applications in ${regions} must log out, or the repair pauses`]
 }
+
+/** Names the password that a repair sets. The store may have that of only some users. */
+export const formatRepairPassword = ({ unstored, users }: Plan): string => {
+  if (unstored === undefined) return "the store's current password"
+  return unstored.length === users.length ? 'the given password' : 'the current password'
+}
+
+/** Says what a repair adds to the store, and what that means for the schedule. */
+export const formatUnstored = ({ unstored }: Plan): readonly string[] =>
+  unstored === undefined
+    ? []
+    : [
+        `the store has none for ${formatUsers(unstored)}, and gets the given one;`,
+        "its age isn't known, so it counts as due",
+      ]

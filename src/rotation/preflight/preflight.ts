@@ -224,7 +224,7 @@ export const stopIfFailed = (run: ReadingRun): void => {
 }
 
 /** The parts of a plan that depend on the store. */
-type OfStore = Pick<Plan, 'alternate' | 'rollback' | 'claims' | 'defects'>
+type OfStore = Pick<Plan, 'alternate' | 'rollback' | 'claims' | 'unstored' | 'defects'>
 
 /** Describes what `checkTargets` has found, and records it. */
 export const makePlan = async (

@@ -77,6 +77,8 @@ export const planSchema = z.strictObject({
   groups: listOf(groupSchema),
   /** A repair sets the store's current password again. */
   repair: z.boolean(),
+  /** The users whose given password a repair stores first, because the store has none. */
+  unstored: listOf(userKeySchema).optional(),
   /** What a repair has found. Hooks run only for these clusters. */
   defects: listOf(defectSchema),
   /** Users that the rotation creates. */

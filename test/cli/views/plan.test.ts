@@ -135,3 +135,9 @@ test.each([
   expect(text.split('\n')[rows + 1]).toBe('  -- pause until you resume --')
   expect(text.includes('every HSM above changes before the pause')).toBe(warns)
 })
+
+test('the plan of a repair with an empty store says that the given password is stored and due', () => {
+  const unstored = PLAN.users.map(({ user }) => user)
+  const text = renderPlan({ ...PLAN, repair: true, unstored }, { locations, store: '' })
+  expect(text).toMatch(/gets the given password.*the store has none.*counts as due/s)
+})
