@@ -67,6 +67,8 @@ export const cmuSessionConfig = (
   ...base,
   servers: members
     .flatMap((member) => serversOf(base, member, surroundings))
+    // A session needs each of its HSMs, at the server ID of its position.
+    .map((server) => (server.enable === 'no' ? { ...server, enable: 'yes' } : server))
     .map((server) => atAddress(server, shortAddress(server.hostname))),
 })
 

@@ -56,7 +56,7 @@ export interface GeneratedConfig {
 
 /**
  * The merged client config that lists every HSM of the named clones.
- * @throws {LockstepError} `CLUSTER_NOT_ACTIVE`, `HSM_NOT_ACTIVE`,
+ * @throws {LockstepError} `CLUSTER_NOT_ACTIVE`, `HSM_NOT_ACTIVE`, `CONFIG_DISABLES_SERVER`,
  *   `CONFIG_OF_OTHER_UTILITY`, `DUPLICATE_ADDRESS`, and those of `findCluster`, `checkClones` and
  *   `chooseUtility`
  */
@@ -86,6 +86,7 @@ export const generateConfig = async (
       needed: utility,
     })
   }
+  requireEnabled(existing)
   const skipped = clusters.flatMap(inactiveHsms)
   if (skipped.length > 0 && !request.skipInactive) {
     throw new LockstepError({ code: 'HSM_NOT_ACTIVE', reason: 'config', hsms: skipped })
@@ -162,6 +163,14 @@ const allowingOneHsm = (config: ClientConfig, named: readonly Cluster[]): Client
     return isNamed ? withoutKeyAvailabilityCheck(element) : element
   })
   return { ...config, document: { ...config.document, clusters } }
+}
+
+/** AWS doesn't document whether a disabled server keeps its ID, and a wrong ID is the wrong HSM. */
+const requireEnabled = (config: ClientConfig | null): void => {
+  if (config?.utility !== 'cmu') return
+  const disabled = config.document.servers.filter(({ enable }) => enable === 'no')
+  const addresses = disabled.map(({ hostname }) => hostname)
+  if (addresses.length > 0) throw new LockstepError({ code: 'CONFIG_DISABLES_SERVER', addresses })
 }
 
 const requireActive = (cluster: Cluster): void => {

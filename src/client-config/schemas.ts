@@ -24,9 +24,7 @@ const cmuServer = object({
   CApath: text.optional(),
   server_ssl: oneOf('yes', 'no').optional(),
   ssl_ciphers: text.optional(),
-  // AWS doesn't document whether a disabled server keeps its server ID, and a wrong ID is the wrong
-  // HSM.
-  enable: oneOf('yes').optional(),
+  enable: oneOf('yes', 'no').optional(),
   e2e_encryption: object({
     enable: oneOf('yes', 'no').optional(),
     owner_cert_path: text.optional(),

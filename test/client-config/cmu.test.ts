@@ -38,3 +38,12 @@ test("an update of CMU's config keeps a server with another CA, and drops a repl
     stranger,
   ])
 })
+
+test('a CMU session enables a disabled server, and an HSM that inherits from it', () => {
+  const member = {
+    clusterId: 'cluster-bbbbbbbbbbb' as ClusterId,
+    hsms: hsms('10.2.0.2', '10.2.0.3'),
+  }
+  const { servers } = cmuSessionConfig({ servers: [{ ...second, enable: 'no' }] }, [member])
+  expect(servers.map(({ enable }) => enable)).toEqual(['yes', 'yes'])
+})

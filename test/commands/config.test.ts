@@ -176,9 +176,11 @@ test("an update of CMU's file keeps its settings and lists the HSMs by server ID
   await copyFile(projectPath('fixtures/configs/own-paths.cfg'), out)
   const before = JSON.parse(await text())
   await generate([a, b].map(hsm1))
-  const { stdout } = await generate([replaced, b].map(hsm1))
-  expect(stdout).toMatch(/server 0 .* 10.1.0.3 +\(was 1\)\n.*\(new\)\n.* 10.2.0.2\n/)
-  expect(stdout).toMatch(/removed +10.1.0.2 +\(was 0\)/)
+  for (const flags of [['--check'], []]) {
+    const { stdout } = await generate([replaced, b].map(hsm1), ...flags)
+    expect(stdout).toMatch(/server 0 .* 10.1.0.3 +\(was 1\)\n.*\(new\)\n.* 10.2.0.2\n/)
+    expect(stdout).toMatch(/removed +10.1.0.2 +\(was 0\)/)
+  }
   const servers = ['10.1.0.3', '10.1.0.4', '10.2.0.2'].map((ip) => ({
     ...before.servers[0],
     hostname: ip,
@@ -194,4 +196,12 @@ test('config generate drops a cold cluster from the file once it is emptied', as
   expect(await addresses()).toContain('10.2.0.2')
   await run(['config', 'generate', ...flags], new MemoryClusterSource([a, { ...b, hsms: [] }]))
   expect(await addresses()).toEqual(['10.1.0.2', '10.1.0.3'])
+})
+
+test("config generate says to enable or remove a disabled server of CMU's file", async () => {
+  const servers = [{ hostname: '10.1.0.2', name: 'one', port: 2225, enable: 'no' }]
+  await writeFile(out, JSON.stringify({ servers }))
+  const { exitCode, stderr } = await generate([hsm1(a)])
+  expect([exitCode, JSON.parse(await text())]).toEqual([3, { servers }])
+  expect(stderr).toMatch(/10\.1\.0\.2.*Enable or remove this server/s)
 })

@@ -4,7 +4,7 @@ import type {
   ClientConfigProblem,
   InactiveHsm,
 } from '../../common/problems/client-config.js'
-import { counted } from '../../common/text.js'
+import { counted, cutShort } from '../../common/text.js'
 import { EXIT } from '../exit-codes.js'
 import { explainState } from './cluster-states.js'
 import { LIST_AS_COLD } from './command-words.js'
@@ -21,6 +21,14 @@ export const CLIENT_CONFIG_ROWS: Rows<ClientConfigProblem> = {
     `It ${fault}.`,
     'Correct the file, or move it away and generate a new one.',
   ]),
+  CONFIG_DISABLES_SERVER: refused(
+    "CMU's file for `--out` has a disabled server",
+    ({ addresses }) => [
+      `the file has "enable": "no" for ${cutShort(addresses)}`,
+      "AWS doesn't document how CMU numbers the servers of such a file.",
+      `Enable or remove ${addresses.length === 1 ? 'this server' : 'these servers'}. An update lists every HSM of the family.`,
+    ],
+  ),
   CONFIG_OF_OTHER_UTILITY: refused(
     'A client config has the format of the other utility',
     {

@@ -32,7 +32,12 @@ export const renderConfigResult = (
   if (diff === '') return `${ok} ${path} is up to date (${hsms})`
   if (!changed) {
     const [state, action] = isNew ? ['missing or empty', 'Write'] : ['out of date', 'Update']
-    return `${failed} ${path} is ${state}\n${action} it:\n  ${writeCommand}`
+    const ids = before?.utility === 'cmu' ? serverRows(result, hostnamesOf(before)) : []
+    return [
+      `${failed} ${path} is ${state}`,
+      ...(ids.length > 0 ? ['After an update:', ...columns(ids)] : []),
+      `${action} it:\n  ${writeCommand}`,
+    ].join('\n')
   }
   // Only CMU addresses HSMs by server ID.
   const rows =

@@ -10,6 +10,7 @@ export interface InactiveHsm extends ClusterInRegion {
 
 /** The problems of the utilities' config files. */
 export type ClientConfigProblem =
+  | { code: 'CONFIG_DISABLES_SERVER'; addresses: readonly string[] }
   | { code: 'CONFIG_UNREADABLE'; path: string; fault: FileFault }
   /** `isUpdate`: the file is valid, but wouldn't be with the HSMs that AWS lists. */
   | { code: 'CONFIG_MALFORMED'; path: string; isUpdate: boolean; fault: string }
