@@ -121,9 +121,7 @@ export const checkTokens = async (run: Run): Promise<void> => {
       const session = await admin([target], (opened) => logInAdmin(run, opened, target))
       await session.requireRoomForToken?.(target, run.ports.adminOf(target.clusterId).user)
     })
-  const withQuorum = run.targets.all.filter(
-    ({ inspection }) => (inspection?.quorum.change ?? 0) > 1,
-  )
+  const withQuorum = run.targets.all.filter((state) => changeQuorumOf(state) > 1)
   await allSettled(withQuorum.map((state) => attemptWithRetries(run, state, () => check(state))))
   stopIfFailed(run)
 }

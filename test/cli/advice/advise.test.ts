@@ -234,7 +234,7 @@ test('a job without the old password is told the key, since it has no prompt', (
   const summary = summaryAfter([run(), stopped({ code: 'OLD_PASSWORD_UNKNOWN', user: APP })])
   expect(advise(summary, lineOf('rotate start', ['--due']))?.next[0]).toEqual({
     text: expect.stringContaining('set "current-password"'),
-    command: 'lockstep rotate start payments --due',
+    command: null,
   })
 })
 

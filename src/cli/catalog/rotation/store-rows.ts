@@ -15,15 +15,6 @@ const chooseNewPassword = (situation: Situation) => [
 const typedForOthers = (situation: Situation) =>
   situation.typed('current-password').filter((value) => /^\w+:\w+=/.test(value))
 
-/** A job can't answer a prompt. */
-const nameOldPassword = (situation: Situation) =>
-  situation.line.family === null
-    ? step('Add --current-password, with a source such as secretsmanager:ID.')
-    : step(
-        'In lockstep.yaml, set "current-password" to a source such as secretsmanager:ID. Then run',
-        situation.retry(),
-      )
-
 /** The store may have the passwords of the other users. */
 const promptFor = (user: UserKey, situation: Situation) =>
   situation.retry({
@@ -61,12 +52,12 @@ export const RECORD_ROWS: RotationRows<RecordProblem> = {
         : "Without it, you can't roll back.",
     ],
     next: ({ alternate }, situation) => [
-      situation.has('due')
-        ? nameOldPassword(situation)
-        : step(
-            'Enter it at a prompt',
-            situation.retry({ 'current-password': [...typedForOthers(situation), 'prompt'] }),
-          ),
+      situation.has('due') &&
+        step('For a job, set "current-password" to a source such as secretsmanager:ID.'),
+      step(
+        situation.has('due') ? 'Or run it once yourself' : 'Enter it at a prompt',
+        situation.retry({ 'current-password': [...typedForOthers(situation), 'prompt'] }),
+      ),
       !alternate && step('Or rotate without a rollback', situation.retry({ 'no-rollback': true })),
     ],
   },
