@@ -14,3 +14,6 @@ export const parseShare = (text: string): Share => {
 
 export const shared = <T>(all: readonly T[], { part, of }: Share): readonly T[] =>
   all.filter((_, index) => index % of === part % of)
+
+/** The suites that try every change of every field take this share. By default, it's all. */
+export const MUTATION_SHARE = parseShare(process.env['MUTATION_SHARE'] ?? '1/1')

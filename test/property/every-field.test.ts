@@ -2,6 +2,7 @@ import { expect, test } from '@jest/globals'
 import { formatDocument } from '../../src/store/document.js'
 import { mutationsOf } from '../helpers/mutations.js'
 import { useOptimizer } from '../helpers/optimizer.js'
+import { MUTATION_SHARE, shared } from '../helpers/share.js'
 import { World } from '../world/world.js'
 import { writeDocument } from './hostile-story.js'
 import { Limits } from './limits.js'
@@ -24,7 +25,10 @@ test.each([
 
   const violations: string[] = []
   let runs = 0
-  for (const { name, document } of mutationsOf(json.users[APP][label])) {
+  for (const { name, document } of shared(
+    [...mutationsOf(json.users[APP][label])],
+    MUTATION_SHARE,
+  )) {
     for (const command of commands) {
       const world = new World()
       for (const hsm of world.hsms) hsm.setByHand(original.hsm(hsm.id).account().password)
@@ -48,7 +52,7 @@ test.each([
     }
   }
   expect(violations).toEqual([])
-  expect(runs).toBeGreaterThan(2000)
+  expect(runs).toBeGreaterThan(2000 / MUTATION_SHARE.of)
 })
 
 test('whatever a field of a note is changed to, a check shows what is skipped, and a failback ends it', async () => {

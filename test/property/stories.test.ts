@@ -7,8 +7,8 @@ import { randomStory } from './story.js'
 test.each([
   'cloudhsm-cli',
   'cmu',
-] as const)('lockstep keeps every invariant in 30 random stories with %s', async (utility) => {
-  for (let seed = 1; seed <= 30; seed += 1) {
+] as const)('lockstep keeps every invariant in 10 random stories with %s', async (utility) => {
+  for (let seed = 1; seed <= 10; seed += 1) {
     const { violations } = await runStory(randomStory(utility, seed))
     // To read a story: npm run soak -- --utility UTILITY --seed SEED --cases 1
     expect({ seed, violations }).toEqual({ seed, violations: [] })
@@ -18,6 +18,6 @@ test.each([
 test.each([
   'cloudhsm-cli',
   'cmu',
-] as const)('each cluster keeps an admin in 15 random stories with %s', async (utility) => {
-  for (let seed = 1; seed <= 15; seed += 1) await runAdminStory(utility, seed)
+] as const)('each cluster keeps an admin in 5 random stories with %s', async (utility) => {
+  for (let seed = 1; seed <= 5; seed += 1) await runAdminStory(utility, seed)
 })

@@ -18,6 +18,7 @@ import { lineOf } from '../helpers/command-line.js'
 import { replacing } from '../helpers/journals.js'
 import { FOREIGN, mutationsOf } from '../helpers/mutations.js'
 import { useOptimizer } from '../helpers/optimizer.js'
+import { MUTATION_SHARE, shared } from '../helpers/share.js'
 import { FAMILY } from '../world/command.js'
 import { World } from '../world/world.js'
 
@@ -121,7 +122,7 @@ const forgeriesOf = (entries: readonly Entry[]): Forgery[] => {
   const first = entries[0] as Entry & { event: { type: 'run' } }
   const lastOfType = new Map(entries.map(({ event }, index) => [event.type, index]))
   const all = [...lastOfType].flatMap(([type, index]) =>
-    [...mutationsOf(entries[index])].map(({ name, document }) => ({
+    shared([...mutationsOf(entries[index])], MUTATION_SHARE).map(({ name, document }) => ({
       name: `${type}: ${name}`,
       index,
       document,

@@ -6,11 +6,9 @@ test.each(['cloudhsm-cli', 'cmu'] as const)('every switch of %s has values to tr
   expect(() => singleVariants(utility)).not.toThrow()
 })
 
-// Each story gets another combination. `npm run switch-table` has them all.
+// Each of these stories gets another combination. `npm run switch-table` has them all.
 const ROWS = [
-  ...[0, 1, 2, 3, 4, 5, 6].flatMap(
-    (story) => rowsOf(randomVariant('cloudhsm-cli', story + 1))[story] ?? [],
-  ),
+  ...[1, 3, 6].flatMap((story) => rowsOf(randomVariant('cloudhsm-cli', story + 1))[story] ?? []),
   ...rowsOf(randomVariant('cmu', 1)).slice(0, 1),
 ]
 

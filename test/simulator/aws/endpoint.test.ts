@@ -115,7 +115,7 @@ describe('DescribeClusters', () => {
       TagList: [{ Key: 'stage', Value: 'production' }],
     })
     expect(cluster).not.toHaveProperty('SourceBackupId', expect.anything())
-    expect(cluster?.CreateTimestamp?.getUTCFullYear()).toBe(2025)
+    expect((Date.now() - Number(cluster?.CreateTimestamp)) / 86_400_000).toBeCloseTo(2, 0)
     const hsmStates = (await sim.state()).hsms.filter(
       ({ clusterId }) => clusterId === 'cluster-aaaaaaaaaaa',
     )
