@@ -35,6 +35,10 @@ export default {
   testMatch: ['**/*.test.js'],
   testPathIgnorePatterns: hasPattern ? [] : SLOW,
   transform: {},
+  // Each test file would load zod's messages in 60 languages.
+  moduleNameMapper: {
+    '^\\.\\./locales/index\\.js$': '<rootDir>/node_modules/zod/v4/locales/en.js',
+  },
   setupFiles: ['<rootDir>/test/support/console.mjs'],
   setupFilesAfterEnv: ['<rootDir>/test/support/network.mjs'],
   randomize: true,

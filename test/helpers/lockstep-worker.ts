@@ -1,3 +1,4 @@
+import { PassThrough } from 'node:stream'
 import { Errors, run as runOclif } from '@oclif/core'
 import { killSimulatedUtilities, runUtilitiesInProcess } from './in-process-utilities.js'
 import { projectPath, type Task } from './lockstep.js'
@@ -16,10 +17,27 @@ const { prepareOclif } = (await import(
   projectPath('dist/app/cli/prepare-oclif.js')
 )) as typeof import('../../src/cli/prepare-oclif.js')
 
+/** Gives a command its own input. Returns a function that answers a text, if it's a question. */
+const openInput = (answers: Task['answers']) => {
+  const isTTY = answers !== undefined
+  const input: PassThrough = Object.assign(new PassThrough(), { isTTY, setRawMode: () => input })
+  Object.defineProperty(process, 'stdin', { value: input, configurable: true })
+  process.stderr.isTTY = isTTY
+  if (isTTY) process.env['TERM'] = 'dumb'
+  else input.end()
+  return (text: string): void => {
+    if (!text.startsWith('? ')) return
+    const [, answer] = answers?.find(([question]) => question.test(text)) ?? []
+    setImmediate(() => (answer === undefined ? input.end() : input.write(`${answer}\n`)))
+  }
+}
+
+let answer = openInput(undefined)
 const written = { stdout: '', stderr: '' }
 for (const name of ['stdout', 'stderr'] as const) {
   process[name].write = (text: string | Uint8Array, ...rest: unknown[]) => {
     written[name] += text
+    answer(String(text))
     const done = rest.at(-1)
     if (typeof done === 'function') process.nextTick(done as () => void)
     return true
@@ -30,9 +48,10 @@ process.on('uncaughtException', (error) => {
   if (!(error instanceof ProcessExit)) throw error
 })
 
-const run = async ({ args, env, cwd }: Task): Promise<number> => {
+const run = async ({ args, env, cwd, answers }: Task): Promise<number> => {
   for (const name of Object.keys(process.env)) delete process.env[name]
   Object.assign(process.env, env)
+  answer = openInput(answers)
   process.chdir(cwd)
   process.argv = [process.execPath, entry, ...args]
   process.exitCode = undefined

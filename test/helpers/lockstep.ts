@@ -8,6 +8,7 @@ export interface Task {
   readonly args: readonly string[]
   readonly env: Readonly<Record<string, string | undefined>>
   readonly cwd: string
+  readonly answers: LockstepOptions['answers']
 }
 
 const PROGRAM = fileURLToPath(new URL('../../../bin/run.js', import.meta.url))
@@ -42,6 +43,11 @@ export interface LockstepOptions {
   readonly cwd?: string
   /** Called with all of stderr so far, whenever there is more. */
   readonly onStderr?: (text: string, pid: number) => void
+  /**
+   * With these, a worker acts as a dumb terminal. Each question gets the first answer that it
+   * matches, and any other is canceled.
+   */
+  readonly answers?: readonly (readonly [question: RegExp, answer: string])[]
   /** Starts a new process instead of using a worker. */
   readonly ownProcess?: boolean
   /** Kills the worker after this time. For scripts, which have no test timeout. */
@@ -89,7 +95,7 @@ const WORKERS = Symbol.for('lockstep: workers')
 /** Jest shares Node's modules between test files, so a property on one outlives the file. */
 const shared = childProcess as { [WORKERS]?: ChildProcess[] }
 shared[WORKERS] ??= []
-const here: Launcher = { node: [process.execPath], idle: shared[WORKERS] }
+const here: Launcher = { node: [process.execPath, '--no-opt'], idle: shared[WORKERS] }
 
 const startWorker = async ({
   node: [execPath = '', ...before],
@@ -97,7 +103,8 @@ const startWorker = async ({
   const child = childProcess.fork(projectPath('dist/test/helpers/lockstep-worker.js'), {
     env: { PATH: process.env['PATH'] },
     execPath,
-    execArgv: [...before, ...process.execArgv.filter((flag) => flag === '--no-opt')],
+    execArgv: [...before, '--opt', '--min-semi-space-size=16'],
+    serialization: 'advanced',
     stdio: ['ignore', 'inherit', 'inherit', 'ipc'],
   })
   await nextMessage(child)
@@ -139,7 +146,12 @@ export const lockstepInWorker = async (
     return lockstep(args, options)
   const child = host.idle.pop() ?? (await startWorker(host))
   keepAlive(child, true)
-  const task: Task = { args, env: { PATH: process.env['PATH'], ...env }, cwd }
+  const task: Task = {
+    args,
+    env: { PATH: process.env['PATH'], ...env },
+    cwd,
+    answers: options.answers,
+  }
   const timer =
     hungAfterMs === undefined ? undefined : setTimeout(() => child.kill('SIGKILL'), hungAfterMs)
   child.send(task)

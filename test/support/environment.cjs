@@ -1,14 +1,17 @@
-// Jest leaves an AsyncLocalStorage enabled for each test file. Before Node 24, every promise pays
-// for every enabled one, so a worker would get slower with each file.
+// Jest follows each test with an AsyncLocalStorage. Before Node 24, every promise pays for that,
+// which is a fifth of the time of a test in memory. So a store lasts only until the first `await`.
+// An uncaught error still fails its suite, but among concurrent tests it may name the wrong one.
 const { AsyncLocalStorage } = require('node:async_hooks')
 const vm = require('node:vm')
 const { TestEnvironment } = require('jest-environment-node')
 
-const enabled = new Set()
 const { run } = AsyncLocalStorage.prototype
 AsyncLocalStorage.prototype.run = function (...args) {
-  enabled.add(this)
-  return run.apply(this, args)
+  try {
+    return run.apply(this, args)
+  } finally {
+    this.disable()
+  }
 }
 
 module.exports = class extends TestEnvironment {
@@ -21,11 +24,5 @@ module.exports = class extends TestEnvironment {
     } finally {
       vm.createContext = createContext
     }
-  }
-
-  async teardown() {
-    for (const storage of enabled) storage.disable()
-    enabled.clear()
-    await super.teardown()
   }
 }

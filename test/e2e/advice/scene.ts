@@ -2,8 +2,8 @@ import { execFileSync } from 'node:child_process'
 import type { Problem } from '../../../src/common/problems/problem.js'
 import { OLD_PASSWORD } from '../../helpers/families.js'
 import { type Ended, projectPath } from '../../helpers/lockstep.js'
-import { type Site, type SiteOptions, SKIP_WAITS, USER } from '../../helpers/site.js'
-import { lockstepOnTerminal, onTerminal } from '../../helpers/terminal.js'
+import { type Site, type SiteOptions, USER } from '../../helpers/site.js'
+import { onTerminal } from '../../helpers/terminal.js'
 import { NEW_PASSWORD } from '../../helpers/workplace.js'
 
 /** A site that tracks its active faults. */
@@ -100,18 +100,12 @@ export const paste = async (site: Site, command: string) => {
   const args = splitCommand(command)
   const answers: [RegExp, string][] = []
   if (/--(current-)?password prompt/.test(command))
-    answers.push([/password of [^\n]*:/i, OLD_PASSWORD])
+    answers.push([/^(?!.*new).*password of/i, OLD_PASSWORD])
   if (/--new-password (\S+=)?prompt/.test(command))
-    answers.push([/password of [^\n]*:/i, NEW_PASSWORD], [/Once more/, NEW_PASSWORD])
+    answers.push([/password of/i, NEW_PASSWORD], [/Once more/, NEW_PASSWORD])
   const asks = args[0] === 'repair' || args[1] === 'start' || args[1] === 'sync'
   if (asks && !args.includes('--yes')) answers.push([/\(y\/N\)/, 'y'])
-  if (answers.length > 0)
-    return lockstepOnTerminal(
-      args,
-      { env: { ...site.env, ...SKIP_WAITS }, cwd: site.folder },
-      answers,
-    )
-  const { exitCode, stdout, stderr } = await site.run(args)
+  const { exitCode, stdout, stderr } = await site.run(args, answers.length > 0 ? { answers } : {})
   return { exitCode, screen: stderr + stdout }
 }
 
