@@ -3,6 +3,7 @@ import { CloudHSMV2 } from '@aws-sdk/client-cloudhsm-v2'
 import { chooseAddresses, hostnameOf } from '../../src/client-config/addresses.js'
 import { CLI_PORT, clusterElement } from '../../src/client-config/cloudhsm-cli.js'
 import type { HsmEndpoint } from '../../src/clusters/cluster.js'
+import { CONFIG_OPTIONS, type ConfigOption } from '../../src/hsm/cloudhsm-cli/client.js'
 import { isSuccess } from '../../src/hsm/cloudhsm-cli/commands.js'
 import { requireFixedConfig } from '../../src/hsm/cloudhsm-cli/fixed-config.js'
 import { sessionLog } from '../../src/hsm/cloudhsm-cli/log.js'
@@ -74,13 +75,11 @@ interface StartOptions {
   readonly config?: { readonly hsms?: readonly HsmEndpoint[]; readonly checksKeys?: boolean }
 }
 
-const CONFIG_OPTIONS = ['after', 'before', 'none'] as const
-
 /** A test cluster, and the throwaway users and keys on it. Beliefs never get the admin's password. */
 export class ClusterLab {
   cluster: TestCluster
   /** Where the program takes `--config`. */
-  configOption: (typeof CONFIG_OPTIONS)[number] = 'after'
+  configOption: ConfigOption = 'after-interactive'
   /** From then on, the admin's password isn't typed again, not even to clean up. */
   hasAdminFailed = false
   /** What the operator has done on request, and must undo. */
@@ -153,9 +152,9 @@ export class ClusterLab {
     const { clusterId } = this.cluster
     const args = [
       ...(script ? ['-c', script, found.path] : []),
-      ...(this.configOption === 'before' ? option : []),
+      ...(this.configOption === 'before-interactive' ? option : []),
       ...[...command.split(' '), '--cluster-id', clusterId],
-      ...(this.configOption === 'after' ? option : []),
+      ...(this.configOption === 'after-interactive' ? option : []),
     ]
     const env = as && { CLOUDHSM_ROLE: as.role, CLOUDHSM_PIN: `${as.name}:${as.password.reveal()}` }
     if (as) this.setup.transcript?.hide('password', [as.password.reveal()])

@@ -239,18 +239,14 @@ describe('cloudhsm-cli', () => {
     await expect(client.open([a], new AbortController().signal)).rejects.toMatchObject(expected)
   })
 
-  test.each([
-    ['its client config', true],
-    ['equal serial numbers', false],
-  ])('a program that ignores --config is found out by %s', async (_, isVisible) => {
+  test('a program that ignores --config is found out, although nothing shows its own', async () => {
     const { sim, a, b } = await startFleet('cloudhsm-cli')
     const path = await script(`[ "$1" = --version ] && exec echo 5.17.1
       exec '${sim.env['LOCKSTEP_CLOUDHSM_CLI']}' "$1" "$2" "$3" --config "$0.cfg"`)
-    const targets = [{ ...a, hsms: a.hsms.slice(1) }, ...(isVisible ? [] : [b])]
+    const targets = [{ ...a, hsms: a.hsms.slice(1) }]
     const clusters = targets.map(({ clusterId }) => clusterElement(clusterId, b.hsms, undefined))
     await writeFile(`${path}.cfg`, JSON.stringify({ clusters }))
-    const env = isVisible ? { LOCKSTEP_CLOUDHSM_CLI_CONFIG: `${path}.cfg` } : {}
-    const client = await clientWith('cloudhsm-cli', path, env, 30_000)
+    const client = await clientWith('cloudhsm-cli', path, {}, 30_000)
     await expect(client.open(targets, new AbortController().signal)).rejects.toMatchObject({
       code: 'CLI_CONFIG_DIFFERS',
     })

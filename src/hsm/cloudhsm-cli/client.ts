@@ -20,7 +20,7 @@ import { TerminalDriver } from '../process/terminal-driver.js'
 import type { Target } from '../target.js'
 import { oneWord } from '../typable.js'
 import { type CliDialog, findPrompt } from './commands.js'
-import { leadsElsewhere, requireFixedConfig, requireKeyListing } from './fixed-config.js'
+import { requireFixedConfig, requireKeyListing } from './fixed-config.js'
 import { connectFailure, HsmCheck, SeenHsms } from './hsm-check.js'
 import { errorLine } from './json-answer.js'
 import { loggedErrors, sessionLog, withoutLog } from './log.js'
@@ -34,8 +34,10 @@ const OWN_OUTPUT = /^[ \t]*error:|"error_code"|panicked at/im
  * These are tried in turn, because AWS's help no longer lists `--config`, which may still work.
  * Without it, the program reads a fixed file.
  */
-const CONFIG_OPTIONS = ['after-interactive', 'before-interactive', 'none'] as const
-type ConfigOption = (typeof CONFIG_OPTIONS)[number]
+export const CONFIG_OPTIONS = ['after-interactive', 'before-interactive', 'none'] as const
+
+/** Where `--config` stands in the program's arguments. */
+export type ConfigOption = (typeof CONFIG_OPTIONS)[number]
 
 interface Start {
   readonly program: CliProgram
@@ -65,7 +67,7 @@ export const cliClient = async (
   const installed = hostConfig?.document
   const seen = new SeenHsms()
   const rejected = new Set<ConfigOption>()
-  let readsConfig = false
+  let isConfigIgnored: Promise<boolean> | undefined
   const chooseOption = () => CONFIG_OPTIONS.find((option) => !rejected.has(option)) ?? 'none'
 
   const start = (
@@ -114,27 +116,31 @@ export const cliClient = async (
 
   /**
    * A program that ignored `--config` could send every cluster's commands to one, and nothing in its
-   * answers would say so. If there is a reason to suspect that, it gets a config without clusters.
+   * answers would say so. So it gets a config without clusters, and is asked for a cluster that it
+   * has just reached.
    */
-  const ignoresConfig = async (request: Start): Promise<boolean> => {
-    const { option, targets, signal } = request
-    const suspect = targets.find(
-      (target) => seen.hasTwins || (installed && leadsElsewhere(installed, target)),
-    )
-    if (option === 'none' || readsConfig || suspect === undefined) return false
+  const connectsWithoutClusters = async (request: Start): Promise<boolean> => {
+    const { targets, signal } = request
     const { dialog } = start(request, [])
     dialog.driver.note('this config has no clusters, so the program is expected to fail')
     try {
       await dialog.read(targets, () => dialog.begin())
-      await dialog.read(targets, () => new HsmCheck(dialog, new SeenHsms()).connect(suspect))
+      for (const target of targets.slice(0, 1))
+        await dialog.read([target], () => new HsmCheck(dialog, new SeenHsms()).connect(target))
       return true
     } catch (error) {
       if (signal.aborted || !(error instanceof HsmFailure) || error.kind === 'busy') throw error
-      readsConfig = true
       return false
     } finally {
       await dialog.close()
     }
+  }
+
+  /** One session finds that out for all. If it's interrupted, the next one does. */
+  const ignoresConfig = (request: Start): Promise<boolean> => {
+    const find = () => connectsWithoutClusters(request)
+    isConfigIgnored = isConfigIgnored?.catch(find) ?? find()
+    return isConfigIgnored
   }
 
   const connect = async (
@@ -165,7 +171,7 @@ export const cliClient = async (
       }
       await dialog.read(targets, () => dialog.begin()).catch(explain)
       for (const target of targets) await dialog.read([target], () => check.connect(target))
-      if (await ignoresConfig(request)) {
+      if (option !== 'none' && (await ignoresConfig(request))) {
         rejected.add('after-interactive').add('before-interactive')
         throw dialog.failure('not-understood', 'cloudhsm-cli ignores --config')
       }

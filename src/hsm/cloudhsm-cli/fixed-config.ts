@@ -1,4 +1,3 @@
-import { isHostname } from '../../client-config/addresses.js'
 import { NO_SURROUNDINGS } from '../../client-config/inheritance.js'
 import type { CliConfigDocument } from '../../client-config/schemas.js'
 import { activeHsms, hasAddress, inRegion, shortAddress } from '../../clusters/cluster.js'
@@ -60,16 +59,6 @@ export const requireKeyListing = async (
     withOneHsm: refusing.map(({ clusterId }) => clusterId),
   })
 }
-
-/** Whether a program that read this client config could reach other HSMs than the target's. */
-export const leadsElsewhere = ({ clusters }: CliConfigDocument, target: Target): boolean =>
-  differencesOf(clusters, target).length > 0 &&
-  clusters
-    .flatMap(({ cluster }) => cluster.servers)
-    .some(
-      ({ hostname }) =>
-        isHostname(hostname) && !target.hsms.some((hsm) => hasAddress(hsm, hostname)),
-    )
 
 const readEntries = async (env: NodeJS.ProcessEnv) =>
   (await installedConfig('cloudhsm-cli', env))?.document.clusters ?? []

@@ -25,17 +25,10 @@ const TURNED_AWAY =
 export class SeenHsms {
   readonly #listed = new Set<string>()
   readonly #serials = new Set<string>()
-  readonly #byCluster = new Map<string, string>()
-
-  /** Whether two clusters have shown the same serial numbers. */
-  get hasTwins(): boolean {
-    return new Set(this.#byCluster.values()).size < this.#byCluster.size
-  }
 
   /** @returns false if a serial number is new although AWS's list has nothing new */
   add({ clusterId, hsms, ignored }: Target, serials: readonly string[]): boolean {
     const listed = [...ignored, ...hsms.flatMap(({ hsmId, eniIp }) => [hsmId, `${hsmId} ${eniIp}`])]
-    this.#byCluster.set(clusterId, serials.join())
     const isListNew = addAll(this.#listed, listed)
     // HSMs may share hardware, so the second one with a number is another than the first.
     const qualified = serials.map(

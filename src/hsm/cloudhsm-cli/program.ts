@@ -54,16 +54,13 @@ const requireHelp = (run: ProgramRun): void => {
 
 /** Argument parsers usually exit with this code. But so do shells, and a wrapper may change it. */
 export const USAGE_ERROR = 2
-const USAGE = /usage|argument|option|flag|--help|-config\b|^\s*$/i
 /** A wrapper may print its command line, so the option's name alone says nothing. */
 const UNKNOWN_CONFIG =
   /^(?=.*--config\b).*(?:argument|option|flag|unknown|invalid|expected|recogni|support)/im
 
 /** Whether a start with `--config` ended because the program doesn't take that option there. */
 export const rejectsConfig = (run: ProgramRun): boolean =>
-  run.exitCode !== null &&
-  cannotRun(run) === null &&
-  (run.exitCode === USAGE_ERROR ? USAGE : UNKNOWN_CONFIG).test(run.output)
+  run.exitCode !== null && cannotRun(run) === null && UNKNOWN_CONFIG.test(run.output)
 
 /** `CLI_TOO_OLD` if the program is known to lack a feature, otherwise null. */
 export const tooOldFor = (
