@@ -1,12 +1,12 @@
 import { createInterface } from 'node:readline/promises'
 import { parseArgs } from 'node:util'
 import { askHidden, hasTerminal } from '../../src/cli/terminal/question.js'
+import { tryOrNull } from '../../src/common/errors.js'
 import { Secret } from '../../src/common/secret.js'
 import { isPossiblePassword } from '../../src/secrets/password.js'
 import type { User } from './cli.js'
 
-const USAGE = `name a test cluster, two or three Regions for secrets, or both
-Usage: npm run contract -- OPTIONS
+const USAGE = `Usage: npm run contract -- OPTIONS
   --cluster REGION/CLUSTER-ID  Try the beliefs about CloudHSM CLI there
   --clone REGION/CLUSTER-ID    A clone of it, with the same admin and password
   --admin NAME                 The default is admin
@@ -26,26 +26,28 @@ const OPTIONS = {
   confirm: { type: 'string', multiple: true },
 } as const
 
+const misused = (message: string) => new Error(`${message}\n${USAGE}`)
+
+const parseCluster = (text: string) => {
+  const [, region, clusterId] = /^([a-z\d-]+)\/(cluster-[a-z\d]+)$/.exec(text) ?? []
+  if (!region || !clusterId) throw misused('--cluster and --clone take REGION/CLUSTER-ID')
+  return { region, clusterId }
+}
+
 /** Reads the command line. Its error repeats no argument, since one may be a password. */
 export const readOptions = () => {
-  try {
-    const { cluster, clone, secrets, ...values } = parseArgs({ options: OPTIONS }).values
-    const named = [cluster, clone].filter((text) => text !== undefined)
-    const regions = [...new Set(secrets?.split(','))]
-    const isValid =
-      named.every((text) => /^[a-z\d-]+\/cluster-[a-z\d]+$/.test(text)) &&
-      (cluster ? cluster !== clone : secrets && !clone) &&
-      [0, 2, 3].includes(regions.length) &&
-      /^\w+$/.test(values.admin)
-    const clusters = named.map((text) => {
-      const [region = '', clusterId = ''] = text.split('/')
-      return { region, clusterId }
-    })
-    if (isValid) return { ...values, clusters, regions }
-  } catch {
-    // The usage follows.
-  }
-  throw new Error(USAGE)
+  const parsed = tryOrNull(() => parseArgs({ options: OPTIONS }))
+  if (parsed === null) throw misused('an argument is unknown, or lacks its value')
+  const { cluster, clone, secrets, ...values } = parsed.values
+  const clusters = [cluster, clone].filter((text) => text !== undefined).map(parseCluster)
+  const regions = [...new Set(secrets?.split(','))]
+  if (!cluster && !secrets)
+    throw misused('name a test cluster, two or three Regions for secrets, or both')
+  if (clone && (!cluster || cluster === clone))
+    throw misused('--clone needs another cluster in --cluster')
+  if (![0, 2, 3].includes(regions.length)) throw misused('--secrets takes two or three Regions')
+  if (!/^\w+$/.test(values.admin)) throw misused("--admin takes a user's name")
+  return { ...values, clusters, regions }
 }
 
 /** The options of `npm run contract`. */

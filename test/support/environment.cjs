@@ -1,6 +1,6 @@
 // Jest follows each test with an AsyncLocalStorage. Before Node 24, every promise pays for that,
 // which is a fifth of the time of a test in memory. So a store lasts only until the first `await`.
-// An uncaught error still fails its suite, but among concurrent tests it may name the wrong one.
+// An uncaught error still fails its suite, but Jest doesn't name the test.
 const { AsyncLocalStorage } = require('node:async_hooks')
 const vm = require('node:vm')
 const { TestEnvironment } = require('jest-environment-node')

@@ -122,9 +122,8 @@ const readsOnly = ({ path }: FixedConfig): string =>
 /** A family or the typed flags also have the profile of each cluster. */
 const generateCommand = ({ path, clusters }: FixedConfig, situation: Situation): string => {
   const [source = false, ...destination] = clusters.map(showCluster)
-  const areNamed = situation.line.family !== null || situation.has('source')
   return situation.command('config generate', {
-    ...(!areNamed && { source, destination }),
+    ...(!situation.namesClusters && { source, destination }),
     out: path,
     utility: 'cloudhsm-cli',
   })

@@ -132,6 +132,11 @@ export class Situation {
     return (this.subjects?.users ?? this.typed('user')).slice(0, 1)
   }
 
+  /** Whether the command names its clusters, so that advice inherits them. */
+  get namesClusters(): boolean {
+    return this.line.family !== null || this.has('source')
+  }
+
   /** Whether a flag was typed. */
   has(flag: string): boolean {
     return hasFlag(this.line, flag)

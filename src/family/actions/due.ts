@@ -1,6 +1,6 @@
 import { coldClustersIn, targetsIn } from '../../check/clusters.js'
 import { isSkipped } from '../../clusters/choose-clusters.js'
-import { LockstepError } from '../../common/errors.js'
+import { LockstepError, problemOfError } from '../../common/errors.js'
 import type { ClusterId } from '../../common/ids.js'
 import type { Problem } from '../../common/problems/problem.js'
 import {
@@ -216,7 +216,6 @@ export const findScheduleProblem = (settings: Settings): Problem | null => {
     const asks = [...forms.values()].some(({ kind }) => kind === 'prompt')
     return asks ? { code: 'PROMPT_IN_JOB', setting: 'new-password' } : null
   } catch (error) {
-    if (!(error instanceof LockstepError)) throw error
-    return error.problem
+    return problemOfError(error)
   }
 }

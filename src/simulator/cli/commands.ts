@@ -1,4 +1,4 @@
-import { existsSync } from 'node:fs'
+import { existsSync, readdirSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import {
@@ -43,8 +43,12 @@ export const start = async (args: readonly string[]): Promise<number> => {
 
 /** Returns the path of the sample with this name. Anything else is a path already. */
 const findFleet = (name: string): string => {
-  const sample = join(packageRoot(), 'fixtures/fleets', `${name}.yaml`)
-  return /^[\w-]+$/.test(name) && existsSync(sample) ? sample : name
+  const folder = join(packageRoot(), 'fixtures/fleets')
+  const samples = readdirSync(folder).flatMap((file) => /^(.+)\.yaml$/.exec(file)?.[1] ?? [])
+  if (samples.includes(name)) return join(folder, `${name}.yaml`)
+  if (/[./]/.test(name) || existsSync(name)) return name
+  const message = `no file or sample is named ${name}. The samples are ${samples.join(', ')}`
+  throw new SimulatorError('FLEET_INVALID', message, [], 2)
 }
 
 const loadFleet = async (path: string): Promise<Fleet> => {

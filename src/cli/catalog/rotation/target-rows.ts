@@ -133,13 +133,12 @@ export const TARGET_ROWS: RotationRows<TargetProblem> = {
       const { network, where } = problem
       if (!network) return retryWhenBack(problem, situation)
       if (!network.shared) return retryWhen('when this host can connect')(problem, situation)
-      const areNamed = situation.line.family !== null || situation.has('source')
       const source = `${where.region}/${where.clusterId}`
       return [
         step(
           explainConfirming(network, where.clusterId),
           situation.command('config generate', {
-            ...(!areNamed && { source }),
+            ...(!situation.namesClusters && { source }),
             out: CONFIRMED_CONFIG,
           }),
         ),
