@@ -43,7 +43,9 @@ export default {
   setupFilesAfterEnv: ['<rootDir>/test/support/network.mjs'],
   randomize: true,
   // For two cores: some tests wait for programs, or for time to pass.
-  maxWorkers: 5,
+  maxWorkers: 4,
+  // A worker keeps the modules of its earlier files, and collecting garbage among them is slow.
+  workerIdleMemoryLimit: '250MB',
   // A busy machine may take longer than half a second to end a process.
   workerGracefulExitTimeout: 5_000,
   // A test that drives real child processes waits for events, not for time; this is only the upper

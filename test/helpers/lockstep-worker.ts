@@ -28,6 +28,7 @@ const openInput = (answers: Task['answers']) => {
   return (text: string): void => {
     if (!text.startsWith('? ')) return
     const [, answer] = answers?.find(([question]) => question.test(text)) ?? []
+    written.stderr += '\n'
     setImmediate(() => (answer === undefined ? input.end() : input.write(`${answer}\n`)))
   }
 }

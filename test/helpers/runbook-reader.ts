@@ -1,10 +1,9 @@
-import { execFile } from 'node:child_process'
-import { readFile, symlink, writeFile } from 'node:fs/promises'
+import { readFile, writeFile } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
-import { promisify, stripVTControlCharacters } from 'node:util'
+import { stripVTControlCharacters } from 'node:util'
 import { spawn } from '@lydell/node-pty'
 import { ADMIN_PASSWORD } from './families.js'
-import { projectPath } from './lockstep.js'
+import { lockstepInWorker } from './lockstep.js'
 import { simulate } from './simulator.js'
 
 /** The password that the reader chooses on a day without lockstep. */
@@ -32,11 +31,37 @@ const numberIn = (menu: string, region: string | undefined): string => {
   return items.find(([, , word]) => word === region)?.[1] ?? String(items.length)
 }
 
+/** In the shell, `lockstep` asks the reader to run it in a worker, and waits for its exit code. */
+const LOCKSTEP = String.raw`lockstep() {
+  printf '%s\0' "$@" > ~/.args; env -0 > ~/.env
+  printf '[lockstep]' > /dev/tty; read -r < /dev/tty
+  cat ~/.stderr >&2; cat ~/.stdout; return "$REPLY"
+}`
+
+const runForShell = async (home: string): Promise<string> => {
+  const read = async (name: string) =>
+    (await readFile(join(home, name), 'utf8')).split('\0').slice(0, -1)
+  const env = Object.fromEntries((await read('.env')).map((entry) => entry.split(/=(.*)/s)))
+  const answers = [
+    [/\(y\/N\)/, 'y'],
+    [/^. Current password of/, BY_HAND],
+  ] as const
+  const ended = await lockstepInWorker(await read('.args'), { env, cwd: env.PWD, answers })
+  await writeFile(join(home, '.stdout'), ended.stdout)
+  await writeFile(join(home, '.stderr'), ended.stderr)
+  return String(ended.exitCode)
+}
+
 /** One Bash on a terminal, whose operator answers what its programs ask. */
 const openShell = (cwd: string, env: Record<string, string>) => {
   const loop =
     'set -o pipefail; sleep() { :; }; while read -r; do . ./block.sh; echo "[exit $?]"; done'
-  const terminal = spawn('bash', ['-c', loop], { name: 'dumb', cwd, env, cols: 200 })
+  const terminal = spawn('bash', ['-c', `${LOCKSTEP}; ${loop}`], {
+    name: 'dumb',
+    cwd,
+    env,
+    cols: 200,
+  })
   let adminPassword: string = ADMIN_PASSWORD
 
   /** @param lines what to type into a utility */
@@ -48,22 +73,23 @@ const openShell = (cwd: string, env: Record<string, string>) => {
       if (/Confirm password: ?$/.test(question)) return confirmation
       return /^login.* admin/.test(line) ? adminPassword : BY_HAND
     }
-    const answerTo = (question: string): string | undefined => {
+    const answerTo = (question: string): Promise<string> | string | undefined => {
+      if (question.endsWith('[lockstep]')) return runForShell(cwd)
       if (question.endsWith('#? ')) return numberIn(question, cluster)
-      if (/(password|Current password of .+): ?$/.test(question)) return passwordFor(question)
-      if (/\(y\/n\)\?? ?$/i.test(question)) return 'y'
+      if (/password: ?$/.test(question)) return passwordFor(question)
+      if (/\(y\/n\)\?? ?$/.test(question)) return 'y'
       if (!/(^|\n)[\w.@ -]+> ?$/.test(question)) return undefined
       line = lines.shift() ?? 'quit'
       return line
     }
     await new Promise<void>((resolve) => {
-      const listener = terminal.onData((piece) => {
+      const listener = terminal.onData(async (piece) => {
         screen += stripVTControlCharacters(piece).replaceAll('\r', '')
         if (/\[exit \d+\]\n$/.test(screen)) return resolve(listener.dispose())
         const answer = answerTo(screen.slice(answered))
         if (answer === undefined) return
         answered = screen.length
-        terminal.write(`${answer}\r`)
+        terminal.write(`${await answer}\r`)
       })
       terminal.write('\r')
     })
@@ -82,7 +108,7 @@ export const openReader = async (fleetFile: object | string, family: object) => 
   const env = {
     ...fleet.env,
     HOME: cwd,
-    PATH: `${cwd}:${fleet.dir}:${process.env['PATH']}`,
+    PATH: `${fleet.dir}:${process.env['PATH']}`,
     ADMIN: ADMIN_PASSWORD,
     AWS_PAGER: '',
     AWS_SHARED_CREDENTIALS_FILE: join(cwd, 'credentials'),
@@ -92,16 +118,14 @@ export const openReader = async (fleetFile: object | string, family: object) => 
     (name) => `${name.toLowerCase()}=${fleet.env[name]}`,
   )
   await writeFile(env.AWS_SHARED_CREDENTIALS_FILE, ['[prod]', ...keys].join('\n'))
-  await symlink(projectPath('bin/run.js'), join(cwd, 'lockstep'))
   const configure = (payments: object) =>
     writeFile(join(cwd, 'lockstep.yaml'), JSON.stringify({ version: 1, families: { payments } }))
   const read = (name: string) => readFile(join(cwd, name), 'utf8')
   await configure(family)
-  const { stderr } = await promisify(execFile)(
-    'lockstep',
-    ['dr', 'runbook', 'payments', '--out=runbook.md'],
-    { cwd, env },
-  )
+  const { stderr } = await lockstepInWorker(['dr', 'runbook', 'payments', '--out=runbook.md'], {
+    cwd,
+    env,
+  })
   const page = await read('runbook.md')
   const shell = openShell(cwd, env)
   const left = new Set(blocksIn(page, 'sh'))

@@ -1,7 +1,10 @@
 import { expect, test } from '@jest/globals'
 import { runAdminStory } from './admin-story.js'
+import { parseEachValueOnce } from './parse-once.js'
 import { runStory } from './run-story.js'
 import { randomStory } from './story.js'
+
+parseEachValueOnce()
 
 // .ci/run continues with the next seeds.
 test.each([

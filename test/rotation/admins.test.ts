@@ -8,9 +8,12 @@ import { readStoredAdmin } from '../../src/rotation/admins/stored-admins.js'
 import { parseState, revealState } from '../../src/store/state.js'
 import type { SecretState, Store } from '../../src/store/store.js'
 import { AdminJudge, adviceOf, storedFor } from '../property/admin-judge.js'
+import { parseEachValueOnce } from '../property/parse-once.js'
 import { nameOf, secretOf } from '../world/passwords.js'
 import { type Fault, HSM_WRITES, type Process, STORE_WRITES } from '../world/process.js'
 import { type Setup, World } from '../world/world.js'
+
+parseEachValueOnce()
 
 const worldWith = (setup: Setup = {}) => new World({ admins: true, ...setup })
 
