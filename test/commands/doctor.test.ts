@@ -265,7 +265,7 @@ test('a missing client config is a failure', async () => {
 
 test("a utility that can read only its own client config fails if that doesn't list the HSMs", async () => {
   const { brief } = await doctor(place.clusterFlags, {
-    ...(await program('[ "$1" = --version ] || exit 2; echo 5.17.1')),
+    ...(await program('case "$*" in *--config*) exit 2 ;; esac; echo 5.17.1')),
     ...(await trusting('ca.crt')),
   })
   expect(brief('clusters').at(-1)).toBe('failure CLI_CONFIG_DIFFERS')

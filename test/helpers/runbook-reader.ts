@@ -73,8 +73,7 @@ const openShell = (cwd: string, env: Record<string, string>) => {
       if (/Confirm password: ?$/.test(question)) return confirmation
       return /^login.* admin/.test(line) ? adminPassword : BY_HAND
     }
-    const answerTo = (question: string): Promise<string> | string | undefined => {
-      if (question.endsWith('[lockstep]')) return runForShell(cwd)
+    const answerTo = (question: string): string | undefined => {
       if (question.endsWith('#? ')) return numberIn(question, cluster)
       if (/password: ?$/.test(question)) return passwordFor(question)
       if (/\(y\/n\)\?? ?$/.test(question)) return 'y'
@@ -86,7 +85,9 @@ const openShell = (cwd: string, env: Record<string, string>) => {
       const listener = terminal.onData(async (piece) => {
         screen += stripVTControlCharacters(piece).replaceAll('\r', '')
         if (/\[exit \d+\]\n$/.test(screen)) return resolve(listener.dispose())
-        const answer = answerTo(screen.slice(answered))
+        const answer = screen.endsWith('[lockstep]')
+          ? runForShell(cwd)
+          : answerTo(screen.slice(answered))
         if (answer === undefined) return
         answered = screen.length
         terminal.write(`${await answer}\r`)

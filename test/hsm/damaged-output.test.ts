@@ -21,7 +21,8 @@ const LOG_LINE =
 const record = async (utility: UtilityName) => {
   start.mockImplementation(({ path, env }, { args }) => asTerminal(inTerminal(path, args, env)))
   const { b, client } = await startFleet(utility)
-  await client.version()
+  // The first session starts the program more than once.
+  await (await client.open([b], new AbortController().signal)).close()
   const run = async () => {
     const answers: Answer[] = []
     let failure: Error | null = null
