@@ -8,6 +8,7 @@ import {
 import type { Member, Surroundings } from '../../client-config/inheritance.js'
 import type { CliConfigDocument } from '../../client-config/schemas.js'
 import { askAgain } from '../../common/shared-answers.js'
+import { SILENT_AFTER_MS } from '../../common/silence.js'
 import { retryBusyFailure } from '../busy.js'
 import { Dialog, type Timeouts } from '../dialog.js'
 import { type HsmClient, HsmFailure } from '../hsm-client.js'
@@ -44,6 +45,7 @@ interface Start {
   readonly option: ConfigOption
   readonly targets: readonly Target[]
   readonly signal: AbortSignal
+  readonly startedAt: number
 }
 
 /**
@@ -73,6 +75,7 @@ export const cliClient = async (
   const start = (
     { program, option, targets, signal }: Start,
     routed: readonly (Target & Member)[],
+    limits = timeouts,
   ) => {
     // That check protects new keys, and a session creates none.
     const clusters = routed.map(({ clusterId, hsms }) =>
@@ -90,7 +93,7 @@ export const cliClient = async (
       ignoredSignals: ['HUP', 'INT', 'TERM'],
     })
     const dialog: CliDialog = new Dialog(new TerminalDriver(terminal, { findPrompt, withoutLog }), {
-      ...timeouts,
+      ...limits,
       folder,
       signal,
       port: CLI_PORT,
@@ -120,8 +123,14 @@ export const cliClient = async (
    * has just reached.
    */
   const connectsWithoutClusters = async (request: Start): Promise<boolean> => {
-    const { targets, signal } = request
-    const { dialog } = start(request, [])
+    const { targets, signal, startedAt } = request
+    // A connection would take about as long as the last one. No HSM is to blame for a longer silence.
+    const ms = Math.min(connectMs, SILENT_AFTER_MS + 2 * (performance.now() - startedAt))
+    const { dialog } = start(request, [], {
+      connectMs: ms,
+      responseMs: ms,
+      onSilence: () => () => {},
+    })
     dialog.driver.note('this config has no clusters, so the program is expected to fail')
     try {
       await dialog.read(targets, () => dialog.begin())
@@ -153,7 +162,7 @@ export const cliClient = async (
     const routed = await Promise.all(
       targets.map((target) => chooseRoute(installed, target, surroundings())),
     )
-    const request = { program, option, targets, signal }
+    const request = { program, option, targets, signal, startedAt: performance.now() }
     const { dialog, args } = start(request, routed)
     const check = new HsmCheck(dialog, seen)
     try {
