@@ -195,7 +195,8 @@ export const STORE_SCENES: readonly Scene[] = [
     code: 'CLUSTERS_BEHIND',
     stage: async (site) => {
       await writeFamily(site, { every: '90d' })
-      await site.start([`--skip=${EU}`])
+      const skipped = await site.start([`--skip=${EU}`])
+      if (skipped.exitCode !== 6) throw new Error(skipped.stdout + skipped.stderr)
       await site.run(['doctor', 'payments'])
       return site.run(['rotate', 'start', ...FAMILY, '--due', '--yes'])
     },
