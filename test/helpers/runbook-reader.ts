@@ -123,10 +123,9 @@ export const openReader = async (fleetFile: object | string, family: object) => 
     writeFile(join(cwd, 'lockstep.yaml'), JSON.stringify({ version: 1, families: { payments } }))
   const read = (name: string) => readFile(join(cwd, name), 'utf8')
   await configure(family)
-  const { stderr } = await lockstepInWorker(['dr', 'runbook', 'payments', '--out=runbook.md'], {
-    cwd,
-    env,
-  })
+  const args = ['dr', 'runbook', 'payments', '--out=runbook.md']
+  const { exitCode, stderr } = await lockstepInWorker(args, { cwd, env })
+  if (exitCode !== 0) throw new Error(stderr)
   const page = await read('runbook.md')
   const shell = openShell(cwd, env)
   const left = new Set(blocksIn(page, 'sh'))
