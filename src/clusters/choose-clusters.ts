@@ -37,9 +37,9 @@ export const isSkipped = (
 
 /**
  * How much longer than the Regions of the named clusters the others may take. They could only show
- * more clones.
+ * more clones, or a cluster with the same addresses.
  */
-const GRACE_MS = 3_000
+export const GRACE_MS = 3_000
 
 /** Keeps a search from waiting long for other Regions, if those of these clusters are known. */
 export const urgencyFor = (clusters: readonly ClusterRef[]): Pick<DiscoveryScope, 'needed'> => {

@@ -1,4 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises'
+import pLimit from 'p-limit'
 import { type AwsAccess, type AwsResource, accountOf } from '../aws/access.js'
 import { callerOf } from '../aws/caller.js'
 import type { AwsContext } from '../aws/context.js'
@@ -7,6 +8,7 @@ import { ApiFailure } from '../aws/failure.js'
 import type { AwsLocation, AwsLocations } from '../aws/location.js'
 import { signInProfile } from '../aws/profiles.js'
 import { usesSimulator } from '../aws/provider.js'
+import type { RegionName } from '../common/ids.js'
 import type { AwsFailure } from '../common/problems/aws-failure.js'
 import { rememberAnswers } from '../common/shared-answers.js'
 import type { SilenceWatch } from '../common/silence.js'
@@ -18,13 +20,21 @@ import {
   isDeleted,
   type KnownCluster,
   type Listing,
+  refOf,
   requireDistinctAddresses,
   toListing,
 } from './cluster.js'
+import { PLACES_AT_ONCE } from './discovery/discover-clusters.js'
 import type { Discovery } from './discovery/discovery.js'
 import type { CloudHsmApi, DiscoveryScope, Place } from './discovery/ports.js'
 import { unansweredIn } from './discovery/region-problems.js'
-import { allRegionsFor, identitiesIn, scopeForClusters } from './discovery/scope.js'
+import {
+  allRegionsFor,
+  identitiesIn,
+  identityKey,
+  placesOf,
+  scopeForClusters,
+} from './discovery/scope.js'
 
 /** This is AWS as the settings describe it. */
 export interface Aws {
@@ -168,6 +178,30 @@ export const awsInventory = (aws: Aws, discovery: Discovery | null = null): Inve
       )
     },
   }
+}
+
+/**
+ * Tells `onListed` of the clusters in the places that an inventory of `used` doesn't ask, since one
+ * may have the same addresses. It uses no further profile, which might ask for an MFA code. It
+ * ignores a place that fails.
+ */
+export const listOtherPlaces = async (
+  aws: Aws,
+  used: readonly KnownCluster[],
+  without: readonly RegionName[],
+): Promise<void> => {
+  const asked = used.flatMap((cluster) => placesFor(aws.scope, cluster))
+  const isAsked = (place: Place) =>
+    asked.some((one) => one.region === place.region && identityKey(one) === identityKey(place))
+  const others = placesOf(scopeForClusters(aws.scope, used.map(refOf)), aws.api.regions)
+    .filter(({ profile }) => asked.some((place) => place.profile === profile))
+    .filter((place) => !isAsked(place) && !without.includes(place.region))
+  const [describe, limit] = [cachedDescribe(aws), pLimit(PLACES_AT_ONCE)]
+  const list = async (place: Place) => {
+    const answer = await describe(place)
+    if (!(answer instanceof ApiFailure)) aws.onListed?.(answer)
+  }
+  await Promise.allSettled(others.map((place) => limit(list, place)))
 }
 
 const listingOf = (cluster: Cluster): Listing => (isDeleted(cluster) ? DELETED : toListing(cluster))

@@ -103,7 +103,8 @@ const startWorker = async ({
   const child = childProcess.fork(projectPath('dist/test/helpers/lockstep-worker.js'), {
     env: { PATH: process.env['PATH'] },
     execPath,
-    execArgv: [...before, '--opt', '--min-semi-space-size=16'],
+    // Unlike a single command, a worker lives long enough to gain from the optimizer.
+    execArgv: [...before.filter((flag) => flag !== '--no-opt'), '--min-semi-space-size=16'],
     serialization: 'advanced',
     stdio: ['ignore', 'inherit', 'inherit', 'ipc'],
   })

@@ -145,9 +145,7 @@ export const workplace = async (fleet: RunningFleet, family: TestFamily): Promis
   const takeOver =
     (command: string): Workplace['resume'] =>
     (args = [], options) => {
-      const clusters = withoutGiven(clusterFlags, args).filter(
-        (flag) => !flag.startsWith('--region'),
-      )
+      const clusters = withoutGiven(clusterFlags, args)
       const scope = [...clusters, ...(hasFlag(args, '--user') ? [] : userFlags)]
       return run(['rotate', command, ...scope, ...adminAndStore(args), '--json', ...args], options)
     }

@@ -1,6 +1,7 @@
 // Jest follows each test with an AsyncLocalStorage. Before Node 24, every promise pays for that,
 // which is a fifth of the time of a test in memory. So a store lasts only until the first `await`.
 // An uncaught error still fails its suite, but Jest doesn't name the test.
+// This holds for every library in Jest's process, so test Inquirer's prompts in another process.
 const { AsyncLocalStorage } = require('node:async_hooks')
 const vm = require('node:vm')
 const { TestEnvironment } = require('jest-environment-node')

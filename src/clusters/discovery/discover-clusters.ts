@@ -30,8 +30,8 @@ interface Answer {
 
 type Open = (place: Place) => Promise<PlaceApi>
 
-/** Well above the number of Regions, and below the usual limit of open files. */
-const CONCURRENCY = 200
+/** This is well above the number of Regions, and below the usual limit of open files. */
+export const PLACES_AT_ONCE = 200
 
 /** How far a chain of backup copies is followed. */
 const MAX_COPIES = 4
@@ -133,7 +133,7 @@ const askAll = (
   scope: DiscoveryScope,
   onNeeded?: (answers: readonly Answer[]) => void,
 ): Promise<Answer[]> => {
-  const limit = pLimit(CONCURRENCY)
+  const limit = pLimit(PLACES_AT_ONCE)
   const requests = places.map((place) => ({
     place,
     answer: limit(() => askRegion(place, open, scope)).catch((error) => failed(place, error)),

@@ -1,9 +1,16 @@
 import { parseResource } from '../../aws/access.js'
-import { discoverFamily, isSkipped } from '../../clusters/choose-clusters.js'
+import { within } from '../../aws/timeout.js'
+import { discoverFamily, GRACE_MS, isSkipped } from '../../clusters/choose-clusters.js'
 import { chooseUtility } from '../../clusters/choose-utility.js'
 import type { KnownCluster } from '../../clusters/cluster.js'
 import { migrationWarnings } from '../../clusters/migration.js'
-import { type Aws, awsInventory, findLocations, placesFor } from '../../clusters/open-aws.js'
+import {
+  type Aws,
+  awsInventory,
+  findLocations,
+  listOtherPlaces,
+  placesFor,
+} from '../../clusters/open-aws.js'
 import { LockstepError } from '../../common/errors.js'
 import { clustersOf } from '../members.js'
 import { DEFAULTS, type Settings } from '../settings.js'
@@ -60,12 +67,22 @@ export const reachClusters = async (
     return { ...known, profile: adopted?.profile ?? null }
   }
   const used = clusters.filter((cluster) => !isSkipped(cluster, skip))
-  return {
-    clusters,
-    inventory: { list: (known) => inventory.list(known.map(withOwnProfile)) },
-    identities: await findIdentities(aws, used),
-    locations: await locate(aws, settings, clusters),
+  const identities = await findIdentities(aws, used)
+
+  const skippedRegions = clusters
+    .map(({ region }) => region)
+    .filter((region) => !used.some((cluster) => cluster.region === region))
+  const search = listOtherPlaces(aws, used, [...skippedRegions, ...aws.context.lost])
+  let searched: Promise<void> | undefined
+  const list = async (known: readonly KnownCluster[]) => {
+    const listings = await inventory.list(known.map(withOwnProfile))
+    // A session needs this listing, so none opens before a shared address is known.
+    searched ??= within(GRACE_MS, () => search).catch(() => undefined)
+    await searched
+    return listings
   }
+  const locations = await locate(aws, settings, clusters)
+  return { clusters, inventory: { list }, identities, locations }
 }
 
 const findIdentities = async (
