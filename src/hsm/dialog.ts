@@ -246,7 +246,7 @@ export class Dialog<Name extends string> {
       if (shared === null) continue
       const message = `can't tell which cluster answers at ${shared.address}`
       const network = { port, securityGroup: undefined, failures: [], shared }
-      throw this.failure('unreachable', message, whereOf(target), network)
+      throw this.failure('shared-address', message, whereOf(target), network)
     }
   }
 

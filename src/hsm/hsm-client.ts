@@ -241,6 +241,8 @@ export type HsmFailureKind =
   | 'turned-away'
   /** An address leads to another HSM than before, or the cluster has more HSMs than AWS listed. */
   | 'hsms-changed'
+  /** A cluster answers, but AWS lists another one at that address too. */
+  | 'shared-address'
   | 'busy'
   /** The utility printed something unknown, or runs in limited commands mode. */
   | 'not-understood'
@@ -261,7 +263,7 @@ export class HsmFailure extends Error {
     readonly where: Where,
     /** The last lines of the session, without secrets. */
     readonly transcript = '',
-    /** It's set if none of the session's HSMs in that cluster accepts a connection. */
+    /** It's set for a shared address, and if no HSM of that cluster accepts a connection. */
     readonly network?: NetworkFacts,
   ) {
     super(message)

@@ -30,12 +30,13 @@ export const wordsOfTarget = (problem: Problem, message: string, called: Called)
       return [message, ...notActiveSteps(problem.state, where, called)]
     case 'HSM_NOT_ACTIVE':
       return [message, ...notActiveSteps(problem.state, where, called)]
+    case 'ADDRESS_SHARED': {
+      if (!problem.network) return null
+      const generate = command(called, 'config generate', { out: CONFIRMED_CONFIG })
+      return [message, step(explainConfirming(problem.network, where.clusterId), generate)]
+    }
     case 'HSM_UNREACHABLE':
     case 'HSM_NOT_RESPONDING':
-      if (problem.network?.shared) {
-        const generate = command(called, 'config generate', { out: CONFIRMED_CONFIG })
-        return [message, step(explainConfirming(problem.network, where.clusterId), generate)]
-      }
       if (problem.network || problem.wasTurnedAway)
         return [message, step('Test the connections', command(called, 'doctor'))]
       return [message, ...unreachableSteps(where, called)]

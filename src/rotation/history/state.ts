@@ -250,8 +250,6 @@ const markWritten = (state: RotationState, { clusterId, hsmIds }: Where): void =
 /** If only the cluster is named, it isn't known which of its HSMs answer. */
 const markSilent = (state: RotationState, problem: Problem): void => {
   if (problem.code !== 'HSM_UNREACHABLE' && problem.code !== 'HSM_NOT_RESPONDING') return
-  // Something answers at a shared address, and it may well be these HSMs.
-  if (problem.network?.shared) return
   const { clusterId, hsmIds } = problem.where
   const cluster = state.clusters.find((known) => known.clusterId === clusterId)
   if (hsmIds.length === 0) for (const hsmId of cluster?.hsmIds ?? []) state.answers.delete(hsmId)

@@ -14,6 +14,7 @@ import {
   startWith,
   UNCHANGED,
 } from './scene.js'
+import { resumeBesideStranger } from './stranger.js'
 
 /** Continue, skip, or roll back. */
 const THREE_WAYS = [COMPLETED, SOURCE_ONLY, ROLLED_BACK]
@@ -110,6 +111,7 @@ export const HSM_SCENES: readonly Scene[] = [
     stage: resumeWith(`silent ${IN_EU}`, ['--response-timeout=10']),
     results: THREE_WAYS,
   },
+  { code: 'ADDRESS_SHARED', stage: resumeBesideStranger, steps: 2, results: THREE_WAYS },
   { code: 'HSM_BUSY', stage: resumeWith(`busy ${IN_EU}`), results: THREE_WAYS },
   {
     code: 'HSMS_CHANGED',

@@ -1,4 +1,4 @@
-import { expect, test } from '@jest/globals'
+import { afterAll, expect, test } from '@jest/globals'
 import { ROTATION_ROWS } from '../../../src/cli/catalog/catalog.js'
 import { openSite, USER } from '../../helpers/site.js'
 import { ALTERNATE_SCENES } from './alternate-scenes.js'
@@ -16,6 +16,11 @@ const SCENES = [
   ...REPAIR_SCENES,
 ]
 
+const cleanUps: (() => void)[] = []
+afterAll(() => {
+  for (const cleanUp of cleanUps) cleanUp()
+})
+
 /** Sets up the scene on its own site, and pastes one of the commands that are printed. */
 const runScene = async (scene: Scene, index: number): Promise<void> => {
   await using site = await openSite(scene.site)
@@ -25,9 +30,13 @@ const runScene = async (scene: Scene, index: number): Promise<void> => {
     repairs.push(repair)
     return repair
   }
-  const { error } = (
-    await scene.stage({ ...site, fault, beforePasting: (repair) => repairs.push(repair) })
-  ).json
+  const stage: Stage = {
+    ...site,
+    fault,
+    beforePasting: (repair) => repairs.push(repair),
+    afterward: (cleanUp) => cleanUps.push(cleanUp),
+  }
+  const { error } = (await scene.stage(stage)).json
   expect(error).toMatchObject({ code: scene.shown ?? scene.code })
   const commands: string[] = error.next.flatMap(
     ({ command }: { command: string | null }) => command ?? [],

@@ -12,6 +12,8 @@ export interface Stage extends Site {
    * What the operator does before pasting a command. Faults that `fault` began end by themselves.
    */
   beforePasting(repair: () => Promise<unknown>): void
+  /** What is to be done after the last scene. */
+  afterward(cleanUp: () => void): void
 }
 
 /** A setup that makes lockstep print one code. */

@@ -113,26 +113,32 @@ export const TARGET_ROWS: RotationRows<TargetProblem> = {
     next: retryWhen('when the HSM is ACTIVE'),
   },
   HSM_UNREACHABLE: {
-    meaning: "The utility can't connect to an HSM, or another cluster may answer at its address",
+    meaning: "The utility can't connect to an HSM",
+    skip: true,
+    // The detail adds the addresses, which fit in the line only for one HSM.
+    message: ({ where, detail, network }) => [
+      where.hsmIds.length === 1 && detail !== '' ? detail : `can't reach ${formatHsms(where)}`,
+      network ? `${formatConnections(network.failures)}. ${explainNetwork(network)}` : '',
+    ],
+    next: (problem, situation) =>
+      problem.network
+        ? retryWhen('when this host can connect')(problem, situation)
+        : retryWhenBack(problem, situation),
+  },
+  ADDRESS_SHARED: {
+    meaning: "Another cluster may be answering at an HSM's address",
     skip: true,
     message: ({ where, detail, network }) => {
-      if (network?.shared) {
-        const { clusterId, region } = network.shared.other
-        return [
-          detail,
-          `Both ${where.clusterId} (${where.region}) and ${clusterId} (${region}) have an HSM at that address.`,
-        ]
-      }
-      // The detail adds the addresses, which fit in the line only for one HSM.
+      const other = network?.shared?.other
+      if (!other) return [`another cluster may answer in place of ${formatWhere(where)}`]
       return [
-        where.hsmIds.length === 1 && detail !== '' ? detail : `can't reach ${formatHsms(where)}`,
-        network ? `${formatConnections(network.failures)}. ${explainNetwork(network)}` : '',
+        detail,
+        `Both ${where.clusterId} (${where.region}) and ${other.clusterId} (${other.region}) have an HSM at that address.`,
       ]
     },
     next: (problem, situation) => {
       const { network, where } = problem
-      if (!network) return retryWhenBack(problem, situation)
-      if (!network.shared) return retryWhen('when this host can connect')(problem, situation)
+      if (!network) return retryWhen('to see how to confirm the route')(problem, situation)
       const source = `${where.region}/${where.clusterId}`
       return [
         step(
