@@ -12,6 +12,8 @@ export interface Surroundings {
   readonly family: readonly ClusterId[]
   /** Every cluster that AWS has listed, in any family. */
   readonly listed: readonly Cluster[]
+  /** The open rotation has paused because another cluster had an address of these. */
+  readonly doubted?: readonly ClusterId[]
 }
 
 /** With these, a cluster is known only by its own ID and addresses. */

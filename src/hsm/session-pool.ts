@@ -213,7 +213,7 @@ const FAILURE_CODES = {
   'not-responding': 'HSM_NOT_RESPONDING',
   disconnected: 'HSM_NOT_RESPONDING',
   'hsms-changed': 'HSMS_CHANGED',
-  'shared-address': 'ADDRESS_SHARED',
+  'shared-address': 'ROUTE_NOT_CONFIRMED',
   busy: 'HSM_BUSY',
 } as const
 

@@ -254,6 +254,14 @@ describe('failback', () => {
     expect(run.callsOf('after-change').map(({ regions }) => regions)).toEqual([[], ['us-east-1']])
   })
 
+  test("it doesn't advise a new rotation as a way to skip a cluster", async () => {
+    const world = await lostAfter([], { clusters: [1, 1, 1] })
+    await world.B.run(FAILOVER)
+    world.cluster('a').recover()
+    world.at('listUsers cluster-b', 'busy', { times: 99 })
+    expect(adviceOfRecovery(await world.B.run('failback'))?.commands).toEqual(['failback'])
+  })
+
   test('if the note calls every Region lost, the rotation that it advises can run', async () => {
     const world = await withAllLost()
     world.overwrite('other')

@@ -137,6 +137,7 @@ test.each<[string, (world: World) => unknown]>([
   ['unreachable', (world) => world.cluster('a').loseRegion()],
   ['unreachable', (world) => Object.assign(world.hsm('a2'), { network: 'unreachable' })],
   ['not-active', (world) => Object.assign(world.hsm('a2'), { state: 'DEGRADED' })],
+  ['shared-address', (world) => Object.assign(world.hsm('a2'), { hasSharedAddress: true })],
   ['no-hsms', (world) => world.cluster('a').all.splice(0)],
 ])('a repair skips a cluster that is %s, and repairs the others (%#)', async (reason, damage) => {
   const world = drifted()

@@ -21,6 +21,8 @@ export class Hsm {
   state: 'ACTIVE' | 'CREATE_IN_PROGRESS' | 'DEGRADED' | 'DELETED' = 'ACTIVE'
   /** `unreachable` refuses connections; `silent` accepts them and never answers. */
   network: 'up' | 'silent' | 'unreachable' = 'up'
+  /** Whether AWS lists an unrelated cluster at its address. */
+  hasSharedAddress = false
   /** It reports success for a password change, but keeps the old password. */
   ignoresChanges = false
   /** If it started an emptied cluster: the HSM whose users the backups have passed on to it. */

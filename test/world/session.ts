@@ -71,6 +71,8 @@ export class Session implements HsmSession {
     const isListed = ({ id }: Hsm) =>
       target.ignored.includes(id) || target.hsms.some(({ hsmId }) => hsmId === id)
     if (!found.every(isListed)) throw this.#break('hsms-changed', target, [])
+    if ([...connected.keys()].some((hsm) => hsm.hasSharedAddress))
+      throw this.#break('shared-address', target)
   }
 
   async listUsers(): Promise<ReadonlyMap<TargetId, readonly HsmUser[]>> {

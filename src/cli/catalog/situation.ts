@@ -207,6 +207,8 @@ export class Situation {
 
   /** Whether the command that continues can skip anything. */
   get maySkip(): boolean {
+    // A failback has no `--skip`, but the resume of its repair does.
+    if (this.retryCommand === 'dr failback') return this.hasBegun
     return this.retryCommand !== 'rotate admin'
   }
 

@@ -30,7 +30,7 @@ export const wordsOfTarget = (problem: Problem, message: string, called: Called)
       return [message, ...notActiveSteps(problem.state, where, called)]
     case 'HSM_NOT_ACTIVE':
       return [message, ...notActiveSteps(problem.state, where, called)]
-    case 'ADDRESS_SHARED': {
+    case 'ROUTE_NOT_CONFIRMED': {
       if (!problem.network) return null
       const generate = command(called, 'config generate', { out: CONFIRMED_CONFIG })
       return [message, step(explainConfirming(problem.network, where.clusterId), generate)]

@@ -71,5 +71,6 @@ export interface NetworkFacts {
 /** Another cluster has an HSM at this address too. */
 export interface SharedAddress {
   readonly address: string
-  readonly other: { readonly clusterId: ClusterId; readonly region: RegionName }
+  /** It's null if only an earlier run has seen that cluster. */
+  readonly other: { readonly clusterId: ClusterId; readonly region: RegionName } | null
 }

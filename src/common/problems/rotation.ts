@@ -57,7 +57,7 @@ const stored = z.boolean().optional()
  */
 const TARGET_PROBLEMS = [
   at(['REGION_NOT_RESPONDING'], { detail: text, failure, refusal }),
-  at(['HSM_UNREACHABLE', 'HSM_NOT_RESPONDING', 'HSM_BUSY', 'HSMS_CHANGED', 'ADDRESS_SHARED'], {
+  at(['HSM_UNREACHABLE', 'HSM_NOT_RESPONDING', 'HSM_BUSY', 'HSMS_CHANGED', 'ROUTE_NOT_CONFIRMED'], {
     detail: text,
     network,
     /** The port was open, and the utility was disconnected at its start. */

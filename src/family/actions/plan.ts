@@ -39,7 +39,8 @@ export const plan = async (
   const { found, request, ports } = await prepareRotation(context, options)
   const store = failedOver?.description ?? (settings.store ? formatStoreForm(settings.store) : '')
   const invocation = invocationOf(context, options, found, { store, admins: [] })
-  // The search may find a shared address, which a start notices at its first login. A plan has none.
+  // A plan never logs in, so only its sessions' start can notice a shared address. A search that
+  // has failed is reported below.
   await found.finishSearch().catch(() => undefined)
   const state = await planRotation(
     { ...request, invocation },

@@ -73,12 +73,12 @@ export const reachClusters = async (
     .map(({ region }) => region)
     .filter((region) => !used.some((cluster) => cluster.region === region))
   const search = listOtherPlaces(aws, used, [...skippedRegions, ...aws.context.lost])
-  let searched: Promise<void> | undefined
+  let onlyWait: Promise<void> | undefined
   const list = async (known: readonly KnownCluster[]) => {
     const listings = await inventory.list(known.map(withOwnProfile))
     // A session needs this listing, so none opens before a shared address is known.
-    searched ??= within(GRACE_MS, () => search).catch(() => undefined)
-    await searched
+    onlyWait ??= within(GRACE_MS, () => search).catch(() => undefined)
+    await onlyWait
     return listings
   }
   const locations = await locate(aws, settings, clusters)

@@ -97,6 +97,7 @@ export class OpenServices implements Services {
   #scope: Promise<DiscoveryScope> | undefined
   /** The clusters of the adopted rotation. */
   #recorded: readonly KnownCluster[] = []
+  #doubted: readonly ClusterId[] = []
   /** What AWS has said last about each cluster. */
   readonly #listed = new Map<ClusterId, Cluster>()
 
@@ -158,7 +159,7 @@ export class OpenServices implements Services {
 
   #surroundings(): Surroundings {
     const named = [...clusterIdsIn(this.settings), ...clusterIdsOf({ clusters: this.#recorded })]
-    return { family: named, listed: [...this.#listed.values()] }
+    return { family: named, listed: [...this.#listed.values()], doubted: this.#doubted }
   }
 
   /** Nothing waits long for a Region that has none of the clusters. */
@@ -209,7 +210,10 @@ export class OpenServices implements Services {
     return surveyOf(discovery, clusters, utility, this.clock.now())
   }
 
-  async adopt({ clusters }: PendingRecord, scope: Scope) {
+  async adopt({ clusters, held }: PendingRecord, scope: Scope) {
+    this.#doubted = (held?.problems ?? []).flatMap((problem) =>
+      problem.code === 'ROUTE_NOT_CONFIRMED' ? problem.where.clusterId : [],
+    )
     // With a family, a record can't choose the AWS profile of a cluster.
     const identities = identitiesIn(scopeForClusters(await this.readScope(), scope.clusters))
     const own = identities.map(({ profile }) => profile)

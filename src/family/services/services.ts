@@ -68,7 +68,7 @@ export interface RotationServices
    * of a secret, if the settings leave them open.
    */
   adopt(record: PendingRecord, scope: Scope): Promise<void>
-  /** Prepares AWS for the clusters of the adopted rotation. It lists none of them yet. */
+  /** Prepares AWS for the clusters of the adopted rotation. It only starts to ask other Regions. */
   reachClusters(skip: readonly string[]): Promise<ReachedClusters>
   /**
    * Asks AWS about the family's clusters, their clones and their backups.
@@ -167,7 +167,7 @@ export interface FoundClusters extends ReachedClusters {
   /** What was to be skipped, without silent Regions that have no cluster. */
   readonly skip: readonly string[]
   /**
-   * Waits for the Regions that could only have more clones, and returns all warnings.
+   * Waits for the Regions that have none of the named clusters, and returns all warnings.
    * @throws {LockstepError} as `findClusters`
    */
   finishSearch(): Promise<readonly Notice[]>

@@ -68,7 +68,12 @@ export const cmuClient = async (
       })
       const servers = new Servers(dialog, routed)
       try {
-        await servers.connect()
+        await servers.connect().catch(async (error) => {
+          // A shared address explains why another HSM answers.
+          if (error instanceof HsmFailure && error.kind === 'hsms-changed')
+            await dialog.requireOwnAddresses()
+          throw error
+        })
         await dialog.requireOwnAddresses()
         return new CmuSession(dialog, servers)
       } catch (error) {

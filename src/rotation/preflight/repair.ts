@@ -30,6 +30,8 @@ const reasonToLeave = (problem: Problem): LeftAlone['reason'] | null => {
     case 'HSM_UNREACHABLE':
     case 'HSM_NOT_RESPONDING':
       return 'unreachable'
+    case 'ROUTE_NOT_CONFIRMED':
+      return 'shared-address'
     default:
       return null
   }

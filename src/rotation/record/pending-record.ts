@@ -25,7 +25,16 @@ import { ROLLOUTS } from './targets.js'
 // decided in `scope.ts`.
 
 const leftAloneSchema = z.strictObject({
-  reason: z.enum(['joining', 'no-hsms', 'not-active', 'unreachable', 'cold', 'started', 'lost']),
+  reason: z.enum([
+    'joining',
+    'no-hsms',
+    'not-active',
+    'unreachable',
+    'shared-address',
+    'cold',
+    'started',
+    'lost',
+  ]),
   hsmIds: listOf(hsmIdSchema),
 })
 

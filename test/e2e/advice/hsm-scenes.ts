@@ -111,7 +111,7 @@ export const HSM_SCENES: readonly Scene[] = [
     stage: resumeWith(`silent ${IN_EU}`, ['--response-timeout=10']),
     results: THREE_WAYS,
   },
-  { code: 'ADDRESS_SHARED', stage: resumeBesideStranger, steps: 2, results: THREE_WAYS },
+  { code: 'ROUTE_NOT_CONFIRMED', stage: resumeBesideStranger, steps: 2, results: THREE_WAYS },
   { code: 'HSM_BUSY', stage: resumeWith(`busy ${IN_EU}`), results: THREE_WAYS },
   {
     code: 'HSMS_CHANGED',

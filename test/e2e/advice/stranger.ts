@@ -46,5 +46,7 @@ export const resumeBesideStranger = async (site: Stage) => {
     ])
     Object.assign(site.env, { LOCKSTEP_CLOUDHSM_CLI_CONFIG: path })
   })
-  return site.resume([`--region=${ELSEWHERE}`])
+  await site.resume([`--region=${ELSEWHERE}`])
+  // This one doesn't ask that Region, and knows of the address only from the record.
+  return site.resume()
 }

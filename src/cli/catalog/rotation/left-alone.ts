@@ -13,6 +13,10 @@ const REASONS: Readonly<Record<LeftAlone['reason'], { why: string; when: string 
   'no-hsms': { why: 'has no HSMs', when: 'When the cluster has an ACTIVE HSM' },
   'not-active': { why: "isn't ACTIVE", when: 'When it is ACTIVE' },
   unreachable: { why: "doesn't answer", when: 'When it answers again' },
+  'shared-address': {
+    why: "may have another cluster's address",
+    when: 'When you have confirmed the route, as "lockstep check" advises',
+  },
   lost: { why: 'is lost', when: 'When it answers again' },
   cold: { why: 'is cold', when: 'When the cluster has an ACTIVE HSM' },
   started: { why: 'was started meanwhile', when: 'When its HSMs are ACTIVE' },

@@ -125,12 +125,16 @@ export const TARGET_ROWS: RotationRows<TargetProblem> = {
         ? retryWhen('when this host can connect')(problem, situation)
         : retryWhenBack(problem, situation),
   },
-  ADDRESS_SHARED: {
+  ROUTE_NOT_CONFIRMED: {
     meaning: "Another cluster may be answering at an HSM's address",
     skip: true,
     message: ({ where, detail, network }) => {
       const other = network?.shared?.other
-      if (!other) return [`another cluster may answer in place of ${formatWhere(where)}`]
+      if (!other)
+        return [
+          `another cluster may answer in place of ${formatWhere(where)}`,
+          'An earlier run saw one with the same address.',
+        ]
       return [
         detail,
         `Both ${where.clusterId} (${where.region}) and ${other.clusterId} (${other.region}) have an HSM at that address.`,
@@ -138,7 +142,8 @@ export const TARGET_ROWS: RotationRows<TargetProblem> = {
     },
     next: (problem, situation) => {
       const { network, where } = problem
-      if (!network) return retryWhen('to see how to confirm the route')(problem, situation)
+      if (!network)
+        return retryWhen("when you have checked this host's route to it")(problem, situation)
       const source = `${where.region}/${where.clusterId}`
       return [
         step(
