@@ -25,7 +25,12 @@ import type { WhichPassword } from './journal/events.js'
 import { keepUnverified } from './passwords/keep-passwords.js'
 import { changingUsers, secretsOf } from './record/alternate.js'
 import { clustersToStop } from './record/downtime.js'
-import { clusterIdsOf, type PendingRecord, problemsToHold } from './record/pending-record.js'
+import {
+  addDoubts,
+  clusterIdsOf,
+  type PendingRecord,
+  problemsToHold,
+} from './record/pending-record.js'
 import { requireSomethingLeft } from './record/skips.js'
 import { logInAdmins } from './steps/admin-login.js'
 import { compareKeys } from './steps/compare-keys.js'
@@ -83,8 +88,9 @@ export const runToEnd = async (
     const problems = problemsToHold(problemsOf(error))
     const byCtrlC = run.ports.signal.reason === 'SIGINT'
     const held = { problems, byCtrlC, checkpoint: runCheckpointOf(run) }
+    const doubts = addDoubts(run.ownership.record, [...problemsOf(error), ...run.targets.problems])
     // If this fails too, the next owner treats the run as killed.
-    const failure = await run.ownership.update({ held }).catch((other: unknown) => other)
+    const failure = await run.ownership.update({ held, ...doubts }).catch((other: unknown) => other)
     // What this run has seen is outdated if another one has taken over.
     throw failure !== undefined && problemsOf(failure)[0]?.code === 'TAKEN_OVER' ? failure : error
   }

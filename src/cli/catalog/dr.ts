@@ -1,11 +1,13 @@
+import { showCluster } from '../../clusters/cluster.js'
 import type { DrNotice, DrProblem } from '../../common/problems/dr.js'
 import type { Problem } from '../../common/problems/problem.js'
 import { refusalBehind } from '../../common/recorded-problems.js'
 import { formatList, formatMinute } from '../../common/text.js'
-import { typedValues } from '../command-line.js'
+import { type CommandLine, formatCommand, typedValues } from '../command-line.js'
 import { renderNext, resolveAdvice } from '../error-report.js'
 import { wordsOfFailure } from './aws-failures.js'
 import { formatLost, toFailBack, toFailOver } from './dr-advice.js'
+import { CONFIRMED_CONFIG, explainConfirming } from './network.js'
 import { adviceOnRefusal } from './refusals.js'
 import { type Notices, needsPerson, type Rows, refused, step, usage, warning } from './row.js'
 import { REPLICATION_CALL } from './secret-advice.js'
@@ -134,6 +136,7 @@ export const DR_ROWS: Rows<DrProblem<{ problem: Problem }>> = {
       ...adviceOnRefusal(refusalBehind(cause)),
       cause?.code.startsWith('HSM_') === true &&
         'If only one HSM stays down, remove it with "aws cloudhsmv2 delete-hsm".',
+      ...adviseOnRoute(cause, situation.line),
       toFailBack('When that is fixed, run', situation, typedValues(situation.line, 'lost')),
       others.length > 0 &&
         toFailBack(`If ${region} is lost, take back only ${formatList(others)}`, situation, [
@@ -142,6 +145,17 @@ export const DR_ROWS: Rows<DrProblem<{ problem: Problem }>> = {
         ]),
     ],
   ),
+}
+
+/** With the family's name, `config generate` would leave out the Region that is still lost. */
+const adviseOnRoute = (cause: Problem | null, line: CommandLine) => {
+  if (cause?.code !== 'ROUTE_NOT_CONFIRMED' || !cause.network) return []
+  const flags = { source: showCluster(cause.where), out: CONFIRMED_CONFIG, file: false }
+  const generate = formatCommand({ ...line, family: null }, 'config generate', flags)
+  return [
+    step(explainConfirming(cause.network, cause.where.clusterId), generate),
+    "Add the family's --profile or --role-arn, if it has one.",
+  ]
 }
 
 export const DR_NOTICES: Notices<DrNotice> = {

@@ -29,7 +29,7 @@ const DOES_THE_WORK: Readonly<Record<string, string>> = {
 }
 
 /** The commands that try again by themselves if they stop before a record is written. */
-const STARTS = ['rotate plan', 'rotate start', 'repair']
+const STARTS = ['doctor', 'rotate plan', 'rotate start', 'repair']
 
 /** Builds the commands that work in the state that a rotation is in. */
 export class Situation {

@@ -170,6 +170,8 @@ export const startWith = async (
     const preview = { plan: question.plan, invocation, warnings: await readWarnings() }
     return work.consent?.(preview) ?? askToStart(context, preview, options)
   }
+  // A repair skips a cluster with a shared address, so it has to know before its first session.
+  if (repair) await found.finishSearch().catch(() => undefined)
   const locking = admins.follow(await services.openLocks(found.utility))
   const writing = {
     ...locking,

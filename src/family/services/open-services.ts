@@ -210,10 +210,8 @@ export class OpenServices implements Services {
     return surveyOf(discovery, clusters, utility, this.clock.now())
   }
 
-  async adopt({ clusters, held }: PendingRecord, scope: Scope) {
-    this.#doubted = (held?.problems ?? []).flatMap((problem) =>
-      problem.code === 'ROUTE_NOT_CONFIRMED' ? problem.where.clusterId : [],
-    )
+  async adopt({ clusters, doubted = [] }: PendingRecord, scope: Scope) {
+    this.#doubted = doubted
     // With a family, a record can't choose the AWS profile of a cluster.
     const identities = identitiesIn(scopeForClusters(await this.readScope(), scope.clusters))
     const own = identities.map(({ profile }) => profile)

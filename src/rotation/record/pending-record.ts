@@ -137,6 +137,17 @@ export const problemsToHold = (problems: readonly Problem[]): readonly Problem[]
     .filter(({ code }) => !NEVER_HELD.includes(code))
     .slice(0, MAX_HELD_PROBLEMS)
 
+/** What these problems change in a record's `doubted`. */
+export const addDoubts = (
+  { doubted = [] }: PendingRecord,
+  problems: readonly Problem[],
+): Pick<PendingRecord, 'doubted'> => {
+  const added = problems.flatMap((problem) =>
+    problem.code === 'ROUTE_NOT_CONFIRMED' ? problem.where.clusterId : [],
+  )
+  return added.length === 0 ? {} : { doubted: [...new Set([...doubted, ...added])] }
+}
+
 const heldProblemsSchema = listOf<z.ZodType<Problem>>(problemSchema).refine((problems) =>
   isDeepStrictEqual(problems, problemsToHold(problems)),
 )
@@ -182,6 +193,8 @@ const fieldsSchema = z.strictObject({
   accepted: listOf(clusterIdSchema).default([]),
   /** The clusters whose applications `beforeChange` may have stopped. See `downtime.ts`. */
   downtime: listOf(clusterIdSchema).default([]),
+  /** A run has paused because another cluster had an address of these. Later runs may not see it. */
+  doubted: listOf(clusterIdSchema).exactOptional(),
   /** The users that had MFA in preflight. A target that lacks the user, or its MFA, gets it too. */
   mfa: listOf(z.strictObject({ user: userKeySchema, isQuorumKey: z.boolean() })),
   /**
@@ -296,6 +309,7 @@ const consistencyOf = (
     reached: record.reached.every(isCluster),
     accepted: record.accepted.every(isCluster),
     downtime: record.downtime.every(isCluster),
+    doubted: record.doubted?.every(isCluster) ?? true,
     unanswered: record.unanswered?.every(isCluster) ?? true,
     mfa: record.mfa.every(({ user }) => isUser(user)),
     replacing: record.replacing.every(isUser),

@@ -47,6 +47,9 @@ export const resumeBesideStranger = async (site: Stage) => {
     Object.assign(site.env, { LOCKSTEP_CLOUDHSM_CLI_CONFIG: path })
   })
   await site.resume([`--region=${ELSEWHERE}`])
+  const endFault = await site.fault('unreachable --region eu-west-1')
+  await site.resume()
+  await endFault()
   // This one doesn't ask that Region, and knows of the address only from the record.
   return site.resume()
 }

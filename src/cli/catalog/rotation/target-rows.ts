@@ -29,6 +29,9 @@ const KEY_AVAILABILITY =
 const MTLS =
   "Its HSMs' port is open, so the cluster may enforce mTLS. Then this host's client config needs a client certificate that the cluster trusts. Set it with AWS's configure-cli --client-cert-hsm-tls-file FILE --client-key-hsm-tls-file FILE, or pass these to its add-cluster."
 
+const MAY_BE_MISSED =
+  'A later repair or failover may not notice that, and change the wrong cluster.'
+
 const retryWhen = (condition: string) => (_: unknown, situation: Situation) => [
   step(`${situation.hasBegun ? 'Continue' : 'Try again'} ${condition}`, situation.retry()),
 ]
@@ -133,11 +136,13 @@ export const TARGET_ROWS: RotationRows<TargetProblem> = {
       if (!other)
         return [
           `another cluster may answer in place of ${formatWhere(where)}`,
-          'An earlier run saw one with the same address.',
+          `An earlier run saw one at ${network?.shared?.address ?? 'the same address'}.`,
+          MAY_BE_MISSED,
         ]
       return [
         detail,
         `Both ${where.clusterId} (${where.region}) and ${other.clusterId} (${other.region}) have an HSM at that address.`,
+        MAY_BE_MISSED,
       ]
     },
     next: (problem, situation) => {
