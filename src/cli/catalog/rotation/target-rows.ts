@@ -1,3 +1,4 @@
+import { showCluster } from '../../../clusters/cluster.js'
 import type { TargetProblem } from '../../../common/problems/rotation.js'
 import { failureIn, refusalBehind } from '../../../common/recorded-problems.js'
 import { cutShort } from '../../../common/text.js'
@@ -38,6 +39,15 @@ const retryWhen = (condition: string) => (_: unknown, situation: Situation) => [
 
 const retryWhenBack = ({ where }: TargetProblem, situation: Situation) =>
   retryWhen(`when the ${where.hsmIds.length > 1 ? 'HSMs are' : 'HSM is'} back`)(where, situation)
+
+/** The cause may be this host's network or certificate, and not the HSM. */
+const retryWhenReachable = (
+  problem: Extract<TargetProblem, { wasTurnedAway?: unknown }>,
+  situation: Situation,
+) =>
+  problem.network || problem.wasTurnedAway
+    ? retryWhen('when this host can connect')(problem, situation)
+    : retryWhenBack(problem, situation)
 
 /** A record keeps no state. */
 const conditionFor = (state: string): string => {
@@ -123,10 +133,7 @@ export const TARGET_ROWS: RotationRows<TargetProblem> = {
       where.hsmIds.length === 1 && detail !== '' ? detail : `can't reach ${formatHsms(where)}`,
       network ? `${formatConnections(network.failures)}. ${explainNetwork(network)}` : '',
     ],
-    next: (problem, situation) =>
-      problem.network
-        ? retryWhen('when this host can connect')(problem, situation)
-        : retryWhenBack(problem, situation),
+    next: retryWhenReachable,
   },
   ROUTE_NOT_CONFIRMED: {
     meaning: "Another cluster may be answering at an HSM's address",
@@ -149,7 +156,7 @@ export const TARGET_ROWS: RotationRows<TargetProblem> = {
       const { network, where } = problem
       if (!network)
         return retryWhen("when you have checked this host's route to it")(problem, situation)
-      const source = `${where.region}/${where.clusterId}`
+      const source = showCluster(where)
       return [
         step(
           explainConfirming(network, where.clusterId),
@@ -174,10 +181,7 @@ export const TARGET_ROWS: RotationRows<TargetProblem> = {
         reason(detail),
       ]
     },
-    next: (problem, situation) =>
-      problem.wasTurnedAway
-        ? retryWhen('when this host can connect')(problem, situation)
-        : retryWhenBack(problem, situation),
+    next: retryWhenReachable,
   },
   HSM_BUSY: {
     meaning: 'An HSM stayed busy through all retries',
