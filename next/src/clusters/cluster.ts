@@ -1,0 +1,214 @@
+import { LockstepError } from '../common/errors.js'
+import { groupBy } from '../common/group-by.js'
+import {
+  type ClusterId,
+  type EniIp,
+  type HsmId,
+  isClusterId,
+  isRegionName,
+  type RegionName,
+  type Sha256,
+} from '../common/ids.js'
+
+/** An HSM as `DescribeClusters` reports it. */
+export interface Hsm {
+  readonly hsmId: HsmId
+  /** Differs from the cluster's type during a migration. */
+  readonly hsmType: string | null
+  /** IPv4. Both addresses are null until AWS has attached the network interface. */
+  readonly eniIp: EniIp | null
+  readonly eniIpV6: EniIp | null
+  readonly availabilityZone: string | null
+  /** AWS may add states. Only `ACTIVE` HSMs are used. */
+  readonly state: string
+}
+
+/** A cluster as `DescribeClusters` reports it, and the identity that listed it. */
+export interface Cluster {
+  readonly clusterId: ClusterId
+  readonly region: RegionName
+  /** Null for the default credentials. */
+  readonly profile: string | null
+  /** Further profiles that listed it. */
+  readonly otherProfiles?: readonly (string | null)[]
+  readonly roleArn?: string
+  readonly state: string
+  /** `hsm1.medium`, `hsm2m.medium`, or a type that AWS adds. */
+  readonly hsmType: string
+  /** Until when a migration to another HSM type can be rolled back. UTC, ISO 8601. */
+  readonly hsmTypeRollbackExpiration: string | null
+  /** `FIPS` or `NON_FIPS`; null for clusters from before June 2024. */
+  readonly mode: string | null
+  readonly sourceBackupId: string | null
+  /** SHA-256 of the cluster certificate in DER; null if it's missing or unreadable. */
+  readonly certificateFingerprint: Sha256 | null
+  /** PEM. */
+  readonly certificate?: string
+  /** The Availability Zones in which it can have HSMs: the keys of `SubnetMapping`, sorted. */
+  readonly zones?: readonly string[]
+  /** The group that AWS created for its HSMs, such as `sg-0123abcd`. */
+  readonly securityGroup?: string
+  /** Its tag `Name`, if that is one word that begins with a letter. Others may have written it. */
+  readonly nameTag?: string
+  /** `IPV4` or `DUALSTACK`. Older clusters have none. */
+  readonly networkType?: string
+  /** Sorted by ID. It has none that AWS has deleted, or is deleting. */
+  readonly hsms: readonly Hsm[]
+  /** The HSMs that AWS is deleting. Nothing needs them, but CloudHSM CLI may still find them. */
+  readonly leavingHsmIds?: readonly HsmId[]
+}
+
+/** The one rule for the deleted HSMs that AWS still lists: they aren't HSMs of the cluster. */
+export function withoutDeleted(listed: readonly Hsm[]): Pick<Cluster, 'hsms' | 'leavingHsmIds'> {
+  const leaving = listed.filter(({ state }) => state === 'DELETE_IN_PROGRESS')
+  return {
+    hsms: listed.filter((hsm) => !isDeleted(hsm)),
+    ...(leaving.length > 0 && { leavingHsmIds: leaving.map(({ hsmId }) => hsmId) }),
+  }
+}
+
+/**
+ * How an operator names a cluster: `cluster-id`, `region/cluster-id` or
+ * `profile:region/cluster-id`.
+ */
+export interface ClusterRef {
+  readonly clusterId: ClusterId
+  readonly region?: RegionName
+  readonly profile?: string
+}
+
+export function showClusterRef({ clusterId, region, profile }: ClusterRef): string {
+  return `${profile === undefined ? '' : `${profile}:`}${region === undefined ? '' : `${region}/`}${clusterId}`
+}
+
+/** Returns the Region of each cluster that names one, with repetitions. */
+export function namedRegions(refs: readonly Pick<ClusterRef, 'region'>[]): RegionName[] {
+  return refs.map(({ region }) => region).filter((region) => region !== undefined)
+}
+
+/** What it takes to find a cluster again. */
+export type ClusterLocation = Pick<Cluster, 'clusterId' | 'region' | 'profile'>
+
+export function refOf({ clusterId, region, profile }: ClusterLocation): ClusterRef {
+  return profile === null ? { clusterId, region } : { clusterId, region, profile }
+}
+
+const CLUSTER_REF = /^(?:(?:([^:/]+):)?([^:/]+)\/)?([^:/]+)$/
+
+/** Null if the text doesn't name a cluster. */
+export function readClusterRef(text: string): ClusterRef | null {
+  const [, profile, region, clusterId] = CLUSTER_REF.exec(text) ?? []
+  if (clusterId === undefined || !isClusterId(clusterId)) return null
+  if (region === undefined) return { clusterId }
+  if (!isRegionName(region)) return null
+  return profile === undefined ? { clusterId, region } : { clusterId, region, profile }
+}
+
+export function matchesRef(cluster: Cluster, ref: ClusterRef): boolean {
+  return (
+    cluster.clusterId === ref.clusterId &&
+    (ref.region === undefined || cluster.region === ref.region) &&
+    (ref.profile === undefined ||
+      cluster.profile === ref.profile ||
+      (cluster.otherProfiles ?? []).includes(ref.profile))
+  )
+}
+
+export function showCluster(cluster: Pick<Cluster, 'clusterId' | 'region'>): string {
+  return `${cluster.region}/${cluster.clusterId}`
+}
+
+/** A cluster or an HSM that is being deleted counts too, because it can't come back. */
+export function isDeleted({ state }: Pick<Cluster, 'state'>): boolean {
+  return state === 'DELETED' || state === 'DELETE_IN_PROGRESS'
+}
+
+/** Whether a cluster only lacks HSMs. AWS leaves it ACTIVE, and restores its next HSM from a backup. */
+export function isEmpty({ state, hsms }: Pick<Cluster, 'state' | 'hsms'>): boolean {
+  return state === 'ACTIVE' && hsms.length === 0
+}
+
+/** Sorts the cluster that wasn't created from a backup before its clones. */
+export function originalFirst(a: Cluster, b: Cluster): number {
+  return Number(a.sourceBackupId !== null) - Number(b.sourceBackupId !== null)
+}
+
+/** The address that lockstep knows an HSM by. A utility may connect to the other one. */
+export function addressOf({ eniIp, eniIpV6 }: Pick<Hsm, 'eniIp' | 'eniIpV6'>): EniIp | null {
+  return eniIp ?? eniIpV6
+}
+
+/** The IPv6 address, if the HSM has two addresses. */
+export function secondAddress({ eniIp, eniIpV6 }: Pick<Hsm, 'eniIp' | 'eniIpV6'>): {
+  readonly eniIpV6?: EniIp
+} {
+  return eniIp === null || eniIpV6 === null ? {} : { eniIpV6 }
+}
+
+/**
+ * IPv6 addresses have many spellings, so they're compared in the shortest. Other text is returned
+ * as it is.
+ */
+export function shortAddress(text: string): string {
+  const url = text.startsWith('[') ? `http://${text}` : `http://[${text}]`
+  return text.includes(':') && URL.canParse(url) ? new URL(url).hostname.slice(1, -1) : text
+}
+
+export interface HsmAddresses {
+  readonly eniIp: EniIp
+  /** Only if it has a second address. */
+  readonly eniIpV6?: EniIp
+}
+
+/** A client config may list an HSM by either of its addresses. */
+export function hasAddress({ eniIp, eniIpV6 }: HsmAddresses | Hsm, hostname: string): boolean {
+  return [eniIp, eniIpV6].includes(shortAddress(hostname) as EniIp)
+}
+
+/** An HSM that a utility can connect to. */
+export interface HsmEndpoint extends HsmAddresses {
+  readonly hsmId: HsmId
+}
+
+export function activeHsms(cluster: Cluster): readonly HsmEndpoint[] {
+  return cluster.hsms.flatMap((hsm) => {
+    const eniIp = addressOf(hsm)
+    return hsm.state === 'ACTIVE' && eniIp !== null
+      ? [{ hsmId: hsm.hsmId, eniIp, ...secondAddress(hsm) }]
+      : []
+  })
+}
+
+/**
+ * @throws {LockstepError} `CLUSTER_UNUSABLE`, which happens if the clusters' networks
+ *   overlap
+ */
+export function requireDistinctAddresses(clusters: readonly Cluster[]): void {
+  const hsms = clusters.flatMap((cluster) =>
+    activeHsms(cluster).map((hsm) => ({ ...hsm, cluster })),
+  )
+  for (const [address, sharing] of groupBy(hsms, (hsm) => hsm.eniIp)) {
+    if (sharing.length === 1) continue
+    const names = sharing.map(({ hsmId, cluster }) => `${hsmId} (${cluster.region})`)
+    throw new LockstepError(
+      'CLUSTER_UNUSABLE',
+      `${names.join(' and ')} share the address ${address}`,
+      {
+        hints: [
+          'One host can reach only one of them. Replace one HSM, so that it gets another address.',
+        ],
+      },
+    )
+  }
+}
+
+/** Returns the clusters other than this one that have an HSM at the address. */
+export function othersAt(
+  address: string,
+  clusterId: ClusterId,
+  all: readonly Cluster[],
+): Cluster[] {
+  return all.filter(
+    (other) => other.clusterId !== clusterId && other.hsms.some((hsm) => hasAddress(hsm, address)),
+  )
+}

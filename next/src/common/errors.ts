@@ -1,0 +1,134 @@
+/** The program's exit codes. */
+export const EXIT = {
+  done: 0,
+  bug: 1,
+  usage: 2,
+  nothingChanged: 3,
+  paused: 4,
+  inUse: 5,
+  doneWithIssues: 6,
+} as const
+
+/** Every error code with its meaning. There is one for each thing that a script would treat differently. */
+export const ERROR_CODES = {
+  USAGE: 'The command line is wrong, or a question needs a terminal.',
+  SETTINGS_INVALID: 'lockstep.yaml is missing, wrong or not trusted.',
+  PASSWORD_UNUSABLE: "A password can't be read from its source, or no HSM could have it.",
+  FILE_UNUSABLE: "A file or folder of this host can't be read or written.",
+  CLIENT_CONFIG_UNUSABLE: "A client config can't be parsed, or doesn't fit the clusters.",
+  AWS_SIGN_IN_FAILED: "There are no valid AWS credentials, or a role can't be assumed.",
+  AWS_DENIED: 'A permission is missing.',
+  AWS_UNREACHABLE: "A Region doesn't answer.",
+  AWS_FAILED: 'AWS answered with another error.',
+  CLUSTER_NOT_FOUND: "AWS doesn't list a cluster.",
+  CLUSTER_UNUSABLE: "A cluster or one of its HSMs isn't active, or two HSMs share an address.",
+  NOT_A_CLONE: "The clusters aren't clones of each other.",
+  UTILITY_FAILED: "AWS's utility is missing, too old, or printed something unknown.",
+  HSM_UNREACHABLE: "An HSM doesn't answer, or is busy.",
+  USER_NOT_FOUND: 'No cluster has the user.',
+  USER_NOT_ROTATABLE: "lockstep must not change this user's password.",
+  USER_LOGGED_IN: 'An application is logged in as the user to be changed.',
+  APPROVAL_NEEDED: "A cluster needs a quorum or the admin's MFA.",
+  ADMIN_REFUSED: "A cluster refused the admin's password.",
+  LOGIN_REFUSED: "A cluster refused a user's password.",
+  WRITE_FAILED: "An HSM didn't confirm a change, so its password isn't known.",
+  KEYS_MISSING: "The alternating user doesn't see all keys of the served one.",
+  SECRET_UNUSABLE: "A secret is missing, or can't be parsed or published to.",
+  STATE_UNUSABLE: "A Region's state is missing, damaged or can't be opened.",
+  PASSWORD_UNKNOWN: "The state doesn't have the password that the command needs.",
+  UNFINISHED_CHANGE: "An earlier change hasn't ended.",
+  IN_USE: 'Another run is working on the family.',
+  HOOK_FAILED: 'One of your shell commands failed.',
+  INTERRUPTED: 'A signal, a "no" or --pause-before stopped the command.',
+} as const
+
+/** Upper-case words that scripts can test, such as `CLUSTER_NOT_FOUND`. */
+export type ErrorCode = keyof typeof ERROR_CODES
+
+interface ErrorOptions {
+  readonly hints?: readonly string[]
+  readonly cause?: unknown
+}
+
+/**
+ * Every error that isn't a bug. Neither its message nor its hints may contain a password. The
+ * message's first line is a fragment without a full stop; sentences may follow on further lines.
+ */
+export class LockstepError extends Error {
+  override readonly name: string = 'LockstepError'
+  /** Each is one line: a sentence, or a whole command that begins with a lower-case letter. */
+  readonly hints: readonly string[]
+
+  constructor(
+    readonly code: ErrorCode,
+    message: string,
+    { hints = [], cause }: ErrorOptions = {},
+  ) {
+    super(message, { cause })
+    this.hints = hints
+  }
+
+  /** Returns the same error with further hints. */
+  withHints(...hints: string[]): LockstepError {
+    return new LockstepError(this.code, this.message, {
+      hints: [...this.hints, ...hints],
+      cause: this.cause,
+    })
+  }
+
+  toJSON(): Pick<LockstepError, 'code' | 'message' | 'hints'> {
+    return { code: this.code, message: this.message, hints: this.hints }
+  }
+}
+
+/** Tells whether a value is a `LockstepError` with one of these codes. */
+export function hasCode(error: unknown, ...codes: readonly ErrorCode[]): boolean {
+  return error instanceof LockstepError && codes.includes(error.code)
+}
+
+/** Returns the result, or the `LockstepError` in its place. It throws a bug again. */
+export async function orError<T>(work: Promise<T>): Promise<T | LockstepError> {
+  try {
+    return await work
+  } catch (error) {
+    if (error instanceof LockstepError) return error
+    throw error
+  }
+}
+
+/** @throws {LockstepError} `INTERRUPTED` if the signal has aborted */
+export function throwIfInterrupted(signal: AbortSignal): void {
+  if (signal.aborted) throw new LockstepError('INTERRUPTED', 'interrupted by a signal')
+}
+
+/** For a call whose error doesn't matter, or must not be shown. */
+export function tryOrNull<T>(call: () => T): T | null {
+  try {
+    return call()
+  } catch {
+    return null
+  }
+}
+
+/**
+ * JSON that is nested thousands of levels deep overflows the stack of whatever compares or writes
+ * it.
+ */
+const MAX_JSON_DEPTH = 64
+
+function isWithinDepth(json: unknown, depth: number): boolean {
+  return (
+    typeof json !== 'object' ||
+    json === null ||
+    (depth > 0 && Object.values(json).every((value) => isWithinDepth(value, depth - 1)))
+  )
+}
+
+/**
+ * Null if the text isn't JSON, or is nested too deeply. The parser's error is dropped because it
+ * quotes the text.
+ */
+export function parseJson(text: string): unknown {
+  const json: unknown = tryOrNull(() => JSON.parse(text))
+  return isWithinDepth(json, MAX_JSON_DEPTH) ? json : null
+}

@@ -1,0 +1,109 @@
+import { groupBy } from './group-by.js'
+import type { Branded } from './ids.js'
+import { counted } from './text.js'
+
+/** The utility's codes. Source: AWS CloudHSM User Guide, `manage-hsm-users-cmu`. */
+export type HsmUserType = 'CO' | 'CU' | 'AU' | 'PCO' | 'PRECO'
+
+/** Identifies a user across HSMs. Compare with `sameUser`. */
+export interface HsmUserRef {
+  readonly type: HsmUserType
+  readonly name: string
+}
+
+/** `CU:app_crypto`: how a user is written in every output. */
+export type UserKey = Branded<string, 'UserKey'>
+
+/** One row of a user listing. */
+export interface HsmUser extends HsmUserRef {
+  /** Assigned per HSM; null if the utility doesn't show it. */
+  readonly userId: number | null
+  readonly mofnPubKey: boolean
+  /** Consecutive failed logins on this HSM; null if the utility doesn't show them. */
+  readonly loginFailureCount: number | null
+  readonly mfa: boolean
+  /** Null if the utility shows a failure count instead. */
+  readonly locked: boolean | null
+  /**
+   * The attributes that differ between a cluster's HSMs, if the utility shows one row for all of
+   * them.
+   */
+  readonly inconsistent: readonly string[]
+}
+
+/** This is among a user's `inconsistent` attributes if one of them has an unknown value. */
+export const UNREADABLE = 'unreadable'
+
+export function userKey(user: HsmUserRef): UserKey {
+  return `${user.type}:${user.name}` as UserKey
+}
+
+/** `app_crypto` for `CU:app_crypto`. */
+export function userName(user: string): string {
+  return user.slice(user.indexOf(':') + 1)
+}
+
+/** HSM user names aren't case-sensitive. */
+export function sameName(a: string, b: string): boolean {
+  return a.toLowerCase() === b.toLowerCase()
+}
+
+export function sameUser(a: HsmUserRef, b: HsmUserRef): boolean {
+  return adminType(a.type) === adminType(b.type) && sameName(a.name, b.name)
+}
+
+export function findUser(users: readonly HsmUser[], ref: HsmUserRef): HsmUser | undefined {
+  return users.find((user) => sameUser(user, ref))
+}
+
+/**
+ * Indexes a listing that is searched for many users, since it has up to 1,024 rows.
+ * @returns a function that gives the rows of a name, which can be listed with two types
+ */
+export function indexByName(users: readonly HsmUser[]): (name: string) => readonly HsmUser[] {
+  const index = groupBy(users, (user) => user.name.toLowerCase())
+  return (name) => index.get(name.toLowerCase()) ?? []
+}
+
+/** Treats a PCO as a CO. */
+export function adminType(type: HsmUserType): HsmUserType {
+  return type === 'PCO' ? 'CO' : type
+}
+
+/** One or two users by name, and more by their number. */
+export function formatUsers(users: readonly string[]): string {
+  return users.length > 2 ? counted(users.length, 'user') : users.join(' and ')
+}
+
+/**
+ * CMU's types, and CloudHSM CLI's role of a crypto user. Its role `admin` isn't among them, because
+ * `admin:PASSWORD` would pass for a user.
+ */
+const TYPES: Readonly<Record<string, HsmUserType>> = {
+  CO: 'CO',
+  CU: 'CU',
+  AU: 'AU',
+  PCO: 'PCO',
+  PRECO: 'PRECO',
+  'crypto-user': 'CU',
+}
+
+/**
+ * Whether a text can name a user: at most 31 characters, `_` the only special one.
+ * Source: AWS CloudHSM User Guide, `createUser`.
+ */
+export function isUserName(text: string): boolean {
+  return /^\w{1,31}$/.test(text)
+}
+
+/** Reads `name`, which is a crypto user, `CU:name` or `crypto-user:name`. It returns null for any other text. */
+export function readUserRef(text: string): HsmUserRef | null {
+  const [, prefix = 'CU', name = text] = /^([^:]*):(.*)$/s.exec(text) ?? []
+  const type = Object.hasOwn(TYPES, prefix) ? TYPES[prefix] : undefined
+  return type !== undefined && isUserName(name) ? { type, name } : null
+}
+
+/** Tells whether AWS manages a user's password, so that lockstep must not change it. */
+export function isReserved({ type, name }: HsmUserRef): boolean {
+  return type === 'AU' || sameName(name, 'app_user') || sameName(name, 'kmsuser')
+}

@@ -1,0 +1,45 @@
+/** Keeps values of the same shape apart: an `HsmId` can't be passed as an `EniIp`. */
+export type Branded<T, Name extends string> = T & { readonly __brand: Name }
+
+/**
+ * `cluster-` and 11 to 16 characters of base 32 (no 0, 1, 8, 9). Source: CloudHSM v2 API model.
+ * Longer IDs are accepted because AWS has lengthened those of other services.
+ */
+export type ClusterId = Branded<string, 'ClusterId'>
+
+/** `hsm-…`. Changes whenever the service replaces an HSM. Source: CloudHSM v2 API model. */
+export type HsmId = Branded<string, 'HsmId'>
+
+/** The address of an HSM's network interface: IPv4, or IPv6 in its shortest form. */
+export type EniIp = Branded<string, 'EniIp'>
+
+/** AWS Region name, e.g. `eu-west-1`. */
+export type RegionName = Branded<string, 'RegionName'>
+
+/** SHA-256 in lower-case hexadecimal. */
+export type Sha256 = Branded<string, 'Sha256'>
+
+const CLUSTER_ID = /^cluster-([2-7a-zA-Z]{11,16}|[0-9a-zA-Z]{17,40})$/
+const HSM_ID = /^hsm-([2-7a-zA-Z]{11,16}|[0-9a-zA-Z]{17,40})$/
+const REGION = /^[a-z]{2,4}(-[a-z]+)+-\d+$/
+
+export function isClusterId(text: string): text is ClusterId {
+  return CLUSTER_ID.test(text)
+}
+
+export function isHsmId(text: string): text is HsmId {
+  return HSM_ID.test(text)
+}
+
+/** Checks the form only: the Region may not exist. */
+export function isRegionName(text: string): text is RegionName {
+  return REGION.test(text)
+}
+
+/**
+ * Whether a text is meant as a Region, a cluster, an HSM or a server ID, even if it's mistyped. Any
+ * other text isn't repeated, since it may be a misplaced password.
+ */
+export function looksLikePlace(text: string): boolean {
+  return isRegionName(text) || /^\d{1,3}$|(^|\/)(cluster|hsm)-\w*$/.test(text)
+}

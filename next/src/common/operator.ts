@@ -1,0 +1,49 @@
+import type { ClusterId, HsmId, RegionName } from './ids.js'
+import type { Secret } from './secret.js'
+
+/** All that lockstep's functions know of the person or job that runs them. */
+export interface Operator {
+  /** Once it aborts, waits end, and a change pauses after the current write. */
+  readonly signal: AbortSignal
+  /** It must neither throw nor block. */
+  report(event: RunEvent): void
+  /**
+   * Asks for a password, a passphrase or an MFA code without showing it.
+   * @throws {LockstepError} `USAGE` without a terminal, `INTERRUPTED` at Ctrl-C
+   */
+  askSecret(question: string, options?: { readonly twice?: boolean }): Promise<Secret>
+}
+
+/** The steps of a change, in their order. A run reports only those that it needs. */
+export type Step =
+  | 'prepare'
+  | 'before-change'
+  | 'source'
+  | 'canary'
+  | 'bake'
+  | 'rollout'
+  | 'publish'
+  | 'after-change'
+
+/** One user, such as `CU:app_crypto`, on the HSMs that one command reaches. */
+export interface UserOnHsms {
+  readonly user: string
+  readonly region: RegionName
+  readonly clusterId: ClusterId
+  readonly hsmIds: readonly HsmId[]
+}
+
+/** Something that has happened. It's plain JSON without passwords. Times are UTC, ISO 8601. */
+export type RunEvent =
+  /** A step that fails has no `step-ended`. A failover may repeat a hook's step. */
+  | { readonly type: 'step-started' | 'step-ended'; readonly step: Step }
+  /** The utility's command, such as `syncUser 6 1`, is being sent. */
+  | ({ readonly type: 'write'; readonly command: string } & UserOnHsms)
+  /** A login succeeded after a write. It's `accepted` if that write had failed. */
+  | ({ readonly type: 'verified' | 'accepted' } & UserOnHsms)
+  | ({ readonly type: 'refused' } & UserOnHsms)
+  | { readonly type: 'published'; readonly region: RegionName; readonly secret: string }
+  /** `what` completes "Waiting for …", and pairs the two events. */
+  | { readonly type: 'wait-started'; readonly what: string; readonly until: string }
+  | { readonly type: 'wait-ended'; readonly what: string }
+  | { readonly type: 'warning'; readonly message: string }

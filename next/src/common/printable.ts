@@ -1,0 +1,41 @@
+/** Control characters, invisible and bidirectional formatting characters, and lone surrogates. */
+const UNPRINTABLE = /[\p{Cc}\p{Cf}\p{Zl}\p{Zp}\p{Co}\p{Cs}]/gu
+const SHORT: Readonly<Record<string, string>> = { '\n': '\\n', '\r': '\\r', '\t': '\\t' }
+
+/**
+ * One line with escapes such as `\x1b`, so that text from AWS, an HSM or a file can't control the
+ * terminal.
+ */
+export function printable(text: string): string {
+  return text.replace(
+    UNPRINTABLE,
+    (character) => SHORT[character] ?? escaped(character.codePointAt(0) ?? 0),
+  )
+}
+
+/** Like `printable`, but keeps the line breaks. */
+export function printableLines(text: string): string {
+  return text.split('\n').map(printable).join('\n')
+}
+
+/**
+ * Indented JSON with a final newline, safe for a terminal. `JSON.stringify` alone escapes only the
+ * control characters below U+0020.
+ */
+export function formatJson(document: object): string {
+  const json = `${JSON.stringify(document, null, 2)}\n`
+  if (!/[^\n -~]/.test(json)) return json
+  return json.replace(UNPRINTABLE, (character) => (character < ' ' ? character : utf16(character)))
+}
+
+function escaped(code: number): string {
+  if (code <= 0xff) return `\\x${code.toString(16).padStart(2, '0')}`
+  return code <= 0xffff ? `\\u${code.toString(16).padStart(4, '0')}` : `\\u{${code.toString(16)}}`
+}
+
+function utf16(character: string): string {
+  return character
+    .split('')
+    .map((unit) => `\\u${unit.charCodeAt(0).toString(16).padStart(4, '0')}`)
+    .join('')
+}

@@ -1,0 +1,35 @@
+import { inspect } from 'node:util'
+
+const SHOWN = '[secret]'
+
+/**
+ * A password that can't be printed by accident: text, JSON and `util.inspect` all show `[secret]`.
+ */
+export class Secret {
+  readonly #value: string
+
+  constructor(value: string) {
+    this.#value = value
+  }
+
+  /** Call this only to write the password to a prompt, one child's environment, or a store. */
+  reveal(): string {
+    return this.#value
+  }
+
+  equals(other: Secret): boolean {
+    return this.#value === other.#value
+  }
+
+  toString(): string {
+    return SHOWN
+  }
+
+  toJSON(): string {
+    return SHOWN
+  }
+
+  [inspect.custom](): string {
+    return SHOWN
+  }
+}

@@ -1,0 +1,97 @@
+import type { Aws, Place } from '../aws/aws.js'
+import type { UtilityName } from '../clusters/choose-utility.js'
+import type { Cluster } from '../clusters/cluster.js'
+import type { Clock } from '../common/clock.js'
+import type { HsmUserRef } from '../common/hsm-user.js'
+import type { ClusterId, RegionName } from '../common/ids.js'
+import type { Operator } from '../common/operator.js'
+import type { Secret } from '../common/secret.js'
+import type { HsmClient } from '../hsm/hsm-client.js'
+import type { StateBackend } from '../state/backend.js'
+
+/** Where a password comes from. `value` is what follows the colon. A file's path is absolute. */
+export interface PasswordSource {
+  readonly kind: 'prompt' | 'env' | 'file' | 'command' | 'secretsmanager'
+  readonly value: string
+}
+
+/** A cluster that lockstep.yaml names, with the family's settings where it has none of its own. */
+export interface Member extends Place {
+  readonly clusterId: ClusterId
+  readonly role: 'source' | 'destination' | 'cold'
+  readonly admin: HsmUserRef
+  readonly adminPassword: PasswordSource
+}
+
+/** The shell commands that stop and start applications. */
+export type HookName = 'before-change' | 'after-change'
+
+/** One family of lockstep.yaml, with its defaults applied, `{family}` replaced and paths absolute. */
+export interface FamilySettings {
+  readonly name: string
+  /** The source comes first, then the destinations, then the cold clusters. */
+  readonly members: readonly [Member, ...Member[]]
+  /** The members' Regions in their order, then the Regions that have only backups. */
+  readonly regions: readonly RegionName[]
+  /** None is reserved or an acting admin. With `alternate` there are two. */
+  readonly users: readonly [HsmUserRef, ...HsmUserRef[]]
+  readonly alternate: boolean
+  /** `value` is the secret's name, or the folder. */
+  readonly state: { readonly kind: 'secretsmanager' | 'file'; readonly value: string }
+  readonly stateKey: PasswordSource
+  /** It has `{user}` if several users rotate together, and never with `alternate`. */
+  readonly secret?: string | undefined
+  readonly hooks: Readonly<Record<HookName, string | undefined>>
+  readonly everyMs?: number | undefined
+  readonly bakeTimeMs: number
+  readonly waitForLogoutMs: number
+  readonly responseTimeoutMs?: number | undefined
+  readonly searchRegions?: readonly RegionName[] | undefined
+  readonly utility?: UtilityName | undefined
+  readonly utilityPath?: string | undefined
+  readonly clientConfig?: string | undefined
+}
+
+/** What a hook is run for. It becomes the `LOCKSTEP_` variables. */
+export interface HookScope {
+  readonly regions: readonly RegionName[]
+  readonly users: readonly HsmUserRef[]
+  readonly generation: string
+}
+
+/** A family with all that one run needs. Opening it does no I/O. The methods throw `LockstepError`. */
+export interface OpenFamily {
+  readonly settings: FamilySettings
+  readonly operator: Operator
+  readonly aws: Aws
+  readonly clock: Clock
+  /** Returns the identity for a Region's state and secrets, which is that of its first cluster. */
+  placeOf(region: RegionName): Place
+  /** Returns the same back end for a Region each time. */
+  stateOf(region: RegionName): StateBackend
+  /**
+   * Asks AWS anew for the family's clusters in a Region, in the order of `members`.
+   * @throws {LockstepError} `CLUSTER_NOT_FOUND` also for a deleted one
+   */
+  listClusters(region: RegionName): Promise<readonly Cluster[]>
+  /** Opens the utility that fits these clusters. A missing program is reported by the first session. */
+  openClient(clusters: readonly Cluster[]): Promise<HsmClient>
+  /**
+   * Reads a password that an HSM could have. A new one is asked for twice, and has stricter rules.
+   * @param options.label names it in prompts and errors, for example `the new password of CU:app`
+   * @param options.region is where the name of a secret is looked up
+   */
+  readPassword(
+    source: PasswordSource,
+    options: { readonly label: string; readonly region: RegionName; readonly isNew?: boolean },
+  ): Promise<Secret>
+  /** Reads the password of a cluster's admin. Clusters that share a source share one read or prompt. */
+  readAdminPassword(member: Member): Promise<Secret>
+  /**
+   * Runs a hook that the settings have, and waits for it without a time limit.
+   * @throws {LockstepError} `HOOK_FAILED`
+   */
+  runHook(name: HookName, scope: HookScope): Promise<void>
+  /** Writes a command to paste, such as `lockstep repair payments --retry`, with `--file` if it's needed. */
+  commandLine(command: string, ...flags: string[]): string
+}

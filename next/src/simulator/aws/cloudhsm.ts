@@ -1,0 +1,174 @@
+import type { FleetBackup, FleetCluster } from '../fleet/fleet.js'
+import { deriveHexId } from '../fleet/ids.js'
+import { type AwsCall, AwsError, partitionOf } from './call.js'
+import { applyFilters, invalidRequest, paginate } from './filters-and-pages.js'
+
+// Source: the service model of the CloudHSM v2 API, 2017-04-28. Undefined fields aren't sent.
+
+/** A cluster as AWS reports it now. */
+export interface ReportedCluster extends Omit<FleetCluster, 'hsms'> {
+  /** Seconds since 1970. */
+  readonly hsmTypeRollbackExpiration: number | null
+  readonly hsms: readonly ReportedHsm[]
+}
+
+/** An HSM as AWS reports it now. */
+export interface ReportedHsm {
+  readonly hsmId: string
+  readonly zone: string
+  readonly ipv4: string | null
+  readonly ipv6: string | null
+  readonly hsmType: string
+  readonly state: string
+}
+
+/** A backup as AWS reports it now. */
+export interface ReportedBackup extends FleetBackup {
+  readonly state: 'CREATE_IN_PROGRESS' | 'READY' | 'PENDING_DELETION'
+}
+
+export interface CloudHsmState {
+  clusters(): readonly ReportedCluster[]
+  backups(): readonly ReportedBackup[]
+}
+
+const CLUSTER_ID = /^cluster-[2-7a-zA-Z]{11,16}$/
+const BACKUP_ID = /^backup-[2-7a-zA-Z]{11,16}$/
+const STATE = /^[A-Z_]+$/
+
+type Owner = Pick<AwsCall, 'account' | 'region'>
+
+/** Keeps the resources of the caller's account and Region. */
+export const ownedBy = <T extends Owner>(caller: Owner, resources: readonly T[]): T[] =>
+  resources.filter(({ account, region }) => account === caller.account && region === caller.region)
+
+const describeClusters = (state: CloudHsmState, call: AwsCall): object => {
+  const clusters = applyFilters(ownedBy(call, state.clusters()), call, {
+    clusterIds: [CLUSTER_ID, ({ clusterId }) => clusterId],
+    vpcIds: [/^vpc-[0-9a-fA-F]+$/, vpcOf],
+    states: [STATE, (cluster) => cluster.state],
+  })
+  const { page, NextToken } = paginate(clusters, call, 'clusters', 25)
+  return { Clusters: page.map(toClusterRecord), NextToken }
+}
+
+/** Lists the caller's own backups or, with `Shared`, those that other accounts share with it. */
+const describeBackups = (state: CloudHsmState, call: AwsCall): object => {
+  const shared = call.input['Shared'] === true
+  const order = call.input['SortAscending'] === true ? 1 : -1
+  const visible = shared
+    ? state
+        .backups()
+        .filter(
+          ({ region, sharedWith }) => region === call.region && sharedWith.includes(call.account),
+        )
+    : ownedBy(call, state.backups())
+  const backups = applyFilters(visible, call, {
+    backupIds: [BACKUP_ID, ({ backupId }) => backupId],
+    sourceBackupIds: [BACKUP_ID, ({ copy }) => copy?.backupId],
+    clusterIds: [CLUSTER_ID, ({ clusterId }) => clusterId],
+    states: [STATE, (backup) => backup.state],
+    neverExpires: [/^(true|false)$/, () => 'false'],
+  }).sort((a, b) => (a.createdAt - b.createdAt) * order)
+  const { page, NextToken } = paginate(backups, call, ['backups', shared, order], 50)
+  return { Backups: page.map(toBackupRecord), NextToken }
+}
+
+const listTags = (state: CloudHsmState, call: AwsCall): object => {
+  const id = String(call.input['ResourceId'])
+  if (!CLUSTER_ID.test(id) && !BACKUP_ID.test(id)) throw invalidRequest(`Invalid ResourceId: ${id}`)
+  const cluster = ownedBy(call, state.clusters()).find(({ clusterId }) => clusterId === id)
+  const backup = ownedBy(call, state.backups()).find(({ backupId }) => backupId === id)
+  if (!cluster && !backup)
+    throw new AwsError('CloudHsmResourceNotFoundException', `Resource ${id} was not found`)
+  const { page, NextToken } = paginate(toTagList(cluster?.tags ?? {}), call, ['tags', id], 100)
+  return { TagList: page, NextToken }
+}
+
+export const CLOUDHSM: Readonly<Record<string, typeof listTags>> = {
+  DescribeClusters: describeClusters,
+  DescribeBackups: describeBackups,
+  ListTags: listTags,
+}
+
+/**
+ * `ListRegions` of AWS Account Management. Only the Regions with a cluster of the caller count as
+ * enabled.
+ */
+export const listRegions = (state: CloudHsmState, caller: Owner): object => {
+  const regions = state
+    .clusters()
+    .flatMap(({ account, region }) => (account === caller.account ? region : []))
+  return {
+    Regions: [...new Set(regions)].map((RegionName) => ({
+      RegionName,
+      RegionOptStatus: 'ENABLED',
+    })),
+  }
+}
+
+const vpcOf = ({ account, region }: Owner): string => deriveHexId('vpc', account, region)
+
+const toTagList = (tags: FleetCluster['tags']) =>
+  Object.entries(tags).map(([Key, Value]) => ({ Key, Value }))
+
+/** An account has one subnet in each Availability Zone. */
+export const subnetOf = (account: string, zone: string): string =>
+  deriveHexId('subnet', account, zone)
+
+/** Returns the API's `Hsm`. */
+export const toHsmRecord = (
+  { account, clusterId }: Pick<FleetCluster, 'account' | 'clusterId'>,
+  { zone, ipv4, ipv6, hsmId, hsmType, state }: ReportedHsm,
+) => ({
+  AvailabilityZone: zone,
+  ClusterId: clusterId,
+  SubnetId: subnetOf(account, zone),
+  EniId: deriveHexId('eni', clusterId, ipv4 ?? ipv6 ?? ''),
+  EniIp: ipv4 ?? undefined,
+  EniIpV6: ipv6 ?? undefined,
+  HsmId: hsmId,
+  HsmType: hsmType,
+  State: state,
+})
+
+/** Returns the API's `Cluster`. */
+export const toClusterRecord = (cluster: ReportedCluster): object => {
+  const { account, clusterId, zones } = cluster
+  return {
+    BackupPolicy: 'DEFAULT',
+    BackupRetentionPolicy: { Type: 'DAYS', Value: '90' },
+    ClusterId: clusterId,
+    CreateTimestamp: cluster.createdAt,
+    HsmType: cluster.hsmType,
+    HsmTypeRollbackExpiration: cluster.hsmTypeRollbackExpiration ?? undefined,
+    ...(cluster.mode !== null && { Mode: cluster.mode, NetworkType: cluster.networkType }),
+    Hsms: cluster.hsms.map((hsm) => toHsmRecord(cluster, hsm)),
+    SecurityGroup: deriveHexId('sg', clusterId),
+    SourceBackupId: cluster.sourceBackupId ?? undefined,
+    State: cluster.state,
+    SubnetMapping: Object.fromEntries(zones.map((zone) => [zone, subnetOf(account, zone)])),
+    VpcId: vpcOf(cluster),
+    Certificates: { ClusterCertificate: cluster.certificate ?? undefined },
+    TagList: toTagList(cluster.tags),
+  }
+}
+
+/** Returns the API's `Backup`. */
+export const toBackupRecord = (backup: ReportedBackup) => ({
+  BackupId: backup.backupId,
+  BackupArn: `arn:${partitionOf(backup.region)}:cloudhsm:${backup.region}:${backup.account}:backup/${backup.backupId}`,
+  BackupState: backup.state,
+  ClusterId: backup.clusterId,
+  CreateTimestamp: backup.createdAt,
+  ...(backup.copy && {
+    CopyTimestamp: backup.copy.copiedAt,
+    SourceRegion: backup.copy.region,
+    SourceBackup: backup.copy.backupId,
+    SourceCluster: backup.clusterId,
+  }),
+  NeverExpires: false,
+  TagList: [],
+  HsmType: backup.hsmType,
+  Mode: backup.mode ?? undefined,
+})

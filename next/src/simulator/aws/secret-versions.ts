@@ -1,0 +1,160 @@
+import { AwsError } from './call.js'
+
+export const CURRENT = 'AWSCURRENT'
+export const PENDING = 'AWSPENDING'
+const PREVIOUS = 'AWSPREVIOUS'
+
+// Source: AWS Secrets Manager User Guide, "Quotas".
+export const MAX_LABELS = 20
+const MAX_VERSIONS = 100
+const KEPT_SECONDS = 24 * 60 * 60
+
+export const invalidParameter = (message: string): AwsError =>
+  new AwsError('InvalidParameterException', message)
+export const invalidRequest = (message: string): AwsError =>
+  new AwsError('InvalidRequestException', message)
+export const notFound = (what: string): AwsError =>
+  new AwsError('ResourceNotFoundException', `Secrets Manager can't find the specified ${what}`)
+const overLimit = (what: string): AwsError =>
+  new AwsError('LimitExceededException', `A secret has at most ${what}.`)
+
+/** A binary value is in base64. */
+export type Value = { readonly SecretString: string } | { readonly SecretBinary: string }
+
+export interface Version {
+  readonly versionId: string
+  /** Null until the function of AWS's own rotation has written it. */
+  readonly value: Value | null
+  /** Seconds since 1970. */
+  readonly createdAt: number
+}
+
+/** The versions of one secret, and their staging labels. */
+export class SecretVersions {
+  #versions = new Map<string, Version>()
+  /** The version ID of each label. */
+  #labels = new Map<string, string>()
+
+  /** @param overQuota what happens to a version for which no old one can be deleted */
+  constructor(private readonly overQuota: 'keep' | 'refuse') {}
+
+  /** The oldest first. */
+  get all(): readonly Version[] {
+    return [...this.#versions.values()]
+  }
+
+  /** Versions without a label are deprecated and aren't listed. */
+  get labelsByVersion(): Readonly<Record<string, readonly string[]>> {
+    const result: Record<string, string[]> = {}
+    for (const [label, versionId] of this.#labels)
+      result[versionId] = [...(result[versionId] ?? []), label]
+    return result
+  }
+
+  holderOf(label: string): string | undefined {
+    return this.#labels.get(label)
+  }
+
+  copy(): SecretVersions {
+    const copy = new SecretVersions(this.overQuota)
+    copy.#versions = new Map(this.#versions)
+    copy.#labels = new Map(this.#labels)
+    return copy
+  }
+
+  /** A copy without the versions that have no label. */
+  labeled(): SecretVersions {
+    const copy = this.copy()
+    const { labelsByVersion } = this
+    for (const { versionId } of this.all)
+      if (!labelsByVersion[versionId]) copy.#versions.delete(versionId)
+    return copy
+  }
+
+  /**
+   * Repeating a version with the same value does nothing. The first value always gets AWSCURRENT.
+   * Source: AWS Secrets Manager API, `PutSecretValue`.
+   */
+  put(version: Version, labels: readonly string[]): void {
+    const { versionId, value } = version
+    const existing = this.#versions.get(versionId)
+    if (existing?.value) {
+      if (JSON.stringify(existing.value) === JSON.stringify(value)) return
+      const message = `A resource with the ID you requested already exists: version ${versionId} has another value.`
+      throw new AwsError('ResourceExistsException', message)
+    }
+    const current = this.#labels.get(CURRENT)
+    if (existing === undefined) this.#makeRoom(version.createdAt)
+    this.#attach(current === undefined && value !== null ? [...labels, CURRENT] : labels, versionId)
+    this.#versions.set(versionId, version)
+    // Source: recordings of emulator projects. AWS takes it for the end of a rotation.
+    if (labels.includes(CURRENT) && this.#labels.get(PENDING) === current)
+      this.#labels.delete(PENDING)
+  }
+
+  /** If both the ID and the label are given, they must name the same version. */
+  get(versionId: string | null, label: string | null): Version {
+    const labeled = this.#labels.get(label ?? CURRENT)
+    const version = this.#versions.get(versionId ?? labeled ?? '')
+    const wanted =
+      versionId === null ? `staging label: ${label ?? CURRENT}` : `VersionId: ${versionId}`
+    if (!version?.value) throw notFound(`secret value for ${wanted}`)
+    if (label !== null && labeled !== version.versionId)
+      throw invalidRequest(`${wanted} doesn't have ${label}.`)
+    return version
+  }
+
+  /**
+   * Moves or removes a label. The caller must name the version that has it. AWSCURRENT can't be
+   * removed.
+   * Source: AWS Secrets Manager API, `UpdateSecretVersionStage`.
+   */
+  move(label: string, from: string | null, to: string | null): void {
+    const labeled = this.#labels.get(label)
+    for (const id of [from, to])
+      if (id !== null && !this.#versions.has(id)) throw notFound(`version ${id}.`)
+    if (from !== null && from !== labeled) {
+      const message = `Staging label ${label} is not attached to version ${from}, which RemoveFromVersionId names.`
+      throw invalidParameter(message)
+    }
+    if (to === null) {
+      if (from === null)
+        throw invalidParameter('Neither RemoveFromVersionId nor MoveToVersionId is given.')
+      if (label === CURRENT) {
+        throw invalidParameter(
+          `Staging label ${CURRENT} can be moved to another version, not removed.`,
+        )
+      }
+      this.#labels.delete(label)
+      return
+    }
+    if (labeled && labeled !== to && from === null) {
+      const message = `RemoveFromVersionId can't be empty: staging label ${label} is attached to version ${labeled}.`
+      throw invalidParameter(message)
+    }
+    this.#attach([label], to)
+  }
+
+  #attach(labels: readonly string[], versionId: string): void {
+    const after = new Map(this.#labels)
+    for (const label of labels) {
+      const before = after.get(label)
+      if (label === CURRENT && before && before !== versionId) after.set(PREVIOUS, before)
+      after.set(label, versionId)
+    }
+    if (after.size > MAX_LABELS) throw overLimit(`${MAX_LABELS} staging labels`)
+    this.#labels = after
+  }
+
+  /** AWS deletes only versions that have no label and are older than a day. */
+  #makeRoom(now: number): void {
+    const { labelsByVersion } = this
+    for (const { versionId, createdAt } of this.all) {
+      if (this.#versions.size < MAX_VERSIONS) return
+      if (!labelsByVersion[versionId] && now - createdAt >= KEPT_SECONDS)
+        this.#versions.delete(versionId)
+    }
+    if (this.#versions.size >= MAX_VERSIONS && this.overQuota === 'refuse')
+      throw overLimit(`${MAX_VERSIONS} versions`)
+  }
+}

@@ -1,0 +1,43 @@
+import { randomUUID } from 'node:crypto'
+import { type AwsCall, optional, validationError } from './call.js'
+import { CURRENT, invalidParameter, MAX_LABELS, type Value } from './secret-versions.js'
+
+// The fields of a call to Secrets Manager. Source of the limits: its API reference.
+
+const MAX_VALUE_LENGTH = 65_536
+
+export const valueIn = (call: AwsCall): Value | null => {
+  const [SecretString, SecretBinary] = [
+    optional(call, 'SecretString'),
+    optional(call, 'SecretBinary'),
+  ]
+  if (SecretBinary !== null && SecretString !== null)
+    throw invalidParameter('A version is text or binary, not both.')
+  if (SecretBinary !== null) return { SecretBinary }
+  if (SecretString === null) return null
+  if (SecretString.length <= MAX_VALUE_LENGTH) return { SecretString }
+  throw validationError('secretString', `at most ${MAX_VALUE_LENGTH} characters`)
+}
+
+export const versionStages = ({ input }: AwsCall): readonly string[] => {
+  const labels = input['VersionStages'] ?? [CURRENT]
+  const isList = Array.isArray(labels) && labels.every((label) => typeof label === 'string')
+  if (isList && labels.length > 0 && labels.length <= MAX_LABELS) return labels
+  throw validationError('versionStages', `1 to ${MAX_LABELS} labels`)
+}
+
+/** The token becomes the version ID. */
+export const requestToken = (call: AwsCall): string => {
+  const token = optional(call, 'ClientRequestToken') ?? randomUUID()
+  if (!/^.{32,64}$/.test(token)) throw validationError('clientRequestToken', '32 to 64 characters')
+  return token
+}
+
+export const regionsToRemove = ({ input }: AwsCall): readonly string[] =>
+  [input['RemoveReplicaRegions'] ?? []].flat().map(String)
+
+export const replicasToAdd = ({ input }: AwsCall) =>
+  [input['AddReplicaRegions'] ?? []].flat().map((item) => {
+    const { Region, KmsKeyId } = item as Record<string, unknown>
+    return { region: String(Region), kmsKeyId: KmsKeyId?.toString() }
+  })

@@ -1,0 +1,225 @@
+import { type AwsCall, optional, required, validationError } from './call.js'
+import type { AwsFaults } from './faults.js'
+import {
+  CURRENT,
+  invalidParameter,
+  invalidRequest,
+  PENDING,
+  type Value,
+} from './secret-versions.js'
+import type { Secret, Secrets } from './secrets.js'
+import {
+  regionsToRemove,
+  replicasToAdd,
+  requestToken,
+  valueIn,
+  versionStages,
+} from './secrets-input.js'
+
+// Source: AWS Secrets Manager API. Undefined fields aren't sent.
+
+interface State {
+  readonly secrets: Secrets
+  readonly awsFaults: AwsFaults
+}
+
+type Operation = (state: State, call: AwsCall) => object
+
+const DAY_SECONDS = 24 * 60 * 60
+
+export const SECRETS_MANAGER: Readonly<Record<string, Operation>> = {
+  CreateSecret: (state, call) => {
+    const name = optional(call, 'Name') ?? ''
+    if (!/^[\w/+=.@-]{1,512}$/.test(name))
+      throw validationError('name', 'letters, digits and /_+=.@-')
+    const value = valueIn(call)
+    const secret = state.secrets.create(call, name)
+    return {
+      ...update(state, call, secret, value),
+      ReplicationStatus: replicate(state, call, secret),
+    }
+  },
+
+  UpdateSecret: (state, call) => update(state, call, writable(state, call), valueIn(call)),
+
+  DescribeSecret: (state, call) => {
+    const secret = named(state, call)
+    const { labelsByVersion } = state.secrets.visible(secret)
+    const VersionIdsToStages = Object.keys(labelsByVersion).length > 0 ? labelsByVersion : undefined
+    return { ...detailsOf(secret), VersionIdsToStages, ReplicationStatus: replicationOf(secret) }
+  },
+
+  ListSecrets: ({ secrets }, call) => ({
+    SecretList: secrets.list(call).flatMap((secret) => (secret.deletedAt ? [] : detailsOf(secret))),
+  }),
+
+  ListSecretVersionIds: (state, call) => {
+    const secret = named(state, call)
+    const { all, labelsByVersion } = state.secrets.visible(secret)
+    const Versions = all
+      .filter(({ versionId }) => call.input['IncludeDeprecated'] || labelsByVersion[versionId])
+      .map(({ versionId: id, createdAt }) => ({
+        VersionId: id,
+        VersionStages: labelsByVersion[id],
+        CreatedDate: createdAt,
+      }))
+    return { ...namesOf(secret), Versions }
+  },
+
+  GetSecretValue: (state, call) => {
+    const secret = readable(state, call)
+    const versions = state.secrets.visible(secret)
+    const { value, versionId, createdAt } = versions.get(
+      optional(call, 'VersionId'),
+      optional(call, 'VersionStage'),
+    )
+    return { ...versionOf(secret, versionId, versions), ...value, CreatedDate: createdAt }
+  },
+
+  PutSecretValue: (state, call) => {
+    const secret = writable(state, call)
+    const value = valueIn(call)
+    if (value === null)
+      throw invalidParameter('You must provide either SecretString or SecretBinary.')
+    return versionOf(secret, put(state, call, secret, value, versionStages(call)))
+  },
+
+  UpdateSecretVersionStage: (state, call) => {
+    const secret = writable(state, call)
+    const [from, to] = [optional(call, 'RemoveFromVersionId'), optional(call, 'MoveToVersionId')]
+    const label = required(call, 'VersionStage')
+    state.secrets.write(secret, 'move', (versions) => versions.move(label, from, to))
+    return namesOf(secret)
+  },
+
+  DeleteSecret: (state, call) => {
+    const secret = primary(named(state, call))
+    if (secret.replicas.size > 0)
+      throw invalidParameter("You can't delete a secret that still has replicas.")
+    const { ForceDeleteWithoutRecovery: atOnce, RecoveryWindowInDays: days = 30 } = call.input
+    if (Number(days) < 7 || Number(days) > 30)
+      throw invalidParameter('RecoveryWindowInDays must be from 7 to 30.')
+    secret.deletedAt = now(state)
+    if (atOnce) state.secrets.remove(secret)
+    return {
+      ...namesOf(secret),
+      DeletionDate: secret.deletedAt + (atOnce ? 0 : Number(days) * DAY_SECONDS),
+    }
+  },
+
+  RestoreSecret: (state, call) => {
+    const secret = named(state, call)
+    secret.deletedAt = undefined
+    return namesOf(secret)
+  },
+
+  /** No function runs, so the pending version stays without a value. */
+  RotateSecret: (state, call) => {
+    const secret = writable(state, call)
+    const pending = secret.versions.holderOf(PENDING)
+    if (pending !== undefined && pending !== secret.versions.holderOf(CURRENT)) {
+      throw invalidRequest("A previous rotation isn't complete.")
+    }
+    secret.rotationEnabled = true
+    if (call.input['RotateImmediately'] === false) return namesOf(secret)
+    return { ...namesOf(secret), VersionId: put(state, call, secret, null, [PENDING]) }
+  },
+
+  CancelRotateSecret: (state, call) => {
+    const secret = writable(state, call)
+    secret.rotationEnabled = false
+    return namesOf(secret)
+  },
+
+  ReplicateSecretToRegions: (state, call) => {
+    const secret = writable(state, call)
+    return { ARN: secret.arn, ReplicationStatus: replicate(state, call, secret) }
+  },
+
+  RemoveRegionsFromReplication: (state, call) => {
+    const secret = writable(state, call)
+    state.secrets.removeRegions(secret, regionsToRemove(call))
+    return { ARN: secret.arn, ReplicationStatus: replicationOf(secret) }
+  },
+
+  StopReplicationToReplica: (state, call) => {
+    const secret = named(state, call)
+    state.secrets.promote(secret)
+    return { ARN: secret.arn }
+  },
+}
+
+const now = ({ awsFaults }: State): number => awsFaults.now() / 1000
+
+const named = ({ secrets }: State, call: AwsCall): Secret =>
+  secrets.get(call, required(call, 'SecretId'))
+
+const readable = (state: State, call: AwsCall): Secret => {
+  const secret = named(state, call)
+  if (secret.deletedAt === undefined) return secret
+  throw invalidRequest(
+    "You can't perform this operation on the secret because it was marked for deletion.",
+  )
+}
+
+const primary = (secret: Secret): Secret => {
+  if (secret.primary === null) return secret
+  throw invalidParameter('Operation not permitted on a replica secret.')
+}
+
+const writable = (state: State, call: AwsCall): Secret => primary(readable(state, call))
+
+/** @returns the ID of the version */
+const put = (
+  state: State,
+  call: AwsCall,
+  secret: Secret,
+  value: Value | null,
+  labels: readonly string[],
+): string => {
+  const versionId = requestToken(call)
+  const version = { versionId, value, createdAt: now(state) }
+  state.secrets.write(secret, 'put', (versions) => versions.put(version, labels))
+  return versionId
+}
+
+const update = (state: State, call: AwsCall, secret: Secret, value: Value | null) => {
+  secret.kmsKeyId = optional(call, 'KmsKeyId') ?? secret.kmsKeyId
+  return {
+    ...namesOf(secret),
+    VersionId: value === null ? undefined : put(state, call, secret, value, [CURRENT]),
+  }
+}
+
+const replicate = ({ secrets }: State, call: AwsCall, secret: Secret) => {
+  const overwrites = call.input['ForceOverwriteReplicaSecret'] === true
+  secrets.replicate(secret, replicasToAdd(call), overwrites)
+  return replicationOf(secret)
+}
+
+const namesOf = ({ arn, name }: Secret) => ({ ARN: arn, Name: name })
+
+const versionOf = (secret: Secret, VersionId: string, versions = secret.versions) => ({
+  ...namesOf(secret),
+  VersionId,
+  VersionStages: versions.labelsByVersion[VersionId] ?? [],
+})
+
+const detailsOf = (secret: Secret) => ({
+  ...namesOf(secret),
+  KmsKeyId: secret.kmsKeyId,
+  RotationEnabled: secret.rotationEnabled,
+  CreatedDate: secret.createdAt,
+  DeletedDate: secret.deletedAt,
+  PrimaryRegion: secret.replicas.size > 0 ? secret.region : secret.primary?.region,
+})
+
+const replicationOf = ({ replicas }: Secret) => {
+  const all = [...replicas].map(([Region, { kmsKeyId, replication, failure }]) => ({
+    Region,
+    KmsKeyId: kmsKeyId,
+    Status: replication.status,
+    StatusMessage: failure,
+  }))
+  return all.length > 0 ? all : undefined
+}

@@ -1,0 +1,329 @@
+import type { NewReplica } from '../fleet/fleet.js'
+import { deriveId } from '../fleet/ids.js'
+import type { Switches } from '../switches.js'
+import { type AwsCall, AwsError, partitionOf } from './call.js'
+import { Replication } from './replication.js'
+import { invalidParameter, invalidRequest, notFound, SecretVersions } from './secret-versions.js'
+import { Timeline } from './timeline.js'
+
+type Owner = Pick<AwsCall, 'account' | 'region'>
+
+const DEFAULT_KEY = 'alias/aws/secretsmanager'
+
+/** One secret in one Region. */
+export interface Secret extends Owner {
+  readonly name: string
+  readonly arn: string
+  versions: SecretVersions
+  /** What stale reads still return, the oldest first. Times are milliseconds since 1970. */
+  outdated: readonly { readonly versions: SecretVersions; readonly replacedAt: number }[]
+  /** Null unless it's a replica. */
+  primary: Secret | null
+  /** By Region. */
+  replicas: Map<string, Replica>
+  /** Seconds since 1970. */
+  readonly createdAt: number
+  /** Seconds since 1970. */
+  deletedAt?: number | undefined
+  /** Its Region was removed from replication, and AWS hasn't deleted it yet. */
+  isBeingRemoved: boolean
+  rotationEnabled: boolean
+  kmsKeyId?: string | undefined
+}
+
+/** A Region that a primary lists. */
+export interface Replica {
+  /** Null unless it was created. It may have been promoted since. */
+  secret: Secret | null
+  /** Why it couldn't be created. */
+  failure?: string
+  readonly kmsKeyId: string
+  readonly replication: Replication
+}
+
+/** The faults that make something take time. */
+export type SecretDelay = 'replica-lag' | 'stale-reads'
+
+/** The secrets of all accounts and Regions, in memory. */
+export class Secrets {
+  #all: Secret[] = []
+  readonly #timeline: Timeline
+  /** A Region of null means every Region. */
+  #delays: { readonly kind: SecretDelay; readonly region: string | null; readonly ms: number }[] =
+    []
+
+  constructor(
+    private readonly switches: Switches,
+    private readonly now = Date.now,
+  ) {
+    this.#timeline = new Timeline(now)
+  }
+
+  /** @returns a function that restores the current secrets, with their replicas in sync */
+  snapshot(): () => void {
+    const saved = this.#all.map((secret) => ({ secret, ...secret, replicas: [...secret.replicas] }))
+    return () => {
+      this.#timeline.clear()
+      this.#all = saved.map(({ secret }) => secret)
+      for (const { secret, versions, primary, replicas } of saved) {
+        secret.versions = versions
+        secret.primary = primary
+        secret.replicas = new Map(replicas)
+        secret.isBeingRemoved = false
+      }
+      this.restartReplicas(null)
+      for (const secret of this.#all) secret.outdated = []
+    }
+  }
+
+  list({ account, region }: Owner): readonly Secret[] {
+    this.#timeline.advance()
+    return this.#all.filter((secret) => secret.account === account && secret.region === region)
+  }
+
+  /** A replica has the ARN of its primary, except for the Region. */
+  create({ account, region }: Owner, name: string, primary: Secret | null = null): Secret {
+    const existing = this.#find({ account, region }, name)
+    if (existing?.deletedAt)
+      throw invalidRequest(`The secret ${name} is already scheduled for deletion.`)
+    if (existing) {
+      throw new AwsError(
+        'ResourceExistsException',
+        `The operation failed because the secret ${name} already exists.`,
+      )
+    }
+    const suffix = suffixOf(primary?.arn ?? deriveId('secret', account, region, name))
+    const secret = {
+      account,
+      region,
+      name,
+      arn: `arn:${partitionOf(region)}:secretsmanager:${region}:${account}:secret:${name}-${suffix}`,
+      versions: new SecretVersions(this.switches.secretVersionsOverQuota),
+      outdated: [],
+      primary,
+      replicas: new Map(),
+      createdAt: this.now() / 1000,
+      isBeingRemoved: false,
+      rotationEnabled: false,
+    }
+    this.#all.push(secret)
+    return secret
+  }
+
+  /** @param id a name, an ARN, or an ARN without its random suffix */
+  get(owner: Owner, id: string): Secret {
+    const secret = this.#find(owner, id)
+    if (!secret) throw notFound('secret.')
+    this.#deliver(secret.primary ?? secret)
+    return secret
+  }
+
+  /** The versions that a read returns, which may be outdated. */
+  visible(secret: Secret): SecretVersions {
+    return this.#stillVisible(secret)[0]?.versions ?? secret.versions
+  }
+
+  /** Changes the versions of a primary, and sends them to its replicas. */
+  write(secret: Secret, kind: 'put' | 'move', change: (versions: SecretVersions) => void): void {
+    const versions = secret.versions.copy()
+    change(versions)
+    this.#replace(secret, versions, this.now())
+    for (const [region, { replication }] of secret.replicas) {
+      // Moves that wait for a lost Region don't leave its replica stuck.
+      const isCut = this.#timeline.isAnyLost([region])
+      replication.send({ kind: isCut ? 'put' : kind, versions, sentAt: this.now() })
+    }
+    this.#deliver(secret)
+  }
+
+  remove(secret: Secret | null | undefined): void {
+    this.#all = this.#all.filter((other) => other !== secret)
+  }
+
+  /** Lists the Regions at once. If a replica can't be created, its status turns `Failed` later. */
+  replicate(primary: Secret, replicas: readonly NewReplica[], overwrites: boolean): void {
+    for (const { region } of replicas) this.#checkCanAdd(primary, region)
+    for (const { region, kmsKeyId = DEFAULT_KEY } of replicas) {
+      const replication = new Replication(this.switches.quickLabelMoveMs)
+      replication.stop('InProgress')
+      const replica = { secret: null, kmsKeyId, replication }
+      primary.replicas.set(region, replica)
+      this.#whileListed(primary, region, 0, () =>
+        this.#createReplica(primary, region, replica, overwrites),
+      )
+    }
+  }
+
+  /** The primary stops listing the Regions at once. Their secrets are deleted later. */
+  removeRegions(primary: Secret, regions: readonly string[]): void {
+    const { removeUnlistedRegion, removalDeletesPromoted, removalMs } = this.switches
+    const unlisted = regions.find((region) => !primary.replicas.has(region))
+    if (unlisted !== undefined && removeUnlistedRegion === 'refuse')
+      throw invalidParameter(`The secret isn't replicated to ${unlisted}.`)
+    const isDeleted = (copy: Secret) => copy.primary === primary || removalDeletesPromoted
+    for (const region of regions) {
+      const copy = primary.replicas.get(region)?.secret
+      primary.replicas.delete(region)
+      if (!copy || !isDeleted(copy)) continue
+      copy.isBeingRemoved = true
+      this.#timeline.after(removalMs, [region], () => {
+        copy.isBeingRemoved = false
+        if (isDeleted(copy)) this.remove(copy)
+      })
+    }
+  }
+
+  /** From now on, the two secrets drift apart. The old primary learns of it late, or never. */
+  promote(secret: Secret): void {
+    const { primary, region } = secret
+    if (primary === null)
+      throw invalidParameter("Only a replica can be promoted, in the replica's Region.")
+    secret.primary = null
+    const replica = primary.replicas.get(region)
+    if (replica?.secret !== secret) return
+    replica.replication.stop(replica.replication.status)
+    const { promotedListedAfterOutage, promotedListedMs } = this.switches
+    if (promotedListedAfterOutage && this.#timeline.isAnyLost([primary.region])) return
+    this.#whileListed(primary, region, promotedListedMs, () => primary.replicas.delete(region))
+  }
+
+  /** Nothing is replicated from or to a lost Region. It catches up when it's back. */
+  setLost(region: string, isLost: boolean): void {
+    this.#timeline.advance()
+    for (const secret of this.#all) this.#deliver(secret)
+    this.#timeline.setLost(region, isLost)
+  }
+
+  /** Turns a delay on, or off with 0 ms. A Region of null means every Region. */
+  setDelay(kind: SecretDelay, region: string | null, ms: number): void {
+    for (const secret of this.#all) this.#deliver(secret)
+    const others = this.#delays.filter(
+      (delay) => delay.kind !== kind || (region !== null && delay.region !== region),
+    )
+    this.#delays = [{ kind, region, ms }, ...others]
+  }
+
+  /**
+   * The replicas that exist there keep what they have, and get nothing more.
+   * @returns how many there are
+   */
+  stopReplicas(region: string | null, status: string): number {
+    for (const secret of this.#all) this.#deliver(secret)
+    const replicas = this.#replicasIn(region)
+    for (const { replication } of replicas) replication.stop(status)
+    return replicas.length
+  }
+
+  /** The replicas there catch up at once. */
+  restartReplicas(region: string | null): void {
+    for (const { secret, replication } of this.#replicasIn(region)) {
+      if (!secret?.primary) continue
+      replication.restart()
+      this.#arrive(secret, secret.primary.versions, this.now())
+    }
+  }
+
+  #checkCanAdd(primary: Secret, region: string): void {
+    if (region === primary.region)
+      throw invalidParameter("A replica can't be in the Region of its primary.")
+    const listed = primary.replicas.get(region)
+    const wasPromoted = listed?.secret?.primary === null
+    if (listed && !(wasPromoted && this.switches.addListedRegion === 'accept'))
+      throw invalidParameter(`The secret is already replicated to ${region}.`)
+  }
+
+  /** Creates a replica, after overwriting the secret that has its name. */
+  #createReplica(primary: Secret, region: string, replica: Replica, overwrites: boolean): void {
+    const owner = { account: primary.account, region }
+    const existing = this.#find(owner, primary.name)
+    const findObstacle = () => {
+      const other = this.#find(owner, primary.name)
+      if (other === undefined) return null
+      return overwrites
+        ? obstacleToOverwrite(other, primary, this.switches)
+        : `A secret with this name already exists in ${region}.`
+    }
+    const obstacle = findObstacle()
+    if (obstacle === null && this.switches.overwriteLeavesGap) this.remove(existing)
+    this.#whileListed(primary, region, existing ? this.switches.overwriteMs : 0, (at) => {
+      const failure = obstacle ?? findObstacle()
+      if (failure !== null) {
+        replica.failure = failure
+        replica.replication.stop('Failed')
+        return
+      }
+      this.remove(this.#find(owner, primary.name))
+      replica.secret = this.create(owner, primary.name, primary)
+      replica.secret.kmsKeyId = replica.kmsKeyId
+      replica.replication.restart()
+      replica.replication.send({ kind: 'put', versions: primary.versions, sentAt: at })
+      this.#deliver(primary)
+    })
+  }
+
+  /** Runs a step later, unless the Region is removed from the primary's list first. */
+  #whileListed(primary: Secret, region: string, ms: number, step: (at: number) => void): void {
+    const replica = primary.replicas.get(region)
+    this.#timeline.after(ms, [primary.region, region], (at) => {
+      if (primary.replicas.get(region) === replica) step(at)
+    })
+  }
+
+  #replicasIn(region: string | null): readonly Replica[] {
+    this.#timeline.advance()
+    return this.#all
+      .flatMap(({ replicas }) => [...replicas.values()])
+      .filter(({ secret }) => secret !== null && (region ?? secret.region) === secret.region)
+  }
+
+  #deliver(primary: Secret): void {
+    for (const [region, { secret, replication }] of primary.replicas) {
+      if (secret === null || this.#timeline.isAnyLost([primary.region, region])) continue
+      const lagMs = this.#delayMs('replica-lag', region)
+      for (const { versions, sentAt } of replication.take(this.now() - lagMs))
+        this.#arrive(secret, versions, sentAt + lagMs)
+    }
+  }
+
+  #arrive(replica: Secret, versions: SecretVersions, at: number): void {
+    this.#replace(replica, this.switches.replicasHaveUnlabeled ? versions : versions.labeled(), at)
+  }
+
+  #replace(secret: Secret, versions: SecretVersions, replacedAt: number): void {
+    secret.outdated = [...secret.outdated, { versions: secret.versions, replacedAt }]
+    secret.outdated = this.#stillVisible(secret)
+    secret.versions = versions
+  }
+
+  #stillVisible({ outdated, region }: Secret): Secret['outdated'] {
+    const since = this.now() - this.#delayMs('stale-reads', region)
+    return outdated.filter(({ replacedAt }) => replacedAt > since)
+  }
+
+  #delayMs(kind: SecretDelay, region: string): number {
+    const matching = this.#delays.filter((delay) => delay.kind === kind)
+    return matching.find((delay) => (delay.region ?? region) === region)?.ms ?? 0
+  }
+
+  #find(owner: Owner, id: string): Secret | undefined {
+    return this.list(owner).find(({ arn, name }) => [name, arn, arn.slice(0, -7)].includes(id))
+  }
+}
+
+const suffixOf = (arn: string): string => arn.slice(-6)
+
+/** Says why `ForceOverwriteReplicaSecret` fails, or returns null if it works. */
+const obstacleToOverwrite = (other: Secret, primary: Secret, switches: Switches): string | null => {
+  const { name, region } = other
+  const hasSameSuffix = suffixOf(other.arn) === suffixOf(primary.arn)
+  if (other.isBeingRemoved) return `The secret ${name} in ${region} is being deleted.`
+  if (other.primary !== null) {
+    if (hasSameSuffix && switches.overwritesOthersReplica) return null
+    return `The secret ${name} is currently replicated to ${region} with a different arn.`
+  }
+  if (other.replicas.size > 0 && !switches.overwritesPrimary)
+    return `The secret ${name} in ${region} still has replicas.`
+  if (hasSameSuffix && !switches.overwritesPromoted)
+    return `A secret with this ARN already exists in ${region}.`
+  return null
+}

@@ -1,0 +1,146 @@
+import { existsSync, readdirSync } from 'node:fs'
+import { join, resolve } from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
+import {
+  isRunning,
+  notRunning,
+  requestCheck,
+  requestShell,
+  requestState,
+} from '../control-client.js'
+import { SimulatorError, suggestNames, usageError } from '../errors.js'
+import { parseUser } from '../faults/options.js'
+import { packageRoot, shellQuote } from '../files.js'
+import { type Fleet, FleetError } from '../fleet/fleet.js'
+import { BOOLEAN, formatTable, parseFlags, print, readPassword, required, TEXT } from './io.js'
+
+// Each command returns its exit code.
+
+/**
+ * Runs a fleet until SIGTERM, SIGINT or SIGHUP. With `--ends-with-stdin`, it can't outlive its
+ * parent.
+ */
+export const start = async (args: readonly string[]): Promise<number> => {
+  const { values } = parseFlags(args, { fleet: TEXT, 'ends-with-stdin': BOOLEAN })
+  const dir = resolve(required(values.dir, 'dir'))
+  const fleet = await loadFleet(findFleet(values.fleet ?? 'two-regions'))
+  const { runSimulator } = await import('../run-simulator.js')
+  const stopped = new Promise((stop) => {
+    for (const signal of ['SIGTERM', 'SIGINT', 'SIGHUP']) process.once(signal, stop)
+    if (values['ends-with-stdin']) process.stdin.on('end', stop).on('error', stop).resume()
+  })
+  const running = await runSimulator(fleet, dir)
+  try {
+    await print(JSON.stringify(running.ready))
+    await stopped
+  } finally {
+    await running.stop()
+  }
+  // An open standard input would keep the process alive.
+  process.stdin.destroy()
+  return 0
+}
+
+/** Returns the path of the sample with this name. Anything else is a path already. */
+const findFleet = (name: string): string => {
+  const folder = join(packageRoot(), 'fixtures/fleets')
+  const samples = readdirSync(folder).flatMap((file) => /^(.+)\.yaml$/.exec(file)?.[1] ?? [])
+  if (samples.includes(name)) return join(folder, `${name}.yaml`)
+  if (/[./]/.test(name) || existsSync(name)) return name
+  const message = `no file or sample is named ${name}. The samples are ${samples.join(', ')}`
+  throw new SimulatorError('FLEET_INVALID', message, [], 2)
+}
+
+const loadFleet = async (path: string): Promise<Fleet> => {
+  // Imported here, so that the other commands start without the YAML parser.
+  const { readFleet } = await import('../fleet/read-fleet.js')
+  try {
+    return readFleet(path)
+  } catch (error) {
+    throw error instanceof FleetError
+      ? new SimulatorError('FLEET_INVALID', `${path}: ${error.message}`, [], 2)
+      : error
+  }
+}
+
+const WAIT_TIMEOUT_MS = 30_000
+/** These would override the simulator's credentials, or name a lock table that it doesn't have. */
+const UNSET_VARIABLES = ['AWS_PROFILE', 'AWS_SESSION_TOKEN', 'LOCKSTEP_LOCK']
+
+const posix = {
+  set: (name: string, value: string) => `export ${name}=${shellQuote(value)}`,
+  unset: (name: string) => `unset ${name}`,
+  prependPath: (folder: string) => `export PATH=${shellQuote(folder)}:"$PATH"`,
+}
+const fishQuote = (word: string): string => `'${word.replace(/[\\']/g, '\\$&')}'`
+const fish: typeof posix = {
+  set: (name, value) => `set -gx ${name} ${fishQuote(value)}`,
+  unset: (name) => `set -e ${name}`,
+  prependPath: (folder) => `set -gx PATH ${fishQuote(folder)} $PATH`,
+}
+const SHELLS = new Map(Object.entries({ sh: posix, bash: posix, zsh: posix, fish }))
+
+export const env = async (args: readonly string[]): Promise<number> => {
+  const { values } = parseFlags(args, { host: TEXT, shell: TEXT, wait: BOOLEAN })
+  const dir = resolve(required(values.dir, 'dir'))
+  const shellName = values.shell ?? 'sh'
+  const shell = SHELLS.get(shellName)
+  if (!shell)
+    throw usageError(`unknown shell "${shellName}"`, ...suggestNames(shellName, [...SHELLS.keys()]))
+  const deadline = Date.now() + WAIT_TIMEOUT_MS
+  while (!(await isRunning(dir))) {
+    if (!values.wait || Date.now() >= deadline) throw notRunning(dir)
+    await sleep(100)
+  }
+  const { variables, folder } = await requestShell(dir, values.host ?? null)
+  const lines = [
+    ...UNSET_VARIABLES.map(shell.unset),
+    ...Object.entries(variables).map(([name, value]) => shell.set(name, value)),
+    shell.prependPath(folder),
+  ]
+  await print(values.json ? JSON.stringify({ env: variables }) : lines.join('\n'))
+  return 0
+}
+
+export const state = async (args: readonly string[]): Promise<number> => {
+  const { values } = parseFlags(args, { counters: BOOLEAN })
+  const result = await requestState(required(values.dir, 'dir'), values.counters)
+  if (values.json) {
+    await print(JSON.stringify(result))
+    return 0
+  }
+  const sections = result.hsms.map(({ clusterId, eniIp, hsmId, region, users }) => {
+    const rows = users.map(({ id, type, name, failures, locked, sessions }) => [
+      id,
+      `${type}:${name}`,
+      locked ? `${failures} (locked)` : failures,
+      sessions,
+    ])
+    const table = formatTable(['ID', 'USER', 'FAILED LOGINS', 'SESSIONS'], rows)
+    return `${region}  ${clusterId}  ${hsmId}  ${eniIp}\n${table.replace(/^/gm, '  ')}`
+  })
+  const messages = result.messages?.map(({ to, subject }) => [to, subject])
+  if (messages) sections.push(formatTable(['SNS TOPIC', 'SUBJECT'], messages))
+  await print(sections.join('\n\n'))
+  return 0
+}
+
+export const check = async (args: readonly string[]): Promise<number> => {
+  const { values } = parseFlags(args, { user: TEXT, password: TEXT })
+  const dir = required(values.dir, 'dir')
+  const user = parseUser(required(values.user, 'user'))
+  const { hsms } = await requestCheck(
+    dir,
+    user,
+    readPassword(required(values.password, 'password')),
+  )
+  const rows = hsms.map(({ clusterId, hsmId, match }) => [
+    clusterId,
+    hsmId,
+    match === null ? 'no such user' : match ? 'yes' : 'no',
+  ])
+  await print(
+    values.json ? JSON.stringify({ hsms }) : formatTable(['CLUSTER', 'HSM', 'MATCH'], rows),
+  )
+  return hsms.every(({ match }) => match) ? 0 : 6
+}

@@ -1,0 +1,86 @@
+import { requestFault } from '../control-client.js'
+import { didYouMean, usageError } from '../errors.js'
+import {
+  FAULTS,
+  type FaultDefinition,
+  type FaultName,
+  type FaultRequest,
+  isFaultName,
+} from '../faults/catalog.js'
+import { FAULT_FLAGS, type FaultFlag, type FaultOptions } from '../faults/options.js'
+import { BOOLEAN, parseFlags, print, readPassword, required } from './io.js'
+
+const LIST = { type: 'string', multiple: true } as const
+const SCOPE_FLAGS = {
+  hsm: ['hsm', 'cluster', 'region'],
+  cluster: ['cluster', 'region'],
+  region: ['region'],
+  aws: ['region'],
+  secrets: ['region'],
+}
+const SEE_HELP = 'See all faults and their flags:\n  lockstep-sim fault --help'
+
+export const fault = async (args: readonly string[]): Promise<number> => {
+  const { dir, json, request } = parseFault(args)
+  const report = await requestFault(required(dir, 'dir'), request)
+  await print(
+    json
+      ? JSON.stringify(report)
+      : [report.kind, report.off ? 'off' : 'on', ...report.hsms].join(' '),
+  )
+  return 0
+}
+
+/** Checks which flags are present. The running simulator checks their values. */
+export const parseFault = (args: readonly string[]) => {
+  const flags = { hsm: LIST, cluster: LIST, region: LIST, off: BOOLEAN, ...FAULT_FLAGS }
+  const { positionals, values } = parseFlags(args, flags, true)
+  const [kind, extra] = positionals
+  if (kind === undefined) throw usageError('missing fault name', SEE_HELP)
+  if (!isFaultName(kind))
+    throw usageError(`unknown fault "${kind}"`, ...didYouMean(kind, Object.keys(FAULTS)), SEE_HELP)
+  if (extra !== undefined) throw usageError(`unexpected argument "${extra}"`, SEE_HELP)
+  const { dir, hsm = [], cluster = [], region = [], json = false, off = false, ...options } = values
+  checkScope(kind, { hsm, cluster, region }, off)
+  checkOptions(kind, options, off)
+  if (options.password !== undefined) options.password = readPassword(options.password)
+  const request: FaultRequest = {
+    kind,
+    off,
+    hsms: hsm,
+    clusters: cluster,
+    regions: region,
+    options,
+  }
+  return { dir, json, request }
+}
+
+const checkScope = (
+  kind: FaultName,
+  values: Readonly<Record<string, readonly string[]>>,
+  off: boolean,
+): void => {
+  const { scope, target }: FaultDefinition = FAULTS[kind]
+  const given = Object.keys(values).filter((flag) => values[flag]?.length)
+  const allowed = scope === 'global' ? [] : SCOPE_FLAGS[target]
+  const unsupported = given.find((flag) => !allowed.includes(flag))
+  if (unsupported) throw usageError(`fault ${kind} doesn't accept --${unsupported}`, SEE_HELP)
+  if (scope === 'required' && !off && given.length === 0) {
+    throw usageError(
+      `fault ${kind} needs ${allowed.map((flag) => `--${flag}`).join(' or ')}`,
+      SEE_HELP,
+    )
+  }
+}
+
+const checkOptions = (kind: FaultName, options: FaultOptions, off: boolean): void => {
+  const { required = [], optional = [] }: FaultDefinition = FAULTS[kind]
+  const unsupported = (Object.keys(options) as FaultFlag[]).find(
+    (flag) => ![...required, ...optional].includes(flag),
+  )
+  if (unsupported) throw usageError(`fault ${kind} doesn't accept --${unsupported}`, SEE_HELP)
+  const missing = required.find((flag) => options[flag] === undefined)
+  // Of the required flags, --off needs only --user and --host.
+  if (missing && (!off || missing === 'user' || missing === 'host'))
+    throw usageError(`fault ${kind} needs --${missing}`, SEE_HELP)
+}

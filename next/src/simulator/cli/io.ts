@@ -1,0 +1,95 @@
+import { execFileSync } from 'node:child_process'
+import { type ParseArgsConfig, parseArgs } from 'node:util'
+import { SimulatorError, usageError } from '../errors.js'
+import { readText } from '../files.js'
+
+export const TEXT = { type: 'string' } as const
+export const BOOLEAN = { type: 'boolean' } as const
+
+const SEE_HELP = 'See all commands and flags:\n  lockstep-sim --help'
+
+/** Adds `--dir` and `--json`, which every command has. */
+export const parseFlags = <T extends NonNullable<ParseArgsConfig['options']>>(
+  args: readonly string[],
+  flags: T,
+  allowPositionals = false,
+) => {
+  try {
+    return parseArgs({
+      args: [...args],
+      options: { dir: TEXT, json: BOOLEAN, ...flags },
+      allowPositionals,
+    })
+  } catch (error) {
+    const [firstSentence = ''] = (error as Error).message.split(/\.\s/)
+    throw usageError(
+      firstSentence.replace(/^Option/, 'flag').replace('Unknown option', 'unknown flag'),
+      SEE_HELP,
+    )
+  }
+}
+
+export const required = (value: string | undefined, flag: string): string => {
+  if (!value) throw usageError(`missing flag --${flag}`, SEE_HELP)
+  return value
+}
+
+/**
+ * Reads the SECRET of `--password`. Errors never repeat a literal value or a command: it may be the
+ * password.
+ */
+export const readPassword = (secret: string): string => {
+  const [, kind, source = ''] = /^(env|file|command):(.+)$/s.exec(secret) ?? []
+  if (kind === undefined) {
+    throw usageError(
+      "--password doesn't accept the password itself",
+      'Use env:NAME, file:PATH or command:CMD.',
+    )
+  }
+  if (kind === 'env') {
+    const value = process.env[source]
+    if (value === undefined)
+      throw usageError(`environment variable ${source} of --password isn't set`)
+    return value
+  }
+  try {
+    const text =
+      kind === 'file'
+        ? readText(source)
+        : execFileSync('/bin/sh', ['-c', source], {
+            encoding: 'utf8',
+            stdio: ['ignore', 'pipe', 'inherit'],
+          })
+    return text.replace(/\r?\n$/, '')
+  } catch {
+    throw usageError(
+      kind === 'file' ? `can't read ${source} for --password` : 'the command of --password failed',
+    )
+  }
+}
+
+/** Writes to standard output. A closed pipe isn't an error. */
+export const print = async (text: string): Promise<void> => {
+  const error = await new Promise<NodeJS.ErrnoException | null | undefined>((resolve) =>
+    process.stdout.write(`${text}\n`, resolve),
+  )
+  if (!error || error.code === 'EPIPE') return
+  throw new SimulatorError(
+    'OUTPUT_UNWRITABLE',
+    `can't write to standard output: ${error.message}`,
+    [],
+    1,
+  )
+}
+
+export const formatTable = (
+  header: readonly string[],
+  rows: readonly (readonly (string | number)[])[],
+): string => {
+  const lines = [header, ...rows.map((row) => row.map(String))]
+  const widths = header.map((_, column) =>
+    lines.reduce((max, line) => Math.max(max, line[column]?.length ?? 0), 0),
+  )
+  const pad = (cell: string, column: number): string => cell.padEnd(widths[column] ?? 0)
+  return lines.map((line) => line.map(pad).join('  ').trimEnd()).join('\n')
+}

@@ -1,0 +1,29 @@
+import { suggestNames, toSimulatorError, usageError } from '../errors.js'
+import { check, env, start, state } from './commands.js'
+import { fault } from './fault.js'
+import { faultHelp, HELP } from './help.js'
+import { print } from './io.js'
+
+const COMMANDS = new Map(Object.entries({ start, env, state, check, fault }))
+
+/** The program `lockstep-sim`. @returns its exit code */
+export const main = async (argv: readonly string[]): Promise<number> => {
+  const [name, ...args] = argv
+  try {
+    if (name === undefined || name === 'help' || argv.includes('--help') || argv.includes('-h')) {
+      await print((name === 'help' ? args[0] : name) === 'fault' ? faultHelp() : HELP)
+      return name === undefined ? 2 : 0
+    }
+    const command = COMMANDS.get(name)
+    if (!command)
+      throw usageError(`unknown command "${name}"`, ...suggestNames(name, [...COMMANDS.keys()]))
+    return await command(args)
+  } catch (error) {
+    const { code, exitCode, message, suggestions } = toSimulatorError(error)
+    if (argv.includes('--json'))
+      process.stdout.write(`${JSON.stringify({ error: { code, message, suggestions } })}\n`)
+    else
+      process.stderr.write(`${[`Error: ${message}`, ...suggestions, `Code: ${code}`].join('\n')}\n`)
+    return exitCode
+  }
+}

@@ -1,0 +1,173 @@
+import { randomInt } from 'node:crypto'
+import { CLIENT_PORT, type Hello, type HsmRequest } from '../hsm/protocol.js'
+import { type HsmReply, refused, STATUS } from '../hsm/status.js'
+import type { UserType } from '../hsm/user.js'
+import type { Host } from '../utility/host.js'
+import { type HsmAddress, HsmConnection } from '../utility/hsm-connection.js'
+import type { ConfiguredCluster, Settings } from './config.js'
+import { CommandFailed, fatal } from './errors.js'
+import { checkNotBusy, LOST, refusalsIn } from './replies.js'
+import { ASSUMED, TEXTS } from './texts.js'
+
+/** The user types that each role can mean, the usual one first. */
+export const ROLE_TYPES = { admin: ['CO', 'PCO', 'PRECO'], 'crypto-user': ['CU'] } as const
+export type Role = keyof typeof ROLE_TYPES
+
+export const isRole = (text: string | undefined): text is Role =>
+  Object.hasOwn(ROLE_TYPES, text ?? '')
+
+export interface Login {
+  readonly role: Role
+  readonly username: string
+  readonly password: string
+  /** For MFA: one for each HSM, in base64. */
+  readonly signatures?: readonly string[] | undefined
+}
+
+const UNKNOWN_USER_CODES: readonly number[] = [STATUS.noSuchUser.code, STATUS.unknownUser.code]
+
+/** The connections to the HSMs of one cluster, and the user that is logged in. */
+export class ClusterConnection {
+  user: Pick<Login, 'username' | 'role'> | null = null
+  /** Connections on which a request failed. They stay lost until the program restarts. */
+  readonly #lost = new Set<HsmConnection>()
+
+  private constructor(
+    private readonly hsms: readonly HsmConnection[],
+    private readonly settings: Settings,
+    private readonly allowsOneHsm: boolean,
+  ) {}
+
+  /** Connects to the configured HSMs, and then to those that they report. @throws {PlainOutput} */
+  static async open(
+    host: Host,
+    { servers, allowsOneHsm, hasClientCertificate }: ConfiguredCluster,
+    settings: Settings,
+  ): Promise<ClusterConnection> {
+    const connect = async (address: HsmAddress): Promise<HsmConnection[]> => {
+      const hsm = await HsmConnection.open(
+        host,
+        address,
+        settings.cliTimeoutMs,
+        settings.hostAddress,
+      )
+      if (typeof hsm !== 'string') {
+        const isRejected = hsm.hello.enforcesMtls && !hasClientCertificate
+        if (!hsm.hello.limited && !isRejected) return [hsm]
+        hsm.close()
+        if (isRejected) throw fatal(TEXTS.disconnected)
+      }
+      if (settings.cliUnreachable === 'fail') throw fatal(TEXTS.cannotConnect)
+      return []
+    }
+    const configured = (await Promise.all(servers.map(connect))).flat()
+    const peers = new Set(
+      settings.cliDiscovery ? configured.flatMap(({ hello }) => hello.peers) : [],
+    )
+    for (const { hostname } of servers) peers.delete(hostname)
+    const discovered = await Promise.all(
+      [...peers].map((hostname) => connect({ hostname, port: CLIENT_PORT })),
+    )
+    // The config may list an HSM at its other address.
+    const isKnown = ({ hello }: HsmConnection) =>
+      configured.some((hsm) => hsm.hello.hsmId === hello.hsmId)
+    for (const hsm of discovered.flat().filter(isKnown)) hsm.close()
+    const added = discovered.flat().filter((hsm) => !isKnown(hsm))
+    if (configured.length === 0) throw fatal(TEXTS.cannotConnect)
+    return new ClusterConnection([...configured, ...added], settings, allowsOneHsm)
+  }
+
+  get hellos(): readonly Hello[] {
+    const includesLost = this.settings.cliLostInHsmInfo === 'listed'
+    return this.hsms.filter((hsm) => includesLost || !this.#lost.has(hsm)).map(({ hello }) => hello)
+  }
+
+  /**
+   * The key availability check. Source: AWS CloudHSM User Guide,
+   * `troubleshoot-key-availability-check`.
+   * @throws {CommandFailed}
+   */
+  checkKeyAvailability(): void {
+    if (this.hsms.length < 2 && !this.allowsOneHsm) throw new CommandFailed(TEXTS.keyNotAvailable)
+  }
+
+  /** Sends to every HSM at once. A lost connection or a timeout becomes a refusal. */
+  send<T = object>(request: HsmRequest): Promise<HsmReply<T>[]> {
+    return Promise.all(this.hsms.map((hsm) => this.#sendTo<T>(hsm, request)))
+  }
+
+  async sendToFirst<T>(request: HsmRequest): Promise<HsmReply<T>> {
+    const [hsm] = this.hsms
+    return hsm ? this.#sendTo<T>(hsm, request) : refused(LOST)
+  }
+
+  /** Like `send`, but tries each type of the role until an HSM knows the user. */
+  sendForRole(
+    role: Role,
+    request: (type: UserType, hsmIndex: number) => HsmRequest,
+    hsms = this.hsms,
+  ): Promise<HsmReply[]> {
+    return Promise.all(
+      hsms.map(async (hsm) => {
+        let first: HsmReply | undefined
+        for (const type of ROLE_TYPES[role]) {
+          const reply = await this.#sendTo<object>(hsm, request(type, this.hsms.indexOf(hsm)))
+          if (reply.ok || !UNKNOWN_USER_CODES.includes(reply.status.code)) return reply
+          first ??= reply
+        }
+        return first ?? refused(STATUS.noSuchUser)
+      }),
+    )
+  }
+
+  /**
+   * Logs in to every HSM at once. @throws {CommandFailed} after logging out of the HSMs that
+   * accepted
+   */
+  async logIn({ password, role, username: name, signatures }: Login): Promise<void> {
+    if (this.user) throw new CommandFailed(ASSUMED.alreadyLoggedIn)
+    const replies = await this.#sendLogin(role, (type, index) => {
+      return { op: 'login', type, name, password, signature: signatures?.[index] }
+    })
+    const refusals = refusalsIn(replies)
+    const someAccepted = refusals.length < replies.length
+    if (
+      refusals.length === 0 ||
+      (someAccepted && this.settings.cliLoginRefusedByOne === 'success')
+    ) {
+      this.user = { username: name.toLowerCase(), role }
+      return
+    }
+    const allHave = (code: number): boolean => refusals.every((refusal) => refusal.code === code)
+    if (someAccepted) await this.send({ op: 'logout' })
+    else if (allHave(LOST.code)) throw fatal(TEXTS.disconnected)
+    if (allHave(STATUS.busy.code) || this.settings.cliPartialFailure === 'one-refusal')
+      checkNotBusy(replies)
+    throw new CommandFailed(
+      allHave(STATUS.mfaMissing.code) ? ASSUMED.mfaMissing : ASSUMED.loginFailed,
+    )
+  }
+
+  close(): void {
+    for (const hsm of this.hsms) hsm.close()
+  }
+
+  async #sendLogin(
+    role: Role,
+    request: (type: UserType, hsmIndex: number) => HsmRequest,
+  ): Promise<HsmReply[]> {
+    if (this.settings.cliWrongPasswordCounts === 'every-hsm') return this.sendForRole(role, request)
+    const others = [...this.hsms]
+    const first = await this.sendForRole(role, request, others.splice(randomInt(others.length), 1))
+    if (refusalsIn(first)[0]?.code === STATUS.loginFailure.code) return first
+    return [...first, ...(await this.sendForRole(role, request, others))]
+  }
+
+  async #sendTo<T>(hsm: HsmConnection, request: HsmRequest): Promise<HsmReply<T>> {
+    const timer = setTimeout(() => hsm.close(), this.settings.cliTimeoutMs)
+    const reply = await hsm.request<T>(request)
+    clearTimeout(timer)
+    if (!reply) this.#lost.add(hsm)
+    return reply ?? refused(LOST)
+  }
+}

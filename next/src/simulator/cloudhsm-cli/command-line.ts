@@ -1,0 +1,224 @@
+import { type Feature, type Settings, supports } from './config.js'
+import { PlainOutput } from './errors.js'
+import { ASSUMED } from './texts.js'
+
+// Errors and help have the format of the argument parser that the real program appears to use.
+
+export interface Option {
+  readonly name: string
+  /** The placeholder in the help. An option without one takes no value. */
+  readonly value?: string
+  readonly required?: boolean
+  /** It takes all words up to the next option. */
+  readonly isList?: boolean
+  readonly choices?: readonly string[]
+  readonly about: string
+}
+
+export interface Syntax {
+  /** For example `user list`. */
+  readonly name: string
+  readonly about: string
+  readonly options: readonly Option[]
+  readonly feature?: Feature
+}
+
+/** The typed options by name. An option without a value has an empty string. */
+export type Values = Readonly<Record<string, string>>
+
+/** No argument can contain it. */
+const SEPARATOR = '\0'
+
+/** The words of an option with `isList`. */
+export const listOf = (value: string | undefined): readonly string[] =>
+  value?.split(SEPARATOR) ?? []
+
+const CONFIG: Option = { name: 'config', value: 'CONFIG', about: 'Path of the configuration file' }
+
+/** @throws {PlainOutput} for a usage error, the help or the version */
+export const parseCommand = <T extends Syntax>(
+  args: readonly string[],
+  commands: readonly T[],
+  settings: Settings,
+) => {
+  const available = commands.filter(
+    ({ feature }) => feature === undefined || supports(settings, feature),
+  )
+  const values: Record<string, string> = {}
+  const path: string[] = []
+  const rest = [...args]
+  let found = commandAt(path, available)
+  while (found === undefined) {
+    const word = rest.shift()
+    if (word === undefined) throw new PlainOutput(groupHelp(path, available), 2)
+    const text = helpOrVersion(word, { path, rest }, available, settings)
+    if (text !== null) throw new PlainOutput(text, 0)
+    if (word.startsWith('-')) readOption(path, globalOptions(settings), word, rest, values)
+    else if (commandsBelow([...path, word], available).length > 0) path.push(word)
+    else throw usageError(`unrecognized subcommand '${word}'\n\n${usage(...path, '<COMMAND>')}`)
+    found = commandAt(path, available)
+  }
+  const command = takeSubcommand(commandsBelow(path, available), found, rest) ?? found
+  readOptions(command, rest, values, settings)
+  return { command, values: values as Values }
+}
+
+/** What a word in the place of a subcommand prints, or null if it asks for neither. */
+const helpOrVersion = (
+  word: string,
+  { path, rest }: { readonly path: readonly string[]; readonly rest: readonly string[] },
+  commands: readonly Syntax[],
+  settings: Settings,
+): string | null => {
+  switch (word) {
+    case '--help':
+    case '-h':
+      return groupHelp(path, commands)
+    case 'help': {
+      const topic = commandAt([...path, ...rest], commands)
+      return topic ? commandHelp(topic, settings) : groupHelp([...path, ...rest], commands)
+    }
+    case '--version':
+    case '-V':
+      return path.length === 0 ? ASSUMED.version(settings.cliVersion) : null
+    default:
+      return null
+  }
+}
+
+const commandAt = <T extends Syntax>(
+  path: readonly string[],
+  commands: readonly T[],
+): T | undefined => commands.find(({ name }) => name === path.join(' '))
+
+const wordsOf = ({ name }: Syntax): string[] => name.split(' ')
+
+const commandsBelow = <T extends Syntax>(path: readonly string[], commands: readonly T[]): T[] =>
+  commands.filter((command) => path.every((word, index) => wordsOf(command)[index] === word))
+
+/** A subcommand can follow its parent's options: `login --username … mfa-token-sign --token …`. */
+const takeSubcommand = <T extends Syntax>(
+  candidates: readonly T[],
+  parent: T,
+  rest: string[],
+): T | undefined => {
+  for (const command of candidates) {
+    const index = rest.indexOf(wordsOf(command).at(-1) ?? '')
+    const isOptionValue = /^--[^=]*$/.test(rest[index - 1] ?? '')
+    if (command === parent || index < 0 || isOptionValue) continue
+    rest.splice(index, 1)
+    return command
+  }
+  return undefined
+}
+
+const globalOptions = (settings: Settings): readonly Option[] =>
+  settings.cliConfigOption ? [CONFIG] : []
+
+const optionsOf = ({ options }: Syntax, settings: Settings): readonly Option[] => [
+  ...options.filter(({ name }) => name !== 'cluster-id' || supports(settings, 'multiCluster')),
+  ...globalOptions(settings),
+]
+
+const readOptions = (
+  command: Syntax,
+  rest: string[],
+  values: Record<string, string>,
+  settings: Settings,
+): void => {
+  const options = optionsOf(command, settings)
+  for (let word = rest.shift(); word !== undefined; word = rest.shift()) {
+    if (word === '--help' || word === '-h') throw new PlainOutput(commandHelp(command, settings), 0)
+    readOption([command.name], options, word, rest, values)
+  }
+  const missing = options.filter(({ name, required }) => required && !(name in values))
+  if (missing.length === 0) return
+  const list = missing.map((option) => `  ${formatOption(option)}\n`).join('')
+  throw usageError(
+    `the following required arguments were not provided:\n${list}\n${usage(command.name, '[OPTIONS]')}`,
+  )
+}
+
+/** Reads `--name`, `--name value` or `--name=value`. */
+const readOption = (
+  path: readonly string[],
+  options: readonly Option[],
+  word: string,
+  rest: string[],
+  values: Record<string, string>,
+): void => {
+  const [, name, inlineValue] =
+    /^--([a-z-]+)(?:=(.*))?$/s.exec(word === '-v' ? '--verbose' : word) ?? []
+  const option = options.find((option) => option.name === name)
+  if (!option)
+    throw usageError(`unexpected argument '${word}' found\n\n${usage(...path, '[OPTIONS]')}`)
+  const label = formatOption(option)
+  if (option.name in values)
+    throw usageError(`the argument '${label}' cannot be used multiple times`)
+  const value = option.value === undefined ? '' : (inlineValue ?? rest.shift())
+  if (value === undefined)
+    throw usageError(`a value is required for '${label}' but none was supplied`)
+  if (option.choices && !option.choices.includes(value)) {
+    throw usageError(
+      `invalid value '${value}' for '${label}'\n  [possible values: ${option.choices.join(', ')}]`,
+    )
+  }
+  const words = [value]
+  while (option.isList && rest[0]?.startsWith('-') === false) words.push(...rest.splice(0, 1))
+  values[option.name] = words.join(SEPARATOR)
+}
+
+const usage = (...words: readonly string[]): string =>
+  `Usage: ${['cloudhsm-cli', ...words].join(' ')}`
+
+const usageError = (text: string): Error =>
+  new PlainOutput(`error: ${text}\n\nFor more information, try '--help'.\n`, 2)
+
+const formatOption = ({ name, value }: Option): string =>
+  value === undefined ? `--${name}` : `--${name} <${value}>`
+
+const commandHelp = (command: Syntax, settings: Settings): string => {
+  const options = optionsOf(command, settings).filter(
+    (option) => option !== CONFIG || settings.cliConfigInHelp,
+  )
+  const required = options.filter((option) => option.required).map(formatOption)
+  const lines = options.map((option) => `      ${formatOption(option).padEnd(48)} ${option.about}`)
+  const heading = `${command.about}\n\n${usage(command.name, '[OPTIONS]', ...required)}`
+  return `${heading}\n\nOptions:\n${lines.join('\n')}\n  -h, --help${' '.repeat(43)} Print help\n`
+}
+
+const groupHelp = (path: readonly string[], commands: readonly Syntax[]): string => {
+  const words = new Set(
+    commandsBelow(path, commands).map((command) => wordsOf(command)[path.length] ?? ''),
+  )
+  const about = (word: string): string =>
+    commands.find(({ name }) => name === [...path, word].join(' '))?.about ?? ''
+  const lines = [...words, 'help'].map((word) => `  ${word.padEnd(20)} ${about(word)}`.trimEnd())
+  return `${usage(...path, '<COMMAND>')}\n\nCommands:\n${lines.join('\n')}\n\nOptions:\n  -h, --help\n`
+}
+
+/**
+ * One piece of a line. A backslash at the very end has nothing to escape, and stands for itself.
+ */
+const PIECE = /(?<space>\s+)|'(?<single>[^']*)'|"(?<double>(?:\\.|[^"\\])*)"|(?<open>['"])|\\?./gs
+
+const withoutEscapes = (text: string): string => text.replace(/\\(.)/gs, '$1')
+
+/**
+ * Splits a line like a shell, with `'`, `"` and `\`.
+ * @throws {PlainOutput} if a quote isn't closed
+ */
+export const splitWords = (line: string): readonly string[] => {
+  const words: string[] = []
+  let isNewWord = true
+  for (const piece of line.matchAll(PIECE)) {
+    const { space, single, double, open } = piece.groups ?? {}
+    if (open !== undefined) throw new PlainOutput('error: a quote is not closed\n', 2)
+    if (space === undefined) {
+      const text = single ?? withoutEscapes(double ?? piece[0])
+      words.push(isNewWord ? text : words.pop() + text)
+    }
+    isNewWord = space !== undefined
+  }
+  return words
+}

@@ -1,0 +1,143 @@
+import { type HsmReply, type HsmStatus, OK, STATUS } from '../../hsm/status.js'
+import { ROLE_TYPES } from '../cluster-connection.js'
+import { CommandFailed } from '../errors.js'
+import type { Command, Program } from '../program.js'
+import { checkAllSucceeded, failureFor, refusalsIn } from '../replies.js'
+import { ASSUMED, TEXTS } from '../texts.js'
+import { askMfaSignatures, readFile, submitApproval } from '../token-files.js'
+import {
+  APPROVAL,
+  CLUSTER_ID,
+  optional,
+  PASSWORD,
+  ROLE,
+  TOKEN,
+  USERNAME,
+  userOf,
+  userResponse,
+} from './options.js'
+
+const readNewPassword = async (
+  { prompts }: Program,
+  optionValue: string | undefined,
+): Promise<string> => {
+  const password = optionValue ?? (await prompts.newPassword())
+  if (password.length < 8 || password.length > 32) throw new CommandFailed(ASSUMED.passwordLength)
+  if (password.includes(':')) throw new CommandFailed(ASSUMED.passwordColon)
+  return password
+}
+
+/**
+ * @param alreadyDone counts as success if any HSM succeeded, so that repeating a command completes
+ *   a partial one
+ */
+const checkChanged = (
+  { settings }: Program,
+  command: string,
+  replies: readonly HsmReply[],
+  alreadyDone?: HsmStatus,
+): void => {
+  const anySucceeded = replies.some(({ ok }) => ok)
+  const results = replies.map((reply) =>
+    anySucceeded && !reply.ok && reply.status.code === alreadyDone?.code ? OK : reply,
+  )
+  checkAllSucceeded(results, (failures, connections) => {
+    const [first] = refusalsIn(results)
+    if (first && settings.cliPartialFailure === 'one-refusal') return failureFor(first).message
+    return ASSUMED.changeFailed(command, failures, connections)
+  })
+}
+
+/** Never asks for the old password. */
+export const changePassword: Command = {
+  name: 'user change-password',
+  about: 'Change a user’s password',
+  options: [
+    CLUSTER_ID,
+    USERNAME,
+    ROLE,
+    PASSWORD,
+    APPROVAL,
+    { name: 'deregister-mfa', about: 'Deregister the MFA public key, if present' },
+    { name: 'deregister-quorum', about: 'Deregister the quorum public key, if present' },
+  ],
+  run: async (program, values) => {
+    const cluster = await program.connectLoggedIn(values['cluster-id'])
+    const password = await readNewPassword(program, values['password'])
+    const { name, role } = userOf(values)
+    await submitApproval(program, cluster, values['approval'])
+    const replies = await cluster.sendForRole(role, (type) => ({
+      op: 'change',
+      type,
+      name,
+      password,
+    }))
+    checkChanged(program, 'User change password', replies)
+    return userResponse(values)
+  },
+}
+
+/** Sets a password and registers an MFA key. Deregistering isn't simulated. */
+export const changeMfa: Command = {
+  name: 'user change-mfa token-sign',
+  about: 'Register or Deregister a public key using token-sign mfa strategy',
+  options: [
+    CLUSTER_ID,
+    USERNAME,
+    ROLE,
+    optional('change-password', 'Optional: plaintext password; asked for where absent'),
+    TOKEN,
+    APPROVAL,
+    { name: 'change-quorum', about: 'Change the Quorum public key along with the MFA key' },
+  ],
+  run: async (program, values) => {
+    const cluster = await program.connectLoggedIn(values['cluster-id'])
+    const password = await readNewPassword(program, values['change-password'])
+    const { name, role } = userOf(values)
+    const signatures = await askMfaSignatures(program, cluster, values['token'] ?? '')
+    const publicKey = readFile(program, await program.prompts.path(TEXTS.publicKeyFile), String)
+    await submitApproval(program, cluster, values['approval'])
+    const replies = await cluster.sendForRole(role, (type, index) => {
+      const mfa = {
+        publicKey,
+        signature: signatures[index] ?? '',
+        isQuorumKey: 'change-quorum' in values,
+      }
+      return { op: 'change', type, name, password, mfa }
+    })
+    checkChanged(program, 'User change password', replies)
+    return userResponse(values)
+  },
+}
+
+export const createUser: Command = {
+  name: 'user create',
+  about: 'Create a new user',
+  options: [CLUSTER_ID, USERNAME, ROLE, PASSWORD, APPROVAL],
+  run: async (program, values) => {
+    const { name, role } = userOf(values)
+    const [invalidCharacter] = /\W/.exec(name) ?? []
+    if (invalidCharacter) throw new CommandFailed(ASSUMED.invalidUsername(invalidCharacter))
+    if (name.length < 1 || name.length > 31) throw new CommandFailed(ASSUMED.usernameLength)
+    const cluster = await program.connectLoggedIn(values['cluster-id'])
+    const password = await readNewPassword(program, values['password'])
+    await submitApproval(program, cluster, values['approval'])
+    const replies = await cluster.send({ op: 'create', type: ROLE_TYPES[role][0], name, password })
+    checkChanged(program, 'User create', replies, STATUS.nameTaken)
+    return userResponse(values)
+  },
+}
+
+export const deleteUser: Command = {
+  name: 'user delete',
+  about: 'Delete a user',
+  options: [CLUSTER_ID, USERNAME, ROLE, APPROVAL],
+  run: async (program, values) => {
+    const cluster = await program.connectLoggedIn(values['cluster-id'])
+    const { name, role } = userOf(values)
+    await submitApproval(program, cluster, values['approval'])
+    const replies = await cluster.sendForRole(role, (type) => ({ op: 'delete', type, name }))
+    checkChanged(program, 'User delete', replies, STATUS.noSuchUser)
+    return userResponse(values)
+  },
+}

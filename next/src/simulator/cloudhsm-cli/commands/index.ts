@@ -1,0 +1,68 @@
+import { CommandFailed } from '../errors.js'
+import type { Command } from '../program.js'
+import { ASSUMED } from '../texts.js'
+import { changeMfa, changePassword, createUser, deleteUser } from './change-users.js'
+import { generateAes, generateEcPair, generateRsaPair } from './generate-keys.js'
+import {
+  deleteKey,
+  listKeys,
+  replicateKey,
+  shareKey,
+  signEcdsa,
+  signRsa,
+  unshareKey,
+} from './keys.js'
+import { listUsers, replicateUser } from './list-and-replicate.js'
+import { CLUSTER_ID } from './options.js'
+import { deleteTokens, generateToken, listQuorumValues, listTokens } from './quorum.js'
+import { hsmInfo, login, loginWithMfa, logout, quit } from './session.js'
+
+const notSimulated = (name: string): Command => ({
+  name,
+  about: 'Not available in the simulator',
+  options: [],
+  run: () => Promise.reject(new CommandFailed(ASSUMED.notSimulated)),
+})
+
+const COMMANDS: readonly Command[] = [
+  login,
+  loginWithMfa,
+  logout,
+  listUsers,
+  createUser,
+  changePassword,
+  deleteUser,
+  replicateUser,
+  changeMfa,
+  notSimulated('user change-quorum'),
+  hsmInfo,
+  notSimulated('cluster activate'),
+  notSimulated('cluster mtls'),
+  listQuorumValues,
+  generateToken,
+  listTokens,
+  deleteTokens,
+  notSimulated('quorum token-sign list-timeouts'),
+  notSimulated('quorum token-sign set-quorum-value'),
+  notSimulated('quorum token-sign set-timeout'),
+  replicateKey,
+  listKeys,
+  shareKey,
+  unshareKey,
+  deleteKey,
+  generateAes,
+  generateEcPair,
+  generateRsaPair,
+  signEcdsa,
+  signRsa,
+]
+
+/** Selects interactive mode. Its `run` is never called. */
+export const INTERACTIVE = {
+  ...notSimulated('interactive'),
+  about: 'Start in interactive mode',
+  options: [CLUSTER_ID],
+}
+
+export const SHELL_COMMANDS: readonly Command[] = [INTERACTIVE, ...COMMANDS]
+export const INTERACTIVE_COMMANDS: readonly Command[] = [...COMMANDS, quit]

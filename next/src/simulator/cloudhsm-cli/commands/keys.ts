@@ -1,0 +1,256 @@
+import { readFileSync } from 'node:fs'
+import { resolve } from 'node:path'
+import type { KeyRequest } from '../../hsm/protocol.js'
+import type { ListedKey, TokenKey } from '../../hsm/token-key.js'
+import type { ClusterConnection } from '../cluster-connection.js'
+import { listOf, type Option } from '../command-line.js'
+import { CommandFailed, fatal } from '../errors.js'
+import type { Command } from '../program.js'
+import {
+  checkAllSucceeded,
+  checkNotBusy,
+  commonRefusal,
+  failureFor,
+  LOST,
+  refusalsIn,
+  successesIn,
+} from '../replies.js'
+import { ASSUMED, TEXTS } from '../texts.js'
+import { CLUSTER_ID, list, optional, ROLE, required, USERNAME, userOf } from './options.js'
+
+// Source: AWS CloudHSM User Guide, `cloudhsm_cli-key-*` and `cloudhsm_cli-crypto-sign-*`.
+
+const FILTER = list('filter', 'key-reference=0xabc, or conditions such as attr.label=NAME')
+const ONE_KEY: Option = { ...FILTER, required: true }
+
+/** One key of the cluster: its copy on each HSM that shows it. */
+interface FoundKey extends ListedKey {
+  readonly copies: ListedKey[]
+  readonly hsms: number
+}
+
+/** Omits HSMs whose connection is lost. */
+const read = async <T>(cluster: ClusterConnection, request: KeyRequest): Promise<T[]> => {
+  cluster.checkKeyAvailability()
+  const replies = await cluster.send<T>(request)
+  checkNotBusy(replies)
+  const status = commonRefusal(replies)
+  if (status) throw status === LOST ? fatal(status.text) : failureFor(status)
+  return successesIn(replies)
+}
+
+const checkFilter = (filter: readonly string[]): void => {
+  const invalid = filter.find(
+    (condition) => !/^key-reference=0x[\da-fA-F]+$|^attr\.[\w-]+=/.test(condition),
+  )
+  if (invalid !== undefined) throw new CommandFailed(ASSUMED.invalidFilter(invalid))
+}
+
+/** @returns the references of the keys that any HSM shows */
+const findKeys = async (
+  cluster: ClusterConnection,
+  filter: readonly string[],
+): Promise<string[]> => {
+  checkFilter(filter)
+  const lists = await read<{ references: readonly string[] }>(cluster, { op: 'list-keys', filter })
+  return [...new Set(lists.flatMap(({ references }) => references))]
+}
+
+const findOne = async (cluster: ClusterConnection, filter: string | undefined): Promise<string> => {
+  const [reference, ...others] = await findKeys(cluster, listOf(filter))
+  if (reference === undefined) throw new CommandFailed(ASSUMED.noSuchKey)
+  if (others.length > 0) throw new CommandFailed(ASSUMED.severalKeys(others.length + 1))
+  return reference
+}
+
+const readKeys = async (
+  cluster: ClusterConnection,
+  references: readonly string[],
+): Promise<FoundKey[]> => {
+  const lists = await read<{ keys: readonly ListedKey[] }>(cluster, {
+    op: 'describe-keys',
+    references,
+  })
+  const found = new Map<string, FoundKey>()
+  for (const key of lists.flatMap(({ keys }) => keys)) {
+    const merged = found.get(key.reference) ?? { ...key, copies: [], hsms: lists.length }
+    merged.copies.push(key)
+    found.set(key.reference, merged)
+  }
+  return references.flatMap((reference) => found.get(reference) ?? [])
+}
+
+/** The form of `--verbose`. */
+export const describeKey = ({ reference, attributes, copies, hsms }: FoundKey): object => {
+  const coverage = (count: number) => (count === hsms ? 'full' : 'inconsistent')
+  const users = (names: readonly string[]) =>
+    [...new Set(names)].map((username) => ({
+      username,
+      'key-coverage': coverage(names.filter((name) => name === username).length),
+    }))
+  const info = {
+    'key-owners': users(copies.flatMap(({ owner }) => owner ?? [])),
+    'shared-users': users(copies.flatMap(({ sharedWith }) => sharedWith)),
+    'key-quorum-values': { 'manage-key-quorum-value': 0, 'use-key-quorum-value': 0 },
+    'cluster-coverage': coverage(copies.length),
+  }
+  return { 'key-reference': reference, 'key-info': info, attributes }
+}
+
+const countOf = (text: string): number => {
+  if (!/^\d+$/.test(text)) throw new CommandFailed(ASSUMED.notANumber(text))
+  return Number(text)
+}
+
+export const listKeys: Command = {
+  name: 'key list',
+  about: 'List the keys that the user owns or shares, and all public keys',
+  options: [
+    CLUSTER_ID,
+    FILTER,
+    optional('max-items', 'The most keys to list; 10 if absent'),
+    optional('starting-token', 'The next_token of the page before'),
+    { name: 'verbose', about: 'Show the users and all attributes of each key' },
+  ],
+  run: async (program, values) => {
+    const [start, size] = [
+      countOf(values['starting-token'] ?? '0'),
+      countOf(values['max-items'] ?? '10'),
+    ]
+    const cluster = await program.connectLoggedIn(values['cluster-id'])
+    const keys = await findKeys(cluster, listOf(values['filter']))
+    const page = await readKeys(cluster, keys.slice(start, start + size))
+    const brief = (key: FoundKey) => ({
+      'key-reference': key.reference,
+      attributes: { label: key.attributes['label'] },
+    })
+    return {
+      matched_keys: page.map('verbose' in values ? describeKey : brief),
+      total_key_count: keys.length,
+      returned_key_count: page.length,
+      next_token: start + size < keys.length ? String(start + size) : undefined,
+    }
+  },
+}
+
+const sharing = (op: 'share' | 'unshare', about: string, message: string): Command => ({
+  name: `key ${op}`,
+  about,
+  options: [CLUSTER_ID, ONE_KEY, USERNAME, ROLE],
+  run: async (program, values) => {
+    const cluster = await program.connectLoggedIn(values['cluster-id'])
+    const { name, role } = userOf(values)
+    if (role !== 'crypto-user') throw new CommandFailed(TEXTS.noSuchUser)
+    const replies = await cluster.send({
+      op,
+      name,
+      reference: await findOne(cluster, values['filter']),
+    })
+    checkAllSucceeded(replies, (...counts) => ASSUMED.changeFailed(`Key ${op}`, ...counts))
+    return { message }
+  },
+})
+
+export const shareKey = sharing('share', 'Let another crypto user use a key', TEXTS.keyShared)
+export const unshareKey = sharing(
+  'unshare',
+  'Stop sharing a key with a crypto user',
+  TEXTS.keyUnshared,
+)
+
+export const deleteKey: Command = {
+  name: 'key delete',
+  about: 'Delete a key',
+  options: [CLUSTER_ID, ONE_KEY],
+  run: async (program, values) => {
+    const cluster = await program.connectLoggedIn(values['cluster-id'])
+    const replies = await cluster.send({
+      op: 'delete-key',
+      reference: await findOne(cluster, values['filter']),
+    })
+    checkAllSucceeded(replies, (...counts) => ASSUMED.changeFailed('Key delete', ...counts))
+    return { message: TEXTS.keyDeleted }
+  },
+}
+
+/** Copies one key, with its reference, owner and shares, to every HSM of a clone. */
+export const replicateKey: Command = {
+  name: 'key replicate',
+  about: 'Replicate a key from a source to a destination cluster',
+  feature: 'multiCluster',
+  options: [
+    ONE_KEY,
+    required('source-cluster-id', 'Source cluster ID'),
+    required('destination-cluster-id', 'Destination cluster ID'),
+  ],
+  run: async (program, values) => {
+    const { 'source-cluster-id': sourceId, 'destination-cluster-id': destinationId } = values
+    if (sourceId === destinationId) throw new CommandFailed(ASSUMED.sameCluster)
+    const source = await program.connectLoggedIn(sourceId)
+    const destination = await program.connectLoggedIn(destinationId, 'destination')
+    const key = await extractOne(source, listOf(values['filter']))
+    destination.checkKeyAvailability()
+    const replies = await destination.send({ op: 'insert-key', key })
+    const failures = refusalsIn(replies).length
+    if (failures > 0) throw new CommandFailed(TEXTS.keyReplicateFailed(failures, replies.length))
+    return { key: describeKey({ ...key, copies: [key], hsms: 1 }), message: TEXTS.keyReplicated }
+  },
+}
+
+const extractOne = async (
+  source: ClusterConnection,
+  filter: readonly string[],
+): Promise<TokenKey> => {
+  checkFilter(filter)
+  const lists = await read<{ keys: TokenKey[] }>(source, { op: 'extract-keys', filter })
+  const copies = lists.flatMap(({ keys }) => keys)
+  const count = new Set(copies.map(({ reference }) => reference)).size
+  if (copies[0] === undefined) throw new CommandFailed(ASSUMED.noSuchKey)
+  if (count > 1) throw new CommandFailed(ASSUMED.severalKeys(count))
+  if (copies.length < lists.length) throw new CommandFailed(TEXTS.keyInconsistent)
+  return copies[0]
+}
+
+const readData = (path: string): string => {
+  try {
+    return readFileSync(path, 'base64')
+  } catch {
+    throw new CommandFailed(ASSUMED.dataNeeded)
+  }
+}
+
+const signing = (mechanism: string, keyType: string): Command => ({
+  name: `crypto sign ${mechanism}`,
+  about: `Sign with a private ${keyType.toUpperCase()} key`,
+  options: [
+    CLUSTER_ID,
+    { ...list('key-filter', FILTER.about), required: true },
+    required('hash-function', 'Applied to the data', [
+      'sha1',
+      'sha224',
+      'sha256',
+      'sha384',
+      'sha512',
+    ]),
+    optional('data', 'What to sign, in base64'),
+    optional('data-path', 'A file to sign'),
+  ],
+  run: async (program, values) => {
+    const { 'hash-function': hashFunction = '', 'data-path': path = '' } = values
+    const data = values['data'] ?? readData(resolve(program.host.cwd, path))
+    const cluster = await program.connectLoggedIn(values['cluster-id'])
+    const reference = await findOne(cluster, values['key-filter'])
+    const reply = await cluster.sendToFirst<{ signature: string }>({
+      op: 'sign',
+      reference,
+      keyType,
+      hashFunction,
+      data,
+    })
+    if (!reply.ok) throw failureFor(reply.status)
+    return { 'key-reference': reference, signature: reply.signature }
+  },
+})
+
+export const signEcdsa = signing('ecdsa', 'ec')
+export const signRsa = signing('rsa-pkcs', 'rsa')

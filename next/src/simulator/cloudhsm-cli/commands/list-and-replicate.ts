@@ -1,0 +1,125 @@
+import type { ListedUser } from '../../hsm/protocol.js'
+import { STATUS } from '../../hsm/status.js'
+import type { UserType } from '../../hsm/user.js'
+import type { ClusterConnection } from '../cluster-connection.js'
+import { type Settings, supports } from '../config.js'
+import { CommandFailed, fatal } from '../errors.js'
+import type { Command } from '../program.js'
+import { checkNotBusy, commonRefusal, failureFor, refusalsIn, successesIn } from '../replies.js'
+import { ASSUMED, TEXTS } from '../texts.js'
+import { CLUSTER_ID, ROLE, required, USERNAME, userOf } from './options.js'
+
+const LISTED_ROLES: Readonly<Record<UserType, string>> = {
+  CO: 'admin',
+  PCO: 'admin',
+  PRECO: 'unactivated-admin',
+  CU: 'crypto-user',
+  AU: 'internal(APPLIANCE_USER)',
+}
+
+export const listUsers: Command = {
+  name: 'user list',
+  about: 'List the users in your cluster',
+  options: [CLUSTER_ID],
+  run: async (program, values) => {
+    const cluster = await program.connectToRead(values['cluster-id'])
+    return { users: mergeUsers(await usersByHsm(cluster), program.settings) }
+  },
+}
+
+/** Copies one user, with its password, to every HSM of a clone. */
+export const replicateUser: Command = {
+  name: 'user replicate',
+  about: 'Replicate a user from a source to a destination cluster',
+  feature: 'userReplicate',
+  options: [
+    USERNAME,
+    ROLE,
+    required('source-cluster-id', 'Source cluster ID'),
+    required('destination-cluster-id', 'Destination cluster ID'),
+  ],
+  run: async (program, values) => {
+    const { 'source-cluster-id': sourceId, 'destination-cluster-id': destinationId } = values
+    if (sourceId === destinationId) throw new CommandFailed(ASSUMED.sameCluster)
+    const source = await program.connectLoggedIn(sourceId)
+    const destination = await program.connectLoggedIn(destinationId, 'destination')
+    if ([source, destination].some(({ user }) => user?.role !== 'admin'))
+      throw new CommandFailed(ASSUMED.adminNeeded)
+    const name = userOf(values).name.toLowerCase()
+    const findUser = (lists: UserLists) =>
+      mergeUsers(lists, program.settings).find(({ username }) => username === name)
+
+    const lists = await usersByHsm(source)
+    const user = findUser(lists)
+    if (!user) throw new CommandFailed(TEXTS.noSuchUser)
+    if (isInconsistent(user)) throw new CommandFailed(TEXTS.userInconsistent)
+    if (user.role !== values['role']) throw new CommandFailed(TEXTS.noSuchUser)
+    const userId = lists[0]?.find((listed) => listed.name.toLowerCase() === name)?.id ?? 0
+    const extracted = await source.sendToFirst<{ object: string }>({ op: 'extract', userId })
+    if (!extracted.ok) throw failureFor(extracted.status)
+
+    const replies = await destination.send({
+      op: 'replicate',
+      object: extracted.object,
+      locked: user.locked === 'true',
+    })
+    // The program gives only these two reasons. For all others, it counts the failed connections.
+    const status = commonRefusal(replies)
+    if (status?.code === STATUS.quorumRequired.code || status?.code === STATUS.busy.code)
+      throw failureFor(status)
+    const failures = refusalsIn(replies).length
+    if (failures > 0) throw new CommandFailed(TEXTS.replicateFailed(failures, replies.length))
+    return { user: findUser(await usersByHsm(destination)), message: TEXTS.userReplicated }
+  },
+}
+
+type UserLists = readonly (readonly ListedUser[])[]
+
+/** Omits HSMs whose connection is lost. */
+const usersByHsm = async (cluster: ClusterConnection): Promise<UserLists> => {
+  const replies = await cluster.send<{ users: readonly ListedUser[] }>({ op: 'list' })
+  checkNotBusy(replies)
+  const lists = successesIn(replies).map(({ users }) => users)
+  if (lists.length === 0) throw fatal(TEXTS.disconnected)
+  return lists
+}
+
+/** The program shows one entry per user for the whole cluster. */
+const mergeUsers = (lists: UserLists, settings: Settings) => {
+  const byName = new Map<string, ListedUser[]>()
+  for (const user of lists.flat()) {
+    const name = user.name.toLowerCase()
+    byName.set(name, [...(byName.get(name) ?? []), user])
+  }
+  const listsQuorum = supports(settings, 'quorum')
+  return [...byName].map(([username, copies]) => ({
+    username,
+    role: commonValue(copies.map(({ type }) => LISTED_ROLES[type])),
+    locked: commonValue(copies.map(({ locked }) => String(locked))),
+    mfa: toStrategies(copies.map(({ mfa }) => mfa)),
+    quorum: listsQuorum ? toStrategies(copies.map(({ mofnPubKey }) => mofnPubKey)) : undefined,
+    'cluster-coverage': copies.length === lists.length ? 'full' : 'inconsistent',
+  }))
+}
+
+const isInconsistent = ({
+  locked,
+  mfa,
+  quorum = [],
+  role,
+  ...user
+}: ReturnType<typeof mergeUsers>[number]): boolean =>
+  [
+    role,
+    locked,
+    user['cluster-coverage'],
+    ...[...mfa, ...quorum].map(({ status }) => status),
+  ].includes('inconsistent')
+
+const commonValue = (values: readonly string[]) =>
+  new Set(values).size === 1 ? values[0] : 'inconsistent'
+
+const toStrategies = (enabled: readonly boolean[]) =>
+  enabled.includes(true)
+    ? [{ strategy: 'token-sign', status: enabled.includes(false) ? 'inconsistent' : 'enabled' }]
+    : []

@@ -1,0 +1,38 @@
+import { ROLE_TYPES, type Role } from '../cluster-connection.js'
+import type { Option, Values } from '../command-line.js'
+
+/** The placeholder is the name in capitals, as in the real program. */
+export const optional = (name: string, about: string): Option => {
+  return { name, value: name.toUpperCase().replaceAll('-', '_'), about }
+}
+
+export const required = (name: string, about: string, choices?: readonly string[]): Option => {
+  return { ...optional(name, about), required: true, ...(choices && { choices }) }
+}
+
+export const list = (name: string, about: string): Option => ({
+  ...optional(name, about),
+  isList: true,
+})
+
+export const CLUSTER_ID = optional(
+  'cluster-id',
+  'Which of the clusters in the configuration file; the default of interactive mode where absent',
+)
+export const USERNAME = required('username', 'Name of the user')
+export const ROLE = required('role', 'Role of the user', Object.keys(ROLE_TYPES))
+export const PASSWORD = optional(
+  'password',
+  'Optional: plain text password; asked for where absent',
+)
+export const APPROVAL = optional('approval', 'File with a signed quorum token')
+export const TOKEN = required('token', 'Filepath where the unsigned token file will be written')
+
+/** The values of `USERNAME` and `ROLE`, which the parser has checked. */
+export const userOf = ({ username = '', role }: Values) => ({ name: username, role: role as Role })
+
+/** The response of a command about one user. */
+export const userResponse = ({ username = '', role }: Values) => ({
+  username: username.toLowerCase(),
+  role,
+})

@@ -1,0 +1,103 @@
+import { KEY_USAGE, type ListedToken, SERVICE } from '../../hsm/protocol.js'
+import type { Command } from '../program.js'
+import { checkAllSucceeded, checkNotBusy, successesIn } from '../replies.js'
+import { TEXTS } from '../texts.js'
+import { writeQuorumFile } from '../token-files.js'
+import { CLUSTER_ID, required, TOKEN } from './options.js'
+
+/** The simulated values of `--service`, with the HSM's number and the name in a token file. */
+const SERVICES = {
+  user: { number: SERVICE.userManagement, name: 'user-management' },
+  quorum: { number: 4, name: 'quorum-management' },
+}
+
+export const listQuorumValues: Command = {
+  name: 'quorum token-sign list-quorum-values',
+  about: 'List the quorum values set in your cluster',
+  options: [CLUSTER_ID],
+  run: async (program, values) => {
+    const cluster = await program.connectToRead(values['cluster-id'])
+    const replies = await cluster.send<{ value: number }>({
+      op: 'quorum',
+      service: SERVICE.userManagement,
+    })
+    checkNotBusy(replies)
+    checkAllSucceeded(replies, () => TEXTS.disconnected)
+    return { user: successesIn(replies)[0]?.value || 1, quorum: 1 }
+  },
+}
+
+export const generateToken: Command = {
+  name: 'quorum token-sign generate',
+  about: 'Generate a token',
+  options: [
+    CLUSTER_ID,
+    required('service', 'Service the token will be used for', Object.keys(SERVICES)),
+    TOKEN,
+  ],
+  run: async (program, { 'cluster-id': clusterId, service, token: path = '' }) => {
+    const cluster = await program.connectLoggedIn(clusterId)
+    const { number, name } = SERVICES[service as keyof typeof SERVICES]
+    const replies = await cluster.send<{ record: string }>({ op: 'token', service: number })
+    const records = successesIn(replies).map(({ record }) => record)
+    // A token that only some HSMs have is useless.
+    if (records.length > 0 && records.length < replies.length)
+      await cluster.send({ op: 'delete-tokens', scope: 'user' })
+    checkAllSucceeded(replies, () => TEXTS.quorumFailed)
+    writeQuorumFile(program, path, name, records)
+    return { [program.settings.cliTokenPath]: path }
+  },
+}
+
+/** Source of the fields: AWS CloudHSM User Guide, `cloudhsm_cli-qm-token-list`. */
+const keyToken = (user: string) => ({
+  username: user.toLowerCase(),
+  service: 'key-usage',
+  'key-reference': '0x0000000000000001',
+  'minimum-token-count': 1,
+})
+
+export const listTokens: Command = {
+  name: 'quorum token-sign list',
+  about: 'List the token-sign tokens in your cluster',
+  options: [CLUSTER_ID],
+  run: async (program, values) => {
+    const cluster = await program.connectLoggedIn(values['cluster-id'])
+    const replies = await cluster.send<{ tokens: readonly ListedToken[] }>({ op: 'tokens' })
+    checkNotBusy(replies)
+    const lists = successesIn(replies).map(({ tokens }) => tokens)
+    const distinct = new Map(lists.flat().map((token) => [`${token.service} ${token.user}`, token]))
+    const tokens = [...distinct.values()].map(({ user, service }) => {
+      if (service === KEY_USAGE) return keyToken(user)
+      const copies = lists
+        .flat()
+        .filter((token) => token.user === user && token.service === service)
+      const lowest = (field: (token: ListedToken) => number) => {
+        const value = Math.min(...copies.map(field))
+        return program.settings.cliTokenNumbers === 'plain' ? value : { value }
+      }
+      return {
+        username: user.toLowerCase(),
+        service:
+          Object.entries(SERVICES).find(([, { number }]) => number === service)?.[0] ?? 'unknown',
+        'approvals-required': lowest((token) => token.required),
+        'number-of-approvals': lowest((token) => token.approvers.length),
+        'token-timeout-seconds': lowest((token) => token.secondsLeft),
+        'cluster-coverage': copies.length >= lists.length ? 'full' : 'inconsistent',
+      }
+    })
+    return { tokens }
+  },
+}
+
+export const deleteTokens: Command = {
+  name: 'quorum token-sign delete',
+  about: 'Delete one or more Quorum Tokens',
+  options: [CLUSTER_ID, required('scope', 'Which token(s) will be deleted', ['user', 'all'])],
+  run: async (program, values) => {
+    const cluster = await program.connectLoggedIn(values['cluster-id'])
+    const scope = values['scope'] === 'all' ? 'all' : 'user'
+    checkAllSucceeded(await cluster.send({ op: 'delete-tokens', scope }), () => TEXTS.quorumFailed)
+    return TEXTS.tokensDeleted
+  },
+}

@@ -1,0 +1,86 @@
+import { hash } from 'node:crypto'
+import type { Hello } from '../../hsm/protocol.js'
+import { CommandFailed, fatal } from '../errors.js'
+import type { Command } from '../program.js'
+import { ASSUMED, TEXTS } from '../texts.js'
+import { askMfaSignatures } from '../token-files.js'
+import { CLUSTER_ID, PASSWORD, ROLE, TOKEN, USERNAME, userOf, userResponse } from './options.js'
+
+export const login: Command = {
+  name: 'login',
+  about: 'Login to your cluster',
+  options: [CLUSTER_ID, USERNAME, ROLE, PASSWORD],
+  run: async (program, values) => {
+    const cluster = await program.connect(values['cluster-id'])
+    const { name, role } = userOf(values)
+    const { password = await program.prompts.password(), token } = values
+    const signatures =
+      token === undefined ? undefined : await askMfaSignatures(program, cluster, token)
+    await cluster.logIn({ role, username: name, password, signatures })
+    return userResponse(values)
+  },
+}
+
+export const loginWithMfa: Command = {
+  ...login,
+  name: 'login mfa-token-sign',
+  about: 'Login with token-sign mfa',
+  options: [...login.options, TOKEN],
+}
+
+export const logout: Command = {
+  name: 'logout',
+  about: 'Logout of your cluster',
+  options: [CLUSTER_ID],
+  run: async (program, values) => {
+    const cluster = await program.connect(values['cluster-id'])
+    if (!cluster.user) throw new CommandFailed(ASSUMED.notLoggedIn)
+    await cluster.send({ op: 'logout' })
+    cluster.user = null
+    return TEXTS.logoutSuccessful
+  },
+}
+
+export const quit: Command = {
+  name: 'quit',
+  about: 'Quit',
+  options: [],
+  run: async (program) => {
+    program.hasQuit = true
+  },
+}
+
+/** Lists the connected HSMs, without their IDs. */
+export const hsmInfo: Command = {
+  name: 'cluster hsm-info',
+  about: 'Describe the hardware of the HSMs in the cluster',
+  options: [CLUSTER_ID],
+  run: async (program, values) => {
+    const { hellos } = await program.connectToRead(values['cluster-id'])
+    if (hellos.length === 0) throw fatal(TEXTS.disconnected)
+    const isShared = program.settings.cliSerialNumbers === 'equal'
+    return { hsms: hellos.map((hello) => describeHsm(hello, isShared ? 'shared' : hello.hsmId)) }
+  },
+}
+
+/**
+ * The fields, the model of hsm1.medium and the FIPS states are AWS's. The other values are made up.
+ */
+const describeHsm = ({ hsmType, mode }: Hello, card: string): object => {
+  const isHsm2 = hsmType === 'hsm2m.medium'
+  return {
+    vendor: 'Marvell Semiconductors, Inc.',
+    model: isHsm2 ? 'LiquidSecurity 2' : 'NITROX-III CNN35XX-NFBE',
+    'serial-number': `SIM-${hash('sha256', card).slice(0, 12).toUpperCase()}`,
+    'hardware-version-major': '5',
+    'hardware-version-minor': isHsm2 ? '0' : '3',
+    'firmware-version-major': isHsm2 ? '10' : '2',
+    'firmware-version-minor': isHsm2 ? '2' : '6',
+    'firmware-build-number': isHsm2 ? '26' : '16',
+    'firmware-id': isHsm2 ? 'SIMULATED-10.2-26' : 'CNN35XX-NFBE-FW-2.06-16',
+    'fips-state':
+      mode === 'NON_FIPS'
+        ? '0 [non-FIPS mode with single factor authentication]'
+        : '2 [FIPS mode with single factor authentication]',
+  }
+}

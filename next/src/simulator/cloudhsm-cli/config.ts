@@ -1,0 +1,108 @@
+import { existsSync, readFileSync } from 'node:fs'
+import { CLIENT_PORT } from '../hsm/protocol.js'
+import type { Host, UtilitySettings } from '../utility/host.js'
+import type { HsmAddress } from '../utility/hsm-connection.js'
+import { fatal } from './errors.js'
+import { ASSUMED, TEXTS, UNCONFIGURED_HOSTNAME } from './texts.js'
+
+/** What the simulator writes for the wrapper script. */
+export interface Settings extends UtilitySettings {
+  /** Replaces `/opt/cloudhsm/etc/cloudhsm-cli.cfg`. */
+  readonly cliConfigPath: string
+  /** As they were when the utility started. */
+  readonly fleetClusters: readonly ConfiguredCluster[]
+}
+
+/** Overrides `cliConfigPath`. */
+export const CONFIG_VARIABLE = 'LOCKSTEP_SIM_CLOUDHSM_CLI_CONFIG'
+
+export const readSettings = (path: string, { env }: Host): Settings => {
+  const settings = JSON.parse(readFileSync(path, 'utf8')) as Settings
+  return { ...settings, cliConfigPath: env[CONFIG_VARIABLE] || settings.cliConfigPath }
+}
+
+/** The first version with each feature. Source: AWS CloudHSM User Guide, client version history. */
+const SINCE = { quorum: '5.8.0', multiCluster: '5.12.0', userReplicate: '5.15.0' }
+export type Feature = keyof typeof SINCE
+
+export const supports = ({ cliVersion }: Settings, feature: Feature): boolean => {
+  const required = SINCE[feature].split('.').map(Number)
+  const differences = cliVersion
+    .split('.')
+    .map((part, index) => Number(part) - (required[index] ?? 0))
+  return (differences.find((difference) => difference !== 0) ?? 0) >= 0
+}
+
+export interface ConfiguredCluster {
+  /** Null if the config was created from an IP address. */
+  readonly clusterId: string | null
+  /** Only the enabled ones. */
+  readonly servers: readonly HsmAddress[]
+  /** The option `disable_key_availability_check`. */
+  readonly allowsOneHsm: boolean
+  /** Whether it names both files for mTLS, and they exist. */
+  readonly hasClientCertificate: boolean
+}
+
+/**
+ * The clusters of `--config`, or of the default config. Until that has an address, `--cluster-id`
+ * finds any cluster of the fleet, so that a printed command works as on a host that is set up.
+ */
+export const clustersFor = (
+  values: Readonly<Record<string, string | undefined>>,
+  settings: Settings,
+): readonly ConfiguredCluster[] => {
+  const { config, 'cluster-id': clusterId = values['source-cluster-id'] } = values
+  const path = config ?? settings.cliConfigPath
+  const mayUseFleet = config === undefined && clusterId !== undefined && existsSync(path)
+  if (mayUseFleet && readFileSync(path, 'utf8').includes(UNCONFIGURED_HOSTNAME))
+    return settings.fleetClusters
+  return readConfig(path, settings)
+}
+
+/**
+ * Reads `clusters[].cluster.{cluster_id,hsm_ca_file,options,servers[]}` and ignores unknown keys.
+ * @throws {PlainOutput} if the file is unreadable or invalid, or has no address yet
+ */
+const readConfig = (path: string, settings: Settings): readonly ConfiguredCluster[] => {
+  let clusters: unknown
+  try {
+    clusters = JSON.parse(readFileSync(path, 'utf8'))?.clusters
+  } catch (error) {
+    throw error instanceof SyntaxError
+      ? malformed(error.message)
+      : fatal(ASSUMED.configMissing(path))
+  }
+  if (!Array.isArray(clusters) || clusters.length === 0) throw malformed('no clusters')
+  if (clusters.length > 1 && !supports(settings, 'multiCluster'))
+    throw fatal(ASSUMED.multiClusterTooOld)
+  return clusters.map((entry: unknown, index) => readCluster(entry, `clusters[${index}]`, settings))
+}
+
+const MTLS_FILES = ['client_cert_hsm_tls_path', 'client_key_hsm_tls_path']
+
+const readCluster = (entry: unknown, path: string, settings: Settings): ConfiguredCluster => {
+  const { cluster, type } = (entry ?? {}) as { cluster?: Record<string, unknown>; type?: unknown }
+  if (type !== 'hsm1' && type !== 'hsm2m') throw malformed(`${path}.type`)
+  const { cluster_id: id, hsm_ca_file: caFile, servers, options } = cluster ?? {}
+  if (id !== undefined && typeof id !== 'string') throw malformed(`${path}.cluster.cluster_id`)
+  if (!Array.isArray(servers) || servers.length === 0) throw malformed(`${path}.cluster.servers`)
+  if (settings.ownerCertificateChecked && !(typeof caFile === 'string' && existsSync(caFile))) {
+    throw fatal(TEXTS.fileMissing('hsm_ca_file'))
+  }
+  return {
+    clusterId: id ?? null,
+    allowsOneHsm: Object(options).disable_key_availability_check === true,
+    hasClientCertificate: MTLS_FILES.every((key) => existsSync(String(cluster?.[key] ?? ''))),
+    servers: servers.flatMap((server: Record<string, unknown> | null) => {
+      const { enable, hostname, port = CLIENT_PORT } = server ?? {}
+      if (typeof hostname !== 'string' || hostname === '' || hostname === UNCONFIGURED_HOSTNAME) {
+        throw fatal(TEXTS.hostnameInvalid)
+      }
+      if (typeof port !== 'number') throw malformed(`${path}.cluster.servers: port`)
+      return enable === false ? [] : [{ hostname, port }]
+    }),
+  }
+}
+
+const malformed = (reason: string): Error => fatal(ASSUMED.configMalformed(reason))

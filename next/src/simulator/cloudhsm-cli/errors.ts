@@ -1,0 +1,23 @@
+/** The command ran and failed. The program prints the message as `data` in its JSON. */
+export class CommandFailed extends Error {
+  override readonly name = 'CommandFailed'
+}
+
+/**
+ * The program prints plain text instead of JSON: on standard output if `exitCode` is 0, else on
+ * standard error.
+ */
+export class PlainOutput extends Error {
+  override readonly name = 'PlainOutput'
+
+  /** @param exitCode assumed; 2 is what the real program's argument parser usually returns */
+  constructor(
+    text: string,
+    readonly exitCode: 0 | 1 | 2,
+  ) {
+    super(text)
+  }
+}
+
+/** A failure before a command can run, such as an invalid config. */
+export const fatal = (message: string): PlainOutput => new PlainOutput(`Error: "${message}"\n`, 1)

@@ -1,0 +1,4 @@
+import { runAsProcess } from '../utility/host.js'
+import { run } from './run.js'
+
+await runAsProcess(run)

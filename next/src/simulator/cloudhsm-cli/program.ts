@@ -1,0 +1,80 @@
+import type { Host } from '../utility/host.js'
+import { ClusterConnection, type Login } from './cluster-connection.js'
+import type { Syntax, Values } from './command-line.js'
+import type { ConfiguredCluster, Settings } from './config.js'
+import { CommandFailed, fatal } from './errors.js'
+import type { Prompts } from './prompts.js'
+import { ASSUMED, TEXTS } from './texts.js'
+
+export interface Command extends Syntax {
+  /** @returns the `data` of the JSON */
+  readonly run: (program: Program, values: Values) => Promise<unknown>
+}
+
+/** One run of CloudHSM CLI: its config and its open connections. */
+export class Program {
+  hasQuit = false
+  /** The `--cluster-id` of interactive mode. */
+  defaultClusterId: string | undefined
+  /** In single command mode, the logins in the environment variables. */
+  logins: { readonly source?: Login | undefined; readonly destination?: Login | undefined } = {}
+  readonly #connections = new Map<ConfiguredCluster, ClusterConnection>()
+
+  constructor(
+    readonly host: Host,
+    readonly settings: Settings,
+    private readonly clusters: readonly ConfiguredCluster[],
+    readonly prompts: Prompts,
+  ) {}
+
+  /**
+   * Connects at the first use. Without an ID, uses the default or the only cluster. @throws
+   * {PlainOutput}
+   */
+  async connect(id = this.defaultClusterId): Promise<ClusterConnection> {
+    if (id === undefined && this.clusters.length > 1) throw fatal(TEXTS.severalClusters)
+    const cluster = this.clusters.find(({ clusterId }) => id === undefined || clusterId === id)
+    if (!cluster) throw fatal(ASSUMED.unknownCluster(id ?? ''))
+    const connection =
+      this.#connections.get(cluster) ??
+      (await ClusterConnection.open(this.host, cluster, this.settings))
+    this.#connections.set(cluster, connection)
+    return connection
+  }
+
+  /** For a command that needs no login. */
+  async connectToRead(id: string | undefined): Promise<ClusterConnection> {
+    const cluster = await this.connect(id)
+    if (this.logins.source && this.settings.cliReadingLogsIn)
+      await cluster.logIn(this.logins.source)
+    return cluster
+  }
+
+  /** @throws {CommandFailed} if no user is logged in */
+  async connectLoggedIn(
+    id: string | undefined,
+    side: keyof Program['logins'] = 'source',
+  ): Promise<ClusterConnection> {
+    const cluster = await this.connect(id)
+    const login = this.logins[side]
+    if (login) await cluster.logIn(login)
+    if (!cluster.user) throw new CommandFailed(ASSUMED.loginNeeded)
+    return cluster
+  }
+
+  get prompt(): string {
+    const showsAll = this.settings.cliTwoLoginsPrompt === 'both'
+    const logins = [...this.#connections]
+      .filter(
+        ([{ clusterId }, { user }]) => user && (showsAll || clusterId === this.defaultClusterId),
+      )
+      .map(([{ clusterId }, { user }]) => `${user?.username}@${clusterId}`)
+    return logins.length > 0 && this.clusters.length > 1
+      ? TEXTS.loggedInPrompt(logins.join(', '))
+      : TEXTS.prompt
+  }
+
+  close(): void {
+    for (const connection of this.#connections.values()) connection.close()
+  }
+}

@@ -1,0 +1,72 @@
+import type { Host, Tty } from '../utility/host.js'
+import { Terminal } from '../utility/terminal.js'
+import type { Settings } from './config.js'
+import { CommandFailed } from './errors.js'
+import { ASSUMED, TEXTS } from './texts.js'
+
+/**
+ * Asks for passwords and paths, on the stream that `cliPromptStream` selects.
+ * Each method throws `CommandFailed` if there is no terminal or the input ends.
+ */
+export class Prompts {
+  #terminal: Terminal | undefined
+  #tty: Tty | undefined
+
+  /**
+   * @param terminal the one of interactive mode; a second reader would take part of its input
+   * @param decorate changes each text before it's printed
+   */
+  constructor(
+    private readonly host: Host,
+    private readonly stream: Settings['cliPromptStream'],
+    terminal?: Terminal,
+    private readonly decorate = (text: string): string => text,
+  ) {
+    // If commands come from a pipe, passwords still come from the controlling terminal.
+    if (stream !== 'terminal' || host.stdin.isTTY) this.#terminal = terminal
+  }
+
+  async password(prompt: string = TEXTS.enterPassword): Promise<string> {
+    return required(await this.#input().askHidden(prompt, (text) => this.#print(text)))
+  }
+
+  async newPassword(): Promise<string> {
+    const password = await this.password()
+    if ((await this.password(TEXTS.confirmPassword)) !== password)
+      throw new CommandFailed(ASSUMED.passwordsDiffer)
+    return password
+  }
+
+  async path(prompt: string): Promise<string> {
+    return required(await this.#input().ask(prompt)).trim()
+  }
+
+  #input(): Terminal {
+    const tty = this.stream === 'terminal' ? this.#openTty() : undefined
+    this.#terminal ??= new Terminal(
+      this.host,
+      undefined,
+      this.host.stdin.isTTY ? undefined : tty?.input,
+    )
+    return this.#terminal
+  }
+
+  #print(text: string): void {
+    const output = this.stream === 'terminal' ? this.#openTty() : this.host[this.stream]
+    output.write(this.decorate(text))
+  }
+
+  #openTty(): Tty {
+    try {
+      this.#tty ??= this.host.openTerminal()
+      return this.#tty
+    } catch {
+      throw new CommandFailed(ASSUMED.noTerminal)
+    }
+  }
+}
+
+const required = (line: string | null): string => {
+  if (line === null) throw new CommandFailed(ASSUMED.inputEnded)
+  return line
+}

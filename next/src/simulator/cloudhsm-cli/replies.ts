@@ -1,0 +1,64 @@
+import { type HsmReply, type HsmStatus, STATUS } from '../hsm/status.js'
+import { CommandFailed, fatal } from './errors.js'
+import { ASSUMED, TEXTS } from './texts.js'
+
+// Turns the replies of a cluster's HSMs into the one result that the program prints.
+
+/** The connection broke or timed out. */
+export const LOST: HsmStatus = { code: -1, text: TEXTS.disconnected }
+
+const MESSAGES = new Map<number, string>([
+  [STATUS.busy.code, TEXTS.busy],
+  [STATUS.noSuchUser.code, TEXTS.noSuchUser],
+  [STATUS.unknownUser.code, TEXTS.noSuchUser],
+  [STATUS.nameTaken.code, TEXTS.userExists],
+  [STATUS.quorumRequired.code, TEXTS.quorumRequired],
+  [STATUS.tooFewApprovals.code, TEXTS.quorumRequired],
+  [STATUS.tokenExists.code, ASSUMED.tokenExists],
+  [STATUS.tokensFull.code, ASSUMED.tokensFull],
+  [STATUS.noToken.code, TEXTS.quorumFailed],
+  [STATUS.badApproval.code, TEXTS.badApproval],
+  [STATUS.notPermitted.code, ASSUMED.adminNeeded],
+  [STATUS.full.code, ASSUMED.full],
+  [STATUS.limitedWrite.code, ASSUMED.limitedWrite],
+  [STATUS.passwordLength.code, ASSUMED.passwordLength],
+])
+
+export const failureFor = ({ code, text }: HsmStatus): CommandFailed =>
+  new CommandFailed(MESSAGES.get(code) ?? text)
+
+export const refusalsIn = (replies: readonly HsmReply[]): HsmStatus[] =>
+  replies.flatMap((reply) => (reply.ok ? [] : [reply.status]))
+
+export const successesIn = <T>(replies: readonly HsmReply<T>[]): T[] =>
+  replies.flatMap((reply) => (reply.ok ? [reply] : []))
+
+/** The status, if every HSM refused with the same one. */
+export const commonRefusal = (replies: readonly HsmReply[]): HsmStatus | undefined => {
+  const [first] = refusalsIn(replies)
+  return replies.every((reply) => !reply.ok && reply.status.code === first?.code)
+    ? first
+    : undefined
+}
+
+/** A read fails if any HSM is busy, because the others alone don't describe the cluster. */
+export const checkNotBusy = (replies: readonly HsmReply[]): void => {
+  if (refusalsIn(replies).some(({ code }) => code === STATUS.busy.code))
+    throw new CommandFailed(TEXTS.busy)
+}
+
+/**
+ * @param formatPartial the message if the HSMs have no common reason
+ * @throws {CommandFailed | PlainOutput} unless every HSM succeeded
+ */
+export const checkAllSucceeded = (
+  replies: readonly HsmReply[],
+  formatPartial: (failures: number, connections: number) => string,
+): void => {
+  const failures = refusalsIn(replies).length
+  if (failures === 0) return
+  const status = commonRefusal(replies)
+  if (status?.code === LOST.code) throw fatal(TEXTS.disconnected)
+  if (status && status.code !== STATUS.refusedByFault.code) throw failureFor(status)
+  throw new CommandFailed(formatPartial(failures, replies.length))
+}

@@ -1,0 +1,98 @@
+import { hash } from 'node:crypto'
+import { readHostFile, writeHostFile } from '../utility/host.js'
+import { type ClusterConnection, isRole, ROLE_TYPES } from './cluster-connection.js'
+import { CommandFailed } from './errors.js'
+import type { Program } from './program.js'
+import { checkNotBusy, failureFor, refusalsIn, successesIn } from './replies.js'
+import { ASSUMED, TEXTS } from './texts.js'
+
+// The files that admins sign. Source: AWS CloudHSM User Guide, `quorum-auth-chsm-cli-admin`,
+// `cloudhsm_cli-login-mfa-token-sign` and `reference-mfa-cloudhsm-cli`.
+
+interface QuorumFile {
+  readonly approval_data?: string
+  readonly signatures?: readonly {
+    readonly username: string
+    readonly role: string
+    readonly signature: string
+  }[]
+}
+
+interface MfaFile {
+  readonly tokens?: readonly { readonly unsigned: string; readonly signed: string }[]
+}
+
+/** @throws {CommandFailed} if reading or parsing fails */
+export const readFile = <T>({ host }: Program, path: string, parse: (text: string) => T): T => {
+  try {
+    return parse(readHostFile(host, path).toString())
+  } catch {
+    throw new CommandFailed(ASSUMED.tokenUnreadable(path))
+  }
+}
+
+const writeTokenFile = ({ host }: Program, path: string, content: object): void => {
+  try {
+    writeHostFile(host, path, `${JSON.stringify({ version: '2.0', ...content }, null, 2)}\n`)
+  } catch {
+    throw new CommandFailed(ASSUMED.tokenUnwritable(path))
+  }
+}
+
+/** @param records one from each HSM, in base64 */
+export const writeQuorumFile = (
+  program: Program,
+  path: string,
+  service: string,
+  records: readonly string[],
+): void => {
+  const data = Buffer.concat(records.map((record) => Buffer.from(record, 'base64')))
+  const token = hash('sha256', data, 'base64')
+  writeTokenFile(program, path, {
+    service,
+    approval_data: data.toString('base64'),
+    token,
+    signatures: [],
+  })
+}
+
+/**
+ * Sends the signatures in the file of `--approval`, if there is one. @throws {CommandFailed} if all
+ * HSMs refuse
+ */
+export const submitApproval = async (
+  program: Program,
+  cluster: ClusterConnection,
+  path?: string,
+): Promise<void> => {
+  if (path === undefined) return
+  const { approval_data: data = '', signatures = [] } = readFile<QuorumFile>(
+    program,
+    path,
+    JSON.parse,
+  )
+  const approvals = signatures.map(({ username, role, signature }) => {
+    if (!isRole(role)) throw new CommandFailed(ASSUMED.tokenUnreadable(path))
+    return { type: ROLE_TYPES[role][0], name: username, signature }
+  })
+  const replies = await cluster.send({ op: 'approve', data, approvals })
+  // Some refusals are fine: an HSM that has already done the operation no longer has the token.
+  const [refusal] = refusalsIn(replies)
+  if (refusal && !replies.some(({ ok }) => ok)) throw failureFor(refusal)
+}
+
+/** Writes a digest for each HSM, asks for the signed file, and returns a signature for each HSM. */
+export const askMfaSignatures = async (
+  program: Program,
+  cluster: ClusterConnection,
+  path: string,
+) => {
+  const replies = await cluster.send<{ digest: string }>({ op: 'challenge' })
+  checkNotBusy(replies)
+  if (refusalsIn(replies).length > 0) throw new CommandFailed(TEXTS.disconnected)
+  const digests = successesIn(replies).map(({ digest }) => digest)
+  writeTokenFile(program, path, { tokens: digests.map((unsigned) => ({ unsigned, signed: '' })) })
+  const signedPath = (await program.prompts.path(TEXTS.signedTokenFile)) || path
+  const { tokens = [] } = readFile<MfaFile>(program, signedPath, JSON.parse)
+  return digests.map((digest) => tokens.find(({ unsigned }) => unsigned === digest)?.signed ?? '')
+}

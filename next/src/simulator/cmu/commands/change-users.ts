@@ -1,0 +1,142 @@
+import { type HsmReply, refused, STATUS } from '../../hsm/status.js'
+import type { Command, Program } from '../program.js'
+import { askMfa, choose, confirm, readNewPassword } from '../prompts.js'
+import type { Server } from '../servers.js'
+import { ASSUMED, TEXTS } from '../texts.js'
+
+const ABORT_MENU = [TEXTS.retryIgnoreAbort, 'RIA'] as const
+const ROLLBACK_MENU = [TEXTS.retryRollBackIgnore, 'RBI'] as const
+
+/**
+ * Changes one server after the other. In global mode, a failure opens a menu: R retries, and I
+ * skips the server.
+ * @param change returns whether it succeeded
+ * @returns the letter that stopped the command, if any
+ */
+const changeEachServer = async (
+  program: Program,
+  [menu, letters]: readonly [string, string],
+  change: (server: Server) => Promise<boolean>,
+): Promise<string | null> => {
+  for (const server of program.targets) {
+    while (!(await change(server))) {
+      const choice = program.selected ? null : await choose(program, menu, letters)
+      if (choice === 'I') break
+      if (choice !== 'R') return choice
+    }
+  }
+  return null
+}
+
+export const changePassword: Command = {
+  name: 'changePswd',
+  syntax: '<user-type> <user-name> <new-password | -hpswd> [-2fa </path/to/authdata>]',
+  argumentCount: [3, 5],
+  run: async (program, args) => {
+    const [type = '', name = '', argument = ''] = args
+    const password = await readNewPassword(program, argument)
+    if (password === null || !(await confirm(program))) return
+    program.print(`Changing password for ${name}(${type}) on ${program.targets.length} nodes\n`)
+    const signed = await askMfa(program, args)
+    if (signed === null) return
+    await changeEachServer(program, ABORT_MENU, async (server) => {
+      const signature = signed?.signatures.get(server) ?? ''
+      const mfa = signed && { publicKey: signed.publicKey, signature, isQuorumKey: false }
+      const reply = await server.send({ op: 'change', type, name, password, mfa })
+      if (!reply.ok) {
+        program.printError(
+          `changePswd failed: ${reply.status.text}\nChanging password on node ${server.name} failed\n`,
+        )
+      } else if (program.settings.successLines) program.printSuccess('changePswd', server)
+      return reply.ok
+    })
+  },
+}
+
+export const createUser: Command = {
+  name: 'createUser',
+  syntax: '<user-type> <user-name> <password | -hpswd> [-2fa </path/to/authdata>]',
+  argumentCount: [3, 5],
+  run: async (program, args) => {
+    const [type = '', name = '', argument = ''] = args
+    const { successLines, createUserWording } = program.settings
+    if (args.includes('-2fa'))
+      return program.printError(ASSUMED.notSimulated('createUser with -2fa'))
+    const password = await readNewPassword(program, argument)
+    if (password === null || !(await confirm(program))) return
+    program.print(`Creating User ${name}(${type}) on ${program.targets.length} nodes\n`)
+    await changeEachServer(program, ABORT_MENU, async (server) => {
+      const reply = await server.send({ op: 'create', type, name, password })
+      const sentence = `creating user on server ${server.name}`
+      if (!reply.ok)
+        program.printError(`createUser failed: ${reply.status.text}\n${sentence} failed\n`)
+      else if (successLines && createUserWording === 'command')
+        program.printSuccess('createUser', server)
+      else if (successLines) program.print(`${sentence} success\n`)
+      return reply.ok
+    })
+  },
+}
+
+/**
+ * Doesn't ask for confirmation. After a failure, B restores the user on the servers that have
+ * deleted it.
+ */
+export const deleteUser: Command = {
+  name: 'deleteUser',
+  syntax: '<user-type> <user-name>',
+  argumentCount: [2, 2],
+  run: async (program, [type = '', name = '']) => {
+    program.print(`Deleting user ${name}(${type}) on ${program.targets.length} nodes\n`)
+    const deleted = new Map<Server, string>()
+    const choice = await changeEachServer(program, ROLLBACK_MENU, async (server) => {
+      const reply = await server.send<{ undo: string }>({ op: 'delete', type, name })
+      if (reply.ok) deleted.set(server, reply.undo)
+      program.printResult('deleteUser', server, reply)
+      return reply.ok
+    })
+    if (choice !== 'B') return
+    for (const [server, object] of deleted) {
+      const reply = await server.send({ op: 'restore', object })
+      if (reply.ok) program.print(ASSUMED.rolledBack(server.name))
+      else program.printError(ASSUMED.rollBackFailed(server.name, reply.status.text))
+    }
+  },
+}
+
+/** Copies one user, with its password, from the selected server to another. */
+export const syncUser: Command = {
+  name: 'syncUser',
+  mode: 'server',
+  syntax: '<user ID> <destination server ID>',
+  argumentCount: [2, 2],
+  run: async (program, [userId = '', destinationId = '']) => {
+    const { selected: source, settings } = program
+    const destination = program.findServer(destinationId)
+    if (!source || !destination) return program.printError(ASSUMED.unknownServer(destinationId))
+    if (!/^\d+$/.test(userId)) return program.printError(ASSUMED.invalidUserId)
+    const extracted = await source.send<{ object: string }>({
+      op: 'extract',
+      userId: Number(userId),
+    })
+    program.print(`ExtractMaskedObject: ${formatCode(extracted)} !\n`)
+    if (!extracted.ok) return program.printError(ASSUMED.syncFailed)
+    const adminsDiffer =
+      source.loggedInUser?.toLowerCase() !== destination.loggedInUser?.toLowerCase()
+    const inserted =
+      adminsDiffer && settings.syncUserOfficers === 'same'
+        ? refused(STATUS.otherAdmin)
+        : await destination.send({ op: 'insert', object: extracted.object })
+    program.print(`InsertMaskedObject: ${formatCode(inserted)} !\n`)
+    if (inserted.ok)
+      program.print(
+        settings.syncUserWording === 'aws' ? 'syncUser success\n' : 'User sync Success\n',
+      )
+    else
+      program.printError(
+        `${settings.syncRefusalLine ? `${inserted.status.text}\n` : ''}${ASSUMED.syncFailed}`,
+      )
+  },
+}
+
+const formatCode = (reply: HsmReply): string => `0x${reply.ok ? 0 : reply.status.code.toString(16)}`

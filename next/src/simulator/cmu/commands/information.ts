@@ -1,0 +1,87 @@
+import { type ListedUser, SERVICE } from '../../hsm/protocol.js'
+import { type Command, syntaxOf } from '../program.js'
+import type { Server } from '../servers.js'
+import { ASSUMED } from '../texts.js'
+
+// None of these commands needs a login.
+
+const USERS_HEADER =
+  '    User Id             User Type       User Name                          MofnPubKey    LoginFailureCnt         2FA'
+
+const yesNo = (value: boolean): string => (value ? 'YES' : 'NO')
+
+const formatUser = (user: ListedUser): string =>
+  [
+    `${user.id}`.padStart(10).padEnd(25),
+    user.type.padEnd(16),
+    user.name.padEnd(41),
+    yesNo(user.mofnPubKey).padEnd(17),
+    `${user.failures}`.padEnd(17),
+    yesNo(user.mfa),
+  ].join('')
+
+export const listUsers: Command = {
+  name: 'listUsers',
+  run: async (program) => {
+    for (const server of program.targets) {
+      const reply = await server.send<{ users: readonly ListedUser[] }>({ op: 'list' })
+      if (reply.ok) {
+        const table = `${USERS_HEADER}\n${reply.users.map(formatUser).join('\n')}`
+        program.print(
+          `Users on server ${server.name}:\nNumber of users found:${reply.users.length}\n\n${table}\n`,
+        )
+      } else program.printFailure('listUsers', server, reply)
+      program.print('\n')
+    }
+  },
+}
+
+/** Shows the HSM ID under `Partition`. */
+export const info: Command = {
+  name: 'info',
+  mode: 'global',
+  syntax: 'server <server ID>',
+  argumentCount: [2, 2],
+  run: (program, [subject, id = '']) => {
+    const server = program.findServer(id)
+    if (subject !== 'server') return program.printError(ASSUMED.usage(syntaxOf(info)))
+    if (!server) return program.printError(ASSUMED.unknownServer(id))
+    const { hostname, label, port } = server.config
+    const state = server.connection?.isOpen ? 'Connected' : 'Disconnected'
+    const login =
+      server.loggedInUser === null ? ASSUMED.notLoggedIn : `Logged in as '${server.loggedInUser}'`
+    program.print('Id\tName\t\t\tHostname\t\tPort\tState\t\tPartition\t\tLoginState\n')
+    program.print(
+      `${id}\t${label}\t\t${hostname}\t\t${port}\t${state}\t${server.hsmId} \t${login}\n`,
+    )
+  },
+}
+
+export const getHsmInfo: Command = {
+  name: 'getHSMInfo',
+  run: async (program) => {
+    program.print(`Getting HSM Info on ${program.targets.length} nodes\n`)
+    for (const server of program.targets) {
+      // Any read will do: the request only shows whether the HSM responds.
+      const reply = await server.send({ op: 'quorum', service: SERVICE.userManagement })
+      if (reply.ok) program.print(formatHsmInfo(server))
+      else program.printError(ASSUMED.infoFailed(server.name, reply.status.text))
+    }
+  },
+}
+
+/** The serial number and the temperature are made up. */
+const formatHsmInfo = ({ id, hsmId }: Server): string => `\t\t*** Server ${id} HSM Info ***
+
+\tLabel                :cavium
+\tModel                :NITROX-III CNN35XX-NFBE
+
+\tSerial Number        :simulated-${hsmId}
+\tHSM Flags            :0
+\tFIPS state           :2 [FIPS mode with single factor authentication]
+
+\tFirmware Major       :2
+\tFirmware Minor       :03
+\tTemperature          :56 C
+
+`

@@ -1,0 +1,147 @@
+import type { HsmRequest, ListedToken } from '../../hsm/protocol.js'
+import { type Host, readHostFile, writeHostFile } from '../../utility/host.js'
+import { type Command, syntaxOf } from '../program.js'
+import type { Server } from '../servers.js'
+import { ASSUMED } from '../texts.js'
+
+/** The name of service 2 is assumed. */
+const SERVICE_NAMES: Readonly<Record<string, string>> = {
+  2: 'CLONING',
+  3: 'USER_MGMT',
+  4: 'MISC_CO',
+}
+const APPROVER_TYPES: Readonly<Record<string, string>> = { 1: 'CU', 2: 'CO' }
+
+/** Shows the number of required approvals. */
+export const getMValue: Command = {
+  name: 'getMValue',
+  syntax: '<service>',
+  argumentCount: [1, 1],
+  run: async (program, [service = '']) => {
+    const name = SERVICE_NAMES[service]
+    if (name === undefined) return program.printError(ASSUMED.usage(syntaxOf(getMValue)))
+    for (const server of program.targets) {
+      const reply = await server.send<{ value: number }>({ op: 'quorum', service: Number(service) })
+      if (reply.ok)
+        program.print(
+          `MValue of service ${service}[${name}] on server ${server.id} : [${reply.value}]\n`,
+        )
+      else program.printFailure('getMValue', server, reply, false)
+    }
+  },
+}
+
+const formatToken = (server: Server, user: string, service: number): string =>
+  `Token:\nId:1\nService:${service}\nNode:${server.id}\nKey Handle:0\nUser:${user}\n`
+
+/**
+ * The token belongs to the logged-in admin. The file gets the records of all servers, concatenated.
+ */
+export const getToken: Command = {
+  name: 'getToken',
+  syntax: '<service> <user> <token file>',
+  argumentCount: [3, 4],
+  run: async (program, [service, user = '', path = '']) => {
+    const records: Buffer[] = []
+    for (const server of program.targets) {
+      const reply = await server.send<{ record: string }>({ op: 'token', service: Number(service) })
+      program.printResult('getToken', server, reply)
+      if (!reply.ok) continue
+      records.push(Buffer.from(reply.record, 'base64'))
+      program.print(formatToken(server, user, Number(service)))
+    }
+    if (records.length > 0) writeHostFile(program.host, path, Buffer.concat(records))
+  },
+}
+
+export const approveToken: Command = {
+  name: 'approveToken',
+  syntax: '<approval file>',
+  argumentCount: [1, 1],
+  run: async (program, [path = '']) => {
+    let request: HsmRequest
+    try {
+      request = readApprovalFile(program.host, path)
+    } catch (error) {
+      return program.printError(ASSUMED.unreadable(path, (error as Error).message))
+    }
+    for (const server of program.targets)
+      program.printResult('approveToken', server, await server.send(request))
+  },
+}
+
+/**
+ * Reads lines of `Key = value;`. The separator can also be `:`, and the semicolon is optional.
+ * Source: AWS CloudHSM User Guide, quorum authentication for crypto officers.
+ */
+const readApprovalFile = (host: Host, path: string): HsmRequest => {
+  const lines = readHostFile(host, path).toString().split('\n')
+  const valuesOf = (name: string): string[] =>
+    lines.flatMap((line) => {
+      const [, key, value = ''] = /^\s*([A-Za-z][A-Za-z ]*?)\s*[=:]\s*([^;]*)/.exec(line) ?? []
+      return key?.toLowerCase() === name ? [value.trim()] : []
+    })
+  const readBase64 = (file = ''): string => readHostFile(host, file).toString('base64')
+  const [types, names, files] = [
+    valuesOf('approver type'),
+    valuesOf('approver name'),
+    valuesOf('approval file'),
+  ]
+  const count = Number(valuesOf('number of approvals')[0])
+  if ([types, names, files].some(({ length }) => length !== count)) {
+    throw new Error('the number of approvals is another one')
+  }
+  return {
+    op: 'approve',
+    data: readBase64(
+      valuesOf('multi token file path').find(Boolean) ?? valuesOf('token file path')[0],
+    ),
+    approvals: names.map((name, index) => {
+      return {
+        type: APPROVER_TYPES[types[index] ?? ''] ?? '',
+        name,
+        signature: readBase64(files[index]),
+      }
+    }),
+  }
+}
+
+export const listTokens: Command = {
+  name: 'listTokens',
+  run: async (program) => {
+    for (const server of program.targets) {
+      const reply = await server.send<{ tokens: readonly ListedToken[] }>({ op: 'tokens' })
+      const tokens = reply.ok ? reply.tokens : []
+      program.print(`\n=====================\n    Server ${server.name}\n=====================\n`)
+      if (!reply.ok) program.printFailure('listTokens', server, reply)
+      for (const [index, { user, service, secondsLeft, required, approvers }] of tokens.entries()) {
+        program.print(`-------- Token - ${index} ----------\n${formatToken(server, user, service)}`)
+        program.print(
+          `Token Validity: ${secondsLeft} sec\nRequired num of approvers : ${required}\n`,
+        )
+        program.print(`Current num of approvals : ${approvers.length}\n`)
+        for (const [position, name] of approvers.entries())
+          program.print(`Approver-${position}: ${name}\n`)
+      }
+      program.print(`Num of tokens = ${tokens.length}\n`)
+    }
+    program.print('\nlistTokens success\n')
+  },
+}
+
+/** Only flag 4 is simulated. It deletes all tokens of the logged-in admin. */
+export const deleteToken: Command = {
+  name: 'delToken',
+  syntax: '<service> <user> <flag>',
+  argumentCount: [3, 3],
+  run: async (program, [, , flag]) => {
+    if (flag !== '4') return program.printError(ASSUMED.notSimulated(`delToken with flag ${flag}`))
+    for (const server of program.targets) {
+      program.printResult(
+        'delToken',
+        server,
+        await server.send({ op: 'delete-tokens', scope: 'user' }),
+      )
+    }
+  },
+}

@@ -1,0 +1,86 @@
+import type { Command } from '../program.js'
+import { askMfa, HIDDEN_PASSWORD } from '../prompts.js'
+import { ASSUMED, TEXTS } from '../texts.js'
+
+/** A refusal opens no menu, and the next server is still tried. */
+export const login: Command = {
+  name: 'loginHSM',
+  syntax: '<user-type> <user-name> <password | -hpswd> [-2fa </path/to/authdata>]',
+  argumentCount: [3, 5],
+  run: async (program, args) => {
+    const [type = '', name = '', argument = ''] = args
+    const password =
+      argument === HIDDEN_PASSWORD
+        ? await program.terminal.askHidden(TEXTS.enterPassword)
+        : argument
+    if (password === null) return
+    const mfa = await askMfa(program, args)
+    if (mfa === null) return
+    for (const server of program.targets) {
+      const signature = mfa?.signatures.get(server) || undefined
+      const reply = await server.send({ op: 'login', type, name, password, signature })
+      if (reply.ok) server.loggedInUser = `${name}(${type})`
+      program.printResult('loginHSM', server, reply, !program.selected)
+    }
+  },
+}
+
+export const logout: Command = {
+  name: 'logoutHSM',
+  run: async (program) => {
+    program.print('\n')
+    for (const server of program.targets) {
+      server.loggedInUser = null
+      program.printResult(
+        'logoutHSM',
+        server,
+        await server.send({ op: 'logout' }),
+        !program.selected,
+      )
+    }
+  },
+}
+
+/** Ends limited commands mode if it can. It's harmless otherwise. */
+export const enableE2e: Command = {
+  name: 'enable_e2e',
+  run: async (program) => {
+    for (const server of program.targets) {
+      const reply = await server.send<{ limited: boolean }>({ op: 'e2e' })
+      server.isLimited =
+        !reply.ok || reply.limited || server.isOwnerCertificateMissing(program.settings)
+      if (server.isLimited) program.printError(ASSUMED.failedOnServer('Enabling E2E', server.name))
+      else program.print(TEXTS.e2eEnabled(server.name))
+    }
+  },
+}
+
+export const enterServer: Command = {
+  name: 'server',
+  mode: 'global',
+  syntax: '<server ID>',
+  argumentCount: [1, 1],
+  run: (program, [id = '']) => {
+    const server = program.findServer(id)
+    if (!server) return program.printError(ASSUMED.unknownServer(id))
+    program.selected = server
+    program.print(`\nServer is in '${program.settings.modeText}' mode...\n`)
+  },
+}
+
+export const exitServer: Command = {
+  name: 'exit',
+  mode: 'server',
+  run: (program) => {
+    program.selected = null
+  },
+}
+
+export const quit: Command = {
+  name: 'quit',
+  mode: 'global',
+  run: (program) => {
+    program.print(TEXTS.disconnecting)
+    program.hasQuit = true
+  },
+}

@@ -1,0 +1,68 @@
+import type { HsmReply, Refusal } from '../hsm/status.js'
+import { errorText } from '../utility/error-text.js'
+import type { Host, UtilitySettings } from '../utility/host.js'
+import type { Terminal } from '../utility/terminal.js'
+import type { Server } from './servers.js'
+import { ASSUMED } from './texts.js'
+
+export interface Command {
+  readonly name: string
+  /** Its arguments, as the usage line shows them. */
+  readonly syntax?: string
+  /** Minimum and maximum; none by default. */
+  readonly argumentCount?: readonly [number, number]
+  /** By default, it works in both modes. */
+  readonly mode?: 'global' | 'server'
+  /** Undefined if the command isn't simulated. Its name still makes abbreviations ambiguous. */
+  readonly run?: (program: Program, args: readonly string[]) => Promise<void> | void
+}
+
+export const syntaxOf = ({ name, syntax }: Command): string => (syntax ? `${name} ${syntax}` : name)
+
+/** One run of CMU: its servers and its mode. */
+export class Program {
+  /** The server of server mode; null in global mode. */
+  selected: Server | null = null
+  hasQuit = false
+
+  constructor(
+    readonly host: Host,
+    readonly terminal: Terminal,
+    readonly settings: UtilitySettings,
+    private readonly servers: readonly Server[],
+  ) {}
+
+  /** The servers that a command runs on, one after the other. */
+  get targets(): readonly Server[] {
+    return this.selected ? [this.selected] : this.servers
+  }
+
+  findServer(id: string): Server | undefined {
+    return /^\d+$/.test(id) ? this.servers[Number(id)] : undefined
+  }
+
+  print(text: string): void {
+    this.terminal.print(text)
+  }
+
+  printError(text: string): void {
+    this.print(errorText(this.settings, text))
+  }
+
+  printSuccess(command: string, server: Server): void {
+    this.print(
+      this.selected ? `${command} success\n` : `${command} success on server ${server.name}\n`,
+    )
+  }
+
+  printFailure(command: string, server: Server, { status }: Refusal, namesServer = true): void {
+    this.printError(
+      `${command} failed: ${status.text}\n${namesServer ? ASSUMED.failedOnServer(command, server.name) : ''}`,
+    )
+  }
+
+  printResult(command: string, server: Server, reply: HsmReply, failureNamesServer = true): void {
+    if (reply.ok) this.printSuccess(command, server)
+    else this.printFailure(command, server, reply, failureNamesServer)
+  }
+}

@@ -1,0 +1,100 @@
+import { readHostFile, writeHostFile } from '../utility/host.js'
+import type { Program } from './program.js'
+import type { Server } from './servers.js'
+import { ASSUMED, caution, TEXTS } from './texts.js'
+
+/** Instead of a password, this argument makes CMU prompt for one. */
+export const HIDDEN_PASSWORD = '-hpswd'
+
+/** Asks again after anything but y and n, so input that was typed ahead can become the answer. */
+export const confirm = async (program: Program): Promise<boolean> => {
+  program.print(caution(program.settings))
+  for (;;) {
+    const answer = await program.terminal.ask(TEXTS.continueQuestion)
+    if (answer === null || answer === 'y' || answer === 'n') return answer === 'y'
+    program.print(TEXTS.invalidAnswer)
+  }
+}
+
+/** Shows a menu until one of its letters is typed. @returns null if the input ends */
+export const choose = async (
+  { terminal }: Program,
+  menu: string,
+  letters: string,
+): Promise<string | null> => {
+  for (;;) {
+    const answer = (await terminal.ask(menu))?.trim().toUpperCase() ?? null
+    if (answer === null || [...letters].includes(answer)) return answer
+  }
+}
+
+/** @returns null if the two entries differ or the input ends */
+export const readNewPassword = async (
+  program: Program,
+  argument: string,
+): Promise<string | null> => {
+  if (argument !== HIDDEN_PASSWORD) return argument
+  const first = await program.terminal.askHidden(TEXTS.enterNewPassword)
+  const second = await program.terminal.askHidden(TEXTS.reenterNewPassword)
+  if (first !== null && first === second) return first
+  program.printError(ASSUMED.passwordsDiffer)
+  return null
+}
+
+/** Source: AWS CloudHSM User Guide, `reference-2fa`. */
+interface MfaFile {
+  readonly PublicKey?: string
+  readonly Data?: readonly { readonly Digest: string; readonly Signature: string }[]
+}
+
+interface MfaSignatures {
+  /** PEM. Empty unless a key is being registered. */
+  readonly publicKey: string
+  /** Base64. */
+  readonly signatures: ReadonlyMap<Server, string>
+}
+
+/**
+ * Handles `-2fa PATH`: writes a digest for each server, asks for the signed file, and reads it.
+ * @returns undefined without `-2fa`, and null if it fails
+ */
+export const askMfa = async (
+  program: Program,
+  args: readonly string[],
+): Promise<MfaSignatures | null | undefined> => {
+  if (!args.includes('-2fa')) return undefined
+  const path = args[args.indexOf('-2fa') + 1] ?? ''
+  const digests: [Server, string][] = []
+  for (const server of program.targets) {
+    const reply = await server.send<{ digest: string }>({ op: 'challenge' })
+    if (reply.ok) digests.push([server, reply.digest])
+  }
+  const unsigned = digests.map(([{ hsmId }, digest]) => ({
+    HsmId: hsmId,
+    Digest: digest,
+    Signature: '',
+  }))
+  writeHostFile(
+    program.host,
+    path,
+    JSON.stringify({ Version: '1.0', PublicKey: '', Data: unsigned }, null, 2),
+  )
+  program.print(TEXTS.authenticationData(path))
+  const answer = await program.terminal.ask(TEXTS.enterFilename)
+  if (answer === null) return null
+  const signedPath = answer.trim() || path
+  try {
+    const { PublicKey = '', Data = [] }: MfaFile = JSON.parse(
+      readHostFile(program.host, signedPath).toString(),
+    )
+    const signatureOf = (digest: string): string =>
+      Data.find(({ Digest }) => Digest === digest)?.Signature ?? ''
+    return {
+      publicKey: PublicKey,
+      signatures: new Map(digests.map(([server, digest]) => [server, signatureOf(digest)])),
+    }
+  } catch (error) {
+    program.printError(ASSUMED.unreadable(signedPath, (error as Error).message))
+    return null
+  }
+}

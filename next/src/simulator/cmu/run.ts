@@ -1,0 +1,57 @@
+import { readFileSync } from 'node:fs'
+import { errorText } from '../utility/error-text.js'
+import { flushAndExit, type Host, type UtilitySettings } from '../utility/host.js'
+import { Terminal } from '../utility/terminal.js'
+import { findCommands } from './commands/index.js'
+import { Program, syntaxOf } from './program.js'
+import { connectServers, readServers } from './servers.js'
+import { ASSUMED, prompt } from './texts.js'
+
+/**
+ * The program `cloudhsm_mgmt_util`. Its wrapper passes the settings file before the real program's
+ * argument. It imports only Node's own modules, so that it starts quickly. Its exit codes are
+ * assumed.
+ */
+export const run = async (
+  host: Host,
+  [settingsPath = '', configPath, ...extra]: readonly string[],
+): Promise<void> => {
+  const terminal = new Terminal(host)
+  const settings = JSON.parse(readFileSync(settingsPath, 'utf8')) as UtilitySettings
+  const servers =
+    configPath === undefined || extra.length > 0
+      ? ASSUMED.usage('cloudhsm_mgmt_util <configuration file>')
+      : readServers(configPath)
+  if (typeof servers === 'string') {
+    terminal.print(errorText(settings, servers))
+    return flushAndExit(host, 1)
+  }
+  if (!(await connectServers(host, settings, servers))) return flushAndExit(host, 1)
+  const program = new Program(host, terminal, settings, servers)
+  while (!program.hasQuit) {
+    const line = await terminal.ask(prompt(settings, program.selected?.id))
+    if (line === null) break
+    const [word, ...args] = line.trim().split(/\s+/)
+    if (word) await runCommand(program, word, args)
+  }
+  flushAndExit(host, 0)
+}
+
+const runCommand = async (
+  program: Program,
+  word: string,
+  args: readonly string[],
+): Promise<void> => {
+  const matches = findCommands(word)
+  const names = matches.map(({ name }) => name)
+  const [command] = matches
+  if (!command) return program.printError(ASSUMED.unknownCommand(word))
+  if (matches.length > 1) return program.printError(ASSUMED.ambiguousCommand(word, names))
+  const { name, mode, argumentCount: [min, max] = [0, 0] } = command
+  if (!command.run) return program.printError(ASSUMED.notSimulated(name))
+  if (mode && mode !== (program.selected ? 'server' : 'global'))
+    return program.printError(ASSUMED.wrongMode(name, mode))
+  if (args.length < min || args.length > max)
+    return program.printError(ASSUMED.usage(syntaxOf(command)))
+  await command.run(program, args)
+}

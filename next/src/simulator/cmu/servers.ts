@@ -1,0 +1,124 @@
+import { existsSync, readFileSync } from 'node:fs'
+import type { HsmRequest } from '../hsm/protocol.js'
+import { type HsmReply, refused, STATUS } from '../hsm/status.js'
+import { errorText } from '../utility/error-text.js'
+import type { Host, UtilitySettings } from '../utility/host.js'
+import { type HsmAddress, HsmConnection } from '../utility/hsm-connection.js'
+import { ASSUMED, TEXTS } from './texts.js'
+
+/** Assumed: the code that `syncUser` prints for a lost connection. */
+const LOST_CODE = 0xff
+
+interface ServerConfig extends HsmAddress {
+  readonly label: string
+  readonly ownerCertificate: string
+}
+
+/** An enabled entry of the config, and its connection. */
+export class Server {
+  connection: HsmConnection | null = null
+  /** Without end-to-end encryption, only a few commands work. */
+  isLimited = false
+  /** As `name(type)`. */
+  loggedInUser: string | null = null
+  /** As result lines show it: `0(10.0.2.9)`. */
+  readonly name: string
+
+  constructor(
+    readonly id: number,
+    readonly config: ServerConfig,
+  ) {
+    this.name = `${id}(${config.label})`
+  }
+
+  get hsmId(): string {
+    return this.connection?.hello.hsmId ?? ''
+  }
+
+  isOwnerCertificateMissing({ ownerCertificateChecked }: UtilitySettings): boolean {
+    return ownerCertificateChecked && !existsSync(this.config.ownerCertificate)
+  }
+
+  /** A lost connection becomes a refusal. */
+  async send<T = object>(request: HsmRequest): Promise<HsmReply<T>> {
+    if (this.connection && this.isLimited && !['list', 'e2e'].includes(request.op))
+      return refused(STATUS.limited)
+    const reply = await this.connection?.request<T>(request)
+    return reply ?? refused({ code: LOST_CODE, text: ASSUMED.connectionLost(this.name) })
+  }
+}
+
+/**
+ * Entries with `enable: "no"` are skipped and get no server ID.
+ * @returns the servers, or the error message that CMU prints
+ */
+export const readServers = (path: string): readonly Server[] | string => {
+  try {
+    const servers: unknown = JSON.parse(readFileSync(path, 'utf8'))?.servers
+    if (!Array.isArray(servers) || servers.length === 0) throw new SyntaxError('no servers')
+    return servers.flatMap(parseEntry).map((config, id) => new Server(id, config))
+  } catch (error) {
+    return error instanceof SyntaxError
+      ? ASSUMED.configMalformed(path, error.message)
+      : ASSUMED.configMissing(path)
+  }
+}
+
+const parseEntry = (entry: Record<string, unknown> | null, index: number): ServerConfig[] => {
+  const { e2e_encryption: e2e, enable, hostname, name, port } = entry ?? {}
+  if (enable === 'no') return []
+  if (typeof hostname !== 'string' || hostname === '')
+    throw new SyntaxError(`servers[${index}]: no hostname`)
+  if (typeof port !== 'number') throw new SyntaxError(`servers[${index}]: no port`)
+  const ownerPath = (e2e as { owner_cert_path?: unknown } | undefined)?.owner_cert_path
+  const label = typeof name === 'string' && name !== '' ? name : hostname
+  return [
+    { hostname, label, port, ownerCertificate: typeof ownerPath === 'string' ? ownerPath : '' },
+  ]
+}
+
+/** Connects in the order of the config. @returns false if a failure ends the utility */
+export const connectServers = async (
+  host: Host,
+  settings: UtilitySettings,
+  servers: readonly Server[],
+): Promise<boolean> => {
+  const print = (text: string) => host.stdout.write(text)
+  const printError = (text: string) => print(errorText(settings, text))
+  print(`${settings.ignoringE2eLine ? TEXTS.ignoringE2e : ''}${TEXTS.banner}`)
+  for (const server of servers) {
+    const { hostname, label, port, ownerCertificate } = server.config
+    print(`Connecting to server '${label}': hostname '${hostname}', port ${port}...\n`)
+    const connection = await connect(host, server.config, settings)
+    if (typeof connection === 'string') {
+      printError(
+        `Connection to server ${hostname}(${hostname}) on port ${port} failed:${connection}\n`,
+      )
+      if (!settings.unreachableEndsUtility) continue
+      printError(TEXTS.oneServerFailed)
+      return false
+    }
+    print(`Connected to server '${label}': hostname '${hostname}', port ${port}.\n`)
+    server.connection = connection
+    server.isLimited = connection.hello.limited || server.isOwnerCertificateMissing(settings)
+    if (server.isLimited) printError(TEXTS.limitedMode(server.name, ownerCertificate))
+    else print('\n')
+  }
+  for (const { connection, isLimited, name } of servers) {
+    if (settings.e2eLines && connection?.isOpen && !isLimited) print(TEXTS.e2eEnabled(name))
+  }
+  return true
+}
+
+/** CMU can't connect to an hsm2m.medium on any port. */
+const connect = async (
+  host: Host,
+  address: HsmAddress,
+  { connectTimeoutMs, hostAddress }: UtilitySettings,
+): Promise<HsmConnection | string> => {
+  const connection = await HsmConnection.open(host, address, connectTimeoutMs, hostAddress)
+  if (typeof connection === 'string' || connection.hello.hsmType !== 'hsm2m.medium')
+    return connection
+  connection.close()
+  return ASSUMED.unsupportedHsmType
+}

@@ -1,0 +1,75 @@
+import { readFileSync } from 'node:fs'
+import { connect } from 'node:net'
+import { join } from 'node:path'
+import { SimulatorError } from './errors.js'
+import type { FaultReport, FaultRequest } from './faults/catalog.js'
+import { shellQuote } from './files.js'
+import type { UserName } from './hsm/user.js'
+import { readJsonLines, sendJsonLine } from './network.js'
+import type {
+  ControlReply,
+  ControlRequest,
+  FleetState,
+  PasswordCheck,
+} from './server/control-server.js'
+import type { Shell } from './server/shells.js'
+
+// Every request throws `NOT_RUNNING` if no simulator runs in the folder.
+
+/** A running simulator writes this into its folder, so that the other commands can reach it. */
+export interface ControlFile {
+  readonly pid: number
+  readonly host: string
+  readonly port: number
+  readonly token: string
+}
+
+export const controlPath = (dir: string): string => join(dir, 'control.json')
+
+const readControlFile = (dir: string): ControlFile => {
+  try {
+    return JSON.parse(readFileSync(controlPath(dir), 'utf8')) as ControlFile
+  } catch {
+    throw notRunning(dir)
+  }
+}
+
+export const notRunning = (dir: string): SimulatorError =>
+  new SimulatorError('NOT_RUNNING', `no simulator is running in ${dir}`, [
+    `Start one:\n  lockstep-sim start --dir ${/^[\w./-]+$/.test(dir) ? dir : shellQuote(dir)}`,
+  ])
+
+const send = <T>(dir: string, request: ControlRequest): Promise<T> =>
+  new Promise((resolve, reject) => {
+    const { host, port, token } = readControlFile(dir)
+    const socket = connect({ host, port }, () => sendJsonLine(socket, { token, ...request }))
+    // If the connection closes without a reply, another program has the port now.
+    socket.on('close', () => reject(notRunning(dir)))
+    socket.on('error', () => undefined)
+    readJsonLines<ControlReply>(socket, (reply) => {
+      socket.end()
+      if (reply.ok) return resolve(reply.result as T)
+      const { code, exitCode, message, suggestions } = reply.error
+      reject(new SimulatorError(code, message, suggestions, exitCode))
+    })
+  })
+
+export const isRunning = (dir: string): Promise<boolean> =>
+  send<boolean>(dir, { command: 'ping' }).catch(() => false)
+
+export const requestState = (dir: string, counters = false): Promise<FleetState> =>
+  send(dir, { command: 'state', counters })
+
+export const requestCheck = (
+  dir: string,
+  user: UserName,
+  password: string,
+): Promise<PasswordCheck> => send(dir, { command: 'check', user, password })
+
+/** Resolves once the fault is in effect. */
+export const requestFault = (dir: string, request: FaultRequest): Promise<FaultReport> =>
+  send(dir, { command: 'fault', request })
+
+/** Sets a named host up if it's new. Null is the host of the ready line. */
+export const requestShell = (dir: string, host: string | null): Promise<Shell> =>
+  send(dir, { command: 'shell', host })

@@ -1,0 +1,39 @@
+import { closest, distance } from 'fastest-levenshtein'
+
+/** An expected failure of a `lockstep-sim` command. */
+export class SimulatorError extends Error {
+  override readonly name = 'SimulatorError'
+
+  /**
+   * @param suggestions whole sentences; a command follows its sentence on a line of its own
+   * @param exitCode 1 unexpected, 2 invalid input, 3 refused
+   */
+  constructor(
+    readonly code: string,
+    message: string,
+    readonly suggestions: readonly string[] = [],
+    readonly exitCode: 1 | 2 | 3 = 3,
+  ) {
+    super(message)
+  }
+}
+
+export const toSimulatorError = (error: unknown): SimulatorError =>
+  error instanceof SimulatorError
+    ? error
+    : new SimulatorError('UNEXPECTED', (error as Error).message, [], 1)
+
+export const usageError = (message: string, ...suggestions: readonly string[]): SimulatorError =>
+  new SimulatorError('USAGE', message, suggestions, 2)
+
+/** One suggestion, or none if no known name is close. */
+export const didYouMean = (typed: string, known: readonly string[]): readonly string[] => {
+  if (known.length === 0) return []
+  const name = closest(typed, [...known])
+  return distance(typed, name) <= Math.max(2, typed.length / 3) ? [`Did you mean ${name}?`] : []
+}
+
+export const suggestNames = (typed: string, known: readonly string[]): readonly string[] => [
+  ...didYouMean(typed, known),
+  `Use one of: ${known.join(', ')}.`,
+]

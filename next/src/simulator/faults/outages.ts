@@ -1,0 +1,28 @@
+/** A Region's HSMs and APIs either never answer, or reset each connection. */
+export type OutageKind = 'silent' | 'reset'
+
+/** The Regions that are lost, or cut off from a host. A caller is the address of a host. */
+export class Outages {
+  readonly #active = new Map<string, OutageKind>()
+  readonly #waiting: (() => void)[] = []
+
+  /** Starts an outage, or ends it if `kind` is null. A caller of null means every caller. */
+  set(region: string, caller: string | null, kind: OutageKind | null): void {
+    if (kind === null) this.#active.delete(keyOf(region, caller))
+    else this.#active.set(keyOf(region, caller), kind)
+    for (const wake of this.#waiting.splice(0)) wake()
+  }
+
+  /** Returns null if the caller reaches the Region. */
+  find(region: string, caller: string | null): OutageKind | null {
+    return this.#active.get(keyOf(region, null)) ?? this.#active.get(keyOf(region, caller)) ?? null
+  }
+
+  /** Resolves when it's time to reset a connection that has run into an outage. */
+  async waitWhileSilent(region: string, caller: string | null): Promise<void> {
+    while (this.find(region, caller) === 'silent')
+      await new Promise<void>((wake) => this.#waiting.push(wake))
+  }
+}
+
+const keyOf = (region: string, caller: string | null): string => `${region} ${caller ?? 'all'}`

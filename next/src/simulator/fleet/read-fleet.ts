@@ -1,0 +1,51 @@
+import { dirname } from 'node:path'
+import { parse } from 'yaml'
+import type * as z from 'zod'
+import { readText } from '../files.js'
+import { buildFleet } from './build-fleet.js'
+import { type Fleet, FleetError } from './fleet.js'
+import { fleetFile } from './schema.js'
+
+/** @throws {FleetError} if the file is unreadable or invalid */
+export const readFleet = (path: string): Fleet => {
+  let text: string
+  try {
+    text = readText(path)
+  } catch (error) {
+    const reason =
+      error instanceof TypeError ? 'not UTF-8 or UTF-16' : (error as NodeJS.ErrnoException).code
+    throw new FleetError('', `can't read the fleet file (${reason})`)
+  }
+  return parseFleet(text, dirname(path))
+}
+
+/** @param folder paths in the text are relative to it */
+export const parseFleet = (text: string, folder = '.'): Fleet => {
+  let document: unknown
+  try {
+    // JSON is valid YAML, but JSON.parse is much faster for a thousand users.
+    document = text.trimStart().startsWith('{') ? JSON.parse(text) : parse(text)
+  } catch (error) {
+    throw new FleetError('', `not YAML or JSON: ${(error as Error).message.split('\n')[0]}`)
+  }
+  const parsed = fleetFile.safeParse(document)
+  if (parsed.success) return buildFleet(parsed.data, folder)
+  const [issue] = parsed.error.issues.flatMap(innermostIssues)
+  throw new FleetError(formatPath(issue?.path ?? []), issue?.message ?? 'is invalid')
+}
+
+/** For a union, the issue inside the form that almost matches is the most helpful one. */
+const innermostIssues = (issue: z.core.$ZodIssue): readonly z.core.$ZodIssue[] => {
+  const nested =
+    issue.code === 'invalid_union' ? issue.errors.flat().filter(({ path }) => path.length > 0) : []
+  if (nested.length === 0) return [issue]
+  return nested.flatMap((inner) =>
+    innermostIssues({ ...inner, path: [...issue.path, ...inner.path] }),
+  )
+}
+
+const formatPath = (keys: readonly PropertyKey[]): string =>
+  keys
+    .map((key) => (typeof key === 'number' ? `[${key}]` : `.${String(key)}`))
+    .join('')
+    .replace(/^\./, '')

@@ -1,0 +1,66 @@
+import { keyOf } from '../hsm/user.js'
+import { FleetError, type FleetUser } from './fleet.js'
+import type { FileUser } from './schema.js'
+
+/** A user in the file, with its position for error messages. */
+type Entry = FileUser & { readonly path: string }
+
+const APPLIANCE_USER: Entry = { type: 'AU', name: 'app_user', path: '' }
+
+/**
+ * The users of one HSM. Later lists override the fields of users with the same type and name. IDs
+ * follow the order of first appearance, with AWS's `app_user` second, as on real HSMs.
+ * @param lists of the family, the cluster and the HSM
+ * @throws {FleetError} for a user without a password, or a duplicate name or ID
+ */
+export const mergeUsers = (
+  lists: readonly { path: string; users: readonly FileUser[] }[],
+): FleetUser[] => {
+  const merged = new Map<string, Entry>()
+  for (const list of lists) {
+    const seen = new Set<string>()
+    for (const [index, user] of list.users.entries()) {
+      const [key, path] = [keyOf(user), `${list.path}[${index}]`]
+      if (seen.has(key)) throw new FleetError(path, `${user.type}:${user.name} is listed twice`)
+      seen.add(key)
+      // Setting an existing key keeps its position, and so its ID.
+      merged.set(key, { ...merged.get(key), ...user, path })
+    }
+  }
+  const entries = [...merged.values()]
+  if (!merged.has(keyOf(APPLIANCE_USER))) entries.splice(1, 0, APPLIANCE_USER)
+  return assignIds(entries)
+}
+
+const assignIds = (entries: readonly Entry[]): FleetUser[] => {
+  const reservedIds = new Set(entries.map(({ id }) => id))
+  const names = new Set<string>()
+  const ids = new Set<number>()
+  let nextId = 1
+  return entries.flatMap(({ path, ...user }) => {
+    while (reservedIds.has(nextId)) nextId += 1
+    // An absent user uses up its ID too, so that the others have the same IDs on every HSM.
+    const id = user.id ?? nextId++
+    if (user.absent) return []
+    if (user.password === undefined && user.type !== 'AU')
+      throw new FleetError(path, 'needs a password')
+    if (names.has(user.name.toLowerCase()))
+      throw new FleetError(path, `another user is already named "${user.name}"`)
+    if (ids.has(id)) throw new FleetError(path, `another user already has ID ${id}`)
+    names.add(user.name.toLowerCase())
+    ids.add(id)
+    return toFleetUser(user, id)
+  })
+}
+
+const toFleetUser = (user: FileUser, id: number): FleetUser => ({
+  id,
+  type: user.type,
+  name: user.name,
+  password: user.password ?? null,
+  mofnPubKey: user.mofnPubKey ?? user.quorumKey !== undefined,
+  mfa: user.twoFactor ?? user.mfaKey !== undefined,
+  quorumKey: user.quorumKey ?? null,
+  mfaKey: user.mfaKey ?? null,
+  failures: user.failures ?? 0,
+})

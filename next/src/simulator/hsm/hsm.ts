@@ -1,0 +1,203 @@
+import { randomBytes } from 'node:crypto'
+import type { Switches } from '../switches.js'
+import type { LoginRequest } from './protocol.js'
+import { type HsmReply, OK, refused, STATUS } from './status.js'
+import type { TokenKey } from './token-key.js'
+import { isSignedBy, Tokens } from './tokens.js'
+import {
+  hasPassword,
+  isSameHash,
+  keyOf,
+  type PasswordHash,
+  type Session,
+  type User,
+  type UserName,
+} from './user.js'
+
+export interface HsmRules extends Switches {
+  /** Consecutive failed logins that lock a user. */
+  readonly lockoutLimit: number
+}
+
+export interface LoginCounts {
+  ok: number
+  failed: number
+}
+
+/** The state that faults change while the HSM runs. Maps use `keyOf`. */
+class Conditions {
+  readonly applicationSessions = new Map<string, number>()
+  /** The password that a user's applications keep using, until that locks the user. */
+  readonly staleClients = new Map<string, PasswordHash>()
+  /** Approvals required for user management and for cloning; 0 without a quorum. */
+  quorum = 0
+  cloningQuorum = 0
+  /** Overrides the switch of the same name. */
+  tokenSeconds: number | null = null
+  wrongMaskingKey: Buffer | null = null
+  /** How many more requests are throttled. */
+  busyRequests = 0
+  full = false
+  enforcesMtls = false
+  /** A migration is in progress, so users can't be changed. */
+  limitedWrite = false
+  /** Overrides the switches `syncUserExisting` and `userReplicateExisting`. */
+  refusesOverwrite = false
+}
+
+/**
+ * One HSM's users, keys, sessions and logins, without a network. `requests.ts` leads to its other
+ * operations.
+ */
+export class Hsm {
+  readonly conditions = new Conditions()
+  readonly tokens = new Tokens()
+  /** By `keyOf`. */
+  readonly logins = new Map<string, LoginCounts>()
+  /** By reference, the oldest first. */
+  keys = new Map<string, TokenKey>()
+  readonly #users = new Map<string, User>()
+  readonly #sessions = new Set<Session>()
+
+  /** @param familyKey the masking key that clones share; 32 bytes */
+  constructor(
+    private readonly familyKey: Buffer,
+    readonly rules: HsmRules,
+    readonly originalUsers: readonly Readonly<User>[],
+    readonly hsmType = 'hsm2m.medium',
+  ) {
+    this.replaceUsers(originalUsers)
+  }
+
+  get maskingKey(): Buffer {
+    return this.conditions.wrongMaskingKey ?? this.familyKey
+  }
+
+  /** By ascending ID. */
+  get users(): readonly Readonly<User>[] {
+    return [...this.#users.values()].sort((a, b) => a.id - b.id)
+  }
+
+  find(user: UserName): User | undefined {
+    return this.#users.get(keyOf(user))
+  }
+
+  findByName(name: string): User | undefined {
+    return [...this.#users.values()].find((user) => user.name.toLowerCase() === name.toLowerCase())
+  }
+
+  findById(id: number): User | undefined {
+    return [...this.#users.values()].find((user) => user.id === id)
+  }
+
+  nextId(): number {
+    return (this.users.at(-1)?.id ?? 0) + 1
+  }
+
+  put(user: User): void {
+    this.#users.set(keyOf(user), user)
+  }
+
+  remove(user: User): void {
+    this.#users.delete(keyOf(user))
+  }
+
+  rename(user: User, { type, name }: Pick<User, 'type' | 'name'>): void {
+    this.remove(user)
+    this.put(Object.assign(user, { type, name }))
+  }
+
+  replaceUsers(users: readonly Readonly<User>[]): void {
+    this.#users.clear()
+    for (const user of users) this.put({ ...user })
+  }
+
+  /** Also locks or unlocks the user. */
+  setFailures(user: User, failures: number): void {
+    user.failures = failures
+    user.locked = failures >= this.rules.lockoutLimit
+  }
+
+  /** Null if the user doesn't exist. This doesn't count as a login. */
+  matches(name: UserName, password: string): boolean | null {
+    const user = this.find(name)
+    return user ? hasPassword(user, password) : null
+  }
+
+  openSession(sdk5 = false): Session {
+    const session: Session = { user: null, sdk5, challenge: null }
+    this.#sessions.add(session)
+    return session
+  }
+
+  closeSession(session: Session): void {
+    this.#sessions.delete(session)
+    this.tokens.remove((token) => token.session === session)
+  }
+
+  /** Counts the sessions of utilities and of applications. */
+  sessionCount(user: Readonly<User>): number {
+    let count = this.conditions.applicationSessions.get(keyOf(user)) ?? 0
+    for (const session of this.#sessions) if (session.user === user) count += 1
+    return count
+  }
+
+  login(session: Session, { password, signature, ...name }: LoginRequest): HsmReply {
+    const user = this.find(name)
+    if (!user) return refused(STATUS.unknownUser)
+    if (session.user && session.user !== user) return refused(STATUS.sessionBusy)
+    if (user.locked || !hasPassword(user, password)) return this.failLogin(user)
+    const mfa = user.mfa ? this.#checkMfa(session, user, signature) : OK
+    if (!mfa.ok) return mfa
+    this.#countLogin(user, 'ok')
+    if (this.rules.loginResetsFailures) user.failures = 0
+    session.user = user
+    const stalePassword = this.conditions.staleClients.get(keyOf(user))
+    if (stalePassword && !isSameHash(stalePassword, user.password))
+      this.setFailures(user, this.rules.lockoutLimit)
+    return OK
+  }
+
+  #checkMfa(session: Session, user: User, signature: string | undefined): HsmReply {
+    if (signature !== undefined) {
+      return this.verifyChallenge(session, user.mfaKey, signature) ? OK : this.failLogin(user)
+    }
+    if (session.sdk5) return refused(STATUS.mfaMissing)
+    if (this.rules.loginWithoutSecondFactor === 'count') return this.failLogin(user)
+    if (this.rules.loginWithoutSecondFactor === 'refuse') return refused(STATUS.loginFailure)
+    return OK
+  }
+
+  /** Counts a failed login. A locked user's count stays at the limit. */
+  failLogin(user: User): HsmReply {
+    this.#countLogin(user, 'failed')
+    if (!user.locked) this.setFailures(user, user.failures + 1)
+    return refused(STATUS.loginFailure)
+  }
+
+  logout(session: Session): HsmReply {
+    if (!session.user) return refused(STATUS.notPermitted)
+    session.user = null
+    this.tokens.remove((token) => token.session === session)
+    return OK
+  }
+
+  /** Returns a digest to sign for MFA. */
+  createChallenge(session: Session): HsmReply<{ digest: string }> {
+    session.challenge = randomBytes(32)
+    return { ok: true, digest: session.challenge.toString('base64') }
+  }
+
+  /** A challenge can be used once. */
+  verifyChallenge(session: Session, publicKey: string | undefined, signature: string): boolean {
+    const { challenge } = session
+    session.challenge = null
+    return challenge !== null && isSignedBy(publicKey, challenge, signature)
+  }
+
+  #countLogin(user: User, result: keyof LoginCounts): void {
+    const counts = this.logins.get(keyOf(user)) ?? { ok: 0, failed: 0 }
+    counts[result] += 1
+    this.logins.set(keyOf(user), counts)
+  }
+}

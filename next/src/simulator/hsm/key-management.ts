@@ -1,0 +1,141 @@
+import { sign } from 'node:crypto'
+import { isDeepStrictEqual } from 'node:util'
+import type { Hsm } from './hsm.js'
+import type { KeyRequest } from './protocol.js'
+import { type HsmReply, OK, refused, STATUS } from './status.js'
+import { type ListedKey, MAX_SHARED_USERS, type TokenKey } from './token-key.js'
+import { isAdmin, type Session } from './user.js'
+
+/** A shared user can use a key. Only its owner can share, unshare or delete it. */
+export const handleKeyRequest = (hsm: Hsm, session: Session, request: KeyRequest): HsmReply => {
+  if (request.op === 'extract-keys') return extractKeys(hsm, session, request.filter)
+  if (request.op === 'insert-key') return insertKey(hsm, session, request.key)
+  return handleAsCryptoUser(hsm, session, request)
+}
+
+const handleAsCryptoUser = (
+  hsm: Hsm,
+  { user }: Session,
+  request: Exclude<KeyRequest, { op: 'extract-keys' | 'insert-key' }>,
+): HsmReply => {
+  if (user?.type !== 'CU') return refused(STATUS.cryptoUserNeeded)
+  const name = user.name.toLowerCase()
+  if (request.op === 'list-keys') return listKeys(hsm, name, request.filter)
+  if (request.op === 'describe-keys') return describeKeys(hsm, name, request.references)
+  if (request.op === 'create-keys') return putKeys(hsm, request.keys)
+
+  const key = hsm.keys.get(request.reference)
+  if (!key || !isVisible(key, name)) return refused(STATUS.noSuchKey)
+  if (request.op === 'sign') return signWith(key, request)
+  if (key.owner !== name) return refused(STATUS.notOwner)
+  if (request.op === 'delete-key') {
+    hsm.keys.delete(key.reference)
+    return OK
+  }
+  if (!hsm.find({ type: 'CU', name: request.name })) return refused(STATUS.noSuchUser)
+  const other = request.name.toLowerCase()
+  if (other === name) return refused(STATUS.invalidInput)
+  const rest = withoutShare(key, other)
+  hsm.keys.set(key.reference, rest)
+  return request.op === 'share'
+    ? putKeys(hsm, [{ ...rest, sharedWith: [...rest.sharedWith, other] }])
+    : OK
+}
+
+/** A new user with the name of a deleted one doesn't get its shares. */
+export const removeShares = ({ keys }: Hsm, name: string): void => {
+  for (const key of keys.values()) keys.set(key.reference, withoutShare(key, name.toLowerCase()))
+}
+
+const withoutShare = (key: TokenKey, name: string): TokenKey => ({
+  ...key,
+  sharedWith: key.sharedWith.filter((user) => user !== name),
+})
+
+const isVisible = ({ owner, sharedWith, attributes }: TokenKey, name: string): boolean =>
+  owner === name || sharedWith.includes(name) || attributes['class'] === 'public-key'
+
+const toMatcher = (condition: string): ((key: TokenKey) => boolean) => {
+  const [, attribute, value] = /^attr\.([^=]+)=(.*)$/s.exec(condition) ?? []
+  if (attribute !== undefined) return ({ attributes }) => String(attributes[attribute]) === value
+  return ({ reference }) => BigInt(reference) === BigInt(condition.replace('key-reference=', ''))
+}
+
+const keysMatching = ({ keys }: Hsm, filter: readonly string[]): TokenKey[] => {
+  const matchers = filter.map(toMatcher)
+  return [...keys.values()].filter((key) => matchers.every((matches) => matches(key)))
+}
+
+const listKeys = (
+  hsm: Hsm,
+  name: string,
+  filter: readonly string[],
+): HsmReply<{ references: string[] }> => {
+  const keys = keysMatching(hsm, filter).filter((key) => isVisible(key, name))
+  return { ok: true, references: keys.map(({ reference }) => reference) }
+}
+
+/** The source's half of `key replicate`, which an admin may run for any key. */
+const extractKeys = (
+  hsm: Hsm,
+  { user }: Session,
+  filter: readonly string[],
+): HsmReply<{ keys: TokenKey[] }> => {
+  if (user === null) return refused(STATUS.cryptoUserNeeded)
+  const name = user.name.toLowerCase()
+  const keys = keysMatching(hsm, filter).filter((key) => isAdmin(user) || isVisible(key, name))
+  const mayExtract = isAdmin(user) || keys.every(({ owner }) => owner === name)
+  return mayExtract ? { ok: true, keys } : refused(STATUS.notOwner)
+}
+
+/** The destination's half. A key that is there already keeps its shares. */
+const insertKey = (hsm: Hsm, { user }: Session, key: TokenKey): HsmReply => {
+  if (user?.name.toLowerCase() !== key.owner && !isAdmin(user)) return refused(STATUS.notOwner)
+  if (!hsm.find({ type: 'CU', name: key.owner ?? '' })) return refused(STATUS.noSuchUser)
+  const existing = hsm.keys.get(key.reference)
+  if (existing === undefined) return putKeys(hsm, [key])
+  return isDeepStrictEqual(existing.attributes, key.attributes) ? OK : refused(STATUS.invalidInput)
+}
+
+const describeKeys = (
+  hsm: Hsm,
+  name: string,
+  references: readonly string[],
+): HsmReply<{ keys: ListedKey[] }> => {
+  const keys = references
+    .flatMap((reference) => hsm.keys.get(reference) ?? [])
+    .filter((key) => isVisible(key, name))
+    .map(({ privateKey: _, ...key }) =>
+      key.owner === name || hsm.rules.sharedUserSeesUsers
+        ? key
+        : { ...key, owner: null, sharedWith: [] },
+    )
+  return { ok: true, keys }
+}
+
+const putKeys = (hsm: Hsm, keys: readonly TokenKey[]): HsmReply => {
+  for (const { sharedWith } of keys) {
+    if (sharedWith.length > MAX_SHARED_USERS) return refused(STATUS.tooManyShares)
+    if (sharedWith.some((name) => !hsm.find({ type: 'CU', name })))
+      return refused(STATUS.noSuchUser)
+  }
+  for (const key of keys) hsm.keys.set(key.reference, key)
+  return OK
+}
+
+/**
+ * An ECDSA signature is r and s, joined. Source: AWS CloudHSM User Guide,
+ * `cloudhsm_cli-crypto-sign-ecdsa`.
+ */
+const signWith = (
+  { privateKey, attributes }: TokenKey,
+  { keyType, hashFunction, data }: KeyRequest & { op: 'sign' },
+): HsmReply<{ signature: string }> => {
+  if (privateKey === null || !attributes['sign'] || attributes['key-type'] !== keyType)
+    return refused(STATUS.cannotSign)
+  const signature = sign(hashFunction, Buffer.from(data, 'base64'), {
+    key: privateKey,
+    dsaEncoding: 'ieee-p1363',
+  })
+  return { ok: true, signature: signature.toString('base64') }
+}

@@ -1,0 +1,120 @@
+import type { TokenKey } from './token-key.js'
+import type { User, UserName } from './user.js'
+
+// What the simulated utilities and HSMs send each other. The real protocol isn't documented.
+
+export const CMU_PORT = 2225
+export const CLIENT_PORT = 2223
+
+/** Services that a quorum can protect, by AWS's numbers. */
+export const SERVICE = { cloning: 2, userManagement: 3 } as const
+
+/** This is the service of a crypto user's token for a key. Its number is made up. */
+export const KEY_USAGE = 100
+
+/** The first line that an HSM sends. */
+export interface Hello {
+  readonly hsmId: string
+  /** End-to-end encryption couldn't be set up. */
+  readonly limited: boolean
+  readonly enforcesMtls: boolean
+  readonly hsmType: string
+  /** `FIPS` or `NON_FIPS`; null on old clusters. */
+  readonly mode: string | null
+  /** Addresses of the running HSMs in its cluster, including its own. */
+  readonly peers: readonly string[]
+}
+
+/** An approver's signature, in base64, over the token data of all HSMs. */
+export interface Approval extends UserName {
+  readonly signature: string
+}
+
+/** An MFA key that is registered together with a new password. */
+export interface MfaRegistration {
+  /** PEM. */
+  readonly publicKey: string
+  /** Over the session's challenge, in base64. */
+  readonly signature: string
+  readonly isQuorumKey: boolean
+}
+
+export interface LoginRequest extends UserName {
+  readonly password: string
+  /** For MFA: over the session's challenge, in base64. */
+  readonly signature?: string | undefined
+}
+
+export interface PasswordRequest extends UserName {
+  readonly password: string
+  readonly mfa?: MfaRegistration | undefined
+}
+
+/** A filter has CloudHSM CLI's form. `data` is in base64. */
+export type KeyRequest =
+  | { readonly op: 'list-keys'; readonly filter: readonly string[] }
+  | { readonly op: 'extract-keys'; readonly filter: readonly string[] }
+  | { readonly op: 'describe-keys'; readonly references: readonly string[] }
+  | { readonly op: 'create-keys'; readonly keys: readonly TokenKey[] }
+  | { readonly op: 'insert-key'; readonly key: TokenKey }
+  | { readonly op: 'delete-key'; readonly reference: string }
+  | { readonly op: 'share' | 'unshare'; readonly reference: string; readonly name: string }
+  | ({ readonly op: 'sign' } & Readonly<
+      Record<'reference' | 'keyType' | 'hashFunction' | 'data', string>
+    >)
+
+export type HsmRequest =
+  | KeyRequest
+  | ({ readonly op: 'login' } & LoginRequest)
+  | ({ readonly op: 'change' | 'create' } & PasswordRequest)
+  | ({ readonly op: 'delete' } & UserName)
+  | { readonly op: 'extract'; readonly userId: number }
+  | { readonly op: 'insert' | 'restore'; readonly object: string }
+  | { readonly op: 'replicate'; readonly object: string; readonly locked: boolean }
+  | { readonly op: 'quorum' | 'token'; readonly service: number }
+  | { readonly op: 'approve'; readonly data: string; readonly approvals: readonly Approval[] }
+  | { readonly op: 'delete-tokens'; readonly scope: 'user' | 'all' }
+  | { readonly op: 'logout' | 'list' | 'challenge' | 'tokens' | 'e2e' }
+
+/** Each operation can have a latency and be the target of a fault. */
+export const OPERATIONS = [
+  'connect',
+  'login',
+  'logout',
+  'list',
+  'change',
+  'create',
+  'delete',
+  'extract',
+  'insert',
+  'restore',
+  'replicate',
+  'quorum',
+  'challenge',
+  'token',
+  'approve',
+  'tokens',
+  'delete-tokens',
+  'e2e',
+  'list-keys',
+  'describe-keys',
+  'create-keys',
+  'extract-keys',
+  'insert-key',
+  'delete-key',
+  'share',
+  'unshare',
+  'sign',
+] as const
+export type Operation = (typeof OPERATIONS)[number]
+
+/** CloudHSM CLI shows the lock. CMU shows the ID and the failed logins. */
+export type ListedUser = Readonly<Omit<User, 'password' | 'quorumKey' | 'mfaKey'>>
+
+export interface ListedToken {
+  readonly user: string
+  readonly service: number
+  readonly secondsLeft: number
+  readonly required: number
+  readonly approvers: readonly string[]
+}

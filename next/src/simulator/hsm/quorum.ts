@@ -1,0 +1,105 @@
+import { hash } from 'node:crypto'
+import type { Hsm } from './hsm.js'
+import { type Approval, type ListedToken, SERVICE } from './protocol.js'
+import { type HsmReply, OK, refused, STATUS } from './status.js'
+import { isSignedBy, RECORD_BYTES, type Token } from './tokens.js'
+import { isAdmin, type Session } from './user.js'
+
+/** AWS's "M value"; 0 without a quorum. */
+export const requiredApprovals = ({ conditions }: Hsm, service: number): number => {
+  if (service === SERVICE.userManagement) return conditions.quorum
+  return service === SERVICE.cloning ? conditions.cloningQuorum : 0
+}
+
+/** A service can have one token, or one of each admin: `tokenLimit` decides. */
+export const createToken = (
+  hsm: Hsm,
+  session: Session,
+  service: number,
+): HsmReply<{ record: string }> => {
+  const { user } = session
+  if (!isAdmin(user)) return refused(STATUS.notPermitted)
+  const isExclusive = session.sdk5 && hsm.rules.tokenLimit === 'per-service'
+  const ofService = hsm.tokens.active.filter((token) => token.service === service)
+  if (ofService.some(({ owner }) => isExclusive || owner === user)) {
+    return refused(STATUS.tokenExists)
+  }
+  if (hsm.tokens.isFull) return refused(STATUS.tokensFull)
+  const token = hsm.tokens.create(
+    session,
+    user,
+    service,
+    hsm.conditions.tokenSeconds ?? hsm.rules.tokenSeconds,
+  )
+  return { ok: true, record: token.record.toString('base64') }
+}
+
+/** @param data the records of all HSMs, concatenated, in base64 */
+export const approveToken = (
+  hsm: Hsm,
+  session: Session,
+  data: string,
+  approvals: readonly Approval[],
+): HsmReply => {
+  const bytes = Buffer.from(data, 'base64')
+  const isInData = ({ record }: Token): boolean => {
+    for (let offset = 0; offset < bytes.length; offset += RECORD_BYTES) {
+      if (bytes.subarray(offset, offset + RECORD_BYTES).equals(record)) return true
+    }
+    return false
+  }
+  const token = hsm.tokens.active.find((token) => token.session === session && isInData(token))
+  if (!token) return refused(STATUS.noToken)
+  const digest = hash('sha256', bytes, 'buffer')
+  for (const { type, name, signature } of approvals) {
+    const approver = hsm.find({ type, name }) ?? hsm.find({ type: 'PCO', name })
+    if (
+      !isAdmin(approver) ||
+      !approver.mofnPubKey ||
+      !isSignedBy(approver.quorumKey, digest, signature)
+    ) {
+      return refused(STATUS.badApproval)
+    }
+    token.approvers.add(approver.name.toLowerCase())
+  }
+  return OK
+}
+
+export const listTokens = (hsm: Hsm): HsmReply<{ tokens: ListedToken[] }> => ({
+  ok: true,
+  tokens: hsm.tokens.active.map(({ owner, service, expiresAt, approvers }) => ({
+    user: owner.name,
+    service,
+    secondsLeft: Math.max(0, Math.floor((expiresAt - Date.now()) / 1000)),
+    required: requiredApprovals(hsm, service),
+    approvers: [...approvers],
+  })),
+})
+
+export const deleteTokens = (hsm: Hsm, session: Session, scope: 'user' | 'all'): HsmReply => {
+  if (!isAdmin(session.user)) return refused(STATUS.notPermitted)
+  hsm.tokens.remove(({ owner }) => scope === 'all' || owner === session.user)
+  return OK
+}
+
+/**
+ * Runs `operation` if the session has enough approvals. Only a successful operation uses up the
+ * token.
+ */
+export const withApproval = <T>(
+  hsm: Hsm,
+  session: Session,
+  service: number,
+  operation: () => HsmReply<T>,
+): HsmReply<T> => {
+  const required = requiredApprovals(hsm, service)
+  if (required <= 1) return operation()
+  const approved = hsm.tokens.active.find(
+    (token) => token.session === session && token.service === service,
+  )
+  if (!approved || approved.approvers.size === 0) return refused(STATUS.quorumRequired)
+  if (approved.approvers.size < required) return refused(STATUS.tooFewApprovals)
+  const reply = operation()
+  if (reply.ok) hsm.tokens.remove((token) => token === approved)
+  return reply
+}

@@ -1,0 +1,130 @@
+import { createCipheriv, createDecipheriv, randomBytes } from 'node:crypto'
+import type { Hsm } from './hsm.js'
+import { SERVICE } from './protocol.js'
+import { requiredApprovals, withApproval } from './quorum.js'
+import { type HsmReply, OK, refused, STATUS } from './status.js'
+import { isAdmin, isSameHash, type Session, type User } from './user.js'
+
+// A user moves between HSMs as a masked object: nonce, tag and AES-256-GCM ciphertext, in base64.
+
+const NONCE_BYTES = 12
+const HEADER_BYTES = NONCE_BYTES + 16
+
+export const mask = ({ maskingKey, hsmType }: Hsm, user: User): string => {
+  const nonce = randomBytes(NONCE_BYTES)
+  const cipher = createCipheriv('aes-256-gcm', maskingKey, nonce)
+  // Failed logins and the lock belong to one HSM.
+  const content = JSON.stringify({ hsmType, user: { ...user, failures: 0, locked: false } })
+  const ciphertext = Buffer.concat([cipher.update(content), cipher.final()])
+  return Buffer.concat([nonce, cipher.getAuthTag(), ciphertext]).toString('base64')
+}
+
+/**
+ * Null if the object is damaged, is from another family, or is from an hsm2m.medium while this HSM
+ * is older.
+ */
+const unmask = (hsm: Hsm, object: string): User | null => {
+  const bytes = Buffer.from(object, 'base64')
+  if (bytes.length < HEADER_BYTES) return null
+  const decipher = createDecipheriv('aes-256-gcm', hsm.maskingKey, bytes.subarray(0, NONCE_BYTES))
+  decipher.setAuthTag(bytes.subarray(NONCE_BYTES, HEADER_BYTES))
+  try {
+    const content = Buffer.concat([decipher.update(bytes.subarray(HEADER_BYTES)), decipher.final()])
+    const { hsmType, user } = JSON.parse(content.toString()) as { hsmType: string; user: User }
+    return hsmType === 'hsm2m.medium' && hsm.hsmType !== hsmType ? null : user
+  } catch {
+    return null
+  }
+}
+
+export const extract = (
+  hsm: Hsm,
+  session: Session,
+  userId: number,
+): HsmReply<{ object: string }> => {
+  if (!isAdmin(session.user)) return refused(STATUS.notPermitted)
+  const user = hsm.findById(userId)
+  return user ? { ok: true, object: mask(hsm, user) } : refused(STATUS.noSuchUser)
+}
+
+/** The destination's half of CMU's `syncUser`. */
+export const insert = (hsm: Hsm, session: Session, object: string): HsmReply =>
+  withUnmasked(hsm, session, object, (incoming) =>
+    withApproval(hsm, session, SERVICE.cloning, () => syncUser(hsm, incoming)),
+  )
+
+const syncUser = (hsm: Hsm, incoming: User): HsmReply => {
+  const sameNamed = hsm.findByName(incoming.name)
+  const existing = hsm.rules.syncUserMatches === 'id' ? hsm.findById(incoming.id) : sameNamed
+  if (!existing) return sameNamed ? refused(STATUS.alreadyCreated) : add(hsm, incoming)
+  const policy = hsm.conditions.refusesOverwrite ? 'refuse' : hsm.rules.syncUserExisting
+  if (policy === 'ignore') return OK
+  // A match by ID must not lead to two users with one name.
+  if (policy === 'refuse' || (sameNamed && sameNamed !== existing))
+    return refused(STATUS.alreadyCreated)
+  const reply = overwrite(hsm, existing, incoming, hsm.sessionCount(existing))
+  if (reply.ok) hsm.rename(existing, incoming)
+  return reply
+}
+
+/**
+ * The destination's half of `user replicate`. An existing user gets the password only if its other
+ * attributes match.
+ * @param locked whether the user is locked at the source
+ */
+export const replicate = (hsm: Hsm, session: Session, object: string, locked: boolean): HsmReply =>
+  withUnmasked(hsm, session, object, (incoming) => {
+    const { rules } = hsm
+    const hasQuorum = requiredApprovals(hsm, SERVICE.userManagement) > 1
+    if (hasQuorum && rules.quorumGatesReplicate) return refused(STATUS.quorumRequired)
+    if (locked) hsm.setFailures(incoming, rules.lockoutLimit)
+    const existing = hsm.findByName(incoming.name)
+    return existing ? replicateOnto(hsm, session, existing, incoming) : add(hsm, incoming)
+  })
+
+const replicateOnto = (hsm: Hsm, session: Session, existing: User, incoming: User): HsmReply => {
+  const attributes = ['type', 'locked', 'mfa', 'mofnPubKey'] as const
+  if (attributes.some((key) => existing[key] !== incoming[key]))
+    return refused(STATUS.attributesDiffer)
+  const policy = hsm.conditions.refusesOverwrite ? 'refuse' : hsm.rules.userReplicateExisting
+  if (policy === 'ignore' || isSameHash(existing.password, incoming.password)) return OK
+  if (policy === 'refuse') return refused(STATUS.alreadyCreated)
+  const ownSessions = session.user === existing ? 1 : 0
+  return overwrite(hsm, existing, incoming, hsm.sessionCount(existing) - ownSessions)
+}
+
+/** Restores a deleted user with its ID. */
+export const restore = (hsm: Hsm, session: Session, object: string): HsmReply =>
+  withUnmasked(hsm, session, object, (user) => {
+    if (hsm.findByName(user.name)) return refused(STATUS.nameTaken)
+    hsm.put(user)
+    return OK
+  })
+
+const withUnmasked = (
+  hsm: Hsm,
+  session: Session,
+  object: string,
+  write: (user: User) => HsmReply,
+): HsmReply => {
+  if (!isAdmin(session.user)) return refused(STATUS.notPermitted)
+  const user = unmask(hsm, object)
+  if (!user) return refused(STATUS.cannotUnmask)
+  return hsm.conditions.limitedWrite ? refused(STATUS.limitedWrite) : write(user)
+}
+
+/** The user keeps its ID if that is free. */
+const add = (hsm: Hsm, user: User): HsmReply => {
+  if (hsm.conditions.full) return refused(STATUS.full)
+  hsm.put({ ...user, id: hsm.findById(user.id) ? hsm.nextId() : user.id })
+  return OK
+}
+
+const overwrite = (hsm: Hsm, existing: User, incoming: User, otherSessions: number): HsmReply => {
+  if (hsm.rules.syncUserOntoLoggedIn === 'deny' && otherSessions > 0)
+    return refused(STATUS.loggedInElsewhere)
+  const { password, mofnPubKey, mfa, quorumKey, mfaKey } = incoming
+  Object.assign(existing, { password, mofnPubKey, mfa, quorumKey, mfaKey })
+  if (hsm.rules.syncResetsFailures) hsm.setFailures(existing, 0)
+  return OK
+}

@@ -1,0 +1,94 @@
+import type { Hsm } from './hsm.js'
+import { removeShares } from './key-management.js'
+import { type MfaRegistration, type PasswordRequest, SERVICE } from './protocol.js'
+import { withApproval } from './quorum.js'
+import { mask } from './replication.js'
+import { type HsmReply, OK, refused, STATUS } from './status.js'
+import {
+  hashPassword,
+  isAdmin,
+  type Session,
+  type User,
+  type UserName,
+  type UserType,
+} from './user.js'
+
+// The order of the checks decides which status a client gets if several apply.
+
+const isManagedType = (type: string): type is UserType =>
+  ['CO', 'CU', 'PCO', 'PRECO'].includes(type)
+const hasValidLength = (password: string): boolean => password.length >= 7 && password.length <= 32
+
+/** Admins can change any password, other users only their own. */
+export const changePassword = (
+  hsm: Hsm,
+  session: Session,
+  { password, mfa, ...name }: PasswordRequest,
+): HsmReply => {
+  const user = hsm.find(name)
+  const isOwn = session.user === user
+  if (!isOwn && !isAdmin(session.user)) return refused(STATUS.notPermitted)
+  if (!isManagedType(name.type)) return refused(STATUS.invalidUserType)
+  if (!user) return refused(STATUS.noSuchUser)
+  if (!hasValidLength(password)) return refused(STATUS.passwordLength)
+  if (hsm.conditions.limitedWrite) return refused(STATUS.limitedWrite)
+  const change = (): HsmReply => {
+    if (!isOwn && hsm.sessionCount(user) > 0) return refused(STATUS.loggedInElsewhere)
+    if (mfa && !hsm.verifyChallenge(session, mfa.publicKey, mfa.signature))
+      return refused(STATUS.badApproval)
+    user.password = hashPassword(password)
+    hsm.setFailures(user, 0)
+    updateKeys(hsm, user, mfa)
+    // The first password change activates the first admin.
+    if (user.type === 'PRECO') hsm.rename(user, { type: 'CO', name: user.name })
+    return OK
+  }
+  if (isOwn && !hsm.rules.quorumGatesOwnPassword) return change()
+  return withApproval(hsm, session, SERVICE.userManagement, change)
+}
+
+const updateKeys = ({ rules }: Hsm, user: User, mfa: MfaRegistration | undefined): void => {
+  if (rules.changeDropsRegistrations) {
+    Object.assign(user, { mofnPubKey: false, quorumKey: undefined, mfa: false, mfaKey: undefined })
+  }
+  if (mfa) Object.assign(user, { mfa: true, mfaKey: mfa.publicKey })
+  if (mfa?.isQuorumKey) Object.assign(user, { mofnPubKey: true, quorumKey: mfa.publicKey })
+}
+
+export const createUser = (
+  hsm: Hsm,
+  session: Session,
+  { type, name, password }: PasswordRequest,
+): HsmReply => {
+  if (!isAdmin(session.user)) return refused(STATUS.notPermitted)
+  if (!isManagedType(type)) return refused(STATUS.invalidUserType)
+  if (!/^\w{1,31}$/.test(name)) return refused(STATUS.invalidInput)
+  if (!hasValidLength(password)) return refused(STATUS.passwordLength)
+  if (hsm.conditions.limitedWrite) return refused(STATUS.limitedWrite)
+  return withApproval<object>(hsm, session, SERVICE.userManagement, () => {
+    if (hsm.findByName(name)) return refused(STATUS.nameTaken)
+    if (hsm.conditions.full) return refused(STATUS.full)
+    const defaults = { mofnPubKey: false, mfa: false, failures: 0, locked: false }
+    hsm.put({ ...defaults, id: hsm.nextId(), type, name, password: hashPassword(password) })
+    return OK
+  })
+}
+
+/** Returns the deleted user as a masked object, so that CMU can roll back. */
+export const deleteUser = (
+  hsm: Hsm,
+  session: Session,
+  name: UserName,
+): HsmReply<{ undo: string }> => {
+  if (!isAdmin(session.user)) return refused(STATUS.notPermitted)
+  if (!isManagedType(name.type)) return refused(STATUS.invalidUserType)
+  const user = hsm.find(name)
+  if (!user) return refused(STATUS.noSuchUser)
+  if (hsm.conditions.limitedWrite) return refused(STATUS.limitedWrite)
+  return withApproval<{ undo: string }>(hsm, session, SERVICE.userManagement, () => {
+    if (hsm.sessionCount(user) > 0) return refused(STATUS.loggedInElsewhere)
+    hsm.remove(user)
+    removeShares(hsm, user.name)
+    return { ok: true, undo: mask(hsm, user) }
+  })
+}

@@ -1,0 +1,66 @@
+import { hash, randomBytes } from 'node:crypto'
+
+/**
+ * CMU's codes. CO, PCO and PRECO are admins, CU is a crypto user, and AU is AWS's appliance user.
+ */
+export const USER_TYPES = ['CO', 'CU', 'AU', 'PCO', 'PRECO'] as const
+export type UserType = (typeof USER_TYPES)[number]
+
+/** A user as a client names it. The type may be invalid. */
+export interface UserName {
+  readonly type: string
+  readonly name: string
+}
+
+export interface User {
+  id: number
+  type: UserType
+  name: string
+  /** Null if the user can't log in, like AWS's `app_user`. */
+  password: PasswordHash | null
+  /** Whether a quorum key is registered. */
+  mofnPubKey: boolean
+  mfa: boolean
+  /** Public keys in PEM. If a registered key is undefined, no signature is valid. */
+  quorumKey?: string | undefined
+  mfaKey?: string | undefined
+  /** Consecutive failed logins. */
+  failures: number
+  locked: boolean
+}
+
+/** One connection's login. A closed session keeps its user, for requests that are still queued. */
+export interface Session {
+  user: User | null
+  /** Client SDK 5 gets its own status if an MFA signature is missing. */
+  readonly sdk5: boolean
+  /** The digest that this session must sign for MFA. */
+  challenge: Buffer | null
+}
+
+/** Types are case sensitive, names aren't. */
+export const keyOf = ({ type, name }: UserName): string => `${type}:${name.toLowerCase()}`
+
+export const isAdmin = (user: User | null | undefined): user is User =>
+  ['CO', 'PCO', 'PRECO'].includes(user?.type ?? '')
+
+/** Salted SHA-256. It's cheap on purpose, so that a fleet with a thousand users starts quickly. */
+export interface PasswordHash {
+  readonly salt: string
+  readonly digest: string
+}
+
+const digestOf = (salt: string, password: string): string =>
+  hash('sha256', `${salt} ${password}`, 'hex')
+
+export const hashPassword = (password: string): PasswordHash => {
+  const salt = randomBytes(16).toString('hex')
+  return { salt, digest: digestOf(salt, password) }
+}
+
+export const hasPassword = (user: User, password: string): boolean =>
+  user.password !== null && user.password.digest === digestOf(user.password.salt, password)
+
+/** True for copies of one hash. Equal passwords that were set separately have different salts. */
+export const isSameHash = (a: PasswordHash | null, b: PasswordHash | null): boolean =>
+  a?.digest === b?.digest

@@ -1,0 +1,116 @@
+import { randomBytes } from 'node:crypto'
+import { mkdirSync, rmSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { type ControlFile, controlPath, isRunning } from './control-client.js'
+import { SimulatorError } from './errors.js'
+import type { Fleet } from './fleet/fleet.js'
+import { type AddressBlock, CONTROL_PORT, claimBlock } from './server/address-block.js'
+import { type Controlled, createControlServer } from './server/control-server.js'
+import { HsmFactory } from './server/hsm-factory.js'
+import { PROVISIONING } from './server/provisioning.js'
+import { Shells } from './server/shells.js'
+import { Simulator } from './server/simulator.js'
+import { unusableFolder } from './server/wrappers.js'
+
+/** The line that `lockstep-sim start` prints. */
+export interface Ready {
+  readonly ready: true
+  /** URL of the AWS endpoint. */
+  readonly endpoint: string
+  /** Paths of the simulated `cloudhsm_mgmt_util` and `cloudhsm-cli`. */
+  readonly managementUtility: string
+  readonly cloudhsmCli: string
+  /** For lockstep and for AWS's own clients. */
+  readonly env: Readonly<Record<string, string>>
+  readonly control: string
+}
+
+export interface RunningSimulator {
+  readonly ready: Ready
+  readonly simulator: Simulator
+  /** Closes every port, and removes the wrappers and the control file. */
+  stop(): Promise<void>
+}
+
+/**
+ * Runs a fleet in this process. Creates `dir` if it's missing.
+ * @throws {SimulatorError} if the folder is unusable or has a running simulator, or an address is
+ *   in use
+ */
+export const runSimulator = async (fleet: Fleet, dir: string): Promise<RunningSimulator> => {
+  await prepareFolder(dir)
+  const token = randomBytes(16).toString('hex')
+  let started: Controlled | null = null
+  const hsmCount = fleet.clusters.reduce((sum, { hsms }) => sum + hsms.length, 0)
+  const block = await claimBlock(dir, hsmCount, () => createControlServer(token, () => started))
+  const simulator = await startSimulator(fleet, block, dir)
+  const shells = new Shells(dir, simulator)
+  simulator.onHsmsChanged = () => shells.refresh()
+  started = { simulator, shells }
+
+  const wrappers = shells.install(null)
+  const { managementUtility, cloudhsmCli } = wrappers
+  const endpoint = simulator.endpointUrl
+  const env = { ...shells.awsVariables(null), ...wrappers.env }
+  const control = controlPath(dir)
+  const controlFile: ControlFile = {
+    pid: process.pid,
+    host: block.host,
+    port: CONTROL_PORT,
+    token,
+  }
+  writeFileSync(control, JSON.stringify(controlFile), { mode: 0o600 })
+  return {
+    simulator,
+    ready: { ready: true, endpoint, managementUtility, cloudhsmCli, env, control },
+    stop: async () => {
+      rmSync(control, { force: true })
+      shells.uninstall()
+      await simulator.stop()
+      await block.release()
+    },
+  }
+}
+
+const prepareFolder = async (dir: string): Promise<void> => {
+  try {
+    mkdirSync(dir, { recursive: true, mode: 0o700 })
+  } catch (error) {
+    throw unusableFolder(dir, error)
+  }
+  if (!(await isRunning(dir))) return
+  const suggestion = 'Stop it, or choose another folder with --dir.'
+  throw new SimulatorError('ALREADY_RUNNING', `a simulator is already running in ${dir}`, [
+    suggestion,
+  ])
+}
+
+const startSimulator = async (
+  fleet: Fleet,
+  block: AddressBlock,
+  dir: string,
+): Promise<Simulator> => {
+  let simulator: Simulator | undefined
+  try {
+    simulator = new Simulator(fleet, block, new HsmFactory(fleet, join(dir, 'keys')), PROVISIONING)
+    await simulator.start()
+    return simulator
+  } catch (error) {
+    await simulator?.stop()
+    await block.release()
+    throw simulator ? listenError(error as NodeJS.ErrnoException) : error
+  }
+}
+
+const listenError = ({
+  code,
+  message,
+  address,
+}: NodeJS.ErrnoException & { address?: string }): SimulatorError =>
+  code !== 'EADDRINUSE' && address?.includes(':')
+    ? new SimulatorError('NO_IPV6', `can't listen on IPv6: ${message}`, [
+        'Remove networkType from the fleet file, or boot without ipv6.disable=1.',
+      ])
+    : new SimulatorError('ADDRESS_IN_USE', `can't listen: ${message}`, [
+        "Change or remove the HSM's eniIp in the fleet file.",
+      ])

@@ -1,0 +1,162 @@
+import type { Secrets } from '../aws/secrets.js'
+import { SimulatorError, suggestNames } from '../errors.js'
+import { FAULTS, type FaultOf, type FaultReport, type FaultRequest } from '../faults/catalog.js'
+import { addressOfHost, parseHost } from '../faults/hosts.js'
+import { numberOption, parseUser } from '../faults/options.js'
+import type { FleetCluster } from '../fleet/fleet.js'
+import { CLUSTER_FAULTS } from './cluster-faults.js'
+import { HSM_FAULTS } from './hsm-faults.js'
+import type { HsmServer } from './hsm-server.js'
+import type { Simulator } from './simulator.js'
+
+/**
+ * Turns a fault on or off, and resolves once that is in effect.
+ * @throws {SimulatorError} for an invalid option, or an unknown HSM, cluster, Region or user
+ */
+export const applyFault = async (
+  simulator: Simulator,
+  request: FaultRequest,
+): Promise<FaultReport> => {
+  const { kind, off } = request
+  const apply = {
+    hsm: applyToHsms,
+    cluster: applyToClusters,
+    region: applyToRegions,
+    aws: applyToAws,
+    secrets: applyToSecrets,
+  }[FAULTS[kind].target]
+  const affected = await apply(simulator, request)
+  return { kind, off, hsms: affected.map(({ hsmId }) => hsmId) }
+}
+
+type Apply = (simulator: Simulator, request: FaultRequest) => Promise<readonly HsmServer[]>
+
+const applyToHsms: Apply = async (simulator, request) => {
+  const { kind, off, options } = request
+  const servers = selectHsms(simulator, request)
+  if (!off && options.user !== undefined) {
+    const user = parseUser(options.user)
+    if (!servers.some(({ hsm }) => hsm.find(user))) {
+      throw new SimulatorError('USER_NOT_FOUND', `none of the HSMs has the user ${options.user}`)
+    }
+  }
+  await Promise.all(
+    servers.map((server) => HSM_FAULTS[kind as FaultOf<'hsm'>](server, options, !off)),
+  )
+  return servers
+}
+
+const applyToClusters: Apply = async (simulator, request) => {
+  const toggle = CLUSTER_FAULTS[request.kind as FaultOf<'cluster'>]
+  const clusters = selectClusters(simulator, request)
+  return (
+    await Promise.all(
+      clusters.map((cluster) => toggle(simulator, cluster, request.options, !request.off)),
+    )
+  ).flat()
+}
+
+const applyToRegions: Apply = async (simulator, request) => {
+  const { off, options } = request
+  const caller = options.host === undefined ? null : addressOfHost(parseHost(options.host))
+  const kind = options.fast ? 'reset' : 'silent'
+  const servers = selectHsms(simulator, request)
+  for (const region of new Set(regionsOf(selectClusters(simulator, request)))) {
+    const wasRefusing = simulator.outages.find(region, null) === 'reset'
+    simulator.outages.set(region, caller, off ? null : kind)
+    const forAll = simulator.outages.find(region, null)
+    simulator.secrets.setLost(region, forAll !== null)
+    for (const server of servers.filter(({ cluster }) => cluster.region === region)) {
+      // A port can't refuse only one host.
+      if (forAll === 'reset') await server.stop()
+      else if (wasRefusing) await server.start()
+      else server.resetCutConnections()
+    }
+  }
+  return servers
+}
+
+const applyToAws: Apply = async (
+  { awsFaults, allClusters },
+  { off, options, regions, ...request },
+) => {
+  const kind = request.kind as FaultOf<'aws'>
+  checkNames('Region', regions, regionsOf(allClusters))
+  const times = numberOption(options, 'times')
+  const ms = numberOption(options, 'ms', 0) ?? 0
+  for (const region of regions.length === 0 ? [null] : regions) {
+    if (off) awsFaults.remove(kind, region)
+    else awsFaults.add({ kind, region, action: options.action ?? null, times, ms })
+  }
+  return []
+}
+
+const applyToSecrets: Apply = async ({ secrets, allClusters }, request) => {
+  const { regions } = request
+  checkNames('Region', regions, regionsOf(allClusters))
+  for (const region of regions.length === 0 ? [null] : regions) applyIn(region, secrets, request)
+  return []
+}
+
+const applyIn = (region: string | null, secrets: Secrets, request: FaultRequest): void => {
+  const { kind, off, options } = request
+  const ms = numberOption(options, 'ms', 0) ?? 0
+  const status = kind === 'replica-failed' ? 'Failed' : (options.state ?? 'InProgress')
+  if (kind === 'replica-lag' || kind === 'stale-reads') {
+    secrets.setDelay(kind, region, off ? 0 : ms)
+  } else if (off) {
+    secrets.restartReplicas(region)
+  } else if (secrets.stopReplicas(region, status) === 0) {
+    throw noReplica(region)
+  }
+}
+
+const noReplica = (region: string | null): SimulatorError =>
+  new SimulatorError('REPLICA_NOT_FOUND', `no secret has a replica in ${region ?? 'any Region'}`, [
+    'Add one with aws secretsmanager replicate-secret-to-regions.',
+  ])
+
+const isEverywhere = ({ hsms, clusters, regions }: FaultRequest): boolean =>
+  hsms.length + clusters.length + regions.length === 0
+
+const selectHsms = (simulator: Simulator, request: FaultRequest): readonly HsmServer[] => {
+  const idsOf = ({ hsmId, originalId }: HsmServer): string[] => [hsmId, originalId]
+  checkNames('HSM', request.hsms, simulator.servers.flatMap(idsOf))
+  const clusters = selectClusters(simulator, request)
+  return simulator.servers.filter(
+    (server) =>
+      clusters.includes(server.cluster) || idsOf(server).some((id) => request.hsms.includes(id)),
+  )
+}
+
+const selectClusters = (
+  { allClusters }: Simulator,
+  request: FaultRequest,
+): readonly FleetCluster[] => {
+  const { clusters, regions } = request
+  const clusterIds = allClusters.map(({ clusterId }) => clusterId)
+  checkNames('cluster', clusters, clusterIds)
+  checkNames('Region', regions, regionsOf(allClusters))
+  if (isEverywhere(request)) return allClusters
+  return allClusters.filter(
+    ({ clusterId, region }) => clusters.includes(clusterId) || regions.includes(region),
+  )
+}
+
+const regionsOf = (clusters: readonly FleetCluster[]): string[] =>
+  clusters.map(({ region }) => region)
+
+const checkNames = (
+  noun: 'HSM' | 'cluster' | 'Region',
+  names: readonly string[],
+  known: readonly string[],
+): void => {
+  const name = names.find((name) => !known.includes(name))
+  if (name === undefined) return
+  const suggestions = suggestNames(name, [...new Set(known)])
+  throw new SimulatorError(
+    `${noun.toUpperCase()}_NOT_FOUND`,
+    `no ${noun} ${name} in this fleet`,
+    suggestions,
+  )
+}

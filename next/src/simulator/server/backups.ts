@@ -1,0 +1,75 @@
+import type { ReportedBackup } from '../aws/cloudhsm.js'
+import type { Fleet, FleetCluster } from '../fleet/fleet.js'
+import { deriveId } from '../fleet/ids.js'
+import type { Hsm } from '../hsm/hsm.js'
+
+/** What a new HSM starts with. Null means what the fleet file says about its cluster. */
+export type Contents = Pick<Hsm, 'users' | 'keys'> | null
+
+/** A backup with what it holds. */
+export interface Backup extends ReportedBackup {
+  state: ReportedBackup['state']
+  readonly cluster: FleetCluster
+  readonly contents: Contents
+}
+
+/** Copies an HSM's users and keys, so that later changes don't reach them. */
+export const contentsOf = ({ users, keys }: Hsm): Contents => ({
+  users: users.map((user) => ({ ...user })),
+  keys: new Map(keys),
+})
+
+/** The backups of all accounts and Regions. */
+export class Backups {
+  /** In the order in which they were made. */
+  all: readonly Backup[]
+  #made = 0
+
+  constructor(private readonly fleet: Fleet) {
+    this.all = fleet.clusters.flatMap((cluster) =>
+      fleet.backups
+        .filter(({ clusterId }) => clusterId === cluster.clusterId)
+        .map((backup) => ({ ...backup, state: 'READY' as const, cluster, contents: null })),
+    )
+  }
+
+  /** @param createdAt seconds since 1970 */
+  create(cluster: FleetCluster, contents: Contents, createdAt = Date.now() / 1000): Backup {
+    const { clusterId, region, account, hsmType, mode } = cluster
+    return this.#add({
+      clusterId,
+      region,
+      account,
+      hsmType,
+      mode,
+      createdAt,
+      copy: null,
+      cluster,
+      contents,
+    })
+  }
+
+  copy(source: Backup, region: string): Backup {
+    const copiedAt = Math.max(source.createdAt, Date.now() / 1000)
+    const copy = { region: source.region, backupId: source.backupId, copiedAt }
+    return this.#add({ ...source, region, copy })
+  }
+
+  /** Finds the cluster's latest backup or, if it never had one, the one that it was created from. */
+  findToRestore(cluster: FleetCluster): Backup | undefined {
+    const own = this.all.filter((backup) => backup.cluster === cluster && backup.copy === null)
+    const source = this.all.filter(({ backupId }) => backupId === cluster.sourceBackupId)
+    const { restoresDeletedBackup } = this.fleet.switches
+    return (own.length > 0 ? own : source).findLast(
+      ({ state }) => state === 'READY' || restoresDeletedBackup,
+    )
+  }
+
+  #add(fields: Omit<Backup, 'backupId' | 'sharedWith' | 'state'>): Backup {
+    const backupId = deriveId('backup', fields.clusterId, 'made', this.#made)
+    const backup: Backup = { ...fields, backupId, sharedWith: [], state: 'READY' }
+    this.#made += 1
+    this.all = [...this.all, backup]
+    return backup
+  }
+}

@@ -1,0 +1,78 @@
+import type { Operation } from '../hsm/protocol.js'
+
+/** A fault between one HSM and its clients. */
+export interface ConnectionFault {
+  readonly kind:
+    | 'silent'
+    | 'limited'
+    | 'slow'
+    | 'refuse-login'
+    | 'refuse'
+    | 'drop'
+    | 'die-after'
+    | 'late'
+  /** Null means every operation that changes users. */
+  readonly operation: Operation | null
+  /** By `keyOf`. Null means every user. */
+  readonly user: string | null
+  /** Affects only this matching call. Calls count from 1 after the fault is turned on. */
+  readonly nth: number | null
+  /** Affects this matching call and all later ones. */
+  readonly from: number | null
+  /** For `slow` and `late`. */
+  readonly ms: number
+  /** For `drop`: the HSM executes the request before the connection drops. */
+  readonly executes: boolean
+  /** For `refuse-login`: the refusal counts as a failed login. */
+  readonly counted: boolean
+}
+
+const WRITES: readonly Operation[] = [
+  'change',
+  'create',
+  'delete',
+  'insert',
+  'restore',
+  'replicate',
+]
+
+const matches = (fault: ConnectionFault, operation: Operation, user: string | null): boolean => {
+  if (['silent', 'limited', 'slow'].includes(fault.kind)) return false
+  if (fault.user !== null && fault.user !== user) return false
+  if (fault.kind === 'refuse-login') return operation === 'login'
+  return fault.operation === null ? WRITES.includes(operation) : fault.operation === operation
+}
+
+/** The active connection faults of one HSM. */
+export class ConnectionFaults {
+  #active: (ConnectionFault & { calls: number })[] = []
+
+  add(fault: ConnectionFault): void {
+    this.#active.push({ ...fault, calls: 0 })
+  }
+
+  /** Null for `operation` or `user` means any. */
+  remove(kind: ConnectionFault['kind'], operation: Operation | null, user: string | null): void {
+    this.#active = this.#active.filter(
+      (fault) =>
+        fault.kind !== kind ||
+        (operation !== null && fault.operation !== operation) ||
+        (user !== null && fault.user !== user),
+    )
+  }
+
+  has(kind: ConnectionFault['kind']): boolean {
+    return this.#active.some((fault) => fault.kind === kind)
+  }
+
+  get delayMs(): number {
+    return this.#active.reduce((sum, fault) => sum + (fault.kind === 'slow' ? fault.ms : 0), 0)
+  }
+
+  /** Counts a call, and returns the first fault that affects it. */
+  trigger(operation: Operation, user: string | null): ConnectionFault | undefined {
+    const matching = this.#active.filter((fault) => matches(fault, operation, user))
+    for (const fault of matching) fault.calls += 1
+    return matching.find(({ calls, nth, from }) => calls === (nth ?? calls) && calls >= (from ?? 0))
+  }
+}

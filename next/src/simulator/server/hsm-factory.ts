@@ -1,0 +1,106 @@
+import { createPublicKey, generateKeyPairSync, type KeyObject, randomBytes } from 'node:crypto'
+import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { join, resolve } from 'node:path'
+import { SimulatorError } from '../errors.js'
+import type { Fleet, FleetCluster, FleetHsm, FleetKey, FleetUser } from '../fleet/fleet.js'
+import { Hsm } from '../hsm/hsm.js'
+import { aesKey, generateEc, keyPair, type TokenKey } from '../hsm/token-key.js'
+import { hashPassword, type PasswordHash, type User } from '../hsm/user.js'
+
+const cached = <Key, Value>(cache: Map<Key, Value>, key: Key, create: () => Value): Value => {
+  const value = cache.get(key) ?? create()
+  cache.set(key, value)
+  return value
+}
+
+/**
+ * Creates HSMs as the fleet file describes them. Like real clones, they share password hashes and
+ * keys.
+ */
+export class HsmFactory {
+  readonly #maskingKeys = new Map<string, Buffer>()
+  readonly #hashes = new Map<string, PasswordHash>()
+  readonly #publicKeys = new Map<string, string>()
+  readonly #userLists = new Map<readonly FleetUser[], readonly User[]>()
+  readonly #privateKeys = new Map<string, KeyObject>()
+  readonly #keyLists = new Map<readonly FleetKey[], readonly TokenKey[]>()
+
+  /** @param keysFolder for generated key pairs */
+  constructor(
+    private readonly fleet: Fleet,
+    private readonly keysFolder: string,
+  ) {}
+
+  /** @throws {SimulatorError} `KEY_UNUSABLE` */
+  create({ family, quorum, cloningQuorum, keys }: FleetCluster, { users, hsmType }: FleetHsm): Hsm {
+    const { switches, lockoutLimit } = this.fleet
+    const maskingKey = cached(this.#maskingKeys, family, () => randomBytes(32))
+    const hsmUsers = cached(this.#userLists, users, () =>
+      users.map((user) => this.#createUser(user)),
+    )
+    const hsm = new Hsm(maskingKey, { ...switches, lockoutLimit }, hsmUsers, hsmType)
+    Object.assign(hsm.conditions, { quorum, cloningQuorum })
+    const tokenKeys = cached(this.#keyLists, keys, () =>
+      keys.flatMap((key) => this.#createKeys(family, key)),
+    )
+    for (const key of tokenKeys) hsm.keys.set(key.reference, key)
+    return hsm
+  }
+
+  #createKeys(family: string, { label, type, ...users }: FleetKey): TokenKey[] {
+    const key = { ...users, seed: `${family} ${label}`, attributes: { label, sign: true } }
+    if (type === 'aes') return [aesKey(key)]
+    const material = cached(this.#privateKeys, key.seed, () => generateEc('prime256v1'))
+    return keyPair(material, key, { label: `${label}-public` })
+  }
+
+  #createUser({ password, quorumKey, mfaKey, ...user }: FleetUser): User {
+    return {
+      ...user,
+      quorumKey: this.#publicKey(user.name, quorumKey),
+      mfaKey: this.#publicKey(user.name, mfaKey),
+      password:
+        password === null
+          ? null
+          : cached(this.#hashes, `${user.name}:${password}`, () => hashPassword(password)),
+      locked: user.failures >= this.fleet.lockoutLimit,
+    }
+  }
+
+  /** A user has one generated pair, for quorum and MFA. */
+  #publicKey(userName: string, source: string | null): string | undefined {
+    if (source === null) return undefined
+    if (source !== 'generate')
+      return cached(this.#publicKeys, source, () => readKey(userName, source, this.fleet.folder))
+    const name = userName.toLowerCase()
+    return cached(this.#publicKeys, `generate ${name}`, () => generateKey(this.keysFolder, name))
+  }
+}
+
+/** @param source PEM text, or a path relative to `folder` */
+const readKey = (userName: string, source: string, folder: string): string => {
+  const isText = source.includes('-----BEGIN')
+  try {
+    const key = createPublicKey(isText ? source : readFileSync(resolve(folder, source)))
+    if (key.asymmetricKeyDetails?.modulusLength !== 2048) throw new Error('not a 2048-bit RSA key')
+    return key.export({ type: 'spki', format: 'pem' }).toString()
+  } catch (error) {
+    const message = `can't use the key of ${userName} in ${isText ? 'the fleet file' : source}`
+    throw new SimulatorError('KEY_UNUSABLE', `${message}: ${(error as Error).message}`, [], 2)
+  }
+}
+
+/** Reuses the pair of an earlier run. */
+const generateKey = (folder: string, name: string): string => {
+  const [privatePath, publicPath] = [join(folder, `${name}.key`), join(folder, `${name}.pem`)]
+  if (existsSync(privatePath) && existsSync(publicPath)) return readFileSync(publicPath, 'utf8')
+  const { privateKey, publicKey } = generateKeyPairSync('rsa', {
+    modulusLength: 2048,
+    publicKeyEncoding: { type: 'spki', format: 'pem' },
+    privateKeyEncoding: { type: 'pkcs8', format: 'pem' },
+  })
+  mkdirSync(folder, { recursive: true, mode: 0o700 })
+  writeFileSync(privatePath, privateKey, { mode: 0o600 })
+  writeFileSync(publicPath, publicKey)
+  return publicKey
+}

@@ -1,0 +1,225 @@
+import { createServer, type Server, type Socket } from 'node:net'
+import type { ReportedHsm } from '../aws/cloudhsm.js'
+import type { Outages } from '../faults/outages.js'
+import type { Fleet, FleetCluster, FleetHsm } from '../fleet/fleet.js'
+import type { Hsm } from '../hsm/hsm.js'
+import {
+  CLIENT_PORT,
+  CMU_PORT,
+  type Hello,
+  type HsmRequest,
+  type Operation,
+} from '../hsm/protocol.js'
+import { handleRequest } from '../hsm/requests.js'
+import { refused, STATUS } from '../hsm/status.js'
+import { keyOf, type Session } from '../hsm/user.js'
+import { delay, listen, readJsonLines, sendJsonLine, stopListening } from '../network.js'
+import { type ConnectionFault, ConnectionFaults } from './connection-faults.js'
+
+interface HsmServerOptions extends Pick<FleetHsm, 'hsmId' | 'state'>, Pick<Fleet, 'latencyMs'> {
+  readonly zone: string
+  /** In 127/8. */
+  readonly address: string
+  /** Addresses of the running HSMs in its cluster. */
+  readonly peers: () => readonly string[]
+  readonly outages: Outages
+}
+
+/** For example `::ffff:7f10:a`. Loopback has no other IPv6 addresses, except `::1`. */
+const toMappedIpv6 = (ipv4: string): string => {
+  const [a = 0, b = 0, c = 0, d = 0] = ipv4.split('.').map(Number)
+  return `::ffff:${((a << 8) | b).toString(16)}:${((c << 8) | d).toString(16)}`
+}
+
+const callerOf = ({ remoteAddress }: Socket): string | null =>
+  remoteAddress?.replace('::ffff:', '') ?? null
+
+const afterClose = (socket: Socket, run: () => void): void => {
+  if (socket.destroyed) run()
+  else socket.setMaxListeners(0).once('close', run)
+}
+
+/** One HSM on the network: its address, ports, connections and their faults. */
+export class HsmServer {
+  /**
+   * The fault `replaced` changes the ID that the HSM gives, and optionally the one that AWS
+   * reports.
+   */
+  readonly originalId: string
+  hsmId: string
+  reportedId: string
+  /** As AWS reports it. */
+  state: string
+  readonly ipv4: string | null
+  readonly ipv6: string | null
+  readonly faults = new ConnectionFaults()
+  readonly operationCounts = new Map<Operation, number>()
+  readonly #sockets = new Set<Socket>()
+  #listeners: Server[] = []
+  #queue: Promise<void> = Promise.resolve()
+
+  constructor(
+    readonly cluster: FleetCluster,
+    readonly hsm: Hsm,
+    private readonly options: HsmServerOptions,
+  ) {
+    this.originalId = options.hsmId
+    this.hsmId = options.hsmId
+    this.reportedId = options.hsmId
+    this.state = options.state
+    this.ipv4 = cluster.networkType === 'IPV6' ? null : options.address
+    this.ipv6 = cluster.networkType === 'IPV4' ? null : toMappedIpv6(options.address)
+  }
+
+  get address(): string {
+    return this.ipv4 ?? toMappedIpv6(this.options.address)
+  }
+
+  get isRunning(): boolean {
+    return this.state === 'ACTIVE' || this.state === 'DEGRADED'
+  }
+
+  report(): ReportedHsm {
+    const { reportedId, ipv4, ipv6, hsm, state, options } = this
+    return { hsmId: reportedId, zone: options.zone, ipv4, ipv6, hsmType: hsm.hsmType, state }
+  }
+
+  /** Ends its creation. */
+  async activate(): Promise<void> {
+    this.state = 'ACTIVE'
+    await this.start()
+  }
+
+  /** Does nothing in a state in which a real HSM wouldn't accept connections. */
+  async start(): Promise<void> {
+    if (this.#listeners.length > 0 || !this.isRunning) return
+    // CMU doesn't support hsm2m.medium.
+    const ports = this.hsm.hsmType === 'hsm2m.medium' ? [CLIENT_PORT] : [CLIENT_PORT, CMU_PORT]
+    const serve = (socket: Socket): void => this.#serve(socket)
+    const host = this.ipv6 ?? this.address
+    this.#listeners = await Promise.all(
+      ports.map((port) => listen(createServer(serve), host, port)),
+    )
+  }
+
+  async stop(): Promise<void> {
+    const closed = this.#listeners.splice(0).map(stopListening)
+    this.closeConnections()
+    await Promise.all(closed)
+  }
+
+  closeConnections(): void {
+    for (const socket of this.#sockets) socket.destroy()
+  }
+
+  /** Closes the open connections that an outage resets. */
+  resetCutConnections(): void {
+    for (const socket of this.#sockets)
+      if (this.options.outages.find(this.cluster.region, callerOf(socket)) === 'reset')
+        socket.destroy()
+  }
+
+  /** Whether an outage swallows a message. Its connection is then closed when the silence ends. */
+  #losesMessage(socket: Socket, caller: string | null): boolean {
+    const { outages } = this.options
+    if (outages.find(this.cluster.region, caller) === null) return false
+    void outages.waitWhileSilent(this.cluster.region, caller).then(() => socket.destroy())
+    return true
+  }
+
+  #serve(socket: Socket): void {
+    const caller = callerOf(socket)
+    const { hsm, faults } = this
+    const session = hsm.openSession(socket.localPort === CLIENT_PORT)
+    let isMuted = false
+    const reply = (document: object): void => {
+      if (!isMuted && !faults.has('silent')) sendJsonLine(socket, document)
+    }
+    this.#sockets.add(socket)
+    // Clients may disconnect at any time.
+    socket.on('error', () => undefined)
+    socket.on('close', () => {
+      this.#sockets.delete(socket)
+      hsm.closeSession(session)
+    })
+
+    this.#enqueue('connect', () => {
+      if (this.#losesMessage(socket, caller)) return
+      this.#count('connect')
+      const fault = faults.trigger('connect', null)
+      if (fault?.kind === 'drop' || fault?.kind === 'refuse') socket.destroy()
+      else if (fault) isMuted = true
+      reply(this.#hello())
+    })
+
+    const onRequest = (request: HsmRequest): void => {
+      // A silent HSM doesn't execute requests either.
+      if (this.#losesMessage(socket, caller) || faults.has('silent')) return
+      this.#count(request.op)
+      const execute = (): object => this.#execute(session, request)
+      const fault = faults.trigger(request.op, 'type' in request ? keyOf(request) : null)
+      switch (fault?.kind) {
+        case undefined:
+          reply(execute())
+          break
+        case 'refuse':
+          reply(refused(STATUS.refusedByFault))
+          break
+        case 'refuse-login':
+          reply(this.#refuseLogin(request, fault))
+          break
+        case 'drop':
+          if (fault.executes) execute()
+          socket.destroy()
+          break
+        case 'die-after':
+          isMuted = true
+          execute()
+          break
+        default:
+          isMuted = true
+          afterClose(socket, () => setTimeout(execute, fault?.ms).unref())
+      }
+    }
+    readJsonLines<HsmRequest>(socket, (request) =>
+      this.#enqueue(request.op, () => onRequest(request)),
+    )
+  }
+
+  #refuseLogin(request: HsmRequest, { counted }: ConnectionFault): object {
+    const user = counted && request.op === 'login' && this.hsm.find(request)
+    return user ? this.hsm.failLogin(user) : refused(STATUS.loginFailure)
+  }
+
+  #hello(): Hello {
+    const { hsmId, hsm, faults, cluster, options } = this
+    return {
+      hsmId,
+      limited: faults.has('limited'),
+      enforcesMtls: hsm.conditions.enforcesMtls,
+      hsmType: hsm.hsmType,
+      mode: cluster.mode,
+      peers: options.peers(),
+    }
+  }
+
+  #execute(session: Session, request: HsmRequest): object {
+    const limited = this.faults.has('limited')
+    if (request.op === 'e2e') return { ok: true, limited }
+    if (limited && request.op !== 'list') return refused(STATUS.limited)
+    return handleRequest(this.hsm, session, request)
+  }
+
+  /** An HSM runs one operation at a time, in the order of arrival. */
+  #enqueue(operation: Operation, run: () => void): void {
+    const ms = this.options.latencyMs[operation] + this.faults.delayMs
+    this.#queue = this.#queue.then(async () => {
+      if (ms > 0) await delay(ms)
+      run()
+    })
+  }
+
+  #count(operation: Operation): void {
+    this.operationCounts.set(operation, (this.operationCounts.get(operation) ?? 0) + 1)
+  }
+}

@@ -1,0 +1,167 @@
+import { type AwsCall, AwsError, optional, required } from '../aws/call.js'
+import { ownedBy, subnetOf, toBackupRecord, toClusterRecord, toHsmRecord } from '../aws/cloudhsm.js'
+import { invalidRequest } from '../aws/filters-and-pages.js'
+import type { FleetCluster } from '../fleet/fleet.js'
+import { deriveId, zonesOf } from '../fleet/ids.js'
+import { type Backup, contentsOf } from './backups.js'
+import type { Provisioning, Simulator } from './simulator.js'
+
+// Source: the CloudHSM v2 API, and AWS CloudHSM User Guide, "Cluster backups". The error texts are
+// our own.
+
+/** It has no idempotency token, so a repeated call makes another HSM. */
+const createHsm: Provisioning = async (simulator, call) => {
+  const cluster = findCluster(simulator, call)
+  const zone = required(call, 'AvailabilityZone')
+  if (!cluster.zones.includes(zone))
+    throw invalidRequest(`${cluster.clusterId} has no subnet in ${zone}`)
+  checkCanAddHsm(simulator, cluster)
+  const sibling = simulator.serversOf(cluster).find(({ isRunning }) => isRunning)
+  const backup = sibling
+    ? simulator.backupStore.create(cluster, contentsOf(sibling.hsm))
+    : simulator.backupStore.findToRestore(cluster)
+  if (!backup) throw invalidRequest(`${cluster.clusterId} has no backup to restore`)
+
+  const server = simulator.addHsm(cluster, backup.contents, zone)
+  const Hsm = toHsmRecord(cluster, server.report())
+  await simulator.provision(() => server.activate())
+  return { Hsm }
+}
+
+const checkCanAddHsm = (simulator: Simulator, cluster: FleetCluster): void => {
+  const { createsHsmsAtOnce, hsmQuota } = simulator.fleet.switches
+  const state = simulator.clusterStates.get(cluster) ?? cluster.state
+  if (state !== 'ACTIVE' && state !== 'DEGRADED')
+    throw invalidRequest(`${cluster.clusterId} is in state ${state}`)
+  const isCreating = simulator.serversOf(cluster).some((hsm) => hsm.state === 'CREATE_IN_PROGRESS')
+  if (isCreating && !createsHsmsAtOnce)
+    throw invalidRequest(`${cluster.clusterId} is already creating an HSM`)
+  const inRegion = ownedBy(cluster, simulator.clusters()).flatMap(({ hsms }) => hsms)
+  if (inRegion.length >= hsmQuota)
+    throw invalidRequest(`The limit of ${hsmQuota} HSMs in ${cluster.region} is reached`)
+}
+
+const deleteHsm: Provisioning = async (simulator, call) => {
+  const cluster = findCluster(simulator, call)
+  const id = optional(call, 'EniId') ?? optional(call, 'EniIp') ?? required(call, 'HsmId')
+  const server = simulator.serversOf(cluster).find((server) => {
+    const { HsmId, EniId, EniIp } = toHsmRecord(cluster, server.report())
+    return [HsmId, EniId, EniIp].includes(id)
+  })
+  if (!server) throw notFound(id)
+  if (!server.isRunning) throw invalidRequest(`${id} is in state ${server.state}`)
+  simulator.backupStore.create(cluster, contentsOf(server.hsm))
+  server.state = 'DELETE_IN_PROGRESS'
+  await server.stop()
+  await simulator.provision(() => simulator.removeHsm(server))
+  return { HsmId: server.reportedId }
+}
+
+/** As at AWS, the answer lacks the ID of the copy. */
+const copyBackupToRegion: Provisioning = async (simulator, call) => {
+  const source = findReady(ownedBy(call, simulator.backups()), required(call, 'BackupId'))
+  const region = required(call, 'DestinationRegion')
+  if (region === source.region) throw invalidRequest(`${source.backupId} is already in ${region}`)
+  const copy = simulator.backupStore.copy(source, region)
+  copy.state = 'CREATE_IN_PROGRESS'
+  await simulator.provision(() => {
+    copy.state = 'READY'
+  })
+  const { CreateTimestamp, SourceRegion, SourceBackup, SourceCluster } = toBackupRecord(copy)
+  return { DestinationBackup: { CreateTimestamp, SourceRegion, SourceBackup, SourceCluster } }
+}
+
+const deleteBackup: Provisioning = async (simulator, call) => {
+  const backup = findReady(ownedBy(call, simulator.backups()), required(call, 'BackupId'))
+  backup.state = 'PENDING_DELETION'
+  return { Backup: toBackupRecord(backup) }
+}
+
+const restoreBackup: Provisioning = async (simulator, call) => {
+  const id = required(call, 'BackupId')
+  const backup = ownedBy(call, simulator.backups()).find(({ backupId }) => backupId === id)
+  if (backup?.state !== 'PENDING_DELETION') throw invalidRequest(`${id} isn't pending deletion`)
+  backup.state = 'READY'
+  return { Backup: toBackupRecord(backup) }
+}
+
+const createCluster: Provisioning = async (simulator, call) => {
+  const { account, region } = call
+  const backup = findSourceBackup(simulator, call)
+  const hsmType = required(call, 'HsmType')
+  if (hsmType !== backup.hsmType && hsmType !== 'hsm2m.medium')
+    throw invalidRequest(`A backup of ${backup.hsmType} can't be restored to ${hsmType}`)
+  const mode = optional(call, 'Mode') ?? backup.mode ?? 'FIPS'
+  if (mode !== (backup.mode ?? 'FIPS'))
+    throw invalidRequest(`${backup.backupId} can't be restored in mode ${mode}`)
+  const tags = (call.input['TagList'] ?? []) as { Key: string; Value: string }[]
+  const cluster: FleetCluster = {
+    ...backup.cluster,
+    clusterId: deriveId('cluster', 'restored', simulator.allClusters.length),
+    account,
+    region,
+    zones: zonesOfSubnets(call),
+    hsmType,
+    hsmTypeRollbackHours: null,
+    mode,
+    networkType: call.input['NetworkType'] === 'DUALSTACK' ? 'DUALSTACK' : 'IPV4',
+    state: 'ACTIVE',
+    sourceBackupId: backup.backupId,
+    createdAt: Date.now() / 1000,
+    tags: Object.fromEntries(tags.map(({ Key, Value }) => [Key, Value])),
+    hsms: [],
+  }
+  simulator.allClusters.push(cluster)
+  simulator.clusterStates.set(cluster, 'CREATE_IN_PROGRESS')
+  const Cluster = toClusterRecord(simulator.report(cluster))
+  await simulator.provision(() => simulator.clusterStates.delete(cluster))
+  return { Cluster }
+}
+
+/** The calls of CloudHSM's API that change a running fleet. */
+export const PROVISIONING: Readonly<Record<string, Provisioning>> = {
+  CreateHsm: createHsm,
+  DeleteHsm: deleteHsm,
+  CopyBackupToRegion: copyBackupToRegion,
+  DeleteBackup: deleteBackup,
+  RestoreBackup: restoreBackup,
+  CreateCluster: createCluster,
+}
+
+const notFound = (id: string): AwsError =>
+  new AwsError('CloudHsmResourceNotFoundException', `Resource ${id} was not found`)
+
+const findCluster = ({ allClusters }: Simulator, call: AwsCall): FleetCluster => {
+  const id = required(call, 'ClusterId')
+  const cluster = ownedBy(call, allClusters).find(({ clusterId }) => clusterId === id)
+  if (!cluster) throw notFound(id)
+  return cluster
+}
+
+/** @param id an ID or an ARN */
+const findReady = (backups: readonly Backup[], id: string): Backup => {
+  const backup = backups.find(({ backupId }) => backupId === id.split('/').at(-1))
+  if (!backup) throw notFound(id)
+  if (backup.state !== 'READY') throw invalidRequest(`${id} is in state ${backup.state}`)
+  return backup
+}
+
+const findSourceBackup = (simulator: Simulator, call: AwsCall): Backup => {
+  const id = optional(call, 'SourceBackupId')
+  if (id === null) throw invalidRequest('This simulator creates clusters only from a backup')
+  const usable = simulator
+    .backups()
+    .filter(
+      ({ region, account, sharedWith }) =>
+        region === call.region && [account, ...sharedWith].includes(call.account),
+    )
+  return findReady(usable, id)
+}
+
+const zonesOfSubnets = ({ account, region, input }: AwsCall): readonly string[] =>
+  [input['SubnetIds']].flat().map((id) => {
+    const zone = zonesOf(region).find((zone) => subnetOf(account, zone) === id)
+    if (zone !== undefined) return zone
+    const known = zonesOf(region).map((zone) => subnetOf(account, zone))
+    throw invalidRequest(`${region} has no subnet ${id}, only ${known.join(', ')}`)
+  })

@@ -1,0 +1,208 @@
+import { randomUUID } from 'node:crypto'
+import type { Server } from 'node:http'
+import type { AddressInfo } from 'node:net'
+import type { AwsCall } from '../aws/call.js'
+import type { ReportedCluster } from '../aws/cloudhsm.js'
+import { type AwsState, createAwsEndpoint } from '../aws/endpoint.js'
+import { AwsFaults } from '../aws/faults.js'
+import { CURRENT } from '../aws/secret-versions.js'
+import { Secrets } from '../aws/secrets.js'
+import { Accounts, type SnsMessage } from '../aws/sts-and-sns.js'
+import { SimulatorError } from '../errors.js'
+import { Outages } from '../faults/outages.js'
+import type { Fleet, FleetCluster, FleetHsm, FleetSecret } from '../fleet/fleet.js'
+import { deriveId } from '../fleet/ids.js'
+import { listen, stopListening } from '../network.js'
+import type { AddressBlock } from './address-block.js'
+import { type Backup, Backups, type Contents } from './backups.js'
+import type { HsmFactory } from './hsm-factory.js'
+import { HsmServer } from './hsm-server.js'
+
+/** A call of CloudHSM's API that changes a running fleet. */
+export type Provisioning = (simulator: Simulator, call: AwsCall) => Promise<object>
+
+/** A running fleet: its HSMs, and the AWS endpoint that reports them. */
+export class Simulator implements AwsState {
+  servers: HsmServer[] = []
+  readonly accounts: Accounts
+  readonly awsFaults = new AwsFaults()
+  readonly outages = new Outages()
+  readonly secrets: Secrets
+  readonly messages: SnsMessage[] = []
+  /** Those of the fleet file, and those that were restored from a backup. */
+  readonly allClusters: FleetCluster[]
+  readonly backupStore: Backups
+  /** Called after an HSM was added or removed. */
+  onHsmsChanged = (): void => undefined
+  /** States that differ from a cluster's usual one. */
+  readonly clusterStates = new Map<FleetCluster, string>()
+  readonly #endpoint: Server = createAwsEndpoint(this)
+  readonly #startedAtSeconds = Math.floor(Date.now() / 1000)
+  readonly #timers: NodeJS.Timeout[] = []
+  /** Includes removed HSMs, so that an address is never reused. */
+  #createdHsms = 0
+
+  constructor(
+    readonly fleet: Fleet,
+    private readonly block: AddressBlock,
+    private readonly factory: HsmFactory,
+    private readonly provisioning: Readonly<Record<string, Provisioning>>,
+  ) {
+    this.allClusters = [...fleet.clusters]
+    this.backupStore = new Backups(fleet)
+    this.accounts = new Accounts(fleet.accounts)
+    this.secrets = new Secrets(fleet.switches)
+    if (fleet.awsDelayMs > 0) {
+      this.awsFaults.add({
+        kind: 'aws-delay',
+        region: null,
+        action: null,
+        times: null,
+        ms: fleet.awsDelayMs,
+      })
+    }
+    for (const cluster of fleet.clusters)
+      for (const hsm of cluster.hsms) this.#createServer(cluster, hsm)
+    for (const secret of fleet.secrets) this.#createSecret(secret)
+  }
+
+  /** @throws the system's error if an address is in use */
+  async start(): Promise<void> {
+    await Promise.all([
+      listen(this.#endpoint, this.block.host, 0),
+      ...this.servers.map((server) => server.start()),
+    ])
+  }
+
+  async stop(): Promise<void> {
+    for (const timer of this.#timers) clearTimeout(timer)
+    this.#endpoint.closeAllConnections()
+    await Promise.all([
+      stopListening(this.#endpoint),
+      ...this.servers.map((server) => server.stop()),
+    ])
+  }
+
+  get posesAsAws(): boolean {
+    return this.fleet.switches.posesAsAws
+  }
+
+  get endpointUrl(): string {
+    return `http://${this.block.host}:${(this.#endpoint.address() as AddressInfo).port}`
+  }
+
+  serversOf(cluster: FleetCluster): readonly HsmServer[] {
+    return this.servers.filter((server) => server.cluster === cluster)
+  }
+
+  clusters(): readonly ReportedCluster[] {
+    return this.allClusters.map((cluster) => this.report(cluster))
+  }
+
+  report(cluster: FleetCluster): ReportedCluster {
+    const hsms = this.serversOf(cluster).map((server) => server.report())
+    const isStarting =
+      cluster.state === 'ACTIVE' &&
+      hsms.length > 0 &&
+      hsms.every(({ state }) => state === 'CREATE_IN_PROGRESS')
+    const usualState = isStarting ? this.fleet.switches.startingClusterState : cluster.state
+    return {
+      ...cluster,
+      state: this.clusterStates.get(cluster) ?? usualState,
+      hsmTypeRollbackExpiration:
+        cluster.hsmTypeRollbackHours === null
+          ? null
+          : this.#startedAtSeconds + cluster.hsmTypeRollbackHours * 3600,
+      hsms,
+    }
+  }
+
+  backups(): readonly Backup[] {
+    return this.backupStore.all
+  }
+
+  findProvisioning(action: string) {
+    const operation = this.provisioning[action]
+    return operation && ((_state: AwsState, call: AwsCall) => operation(this, call))
+  }
+
+  /** Finishes something after `provisionMs`. With 0, it's finished when this resolves. */
+  async provision(finish: () => unknown): Promise<void> {
+    const { provisionMs } = this.fleet.switches
+    if (provisionMs === 0) await finish()
+    else this.#timers.push(setTimeout(finish, provisionMs).unref())
+  }
+
+  /** The new HSM accepts no connections, so it misses every change until it's activated. */
+  addHsm(cluster: FleetCluster, contents: Contents, zone?: string): HsmServer {
+    const { clusterId, users, hsms } = cluster
+    const { hsmType } = hsms[0] ?? cluster
+    const hsmId = deriveId('hsm', clusterId, 'added', this.#createdHsms)
+    const hsm = { hsmId, hsmType, users, eniIp: null, state: 'CREATE_IN_PROGRESS' }
+    const server = this.#createServer(cluster, hsm, zone)
+    if (contents !== null) {
+      server.hsm.replaceUsers(contents.users)
+      server.hsm.keys = new Map(contents.keys)
+    }
+    this.onHsmsChanged()
+    return server
+  }
+
+  async removeHsm(server: HsmServer): Promise<void> {
+    this.servers = this.servers.filter((other) => other !== server)
+    this.onHsmsChanged()
+    await server.stop()
+  }
+
+  /** @returns a function that restores all users, keys and secrets to their current state */
+  snapshot(): () => void {
+    const hsms = this.servers.map(({ hsm }) => ({
+      hsm,
+      users: hsm.users.map((user) => ({ ...user })),
+      keys: [...hsm.keys],
+    }))
+    const restoreSecrets = this.secrets.snapshot()
+    return () => {
+      for (const { hsm, users } of hsms) hsm.replaceUsers(users)
+      for (const { hsm, keys } of hsms) hsm.keys = new Map(keys)
+      restoreSecrets()
+    }
+  }
+
+  #createSecret({ name, value, kmsKeyId, replicas, ...owner }: FleetSecret): void {
+    const secret = this.secrets.create(owner, name)
+    secret.kmsKeyId = kmsKeyId
+    if (value !== undefined) {
+      const { createdAt } = secret
+      secret.versions.put({ versionId: randomUUID(), value: { SecretString: value }, createdAt }, [
+        CURRENT,
+      ])
+    }
+    this.secrets.replicate(secret, replicas, false)
+  }
+
+  #nextZone(cluster: FleetCluster): string {
+    return cluster.zones[this.serversOf(cluster).length % cluster.zones.length] ?? ''
+  }
+
+  #createServer(cluster: FleetCluster, hsm: FleetHsm, zone = this.#nextZone(cluster)): HsmServer {
+    const address = hsm.eniIp ?? this.block.address(this.#createdHsms)
+    if (address === null)
+      throw new SimulatorError('BLOCK_FULL', 'no address is left for another HSM')
+    this.#createdHsms += 1
+    const peers = () =>
+      this.serversOf(cluster).flatMap((peer) => (peer.isRunning ? [peer.address] : []))
+    const options = {
+      hsmId: hsm.hsmId,
+      state: hsm.state,
+      zone,
+      address,
+      latencyMs: this.fleet.latencyMs,
+      peers,
+      outages: this.outages,
+    }
+    const server = new HsmServer(cluster, this.factory.create(cluster, hsm), options)
+    this.servers.push(server)
+    return server
+  }
+}

@@ -1,0 +1,117 @@
+import { mkdirSync, renameSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { CONFIG_VARIABLE, type Settings } from '../cloudhsm-cli/config.js'
+import { helpOrVersion } from '../cloudhsm-cli/run.js'
+import { UNCONFIGURED_HOSTNAME } from '../cloudhsm-cli/texts.js'
+import { SimulatorError } from '../errors.js'
+import { packageRoot, shellQuote } from '../files.js'
+import { CLIENT_PORT } from '../hsm/protocol.js'
+import { IGNORED_SIGNALS } from '../utility/host.js'
+import type { Simulator } from './simulator.js'
+
+/** The utilities of one host. */
+export type Wrappers = ReturnType<typeof writeWrappers>
+
+/**
+ * Writes the shell scripts that start the simulated utilities, their settings, and CloudHSM CLI's
+ * default config. The scripts need no environment variables.
+ */
+export const writeWrappers = (dir: string, simulator: Simulator, hostAddress: string | null) => {
+  const settingsPath = join(dir, 'programs.settings.json')
+  const cliConfigPath = join(dir, 'cloudhsm-cli.cfg')
+  const managementUtility = join(dir, 'cloudhsm_mgmt_util')
+  const cloudhsmCli = join(dir, 'cloudhsm-cli')
+  const settings = (): Settings => ({
+    ...simulator.fleet.switches,
+    hostAddress,
+    cliConfigPath,
+    fleetClusters: clustersOf(simulator),
+  })
+  const writeSettings = (): void => {
+    // A utility may be starting, and must not read half a file.
+    writeFileSync(`${settingsPath}.new`, JSON.stringify(settings()))
+    renameSync(`${settingsPath}.new`, settingsPath)
+  }
+  const writeScript = (path: string, program: string, prelude = ''): void => {
+    const main = join(packageRoot(), 'dist/src/simulator', program, 'main.js')
+    const command = [process.execPath, main, settingsPath].map(shellQuote).join(' ')
+    writeFileSync(path, `#!/bin/sh\n${prelude}${FIND_IGNORED_SIGNALS}exec ${command} "$@"\n`, {
+      mode: 0o755,
+    })
+  }
+  try {
+    mkdirSync(dir, { recursive: true, mode: 0o700 })
+    writeSettings()
+    writeFileSync(cliConfigPath, JSON.stringify(PACKAGED_CONFIG, null, 2))
+    writeScript(managementUtility, 'cmu')
+    writeScript(cloudhsmCli, 'cloudhsm-cli', quickAnswers(settings()))
+  } catch (error) {
+    throw unusableFolder(dir, error)
+  }
+  return {
+    managementUtility,
+    cloudhsmCli,
+    writeSettings,
+    env: {
+      LOCKSTEP_CMU: managementUtility,
+      LOCKSTEP_CLOUDHSM_CLI: cloudhsmCli,
+      [CONFIG_VARIABLE]: cliConfigPath,
+    },
+    files: [settingsPath, cliConfigPath, managementUtility, cloudhsmCli],
+  }
+}
+
+const clustersOf = (simulator: Simulator): Settings['fleetClusters'] =>
+  simulator.allClusters.map((cluster) => ({
+    clusterId: cluster.clusterId,
+    allowsOneHsm: true,
+    hasClientCertificate: true,
+    servers: simulator
+      .serversOf(cluster)
+      .map(({ address }) => ({ hostname: address, port: CLIENT_PORT })),
+  }))
+
+export const unusableFolder = (dir: string, cause: unknown): SimulatorError =>
+  new SimulatorError(
+    'DIR_UNUSABLE',
+    `can't write to ${dir}: ${(cause as NodeJS.ErrnoException).code}`,
+    [],
+    2,
+  )
+
+/**
+ * A shell can't trap a signal that was ignored when it started, so a trap that doesn't run reveals
+ * one.
+ */
+const FIND_IGNORED_SIGNALS = `for signal in HUP INT TERM; do
+  caught=; trap caught=1 $signal; kill -s $signal $$; trap - $signal
+  [ -n "$caught" ] || export ${IGNORED_SIGNALS}="$${IGNORED_SIGNALS} SIG$signal"
+done
+`
+
+/** The config that AWS's package installs, before an address is set. */
+const PACKAGED_CONFIG = {
+  clusters: [
+    {
+      type: 'hsm1',
+      cluster: {
+        hsm_ca_file: '/opt/cloudhsm/etc/customerCA.crt',
+        servers: [{ hostname: UNCONFIGURED_HOSTNAME, port: 2223, enable: true }],
+      },
+    },
+  ],
+  logging: {
+    log_type: 'file',
+    log_file: '/opt/cloudhsm/run/cloudhsm-cli.log',
+    log_level: 'info',
+    log_interval: 'daily',
+  },
+}
+
+/** The real program answers these at once, so the script does too, without starting Node. */
+const quickAnswers = (settings: Settings): string => {
+  const cases = ['--version', '--help'].map(
+    (option) => `${option}) printf %s ${shellQuote(helpOrVersion([option], settings))}; exit ;;`,
+  )
+  return `case "$*" in\n${cases.join('\n')}\nesac\n`
+}

@@ -1,0 +1,83 @@
+import { openSync, readFileSync, writeFileSync, writeSync } from 'node:fs'
+import { resolve } from 'node:path'
+import type { Writable } from 'node:stream'
+import { ReadStream } from 'node:tty'
+import type { Switches } from '../switches.js'
+
+/**
+ * The process that a simulated utility runs in. Tests replace it to run utilities in their own
+ * process.
+ */
+export interface Host {
+  readonly env: Readonly<Record<string, string | undefined>>
+  readonly cwd: string
+  readonly stdin: ReadStream
+  readonly stdout: Writable
+  readonly stderr: Writable
+  /** Closes the connections of a utility that is killed while its process continues. */
+  readonly killed?: AbortSignal
+  exit(code: number): void
+  /** Opens the controlling terminal. @throws {Error} if there is none */
+  openTerminal(): Tty
+}
+
+/** What the simulator writes for both utilities. */
+export interface UtilitySettings extends Switches {
+  /** The address to connect from. It's null unless the host has a name. */
+  readonly hostAddress: string | null
+}
+
+export interface Tty {
+  readonly input: ReadStream
+  write(text: string): void
+}
+
+/** The wrapper script sets this variable to the signals that were ignored when it started. */
+export const IGNORED_SIGNALS = 'LOCKSTEP_SIM_IGNORED_SIGNALS'
+
+export const runAsProcess = (
+  run: (host: Host, args: readonly string[]) => Promise<void>,
+): Promise<void> => {
+  // A native program keeps ignoring the signals that its parent ignored. Node resets them.
+  for (const signal of process.env[IGNORED_SIGNALS]?.match(/SIG\w+/g) ?? [])
+    process.on(signal, () => undefined)
+  return run(currentProcess, process.argv.slice(2))
+}
+
+/** Uses getters, so that a stream is opened only if the utility needs it. */
+const currentProcess: Host = {
+  env: process.env,
+  get cwd() {
+    return process.cwd()
+  },
+  get stdin() {
+    return process.stdin as ReadStream
+  },
+  get stdout() {
+    return process.stdout
+  },
+  get stderr() {
+    return process.stderr
+  },
+  exit: (code) => process.exit(code),
+  openTerminal: () => {
+    const descriptor = openSync('/dev/tty', 'r+')
+    return {
+      get input() {
+        return new ReadStream(descriptor)
+      },
+      write: (text) => writeSync(descriptor, text),
+    }
+  },
+}
+
+/** Exits after all output is written. */
+export const flushAndExit = (host: Host, code: number): void => {
+  host.stdout.write('', () => host.exit(code))
+}
+
+export const readHostFile = ({ cwd }: Host, path: string): Buffer =>
+  readFileSync(resolve(cwd, path))
+
+export const writeHostFile = ({ cwd }: Host, path: string, content: string | Uint8Array): void =>
+  writeFileSync(resolve(cwd, path), content, { mode: 0o600 })

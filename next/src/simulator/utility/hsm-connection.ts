@@ -1,0 +1,83 @@
+import { connect, isIPv6, type Socket } from 'node:net'
+import type { Hello, HsmRequest } from '../hsm/protocol.js'
+import type { HsmReply } from '../hsm/status.js'
+import { readJsonLines, sendJsonLine } from '../network.js'
+import type { Host } from './host.js'
+
+/** What a native program prints for these errors. */
+const ERROR_TEXTS: Readonly<Record<string, string>> = {
+  ECONNREFUSED: 'Connection refused',
+  ECONNRESET: 'Connection reset by peer',
+  EHOSTUNREACH: 'No route to host',
+  ENETUNREACH: 'Network is unreachable',
+  ETIMEDOUT: 'Connection timed out',
+  ENOTFOUND: 'Name or service not known',
+}
+
+export interface HsmAddress {
+  readonly hostname: string
+  readonly port: number
+}
+
+/** A utility's connection to one HSM. It carries one request at a time. */
+export class HsmConnection {
+  isOpen = true
+  #onReply = (_reply: unknown): void => undefined
+
+  private constructor(
+    private readonly socket: Socket,
+    readonly hello: Hello,
+  ) {
+    socket.on('close', () => {
+      this.isOpen = false
+      this.#onReply(null)
+    })
+  }
+
+  /** @returns the connection, or the text of the error */
+  static open(
+    { killed }: Host,
+    { hostname, port }: HsmAddress,
+    timeoutMs: number,
+    hostAddress: string | null,
+  ): Promise<HsmConnection | string> {
+    return new Promise((resolve) => {
+      const prefix = isIPv6(hostname) ? '::ffff:' : ''
+      const socket = connect({
+        host: hostname,
+        port,
+        ...(hostAddress !== null && { localAddress: prefix + hostAddress }),
+        ...(killed && { signal: killed }),
+      })
+      const timer = setTimeout(() => fail('ETIMEDOUT'), timeoutMs)
+      const fail = (code = 'ECONNRESET'): void => {
+        clearTimeout(timer)
+        socket.destroy()
+        resolve(ERROR_TEXTS[code] ?? code)
+      }
+      socket
+        .on('error', (error: NodeJS.ErrnoException) => fail(error.code))
+        .on('close', () => fail())
+      let connection: HsmConnection | undefined
+      readJsonLines<Hello>(socket, (document) => {
+        if (connection) return connection.#onReply(document)
+        clearTimeout(timer)
+        connection = new HsmConnection(socket, document)
+        resolve(connection)
+      })
+    })
+  }
+
+  /** @returns null if the connection is lost */
+  async request<T>(request: HsmRequest): Promise<HsmReply<T> | null> {
+    if (!this.isOpen) return null
+    sendJsonLine(this.socket, request)
+    return new Promise((resolve) => {
+      this.#onReply = (reply) => resolve(reply as HsmReply<T> | null)
+    })
+  }
+
+  close(): void {
+    this.socket.destroy()
+  }
+}

@@ -1,0 +1,169 @@
+import type { ReadStream } from 'node:tty'
+import { flushAndExit, type Host } from './host.js'
+
+/** Assumed: AWS documents no exit code for Ctrl-C. */
+const INTERRUPTED = 130
+const CTRL_C = '\u0003'
+const CTRL_D = '\u0004'
+const CTRL_U = '\u0015'
+const DELETE = '\u007f'
+const CSI = '\u001b['
+const CURSOR_REPORT = new RegExp(`${CSI.replace('[', '\\[')}\\d+;\\d+R`)
+const CURSOR_WAIT_MS = 2_000
+
+/**
+ * Reads lines from a terminal or a pipe, and keeps input that is typed ahead. On a terminal, it
+ * does its own echo, so that it can hide passwords.
+ */
+export class Terminal {
+  readonly #lines: string[] = []
+  #partial = ''
+  #ended = false
+  #hidden = false
+  /** The prompt, while a line is repainted at each key. */
+  #repainted: string | null = null
+  /** Takes all input while the cursor's position is awaited. */
+  #onReport: ((keys: string) => void) | null = null
+  #wake = (): void => undefined
+
+  /**
+   * @param decorate changes each text before it's printed
+   * @param input standard input, or the controlling terminal
+   */
+  constructor(
+    private readonly host: Host,
+    private readonly decorate = (text: string): string => text,
+    input: ReadStream = host.stdin,
+  ) {
+    if (input.isTTY) input.setRawMode(true)
+    input.setEncoding('utf8')
+    input.on('data', (chunk: string) =>
+      input.isTTY ? this.#onKeys(chunk) : this.#onPipedText(chunk),
+    )
+    input.on('end', () => this.#end())
+    // Reading from a terminal that was closed is an error.
+    input.on('error', () => this.#end())
+    host.stdout.on('error', () => host.exit(1))
+  }
+
+  print(text: string): void {
+    this.host.stdout.write(this.decorate(text))
+  }
+
+  /** @returns null at the end of the input */
+  ask(prompt: string): Promise<string | null> {
+    this.print(prompt)
+    return this.#nextLine()
+  }
+
+  /** Asks the terminal where its cursor is, and returns whether it answered in time. */
+  async findCursor(): Promise<boolean> {
+    let timer: NodeJS.Timeout | undefined
+    let received = ''
+    const hasAnswered = await new Promise<boolean>((resolve) => {
+      timer = setTimeout(resolve, CURSOR_WAIT_MS, false)
+      this.#onReport = (keys) => {
+        received += keys
+        if (CURSOR_REPORT.test(received)) resolve(true)
+      }
+      this.host.stdout.write(`${CSI}6n`)
+    })
+    clearTimeout(timer)
+    this.#onReport = null
+    this.#onKeys(received.replace(CURSOR_REPORT, ''))
+    return hasAnswered
+  }
+
+  /** Like `ask`, but it draws the prompt and the line again instead of echoing a key. */
+  async askRepainting(prompt: string): Promise<string | null> {
+    this.#repainted = prompt
+    // A line editor may also draw an empty line again, as after a resize.
+    this.print(this.#painted().repeat(2))
+    const line = await this.#nextLine()
+    this.#repainted = null
+    return line
+  }
+
+  #painted(): string {
+    return `${CSI}?25l${CSI}1G${CSI}J${this.#repainted}${this.#partial}${CSI}?25h`
+  }
+
+  /** Like `ask`, but without echo. */
+  async askHidden(
+    prompt: string,
+    print = (text: string): void => this.print(text),
+  ): Promise<string | null> {
+    // Set before the prompt, so that an immediate answer isn't echoed.
+    this.#hidden = true
+    print(prompt)
+    const line = await this.#nextLine()
+    this.#hidden = false
+    print('\n')
+    return line
+  }
+
+  async #nextLine(): Promise<string | null> {
+    while (this.#lines.length === 0 && !this.#ended) {
+      await new Promise<void>((resolve) => {
+        this.#wake = resolve
+      })
+    }
+    return this.#lines.shift() ?? null
+  }
+
+  #onKeys(keys: string): void {
+    if (this.#onReport) this.#onReport(keys)
+    else for (const key of keys) this.#onKey(key)
+  }
+
+  #onKey(key: string): void {
+    switch (key) {
+      case CTRL_C:
+        flushAndExit(this.host, INTERRUPTED)
+        break
+      case CTRL_D:
+        if (this.#partial === '') this.#end()
+        break
+      case DELETE:
+      case '\b':
+        if (this.#partial !== '') this.#echo('\b \b')
+        this.#partial = this.#partial.slice(0, -1)
+        break
+      case CTRL_U:
+        this.#echo('\b \b'.repeat(this.#partial.length))
+        this.#partial = ''
+        break
+      case '\r':
+      case '\n':
+        this.#echo('\n')
+        this.#finishLine()
+        break
+      default:
+        this.#partial += key
+        this.#echo(this.#repainted === null ? key : this.#painted())
+    }
+  }
+
+  #onPipedText(text: string): void {
+    const lines = (this.#partial + text).split(/\r?\n/)
+    this.#partial = lines.pop() ?? ''
+    this.#lines.push(...lines)
+    this.#wake()
+  }
+
+  #finishLine(): void {
+    this.#lines.push(this.#partial)
+    this.#partial = ''
+    this.#wake()
+  }
+
+  #echo(text: string): void {
+    if (!this.#hidden) this.print(text)
+  }
+
+  #end(): void {
+    if (this.#partial !== '') this.#finishLine()
+    this.#ended = true
+    this.#wake()
+  }
+}
