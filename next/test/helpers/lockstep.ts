@@ -1,0 +1,53 @@
+import { type ChildProcessWithoutNullStreams, spawn } from 'node:child_process'
+import { once } from 'node:events'
+import { tmpdir } from 'node:os'
+import { projectPath } from './project.js'
+
+/** Where and how a program runs. */
+export interface ProgramOptions {
+  /** This is the whole environment. Only `PATH` is inherited. */
+  readonly env?: Readonly<Record<string, string>>
+  readonly cwd?: string
+  readonly stdin?: string
+}
+
+/** What a program has printed. `exitCode` is null if a signal ended it. */
+export interface Ended {
+  readonly exitCode: number | null
+  readonly stdout: string
+  readonly stderr: string
+}
+
+/** A program that a test can still send signals to. */
+export interface Started {
+  readonly child: ChildProcessWithoutNullStreams
+  readonly ended: Promise<Ended>
+}
+
+/** Runs the real program without a terminal. That takes about a second, so prefer its functions. */
+export function lockstep(args: readonly string[], options: ProgramOptions = {}): Promise<Ended> {
+  return startLockstep(args, options).ended
+}
+
+/** Starts the real program, and doesn't wait for it. */
+export function startLockstep(args: readonly string[], options: ProgramOptions = {}): Started {
+  return startProgram(process.execPath, [projectPath('bin/run.js'), ...args], options)
+}
+
+/** Starts any program, and collects its output. */
+export function startProgram(
+  program: string,
+  args: readonly string[],
+  { env = {}, cwd = tmpdir(), stdin }: ProgramOptions = {},
+): Started {
+  const child = spawn(program, args, { cwd, env: { PATH: process.env['PATH'], ...env } })
+  const output = { stdout: '', stderr: '' }
+  for (const name of ['stdout', 'stderr'] as const) {
+    child[name].setEncoding('utf8').on('data', (chunk: string) => {
+      output[name] += chunk
+    })
+  }
+  // The program may exit without reading its input.
+  child.stdin.on('error', () => undefined).end(stdin)
+  return { child, ended: once(child, 'close').then(([exitCode]) => ({ exitCode, ...output })) }
+}

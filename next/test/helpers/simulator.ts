@@ -1,0 +1,74 @@
+import { mkdtemp, rm } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { parseFault } from '../../src/simulator/cli/fault.js'
+import {
+  requestCheck,
+  requestFault,
+  requestShell,
+  requestState,
+} from '../../src/simulator/control-client.js'
+import type { FaultReport } from '../../src/simulator/faults/catalog.js'
+import { parseUser } from '../../src/simulator/faults/options.js'
+import { parseFleet, readFleet } from '../../src/simulator/fleet/read-fleet.js'
+import { type Ready, runSimulator } from '../../src/simulator/run-simulator.js'
+import type { FleetState, PasswordCheck } from '../../src/simulator/server/control-server.js'
+import { projectPath } from './project.js'
+
+/** A simulator in this process. End it with `await using`, or with `stop`. */
+export interface RunningFleet extends AsyncDisposable {
+  /** The simulator's temporary folder, which `stop` removes. */
+  readonly dir: string
+  /** The ready line has the URL of the AWS endpoint and the paths of the utilities. */
+  readonly ready: Ready
+  /** These variables point lockstep and AWS's clients at the simulator. */
+  readonly env: Readonly<Record<string, string>>
+  /** Returns the variables of `lockstep-sim env --host NAME`. */
+  hostEnv(name: string): Promise<Readonly<Record<string, string>>>
+  /** Returns what `lockstep-sim state --json` prints. */
+  state(options?: { readonly counters?: boolean }): Promise<FleetState>
+  /** Says which HSMs have this password for a user such as `CU:app_crypto`. It costs no login. */
+  check(user: string, password: string): Promise<PasswordCheck>
+  /** Takes the arguments of `lockstep-sim fault`: `fault('unreachable', '--hsm', id)`. */
+  fault(...args: readonly string[]): Promise<FaultReport>
+  /** Returns a function that restores all users, keys and secrets to what they are now. */
+  snapshot(): () => void
+  stop(): Promise<void>
+}
+
+/** Runs a simulator for the contents of a fleet file, or for its path (see `fleetFixture`). */
+export async function simulate(fleet: object | string): Promise<RunningFleet> {
+  const parsed = typeof fleet === 'string' ? readFleet(fleet) : parseFleet(JSON.stringify(fleet))
+  const dir = await mkdtemp(join(tmpdir(), 'lockstep-sim-'))
+  const running = await runSimulator(parsed, dir)
+  async function stop(): Promise<void> {
+    await running.stop()
+    await rm(dir, { recursive: true, force: true })
+  }
+  return {
+    dir,
+    ready: running.ready,
+    env: running.ready.env,
+    hostEnv: async (name) => (await requestShell(dir, name)).variables,
+    state: ({ counters = false } = {}) => requestState(dir, counters),
+    check: (user, password) => requestCheck(dir, parseUser(user), password),
+    fault: async (...words) => requestFault(dir, parseFault(words).request),
+    snapshot: () => running.simulator.snapshot(),
+    stop,
+    [Symbol.asyncDispose]: stop,
+  }
+}
+
+/** Returns the path of a file in `fixtures/fleets`, such as `drill.yaml`. */
+export function fleetFixture(name: string): string {
+  return projectPath('fixtures/fleets', name)
+}
+
+/** Returns the options of an SDK client for one Region of the simulator. */
+export function accessTo({ ready, env }: RunningFleet, region: string) {
+  return {
+    region,
+    endpoint: ready.endpoint,
+    credentials: { accessKeyId: env['AWS_ACCESS_KEY_ID'] ?? '', secretAccessKey: 'simulated' },
+  }
+}
