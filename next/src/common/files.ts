@@ -1,0 +1,117 @@
+import { randomUUID } from 'node:crypto'
+import type { Stats } from 'node:fs'
+import { link, lstat, open, readFile, rename, unlink } from 'node:fs/promises'
+import { homedir } from 'node:os'
+import { dirname, join, resolve } from 'node:path'
+import { getSystemErrorMap } from 'node:util'
+import { LockstepError, tryOrNull } from './errors.js'
+
+/** This matches the files of a `file:` state, and the identity that opens them. */
+const AGE_FILE = /^(age-encryption\.org\/|AGE-SECRET-KEY-)/m
+
+/** These mean that data may be lost. A share that lacks an operation answers with other codes. */
+const DISK_ERRORS = ['EIO', 'ENOSPC', 'EDQUOT']
+
+/**
+ * Reads a file in UTF-8 or UTF-16.
+ * @throws {LockstepError} `FILE_UNUSABLE`
+ */
+export async function readText(path: string): Promise<string> {
+  const bytes = await readFile(path).catch((error) => {
+    throw fileError(error, 'read', path)
+  })
+  const text = decodeText(bytes)
+  if (text === null) throw new LockstepError('FILE_UNUSABLE', `${path} isn't UTF-8 or UTF-16 text`)
+  return text
+}
+
+/** Decodes UTF-8, or UTF-16 as Windows saves it, and drops a byte order mark. Other bytes give null. */
+export function decodeText(bytes: Uint8Array): string | null {
+  let encoding = 'utf-8'
+  if (bytes[0] === 0xff || bytes[1] === 0) encoding = 'utf-16le'
+  if (bytes[0] === 0xfe || bytes[0] === 0) encoding = 'utf-16be'
+  const text = tryOrNull(() => new TextDecoder(encoding, { fatal: true }).decode(bytes))
+  return text?.includes('\0') ? null : text
+}
+
+/**
+ * Writes a file so that readers see the old content or the new, even after a crash. It refuses to
+ * replace a link, a device, or an age file such as a state.
+ * @param options.mode is that of the new file. Without it, a replaced file keeps its mode and, if
+ *   this account may set it, its owner.
+ * @param options.exclusive makes it fail with the `errnoOf` EEXIST if the file exists
+ * @throws {LockstepError} `FILE_UNUSABLE`
+ */
+export async function writeFileAtomically(
+  path: string,
+  content: string | Uint8Array,
+  { mode, exclusive = false }: { readonly mode?: number; readonly exclusive?: boolean } = {},
+): Promise<void> {
+  const draft = join(dirname(path), `.lockstep-${randomUUID()}`)
+  try {
+    const replaced = exclusive ? null : await requireReplaceable(path)
+    const file = await open(draft, 'wx', mode ?? replaced?.mode)
+    try {
+      if (replaced && mode === undefined) {
+        await file.chown(replaced.uid, replaced.gid).catch(ignoreUnsupported)
+        await file.chmod(replaced.mode).catch(ignoreUnsupported)
+      }
+      await file.writeFile(content)
+      await file.sync()
+    } finally {
+      await file.close()
+    }
+    await (exclusive ? link(draft, path) : rename(draft, path))
+    await syncFolder(dirname(path))
+  } catch (error) {
+    throw fileError(error, 'write', path)
+  } finally {
+    await unlink(draft).catch(() => undefined)
+  }
+}
+
+/** Flushes a folder if its file system can, so that a new name in it survives a power failure. */
+export async function syncFolder(folder: string): Promise<void> {
+  await open(folder)
+    .then((handle) => handle.sync().finally(() => handle.close()))
+    .catch(ignoreUnsupported)
+}
+
+/** Makes a path absolute. It expands `~/`, which no shell does in YAML or after `file:`. */
+export function resolvePath(path: string, folder = '.'): string {
+  return path.startsWith('~/') ? join(homedir(), path.slice(2)) : resolve(folder, path)
+}
+
+/** Turns the system's error into "can't read PATH: permission denied". A `LockstepError` passes through. */
+export function fileError(error: unknown, verb: string, path: string): LockstepError {
+  if (error instanceof LockstepError) return error
+  const { errno = 0, code } = error as NodeJS.ErrnoException
+  const reason = getSystemErrorMap().get(errno)?.[1] ?? code
+  return new LockstepError('FILE_UNUSABLE', `can't ${verb} ${path}: ${reason}`, { cause: error })
+}
+
+/** Returns the system's code, such as ENOENT, of its own error or of a `fileError`. */
+export function errnoOf(error: unknown): string | undefined {
+  const original = error instanceof LockstepError ? error.cause : error
+  return (original as NodeJS.ErrnoException | undefined)?.code
+}
+
+async function requireReplaceable(path: string): Promise<Stats | null> {
+  const stats = await lstat(path).catch(() => null)
+  if (stats === null) return null
+  if (!stats.isFile()) {
+    throw new LockstepError('FILE_UNUSABLE', `${path} is a link, a folder or a device`, {
+      hints: ['Name a regular file, or a new one.'],
+    })
+  }
+  if (AGE_FILE.test(await readFile(path, 'latin1'))) {
+    throw new LockstepError('FILE_UNUSABLE', `${path} may be a state or its key`, {
+      hints: ["lockstep doesn't replace age files. Name another file."],
+    })
+  }
+  return stats
+}
+
+function ignoreUnsupported(error: unknown): void {
+  if (DISK_ERRORS.includes(errnoOf(error) ?? '')) throw error
+}
