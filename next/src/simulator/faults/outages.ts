@@ -25,4 +25,6 @@ export class Outages {
   }
 }
 
-const keyOf = (region: string, caller: string | null): string => `${region} ${caller ?? 'all'}`
+function keyOf(region: string, caller: string | null): string {
+  return `${region} ${caller ?? 'all'}`
+}
