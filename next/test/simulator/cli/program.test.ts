@@ -1,0 +1,262 @@
+import { spawn, spawnSync } from 'node:child_process'
+import { mkdtemp, readdir, rm, writeFile } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { afterAll, beforeAll, describe, expect, test } from '@jest/globals'
+import { FAULTS } from '../../../src/simulator/faults/catalog.js'
+import { type Ended, startProgram } from '../../helpers/lockstep.js'
+import { projectPath } from '../../helpers/project.js'
+import { fleetFixture, type RunningFleet, simulate } from '../../helpers/simulator.js'
+
+const PROGRAM = projectPath('bin/lockstep-sim.js')
+
+function run(args: readonly string[], env: Readonly<Record<string, string>> = {}): Promise<Ended> {
+  return startProgram(process.execPath, [PROGRAM, ...args], { env }).ended
+}
+
+let sim: RunningFleet
+let home: string
+beforeAll(async () => {
+  sim = await simulate(fleetFixture('two-regions.yaml'))
+  home = await mkdtemp(join(tmpdir(), 'lockstep-sim-test-'))
+})
+afterAll(async () => {
+  await sim.stop()
+  await rm(home, { recursive: true, force: true })
+})
+
+describe('start', () => {
+  test('start prints a ready line with the endpoint, the utilities and the environment', () => {
+    expect(sim.ready).toEqual({
+      ready: true,
+      endpoint: expect.stringMatching(/^http:\/\/127\.\d+\.\d+\.1:\d+$/),
+      managementUtility: join(sim.dir, 'cloudhsm_mgmt_util'),
+      cloudhsmCli: join(sim.dir, 'cloudhsm-cli'),
+      control: join(sim.dir, 'control.json'),
+      env: {
+        AWS_ENDPOINT_URL: sim.ready.endpoint,
+        AWS_ACCESS_KEY_ID: expect.stringMatching(/^AKIA[A-Z2-7]{16}$/),
+        AWS_SECRET_ACCESS_KEY: expect.any(String),
+        AWS_REGION: 'us-east-1',
+        AWS_EC2_METADATA_DISABLED: 'true',
+        NO_PROXY: new URL(sim.ready.endpoint).hostname,
+        no_proxy: new URL(sim.ready.endpoint).hostname,
+        LOCKSTEP_CMU: sim.ready.managementUtility,
+        LOCKSTEP_CLOUDHSM_CLI: sim.ready.cloudhsmCli,
+        LOCKSTEP_SIM_CLOUDHSM_CLI_CONFIG: join(sim.dir, 'cloudhsm-cli.cfg'),
+      },
+    })
+  })
+
+  test('two simulators of one fleet have the same IDs, but separate addresses and state', async () => {
+    const other = await simulate(fleetFixture('two-regions.yaml'))
+    const [ownState, otherState] = [await sim.state(), await other.state()]
+    expect(otherState.hsms.map(({ hsmId }) => hsmId)).toEqual(
+      ownState.hsms.map(({ hsmId }) => hsmId),
+    )
+    const addresses = [...ownState.hsms, ...otherState.hsms].map(({ eniIp }) => eniIp)
+    expect(new Set(addresses).size).toBe(addresses.length)
+    await other.fault('failures', '--user', 'CU:app_crypto', '--count', '3')
+    expect(await sim.state()).toEqual(ownState)
+    await other.stop()
+  })
+
+  test('start fails if a simulator is already running in the folder', async () => {
+    const { exitCode, stderr } = await run([
+      'start',
+      '--fleet',
+      fleetFixture('two-hsms.yaml'),
+      '--dir',
+      sim.dir,
+    ])
+    expect(exitCode).toBe(3)
+    expect(stderr).toBe(
+      `Error: a simulator is already running in ${sim.dir}\nStop it, or choose another folder with --dir.\nCode: ALREADY_RUNNING\n`,
+    )
+    expect((await sim.state()).hsms).toHaveLength(5)
+  })
+
+  test('start names the position of an error in the fleet file', async () => {
+    const fleet = join(home, 'bad.yaml')
+    await writeFile(
+      fleet,
+      'version: 1\nfamilies:\n  - name: x\n    clusters:\n      - {region: us-east-1, hsm: 3}\n',
+    )
+    const { exitCode, stdout } = await run([
+      'start',
+      '--fleet',
+      fleet,
+      '--dir',
+      join(home, 'bad'),
+      '--json',
+    ])
+    expect(exitCode).toBe(2)
+    expect(JSON.parse(stdout)).toEqual({
+      error: {
+        code: 'FLEET_INVALID',
+        message: expect.stringContaining(`${fleet}: families[0].clusters[0]`),
+        suggestions: [],
+      },
+    })
+  })
+
+  test.each([
+    'SIGTERM',
+    'SIGINT',
+    'SIGHUP',
+  ] as const)('start exits at %s and leaves its folder empty', async (signal) => {
+    const dir = join(home, signal)
+    const child = spawn(
+      process.execPath,
+      [PROGRAM, 'start', '--fleet', fleetFixture('two-hsms.yaml'), '--dir', dir],
+      {
+        stdio: ['pipe', 'pipe', 'inherit'],
+      },
+    )
+    await new Promise((resolve) => child.stdout.once('data', resolve))
+    expect((await readdir(dir)).length).toBeGreaterThan(0)
+    const ended = new Promise((resolve) => child.once('exit', (code) => resolve(code)))
+    child.kill(signal)
+    expect(await ended).toBe(0)
+    expect(await readdir(dir)).toEqual([])
+  })
+
+  test('start with --ends-with-stdin exits when standard input closes', async () => {
+    const args = [
+      'start',
+      '--fleet',
+      fleetFixture('two-hsms.yaml'),
+      '--dir',
+      join(home, 'stdin'),
+      '--ends-with-stdin',
+    ]
+    const child = spawn(process.execPath, [PROGRAM, ...args], {
+      stdio: ['pipe', 'pipe', 'inherit'],
+    })
+    await new Promise((resolve) => child.stdout.once('data', resolve))
+    const ended = new Promise((resolve) => child.once('exit', (code) => resolve(code)))
+    child.stdin.end()
+    expect(await ended).toBe(0)
+  })
+})
+
+describe('state and check', () => {
+  test('check exits with 0 if every HSM has the password, and with 6 otherwise', async () => {
+    const check = (user: string, value: string) =>
+      run(['check', '--dir', sim.dir, '--user', user, '--password', 'env:VALUE', '--json'], {
+        VALUE: value,
+      })
+    const right = await check('CU:app_crypto', 'TEST-old-1')
+    expect(right.exitCode).toBe(0)
+    expect(JSON.parse(right.stdout).hsms.map(({ match }: { match: boolean }) => match)).toEqual(
+      Array(5).fill(true),
+    )
+    const wrong = await check('CU:app_crypto', 'TEST-wrong-1')
+    expect([wrong.exitCode, JSON.parse(wrong.stdout).hsms[0].match]).toEqual([6, false])
+    const missing = await check('CU:unknown', 'TEST-old-1')
+    expect([missing.exitCode, JSON.parse(missing.stdout).hsms[0].match]).toEqual([6, null])
+  })
+
+  test('check rejects a literal password without printing it', async () => {
+    const { exitCode, stderr, stdout } = await run([
+      'check',
+      '--dir',
+      sim.dir,
+      '--user',
+      'CU:x',
+      '--password',
+      'TEST-literal-1',
+    ])
+    expect(exitCode).toBe(2)
+    expect(stderr).toContain("Error: --password doesn't accept the password itself\n")
+    expect(stderr + stdout).not.toContain('TEST-literal-1')
+  })
+})
+
+describe('env', () => {
+  test('env sets the variables of the ready line, and puts the utilities on the PATH', async () => {
+    const { stdout, exitCode } = await run(['env', '--dir', sim.dir])
+    expect(exitCode).toBe(0)
+    const shown = ['AWS_PROFILE', ...Object.keys(sim.ready.env)]
+      .map((name) => `"$${name}"`)
+      .join(' ')
+    const shell = spawnSync(
+      'sh',
+      ['-c', `${stdout}\nprintf '%s\\n' ${shown}; command -v cloudhsm-cli`],
+      {
+        env: { PATH: process.env['PATH'], AWS_PROFILE: 'mine' },
+        encoding: 'utf8',
+      },
+    )
+    expect(shell.stdout.trimEnd().split('\n')).toEqual([
+      '',
+      ...Object.values(sim.ready.env),
+      sim.ready.cloudhsmCli,
+    ])
+  })
+
+  test('env --shell fish prints fish syntax', async () => {
+    const { stdout } = await run(['env', '--dir', sim.dir, '--shell', 'fish'])
+    expect(stdout.split('\n')).toEqual([
+      'set -e AWS_PROFILE',
+      'set -e AWS_SESSION_TOKEN',
+      ...Object.entries(sim.ready.env).map(([name, value]) => `set -gx ${name} '${value}'`),
+      `set -gx PATH '${sim.dir}' $PATH`,
+      '',
+    ])
+  })
+})
+
+describe('invalid input', () => {
+  test.each<[string, readonly string[], number, string]>([
+    ['an unknown command', ['begin'], 2, 'unknown command "begin"'],
+    ['a missing --dir', ['state'], 2, 'missing flag --dir'],
+    [
+      'a folder without a simulator',
+      ['state', '--dir', '/nonexistent'],
+      3,
+      'no simulator is running in /nonexistent',
+    ],
+    ['an unknown flag', ['state', '--folder', 'x'], 2, "unknown flag '--folder'"],
+    ['a missing fault name', ['fault', '--dir', 'x'], 2, 'missing fault name'],
+    ['an unknown fault', ['fault', '--dir', 'x', 'rain'], 2, 'unknown fault "rain"'],
+    [
+      'a flag of another fault',
+      ['fault', '--dir', 'x', 'silent', '--ms', '5'],
+      2,
+      "fault silent doesn't accept --ms",
+    ],
+    ['a missing flag of a fault', ['fault', '--dir', 'x', 'slow'], 2, 'fault slow needs --ms'],
+    [
+      'a cluster fault without a cluster',
+      ['fault', '--dir', 'x', 'added'],
+      2,
+      'fault added needs --cluster or --region',
+    ],
+    ['an unknown shell', ['env', '--dir', 'x', '--shell', 'csh'], 2, 'unknown shell "csh"'],
+    [
+      '--hsm on an AWS fault',
+      ['fault', '--dir', 'x', 'throttle', '--hsm', 'hsm-a'],
+      2,
+      "fault throttle doesn't accept --hsm",
+    ],
+  ])('lockstep-sim reports %s as a JSON error', async (_, args, code, message) => {
+    const ended = await run([...args, '--json'])
+    expect(ended.exitCode).toBe(code)
+    expect(JSON.parse(ended.stdout)).toEqual({
+      error: { code: expect.any(String), message, suggestions: expect.any(Array) },
+    })
+  })
+
+  test.each([['--help'], ['fault --help']])('%s fits 80 columns', async (args) => {
+    const { stdout } = await run(args.split(' '))
+    expect(stdout.split('\n').filter((line) => line.length > 80)).toEqual([])
+  })
+
+  test('fault --help lists every fault', async () => {
+    const { exitCode, stdout } = await run(['fault', '--help'])
+    expect(exitCode).toBe(0)
+    const named = stdout.split('\n').map((line) => /^ {2}([a-z-]+)/.exec(line)?.[1])
+    expect(named).toEqual(expect.arrayContaining(Object.keys(FAULTS)))
+  })
+})

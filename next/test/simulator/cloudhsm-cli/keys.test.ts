@@ -1,0 +1,122 @@
+import { createPublicKey, verify } from 'node:crypto'
+import { afterEach, expect, test } from '@jest/globals'
+import { parseFleet } from '../../../src/simulator/fleet/read-fleet.js'
+import { type RunningFleet, simulate } from '../../helpers/simulator.js'
+import { A, ADMIN, B, cliFleet, runProgram, writeCliConfig } from '../support/cloudhsm-cli.js'
+
+const PASSWORDS = { app_crypto: 'TEST-old-1', app_batch: 'TEST-old-2' }
+const SIGNING = { label: 'signing', owner: 'app_crypto' }
+const SIGN =
+  'crypto sign ecdsa --key-filter attr.label=signing --hash-function sha256 --data aGVsbG8='
+const TO_BATCH = '--filter attr.label=signing --username app_batch --role crypto-user'
+
+function fleetWith(keys: readonly object[], behaviour = {}) {
+  const fleet = cliFleet(behaviour)
+  return { ...fleet, families: fleet.families.map((family) => ({ ...family, keys })) }
+}
+
+let sim: RunningFleet | undefined
+afterEach(async () => {
+  await sim?.stop()
+  sim = undefined
+})
+
+/** Runs a command without a client config. @returns its `data` */
+// biome-ignore lint/suspicious/noExplicitAny: each test asserts the shape that it expects
+async function as(user: keyof typeof PASSWORDS, line: string, clusterId = A): Promise<any> {
+  const env = { CLOUDHSM_ROLE: 'crypto-user', CLOUDHSM_PIN: `${user}:${PASSWORDS[user]}` }
+  const args = [...line.split(' '), '--cluster-id', clusterId]
+  return (await runProgram(sim?.ready.cloudhsmCli ?? '', args, env)).answer?.data
+}
+
+async function labelsOf(user: keyof typeof PASSWORDS, clusterId = A): Promise<string[]> {
+  const { matched_keys } = await as(user, 'key list', clusterId)
+  return matched_keys.map((key: { attributes: { label: string } }) => key.attributes.label)
+}
+
+async function infoOf(user: keyof typeof PASSWORDS) {
+  return (await as(user, 'key list --filter attr.label=signing -v')).matched_keys[0]['key-info']
+}
+
+test('a user signs only while the key is shared with it, and only in that cluster', async () => {
+  sim = await simulate(fleetWith([SIGNING]))
+  const refusal = 'No key matches the filter'
+  expect(await as('app_batch', SIGN)).toBe(refusal)
+  expect(await as('app_crypto', `key share ${TO_BATCH}`)).toEqual({
+    message: 'Key shared successfully',
+  })
+  expect(await as('app_batch', SIGN)).toHaveProperty('signature')
+  expect(await as('app_batch', SIGN, B)).toBe(refusal)
+  expect(await as('app_crypto', `key unshare ${TO_BATCH}`)).toEqual({
+    message: 'Key unshared successfully',
+  })
+  expect(await as('app_batch', SIGN)).toBe(refusal)
+})
+
+test("a clone's signature verifies with the public key that any user of the source sees", async () => {
+  sim = await simulate(fleetWith([SIGNING]))
+  const [{ attributes }] = (await as('app_batch', 'key list --verbose')).matched_keys
+  const point = Buffer.from(attributes['ec-point'].slice(4), 'hex')
+  const [x, y] = [point.toString('base64url', 0, 32), point.toString('base64url', 32)]
+  const key = createPublicKey({ format: 'jwk', key: { kty: 'EC', crv: 'P-256', x, y } })
+  const signature = Buffer.from((await as('app_crypto', SIGN, B)).signature, 'base64')
+  expect(
+    verify('sha256', Buffer.from('hello'), { key, dsaEncoding: 'ieee-p1363' }, signature),
+  ).toBe(true)
+})
+
+test('only the owner shares or deletes, one key at a time, and only with a crypto user that exists', async () => {
+  sim = await simulate(fleetWith([{ ...SIGNING, sharedWith: ['app_batch'] }]))
+  expect(await as('app_batch', `key unshare ${TO_BATCH}`)).toMatch(/Only the owner/)
+  expect(await as('app_batch', 'key delete --filter attr.label=signing')).toMatch(/Only the owner/)
+  expect(
+    await as('app_crypto', `key share ${TO_BATCH.replace('label=signing', 'token=true')}`),
+  ).toMatch(/Refine/)
+  expect(await as('app_crypto', `key share ${TO_BATCH.replace('app_batch', 'admin')}`)).toMatch(
+    /does not exist/,
+  )
+})
+
+test('the owner or an admin replicates a key that all HSMs of the source have', async () => {
+  sim = await simulate(fleetWith([]))
+  const replicate = async (login: object) => {
+    const line = `key replicate --filter attr.label=made-in-us-east-1 --source-cluster-id ${A} --destination-cluster-id ${B}`
+    const env = { ...ADMIN, ...login }
+    return (await runProgram(sim?.ready.cloudhsmCli ?? '', line.split(' '), env)).answer?.data
+  }
+  const [{ hsmId = '' } = {}] = (await sim.state()).hsms
+  await sim.fault('extra-key', '--hsm', hsmId, '--user', 'CU:app_crypto')
+  expect(await replicate({})).toMatch(/not synchronized/)
+  await sim.fault('extra-key', '--cluster', A, '--user', 'CU:app_crypto')
+  const other = { CLOUDHSM_ROLE: 'crypto-user', CLOUDHSM_PIN: 'app_batch:TEST-old-2' }
+  expect(await replicate(other)).toBe('No key matches the filter')
+  expect(await labelsOf('app_crypto', B)).toEqual([])
+  expect(await replicate({})).toMatchObject({ message: 'Successfully replicated key' })
+  expect(await labelsOf('app_crypto', B)).toEqual(['made-in-us-east-1'])
+})
+
+test('with one HSM and the key availability check, key list is refused', async () => {
+  sim = await simulate(fleetWith([SIGNING], { cliDiscovery: false }))
+  const config = await writeCliConfig(sim, [A], 1)
+  expect(await as('app_crypto', `key list --config ${config}`)).toMatch(/at least 2 HSMs/)
+})
+
+test.each([
+  [true, 1],
+  [false, 0],
+])('with sharedUserSeesUsers %s, a shared user sees %i owner', async (sharedUserSeesUsers, owners) => {
+  sim = await simulate(
+    fleetWith([{ ...SIGNING, sharedWith: ['app_batch'] }], { sharedUserSeesUsers }),
+  )
+  expect((await infoOf('app_batch'))['key-owners']).toHaveLength(owners)
+  expect((await infoOf('app_crypto'))['key-owners']).toHaveLength(1)
+})
+
+test.each([
+  [{ label: 'signing' }, 'needs an owner'],
+  [{ ...SIGNING, sharedWith: ['admin'] }, 'the cluster has no CU:admin'],
+])('a fleet file with the key %j is refused', (key, message) => {
+  expect(() => parseFleet(JSON.stringify(fleetWith([key])))).toThrow(
+    `families[0].keys[0]: ${message}`,
+  )
+})

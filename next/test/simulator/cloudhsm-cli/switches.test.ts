@@ -1,0 +1,196 @@
+import { afterEach, describe, expect, test } from '@jest/globals'
+import { simulate } from '../../helpers/simulator.js'
+import {
+  A,
+  B,
+  CLI_PROMPT,
+  CliRunner,
+  changeTo,
+  cliFleet,
+  replicate,
+  writeCliConfig,
+} from '../support/cloudhsm-cli.js'
+import { TypedSession, writeConfig } from '../support/typed-session.js'
+
+let cli: CliRunner | null = null
+afterEach(async () => {
+  await cli?.stop()
+  cli = null
+})
+
+async function start(
+  behaviour: object,
+  {
+    clusters = [A, B],
+    listed = 9,
+    types,
+    more,
+  }: { clusters?: string[]; listed?: number; types?: string[]; more?: object[] } = {},
+): Promise<CliRunner> {
+  const sim = await simulate(cliFleet(behaviour, more, types))
+  cli = new CliRunner(sim, await writeCliConfig(sim, clusters, listed))
+  return cli
+}
+
+describe('switches of CloudHSM CLI', () => {
+  test.each([
+    ['refuse', 1, [true, true, true, false, false]],
+    ['ignore', 0, [true, true, true, false, false]],
+    ['overwrite', 0, [true, true, true, true, true]],
+  ])('userReplicateExisting %s decides what user replicate does to an existing user', async (userReplicateExisting, code, matches) => {
+    const { matches: held, run } = bound(await start({ userReplicateExisting }))
+    await run(changeTo('TEST-new-12'))
+    expect((await run(replicate())).answer?.error_code).toBe(code)
+    expect(await held('CU:app_crypto', 'TEST-new-12')).toEqual(matches)
+  })
+
+  test.each([
+    [{}, 'Received error response code from Server. Response Code: 187'],
+    [{ cliPartialFailure: 'count' }, 'User change password failed on 1 of 3 connections'],
+    [{ errorTexts: 'nonsense' }, 'Twas brillig, and the slithy toves'],
+  ])('with %j, a change that one busy HSM refuses shows "%s", and the others keep it', async (behaviour, text) => {
+    const runner = await start(behaviour)
+    const session = await runner.open('--cluster-id', A)
+    await session.run('login --username admin --role admin --password TEST-officer-1', CLI_PROMPT)
+    const [hsm] = (await runner.sim.state()).hsms
+    await runner.sim.fault('busy', '--hsm', hsm?.hsmId ?? '')
+    expect(await session.run(changeTo('TEST-new-12'), CLI_PROMPT)).toContain(`"data": "${text}"`)
+    expect(await runner.matches('CU:app_crypto', 'TEST-new-12')).toEqual([
+      false,
+      true,
+      true,
+      false,
+      false,
+    ])
+  })
+
+  test('with cliExitStatus zero, a failed command exits with 0', async () => {
+    const { run } = bound(await start({ cliExitStatus: 'zero' }))
+    const { answer, code } = await run(changeTo('TEST-new-12', 'unknown'))
+    expect([code, answer?.error_code]).toEqual([0, 1])
+  })
+
+  test('with cliDiscovery off, only the HSMs in the config are used', async () => {
+    const { matches, run } = bound(await start({ cliDiscovery: false }, { listed: 1 }))
+    await run(changeTo('TEST-new-12'))
+    expect(await matches('CU:app_crypto', 'TEST-new-12')).toEqual([
+      true,
+      false,
+      false,
+      false,
+      false,
+    ])
+    const { answer } = await run(`cluster hsm-info --cluster-id ${A}`)
+    expect((answer?.data as { hsms: object[] }).hsms).toHaveLength(1)
+  })
+
+  test.each([
+    ['skip', { code: 0 }],
+    ['fail', { code: 1, stdout: '', stderr: 'Error: "Failed to initialize hsm1 context"\n' }],
+  ])('cliUnreachable %s decides whether CloudHSM CLI starts without an HSM', async (cliUnreachable, expected) => {
+    const { sim, run } = bound(await start({ cliUnreachable }))
+    const [hsm] = (await sim.state()).hsms
+    await sim.fault('unreachable', '--hsm', hsm?.hsmId ?? '')
+    expect(await run(`user list --cluster-id ${A}`, {})).toMatchObject(expected)
+  })
+
+  test.each([
+    ['failure', 1],
+    ['success', 0],
+  ])('cliLoginRefusedByOne %s decides the result of a login that one HSM rejects', async (cliLoginRefusedByOne, code) => {
+    const { sim, run } = bound(await start({ cliLoginRefusedByOne }))
+    const [hsm] = (await sim.state()).hsms
+    await sim.fault('refuse-login', '--hsm', hsm?.hsmId ?? '')
+    const line = `login --username admin --role admin --password TEST-officer-1 --cluster-id ${A}`
+    expect((await run(line, {})).code).toBe(code)
+  })
+
+  test.each([
+    [true, 1],
+    [false, 0],
+  ])('quorumGatesOwnPassword %s decides whether changing your own password needs approvals', async (quorumGatesOwnPassword, code) => {
+    const { sim, run } = bound(await start({ quorumGatesOwnPassword }))
+    await sim.fault('quorum')
+    const own = { CLOUDHSM_ROLE: 'crypto-user', CLOUDHSM_PIN: 'app_crypto:TEST-old-1' }
+    expect((await run(changeTo('TEST-own-12'), own)).code).toBe(code)
+    expect((await run(changeTo('TEST-own-12'))).answer?.data).toBe(
+      'Quorum approval is required for this operation',
+    )
+  })
+
+  test('a command to a silent HSM fails after cliTimeoutMs', async () => {
+    const { sim, run } = bound(await start({ cliTimeoutMs: 300 }))
+    const [hsm] = (await sim.state()).hsms
+    await sim.fault('die-after', '--hsm', hsm?.hsmId ?? '', '--operation', 'change')
+    expect((await run(changeTo('TEST-new-12'))).answer?.data).toBe('HSM is disconnected')
+  })
+
+  test('cliVersion removes user replicate before 5.15, and multiple clusters before 5.12', async () => {
+    const older = bound(await start({ cliVersion: '5.14.0' }))
+    expect(await older.run('--version')).toMatchObject({
+      code: 0,
+      stdout: expect.stringContaining('5.14.0'),
+    })
+    expect(await older.run(replicate())).toMatchObject({
+      code: 2,
+      stderr: expect.stringContaining("error: unrecognized subcommand 'replicate'"),
+    })
+    await cli?.stop()
+    const oldest = bound(await start({ cliVersion: '5.11.0' }))
+    expect(await oldest.run('user list')).toMatchObject({ code: 1, stdout: '' })
+    expect(await oldest.run(`user list --cluster-id ${A}`)).toMatchObject({ code: 2 })
+  })
+})
+
+describe('HSM types and MFA', () => {
+  test("a joining HSM misses a password change, and user list doesn't show that", async () => {
+    const { matches, run, sim } = bound(await start({}))
+    await sim.fault('joining', '--cluster', B)
+    const info = await run(`cluster hsm-info --cluster-id ${B}`, {})
+    expect((info.answer?.data as { hsms: object[] }).hsms).toHaveLength(2)
+    expect((await run(changeTo('TEST-joined-1').replace(A, B))).code).toBe(0)
+    await sim.fault('joining', '--cluster', B, '--off')
+    expect(await matches('CU:app_crypto', 'TEST-joined-1')).toEqual([
+      false,
+      false,
+      false,
+      true,
+      true,
+      false,
+    ])
+    const { users } = (await run(`user list --cluster-id ${B}`, {})).answer?.data as {
+      users: Record<string, unknown>[]
+    }
+    expect(users.map((user) => user['cluster-coverage'])).toEqual(['full', 'full', 'full', 'full'])
+  })
+
+  test('user replicate works from hsm1.medium to hsm2m.medium, but not in reverse', async () => {
+    const { run } = bound(await start({}, { types: ['hsm1.medium', 'hsm2m.medium'] }))
+    expect((await run(replicate('app_crypto', 'crypto-user', A, B))).answer?.error_code).toBe(0)
+    const back = await run(replicate('app_crypto', 'crypto-user', B, A))
+    expect(back.answer).toEqual({
+      error_code: 1,
+      data: 'User replicate failed on 3 of 3 connections',
+    })
+  })
+
+  test("CMU can't connect to an hsm2m.medium on either port", async () => {
+    const { sim } = await start({})
+    const [hsm] = (await sim.state()).hsms
+    for (const port of [2225, 2223]) {
+      const config = await writeConfig(sim.dir, [hsm?.eniIp ?? ''], (entry) => ({ ...entry, port }))
+      const session = new TypedSession(sim.ready.managementUtility, [config])
+      expect(await session.ended).toBe(1)
+      expect(session.transcript).toMatch(/failed:Connection re/)
+    }
+  })
+})
+
+function bound(running: CliRunner) {
+  return {
+    sim: running.sim,
+    run: running.run.bind(running),
+    open: running.open.bind(running),
+    matches: running.matches.bind(running),
+  }
+}

@@ -1,0 +1,155 @@
+import { afterEach, describe, expect, test } from '@jest/globals'
+import { type RunningFleet, simulate } from '../../helpers/simulator.js'
+import { PROMPT, TypedSession, writeConfig } from '../support/typed-session.js'
+
+function fleet(behaviour: object, more: object = {}): object {
+  return {
+    version: 1,
+    families: [
+      {
+        name: 'payments',
+        users: [
+          { type: 'CO', name: 'admin', password: 'TEST-officer-1' },
+          { type: 'CU', name: 'app_crypto', password: 'TEST-old-1' },
+        ],
+        clusters: [
+          {
+            clusterId: 'cluster-aaaaaaaaaaa',
+            region: 'us-east-1',
+            hsmType: 'hsm1.medium',
+            hsms: 2,
+          },
+        ],
+      },
+    ],
+    behaviour,
+    ...more,
+  }
+}
+
+const TWO_ADMINS = [
+  {
+    name: 'payments',
+    users: [
+      { type: 'CO', name: 'admin', password: 'TEST-officer-1' },
+      { type: 'CU', name: 'app_crypto', password: 'TEST-old-1' },
+      { type: 'CO', name: 'eu_admin', password: 'TEST-officer-2' },
+    ],
+    clusters: [
+      { clusterId: 'cluster-aaaaaaaaaaa', region: 'us-east-1', hsmType: 'hsm1.medium', hsms: 2 },
+    ],
+  },
+]
+
+let sim: RunningFleet | null = null
+const sessions: TypedSession[] = []
+afterEach(async () => {
+  await Promise.all(sessions.splice(0).map((session) => session.kill()))
+  await sim?.stop()
+  sim = null
+})
+
+async function start(
+  behaviour: object,
+  more: object = {},
+): Promise<{ sim: RunningFleet; addresses: string[] }> {
+  sim = await simulate(fleet(behaviour, more))
+  return { sim, addresses: (await sim.state()).hsms.map(({ eniIp }) => eniIp) }
+}
+async function opened(behaviour: object): Promise<TypedSession> {
+  const { addresses, sim } = await start(behaviour)
+  const session = await TypedSession.open(sim, addresses)
+  sessions.push(session)
+  return session
+}
+
+describe('switches of CMU', () => {
+  test.each([
+    ['compact', 'aws-cloudhsm>', 'server0>'],
+    ['spaced', 'aws-cloudhsm> ', 'server 0> '],
+    ['wide', 'aws-cloudhsm >', 'server 0 >'],
+  ])('promptStyle %s sets the prompts of both modes', async (promptStyle, global, server) => {
+    const session = await opened({ promptStyle })
+    expect(session.transcript.split('\n').at(-1)).toBe(global)
+    expect((await session.run('server 0')).split('\n').at(-1)).toBe(server)
+  })
+
+  test("switches change CMU's banner, mode text and success lines", async () => {
+    const session = await opened({
+      ignoringE2eLine: true,
+      e2eLines: false,
+      modeText: 'E2E',
+      successLines: false,
+    })
+    expect(session.transcript).toMatch(
+      /^Ignoring E2E enable flag in the configuration file\r\nConnecting to the server/,
+    )
+    expect(session.transcript).not.toContain('E2E enabled')
+    await session.login('CO', 'admin', 'TEST-officer-1')
+    expect(await session.change('CU', 'app_crypto', 'TEST-new-1')).toBe(
+      'y\nChanging password for app_crypto(CU) on 2 nodes\naws-cloudhsm>',
+    )
+    expect(await session.run('server 1')).toBe("server 1\n\nServer is in 'E2E' mode...\nserver1>")
+  })
+
+  test.each([
+    ['any', 'InsertMaskedObject: 0x0 !\nsyncUser success\n'],
+    [
+      'same',
+      'InsertMaskedObject: 0xe0 !\nHSM Error: masked object was extracted by another officer\nsyncUser failed\n',
+    ],
+  ])('syncUserOfficers %s decides whether syncUser works between two different admins', async (syncUserOfficers, inserted) => {
+    const { addresses, sim } = await start({ syncUserOfficers }, { families: TWO_ADMINS })
+    const session = await TypedSession.open(sim, addresses)
+    sessions.push(session)
+    const logins: string[] = []
+    for (const [server, name, password] of [
+      ['0', 'admin', 'TEST-officer-1'],
+      ['1', 'eu_admin', 'TEST-officer-2'],
+    ]) {
+      await session.run(`server ${server}`)
+      logins.push(
+        (await session.run(`loginHSM CO ${name} ${password}`)).split('\n').slice(1).join('\n'),
+      )
+      await session.run('exit')
+    }
+    expect(logins).toEqual(['loginHSM success\nserver0>', 'loginHSM success\nserver1>'])
+    expect(await session.run('info server 1')).toContain("Logged in as 'eu_admin(CO)'")
+    await session.run('server 0')
+    expect(await session.run('syncUser 3 1')).toBe(
+      `syncUser 3 1\nExtractMaskedObject: 0x0 !\n${inserted}server0>`,
+    )
+  })
+
+  test('with unreachableEndsUtility off, CMU starts despite an unreachable server', async () => {
+    const { addresses, sim } = await start({ unreachableEndsUtility: false })
+    await sim.fault('unreachable', '--hsm', (await sim.state()).hsms[0]?.hsmId ?? '')
+    const session = await TypedSession.open(sim, addresses)
+    sessions.push(session)
+    expect(session.transcript).toContain('failed:Connection refused\r\n')
+    expect(session.transcript).not.toContain('exiting...')
+    const login = await session.login('CO', 'admin', 'TEST-officer-1')
+    expect(login).toContain(
+      `loginHSM failed on server 0(${addresses[0]})\nloginHSM success on server 1(${addresses[1]})\n`,
+    )
+  })
+
+  test('with ownerCertificateChecked, a missing certificate leads to limited commands mode', async () => {
+    const { addresses, sim } = await start({ ownerCertificateChecked: true })
+    const config = await writeConfig(sim.dir, addresses, (entry, index) =>
+      index === 0
+        ? entry
+        : { ...entry, e2e_encryption: { enable: 'yes', owner_cert_path: sim.ready.control } },
+    )
+    const session = new TypedSession(sim.ready.managementUtility, [config])
+    sessions.push(session)
+    await session.expect(PROMPT)
+    expect(session.transcript).toContain(
+      `Server 0(${addresses[0]}) is in unencrypted mode now...\r\n`,
+    )
+    expect(session.transcript).toContain(`E2E enabled on server 1(${addresses[1]})\r\n`)
+    const login = await session.login('CO', 'admin', 'TEST-officer-1')
+    expect(login).toContain('loginHSM failed: HSM Error: not available in limited commands mode\n')
+    expect(login).toContain(`loginHSM success on server 1(${addresses[1]})\n`)
+  })
+})

@@ -1,0 +1,233 @@
+import { spawn } from 'node:child_process'
+import { afterAll, beforeAll, describe, expect, test } from '@jest/globals'
+import { type RunningFleet, simulate } from '../../helpers/simulator.js'
+import { PROMPT, TypedSession, writeConfig } from '../support/typed-session.js'
+
+const users = [
+  { type: 'CO', name: 'admin', password: 'TEST-officer-1' },
+  { type: 'CO', name: 'second_officer', password: 'TEST-officer-2' },
+  { type: 'CU', name: 'app_crypto', password: 'TEST-old-1' },
+  { type: 'CU', name: 'app_batch', password: 'TEST-old-2' },
+]
+// Each test gets its own pair of HSMs, so that it doesn't see the changes of other tests.
+const PAIRS = 20
+const fleet = {
+  version: 1,
+  families: [
+    {
+      name: 'payments',
+      users,
+      clusters: [
+        {
+          clusterId: 'cluster-aaaaaaaaaaa',
+          region: 'us-east-1',
+          hsmType: 'hsm1.medium',
+          hsms: PAIRS,
+        },
+        {
+          clusterId: 'cluster-bbbbbbbbbbb',
+          region: 'eu-west-1',
+          hsmType: 'hsm1.medium',
+          hsms: PAIRS,
+          clonedFrom: 'cluster-aaaaaaaaaaa',
+        },
+      ],
+    },
+  ],
+}
+
+let sim: RunningFleet
+let addresses: string[]
+let used = 0
+
+beforeAll(async () => {
+  sim = await simulate(fleet)
+  addresses = (await sim.state()).hsms.map(({ eniIp }) => eniIp)
+})
+afterAll(() => sim.stop())
+
+function pair(): [string, string] {
+  const [source, destination] = [addresses[used], addresses[PAIRS + used]]
+  used += 1
+  if (!source || !destination) throw new Error('more tests than pairs of HSMs')
+  return [source, destination]
+}
+
+async function usersAt(address: string) {
+  return (await sim.state()).hsms.find(({ eniIp }) => eniIp === address)?.users ?? []
+}
+async function hasPassword(
+  address: string,
+  user: string,
+  password: string,
+): Promise<boolean | null | undefined> {
+  const [check, state] = await Promise.all([sim.check(user, password), sim.state()])
+  const { hsmId } = state.hsms.find(({ eniIp }) => eniIp === address) ?? {}
+  return check.hsms.find((entry) => entry.hsmId === hsmId)?.match
+}
+
+describe('CMU on a terminal', () => {
+  test('CMU prints its banner, and connects to and numbers the servers in config order', async () => {
+    const [a, b] = pair()
+    const session = await TypedSession.open(sim, [a, b])
+    expect(
+      session.transcript.replaceAll('\r\n', '\n'),
+    ).toBe(`Connecting to the server(s), it may take time
+depending on the server(s) load, please wait...
+
+Connecting to server '${a}': hostname '${a}', port 2225...
+Connected to server '${a}': hostname '${a}', port 2225.
+
+Connecting to server '${b}': hostname '${b}', port 2225...
+Connected to server '${b}': hostname '${b}', port 2225.
+
+E2E enabled on server 0(${a})
+E2E enabled on server 1(${b})
+aws-cloudhsm>`)
+    expect(await session.quit()).toBe(0)
+    expect(session.transcript).toMatch(
+      /aws-cloudhsm>quit\r\n\r\ndisconnecting from servers, please wait\.\.\.\r\n$/,
+    )
+  })
+
+  test('CMU echoes input, but not a hidden password that arrives in pieces', async () => {
+    const session = await TypedSession.open(sim, pair())
+    session.write('loginHSM CO ad')
+    await session.expect(/loginHSM CO ad$/)
+    await session.run('min -hpswd', /Enter password:$/)
+    session.write('TEST-off')
+    const text = await session.run('icer-1')
+    expect(text).toMatch(
+      /^\nloginHSM success on server 0\(127[\d.]+\)\nloginHSM success on server 1\(127[\d.]+\)\n/,
+    )
+    expect(session.transcript).not.toContain('TEST-off')
+    expect(session.transcript).toContain('Enter password:\r\n')
+    expect(await session.quit()).toBe(0)
+  })
+
+  test('CMU exits at Ctrl-D and at Ctrl-C', async () => {
+    const addresses = pair()
+    const [first, second] = await Promise.all([
+      TypedSession.open(sim, addresses),
+      TypedSession.open(sim, addresses),
+    ])
+    first.write('\u0004')
+    second.write('list\u0003')
+    expect(await Promise.all([first.ended, second.ended])).toEqual([0, 130])
+  })
+})
+
+describe('CMU commands', () => {
+  test('changePswd changes nothing after n, or if the passwords differ', async () => {
+    const [a, b] = pair()
+    const session = await TypedSession.open(sim, [a, b])
+    await session.login('CO', 'admin', 'TEST-officer-1')
+    await session.run('changePswd CU app_crypto TEST-new-1', /\(y\/n\)\?$/)
+    expect(await session.run('n')).toBe('n\naws-cloudhsm>')
+    await session.run('changePswd CU app_crypto -hpswd', /Enter new password: $/)
+    await session.run('TEST-new-1', /Re-enter new password: $/)
+    expect(await session.run('TEST-new-2')).toContain('Passwords do not match\n')
+    expect(await hasPassword(a, 'CU:app_crypto', 'TEST-old-1')).toBe(true)
+    await session.quit()
+  })
+
+  test('after changePswd fails, R retries, I skips the server and A stops without a rollback', async () => {
+    const [a, b] = pair()
+    const ids = (await sim.state()).hsms
+      .filter(({ eniIp }) => eniIp === a || eniIp === b)
+      .map(({ hsmId }) => hsmId)
+    const session = await TypedSession.open(sim, [a, b])
+    await session.login('CO', 'admin', 'TEST-officer-1')
+    await sim.fault('logged-in', '--user', 'CU:app_crypto', '--hsm', `${ids[1]}`)
+    const menu = /Retry\/Ignore\/Abort\?\(R\/I\/A\):$/
+    const failure = `changePswd failed: HSM Error: Deletion or Changing password of a logged in User is denied\nChanging password on node 1(${b}) failed\n\nRetry/Ignore/Abort?(R/I/A):`
+    const first = await session.change('CU', 'app_crypto', 'TEST-new-1', menu)
+    expect(first).toContain(`changePswd success on server 0(${a})\n${failure}`)
+    expect(await session.run('R', menu)).toBe(`R\n${failure}`)
+    expect(await session.run('A')).toBe('A\naws-cloudhsm>')
+    expect([
+      await hasPassword(a, 'CU:app_crypto', 'TEST-new-1'),
+      await hasPassword(b, 'CU:app_crypto', 'TEST-old-1'),
+    ]).toEqual([true, true])
+    // Now the first server fails and is skipped.
+    await sim.fault('logged-in', '--user', 'CU:app_crypto', '--hsm', `${ids[1]}`, '--off')
+    await sim.fault('logged-in', '--user', 'CU:app_crypto', '--hsm', `${ids[0]}`)
+    await session.change('CU', 'app_crypto', 'TEST-new-2', menu)
+    expect(await session.run('I')).toBe(`I\nchangePswd success on server 1(${b})\naws-cloudhsm>`)
+    expect([
+      await hasPassword(a, 'CU:app_crypto', 'TEST-new-1'),
+      await hasPassword(b, 'CU:app_crypto', 'TEST-new-2'),
+    ]).toEqual([true, true])
+    await session.quit()
+  })
+
+  test("deleteUser doesn't ask for confirmation, and B restores the user after a failure", async () => {
+    const [a, b] = pair()
+    const { hsmId } = (await sim.state()).hsms.find(({ eniIp }) => eniIp === b) ?? {}
+    const session = await TypedSession.open(sim, [a, b])
+    await session.login('CO', 'admin', 'TEST-officer-1')
+    await sim.fault('logged-in', '--user', 'CU:app_batch', '--hsm', `${hsmId}`)
+    const before = await sim.state()
+    await session.run('deleteUser CU app_batch', /Retry\/rollBack\/Ignore\?\(R\/B\/I\):$/)
+    expect(await usersAt(a)).not.toContainEqual(expect.objectContaining({ name: 'app_batch' }))
+    await session.run('B')
+    expect(await sim.state()).toEqual(before)
+    await sim.fault('logged-in', '--user', 'CU:app_batch', '--hsm', `${hsmId}`, '--off')
+    const text = await session.run('deleteUser CU app_batch')
+    expect(text).toContain(
+      `Deleting user app_batch(CU) on 2 nodes\ndeleteUser success on server 0(${a})\n`,
+    )
+    await session.quit()
+  })
+
+  test('CMU accepts an unambiguous abbreviation, and rejects a command in the wrong mode', async () => {
+    const session = await TypedSession.open(sim, pair())
+    expect(await session.run('li')).toContain(
+      'li: ambiguous command, could be listTokens, listUsers, listAttributes\n',
+    )
+    expect(await session.run('nonsense')).toContain('nonsense: command not found')
+    expect(await session.run('syncUser 4 1')).toContain(
+      'syncUser: command is available only in server mode\n',
+    )
+    expect(await session.run('server 7')).toContain('Invalid server number 7\n')
+    expect(await session.run('help loginHSM')).toContain(
+      'loginHSM <user-type> <user-name> <password | -hpswd>',
+    )
+    await session.run('server 0', /server0>$/)
+    expect(await session.run('quit', PROMPT)).toContain(
+      'quit: command is available only in global mode\n',
+    )
+    await session.kill()
+  })
+})
+
+describe('CMU without a terminal', () => {
+  const piped = (config: string, input: string): Promise<{ output: string; code: number | null }> =>
+    new Promise((resolve) => {
+      const child = spawn(sim.ready.managementUtility, [config], {
+        env: {},
+        stdio: ['pipe', 'pipe', 'inherit'],
+      })
+      let output = ''
+      child.stdout.setEncoding('utf8').on('data', (chunk: string) => {
+        output += chunk
+      })
+      child.on('close', (code) => resolve({ output, code }))
+      child.stdin.end(input)
+    })
+
+  test('CMU exits before the first prompt if its config is missing or invalid', async () => {
+    expect(await piped('/nonexistent.cfg', '')).toEqual({
+      code: 1,
+      output: 'Failed to open the configuration file /nonexistent.cfg\n',
+    })
+    const config = await writeConfig(sim.dir, ['127.0.0.1'], (entry) => ({
+      ...entry,
+      port: 'many',
+    }))
+    expect(await piped(config, '')).toEqual({
+      code: 1,
+      output: `Failed to parse the configuration file ${config}: servers[0]: no port\n`,
+    })
+  })
+})

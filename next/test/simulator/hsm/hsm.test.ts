@@ -1,0 +1,344 @@
+import { randomBytes } from 'node:crypto'
+import { describe, expect, test } from '@jest/globals'
+import * as z from 'zod'
+import { Hsm, type HsmRules } from '../../../src/simulator/hsm/hsm.js'
+import { extract, insert } from '../../../src/simulator/hsm/replication.js'
+import type { HsmReply } from '../../../src/simulator/hsm/status.js'
+import {
+  hashPassword,
+  type PasswordHash,
+  type Session,
+  type User,
+  type UserType,
+} from '../../../src/simulator/hsm/user.js'
+import {
+  changePassword,
+  createUser,
+  deleteUser,
+} from '../../../src/simulator/hsm/user-management.js'
+import { SWITCHES } from '../../../src/simulator/switches.js'
+
+const DEFAULTS: HsmRules = { ...z.object(SWITCHES).parse({}), lockoutLimit: 5 }
+const FAMILY_KEY = randomBytes(32)
+
+function user(id: number, type: UserType, name: string, password: string | null): User {
+  return {
+    id,
+    type,
+    name,
+    password: password === null ? null : hashPassword(password),
+    mofnPubKey: false,
+    mfa: false,
+    failures: 0,
+    locked: false,
+  }
+}
+
+function hsmWith(
+  change: Partial<HsmRules> = {},
+  users: readonly User[] = USERS,
+  key = FAMILY_KEY,
+): Hsm {
+  return new Hsm(key, { ...DEFAULTS, ...change }, users)
+}
+
+const USERS = [
+  user(1, 'CO', 'admin', 'TEST-officer-1'),
+  user(2, 'AU', 'app_user', null),
+  user(3, 'CU', 'app_crypto', 'TEST-old-1'),
+  user(4, 'CU', 'app_batch', 'TEST-old-2'),
+]
+
+/** Doesn't validate the type, so that tests can send a wrong one. */
+function parseUser(text: string) {
+  const [type = '', name = ''] = text.split(':')
+  return { type, name }
+}
+function withPassword(text: string, password: string) {
+  return { ...parseUser(text), password }
+}
+
+function adminSession(hsm: Hsm): Session {
+  const session = hsm.openSession()
+  expect(hsm.login(session, withPassword('CO:admin', 'TEST-officer-1')).ok).toBe(true)
+  return session
+}
+
+function reason(reply: HsmReply<object>): string {
+  return reply.ok ? 'done' : reply.status.text
+}
+function find(hsm: Hsm, name: string): User {
+  const found = hsm.users.find((entry) => entry.name === name)
+  if (!found) throw new Error(`no user ${name}`)
+  return found
+}
+
+describe('logins', () => {
+  test('stale clients lock a user after the first login with a new password', () => {
+    const hsm = hsmWith()
+    const logIn = (password: string) =>
+      hsm.login(hsm.openSession(), withPassword('CU:app_crypto', password)).ok
+    hsm.conditions.staleClients.set(
+      'CU:app_crypto',
+      find(hsm, 'app_crypto').password as PasswordHash,
+    )
+    expect([logIn('TEST-old-1'), find(hsm, 'app_crypto').locked]).toEqual([true, false])
+    const other = hsmWith()
+    other.conditions.staleClients.set('CU:app_crypto', hashPassword('TEST-older-1'))
+    expect(other.login(other.openSession(), withPassword('CU:app_crypto', 'TEST-old-1')).ok).toBe(
+      true,
+    )
+    expect([find(other, 'app_crypto').locked, find(other, 'app_batch').locked]).toEqual([
+      true,
+      false,
+    ])
+  })
+
+  test('a login ignores the case of the name, but not of the type', () => {
+    const hsm = hsmWith()
+    expect(reason(hsm.login(hsm.openSession(), withPassword('CU:APP_crypto', 'TEST-old-1')))).toBe(
+      'done',
+    )
+    expect(
+      reason(hsm.login(hsm.openSession(), withPassword('cu:app_crypto', 'TEST-old-1'))),
+    ).toContain("doesn't exist")
+    expect(
+      reason(hsm.login(hsm.openSession(), withPassword('CO:app_crypto', 'TEST-old-1'))),
+    ).toContain("doesn't exist")
+  })
+
+  test('the fifth failed login locks a user, even for the correct password', () => {
+    const hsm = hsmWith()
+    for (let attempt = 1; attempt <= 5; attempt += 1) {
+      expect(
+        reason(hsm.login(hsm.openSession(), withPassword('CU:app_crypto', 'TEST-wrong-1'))),
+      ).toBe('HSM Error: RET_USER_LOGIN_FAILURE')
+      expect(find(hsm, 'app_crypto')).toMatchObject({ failures: attempt, locked: attempt === 5 })
+    }
+    expect(reason(hsm.login(hsm.openSession(), withPassword('CU:app_crypto', 'TEST-old-1')))).toBe(
+      'HSM Error: RET_USER_LOGIN_FAILURE',
+    )
+    expect(find(hsm, 'app_crypto')).toMatchObject({ failures: 5, locked: true })
+  })
+
+  test('a password change by an admin unlocks the user', () => {
+    const hsm = hsmWith()
+    hsm.setFailures(find(hsm, 'app_crypto'), 5)
+    expect(
+      reason(changePassword(hsm, adminSession(hsm), withPassword('CU:app_crypto', 'TEST-new-1'))),
+    ).toBe('done')
+    expect(find(hsm, 'app_crypto')).toMatchObject({ failures: 0, locked: false })
+    expect(reason(hsm.login(hsm.openSession(), withPassword('CU:app_crypto', 'TEST-new-1')))).toBe(
+      'done',
+    )
+  })
+
+  test.each([
+    [true, 0],
+    [false, 3],
+  ])('with loginResetsFailures %s, a successful login leaves %i failures', (loginResetsFailures, left) => {
+    const hsm = hsmWith({ loginResetsFailures })
+    hsm.setFailures(find(hsm, 'app_crypto'), 3)
+    expect(reason(hsm.login(hsm.openSession(), withPassword('CU:app_crypto', 'TEST-old-1')))).toBe(
+      'done',
+    )
+    expect(find(hsm, 'app_crypto').failures).toBe(left)
+  })
+
+  test("checking a password doesn't count as a login", () => {
+    const hsm = hsmWith()
+    expect(hsm.matches(parseUser('CU:app_crypto'), 'TEST-wrong-1')).toBe(false)
+    expect(hsm.matches(parseUser('CU:app_crypto'), 'TEST-old-1')).toBe(true)
+    expect(hsm.matches(parseUser('CU:unknown'), 'TEST-old-1')).toBeNull()
+    expect(find(hsm, 'app_crypto').failures).toBe(0)
+    expect(hsm.logins.size).toBe(0)
+  })
+})
+
+describe('password changes', () => {
+  test("a user that isn't an admin can change only its own password", () => {
+    const hsm = hsmWith()
+    const session = hsm.openSession()
+    expect(
+      reason(changePassword(hsm, session, withPassword('CU:app_crypto', 'TEST-new-1'))),
+    ).toContain('not permitted')
+    hsm.login(session, withPassword('CU:app_crypto', 'TEST-old-1'))
+    expect(
+      reason(changePassword(hsm, session, withPassword('CU:app_batch', 'TEST-new-1'))),
+    ).toContain('not permitted')
+    expect(reason(changePassword(hsm, session, withPassword('CU:app_crypto', 'TEST-new-1')))).toBe(
+      'done',
+    )
+  })
+
+  test.each([
+    'TEST-1',
+    'TEST-0123456789-0123456789-012345',
+  ])('an HSM rejects the password "%s" for its length', (password) => {
+    const hsm = hsmWith()
+    expect(
+      reason(changePassword(hsm, adminSession(hsm), withPassword('CU:app_crypto', password))),
+    ).toBe('min pswd len 7 and max pswd len 32')
+  })
+
+  test('a password change drops MFA and quorum keys, and activates the first admin', () => {
+    const hsm = hsmWith({ loginWithoutSecondFactor: 'accept' }, [
+      { ...user(1, 'PRECO', 'admin', 'password'), mofnPubKey: true, mfa: true },
+      user(2, 'AU', 'app_user', null),
+    ])
+    const session = hsm.openSession()
+    hsm.login(session, withPassword('PRECO:admin', 'password'))
+    expect(
+      reason(changePassword(hsm, session, withPassword('PRECO:admin', 'TEST-officer-9'))),
+    ).toBe('done')
+    expect(find(hsm, 'admin')).toMatchObject({ id: 1, type: 'CO', mofnPubKey: false, mfa: false })
+  })
+
+  test.each([
+    ['refuse', 'HSM Error: RET_USER_LOGIN_FAILURE', 0],
+    ['count', 'HSM Error: RET_USER_LOGIN_FAILURE', 1],
+    ['accept', 'done', 0],
+  ] as const)('loginWithoutSecondFactor %s decides the result of a login without MFA', (loginWithoutSecondFactor, answer, failures) => {
+    const hsm = hsmWith({ loginWithoutSecondFactor }, [
+      { ...user(1, 'CO', 'admin', 'password'), mfa: true },
+    ])
+    expect(reason(hsm.login(hsm.openSession(), withPassword('CO:admin', 'password')))).toBe(answer)
+    expect(find(hsm, 'admin')?.failures).toBe(failures)
+  })
+})
+
+describe('creating and deleting users', () => {
+  test("AWS's appliance user can't be changed or deleted", () => {
+    const hsm = hsmWith()
+    const session = adminSession(hsm)
+    expect(reason(changePassword(hsm, session, withPassword('AU:app_user', 'TEST-new-1')))).toBe(
+      'HSM Error: Invalid User Type.',
+    )
+    expect(reason(deleteUser(hsm, session, parseUser('AU:app_user')))).toBe(
+      'HSM Error: Invalid User Type.',
+    )
+  })
+
+  test('a full HSM refuses a new user', () => {
+    const hsm = hsmWith()
+    hsm.conditions.full = true
+    expect(
+      reason(createUser(hsm, adminSession(hsm), withPassword('CU:joe', 'TEST-joe-1'))),
+    ).toContain('no room')
+  })
+})
+
+/** Copies a user as syncUser does. */
+function sync(source: Hsm, destination: Hsm, userId: number): string {
+  const extracted = extract(source, adminSession(source), userId)
+  if (!extracted.ok) return extracted.status.text
+  const session = adminSession(destination)
+  const reply = insert(destination, session, extracted.object)
+  destination.closeSession(session)
+  return reason(reply)
+}
+
+/** A source on which app_crypto has the new password. */
+function changedSource(): Hsm {
+  const hsm = hsmWith()
+  expect(
+    reason(changePassword(hsm, adminSession(hsm), withPassword('CU:app_crypto', 'TEST-new-1'))),
+  ).toBe('done')
+  return hsm
+}
+
+describe('syncUser', () => {
+  test('syncUser copies the password, but not the failed logins or the lock', () => {
+    const destination = hsmWith()
+    destination.setFailures(find(destination, 'app_crypto'), 5)
+    expect(sync(changedSource(), destination, 3)).toBe('done')
+    expect(destination.matches(parseUser('CU:app_crypto'), 'TEST-new-1')).toBe(true)
+    expect(find(destination, 'app_crypto')).toMatchObject({ failures: 5, locked: true })
+  })
+
+  test('with syncResetsFailures, syncUser unlocks the user', () => {
+    const destination = hsmWith({ syncResetsFailures: true })
+    destination.setFailures(find(destination, 'app_crypto'), 5)
+    expect(sync(changedSource(), destination, 3)).toBe('done')
+    expect(find(destination, 'app_crypto')).toMatchObject({ failures: 0, locked: false })
+  })
+
+  test('syncUserExisting makes syncUser refuse or silently ignore an existing user', () => {
+    const refusing = hsmWith({ syncUserExisting: 'refuse' })
+    expect(sync(changedSource(), refusing, 3)).toBe(
+      'HSM Error: user already created, unable to insert object',
+    )
+    const ignoring = hsmWith({ syncUserExisting: 'ignore' })
+    expect(sync(changedSource(), ignoring, 3)).toBe('done')
+    for (const hsm of [refusing, ignoring])
+      expect(hsm.matches(parseUser('CU:app_crypto'), 'TEST-old-1')).toBe(true)
+  })
+
+  test('syncUser creates a missing user, even if it refuses existing ones', () => {
+    const destination = hsmWith(
+      { syncUserExisting: 'refuse' },
+      USERS.filter(({ name }) => name !== 'app_crypto'),
+    )
+    expect(sync(changedSource(), destination, 3)).toBe('done')
+    expect(find(destination, 'app_crypto').id).toBe(3)
+    expect(destination.matches(parseUser('CU:app_crypto'), 'TEST-new-1')).toBe(true)
+  })
+
+  test('matching by ID, syncUser overwrites another user with that ID', () => {
+    const destination = hsmWith({}, [
+      user(1, 'CO', 'admin', 'TEST-officer-1'),
+      user(3, 'CU', 'other_user', 'TEST-else-1'),
+    ])
+    expect(sync(changedSource(), destination, 3)).toBe('done')
+    expect(destination.find(parseUser('CU:other_user'))).toBeUndefined()
+    expect(destination.matches(parseUser('CU:app_crypto'), 'TEST-new-1')).toBe(true)
+  })
+
+  test('matching by ID, syncUser refuses to duplicate a name', () => {
+    const swapped = [
+      user(1, 'CO', 'admin', 'TEST-officer-1'),
+      user(3, 'CU', 'app_batch', 'TEST-old-2'),
+      user(4, 'CU', 'app_crypto', 'TEST-old-1'),
+    ]
+    const destination = hsmWith({}, swapped)
+    expect(sync(changedSource(), destination, 3)).toContain('already created')
+    expect(destination.matches(parseUser('CU:app_batch'), 'TEST-old-2')).toBe(true)
+  })
+
+  test("matching by name, syncUser keeps the destination's ID", () => {
+    const destination = hsmWith({ syncUserMatches: 'name' }, [
+      user(1, 'CO', 'admin', 'TEST-officer-1'),
+      user(3, 'CU', 'app_batch', 'TEST-old-2'),
+      user(4, 'CU', 'app_crypto', 'TEST-old-1'),
+    ])
+    expect(sync(changedSource(), destination, 3)).toBe('done')
+    expect(find(destination, 'app_crypto').id).toBe(4)
+    expect(destination.matches(parseUser('CU:app_batch'), 'TEST-old-2')).toBe(true)
+    expect(destination.matches(parseUser('CU:app_crypto'), 'TEST-new-1')).toBe(true)
+  })
+
+  test('syncUser overwrites a logged-in user only if syncUserOntoLoggedIn allows it', () => {
+    const denying = hsmWith()
+    denying.conditions.applicationSessions.set('CU:app_crypto', 1)
+    expect(sync(changedSource(), denying, 3)).toContain('logged in User is denied')
+    const allowing = hsmWith({ syncUserOntoLoggedIn: 'allow' })
+    allowing.conditions.applicationSessions.set('CU:app_crypto', 1)
+    expect(sync(changedSource(), allowing, 3)).toBe('done')
+  })
+
+  test("a masked object is encrypted, and is rejected if it's damaged", () => {
+    const source = changedSource()
+    const extracted = extract(source, adminSession(source), 3)
+    if (!extracted.ok) throw new Error('not extracted')
+    const bytes = Buffer.from(extracted.object, 'base64')
+    expect(bytes.toString('latin1')).not.toContain('app_crypto')
+    bytes[bytes.length - 1] = (bytes.at(-1) ?? 0) ^ 1
+    const destination = hsmWith()
+    expect(
+      reason(insert(destination, adminSession(destination), bytes.toString('base64'))),
+    ).toContain('cannot be opened')
+    expect(reason(insert(destination, adminSession(destination), 'nonsense'))).toContain(
+      'cannot be opened',
+    )
+  })
+})

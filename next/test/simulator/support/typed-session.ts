@@ -1,0 +1,128 @@
+import { writeFile } from 'node:fs/promises'
+import { join } from 'node:path'
+import { type FakeTerminal, inTerminal } from '../../helpers/in-process-utilities.js'
+import type { RunningFleet } from '../../helpers/simulator.js'
+
+/** CMU's prompt, in either mode, at the end of the output. */
+export const PROMPT = /(?:^|\n)(aws-cloudhsm|server ?\d+) ?>\s*$/
+
+let files = 0
+
+/** Writes a CMU config with these addresses. */
+export async function writeConfig(
+  dir: string,
+  hostnames: readonly string[],
+  change: (entry: Record<string, unknown>, index: number) => Record<string, unknown> = (entry) =>
+    entry,
+): Promise<string> {
+  files += 1
+  const path = join(dir, `config-${process.pid}-${files}.cfg`)
+  const servers = hostnames.map((hostname, index) =>
+    change(
+      {
+        CAfile: '',
+        CApath: '/opt/cloudhsm/etc/certs',
+        certificate: '/opt/cloudhsm/etc/client.crt',
+        e2e_encryption: { enable: 'yes', owner_cert_path: '/opt/cloudhsm/etc/customerCA.crt' },
+        enable: 'yes',
+        hostname,
+        name: hostname,
+        pkey: '/opt/cloudhsm/etc/client.key',
+        port: 2225,
+        server_ssl: 'yes',
+        ssl_ciphers: '',
+      },
+      index,
+    ),
+  )
+  const scard = { certificate: 'cert-sc', enable: 'no', pkey: 'pkey-sc', port: 2225 }
+  await writeFile(path, JSON.stringify({ scard, servers }))
+  return path
+}
+
+/** A utility on a terminal that a test types at. It shares no code with lockstep's own driver. */
+export class TypedSession {
+  readonly #pty: FakeTerminal
+  readonly ended: Promise<number>
+  #output = ''
+  transcript = ''
+  #wake: () => void = () => undefined
+
+  constructor(
+    program: string,
+    args: readonly string[],
+    env: Readonly<Record<string, string>> = {},
+  ) {
+    // lockstep also gives its child processes a minimal environment.
+    this.#pty = inTerminal(program, args, { TERM: 'dumb', ...env })
+    this.#pty.onData((chunk) => {
+      this.#output += chunk
+      this.transcript += chunk
+      this.#wake()
+    })
+    this.ended = new Promise((resolve) => {
+      this.#pty.onExit(({ exitCode }) => resolve(exitCode))
+    })
+  }
+
+  /** Starts CMU and waits for its first prompt. */
+  static async open(sim: RunningFleet, hostnames: readonly string[]): Promise<TypedSession> {
+    const session = new TypedSession(sim.ready.managementUtility, [
+      await writeConfig(sim.dir, hostnames),
+    ])
+    await session.expect(PROMPT)
+    return session
+  }
+
+  /**
+   * Waits until the output since the last input matches. @returns that output, with LF line endings
+   */
+  async expect(pattern: RegExp): Promise<string> {
+    for (;;) {
+      const text = this.#output.replaceAll('\r\n', '\n')
+      if (pattern.test(text)) return text
+      await new Promise<void>((resolve) => {
+        this.#wake = resolve
+      })
+    }
+  }
+
+  write(text: string): void {
+    this.#output = ''
+    this.#pty.write(text)
+  }
+
+  /** Types a line and waits for `pattern`. @returns the output, including the echo */
+  async run(line: string, pattern: RegExp = PROMPT): Promise<string> {
+    this.write(`${line}\r`)
+    return this.expect(pattern)
+  }
+
+  async login(type: string, name: string, password: string): Promise<string> {
+    await this.run(`loginHSM ${type} ${name} -hpswd`, /Enter password:$/)
+    return this.run(password)
+  }
+
+  /** Enters the password at the hidden prompts, and confirms. */
+  async change(
+    type: string,
+    name: string,
+    password: string,
+    pattern: RegExp = PROMPT,
+  ): Promise<string> {
+    await this.run(`changePswd ${type} ${name} -hpswd`, /Enter new password: $/)
+    await this.run(password, /Re-enter new password: $/)
+    await this.run(password, /Do you want to continue\(y\/n\)\?$/)
+    return this.run('y', pattern)
+  }
+
+  async quit(): Promise<number> {
+    this.write('quit\r')
+    return this.ended
+  }
+
+  async kill(): Promise<void> {
+    this.#pty.kill('SIGKILL')
+    await this.ended
+  }
+}
