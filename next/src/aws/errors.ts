@@ -1,0 +1,88 @@
+import type { MetadataBearer } from '@smithy/types'
+import { type ErrorCode, LockstepError } from '../common/errors.js'
+import { shellWord, truncate } from '../common/text.js'
+import type { Identity, Place } from './aws.js'
+
+type SdkError = NodeJS.ErrnoException & Partial<MetadataBearer>
+
+/** Errors are told apart by name, because those outside a client's model have no class. */
+const DENIED = /AccessDenied|UnauthorizedOperation|AuthorizationError/
+const BAD_CREDENTIALS = /ExpiredToken|Signature|MissingAuthenticationToken/
+/** A Region that isn't enabled doesn't know the account's keys, so it answers as it would to wrong ones. */
+const UNKNOWN_KEYS =
+  /UnrecognizedClient|InvalidClientTokenId|RegionDisabled|AuthFailure|OptInRequired/
+const NO_CONNECTION =
+  /^E(CONN(REFUSED|RESET|ABORTED)|TIMEDOUT|(HOST|NET)UNREACH|AI_AGAIN|PIPE|PROTO|NOTFOUND)/
+const UNTRUSTED = /^(CERT_|DEPTH_ZERO|SELF_SIGNED|UNABLE_TO|ERR_TLS)/
+
+/** These names add nothing to the message. */
+const PLAIN_NAMES = ['Error', 'TimeoutError', 'CredentialsProviderError', 'TokenProviderError']
+
+/** A denial names its policy last, after two ARNs. */
+const MAX_MESSAGE_LENGTH = 600
+
+/**
+ * Turns what a client of the SDK threw after its retries into an error with one of the `AWS_` codes.
+ * Its second line has AWS's own words, and its `cause` is the SDK's error. A `LockstepError` is
+ * returned as it is.
+ * @param action is the call, such as `GetSecretValue of NAME`
+ */
+export function awsError(error: unknown, action: string, place: Place): LockstepError {
+  if (error instanceof LockstepError) return error
+  const { name, code = '' } = error as SdkError
+  const { region } = place
+
+  function failure(errorCode: ErrorCode, headline: string, ...hints: string[]): LockstepError {
+    return new LockstepError(errorCode, `${headline}\n${wordsOf(error)}`, { hints, cause: error })
+  }
+
+  if (DENIED.test(name)) {
+    const hint = 'docs/aws-access.md lists the permissions that each command needs.'
+    return failure('AWS_DENIED', `AWS denied ${action} in ${region}`, hint)
+  }
+  if (BAD_CREDENTIALS.test(name) || UNKNOWN_KEYS.test(name)) {
+    return failure(
+      'AWS_SIGN_IN_FAILED',
+      `${region} rejected the AWS credentials`,
+      ...signInHints(place),
+    )
+  }
+  if (UNTRUSTED.test(code)) {
+    const hint = 'Set AWS_CA_BUNDLE to a PEM file with the CA of your proxy or endpoint.'
+    return failure('AWS_UNREACHABLE', `can't verify the TLS certificate of AWS in ${region}`, hint)
+  }
+  if (isOutage(error)) return failure('AWS_UNREACHABLE', `${region} doesn't answer ${action}`)
+  return failure('AWS_FAILED', `${action} failed in ${region}`)
+}
+
+/** Tells whether an error of the SDK means that a Region is silent or broken. A refusal is an answer. */
+export function isOutage(error: unknown): boolean {
+  const { name, code = '', $metadata } = error as SdkError
+  const status = $metadata?.httpStatusCode ?? 0
+  return name === 'TimeoutError' || NO_CONNECTION.test(code) || status >= 500
+}
+
+/** Tells whether a Region answered as it does if the account hasn't enabled it. */
+export function mayBeDisabled({ cause }: LockstepError): boolean {
+  return UNKNOWN_KEYS.test((cause as SdkError | undefined)?.name ?? '')
+}
+
+/** Returns the words of an error of the SDK on one line. */
+export function wordsOf(error: unknown): string {
+  const { name, message, code, $metadata } = error as SdkError
+  // The parser's error quotes the response, which may be a secret.
+  if (name === 'SyntaxError' || name === 'Unknown') {
+    return `The response can't be read (HTTP ${$metadata?.httpStatusCode}).`
+  }
+  const line = String(message || code)
+    .replace(/Deserialization error: .*/s, '')
+    .replace(/\s+/g, ' ')
+    .trim()
+  return truncate(PLAIN_NAMES.includes(name) ? line : `${name}: ${line}`, MAX_MESSAGE_LENGTH)
+}
+
+/** Returns the hints for credentials that are missing or rejected. */
+export function signInHints({ profile }: Identity): string[] {
+  const flag = profile === undefined ? '' : ` --profile ${shellWord(profile)}`
+  return ['To test your credentials:', `aws sts get-caller-identity${flag}`]
+}

@@ -1,0 +1,49 @@
+import { LockstepError } from '../common/errors.js'
+import { type Cluster, showCluster } from './cluster.js'
+
+/** This many digits of a fingerprint are enough to compare it by eye. */
+const SHOWN_DIGITS = 12
+
+/**
+ * Checks that nothing in AWS's list rules out that the clusters are clones of each other.
+ * @throws {LockstepError} `NOT_A_CLONE`
+ */
+export function requireClones(clusters: readonly Cluster[]): void {
+  for (const [first, second] of pairsOf(clusters)) {
+    const difference = findDifference(first, second)
+    if (difference === null) continue
+    throw new LockstepError(
+      'NOT_A_CLONE',
+      `${showCluster(first)} and ${showCluster(second)} aren't clones\nThey have ${difference}.`,
+      { hints: ['To see which clusters are clones:', 'lockstep clusters list'] },
+    )
+  }
+}
+
+/**
+ * Says what rules out that two clusters are clones, such as `different modes (FIPS and NON_FIPS)`,
+ * or returns null. A missing certificate or mode rules out nothing.
+ */
+export function findDifference(first: Cluster, second: Cluster): string | null {
+  const [one, other] = [first.certificateFingerprint, second.certificateFingerprint]
+  if (one !== null && other !== null && one !== other) {
+    return `different cluster certificates (${shortFingerprint(one)} and ${shortFingerprint(other)})`
+  }
+  // A backup can be restored only in its own mode.
+  if (first.mode !== null && second.mode !== null && first.mode !== second.mode) {
+    return `different modes (${first.mode} and ${second.mode})`
+  }
+  return null
+}
+
+/** Returns the start of a certificate's SHA-256. */
+export function shortFingerprint(fingerprint: string): string {
+  return fingerprint.slice(0, SHOWN_DIGITS)
+}
+
+/** Returns each pair of the items once, in their order. */
+export function pairsOf<Item>(items: readonly Item[]): [Item, Item][] {
+  return items.flatMap((first, index) =>
+    items.slice(index + 1).map((second): [Item, Item] => [first, second]),
+  )
+}

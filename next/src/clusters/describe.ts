@@ -1,0 +1,159 @@
+import { X509Certificate } from 'node:crypto'
+import { isIP } from 'node:net'
+import type {
+  Backup as AwsBackup,
+  Cluster as AwsCluster,
+  Hsm as AwsHsm,
+} from '@aws-sdk/client-cloudhsm-v2'
+import type { Aws, Place } from '../aws/aws.js'
+import { awsError } from '../aws/errors.js'
+import { tryOrNull } from '../common/errors.js'
+import { type EniIp, isClusterId, isHsmId, type RegionName } from '../common/ids.js'
+import { sha256Of } from '../common/sha256.js'
+import { type Cluster, type Hsm, isDeleted, shortAddress, withoutDeleted } from './cluster.js'
+
+/** A backup as `DescribeBackups` reports it. */
+export interface Backup {
+  readonly backupId: string
+  readonly region: RegionName
+  /** Another account owns it, and shares it with this one. */
+  readonly isShared: boolean
+  /** The owner is read from the backup's ARN. It's null if AWS sends none. */
+  readonly account: string | null
+  /** The cluster that was backed up, also if this is a copy. */
+  readonly clusterId: string | null
+  /** The two `source` fields are set only on a copy from another Region. */
+  readonly sourceRegion: string | null
+  readonly sourceBackup: string | null
+  /** A cluster can be created only from a backup that is `READY`. */
+  readonly state: string
+  /** The time is UTC, ISO 8601. A copy has the time of its original. */
+  readonly createdAt: string | null
+}
+
+/**
+ * Lists a Region's clusters, without those that AWS has deleted or is deleting.
+ * @param abortSignal gives up on the Region
+ * @throws {LockstepError} one of the `AWS_` codes, or `INTERRUPTED`
+ */
+export async function describeClusters(
+  aws: Aws,
+  place: Place,
+  abortSignal?: AbortSignal,
+): Promise<Cluster[]> {
+  const { paginateDescribeClusters } = await import('@aws-sdk/client-cloudhsm-v2')
+  try {
+    const client = await aws.cloudHsm(place)
+    const clusters: Cluster[] = []
+    for await (const page of paginateDescribeClusters({ client }, {}, { abortSignal })) {
+      // If a missing list counted as empty, clusters would seem to be deleted.
+      if (page.Clusters === undefined) throw new Error('The response has no list of clusters.')
+      clusters.push(...page.Clusters.map((cluster) => toCluster(cluster, place)))
+    }
+    return clusters.filter((cluster) => !isDeleted(cluster))
+  } catch (error) {
+    throw awsError(error, 'DescribeClusters', place)
+  }
+}
+
+/**
+ * Lists a Region's backups: the account's own, and those that other accounts share with it.
+ * @param abortSignal gives up on the Region
+ * @throws {LockstepError} one of the `AWS_` codes, or `INTERRUPTED`
+ */
+export async function describeBackups(
+  aws: Aws,
+  place: Place,
+  abortSignal?: AbortSignal,
+): Promise<Backup[]> {
+  const { paginateDescribeBackups } = await import('@aws-sdk/client-cloudhsm-v2')
+  try {
+    const client = await aws.cloudHsm(place)
+    const backups = new Map<string, Backup>()
+    for (const isShared of [false, true]) {
+      const request = isShared ? { Shared: true } : {}
+      for await (const page of paginateDescribeBackups({ client }, request, { abortSignal })) {
+        for (const listed of page.Backups ?? []) {
+          const backup = toBackup(listed, place.region, isShared)
+          if (!backups.has(backup.backupId)) backups.set(backup.backupId, backup)
+        }
+      }
+    }
+    return [...backups.values()]
+  } catch (error) {
+    throw awsError(error, 'DescribeBackups', place)
+  }
+}
+
+/** It accepts any state, mode and HSM type, since AWS adds new ones. */
+function toCluster(listed: AwsCluster, place: Place): Cluster {
+  const hsms = (listed.Hsms ?? []).map(toHsm).sort((a, b) => (a.hsmId < b.hsmId ? -1 : 1))
+  const name = listed.TagList?.find(({ Key }) => Key === 'Name')?.Value ?? ''
+  return {
+    clusterId: requireForm(listed.ClusterId, isClusterId, 'ClusterId'),
+    region: place.region,
+    profile: place.profile ?? null,
+    ...(place.roleArn && { roleArn: place.roleArn }),
+    state: listed.State ?? 'UNKNOWN',
+    hsmType: listed.HsmType ?? 'unknown',
+    hsmTypeRollbackExpiration: listed.HsmTypeRollbackExpiration?.toJSON() ?? null,
+    mode: listed.Mode ?? null,
+    // The API accepts a backup's ARN, and might return one.
+    sourceBackupId: listed.SourceBackupId?.split('backup/').at(-1) || null,
+    ...readCertificate(listed.Certificates?.ClusterCertificate ?? ''),
+    ...(listed.SubnetMapping && { zones: Object.keys(listed.SubnetMapping).sort() }),
+    ...(listed.SecurityGroup && { securityGroup: listed.SecurityGroup }),
+    ...(/^[a-z][\w-]{0,63}$/i.test(name) && { nameTag: name }),
+    ...(listed.NetworkType && { networkType: listed.NetworkType }),
+    ...withoutDeleted(hsms),
+  }
+}
+
+function toHsm(listed: AwsHsm): Hsm {
+  return {
+    hsmId: requireForm(listed.HsmId, isHsmId, 'HsmId'),
+    hsmType: listed.HsmType ?? null,
+    eniIp: readAddress(listed.EniIp),
+    eniIpV6: readAddress(listed.EniIpV6),
+    availabilityZone: listed.AvailabilityZone ?? null,
+    state: listed.State ?? 'UNKNOWN',
+  }
+}
+
+function toBackup(listed: AwsBackup, region: RegionName, isShared: boolean): Backup {
+  return {
+    backupId: listed.BackupId ?? '',
+    region,
+    isShared,
+    account: listed.BackupArn?.split(':')[4] ?? null,
+    // A copy may name the cluster in either field.
+    clusterId: listed.SourceCluster || listed.ClusterId || null,
+    sourceRegion: listed.SourceRegion || null,
+    sourceBackup: listed.SourceBackup || null,
+    state: listed.BackupState ?? 'UNKNOWN',
+    createdAt: listed.CreateTimestamp?.toJSON() ?? null,
+  }
+}
+
+/** It hashes the parsed certificate, so that whitespace doesn't matter. */
+function readCertificate(pem: string): Pick<Cluster, 'certificate' | 'certificateFingerprint'> {
+  const parsed = tryOrNull(() => new X509Certificate(pem))
+  if (parsed === null) return { certificateFingerprint: null }
+  return { certificateFingerprint: sha256Of(parsed.raw), certificate: pem }
+}
+
+/** Addresses are normalized, because they are compared as text. */
+function readAddress(text: string | undefined): EniIp | null {
+  if (!text) return null
+  return requireForm(shortAddress(text), (ip): ip is EniIp => isIP(ip) !== 0, 'address')
+}
+
+/** IDs and addresses are validated because they become arguments and parts of files. */
+function requireForm<Valid extends string>(
+  text: string | undefined,
+  isValid: (text: string) => text is Valid,
+  field: string,
+): Valid {
+  if (text !== undefined && isValid(text)) return text
+  throw new Error(`The response has an invalid ${field}: ${text}`)
+}
