@@ -1,0 +1,117 @@
+import type { Secret } from '../../src/common/secret.js'
+
+/** What a call of AWS, an HSM or a hook is about. */
+export interface Subject {
+  /** AWS's action (`PutSecretValue`), a session's method (`open`, `login`) or a hook's name. */
+  readonly name: string
+  readonly region?: string
+  /** The name of the secret. */
+  readonly secret?: string | undefined
+  readonly clusterId?: string
+  /** The HSMs that it's sent to. */
+  readonly hsmIds?: readonly string[]
+  /** The user's name, without its type. */
+  readonly user?: string
+  readonly password?: Secret
+  /** The Regions that a hook is run for. */
+  readonly regions?: readonly string[]
+}
+
+/** One call that lockstep has begun. */
+export interface Call extends Subject {
+  /** The number of the run, counted from 1. */
+  readonly pid: number
+  /** Milliseconds since 1970. */
+  readonly sentAt: number
+  fault?: Fault | undefined
+  /** It's set when the call has arrived: `done`, an HSM's reason, or the name of AWS's error. */
+  outcome?: string
+}
+
+/** What can go wrong at a call. */
+export const FAULTS = [
+  /** The run is killed, and the call has no effect. */
+  'kill-before',
+  'kill-after',
+  /** The run is killed, and the call takes effect after `lateMs`. */
+  'kill-late',
+  /** The call takes effect, and the run is frozen until `resume`. */
+  'suspend',
+  /** The operator presses Ctrl-C while the call is on its way. */
+  'signal',
+  /** The answer is a failure: AWS denies access, the HSMs refuse, or the hook exits with 1. */
+  'deny',
+  /** The last HSM of the target refuses a write, and the others take it. */
+  'partial',
+  /** The connection breaks, and the call has no effect. */
+  'drop-before',
+  'drop-after',
+  /** The connection breaks, and the call takes effect after `lateMs`. */
+  'drop-late',
+] as const
+
+/** One of `FAULTS`. */
+export type Fault = (typeof FAULTS)[number]
+
+/** Selects the calls that have all these values. */
+export type CallPattern = Partial<
+  Pick<Call, 'name' | 'region' | 'secret' | 'clusterId' | 'user' | 'pid' | 'outcome'>
+>
+
+/** The names of the calls that change a user on an HSM. */
+export const HSM_WRITES = ['setPassword', 'createUser', 'replicate']
+
+/** The calls of all runs, and the faults that await them. */
+export class Calls {
+  /** The oldest comes first. */
+  readonly all: Call[] = []
+  /** How long a call takes to arrive. */
+  latencyMs = (_call: Call): number => 50
+  /** How long a late call takes to arrive. It must be less than the response timeout. */
+  lateMs = 20_000
+  /** It's called right after a call has arrived and had its effect. */
+  onArrived = (_call: Call): void => undefined
+  readonly #listeners = new Set<(call: Call) => void>()
+
+  /** Returns the calls so far that match. */
+  matching(pattern: CallPattern): Call[] {
+    return this.all.filter((call) => matches(call, pattern))
+  }
+
+  /** The calls so far that change a user on an HSM. */
+  get hsmWrites(): Call[] {
+    return this.all.filter(({ name }) => HSM_WRITES.includes(name))
+  }
+
+  /**
+   * Injects a fault, or does something, when a call that matches is sent.
+   * @param nth counts the matching calls from now on, beginning with 1
+   * @returns the function that removes it
+   */
+  at(
+    pattern: CallPattern,
+    action: Fault | ((call: Call) => void),
+    nth: number | 'always' = 1,
+  ): () => void {
+    let seen = 0
+    function listener(call: Call): void {
+      if (!matches(call, pattern)) return
+      seen += 1
+      if (nth !== 'always' && nth !== seen) return
+      if (typeof action === 'string') call.fault = action
+      else action(call)
+    }
+    this.#listeners.add(listener)
+    return () => this.#listeners.delete(listener)
+  }
+
+  /** Records a call that is being sent, and gives it its fault. */
+  add(call: Call): void {
+    this.all.push(call)
+    for (const listener of this.#listeners) listener(call)
+  }
+}
+
+function matches(call: Call, pattern: CallPattern): boolean {
+  return Object.entries(pattern).every(([key, value]) => call[key as keyof Call] === value)
+}

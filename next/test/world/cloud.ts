@@ -1,0 +1,119 @@
+import { CloudHSMV2Client } from '@aws-sdk/client-cloudhsm-v2'
+import { SecretsManagerClient } from '@aws-sdk/client-secrets-manager'
+import type { Aws } from '../../src/aws/aws.js'
+import type { RegionName } from '../../src/common/ids.js'
+import { AwsError } from '../../src/simulator/aws/call.js'
+import { CLOUDHSM } from '../../src/simulator/aws/cloudhsm.js'
+import { AwsFaults } from '../../src/simulator/aws/faults.js'
+import { CURRENT } from '../../src/simulator/aws/secret-versions.js'
+import { Secrets } from '../../src/simulator/aws/secrets.js'
+import { SECRETS_MANAGER } from '../../src/simulator/aws/secrets-manager.js'
+import type { Call } from './calls.js'
+import type { Hsms } from './hsms.js'
+import type { Process } from './process.js'
+import type { VirtualTime } from './virtual-time.js'
+
+const ACCOUNT = '111122223333'
+
+type Fields = Record<string, unknown>
+
+/** The simulator's Secrets Manager and CloudHSM API, in virtual time and without HTTP. */
+export class Cloud {
+  /** Its `setDelay` and `stopReplicas` make reads stale and replicas lag. */
+  readonly secrets: Secrets
+  readonly awsFaults = new AwsFaults()
+  /** Calls to these Regions get no answer. */
+  readonly unreachable = new Set<string>()
+
+  constructor(
+    time: VirtualTime,
+    private readonly hsms: Hsms,
+    private readonly regions: readonly RegionName[],
+  ) {
+    this.secrets = new Secrets(hsms.fleet.switches, () => time.now())
+    this.awsFaults.now = () => time.now()
+  }
+
+  /** Returns what a secret really has, however stale reads are. It's null if the secret is empty. */
+  read(region: string, name: string): string | null {
+    const { versions } = this.secrets.get({ account: ACCOUNT, region }, name)
+    if (versions.holderOf(CURRENT) === undefined) return null
+    const { value } = versions.get(null, CURRENT)
+    return value !== null && 'SecretString' in value ? value.SecretString : null
+  }
+
+  /** Overwrites a secret, as another tool would. */
+  write(region: string, name: string, text: string): void {
+    this.send(region, 'PutSecretValue', { SecretId: name, SecretString: text })
+  }
+
+  /**
+   * Makes a call that isn't lockstep's, such as `DeleteSecret`.
+   * @throws {AwsError}
+   */
+  send(region: string, action: string, input: Fields): object {
+    const call = { account: ACCOUNT, region, accessKeyId: '', input }
+    const output = SECRETS_MANAGER[action]?.(this, call) ?? CLOUDHSM[action]?.(this.hsms, call)
+    if (output === undefined) throw new Error(`the simulator has no ${action}`)
+    return output
+  }
+
+  /** Returns a run's way into this cloud. */
+  open(process: Process): Aws {
+    return {
+      cloudHsm: async ({ region }) => this.#client(CloudHSMV2Client.prototype, process, region),
+      secretsManager: async ({ region }) =>
+        this.#client(SecretsManagerClient.prototype, process, region),
+      callerArn: async () => `arn:aws:iam::${ACCOUNT}:user/alice`,
+      enabledRegions: async () => this.regions,
+      isSimulated: async () => !this.hsms.fleet.switches.posesAsAws,
+    }
+  }
+
+  /** The SDK's paginators accept only a client with its prototype. */
+  #client<Client extends object>(prototype: Client, process: Process, region: string): Client {
+    return Object.assign(Object.create(prototype), {
+      send: (command: { input: Fields }) => this.#call(process, region, command),
+    })
+  }
+
+  /** Answers or throws as the SDK does once it has given up retrying. */
+  async #call(process: Process, region: string, command: { input: Fields }): Promise<unknown> {
+    const { input } = command
+    const name = command.constructor.name.replace('Command', '')
+    const secret = input['SecretId']?.toString().replace(/^arn:.*:secret:(.*)-.{6}$/, '$1')
+    const answer = await process.call({ name, region, secret }, (call) =>
+      this.unreachable.has(region) ? null : this.#answer(call, region, input),
+    )
+    if (answer === null) throw Object.assign(new Error('socket hang up'), { code: 'ECONNRESET' })
+    if (!(answer instanceof AwsError)) return withDates(answer)
+    throw Object.assign(new Error(answer.message), {
+      name: answer.code,
+      $fault: 'client',
+      $metadata: { httpStatusCode: answer.httpStatus },
+    })
+  }
+
+  #answer(call: Call, region: string, input: Fields): object {
+    try {
+      if (call.fault === 'deny')
+        throw new AwsError('AccessDeniedException', `not authorized to perform: ${call.name}`)
+      call.outcome = 'done'
+      return this.send(region, call.name, input)
+    } catch (error) {
+      if (!(error instanceof AwsError)) throw error
+      call.outcome = error.code
+      return error
+    }
+  }
+}
+
+/** Turns seconds since 1970 into dates. They are the only numbers in these answers. */
+function withDates(value: unknown): unknown {
+  if (typeof value === 'number') return new Date(value * 1000)
+  if (typeof value !== 'object' || value === null) return value
+  if (Array.isArray(value)) return value.map(withDates)
+  const fields: Fields = { ...value }
+  for (const key in fields) fields[key] = withDates(fields[key])
+  return fields
+}

@@ -1,0 +1,138 @@
+import type { ClusterId, HsmId, RegionName } from '../../src/common/ids.js'
+import type { Secret } from '../../src/common/secret.js'
+import type { CloudHsmState, ReportedBackup } from '../../src/simulator/aws/cloudhsm.js'
+import type { Fleet, FleetCluster, FleetHsm } from '../../src/simulator/fleet/fleet.js'
+import type { Hsm } from '../../src/simulator/hsm/hsm.js'
+import { hashPassword, hasPassword } from '../../src/simulator/hsm/user.js'
+import { HsmFactory } from '../../src/simulator/server/hsm-factory.js'
+import { BEGINNING } from './virtual-time.js'
+
+/** One of the simulator's HSMs, with its place. */
+export interface PlacedHsm {
+  readonly hsmId: HsmId
+  readonly clusterId: ClusterId
+  readonly region: RegionName
+  readonly address: string
+  readonly hsm: Hsm
+  /** What AWS lists. Only an ACTIVE one accepts connections. */
+  state: string
+  isReachable: boolean
+}
+
+const DAY_SECONDS = 86_400
+
+/** The fleet's HSMs and backups. A `place` is a Region, a cluster's ID or an HSM's ID; by default all. */
+export class Hsms implements CloudHsmState {
+  all: readonly PlacedHsm[] = []
+  /** They are a day old when the world begins. */
+  allBackups: readonly ReportedBackup[]
+  readonly #factory: HsmFactory
+  #created = 0
+
+  constructor(readonly fleet: Fleet) {
+    this.#factory = new HsmFactory(fleet, '')
+    for (const cluster of fleet.clusters) for (const hsm of cluster.hsms) this.#create(cluster, hsm)
+    const createdAt = BEGINNING / 1000 - DAY_SECONDS
+    this.allBackups = fleet.backups.map(({ copy, ...backup }) => {
+      return {
+        ...backup,
+        state: 'READY',
+        createdAt,
+        copy: copy && { ...copy, copiedAt: createdAt },
+      }
+    })
+  }
+
+  /** Returns the HSMs of a place. */
+  in(place?: string): readonly PlacedHsm[] {
+    if (place === undefined) return this.all
+    return this.all.filter((one) =>
+      [one.region, one.clusterId, one.hsmId].some((id) => id === place),
+    )
+  }
+
+  /** Tells whether a place has HSMs, and all would accept this login. It doesn't count as a login. */
+  accept(name: string, password: Secret, place?: string): boolean {
+    const users = this.in(place).map(({ hsm }) => hsm.findByName(name))
+    return (
+      users.length > 0 &&
+      users.every((user) => user?.locked === false && hasPassword(user, password.reveal()))
+    )
+  }
+
+  /** Changes a password by hand, which also unlocks the user. */
+  setPassword(name: string, password: Secret, place?: string): void {
+    const changed = { password: hashPassword(password.reveal()), failures: 0, locked: false }
+    for (const { hsm } of this.in(place)) Object.assign(hsm.findByName(name) ?? {}, changed)
+  }
+
+  /** Locks a user, as applications with a wrong password do. */
+  lock(name: string, place?: string): void {
+    const locked = { failures: this.fleet.lockoutLimit, locked: true }
+    for (const { hsm } of this.in(place)) Object.assign(hsm.findByName(name) ?? {}, locked)
+  }
+
+  /** Deletes a user by hand. */
+  deleteUser(name: string, place?: string): void {
+    for (const { hsm } of this.in(place)) {
+      const user = hsm.findByName(name)
+      if (user !== undefined) hsm.remove(user)
+    }
+  }
+
+  /** Cuts the route to a place's HSMs, or restores it. */
+  setReachable(place: string, isReachable: boolean): void {
+    for (const one of this.in(place)) one.isReachable = isReachable
+  }
+
+  /** Adds a copy of a cluster's first HSM. A cold cluster starts with its original users. */
+  add(clusterId: string, state = 'ACTIVE'): PlacedHsm {
+    const cluster = this.fleet.clusters.find((listed) => listed.clusterId === clusterId)
+    if (cluster === undefined) throw new Error(`the world has no ${clusterId}`)
+    const [sibling] = this.in(clusterId)
+    const added = this.#create(cluster, { ...cluster, hsmId: '', eniIp: null, state })
+    if (sibling !== undefined && this.fleet.switches.addedHsmUsers === 'sibling') {
+      added.hsm.replaceUsers(sibling.hsm.users)
+      added.hsm.keys = new Map(sibling.hsm.keys)
+    }
+    return added
+  }
+
+  /** Deletes a place's HSMs. */
+  remove(place: string): void {
+    const removed = this.in(place)
+    this.setReachable(place, false)
+    this.all = this.all.filter((one) => !removed.includes(one))
+  }
+
+  clusters(): ReturnType<CloudHsmState['clusters']> {
+    return this.fleet.clusters.map((cluster) => ({
+      ...cluster,
+      hsmTypeRollbackExpiration: null,
+      hsms: this.in(cluster.clusterId).map(({ hsmId, region, address, hsm, state }) => {
+        return { hsmId, state, zone: `${region}a`, ipv4: address, ipv6: null, hsmType: hsm.hsmType }
+      }),
+    }))
+  }
+
+  backups(): readonly ReportedBackup[] {
+    return this.allBackups
+  }
+
+  /** An HSM's ID repeats its cluster's letter, and ends with a letter of its own. */
+  #create(cluster: FleetCluster, described: FleetHsm): PlacedHsm {
+    const letter = String.fromCharCode('a'.charCodeAt(0) + this.#created)
+    this.#created += 1
+    const created = {
+      hsmId: `hsm-${cluster.clusterId.slice(-10)}${letter}` as HsmId,
+      clusterId: cluster.clusterId as ClusterId,
+      region: cluster.region as RegionName,
+      address: described.eniIp ?? `10.0.0.${this.#created}`,
+      hsm: this.#factory.create(cluster, described),
+      state: described.state,
+      isReachable: true,
+    }
+    this.all = [...this.all, created]
+    return created
+  }
+}

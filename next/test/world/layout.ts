@@ -1,0 +1,124 @@
+import type * as z from 'zod'
+import type { UtilityName } from '../../src/clusters/choose-utility.js'
+import type { ClusterId, RegionName } from '../../src/common/ids.js'
+import { Secret } from '../../src/common/secret.js'
+import type { FamilySettings, Member } from '../../src/family/family.js'
+import { buildFleet } from '../../src/simulator/fleet/build-fleet.js'
+import type { Fleet } from '../../src/simulator/fleet/fleet.js'
+import { fleetFile } from '../../src/simulator/fleet/schema.js'
+import type { Switches } from '../../src/simulator/switches.js'
+
+type FileFamily = z.input<typeof fleetFile>['families'][number]
+
+/** What a world begins with. Its family is `payments`, and its states are empty. */
+export interface Layout {
+  /** By default it's CloudHSM CLI. */
+  readonly utility?: UtilityName
+  /**
+   * As in a fleet file. They are named `A`, `B`, `C` and so on, and are clones of the first. One with
+   * `hsms: 0` is cold. By default there are `US` with two HSMs, and `EU` and `AP` with one.
+   */
+  readonly clusters?: readonly (FileFamily['clusters'][number] & { readonly unlisted?: true })[]
+  /** Cold Regions that have only a copy of the source's backup. */
+  readonly backupRegions?: readonly RegionName[]
+  /** The family's crypto users. By default there is `USER`, and with `alternate` also `STANDBY`. */
+  readonly users?: readonly [string, ...string[]]
+  /** As in a fleet file. */
+  readonly keys?: FileFamily['keys']
+  readonly alternate?: boolean
+  /** What applications read. By default each Region has its own secrets, with `FIRST_PASSWORD`. */
+  readonly secrets?: 'regional' | 'replicated' | 'empty' | 'none'
+  /** Whether applications are logged in in every Region, with hooks that stop and restart them. */
+  readonly hooks?: boolean
+  readonly settings?: Partial<FamilySettings>
+  readonly switches?: Partial<Switches>
+}
+
+export const US = 'us-east-1' as RegionName
+export const EU = 'eu-west-1' as RegionName
+export const AP = 'ap-southeast-2' as RegionName
+export const A = clusterIdAt(0)
+export const B = clusterIdAt(1)
+export const C = clusterIdAt(2)
+export const USER = 'app_crypto'
+export const STANDBY = 'app_standby'
+export const ADMIN = 'admin'
+/** Every crypto user begins with this password. */
+export const FIRST_PASSWORD = new Secret('first-password')
+export const ADMIN_PASSWORD = new Secret('password-of-admin')
+/** Each Region has these two secrets. */
+export const STATE = 'lockstep/payments'
+export const ADMIN_SECRET = 'hsm-admin/payments'
+
+const DEFAULT_CLUSTERS: NonNullable<Layout['clusters']> = [
+  { region: US, hsms: 2 },
+  { region: EU, hsms: 1 },
+  { region: AP, hsms: 1 },
+]
+
+/** Returns the simulator's fleet for a layout. */
+export function fleetOf(layout: Layout): Fleet {
+  const { clusters = DEFAULT_CLUSTERS, backupRegions = [], keys, switches } = layout
+  // The simulator copies a backup only for a clone, so a Region with only backups briefly has one.
+  const placeholders: typeof clusters = backupRegions.map((region) => ({ region, hsms: 0 }))
+  const family = {
+    name: 'payments',
+    users: [
+      { type: 'CO', name: ADMIN, password: ADMIN_PASSWORD.reveal() },
+      ...usersOf(layout).map((user) => ({ ...user, password: FIRST_PASSWORD.reveal() })),
+    ],
+    keys,
+    clusters: [...clusters, ...placeholders].map(({ unlisted: _, ...cluster }, index) => ({
+      clusterId: clusterIdAt(index),
+      clonedFrom: index === 0 ? undefined : A,
+      hsmType: layout.utility === 'cmu' ? 'hsm1.medium' : 'hsm2m.medium',
+      ...cluster,
+    })),
+  }
+  const file = fleetFile.parse({ version: 1, families: [family], behaviour: switches })
+  const fleet = buildFleet(file, '.')
+  return { ...fleet, clusters: fleet.clusters.slice(0, clusters.length) }
+}
+
+/** Returns what lockstep.yaml would say about a layout. A hook's command is its name. */
+export function settingsOf(layout: Layout): FamilySettings {
+  const { clusters = DEFAULT_CLUSTERS, backupRegions = [], alternate = false, hooks } = layout
+  const members = clusters.flatMap(({ region, hsms, unlisted }, index): Member | [] => {
+    if (unlisted) return []
+    const role = hsms === 0 ? 'cold' : 'destination'
+    return {
+      clusterId: clusterIdAt(index),
+      region: region as RegionName,
+      role: index === 0 ? 'source' : role,
+      admin: { type: 'CO', name: ADMIN },
+      adminPassword: { kind: 'secretsmanager', value: ADMIN_SECRET },
+    }
+  })
+  const secret = alternate ? 'hsm/payments' : 'hsm/payments/{user}'
+  return {
+    name: 'payments',
+    members: members as [Member, ...Member[]],
+    regions: [...new Set([...members.map(({ region }) => region), ...backupRegions])],
+    users: usersOf(layout),
+    alternate,
+    state: { kind: 'secretsmanager', value: STATE },
+    stateKey: { kind: 'prompt', value: '' },
+    secret: layout.secrets === 'none' ? undefined : secret,
+    hooks: {
+      'before-change': hooks ? 'before-change' : undefined,
+      'after-change': hooks ? 'after-change' : undefined,
+    },
+    bakeTimeMs: 0,
+    waitForLogoutMs: 0,
+    ...layout.settings,
+  }
+}
+
+function usersOf({ users, alternate }: Layout): FamilySettings['users'] {
+  const [first, ...others] = users ?? (alternate ? [USER, STANDBY] : [USER])
+  return [{ type: 'CU', name: first }, ...others.map((name) => ({ type: 'CU' as const, name }))]
+}
+
+function clusterIdAt(index: number): ClusterId {
+  return `cluster-${'abcdefgh'.charAt(index).repeat(11)}` as ClusterId
+}

@@ -1,0 +1,254 @@
+import type { UtilityName } from '../../src/clusters/choose-utility.js'
+import type { HsmUser, HsmUserRef } from '../../src/common/hsm-user.js'
+import type { Secret } from '../../src/common/secret.js'
+import {
+  type Answer,
+  type CommandOptions,
+  HsmFailure,
+  type HsmFailureKind,
+  type HsmSession,
+  type Quorum,
+  type TokenKey,
+  type WriteOptions,
+} from '../../src/hsm/hsm-client.js'
+import { type Target, whereOf } from '../../src/hsm/target.js'
+import { type HsmRequest, type ListedUser, SERVICE } from '../../src/simulator/hsm/protocol.js'
+import { requiredApprovals } from '../../src/simulator/hsm/quorum.js'
+import { handleRequest } from '../../src/simulator/hsm/requests.js'
+import { type HsmReply, refused, STATUS } from '../../src/simulator/hsm/status.js'
+import type { ListedKey } from '../../src/simulator/hsm/token-key.js'
+import type { Session } from '../../src/simulator/hsm/user.js'
+import { loginAnswer, mergeKeys, mergeUsers, writeAnswer } from './answers.js'
+import type { Call, Subject } from './calls.js'
+import type { Hsms, PlacedHsm } from './hsms.js'
+import type { Process } from './process.js'
+
+interface Connection {
+  readonly to: PlacedHsm
+  readonly session: Session
+}
+
+/** A running utility and its driver in one, which sends requests straight to the simulator's HSMs. */
+export class MemorySession implements HsmSession {
+  readonly listKeys?: (target: Target) => Promise<readonly TokenKey[]>
+  readonly #connections = new Map<string, readonly Connection[]>()
+  readonly #isCmu: boolean
+  #queue: Promise<unknown> = Promise.resolve()
+  #isBroken = false
+
+  constructor(
+    utility: UtilityName,
+    private readonly hsms: Hsms,
+    private readonly process: Process,
+    private readonly targets: readonly Target[],
+    private readonly signal: AbortSignal,
+  ) {
+    this.#isCmu = utility === 'cmu'
+    if (!this.#isCmu) this.listKeys = (target) => this.#listKeys(target)
+    process.sessions.add(this)
+  }
+
+  /** Connects as `HsmClient.open` does. */
+  async connect(): Promise<this> {
+    try {
+      for (const target of this.targets) {
+        this.#connections.set(target.id, this.#connectTo(target))
+        await this.#run(target, { name: 'open' }, () => true)
+      }
+      return this
+    } catch (error) {
+      await this.close()
+      throw error
+    }
+  }
+
+  listUsers(target: Target): Promise<readonly HsmUser[]> {
+    return this.#run(target, { name: 'listUsers' }, (connections) => {
+      const lists = connections.map(({ to }): readonly ListedUser[] => to.hsm.users)
+      return mergeUsers(lists, this.#isCmu)
+    })
+  }
+
+  quorum(target: Target): Promise<Quorum> {
+    return this.#run(target, { name: 'quorum' }, (connections) => ({
+      change: quorumOf(connections, SERVICE.userManagement),
+      replicate: this.#isCmu ? quorumOf(connections, SERVICE.cloning) : 0,
+    }))
+  }
+
+  login(target: Target, user: HsmUserRef, password: Secret, { beforeSend }: CommandOptions) {
+    const { switches } = this.hsms.fleet
+    const request = { op: 'login', ...user, password: password.reveal() } as const
+    const subject = { name: 'login', user: user.name, password, beforeSend }
+    return this.#run(target, subject, (connections, call) => {
+      if (connections.some(({ session }) => session.user !== null))
+        throw new Error(`a second login on ${target.id} without a logout`)
+      if (call.fault === 'deny') return noted(call, loginAnswer([refused(STATUS.busy)], switches))
+      const replies = sendAll(connections.slice(0, 1), request)
+      if (replies[0]?.ok || switches.cliWrongPasswordCounts === 'every-hsm')
+        replies.push(...sendAll(connections.slice(1), request))
+      const answer = loginAnswer(replies, switches)
+      if (answer.kind !== 'done') sendAll(connections, { op: 'logout' })
+      return noted(call, answer)
+    })
+  }
+
+  async logout(): Promise<void> {
+    await this.#queue
+    if (this.#isBroken) throw failure('disconnected', this.targets[0] as Target)
+    sendAll([...this.#connections.values()].flat(), { op: 'logout' })
+  }
+
+  setPassword(target: Target, user: HsmUserRef, password: Secret, options: WriteOptions) {
+    const request = { op: 'change', ...user, password: password.reveal() } as const
+    return this.#write(target, request, {
+      name: 'setPassword',
+      user: user.name,
+      password,
+      beforeSend: () => options.beforeSend(this.#isCmu ? 'changePswd' : 'user change-password'),
+    })
+  }
+
+  createUser(target: Target, user: HsmUserRef, password: Secret, options: WriteOptions) {
+    const request = { op: 'create', ...user, password: password.reveal() } as const
+    return this.#write(target, request, {
+      name: 'createUser',
+      user: user.name,
+      password,
+      beforeSend: () => options.beforeSend(this.#isCmu ? 'createUser' : 'user create'),
+    })
+  }
+
+  replicate(from: Target, to: Target, user: HsmUser, options: WriteOptions): Promise<Answer> {
+    const { switches } = this.hsms.fleet
+    const serverId = [...this.#connections.keys()].indexOf(to.id)
+    const command = this.#isCmu ? `syncUser ${user.userId} ${serverId}` : 'user replicate'
+    const [source] = this.#connectionsOf(from) as [Connection]
+    const subject = { name: 'replicate', user: user.name }
+    return this.#run(
+      to,
+      { ...subject, beforeSend: () => options.beforeSend(command) },
+      (connections, call) => {
+        if (!source.to.isReachable) return null
+        const userId = user.userId ?? source.to.hsm.findByName(user.name)?.id ?? 0
+        const extracted = send<{ object: string }>(source, { op: 'extract', userId })
+        if (!extracted.ok) return noted(call, writeAnswer([extracted], switches))
+        const adminsDiffer = source.session.user?.name !== connections[0]?.session.user?.name
+        if (this.#isCmu && adminsDiffer && switches.syncUserOfficers === 'same')
+          return noted(call, writeAnswer([refused(STATUS.otherAdmin)], switches))
+        const { object } = extracted
+        const request: HsmRequest = this.#isCmu
+          ? { op: 'insert', object }
+          : { op: 'replicate', object, locked: user.locked === true }
+        return this.#deliver(connections, request, call)
+      },
+    )
+  }
+
+  async close(): Promise<void> {
+    this.#isBroken = true
+    this.process.sessions.delete(this)
+    for (const { to, session } of [...this.#connections.values()].flat())
+      to.hsm.closeSession(session)
+  }
+
+  #listKeys(target: Target): Promise<readonly TokenKey[]> {
+    return this.#run(target, { name: 'listKeys' }, (connections) => {
+      const replies = connections.map((connection) => {
+        const references = [...connection.to.hsm.keys.keys()]
+        return send<{ keys: ListedKey[] }>(connection, { op: 'describe-keys', references })
+      })
+      return replies.every((reply) => reply.ok) ? mergeKeys(replies.map(({ keys }) => keys)) : null
+    })
+  }
+
+  /** CloudHSM CLI also finds the running HSMs that its config lacks. */
+  #connectTo(target: Target): Connection[] {
+    const listed = target.hsms.map(({ hsmId }) => hsmId)
+    const discovers = !this.#isCmu && this.hsms.fleet.switches.cliDiscovery
+    const reached = this.hsms
+      .in(target.clusterId)
+      .filter(({ state, isReachable }) => state === 'ACTIVE' && isReachable)
+      .filter(({ hsmId }) => discovers || listed.includes(hsmId))
+    const missing = listed.filter((id) => !reached.some(({ hsmId }) => hsmId === id))
+    if (missing.length > 0) {
+      const where = { ...whereOf(target), hsmIds: missing }
+      throw new HsmFailure('unreachable', `can't reach ${missing[0]} (${target.region})`, where)
+    }
+    if (reached.length > listed.length + target.ignored.length)
+      throw failure('hsms-changed', target)
+    return reached.map((to) => ({ to, session: to.hsm.openSession(!this.#isCmu) }))
+  }
+
+  #connectionsOf({ id }: Target): readonly Connection[] {
+    const connections = this.#connections.get(id)
+    if (connections === undefined) throw new Error(`the session wasn't opened for ${id}`)
+    return connections
+  }
+
+  #write(target: Target, request: HsmRequest, subject: Subject & CommandOptions): Promise<Answer> {
+    return this.#run(target, subject, (connections, call) =>
+      this.#deliver(connections, request, call),
+    )
+  }
+
+  #deliver(connections: readonly Connection[], request: HsmRequest, call: Call): Answer {
+    const replies = connections.map((connection) => {
+      const isLast = connection === connections.at(-1)
+      const fails = call.fault === 'deny' || (call.fault === 'partial' && isLast)
+      return fails ? refused(STATUS.refusedByFault) : send(connection, request)
+    })
+    return noted(call, writeAnswer(replies, this.hsms.fleet.switches))
+  }
+
+  /** Runs a command after all earlier ones. If an HSM is lost, the others still carry it out. */
+  #run<T>(
+    target: Target,
+    { beforeSend, ...subject }: Subject & Partial<CommandOptions>,
+    effect: (connections: readonly Connection[], call: Call) => T | null,
+  ): Promise<T> {
+    const result = this.#queue.then(async () => {
+      if (this.#isBroken) throw failure('disconnected', target)
+      if (this.signal.aborted) throw failure('interrupted', target)
+      const connections = this.#connectionsOf(target)
+      const where = { ...whereOf(target), hsmIds: connections.map(({ to }) => to.hsmId) }
+      await beforeSend?.()
+      const answer = await this.process.call({ ...subject, ...where }, (call) => {
+        const reached = connections.filter(({ to }) => to.isReachable)
+        const answered = reached.length > 0 ? effect(reached, call) : null
+        if (reached.length === connections.length) return answered
+        call.fault ??= 'drop-after'
+        return null
+      })
+      if (answer === null) throw failure('disconnected', target)
+      return answer
+    })
+    this.#queue = result.catch((error: unknown) => {
+      this.#isBroken = true
+      return error instanceof HsmFailure ? undefined : this.close()
+    })
+    return result
+  }
+}
+
+function send<T = object>({ to, session }: Connection, request: HsmRequest): HsmReply<T> {
+  return handleRequest(to.hsm, session, request) as HsmReply<T>
+}
+
+function sendAll(connections: readonly Connection[], request: HsmRequest): HsmReply[] {
+  return connections.map((connection) => send(connection, request))
+}
+
+function quorumOf(connections: readonly Connection[], service: number): number {
+  return Math.max(...connections.map(({ to }) => requiredApprovals(to.hsm, service)))
+}
+
+/** Records an answer as the call's outcome. */
+function noted(call: Call, answer: Answer): Answer {
+  call.outcome = answer.kind === 'refused' ? answer.reason : answer.kind
+  return answer
+}
+
+function failure(kind: HsmFailureKind, target: Target): HsmFailure {
+  return new HsmFailure(kind, `the session with ${target.id} broke: ${kind}`, whereOf(target))
+}

@@ -1,0 +1,243 @@
+import type { UtilityName } from '../../src/clusters/choose-utility.js'
+import { userKey } from '../../src/common/hsm-user.js'
+import type { RunEvent } from '../../src/common/operator.js'
+import type { Login } from '../../src/common/password.js'
+import { Secret } from '../../src/common/secret.js'
+import type { ShellOptions, ShellResult } from '../../src/common/shell.js'
+import type { FamilySettings, OpenFamily, PasswordSource } from '../../src/family/family.js'
+import { openFamily } from '../../src/family/open-family.js'
+import type { HsmClient } from '../../src/hsm/hsm-client.js'
+import type { ChangeRequest, ChangeResult, PlanSummary } from '../../src/rotation/change.js'
+import { runChange } from '../../src/rotation/run-change.js'
+import type { RegionState } from '../../src/state/document.js'
+import { Applications } from './applications.js'
+import { Calls } from './calls.js'
+import { Cloud } from './cloud.js'
+import { Hsms } from './hsms.js'
+import {
+  ADMIN_PASSWORD,
+  ADMIN_SECRET,
+  FIRST_PASSWORD,
+  fleetOf,
+  type Layout,
+  STATE,
+  settingsOf,
+} from './layout.js'
+import { Process } from './process.js'
+import { MemorySession } from './session.js'
+import { VirtualTime } from './virtual-time.js'
+
+/** No command takes effect later than this, unless the settings have another time. */
+export const RESPONSE_TIMEOUT_MS = 60_000
+
+/** What a run does with its family. */
+export type Command<Result> = (family: OpenFamily) => Promise<Result>
+
+/** How a run is started. `skewMs` is how far its host's clock is ahead. */
+type RunOptions = Parameters<typeof openFamily>[2] & { readonly skewMs?: number }
+
+/**
+ * A family's HSMs, secrets and applications in memory, on which lockstep's real functions run. Time
+ * jumps ahead whenever all wait, so a command must not use real files or processes.
+ *
+ * @example
+ * const world = new World({ utility: 'cmu', hooks: true })
+ * world.calls.at({ name: 'replicate', region: EU }, 'kill-after')
+ * await world.startChange('rotate').stopped()
+ * await world.change('repair', { takeOver: true })
+ * expect(world.works(EU)).toBe(true)
+ */
+export class World {
+  readonly time = new VirtualTime()
+  readonly calls = new Calls()
+  readonly hsms: Hsms
+  readonly cloud: Cloud
+  readonly applications: Applications
+  /** Replace them to edit lockstep.yaml. */
+  settings: FamilySettings
+  readonly processes: Process[] = []
+  /** The plans that `confirm` has been shown. */
+  readonly plans: PlanSummary[] = []
+  /** The hooks that have run, such as `before-change us-east-1,eu-west-1`. */
+  readonly hooks: string[] = []
+  /** What the commands of `sourceOf` print. */
+  readonly #printed = new Map<string, Secret>()
+
+  constructor(layout: Layout = {}) {
+    this.settings = settingsOf(layout)
+    this.hsms = new Hsms(fleetOf(layout))
+    const { regions } = this.settings
+    const enabled = new Set([...regions, ...this.hsms.all.map(({ region }) => region)])
+    this.cloud = new Cloud(this.time, this.hsms, [...enabled])
+    this.applications = new Applications(this.hsms)
+    this.#createSecrets(layout.secrets ?? 'regional')
+    if (layout.hooks)
+      for (const region of regions) this.applications.start(region, this.#firstLogins)
+  }
+
+  /** Starts a command on some host. It goes on whenever time passes. */
+  start<Result>(command: Command<Result>, options: RunOptions = {}): Process<Result> {
+    const pid = this.processes.length + 1
+    const process = new Process<Result>(pid, this.time, this.calls, options.skewMs ?? 0)
+    this.processes.push(process)
+    const family = openFamily(this.settings, process, {
+      ...options,
+      services: {
+        aws: this.cloud.open(process),
+        clock: process,
+        openClient: async ({ utility }) => this.#openClient(process, utility),
+        runShell: (line, shellOptions) => this.#runShell(process, line, shellOptions),
+      },
+    })
+    void process.follow(command(family))
+    return process
+  }
+
+  /** Runs a command to its end, and returns or throws what it does. */
+  run<Result>(command: Command<Result>, options?: RunOptions): Promise<Result> {
+    return this.start(command, options).result()
+  }
+
+  /** Starts `runChange`, and says yes to its plan. */
+  startChange(action: ChangeRequest['action'], request: Partial<ChangeRequest> = {}) {
+    return this.start((family) => runChange(family, { action, confirm: this.confirm, ...request }))
+  }
+
+  /** Runs `runChange` to its end. */
+  change(action: ChangeRequest['action'], request?: Partial<ChangeRequest>): Promise<ChangeResult> {
+    return this.startChange(action, request).result()
+  }
+
+  /** Records a plan, and says yes. */
+  readonly confirm = async (plan: PlanSummary): Promise<boolean> => {
+    this.plans.push(plan)
+    return true
+  }
+
+  /** What the last run has reported. */
+  get events(): readonly RunEvent[] {
+    return this.processes.at(-1)?.events ?? []
+  }
+
+  /** Returns a source for a flag such as `--current-password`. */
+  sourceOf(password: Secret): PasswordSource {
+    const value = `print-password-${this.#printed.size}`
+    this.#printed.set(value, password)
+    return { kind: 'command', value }
+  }
+
+  /** Returns what a Region's state really has, with its passwords as plain text. */
+  state(region: string): Stored<RegionState> | null {
+    return JSON.parse(this.cloud.read(region, STATE) ?? 'null')
+  }
+
+  /** Returns the name of a user's secret. */
+  secretOf(user = this.settings.users[0].name): string {
+    return this.settings.secret?.replace('{user}', user) ?? ''
+  }
+
+  /** Returns what a Region's applications would get now, from its secrets or else its state. */
+  served(region: string): Login[] {
+    if (this.settings.secret === undefined)
+      return this.loginsOf(region, this.state(region)?.serving)
+    return this.#firstLogins.flatMap(({ user }) => {
+      const text = this.cloud.read(region, this.secretOf(user.name))
+      const { username, password } = JSON.parse(text ?? '{}')
+      return password ? { user: { ...user, name: username }, password: new Secret(password) } : []
+    })
+  }
+
+  /** Returns the logins of a generation, as a Region's state has them. */
+  loginsOf(region: string, generation: string | null | undefined): Login[] {
+    const passwords = this.state(region)?.generations.find(({ id }) => id === generation)?.passwords
+    return this.settings.users.flatMap((user) => {
+      const password = passwords?.[userKey(user)]
+      return password === undefined ? [] : { user, password: new Secret(password) }
+    })
+  }
+
+  /** Tells whether a Region serves something, and all its HSMs accept that. */
+  works(region: string): boolean {
+    const served = this.served(region)
+    return (
+      served.length > 0 &&
+      served.every(({ user, password }) => this.hsms.accept(user.name, password, region))
+    )
+  }
+
+  /** Puts a password into a Region's secret, as another tool would. */
+  overwriteSecret(region: string, password: Secret, user = this.settings.users[0].name): void {
+    const text = JSON.stringify({ username: user, password: password.reveal() })
+    this.cloud.write(region, this.secretOf(user), text)
+  }
+
+  /** Cuts a Region off, with its APIs, its HSMs and its replication, or brings it back. */
+  setLost(region: string, isLost = true): void {
+    if (isLost) this.cloud.unreachable.add(region)
+    else this.cloud.unreachable.delete(region)
+    this.cloud.secrets.setLost(region, isLost)
+    this.hsms.setReachable(region, !isLost)
+  }
+
+  /** There is one for each secret. */
+  get #firstLogins(): Login[] {
+    const { users, alternate } = this.settings
+    return (alternate ? [users[0]] : users).map((user) => ({ user, password: FIRST_PASSWORD }))
+  }
+
+  #createSecrets(kind: NonNullable<Layout['secrets']>): void {
+    const { regions } = this.settings
+    for (const region of regions) {
+      this.cloud.send(region, 'CreateSecret', { Name: STATE })
+      this.cloud.send(region, 'CreateSecret', { Name: ADMIN_SECRET })
+      this.cloud.write(region, ADMIN_SECRET, ADMIN_PASSWORD.reveal())
+    }
+    if (kind === 'none') return
+    const primaries = kind === 'replicated' ? regions.slice(0, 1) : regions
+    const AddReplicaRegions = regions.slice(primaries.length).map((Region) => ({ Region }))
+    for (const region of primaries) {
+      for (const { user, password } of this.#firstLogins) {
+        this.cloud.send(region, 'CreateSecret', {
+          Name: this.secretOf(user.name),
+          AddReplicaRegions,
+        })
+        if (kind !== 'empty') this.overwriteSecret(region, password, user.name)
+      }
+    }
+  }
+
+  #openClient(process: Process, utility: UtilityName): HsmClient {
+    return {
+      utility,
+      responseTimeoutMs: this.settings.responseTimeoutMs ?? RESPONSE_TIMEOUT_MS,
+      version: async () => (utility === 'cmu' ? null : this.hsms.fleet.switches.cliVersion),
+      open: (targets, signal) =>
+        new MemorySession(utility, this.hsms, process, targets, signal).connect(),
+    }
+  }
+
+  async #runShell(process: Process, name: string, options: ShellOptions): Promise<ShellResult> {
+    const password = this.#printed.get(name)
+    if (password !== undefined) return { error: null, stdout: Buffer.from(password.reveal()) }
+    const { LOCKSTEP_REGIONS = '', LOCKSTEP_GENERATION } = options.variables ?? {}
+    const regions = LOCKSTEP_REGIONS.split(/[ ,]/)
+    const succeeded = await process.call({ name, regions }, (call) => {
+      if (call.fault === 'deny') return false
+      call.outcome = 'done'
+      this.hooks.push(`${name} ${regions}`)
+      for (const region of regions) this.#runHook(name, region, LOCKSTEP_GENERATION)
+      return true
+    })
+    return { error: succeeded ? null : 'exited with code 1', stdout: Buffer.alloc(0) }
+  }
+
+  /** Without a secret, `after-change` gets its passwords as `password get` would give them. */
+  #runHook(name: string, region: string, generation: string | undefined): void {
+    if (name === 'before-change') this.applications.stop(region)
+    else if (this.settings.secret) this.applications.start(region, this.served(region))
+    else this.applications.start(region, this.loginsOf(region, generation))
+  }
+}
+
+/** A value as its JSON has it. */
+type Stored<T> = T extends Secret | string ? string : { [Key in keyof T]: Stored<T[Key]> }
