@@ -47,7 +47,7 @@ export async function writeFileAtomically(
   content: string | Uint8Array,
   { mode, exclusive = false }: { readonly mode?: number; readonly exclusive?: boolean } = {},
 ): Promise<void> {
-  const draft = join(dirname(path), `.lockstep-${randomUUID()}`)
+  const draft = `${path}.${randomUUID()}.tmp`
   try {
     const replaced = exclusive ? null : await requireReplaceable(path)
     const file = await open(draft, 'wx', mode ?? replaced?.mode)
@@ -80,6 +80,16 @@ export async function syncFolder(folder: string): Promise<void> {
 /** Makes a path absolute. It expands `~/`, which no shell does in YAML or after `file:`. */
 export function resolvePath(path: string, folder = '.'): string {
   return path.startsWith('~/') ? join(homedir(), path.slice(2)) : resolve(folder, path)
+}
+
+/**
+ * Tells whether a mode lets other accounts read, write or enter. A group with the owner's number
+ * counts as the owner's own, as `useradd` makes it.
+ */
+export function othersMay(access: 'read' | 'write' | 'enter', { mode, uid, gid }: Stats): boolean {
+  const ofGroupAndOthers = { read: 0o44, write: 0o22, enter: 0o11 }[access]
+  const ofStrangers = gid === uid ? 0o07 : 0o77
+  return (mode & ofGroupAndOthers & ofStrangers) !== 0
 }
 
 /** Turns the system's error into "can't read PATH: permission denied". A `LockstepError` passes through. */

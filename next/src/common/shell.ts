@@ -20,6 +20,7 @@ const LAST_OUTPUT_MS = 100
 export interface ShellOptions {
   /** These are added to lockstep's environment. An undefined value removes a variable. */
   readonly variables?: NodeJS.ProcessEnv
+  readonly cwd?: string | undefined
   readonly input?: Secret
   /** It copies stdout and stderr to lockstep's stderr. Otherwise nothing is shown. */
   readonly showOutput?: boolean
@@ -40,12 +41,13 @@ export interface ShellResult {
  * background keeps running, also after lockstep has ended.
  */
 export async function runShell(command: string, options: ShellOptions): Promise<ShellResult> {
-  const { variables, input, showOutput, signal } = options
+  const { variables, cwd, input, showOutput, signal } = options
   // As with nohup: if lockstep leads its terminal's session, its exit sends SIGHUP to all children.
   const script = `trap '' HUP; exec /bin/sh -c "$0" 2>${showOutput ? '&1' : '/dev/null'}`
   // An application that inherited lockstep's own stderr would keep cron or tee waiting.
   const child = spawnWithoutTerminals('/bin/sh', ['-c', script, command], ['pipe', 'pipe'], {
     env: { ...process.env, ...variables },
+    cwd,
     signal,
   })
   // A command doesn't have to read its input.

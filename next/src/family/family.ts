@@ -1,4 +1,4 @@
-import type { Aws, Place } from '../aws/aws.js'
+import type { Aws, Identity, Place } from '../aws/aws.js'
 import type { UtilityName } from '../clusters/choose-utility.js'
 import type { Cluster } from '../clusters/cluster.js'
 import type { Clock } from '../common/clock.js'
@@ -13,6 +13,8 @@ import type { StateBackend } from '../state/backend.js'
 export interface PasswordSource {
   readonly kind: 'prompt' | 'env' | 'file' | 'command' | 'secretsmanager'
   readonly value: string
+  /** A command of lockstep.yaml runs in that file's folder. */
+  readonly folder?: string | undefined
 }
 
 /** A cluster that lockstep.yaml names, with the family's settings where it has none of its own. */
@@ -29,6 +31,10 @@ export type HookName = 'before-change' | 'after-change'
 /** One family of lockstep.yaml, with its defaults applied, `{family}` replaced and paths absolute. */
 export interface FamilySettings {
   readonly name: string
+  /** This is the path of lockstep.yaml. Hooks run in its folder. */
+  readonly file?: string | undefined
+  /** This signs the requests to a Region that has only backups. */
+  readonly identity?: Identity | undefined
   /** The source comes first, then the destinations, then the cold clusters. */
   readonly members: readonly [Member, ...Member[]]
   /** The members' Regions in their order, then the Regions that have only backups. */

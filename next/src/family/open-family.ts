@@ -1,0 +1,212 @@
+import { dirname, join } from 'node:path'
+import type { Aws, Identity, Place } from '../aws/aws.js'
+import { openAws } from '../aws/open-aws.js'
+import { AwsSecret } from '../aws/secret.js'
+import { chooseUtility } from '../clusters/choose-utility.js'
+import { type Cluster, isDeleted, showCluster } from '../clusters/cluster.js'
+import { describeClusters } from '../clusters/describe.js'
+import { cached } from '../common/cached.js'
+import { type Clock, systemClock } from '../common/clock.js'
+import { LockstepError } from '../common/errors.js'
+import { userKey } from '../common/hsm-user.js'
+import type { RegionName } from '../common/ids.js'
+import type { Operator } from '../common/operator.js'
+import type { Secret } from '../common/secret.js'
+import { runShell } from '../common/shell.js'
+import { cutShort, shellWord } from '../common/text.js'
+import type { HsmClient } from '../hsm/hsm-client.js'
+import { openClient } from '../hsm/open-client.js'
+import type { Transcript } from '../hsm/transcript.js'
+import type { StateBackend } from '../state/backend.js'
+import { FileBackend } from '../state/file-backend.js'
+import { FileKey } from '../state/file-key.js'
+import { SecretsManagerBackend } from '../state/secrets-manager-backend.js'
+import type { FamilySettings, HookName, HookScope, Member, OpenFamily, PasswordSource } from './family.js'
+import { type AdminPassword, readPassword, readSource } from './password-source.js'
+import { placeOf } from './settings.js'
+
+/** The ways in which a family reaches the world. Tests replace them. */
+export interface Services {
+  readonly aws: Aws
+  readonly clock: Clock
+  readonly openClient: typeof openClient
+  readonly runShell: typeof runShell
+}
+
+/** What concerns one run, and so isn't in lockstep.yaml. */
+export interface OpenOptions {
+  /** This is the `--file` that commands to paste need. */
+  readonly file?: string | undefined
+  readonly adminPasswords?: readonly AdminPassword[] | undefined
+  /** This replaces the name in each `role-arn`. */
+  readonly roleName?: string | undefined
+  readonly transcript?: Transcript | undefined
+  readonly services?: Partial<Services> | undefined
+}
+
+/**
+ * Connects a family's settings with AWS, its state, the utility and its hooks, for one run.
+ * @throws {LockstepError} `USAGE` if an admin's password is for a cluster of another family
+ */
+export function openFamily(settings: FamilySettings, operator: Operator, options: OpenOptions = {}): OpenFamily {
+  const clusterIds: string[] = settings.members.map(({ clusterId }) => clusterId)
+  for (const { clusterId } of options.adminPasswords ?? []) {
+    if (clusterId === null || clusterIds.includes(clusterId)) continue
+    throw new LockstepError('USAGE', `${clusterId} isn't a cluster of ${settings.name}`, {
+      hints: [`In --admin-password, name one of these: ${clusterIds.join(', ')}`],
+    })
+  }
+  return new Family(withRoleName(settings, options.roleName), operator, options)
+}
+
+class Family implements OpenFamily {
+  readonly aws: Aws
+  readonly clock: Clock
+  readonly #states = new Map<RegionName, StateBackend>()
+  readonly #fileKeys = new Map<string, FileKey>()
+  readonly #adminPasswords = new Map<string, Promise<Secret>>()
+  /** These are AWS's last answers by `placeKey`, with the clusters of other families too. */
+  readonly #listings = new Map<string, readonly Cluster[]>()
+  /** Hooks don't get the variables of these. */
+  readonly #passwordSources: PasswordSource[]
+
+  constructor(
+    readonly settings: FamilySettings,
+    readonly operator: Operator,
+    private readonly options: OpenOptions,
+  ) {
+    this.aws = options.services?.aws ?? openAws(operator)
+    this.clock = options.services?.clock ?? systemClock
+    this.#passwordSources = settings.members.flatMap((member) => [member.adminPassword, this.#adminSourceOf(member)])
+  }
+
+  placeOf(region: RegionName): Place {
+    return placeOf(this.settings, region)
+  }
+
+  stateOf(region: RegionName): StateBackend {
+    const { kind, value } = this.settings.state
+    const place = this.placeOf(region)
+    return cached(this.#states, region, () =>
+      kind === 'file'
+        ? new FileBackend(region, () => this.#findFileKey(place))
+        : new SecretsManagerBackend(new AwsSecret(this.aws, place, value), this.clock),
+    )
+  }
+
+  async listClusters(region: RegionName): Promise<readonly Cluster[]> {
+    const members = this.settings.members.filter((member) => member.region === region)
+    const places = new Map(members.map((member) => [placeKey(member), member]))
+    for (const [key, place] of places) {
+      this.#listings.set(key, await describeClusters(this.aws, place))
+    }
+    return members.map((member) => {
+      const listed = this.#listings.get(placeKey(member))
+      const cluster = listed?.find(({ clusterId }) => clusterId === member.clusterId)
+      if (cluster !== undefined && !isDeleted(cluster)) return cluster
+      const fault = cluster === undefined ? "doesn't list" : 'has deleted'
+      const profile = member.profile ? ` --profile ${shellWord(member.profile)}` : ''
+      throw new LockstepError('CLUSTER_NOT_FOUND', `AWS ${fault} ${showCluster(member)}`, {
+        hints: [
+          'Check the AWS account, and the cluster in lockstep.yaml:',
+          `lockstep clusters list --region ${region}${profile}`,
+        ],
+      })
+    })
+  }
+
+  async openClient(clusters: readonly Cluster[]): Promise<HsmClient> {
+    const { members, utility, utilityPath, clientConfig, responseTimeoutMs } = this.settings
+    const open = this.options.services?.openClient ?? openClient
+    return open({
+      utility: chooseUtility(utility, clusters),
+      operator: this.operator,
+      listed: () => [...this.#listings.values()].flat(),
+      family: members.map(({ clusterId }) => clusterId),
+      utilityPath,
+      clientConfig,
+      responseTimeoutMs,
+      transcript: this.options.transcript,
+    })
+  }
+
+  readPassword(source: PasswordSource, options: { label: string; region: RegionName; isNew?: boolean }): Promise<Secret> {
+    const { operator, aws } = this
+    this.#passwordSources.push(source)
+    return readPassword(source, { ...options, operator, aws, place: this.placeOf(options.region) })
+  }
+
+  readAdminPassword(member: Member): Promise<Secret> {
+    const { operator, aws, settings } = this
+    const source = this.#adminSourceOf(member)
+    // Sources are compared as objects, so that a cluster with a `prompt` of its own gets one.
+    const sharing = settings.members
+      .filter((other) => this.#adminSourceOf(other) === source)
+      .filter((other) => other.admin.name === member.admin.name)
+      .filter((other) => source.kind !== 'secretsmanager' || placeKey(other) === placeKey(member))
+      .map(({ clusterId }) => clusterId)
+    const scope = sharing.length === settings.members.length ? settings.name : cutShort(sharing)
+    const label = `the password of ${member.admin.name} (${scope})`
+    return cached(this.#adminPasswords, label, () => readPassword(source, { label, operator, aws, place: member }))
+  }
+
+  async runHook(name: HookName, { regions, users, generation }: HookScope): Promise<void> {
+    const { hooks, file } = this.settings
+    const command = hooks[name]
+    if (command === undefined) return
+    const variables: NodeJS.ProcessEnv = {
+      LOCKSTEP_FILE: file,
+      LOCKSTEP_FAMILY: this.settings.name,
+      LOCKSTEP_REGIONS: regions.join(' '),
+      LOCKSTEP_USERS: users.map(userKey).join(' '),
+      LOCKSTEP_GENERATION: generation,
+      CLOUDHSM_PIN: undefined,
+    }
+    // The variable of `state-key` stays, because `password get` needs it.
+    for (const { kind, value } of this.#passwordSources) {
+      if (kind === 'env') variables[value] = undefined
+    }
+    const run = this.options.services?.runShell ?? runShell
+    const { error } = await run(command, { variables, cwd: file && dirname(file), showOutput: true })
+    if (error !== null) throw new LockstepError('HOOK_FAILED', `${name} ${error}`)
+  }
+
+  commandLine(command: string, ...flags: string[]): string {
+    const { file } = this.options
+    const fileFlag = file === undefined ? [] : ['--file', shellWord(file)]
+    return ['lockstep', command, this.settings.name, ...flags, ...fileFlag].join(' ')
+  }
+
+  #adminSourceOf(member: Member): PasswordSource {
+    const flags = this.options.adminPasswords ?? []
+    const flag =
+      flags.findLast(({ clusterId }) => clusterId === member.clusterId) ??
+      flags.findLast(({ clusterId }) => clusterId === null)
+    return flag?.source ?? member.adminPassword
+  }
+
+  async #findFileKey(place: Place): Promise<FileKey> {
+    const { operator, aws } = this
+    const { name, state, stateKey } = this.settings
+    // A rehearsal may use the real lockstep.yaml, so its state gets a folder of its own.
+    const path = join(state.value, (await aws.isSimulated(place)) ? 'simulated' : '', 'key.age')
+    // All Regions share one prompt, but each reads its own secret, so that it needs no other.
+    const sharedBy = stateKey.kind === 'secretsmanager' ? place.region : path
+    const label = `the passphrase for the state of ${name}`
+    return cached(this.#fileKeys, sharedBy, () =>
+      new FileKey(path, (isNew) => readSource(stateKey, { label, isNew, operator, aws, place })))
+  }
+}
+
+function placeKey({ region, profile, roleArn }: Place): string {
+  return JSON.stringify([region, profile, roleArn])
+}
+
+function withRoleName(settings: FamilySettings, roleName: string | undefined): FamilySettings {
+  if (roleName === undefined) return settings
+  function rename<T extends Identity>(identity: T): T {
+    return { ...identity, roleArn: identity.roleArn?.replace(/:role\/.*/, `:role/${roleName}`) }
+  }
+  const [source, ...others] = settings.members
+  return { ...settings, identity: rename(settings.identity ?? {}), members: [rename(source), ...others.map(rename)] }
+}

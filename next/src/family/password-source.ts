@@ -1,0 +1,173 @@
+import { realpath, stat } from 'node:fs/promises'
+import { dirname } from 'node:path'
+import { GetSecretValueCommand } from '@aws-sdk/client-secrets-manager'
+import type { Aws, Place } from '../aws/aws.js'
+import { awsError } from '../aws/errors.js'
+import { readClusterRef } from '../clusters/cluster.js'
+import { LockstepError, parseJson, throwIfInterrupted } from '../common/errors.js'
+import { decodeText, othersMay, readText, resolvePath } from '../common/files.js'
+import type { RegionName } from '../common/ids.js'
+import type { Operator } from '../common/operator.js'
+import { requireNewPassword, requireTypable } from '../common/password.js'
+import { Secret } from '../common/secret.js'
+import { runShell } from '../common/shell.js'
+import { firstLine, shellWord } from '../common/text.js'
+import type { PasswordSource } from './family.js'
+
+/** This matches the text of a source. A password itself is never a setting or a flag. */
+export const PASSWORD_SOURCE =
+  /^(prompt|env:\w+|file:.+|command:[\s\S]+|secretsmanager:([\w/+=.@:-]|\{family\})+(#.+)?)$/
+
+/** This lists the forms of a source for people. */
+export const SOURCE_FORMS = 'prompt, env:NAME, file:PATH, command:CMD or secretsmanager:NAME[#KEY]'
+
+/** One `--admin-password`. Without a cluster, it's for all that have no flag of their own. */
+export interface AdminPassword {
+  readonly clusterId: string | null
+  readonly source: PasswordSource
+}
+
+/** What it takes to read from a source. */
+export interface ReadOptions {
+  /** It names the password in prompts and errors, for example `the password of admin`. */
+  readonly label: string
+  /** A new password is asked for twice, and has stricter rules. */
+  readonly isNew?: boolean
+  readonly operator: Operator
+  readonly aws: Aws
+  /** The name of a secret is looked up here. An ARN has its own Region. */
+  readonly place: Place
+}
+
+/**
+ * Parses one of the `SOURCE_FORMS`.
+ * @param folder is what a path is relative to, and where a command runs
+ * @throws {LockstepError} `USAGE`, without the text, which may be a password
+ */
+export function parsePasswordSource(text: string, folder?: string): PasswordSource {
+  if (!PASSWORD_SOURCE.test(text)) {
+    throw new LockstepError('USAGE', "a password's source has an unknown form", {
+      hints: [`Use ${SOURCE_FORMS}.`, "If you typed a password, your shell's history has it."],
+    })
+  }
+  const kind = text.split(':')[0] as PasswordSource['kind']
+  const value = text.slice(kind.length + 1)
+  if (kind === 'file') return { kind, value: resolvePath(value, folder) }
+  return kind === 'command' ? { kind, value, folder } : { kind, value }
+}
+
+/**
+ * Parses `[CLUSTER=]SOURCE`. A path or a command may contain `=` too.
+ * @throws {LockstepError} `USAGE`
+ */
+export function parseAdminPassword(text: string): AdminPassword {
+  const [, prefix = '', rest = ''] = /^([\w/-]+)=(.*)$/s.exec(text) ?? []
+  const clusterId = readClusterRef(prefix)?.clusterId ?? null
+  return { clusterId, source: parsePasswordSource(clusterId === null ? text : rest) }
+}
+
+/** Splits what follows `secretsmanager:`. Only an ARN has a `region`. */
+export function parseSecretSource(value: string): {
+  id: string
+  key: string | undefined
+  region: RegionName | undefined
+} {
+  const [id = '', key] = value.split(/#(.*)/)
+  return { id, key, region: id.split(':')[3] as RegionName | undefined }
+}
+
+/**
+ * Reads a password that an HSM could have. It's the first line, since `pass` keeps notes below it.
+ * @throws {LockstepError} `PASSWORD_UNUSABLE`, or what a prompt or AWS throws
+ */
+export async function readPassword(source: PasswordSource, options: ReadOptions): Promise<Secret> {
+  const text = await readSource(source, options)
+  const password = new Secret(firstLine(text.reveal()))
+  if (options.isNew) requireNewPassword(password, options.label)
+  else requireTypable(password, options.label)
+  return password
+}
+
+/** Reads all lines of a source, of which the first isn't empty. It throws as `readPassword` does. */
+export async function readSource(source: PasswordSource, options: ReadOptions): Promise<Secret> {
+  const text = (await READERS[source.kind](source, options)).replaceAll('\r\n', '\n')
+  if (firstLine(text) === '') throw unreadable(options, "it's empty")
+  return new Secret(text)
+}
+
+const READERS = {
+  prompt: readPrompt,
+  env: readVariable,
+  file: readPasswordFile,
+  command: readCommand,
+  secretsmanager: readSecret,
+}
+
+async function readPrompt(_: PasswordSource, options: ReadOptions): Promise<string> {
+  const { operator, label, isNew = false } = options
+  return (await operator.askSecret(`Enter ${label}`, { twice: isNew })).reveal()
+}
+
+function readVariable({ value: name }: PasswordSource, options: ReadOptions): string {
+  const text = process.env[name]
+  if (typeof text === 'string') return text
+  // With `env:$NAME`, the shell has put the password in the name's place.
+  const shown = /^[A-Z_]+\d?$/.test(name) ? name : 'its variable'
+  throw unreadable(options, `${shown} isn't set`, 'Export the variable, and name it without a $.')
+}
+
+async function readPasswordFile({ value: path }: PasswordSource, options: ReadOptions): Promise<string> {
+  const text = await readText(path).catch((error: LockstepError) => {
+    throw unreadable(options, error.message)
+  })
+  // A pipe has no path to look at.
+  if (await isExposed(path).catch(() => false)) {
+    const message = `Other accounts can read ${options.label}. Run chmod 600 ${shellWord(path)}`
+    options.operator.report({ type: 'warning', message })
+  }
+  return text
+}
+
+async function isExposed(file: string): Promise<boolean> {
+  for (let folder = dirname(await realpath(file)); folder !== '/'; folder = dirname(folder)) {
+    if (!othersMay('enter', await stat(folder))) return false
+  }
+  return othersMay('read', await stat(file))
+}
+
+async function readCommand({ value, folder }: PasswordSource, options: ReadOptions): Promise<string> {
+  const { signal } = options.operator
+  const { error, stdout } = await runShell(value, { cwd: folder, signal })
+  throwIfInterrupted(signal)
+  if (error === null) return decodeText(stdout) ?? ''
+  const hint = 'Its output may have a password, so run it yourself to see why.'
+  throw unreadable(options, `the command ${error}`, hint)
+}
+
+async function readSecret({ value }: PasswordSource, options: ReadOptions): Promise<string> {
+  const { id, key, region = options.place.region } = parseSecretSource(value)
+  const place = { ...options.place, region }
+  const client = await options.aws.secretsManager(place)
+  // A policy may allow only AWSCURRENT, and then denies a request that doesn't name it.
+  const request = new GetSecretValueCommand({ SecretId: id, VersionStage: 'AWSCURRENT' })
+  const { SecretString } = await client.send(request).catch((error: Error) => {
+    if (error.name !== 'ResourceNotFoundException') {
+      throw awsError(error, `GetSecretValue of ${id}`, place)
+    }
+    const hint = 'Create or replicate the secret there, so that the Region needs no other.'
+    throw unreadable(options, `${id} is missing or empty in ${region}`, hint)
+  })
+  if (SecretString === undefined) throw unreadable(options, `${id} in ${region} is binary`)
+
+  const text = SecretString.replace(/^\ufeff/, '')
+  const json = /^\s*\{/.test(text) ? (parseJson(text) as Record<string, unknown> | null) : null
+  if (json === null && key === undefined) return text
+  const found = json?.[key ?? 'password']
+  if (typeof found === 'string') return found
+  const hint = `Name the key as in secretsmanager:${id}#KEY.`
+  throw unreadable(options, `${id} in ${region} has no key "${key ?? 'password'}"`, hint)
+}
+
+function unreadable({ label }: ReadOptions, reason: string, ...hints: string[]): LockstepError {
+  return new LockstepError('PASSWORD_UNUSABLE', `can't get ${label}: ${reason}`, { hints })
+}

@@ -1,0 +1,144 @@
+// This is the one description of lockstep.yaml. The types, docs/lockstep.schema.json and the table
+// in docs/settings.md are made from it. A message continues the name of its key, and never has the
+// value, which may be a misplaced password.
+import * as z from 'zod'
+import { UTILITIES } from '../clusters/choose-utility.js'
+import { readClusterRef } from '../clusters/cluster.js'
+import { type HsmUserRef, isReserved, readUserRef } from '../common/hsm-user.js'
+import { type ClusterId, isRegionName, type RegionName } from '../common/ids.js'
+import { PASSWORD_SOURCE, SOURCE_FORMS } from './password-source.js'
+
+const UNIT_MS = { s: 1000, m: 60_000, h: 3_600_000, d: 86_400_000 }
+const CLUSTER_FORM = 'REGION/CLUSTER-ID, as lockstep clusters list shows it'
+
+const text = matching(/^[^\0]+$/, 'text')
+const region = parsed((name) => (isRegionName(name) ? name : null), 'a Region, such as eu-west-1')
+const location = parsed(parseLocation, CLUSTER_FORM)
+const admin = parsed(parseAdmin, "an admin's name")
+const passwordSource = matching(PASSWORD_SOURCE, SOURCE_FORMS)
+const roleArn = matching(/^arn:[\w-]+:iam::\d{12}:role\/\S+$/, 'the ARN of an IAM role')
+const duration = parsed(parseDuration, 'a duration, such as 30s, 5m, 1h or 90d')
+const wait = duration.refine((ms) => ms <= UNIT_MS.h, 'must be at most 1h')
+const user = parsed(readUserRef, 'NAME or CU:NAME, of up to 31 letters, digits and _').refine(
+  (ref) => !isReserved(ref),
+  "can't have kmsuser or app_user, whose passwords AWS manages",
+)
+
+/** This is a cluster with settings of its own. */
+export const clusterSchema = z.strictObject({
+  cluster: location,
+  profile: text.optional(),
+  'role-arn': roleArn.optional(),
+  admin: admin.optional(),
+  'admin-password': passwordSource.optional(),
+})
+
+/** One cluster of lockstep.yaml. */
+export type ClusterEntry = z.output<typeof clusterSchema>
+
+const bareCluster = location.transform((cluster): ClusterEntry => ({ cluster }))
+const cluster = z.union([bareCluster, clusterSchema], `must be ${CLUSTER_FORM}`)
+
+/** This is a family after `defaults` have been added to it. */
+export const familySchema = z.strictObject({
+  source: cluster.describe('The cluster that changes first, as `REGION/CLUSTER-ID`.'),
+  destinations: z.array(cluster).default([]).describe('Its clones. The first is the canary.'),
+  cold: z
+    .array(z.union([region, bareCluster, clusterSchema], `must be a Region or ${CLUSTER_FORM}`))
+    .default([])
+    .describe('Clusters without HSMs, and Regions that have only copied backups.'),
+  users: z
+    .array(user)
+    .min(1, 'must have a user')
+    .max(50, 'must have at most 50 users')
+    .describe('Up to 50 users that rotate together, as `NAME`, `CU:NAME` or `CO:NAME`.'),
+  alternate: z
+    .boolean('must be true or false')
+    .default(false)
+    .describe('Two crypto users take turns in one secret, so applications keep running.'),
+  admin: admin.prefault('admin').describe('The admin who sets the passwords.'),
+  'admin-password': passwordSource
+    .default('prompt')
+    .describe("The source of the admin's password."),
+  state: matching(
+    /^(secretsmanager:([\w/+=.@-]|\{family\})+|file:.+)$/,
+    'file:DIR or secretsmanager:NAME, not an ARN',
+  ).describe("lockstep's own state: `secretsmanager:NAME` or `file:DIR`."),
+  'state-key': passwordSource
+    .refine((source) => !source.startsWith('secretsmanager:arn:'), "can't be an ARN")
+    .default('prompt')
+    .describe('For `file:DIR`, the source of the passphrase or age identity.'),
+  secret: matching(
+    /^([\w/+=.@-]|\{family\}|\{user\})+$/,
+    "a secret's name, such as hsm/{family}/{user}, not an ARN",
+  )
+    .optional()
+    .describe("The name of the secret that applications read. `{user}` is the user's name."),
+  every: duration
+    .refine((ms) => ms > 0, "can't be zero")
+    .optional()
+    .describe('How old a password may get, such as `90d`.'),
+  'before-change': text.optional().describe('A shell command that stops applications.'),
+  'after-change': text.optional().describe('A shell command that starts them again.'),
+  'bake-time': wait.prefault('0s').describe('How long to wait after the canary, up to `1h`.'),
+  'wait-for-logout': wait
+    .prefault('0s')
+    .describe('How long to keep trying while a user is logged in, up to `1h`.'),
+  'response-timeout': wait
+    .refine((ms) => ms > 0, "can't be zero")
+    .optional()
+    .describe("How long to wait for the utility's answer, up to `1h`. Each utility has a default."),
+  'search-regions': z
+    .array(region)
+    .optional()
+    .describe("Where `check` looks for clones that aren't listed; by default all enabled Regions."),
+  utility: z
+    .enum(UTILITIES, 'must be cmu or cloudhsm-cli')
+    .optional()
+    .describe('`cmu` or `cloudhsm-cli`; by default CMU if all clusters are hsm1.medium.'),
+  'utility-path': text.optional().describe("The utility's path, if it isn't in /opt/cloudhsm/bin."),
+  'client-config': text.optional().describe("This host's client config, for its certificates."),
+  profile: text.optional().describe('The AWS profile for clusters, state and secrets.'),
+  'role-arn': roleArn.optional().describe('An IAM role to assume for them.'),
+})
+
+/** One family of lockstep.yaml. Durations are milliseconds, and paths are as they were written. */
+export type FamilyEntry = z.output<typeof familySchema>
+
+/** This matches the name of a family, which becomes a part of paths, commands and secrets' names. */
+export const FAMILY_NAME = /^[A-Za-z0-9][\w.-]{0,63}$/
+
+/** This is the whole file. A family may lack any key here, since `defaults` may have it. */
+export const fileSchema = z.strictObject({
+  version: z.literal(2, 'must be 2'),
+  defaults: familySchema.partial().optional().describe('Keys for each family that lacks them.'),
+  families: z.record(z.string().regex(FAMILY_NAME), familySchema.partial()),
+})
+
+function matching(pattern: RegExp, form: string) {
+  return z.string(`must be ${form}`).regex(pattern, `must be ${form}`)
+}
+
+/** Makes the schema of a text that a function parses, or refuses with null. */
+function parsed<T>(parse: (text: string) => T | null, form: string) {
+  return z.string(`must be ${form}`).transform((input, context) => {
+    const value = parse(input)
+    if (value !== null) return value
+    context.issues.push({ code: 'custom', message: `must be ${form}`, input })
+    return z.NEVER
+  })
+}
+
+function parseLocation(input: string): { region: RegionName; clusterId: ClusterId } | null {
+  const ref = readClusterRef(input)
+  return ref?.region && !ref.profile ? { region: ref.region, clusterId: ref.clusterId } : null
+}
+
+function parseAdmin(input: string): HsmUserRef | null {
+  return readUserRef(input.startsWith('CO:') ? input : `CO:${input}`)
+}
+
+function parseDuration(input: string): number | null {
+  const [, count, unit] = /^(\d{1,5})([smhd])$/.exec(input) ?? []
+  return unit === undefined ? null : Number(count) * UNIT_MS[unit as keyof typeof UNIT_MS]
+}

@@ -1,0 +1,67 @@
+import { dirname } from 'node:path'
+import type { Place } from '../aws/aws.js'
+import { resolvePath } from '../common/files.js'
+import type { RegionName } from '../common/ids.js'
+import type { FamilySettings, Member, PasswordSource } from './family.js'
+import { parsePasswordSource } from './password-source.js'
+import type { ClusterEntry, FamilyEntry } from './schema.js'
+
+/**
+ * Completes a family's entry: it replaces `{family}`, makes paths absolute, and gives each cluster
+ * the family's settings where it has none of its own.
+ * @param file is the absolute path of lockstep.yaml
+ */
+export function toSettings(name: string, entry: FamilyEntry, file: string): FamilySettings {
+  const folder = dirname(file)
+  const adminPassword = toSource(entry['admin-password'])
+  const coldClusters = entry.cold.filter((cold) => typeof cold !== 'string')
+  const coldRegions = entry.cold.filter((cold) => typeof cold === 'string')
+  const members: FamilySettings['members'] = [
+    toMember(entry.source, 'source'),
+    ...entry.destinations.map((cluster) => toMember(cluster, 'destination')),
+    ...coldClusters.map((cluster) => toMember(cluster, 'cold')),
+  ]
+  return {
+    name,
+    file,
+    identity: { profile: entry.profile, roleArn: entry['role-arn'] },
+    members,
+    regions: [...new Set([...members.map(({ region }) => region), ...coldRegions])],
+    // The schema allows neither an empty list, nor another kind of state.
+    users: entry.users as [...FamilySettings['users']],
+    state: toSource(entry.state) as FamilySettings['state'],
+    stateKey: toSource(entry['state-key']),
+    alternate: entry.alternate,
+    secret: entry.secret?.replaceAll('{family}', name),
+    hooks: { 'before-change': entry['before-change'], 'after-change': entry['after-change'] },
+    everyMs: entry.every,
+    bakeTimeMs: entry['bake-time'],
+    waitForLogoutMs: entry['wait-for-logout'],
+    responseTimeoutMs: entry['response-timeout'],
+    searchRegions: entry['search-regions'],
+    utility: entry.alternate ? (entry.utility ?? 'cloudhsm-cli') : entry.utility,
+    utilityPath: entry['utility-path'] && resolvePath(entry['utility-path'], folder),
+    clientConfig: entry['client-config'] && resolvePath(entry['client-config'], folder),
+  }
+
+  function toSource(text: string): PasswordSource {
+    return parsePasswordSource(text.replaceAll('{family}', name), folder)
+  }
+
+  function toMember(own: ClusterEntry, role: Member['role']): Member {
+    return {
+      ...own.cluster,
+      role,
+      profile: own.profile ?? entry.profile,
+      roleArn: own['role-arn'] ?? entry['role-arn'],
+      admin: own.admin ?? entry.admin,
+      adminPassword: own['admin-password'] ? toSource(own['admin-password']) : adminPassword,
+    }
+  }
+}
+
+/** Returns the identity for a Region's state and secrets: its first cluster's, or else the family's. */
+export function placeOf(settings: FamilySettings, region: RegionName): Place {
+  const identity = settings.members.find((member) => member.region === region) ?? settings.identity
+  return { region, profile: identity?.profile, roleArn: identity?.roleArn }
+}

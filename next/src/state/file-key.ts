@@ -1,0 +1,92 @@
+import { existsSync } from 'node:fs'
+import { readFile } from 'node:fs/promises'
+import { LockstepError } from '../common/errors.js'
+import { errnoOf, fileError, writeFileAtomically } from '../common/files.js'
+import { Secret } from '../common/secret.js'
+import { firstLine } from '../common/text.js'
+
+/** scrypt then takes 64 MiB. The `age` program's 18 takes 256 MiB, which small containers lack. */
+const WORK_FACTOR = 16
+
+/**
+ * The age identity that encrypts all files of a state. It's in a file of its own, which the
+ * operator's `state-key` encrypts. So a run pays for scrypt once, however often it writes.
+ */
+export class FileKey {
+  #identity: Promise<Secret> | undefined
+
+  /** @param readStateKey returns a passphrase, or the text of an age identity file */
+  constructor(
+    readonly path: string,
+    private readonly readStateKey: (isNew: boolean) => Promise<Secret>,
+  ) {}
+
+  /** Encrypts a text, and creates the key's file if there is none. */
+  async encrypt(text: Secret): Promise<Uint8Array> {
+    this.#identity ??= existsSync(this.path) ? this.#open() : this.#create()
+    return encrypt(text, await this.#identity)
+  }
+
+  /** Returns the text, or null if the bytes are damaged or were made with another key. */
+  async decrypt(bytes: Uint8Array): Promise<Secret | null> {
+    this.#identity ??= this.#open()
+    return decrypt(bytes, await this.#identity).catch(() => null)
+  }
+
+  async #open(stateKey?: Secret): Promise<Secret> {
+    const bytes = await readFile(this.path).catch((error) => {
+      throw fileError(error, 'read', this.path)
+    })
+    // The library's messages may quote the key.
+    return decrypt(bytes, stateKey ?? (await this.readStateKey(false))).catch(() => {
+      throw new LockstepError('STATE_UNUSABLE', `the state's key doesn't open ${this.path}`, {
+        hints: ['Use the passphrase or identity that the state was created with.'],
+      })
+    })
+  }
+
+  async #create(): Promise<Secret> {
+    const { generateX25519Identity } = await import('age-encryption')
+    const identity = new Secret(`${await generateX25519Identity()}\n`)
+    const stateKey = await this.readStateKey(true)
+    const bytes = await encrypt(identity, stateKey).catch(() => {
+      throw new LockstepError('STATE_UNUSABLE', "the state's key isn't one that lockstep can use", {
+        hints: ['Use a passphrase, or an identity from age-keygen.'],
+      })
+    })
+    try {
+      await writeFileAtomically(this.path, bytes, { mode: 0o600, exclusive: true })
+      return identity
+    } catch (error) {
+      if (errnoOf(error) === 'EEXIST') return this.#open(stateKey)
+      throw error
+    }
+  }
+}
+
+async function encrypt(text: Secret, key: Secret): Promise<Uint8Array> {
+  const { Encrypter, identityToRecipient } = await import('age-encryption')
+  const encrypter = new Encrypter()
+  encrypter.setScryptWorkFactor(WORK_FACTOR)
+  const identity = findIdentity(key)
+  if (identity) encrypter.addRecipient(await identityToRecipient(identity))
+  else encrypter.setPassphrase(firstLine(key.reveal()))
+  return encrypter.encrypt(text.reveal())
+}
+
+async function decrypt(bytes: Uint8Array, key: Secret): Promise<Secret> {
+  const { Decrypter } = await import('age-encryption')
+  const decrypter = new Decrypter()
+  const identity = findIdentity(key)
+  if (identity) decrypter.addIdentity(identity)
+  else decrypter.addPassphrase(firstLine(key.reveal()))
+  return new Secret(await decrypter.decrypt(bytes, 'text'))
+}
+
+/**
+ * Finds the line that is a key. That includes public, SSH and plugin keys, so that the library
+ * refuses them: their first line is no secret, and must not become a passphrase.
+ */
+function findIdentity(key: Secret): string | undefined {
+  return /^\s*((AGE-SECRET-KEY-|AGE-PLUGIN-|-----BEGIN|age1\w{58})\S*)/m.exec(key.reveal())?.[1]
+}
