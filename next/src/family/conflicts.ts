@@ -21,7 +21,10 @@ interface Use {
 }
 
 /** Finds the first conflict within a family, or between it and the file's other families. */
-export function findConflict(family: FamilySettings, all: readonly FamilySettings[]): Conflict | null {
+export function findConflict(
+  family: FamilySettings,
+  all: readonly FamilySettings[],
+): Conflict | null {
   return findContradiction(family) ?? findCollision(family, all)
 }
 
@@ -88,12 +91,20 @@ function listUses(family: FamilySettings): Use[] {
     for (const { name } of users) {
       uses.push({ key: 'users', thing: `${name.toLowerCase()} on ${clusterId}` })
     }
-    uses.push({ key: 'admin', thing: `${admin.name.toLowerCase()} on ${clusterId}`, isReadOnly: true })
+    uses.push({
+      key: 'admin',
+      thing: `${admin.name.toLowerCase()} on ${clusterId}`,
+      isReadOnly: true,
+    })
     if (adminPassword.kind !== 'secretsmanager') continue
     const source = parseSecretSource(adminPassword.value)
     // An ARN ends in the name, a hyphen and six random characters.
     const name = source.id.replace(/^arn:.*:secret:(.+?)(-\w{6})?$/, '$1')
-    uses.push({ key: 'admin-password', thing: `${name} in ${source.region ?? region}`, isReadOnly: true })
+    uses.push({
+      key: 'admin-password',
+      thing: `${name} in ${source.region ?? region}`,
+      isReadOnly: true,
+    })
   }
   return uses
 }

@@ -21,7 +21,14 @@ import type { StateBackend } from '../state/backend.js'
 import { FileBackend } from '../state/file-backend.js'
 import { FileKey } from '../state/file-key.js'
 import { SecretsManagerBackend } from '../state/secrets-manager-backend.js'
-import type { FamilySettings, HookName, HookScope, Member, OpenFamily, PasswordSource } from './family.js'
+import type {
+  FamilySettings,
+  HookName,
+  HookScope,
+  Member,
+  OpenFamily,
+  PasswordSource,
+} from './family.js'
 import { type AdminPassword, readPassword, readSource } from './password-source.js'
 import { placeOf } from './settings.js'
 
@@ -48,7 +55,11 @@ export interface OpenOptions {
  * Connects a family's settings with AWS, its state, the utility and its hooks, for one run.
  * @throws {LockstepError} `USAGE` if an admin's password is for a cluster of another family
  */
-export function openFamily(settings: FamilySettings, operator: Operator, options: OpenOptions = {}): OpenFamily {
+export function openFamily(
+  settings: FamilySettings,
+  operator: Operator,
+  options: OpenOptions = {},
+): OpenFamily {
   const clusterIds: string[] = settings.members.map(({ clusterId }) => clusterId)
   for (const { clusterId } of options.adminPasswords ?? []) {
     if (clusterId === null || clusterIds.includes(clusterId)) continue
@@ -77,7 +88,10 @@ class Family implements OpenFamily {
   ) {
     this.aws = options.services?.aws ?? openAws(operator)
     this.clock = options.services?.clock ?? systemClock
-    this.#passwordSources = settings.members.flatMap((member) => [member.adminPassword, this.#adminSourceOf(member)])
+    this.#passwordSources = settings.members.flatMap((member) => [
+      member.adminPassword,
+      this.#adminSourceOf(member),
+    ])
   }
 
   placeOf(region: RegionName): Place {
@@ -130,7 +144,10 @@ class Family implements OpenFamily {
     })
   }
 
-  readPassword(source: PasswordSource, options: { label: string; region: RegionName; isNew?: boolean }): Promise<Secret> {
+  readPassword(
+    source: PasswordSource,
+    options: { label: string; region: RegionName; isNew?: boolean },
+  ): Promise<Secret> {
     const { operator, aws } = this
     this.#passwordSources.push(source)
     return readPassword(source, { ...options, operator, aws, place: this.placeOf(options.region) })
@@ -147,7 +164,9 @@ class Family implements OpenFamily {
       .map(({ clusterId }) => clusterId)
     const scope = sharing.length === settings.members.length ? settings.name : cutShort(sharing)
     const label = `the password of ${member.admin.name} (${scope})`
-    return cached(this.#adminPasswords, label, () => readPassword(source, { label, operator, aws, place: member }))
+    return cached(this.#adminPasswords, label, () =>
+      readPassword(source, { label, operator, aws, place: member }),
+    )
   }
 
   async runHook(name: HookName, { regions, users, generation }: HookScope): Promise<void> {
@@ -167,7 +186,11 @@ class Family implements OpenFamily {
       if (kind === 'env') variables[value] = undefined
     }
     const run = this.options.services?.runShell ?? runShell
-    const { error } = await run(command, { variables, cwd: file && dirname(file), showOutput: true })
+    const { error } = await run(command, {
+      variables,
+      cwd: file && dirname(file),
+      showOutput: true,
+    })
     if (error !== null) throw new LockstepError('HOOK_FAILED', `${name} ${error}`)
   }
 
@@ -193,8 +216,12 @@ class Family implements OpenFamily {
     // All Regions share one prompt, but each reads its own secret, so that it needs no other.
     const sharedBy = stateKey.kind === 'secretsmanager' ? place.region : path
     const label = `the passphrase for the state of ${name}`
-    return cached(this.#fileKeys, sharedBy, () =>
-      new FileKey(path, (isNew) => readSource(stateKey, { label, isNew, operator, aws, place })))
+    return cached(
+      this.#fileKeys,
+      sharedBy,
+      () =>
+        new FileKey(path, (isNew) => readSource(stateKey, { label, isNew, operator, aws, place })),
+    )
   }
 }
 
@@ -208,5 +235,9 @@ function withRoleName(settings: FamilySettings, roleName: string | undefined): F
     return { ...identity, roleArn: identity.roleArn?.replace(/:role\/.*/, `:role/${roleName}`) }
   }
   const [source, ...others] = settings.members
-  return { ...settings, identity: rename(settings.identity ?? {}), members: [rename(source), ...others.map(rename)] }
+  return {
+    ...settings,
+    identity: rename(settings.identity ?? {}),
+    members: [rename(source), ...others.map(rename)],
+  }
 }

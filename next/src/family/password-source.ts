@@ -116,7 +116,10 @@ function readVariable({ value: name }: PasswordSource, options: ReadOptions): st
   throw unreadable(options, `${shown} isn't set`, 'Export the variable, and name it without a $.')
 }
 
-async function readPasswordFile({ value: path }: PasswordSource, options: ReadOptions): Promise<string> {
+async function readPasswordFile(
+  { value: path }: PasswordSource,
+  options: ReadOptions,
+): Promise<string> {
   const text = await readText(path).catch((error: LockstepError) => {
     throw unreadable(options, error.message)
   })
@@ -135,7 +138,10 @@ async function isExposed(file: string): Promise<boolean> {
   return othersMay('read', await stat(file))
 }
 
-async function readCommand({ value, folder }: PasswordSource, options: ReadOptions): Promise<string> {
+async function readCommand(
+  { value, folder }: PasswordSource,
+  options: ReadOptions,
+): Promise<string> {
   const { signal } = options.operator
   const { error, stdout } = await runShell(value, { cwd: folder, signal })
   throwIfInterrupted(signal)

@@ -101,12 +101,19 @@ async function requireTrusted(path: string): Promise<void> {
 /** Words the issues for which the schema has no message of its own. */
 function describeIssue(issue: z.core.$ZodRawIssue): string {
   if (issue.code === 'invalid_key') return 'must be a name of letters, digits, - and _'
-  return issue['expected'] === 'array' ? 'must be a list, such as [a, b]' : 'must have keys and values'
+  return issue['expected'] === 'array'
+    ? 'must be a list, such as [a, b]'
+    : 'must have keys and values'
 }
 
 /** Makes the error for the first issue. A mistyped key comes first, since it's also a missing one. */
-function explain(issues: readonly z.core.$ZodIssue[], parent: KeyPath, yaml: YamlFile): LockstepError {
-  const issue = (issues.find(({ code }) => code === 'unrecognized_keys') ?? issues[0]) as z.core.$ZodIssue
+function explain(
+  issues: readonly z.core.$ZodIssue[],
+  parent: KeyPath,
+  yaml: YamlFile,
+): LockstepError {
+  const issue = (issues.find(({ code }) => code === 'unrecognized_keys') ??
+    issues[0]) as z.core.$ZodIssue
   const path = [...parent, ...issue.path]
   if (issue.code === 'invalid_union' && z.object({}).safeParse(issue.input).success) {
     // The last form of a cluster is the one with keys.
@@ -136,8 +143,15 @@ class YamlFile {
   readonly #lines = new LineCounter()
   readonly #document
 
-  constructor(text: string, private readonly path: string) {
-    this.#document = parseDocument(text, { lineCounter: this.#lines, merge: true, logLevel: 'error' })
+  constructor(
+    text: string,
+    private readonly path: string,
+  ) {
+    this.#document = parseDocument(text, {
+      lineCounter: this.#lines,
+      merge: true,
+      logLevel: 'error',
+    })
     const [error] = [...this.#document.errors, ...this.#document.warnings]
     // The parser's own messages quote the text, which may have a password.
     if (error) {
@@ -152,7 +166,11 @@ class YamlFile {
   }
 
   /** Makes an error with the line of a key, in its family or in `defaults`, or else of its parent. */
-  mistakeAt(keys: KeyPath, message: string, hint = 'See docs/settings.md in the package.'): LockstepError {
+  mistakeAt(
+    keys: KeyPath,
+    message: string,
+    hint = 'See docs/settings.md in the package.',
+  ): LockstepError {
     const offset = this.#offsetOf(keys) ?? this.#offsetOf(['defaults', ...keys.slice(2)])
     if (keys.length === 0) return this.#mistake(0, message, hint)
     if (offset === undefined) return this.mistakeAt(keys.slice(0, -1), message, hint)
@@ -169,6 +187,8 @@ class YamlFile {
 
   #mistake(offset: number, message: string, hint: string): LockstepError {
     const { line } = this.#lines.linePos(offset)
-    return new LockstepError('SETTINGS_INVALID', `${this.path}, line ${line || 1}: ${message}`, { hints: [hint] })
+    return new LockstepError('SETTINGS_INVALID', `${this.path}, line ${line || 1}: ${message}`, {
+      hints: [hint],
+    })
   }
 }

@@ -31,7 +31,10 @@ export class FileBackend implements StateBackend {
       const number = Number(after.id) + 1
       const bytes = await key.encrypt(text)
       try {
-        await writeFileAtomically(join(folder, `${number}.age`), bytes, { mode: 0o600, exclusive: true })
+        await writeFileAtomically(join(folder, `${number}.age`), bytes, {
+          mode: 0o600,
+          exclusive: true,
+        })
       } catch (error) {
         // A writer that was first has taken the name, and may have removed this one's draft.
         if (errnoOf(error) !== 'EEXIST' && errnoOf(error) !== 'ENOENT') throw error
@@ -57,7 +60,9 @@ export class FileBackend implements StateBackend {
     const folder = join(dirname(key.path), this.region)
     return work(folder, key).catch((cause) => {
       const error = fileError(cause, verb, folder)
-      throw hasCode(error, 'FILE_UNUSABLE') ? new LockstepError('STATE_UNUSABLE', error.message) : error
+      throw hasCode(error, 'FILE_UNUSABLE')
+        ? new LockstepError('STATE_UNUSABLE', error.message)
+        : error
     })
   }
 }
