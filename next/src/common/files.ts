@@ -106,7 +106,8 @@ export function errnoOf(error: unknown): string | undefined {
   return (original as NodeJS.ErrnoException | undefined)?.code
 }
 
-async function requireReplaceable(path: string): Promise<Stats | null> {
+/** @throws {LockstepError} `FILE_UNUSABLE` for a link, a folder, a device or an age file */
+export async function requireReplaceable(path: string): Promise<Stats | null> {
   const stats = await lstat(path).catch(() => null)
   if (stats === null) return null
   if (!stats.isFile()) {

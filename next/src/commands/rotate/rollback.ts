@@ -1,0 +1,15 @@
+import { ChangeCommand, type ChangeOutput } from '../../ui/change-command.js'
+import { changeFlags, familyArg, reasonFlag } from '../../ui/flags.js'
+
+export default class Rollback extends ChangeCommand {
+  static override summary = 'Go back to the password from before the last rotation.'
+  static override description = 'It works during a pause, and also after the rotation has ended.'
+  static override examples = ['lockstep rotate rollback payments --reason INC-42']
+  static override args = { family: familyArg }
+  static override flags = { ...changeFlags, reason: reasonFlag }
+
+  async run(): Promise<ChangeOutput> {
+    const { args, flags } = await this.parse(Rollback)
+    return this.change(args.family, flags, { action: 'rollback', reason: flags.reason })
+  }
+}

@@ -1,0 +1,171 @@
+import { extname } from 'node:path'
+import { Command, type Interfaces } from '@oclif/core'
+import { EXIT } from '../common/errors.js'
+import { writeFileAtomically } from '../common/files.js'
+import { formatJson, printableLines } from '../common/printable.js'
+import type { OpenFamily } from '../family/family.js'
+import { openFamily } from '../family/open-family.js'
+import { readSettingsFile, type SettingsFile } from '../family/settings-file.js'
+import { Transcript } from '../hsm/transcript.js'
+import { exitCodeOf, renderError, reportOf, usageError } from './errors.js'
+import { type LogFile, openLogFile, requireWritable } from './output-files.js'
+import { formatFor } from './style.js'
+import { Terminal } from './terminal.js'
+
+type Values = Record<string, unknown>
+type FamilyOptions = Parameters<typeof openFamily>[2]
+type Format = 'table' | 'json' | 'html'
+
+/** These flags take effect in every command that declares them. */
+interface SharedFlags {
+  readonly file?: string
+  readonly verbose?: boolean
+  readonly transcript?: string
+  readonly events?: string
+  readonly format?: Format
+  readonly out?: string
+}
+
+const SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const
+const EXTENSIONS: Record<string, Format> = { '.json': 'json', '.html': 'html', '.htm': 'html' }
+
+/** What every command shares. The result goes to stdout, and with `--json` it's what `run` returns. */
+export abstract class BaseCommand extends Command {
+  static override enableJsonFlag = true
+
+  readonly #stop = new AbortController()
+  protected readonly operator = new Terminal(this.#stop.signal)
+  /** It's there after `parse`, if `--transcript` was given. */
+  protected transcript: Transcript | undefined
+  #flags: SharedFlags = {}
+  #settingsFile: Promise<SettingsFile> | undefined
+  #eventsFile: LogFile | undefined
+  #transcriptFile: LogFile | undefined
+  #ctrlCs = 0
+
+  /** Opens the output files as well, so that an unwritable one is found before any change. */
+  protected override async parse<F extends Values, B extends Values, A extends Values>(
+    options?: Interfaces.Input<F, B, A>,
+  ): Promise<Interfaces.ParserOutput<F, B, A>> {
+    // Otherwise oclif warns that a command with a wrong flag didn't parse its flags.
+    this.parsed = true
+    const parsed = await super.parse(options).catch((error) => {
+      throw usageError(error, this.ctor)
+    })
+    this.#flags = parsed.flags as SharedFlags
+    this.operator.verbose = this.#flags.verbose === true
+    await this.#openFiles(this.#flags)
+    for (const signal of SIGNALS) process.on(signal, this.#onSignal)
+    return parsed
+  }
+
+  /** Reads lockstep.yaml, or the file of `--file`, once. */
+  protected readSettings(): Promise<SettingsFile> {
+    this.#settingsFile ??= readSettingsFile(this.#flags.file)
+    return this.#settingsFile
+  }
+
+  /** Returns the families that were named, or else all. */
+  protected async familyNames(named: readonly string[] = []): Promise<readonly string[]> {
+    const { names } = await this.readSettings()
+    return named.length > 0 ? [...new Set(named)] : names
+  }
+
+  /** Opens the named family, or the only one. */
+  protected async openFamily(name?: string, options?: FamilyOptions): Promise<OpenFamily> {
+    const settings = (await this.readSettings()).family(name)
+    const { operator, transcript } = this
+    return openFamily(settings, operator, { file: this.#flags.file, transcript, ...options })
+  }
+
+  /** Prints the result for people, unless stdout is for JSON. */
+  override log(text = ''): void {
+    if (!this.jsonEnabled()) this.operator.write(process.stdout, formatFor(process.stdout, text))
+  }
+
+  override logJson(document: object): void {
+    process.stdout.write(formatJson(document))
+  }
+
+  /** Writes a document to the file of `--out`, or prints it unwrapped unless stdout is for JSON. */
+  protected async writeDocument(text: string): Promise<void> {
+    const { out } = this.#flags
+    if (out !== undefined) {
+      await writeFileAtomically(out, text)
+      this.operator.note(`Wrote ${out}`)
+    } else if (!this.jsonEnabled()) this.operator.write(process.stdout, printableLines(text))
+  }
+
+  /** Writes a result as `--format` and `--out` say. If it goes to a file, the screen gets the table. */
+  protected async writeReport(
+    json: object,
+    views: Record<'table' | 'html', () => string>,
+  ): Promise<void> {
+    const { out } = this.#flags
+    const usual = this.jsonEnabled() ? 'json' : 'table'
+    const format = this.#flags.format ?? EXTENSIONS[extname(out ?? '').toLowerCase()] ?? usual
+    if (format === 'table' || out !== undefined) this.log(views.table())
+    if (format === 'json') await this.writeDocument(formatJson(json))
+    else if (format === 'html') await this.writeDocument(views.html())
+    else if (out !== undefined) await this.writeDocument(formatFor({}, views.table()))
+  }
+
+  protected override async catch(error: Error): Promise<void> {
+    await this.operator.endProgress()
+    process.exitCode = exitCodeOf(error)
+    if (this.jsonEnabled() || this.#flags.format === 'json')
+      this.logJson({ error: reportOf(error) })
+    else this.operator.note(renderError(reportOf(error)))
+  }
+
+  protected override async finally(): Promise<void> {
+    this.#writeTranscript()
+    this.#transcriptFile?.close()
+    this.operator.removeAllListeners()
+    this.#eventsFile?.close()
+    await this.operator.endProgress()
+    for (const signal of SIGNALS) process.off(signal, this.#onSignal)
+  }
+
+  async #openFiles({ events, transcript, out }: SharedFlags): Promise<void> {
+    const warn = (message: string) => this.operator.report({ type: 'warning', message })
+    if (out !== undefined && 'format' in this.ctor.flags) await requireWritable(out)
+    if (events !== undefined) {
+      this.#eventsFile = await openLogFile(events, warn)
+      this.operator.on('event', (event) => {
+        this.#eventsFile?.append(`${JSON.stringify({ at: new Date(), ...event })}\n`)
+      })
+    }
+    if (transcript !== undefined) {
+      this.#transcriptFile = await openLogFile(transcript, warn)
+      this.transcript = new Transcript()
+    }
+  }
+
+  #writeTranscript(): void {
+    if (this.transcript === undefined) return
+    const title = `${this.id?.replace(':', ' ')}, exit code ${process.exitCode ?? EXIT.done}`
+    this.#transcriptFile?.append(this.transcript.format(title))
+    this.operator.note(
+      `Wrote the transcript to ${this.#flags.transcript}. Read it before you share it.`,
+    )
+  }
+
+  /** One `systemctl stop` or closed terminal sends several signals, so only a second Ctrl-C exits. */
+  readonly #onSignal = async (signal: NodeJS.Signals): Promise<void> => {
+    const { hasBegun } = this.operator.progress
+    if (signal === 'SIGINT') this.#ctrlCs += 1
+    if (hasBegun && !this.#stop.signal.aborted) {
+      const hint = signal === 'SIGINT' ? ' To exit now, press Ctrl-C again.' : ''
+      this.operator.note(`Stopping after the current command.${hint}`)
+    }
+    this.#stop.abort(signal)
+    if (this.#ctrlCs < 2) return
+    process.exitCode = hasBegun ? EXIT.paused : EXIT.nothingChanged
+    this.#writeTranscript()
+    if (hasBegun)
+      this.operator.note('Exited during a change. To see where it is:', '  lockstep status')
+    await this.operator.endProgress()
+    process.exit()
+  }
+}

@@ -1,0 +1,78 @@
+import type { Interfaces } from '@oclif/core'
+import { EXIT, LockstepError } from '../common/errors.js'
+import type { OpenFamily } from '../family/family.js'
+import type { ChangeRequest, ChangeResult, PlanSummary } from '../rotation/change.js'
+import { runChange } from '../rotation/run-change.js'
+import { BaseCommand } from './base-command.js'
+import type { changeFlags } from './flags.js'
+import { hasTerminal } from './prompts.js'
+import { questionOf, renderPlan } from './views/plan.js'
+import { renderPause, renderStatus } from './views/status.js'
+
+type ChangeFlags = Interfaces.InferredFlags<typeof changeFlags>
+
+/** What `--json` prints after a change, or after `--dry-run`. */
+export type ChangeOutput = ChangeResult | { readonly plan: PlanSummary }
+
+const EXIT_CODES = { done: EXIT.done, partial: EXIT.doneWithIssues, paused: EXIT.paused }
+
+/** A command that changes passwords: it shows the plan, asks, shows progress, and ends with the status. */
+export abstract class ChangeCommand extends BaseCommand {
+  #dryRunPlan: PlanSummary | null = null
+
+  /** Carries out a whole change. `own` is what the command adds to the shared flags. */
+  protected async change(
+    name: string | undefined,
+    flags: ChangeFlags,
+    own: Omit<ChangeRequest, 'confirm'>,
+  ): Promise<ChangeOutput> {
+    const { family, request } = await this.prepareChange(name, flags)
+    return this.finishChange(await runChange(family, { ...request, ...own }))
+  }
+
+  /** Opens the family, and turns the shared flags into a request. */
+  protected async prepareChange(
+    name: string | undefined,
+    flags: ChangeFlags,
+  ): Promise<{ family: OpenFamily; request: Omit<ChangeRequest, 'action'> }> {
+    const family = await this.openFamily(name, { adminPasswords: flags['admin-password'] })
+    const request = {
+      skip: flags.skip,
+      retry: flags.retry,
+      takeOver: flags['take-over'],
+      asksPerson: !flags.yes && hasTerminal(),
+      confirm: (plan: PlanSummary) => this.#confirm(plan, family, flags),
+    }
+    return { family, request }
+  }
+
+  /**
+   * Shows the last screen, and sets the exit code.
+   * @throws {LockstepError} `INTERRUPTED` after a "no"
+   */
+  protected async finishChange(result: ChangeResult): Promise<ChangeOutput> {
+    await this.operator.endProgress()
+    if (this.#dryRunPlan !== null) return { plan: this.#dryRunPlan }
+    const { outcome, error, status } = result
+    if (outcome === 'declined')
+      throw new LockstepError('INTERRUPTED', 'canceled; nothing has changed')
+    process.exitCode = EXIT_CODES[outcome]
+    this.operator.note('')
+    if (error !== null) this.operator.note(renderPause(error), '')
+    this.log(renderStatus(status, { verbose: this.operator.verbose }))
+    return result
+  }
+
+  async #confirm(plan: PlanSummary, family: OpenFamily, flags: ChangeFlags): Promise<boolean> {
+    const screen = renderPlan(plan, family.settings, flags.verbose)
+    if (flags['dry-run']) {
+      this.#dryRunPlan = plan
+      this.log(screen)
+      return false
+    }
+    this.operator.note(screen, '')
+    if (plan.obstacle !== null) return false
+    this.operator.progress.expect(plan.stages.map(({ stage }) => stage))
+    return flags.yes || this.operator.askYesNo(questionOf(plan))
+  }
+}

@@ -1,0 +1,101 @@
+import type { Command, Config } from '@oclif/core'
+import { EXIT, hasCode, LockstepError } from '../common/errors.js'
+import { printable } from '../common/printable.js'
+import { formatList, nearest } from '../common/text.js'
+import { paint } from './style.js'
+
+/** An error as `--json` prints it. */
+interface ErrorReport {
+  readonly code: string
+  readonly message: string
+  readonly hints: readonly string[]
+}
+
+/** Returns the exit code for an error that was thrown, which means that nothing has changed. */
+export function exitCodeOf(error: unknown): number {
+  if (hasCode(error, 'USAGE', 'SETTINGS_INVALID')) return EXIT.usage
+  if (hasCode(error, 'IN_USE')) return EXIT.inUse
+  return error instanceof LockstepError ? EXIT.nothingChanged : EXIT.bug
+}
+
+/** Returns what may be shown of an error. A bug's message is left out, since it may quote a password. */
+export function reportOf(error: unknown): ErrorReport {
+  if (error instanceof LockstepError) return error
+  const { name = 'error', message = '', stack = '' } = Object(error) as Partial<Error>
+  const frames = stack.replace(message, '').match(/^ +at .*/gm) ?? []
+  return {
+    code: 'BUG',
+    message: [`unexpected ${name}`, ...frames].join('\n'),
+    hints: ['Please report this bug. To see whether anything has changed:', 'lockstep status'],
+  }
+}
+
+/** Renders an error for people, with its code in the last line. */
+export function renderError({ code, message, hints }: ErrorReport): string {
+  return [
+    `${paint('failed', 'Error:')} ${message}`,
+    ...renderHints(hints),
+    paint('detail', `Code: ${code}`),
+  ].join('\n')
+}
+
+/** Returns a line for each hint. Commands are indented, which keeps them from being wrapped. */
+export function renderHints(hints: readonly string[]): string[] {
+  return hints.map(printable).map((hint) => (isCommand(hint) ? `  ${hint}` : hint))
+}
+
+/** Tells a command from a sentence, which may also begin with `lockstep` or a Region. */
+export function isCommand(hint: string): boolean {
+  return /^[a-z]/.test(hint) && !/\S[.:?]$/.test(hint)
+}
+
+/** Replaces an error of oclif's parser, which repeats what was typed: perhaps a misplaced password. */
+export function usageError(error: Error, command: Command.Class): LockstepError {
+  const ownHints = error instanceof LockstepError ? error.hints : []
+  const help = ['For the arguments and flags:', `lockstep ${command.id.replace(':', ' ')} --help`]
+  return new LockstepError('USAGE', describeMistake(error, command), {
+    hints: ownHints.length > 0 ? ownHints : help,
+  })
+}
+
+function describeMistake(error: Error, { flags = {}, args }: Command.Class): string {
+  const { message } = error
+  // oclif puts its own words around the error of a flag's `parse`.
+  if (error instanceof LockstepError) {
+    return message.replace(/^Parsing (\S+)\s+(.*)\nSee more help.*/s, '$1: $2')
+  }
+  if (message.startsWith('Unexpected argument')) return 'too many arguments'
+  if (message.startsWith('Missing')) return `missing ${Object.keys(args).join(' ').toUpperCase()}`
+  const name = /--?([\w-]+)/.exec(message)?.[1] ?? ''
+  if (message.startsWith('Nonexistent flag')) {
+    const [similar] = nearest(name, [...Object.keys(flags), 'json'])
+    return similar === undefined ? 'unknown flag' : `unknown flag; did you mean --${similar}?`
+  }
+  if (message.startsWith('Flag --')) return message.replace('Flag ', '')
+  const flag = flags[name]
+  if (message.startsWith('Expected --') && flag?.type === 'option') {
+    return `--${name} takes ${formatList(flag.options ?? [], 'or')}`
+  }
+  const missing = message.match(/(?<=Missing required flag )[\w-]+/g)
+  if (missing !== null) return `missing ${formatList(missing.map((each) => `--${each}`))}`
+  const other = /cannot also be provided when using (--[\w-]+)/.exec(message)?.[1]
+  if (other !== undefined) return `--${name} can't be used with ${other}`
+  const needed = /must be provided when using (--[\w-]+): ([\w, -]+)/.exec(message)
+  return needed === null ? 'a flag is missing or wrong' : `${needed[1]} needs ${needed[2]}`
+}
+
+/** Returns the error for words that name no command. It repeats none of them. */
+export function unknownCommand([first = '', second]: string[], config: Config): LockstepError {
+  const names = config.commandIDs.map((id) => id.replace(':', ' '))
+  const [similar] = [
+    ...nearest(`${first} ${second}`, names),
+    ...nearest(first, names),
+    ...names.filter((name) => name === second || name.endsWith(` ${first}`)),
+  ]
+  return new LockstepError('USAGE', 'unknown command or argument', {
+    hints:
+      similar === undefined
+        ? ['To list the commands:', 'lockstep --help']
+        : ['The nearest command is:', `lockstep ${similar} --help`],
+  })
+}

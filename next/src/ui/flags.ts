@@ -1,0 +1,138 @@
+// The arguments and flags that several commands have. No error repeats a value, which may be a
+// misplaced password. Without `multipleNonGreedy`, a flag would take the family as a further value.
+import { Args, Flags } from '@oclif/core'
+import { type ClusterRef, readClusterRef } from '../clusters/cluster.js'
+import { LockstepError } from '../common/errors.js'
+import { isClusterId, isHsmId, isRegionName, type RegionName } from '../common/ids.js'
+import type { PasswordSource } from '../family/family.js'
+import { parsePasswordSource } from '../family/password-source.js'
+import type { UserPasswordSource } from '../rotation/change.js'
+
+/** Without `ignoreStdin`, oclif would read a piped password as the family. */
+export const familyArg = Args.string({
+  description: 'A family of lockstep.yaml; not needed if it has only one',
+  ignoreStdin: true,
+})
+
+export const familiesArg = Args.string({
+  description: 'Families of lockstep.yaml; by default all',
+  multiple: true,
+  ignoreStdin: true,
+})
+
+export const fileFlag = Flags.string({
+  summary: 'Read this file instead of lockstep.yaml',
+  helpValue: 'FILE',
+  helpGroup: 'GLOBAL',
+})
+
+export const verboseFlag = Flags.boolean({ summary: 'Show more detail', helpGroup: 'GLOBAL' })
+
+export const transcriptFlag = Flags.string({
+  summary: "Append the dialog with AWS's utility to a file, without passwords",
+  helpValue: 'FILE',
+  helpGroup: 'GLOBAL',
+})
+
+export const yesFlag = Flags.boolean({ char: 'y', summary: "Don't ask for confirmation" })
+
+export const dryRunFlag = Flags.boolean({ summary: 'Show the plan, and change nothing' })
+
+export const retryFlag = Flags.boolean({ summary: 'Try a refused password once more' })
+
+export const profileFlag = Flags.string({ summary: 'Use this AWS profile', helpValue: 'NAME' })
+
+export const outFlag = Flags.string({ summary: 'Write to this file', helpValue: 'FILE' })
+
+export const formatFlag = Flags.option({
+  summary: 'Use this format; by default that of the extension of --out, or table',
+  options: ['table', 'json', 'html'] as const,
+})()
+
+export const reasonFlag = Flags.string({
+  summary: 'Record why in the history, e.g. a ticket',
+  helpValue: 'TEXT',
+})
+
+export const pauseBeforeFlag = Flags.option({
+  summary: 'Pause before this stage',
+  options: ['canary', 'rollout'] as const,
+})()
+
+export const skipFlag = Flags.string({
+  summary: 'Leave this Region or HSM alone',
+  helpValue: 'REGION|HSM',
+  multiple: true,
+  multipleNonGreedy: true,
+  delimiter: ',',
+  async parse(text) {
+    if (isRegionName(text) || isHsmId(text)) return text
+    throw new LockstepError('USAGE', "expected a Region, such as eu-west-1, or an HSM's ID")
+  },
+})
+
+/** Makes a flag whose value is a Region. */
+export const regionFlag = Flags.custom<RegionName>({
+  helpValue: 'REGION',
+  multipleNonGreedy: true,
+  async parse(text) {
+    if (isRegionName(text)) return text
+    throw new LockstepError('USAGE', 'expected a Region, such as eu-west-1')
+  },
+})
+
+/** Makes a flag whose value is a cluster. */
+export const clusterFlag = Flags.custom<ClusterRef>({
+  helpValue: '[REGION/]CLUSTER',
+  multipleNonGreedy: true,
+  async parse(text) {
+    const ref = readClusterRef(text)
+    if (ref !== null) return ref
+    throw new LockstepError('USAGE', 'expected a cluster, such as us-east-1/cluster-aaaaaaaaaaa')
+  },
+})
+
+/** Makes a flag that says where a user's password comes from. */
+export const userPasswordFlag = Flags.custom<UserPasswordSource>({
+  helpValue: '[USER=]SOURCE',
+  multipleNonGreedy: true,
+  async parse(text) {
+    const [, user = null, source = text] = /^((?:C[UO]:|crypto-user:)?\w+)=(.*)/s.exec(text) ?? []
+    return { user, source: parsePasswordSource(source) }
+  },
+})
+
+export const currentPasswordFlag = userPasswordFlag({
+  summary: 'Read the password that works now from here, e.g. prompt',
+  multiple: true,
+})
+
+export const adminPasswordFlag = Flags.custom<{ clusterId: string | null; source: PasswordSource }>(
+  {
+    summary:
+      "Read the admin's password from prompt, env:NAME, file:PATH, command:CMD or secretsmanager:NAME",
+    helpValue: '[CLUSTER=]SOURCE',
+    multipleNonGreedy: true,
+    async parse(text) {
+      const [clusterId = '', ...rest] = text.split('=')
+      if (isClusterId(clusterId)) return { clusterId, source: parsePasswordSource(rest.join('=')) }
+      return { clusterId: null, source: parsePasswordSource(text) }
+    },
+  },
+)({ multiple: true })
+
+/** Every command that changes passwords has these flags. */
+export const changeFlags = {
+  yes: yesFlag,
+  'dry-run': dryRunFlag,
+  skip: skipFlag,
+  retry: retryFlag,
+  'take-over': Flags.boolean({
+    summary: 'Go on in spite of another run, an unfinished change or a damaged state',
+  }),
+  'admin-password': adminPasswordFlag,
+  events: Flags.string({ summary: 'Append a JSON line for each event', helpValue: 'FILE' }),
+  file: fileFlag,
+  verbose: verboseFlag,
+  transcript: transcriptFlag,
+}

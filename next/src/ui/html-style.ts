@@ -1,0 +1,116 @@
+/** This is the style sheet of both pages. Their security policy has its hash, and allows no other. */
+export const STYLE = `
+:root {
+  color-scheme: light dark;
+  --paper: #fff; --ink: #1a1f25; --soft: #586271; --line: #d9dee4; --faint: #f4f6f8;
+  --good: #0b6b4e; --issues: #8f5400; --bad: #b3261e; --unknown: #9a2b9e; --work: #2563a8;
+}
+@media screen and (prefers-color-scheme: dark) {
+  :root {
+    --paper: #14181d; --ink: #e7eaee; --soft: #a2adb9; --line: #323a44; --faint: #1c2229;
+    --good: #5fcaa2; --issues: #e8b15c; --bad: #ff9d92; --unknown: #e5a1ea; --work: #78b0ee;
+  }
+}
+* { box-sizing: border-box; }
+body {
+  margin: 0; background: var(--paper); color: var(--ink);
+  font: 15px/1.5 Inter, "Segoe UI", system-ui, -apple-system, "Helvetica Neue", Arial, sans-serif;
+  font-variant-numeric: tabular-nums; overflow-wrap: anywhere;
+}
+main { max-width: 61rem; margin: 0 auto; padding: 2.5rem 1.5rem 5rem; }
+code { font-family: ui-monospace, "SF Mono", "Cascadia Mono", Menlo, Consolas, "Liberation Mono", monospace; font-size: .9em; }
+small { font-size: .8667rem; color: var(--soft); font-weight: 400; }
+p, ul, ol, dl, dd { margin: 0; padding: 0; }
+ul, ol { list-style: none; }
+
+.simulator { margin-bottom: 1.25rem; padding: .5rem .8rem; border: 2px solid; color: var(--work); font-weight: 600; }
+.over { color: var(--soft); font-size: .8667rem; }
+h1 { display: flex; gap: 1rem; margin: .9rem 0 0; font-size: 1.72rem; line-height: 1.27; font-weight: 600; letter-spacing: -.014em; text-wrap: pretty; }
+.sign { flex: none; width: 1rem; height: 1rem; margin: 0 .45rem -.16rem 0; }
+h1 .sign { width: 2.15rem; height: 2.15rem; margin: .02rem 0 0; }
+.good { color: var(--good); }
+.issues { color: var(--issues); }
+.open, .bad { color: var(--bad); }
+.unsure { color: var(--unknown); }
+.remarks { margin: .5rem 0 1.5rem 3.15rem; font-size: 1.07rem; }
+.facts { display: flex; flex-wrap: wrap; gap: .9rem 2.25rem; }
+header .facts { padding: .8rem 0; border-top: 1px solid var(--line); }
+dt { color: var(--soft); font-size: .8rem; }
+
+section { margin-top: 2.5rem; }
+article + article { margin-top: 4rem; break-before: page; }
+section + p { margin-top: 1.25rem; }
+h2 { margin: 0 0 .9rem; font-size: 1.16rem; line-height: 1.3; font-weight: 600; letter-spacing: -.005em; }
+h3 { margin: 1.6rem 0 .5rem; font-size: 1rem; font-weight: 600; }
+.note { margin-top: .5rem; }
+.note, .legend { color: var(--soft); font-size: .8667rem; }
+
+table { width: 100%; border-collapse: collapse; text-align: left; }
+th, td { padding: .45rem .9rem .45rem 0; vertical-align: top; border-bottom: 1px solid var(--line); font-weight: 400; }
+th:last-child, td:last-child { padding-right: 0; }
+thead th { color: var(--soft); font-size: .8rem; vertical-align: bottom; }
+
+pre { margin: .3rem 0 .9rem; padding: .5rem .8rem; background: var(--faint); white-space: pre-wrap; }
+b { font-weight: 600; }
+
+svg { overflow: visible; }
+.fill { fill: currentColor; }
+.line, .cut { fill: none; stroke: currentColor; stroke-width: 1.9; stroke-linecap: round; stroke-linejoin: round; }
+.cut { stroke: var(--paper); }
+.sign .cut, .sign .line { stroke-width: 3.2; }
+
+.legend div { display: grid; grid-template-columns: 9.5rem 1fr; gap: 1rem; margin-top: .15rem; }
+.legend dt { color: var(--ink); font-size: inherit; }
+
+a { color: inherit; text-underline-offset: .15em; }
+.glance { overflow-wrap: normal; }
+.glance tbody th, .glance .why { overflow-wrap: anywhere; }
+.glance tbody th { min-width: 9.5rem; }
+.glance small, .glance code { display: block; }
+.glance b:has(.sign), .glance time, .age, .chip { white-space: nowrap; }
+.chip { display: inline-block; margin-right: .8rem; font-size: .8667rem; }
+.chip .sign { width: .8rem; height: .8rem; margin: 0 .25rem -.1rem 0; }
+.said { position: absolute; width: 1px; height: 1px; overflow: hidden; clip-path: inset(50%); }
+.family { padding-top: 1.25rem; border-top: 2px solid var(--line); }
+.family .facts { margin-bottom: .6rem; }
+.findings li { display: grid; grid-template-columns: 9.5rem minmax(0, 1fr); gap: 1rem; padding: .7rem 0; }
+.findings li + li { border-top: 1px solid var(--line); }
+.findings small { display: block; margin-left: 1.45rem; }
+.findings pre { margin-bottom: .4rem; }
+.findings .note { margin-top: .1rem; }
+table + .findings { margin-top: .5rem; }
+
+@media screen and (max-width: 58rem) {
+  .glance thead { display: none; }
+  .glance tr { display: block; padding: .55rem 0; border-bottom: 1px solid var(--line); }
+  .glance tbody th { display: block; padding: 0 0 .2rem; border: 0; }
+  .glance td { display: grid; grid-template-columns: 8.5rem minmax(0, 1fr); padding: .05rem 0; border: 0; }
+  .glance td::before { content: attr(data-label); color: var(--soft); font-size: .8667rem; }
+}
+
+@media screen and (max-width: 44rem) {
+  main { padding: 1.5rem 1rem 3rem; }
+  h1 { font-size: 1.32rem; gap: .75rem; }
+  h1 .sign { width: 1.65rem; height: 1.65rem; }
+  .remarks { margin-left: 0; }
+  .facts { gap: .7rem 1.5rem; }
+  section { margin-top: 2.25rem; }
+  .legend div { grid-template-columns: 1fr; gap: 0; margin-top: .4rem; }
+  .findings li { grid-template-columns: minmax(0, 1fr); gap: 0; }
+  .findings small { display: inline; margin-left: .6rem; }
+}
+
+@media print {
+  @page { margin: 16mm 14mm 18mm; @bottom-right { content: counter(page) " / " counter(pages); font: 8pt sans-serif; color: #586271; } }
+  :root { color-scheme: light; font-size: 10pt; }
+  body { font-size: 9pt; }
+  main { max-width: none; padding: 0; }
+  h1 { font-size: 16pt; }
+  section { margin-top: 1.9rem; }
+  a { text-decoration: none; }
+  .family:not(:has(.findings)) { break-inside: avoid; }
+  h2, h3, thead { break-after: avoid; }
+  tr, li, dl div { break-inside: avoid; }
+  .facts { gap: .6rem 1.6rem; }
+}
+`

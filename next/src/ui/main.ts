@@ -1,0 +1,79 @@
+import { closeSync } from 'node:fs'
+import { homedir } from 'node:os'
+import { setImmediate } from 'node:timers/promises'
+import { isatty } from 'node:tty'
+import { Config, Errors, type Interfaces, run, settings } from '@oclif/core'
+import { EXIT, LockstepError, tryOrNull } from '../common/errors.js'
+import { formatJson } from '../common/printable.js'
+import { exitCodeOf, renderError, reportOf, unknownCommand } from './errors.js'
+import { formatFor } from './style.js'
+
+/** Runs the program, and ends the process, which a silent connection would otherwise keep alive. */
+export async function main(argv: string[]): Promise<never> {
+  surviveLostOutput()
+  const config = await loadConfig()
+  try {
+    refuseDiagnostics()
+    await run(argv[0] === 'help' ? [...argv.slice(1), '--help'] : argv, config)
+  } catch (thrown) {
+    // Our commands report their own errors. What oclif throws repeats what was typed.
+    const error = thrown instanceof Errors.CLIError ? unknownCommand(argv, config) : thrown
+    process.exitCode = exitCodeOf(error)
+    if (argv.includes('--json')) process.stdout.write(formatJson({ error: reportOf(error) }))
+    else process.stderr.write(formatFor(process.stderr, renderError(reportOf(error))))
+  }
+  for (const stream of [process.stdout, process.stderr]) {
+    if (stream.writableLength > 0) await new Promise((resolve) => stream.write('', resolve))
+  }
+  // A stream reports its error a moment after the write.
+  await setImmediate()
+  return process.exit()
+}
+
+function loadConfig(): Promise<Config> {
+  // oclif needs a home folder, which a container's user may not have.
+  process.env['HOME'] ||= tryOrNull(homedir) || '/nonexistent'
+  // Otherwise, with NODE_ENV=test or development, oclif looks for sources and warns.
+  settings.enableAutoTranspile = false
+  // With DEBUG=*, oclif's own logger prints the arguments, and a misplaced password with them.
+  const logger: Interfaces.Logger = {
+    namespace: 'lockstep',
+    child: () => logger,
+    debug() {},
+    error() {},
+    info() {},
+    trace() {},
+    warn() {},
+  }
+  // A plugin from the home folder would run in this process, and could read every password.
+  return Config.load({ root: import.meta.dirname, userPlugins: false, devPlugins: false, logger })
+}
+
+/** A closed pipe, a closed terminal or a full disk must not end the program in the middle of a change. */
+function surviveLostOutput(): void {
+  let isResultLost = false
+  process.stderr.removeAllListeners('error').on('error', () => {})
+  process.stdout.removeAllListeners('error').on('error', (error) => {
+    if (error.code === 'EPIPE' || process.stdout.isTTY) return
+    isResultLost = true
+    process.stderr.write(`Warning: can't write to stdout: ${error.message}\n`)
+  })
+  const terminals = [0, 1, 2].filter(isatty)
+  process.on('exit', () => {
+    if (isResultLost) process.exitCode ||= EXIT.doneWithIssues
+    // At exit, Node restores its terminals, and aborts if one of them is gone.
+    for (const fd of terminals) if (!isatty(fd)) closeSync(fd)
+  })
+}
+
+/** Node itself prints streams and dumps memory, so lockstep can't remove passwords from them. */
+function refuseDiagnostics(): void {
+  const { NODE_DEBUG, NODE_OPTIONS } = process.env
+  const options = [...process.execArgv, NODE_OPTIONS].join(' ')
+  const dump = /--(heapsnapshot[\w-]*|abort.on.uncaught.exception)/.exec(options)?.[0]
+  const setting = NODE_DEBUG ? 'NODE_DEBUG' : dump
+  if (setting === undefined) return
+  throw new LockstepError('USAGE', `with ${setting}, Node could expose passwords`, {
+    hints: ['Run lockstep without it.'],
+  })
+}

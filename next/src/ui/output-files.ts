@@ -1,0 +1,57 @@
+import { accessSync, closeSync, constants, openSync, writeFileSync } from 'node:fs'
+import { dirname } from 'node:path'
+import { fileError, requireReplaceable } from '../common/files.js'
+
+/** The file of `--events` or `--transcript`. */
+export interface LogFile {
+  /** It never throws, since a full disk must not stop a change. It warns once instead. */
+  append(text: string): void
+  close(): void
+}
+
+/** These are the process's own descriptors, such as a shell makes for `>(jq)`. */
+const OWN_DESCRIPTOR = /^\/dev\/(stdout|stderr|null|fd\/\d+)$/
+
+/**
+ * Opens a file to append to. A new one is for this account only.
+ * @throws {LockstepError} `FILE_UNUSABLE`
+ */
+export async function openLogFile(path: string, warn: (message: string) => void): Promise<LogFile> {
+  const fd = await openForAppending(path)
+  let hasFailed = false
+  return {
+    append(text) {
+      try {
+        if (!hasFailed) writeFileSync(fd, text)
+      } catch (error) {
+        hasFailed = true
+        warn(fileError(error, 'write', path).message)
+      }
+    },
+    close: () => closeSync(fd),
+  }
+}
+
+/**
+ * Checks, before the work, that the file of `--out` can be written after it.
+ * @throws {LockstepError} `FILE_UNUSABLE`
+ */
+export async function requireWritable(path: string): Promise<void> {
+  try {
+    await requireReplaceable(path)
+    accessSync(dirname(path), constants.W_OK)
+  } catch (error) {
+    throw fileError(error, 'write', path)
+  }
+}
+
+async function openForAppending(path: string): Promise<number> {
+  const { O_WRONLY, O_CREAT, O_APPEND, O_NOFOLLOW } = constants
+  try {
+    if (OWN_DESCRIPTOR.test(path)) return openSync(path, 'a')
+    await requireReplaceable(path)
+    return openSync(path, O_WRONLY | O_CREAT | O_APPEND | O_NOFOLLOW, 0o600)
+  } catch (error) {
+    throw fileError(error, 'write', path)
+  }
+}

@@ -1,0 +1,96 @@
+import { stripVTControlCharacters } from 'node:util'
+import stringWidth from 'fast-string-width'
+import { printable } from '../common/printable.js'
+
+/** What matters here of stdout or stderr. */
+interface Stream {
+  readonly isTTY?: boolean
+  readonly columns?: number
+}
+
+/** These are ANSI SGR parameters. A color only repeats what the words say. */
+const STYLES = { ok: 32, warning: 33, failed: 31, unknown: 35, heading: 1, detail: 2 } as const
+
+const PAINTED = new RegExp(
+  `(\u001b\\[(?:${Object.values(STYLES).join('|')})m[^\\p{C}]*\u001b\\[0m)`,
+  'u',
+)
+
+/** Text is wrapped only if it has at least this many columns. */
+export const READABLE = 24
+
+/** Returns text as it's written to a stream: escaped, wrapped, and with a final newline. */
+export function formatFor(stream: Stream, text: string): string {
+  const lines = text.split('\n').map(escapeLine)
+  const wrapped = lines.flatMap((line) => wrap(line, widthOf(stream))).join('\n')
+  return `${hasColor(stream) ? wrapped : stripVTControlCharacters(wrapped)}\n`
+}
+
+/** Colors part of a line. `formatFor` removes the color for a stream that has none. */
+export function paint(style: keyof typeof STYLES, text: string): string {
+  return isPainting() ? `\u001b[${STYLES[style]}m${printable(text)}\u001b[0m` : text
+}
+
+/** Returns the marks that begin a verdict. They're words if the locale isn't UTF-8. */
+export function marks(): Record<'ok' | 'failed' | 'warning' | 'unknown', string> {
+  return {
+    ok: paint('ok', isUtf8() ? '✔' : 'ok'),
+    failed: paint('failed', isUtf8() ? '✖' : 'FAILED'),
+    warning: paint('warning', '!'),
+    unknown: paint('unknown', '?'),
+  }
+}
+
+/** Escapes control characters, except the colors of `paint`. */
+export function escapeLine(line: string): string {
+  if (!isPainting()) return printable(line)
+  const parts = line.split(PAINTED)
+  return parts.map((part, index) => (index % 2 === 0 ? printable(part) : part)).join('')
+}
+
+/** The width is infinite for a file, a pipe, and a terminal that reports none, as under `docker exec -t`. */
+export function widthOf({ isTTY, columns = 0 }: Stream): number {
+  return isTTY && columns >= READABLE ? columns : Number.POSITIVE_INFINITY
+}
+
+/** Tells whether a stream is a terminal on which listr2 and inquirer can redraw their lines. */
+export function canRedraw(stream: Stream): boolean {
+  return Number.isFinite(widthOf(stream)) && isUtf8() && process.env['TERM'] !== 'dumb'
+}
+
+function isUtf8(): boolean {
+  const { LC_ALL, LC_CTYPE, LANG } = process.env
+  return /utf-?8/i.test(LC_ALL || LC_CTYPE || LANG || '')
+}
+
+function isPainting(): boolean {
+  return hasColor(process.stdout) || hasColor(process.stderr)
+}
+
+/** Follows no-color.org and force-color.org. */
+function hasColor(stream: Stream): boolean {
+  const { NO_COLOR, FORCE_COLOR, TERM } = process.env
+  if (NO_COLOR) return false
+  if (FORCE_COLOR) return !['0', 'false'].includes(FORCE_COLOR)
+  return stream.isTTY === true && TERM !== 'dumb'
+}
+
+/**
+ * Wraps a sentence below its first word, and a row below its last column. An indented command is
+ * left to the terminal, which copies it in one piece.
+ */
+function wrap(line: string, width: number): string[] {
+  if (stringWidth(line) <= width) return [line]
+  const [columns = ''] = /^.*\S {2,}/.exec(line) ?? []
+  if (columns === '' && /^ +[a-z].*[^.:]$/.test(line)) return [line]
+  const [indentAndMark = ''] = /^ *(\S*[*✔✖!?]\S* )?/.exec(line) ?? []
+  const start = columns !== '' && width - stringWidth(columns) >= READABLE ? columns : indentAndMark
+  const [first, ...words] = line.slice(start.length).split(' ')
+  const lines = [`${start}${first}`]
+  for (const word of words) {
+    const longer = `${lines.at(-1)} ${word}`
+    if (stringWidth(longer) <= width) lines[lines.length - 1] = longer
+    else lines.push(' '.repeat(stringWidth(start)) + word)
+  }
+  return lines
+}

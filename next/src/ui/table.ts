@@ -1,0 +1,49 @@
+import stringWidth from 'fast-string-width'
+import { escapeLine, paint, READABLE, widthOf } from './style.js'
+
+type Row = readonly string[]
+
+const GAP = '  '
+
+/** Renders a table for stdout. The columns that don't fit move to a second, indented line. */
+export function renderTable(
+  head: Row,
+  rows: readonly Row[],
+  width = widthOf(process.stdout),
+): string {
+  const cells = align([head.map((title) => paint('heading', title)), ...rows])
+  const fitting = countFitting(cells[0] ?? [], width)
+  return cells
+    .flatMap((row) => [row.slice(0, fitting), ['', ...row.slice(fitting)]])
+    .map((row) => row.join(GAP).trimEnd())
+    .filter((line) => line !== '')
+    .join('\n')
+}
+
+/** Returns indented lines whose columns are aligned. A row that is a string is only indented. */
+export function columns(rows: readonly (Row | string)[]): string[] {
+  const cells = align(rows.map((row) => (typeof row === 'string' ? [] : row)))
+  return rows.map((row, index) => {
+    return `  ${typeof row === 'string' ? row : cells[index]?.join(GAP)}`.trimEnd()
+  })
+}
+
+/** Escapes the cells, and pads them by the terminal's columns, so that colors don't count. */
+function align(rows: readonly Row[]): Row[] {
+  const cells = rows.map((row) => row.map(escapeLine))
+  const widths: number[] = []
+  for (const [column, cell] of cells.flatMap((row) => [...row.entries()])) {
+    widths[column] = Math.max(widths[column] ?? 0, stringWidth(cell))
+  }
+  return cells.map((row) =>
+    row.map((cell, column) => cell + ' '.repeat((widths[column] ?? 0) - stringWidth(cell))),
+  )
+}
+
+function countFitting(row: Row, width: number): number {
+  // The last column wraps when it's printed.
+  if (stringWidth(row.slice(0, -1).join(GAP) + GAP) + READABLE <= width) return row.length
+  let count = row.length
+  while (count > 1 && stringWidth(row.slice(0, count).join(GAP)) > width) count -= 1
+  return count
+}

@@ -1,0 +1,44 @@
+import { DefaultRenderer, Listr, ListrLogger, type ListrTask, ProcessOutput } from 'listr2'
+import type { Progress } from './progress.js'
+
+/** listr2 itself asks only whether stdout is a terminal. */
+class StderrRenderer extends DefaultRenderer {
+  static override nonTTY = true
+}
+
+/**
+ * Draws the running step with its clusters and countdowns, and the stages after it, on stderr.
+ * @returns a function that takes the list off the screen
+ */
+export function showTaskList(progress: Progress): () => Promise<void> {
+  let remove: () => void
+  const removed = new Promise<void>((resolve) => {
+    remove = resolve
+  })
+  const running: ListrTask = {
+    async task(_, task) {
+      function refresh(): void {
+        const [title = '', ...details] = progress.runningLines()
+        task.title = title
+        if (details.length > 0) task.output = details.join('\n')
+      }
+      refresh()
+      const timer = setInterval(refresh, 250)
+      await removed
+      clearInterval(timer)
+    },
+  }
+  // These must not get a tick when the list is removed.
+  const upcoming = progress.upcomingTitles().map((title) => ({ title, skip: true, task() {} }))
+  const processOutput = new ProcessOutput(process.stderr, process.stderr)
+  const ended = new Listr([running, ...upcoming], {
+    renderer: StderrRenderer,
+    rendererOptions: { logger: new ListrLogger({ processOutput }), clearOutput: true },
+    // Otherwise, listr2 exits at the first Ctrl-C, in the middle of a write.
+    registerSignalListeners: false,
+  }).run()
+  return async () => {
+    remove()
+    await ended
+  }
+}

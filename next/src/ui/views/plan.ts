@@ -1,0 +1,101 @@
+import { formatUsers } from '../../common/hsm-user.js'
+import {
+  counted,
+  cutShort,
+  firstLine,
+  formatDuration,
+  formatList,
+  formatMinute,
+} from '../../common/text.js'
+import type { FamilySettings } from '../../family/family.js'
+import type { PlanSummary, RegionSummary } from '../../rotation/change.js'
+import { paint } from '../style.js'
+import { columns } from '../table.js'
+
+type Settings = Pick<FamilySettings, 'hooks' | 'state'>
+
+const ACTIONS = {
+  rotate: { noun: 'Rotation', question: 'Change the password?' },
+  rollback: { noun: 'Rollback', question: 'Roll back?' },
+  repair: { noun: 'Repair', question: 'Set the password?' },
+  failover: { noun: 'Failover', question: 'Set the password?' },
+}
+
+const PASSWORDS = {
+  new: 'a new password',
+  current: 'the current password',
+  served: "each Region's own password",
+}
+
+/** Renders a plan on one screen. With `verbose`, it names every HSM. */
+export function renderPlan(plan: PlanSummary, settings: Settings, verbose = false): string {
+  const stages = plan.stages.flatMap(({ stage, region, clusterId, hsmIds, commands }) => [
+    [stage, region, clusterId, counted(hsmIds.length, 'HSM'), commands.join(', ')],
+    ...(verbose ? hsmIds.map((hsmId) => ['', '', paint('detail', hsmId)]) : []),
+  ])
+  const facts = plan.obstacle === null ? consequencesOf(plan, settings) : []
+  const accounts = new Set(plan.regions.flatMap(({ account }) => account ?? []))
+  const simulator = plan.simulated ? [paint('warning', 'SIMULATOR')] : []
+  return [
+    paint('heading', headlineOf(plan)),
+    ...(stages.length > 0 ? [...columns(stages), ''] : []),
+    ...columns([
+      ...plan.regions.flatMap(remarksOn),
+      ...facts,
+      ['Account', [...simulator, formatList([...accounts]) || 'not known'].join(' ')],
+      ['State', `${settings.state.kind}:${settings.state.value}`],
+      ...plan.notes.map((note) => [paint('warning', 'Note'), note]),
+      ...plan.takesOver.map((holder) => [
+        paint('warning', 'In use'),
+        `by ${holder}. If you take over, a hook of that run may still finish, and stop applications again.`,
+      ]),
+    ]),
+  ].join('\n')
+}
+
+/** Returns the question that follows a plan. */
+export function questionOf({ action, takesOver }: PlanSummary): string {
+  if (takesOver.length > 0) return "Take over, although the other run's hook may still finish?"
+  return ACTIONS[action].question
+}
+
+function headlineOf({ action, family, users, password, stages, obstacle }: PlanSummary): string {
+  const title = `${ACTIONS[action].noun} of ${family}`
+  if (obstacle !== null) return `${title} can't begin:`
+  const which =
+    typeof password === 'string'
+      ? PASSWORDS[password]
+      : `the password of ${formatMinute(password.createdAt)}`
+  const hsms = counted(stages.flatMap(({ hsmIds }) => hsmIds).length, 'HSM')
+  return `${title}: ${formatUsers(users)} ${users.length === 1 ? 'gets' : 'each get'} ${which} on ${hsms}`
+}
+
+function remarksOn({ region, state, obstacle }: RegionSummary): string[][] {
+  if (obstacle !== null) return [[paint('failed', region), firstLine(obstacle.message)]]
+  if (state === 'skipped') return [['Skipped', `${region} keeps its password and its secret`]]
+  if (state === 'cold') return [['Cold', `${region} has no HSMs. Repair it when you start it.`]]
+  return []
+}
+
+function consequencesOf(plan: PlanSummary, { hooks }: Settings): string[][] {
+  const rows = [['Downtime', describeDowntime(plan, hooks)]]
+  if (plan.users.length > 2) rows.unshift(['Users', plan.users.join(', ')])
+  if (plan.bakeTimeMs > 0)
+    rows.push(['Bake time', `${formatDuration(plan.bakeTimeMs)} after the canary`])
+  if (plan.pauseBefore !== null) rows.push(['Pause', `before the ${plan.pauseBefore}`])
+  const publishing = plan.regions.filter(({ publishes }) => publishes.length > 0)
+  const secrets = [...new Set(publishing.flatMap(({ publishes }) => publishes))]
+  if (secrets.length > 0) rows.push(['Publish', `${cutShort(secrets)} in ${namesOf(publishing)}`])
+  return rows
+}
+
+function describeDowntime({ regions }: PlanSummary, hooks: Settings['hooks']): string {
+  const stopping = namesOf(regions.filter(({ stops, state }) => stops && state === 'running'))
+  if (stopping === '') return "none, unless a cluster refuses the applications' password"
+  if (hooks['before-change'] === undefined) return `stop the applications in ${stopping} first`
+  return `before-change stops the applications in ${stopping}`
+}
+
+function namesOf(regions: readonly RegionSummary[]): string {
+  return formatList(regions.map(({ region }) => region))
+}

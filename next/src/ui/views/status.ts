@@ -1,0 +1,147 @@
+import type { LockstepError } from '../../common/errors.js'
+import { formatUsers } from '../../common/hsm-user.js'
+import { printable } from '../../common/printable.js'
+import { counted, formatDay, formatList, formatMinute } from '../../common/text.js'
+import type {
+  ClusterStatus,
+  DecisionStatus,
+  GenerationStatus,
+  RegionStatus,
+  Status,
+} from '../../rotation/status.js'
+import { renderHints } from '../errors.js'
+import { marks, paint } from '../style.js'
+import { columns, renderTable } from '../table.js'
+
+/** How good something is. It chooses the mark and the color. */
+export type Tone = keyof ReturnType<typeof marks>
+
+/** Words that both the screen and the page show. */
+export interface Verdict {
+  readonly tone: Tone
+  readonly text: string
+}
+
+/** This has the tone of each state of a Region. */
+export const TONES: Record<RegionStatus['state'], Tone> = {
+  current: 'ok',
+  empty: 'warning',
+  behind: 'warning',
+  skipped: 'warning',
+  changing: 'failed',
+  unknown: 'unknown',
+}
+
+const DECISIONS = { adopt: 'adopted', rotate: 'rotated', rollback: 'rolled back' }
+
+/** Renders a family's status with its next commands. With `verbose`, it has the history. */
+export function renderStatus(status: Status, { verbose = false } = {}): string {
+  const { tone, text } = verdictOn(status)
+  const rows = status.regions.flatMap((region) => rowsOf(region, status))
+  const history = verbose ? status.history.map(describeDecision) : []
+  return [
+    `${marks()[tone]} ${text}`,
+    renderTable(['REGION', 'STATE', 'CLUSTER', 'HSMS', 'VERIFIED'], rows),
+    ...remarksOn(status).map(printable),
+    ...(history.length > 0 ? ['', 'History:', ...columns(history)] : []),
+    ...(status.next.length > 0 ? ['', ...renderHints(status.next)] : []),
+  ].join('\n')
+}
+
+/** Renders why a change has paused. */
+export function renderPause({ message, hints }: LockstepError): string {
+  return [`${paint('warning', 'Paused:')} ${message}`, ...renderHints(hints)].join('\n')
+}
+
+/** Says in one line what matters most. */
+export function verdictOn({ family, state, regions, wanted }: Status): Verdict {
+  const tone = TONES[state]
+  const where = regionsIn(state, regions)
+  if (state === 'unknown') return { tone, text: `${family} can't be read in ${where}` }
+  if (state === 'changing') return { tone, text: `${family} has an unfinished change in ${where}` }
+  if (state === 'behind') return { tone, text: `${family} is behind in ${where}` }
+  if (wanted === null) return { tone, text: `${family} has no password in its state yet` }
+  const skipped = regionsIn('skipped', regions)
+  if (skipped !== '')
+    return { tone: 'warning', text: `${family} is current in ${where}, but ${skipped} was skipped` }
+  const hsms = regions
+    .flatMap(({ clusters }) => clusters)
+    .flatMap(({ hsms, verified }) => hsms.filter((hsm) => verified?.hsms.includes(hsm)))
+  const verified = `${formatUsers(wanted.users)} verified on ${counted(hsms.length, 'HSM')}`
+  return { tone, text: `${family} is current: ${verified}` }
+}
+
+/** Says which password a login has last shown a cluster to have. */
+export function verdictOnCluster(
+  { hsms, verified, refused }: ClusterStatus,
+  status: Status,
+): Verdict {
+  if (hsms.length === 0) return { tone: 'unknown', text: 'cold' }
+  if (refused.length > 0) return { tone: 'failed', text: `refused ${formatUsers(refused)}` }
+  if (verified === null) return { tone: 'unknown', text: 'password not known' }
+  const tone = verified.generation.id === status.wanted?.id ? 'ok' : 'warning'
+  return { tone, text: nameOf(verified.generation, status) }
+}
+
+/** Returns the sentences that a table of the clusters can't hold. */
+export function remarksOn(status: Status): string[] {
+  const { wanted, dueAt, regions } = status
+  const remarks: string[] = []
+  if (wanted !== null) {
+    const due = dueAt === null ? '' : `, and due on ${formatDay(dueAt)}`
+    remarks.push(`The ${nameOf(wanted, status)} is from ${formatMinute(wanted.createdAt)}${due}.`)
+  }
+  // Regions usually share a remark, so each is said once.
+  const each = regions.map((region) => remarksOnRegion(region, status))
+  for (const remark of new Set(each.flat())) {
+    const names = regions
+      .filter((_, index) => each[index]?.includes(remark))
+      .map(({ region }) => region)
+    remarks.push(
+      `${names.length === regions.length ? 'All Regions' : formatList(names)}: ${remark}`,
+    )
+  }
+  return remarks
+}
+
+/** Returns a decision's time, kind, caller and reason. */
+export function describeDecision({ at, kind, by, reason }: DecisionStatus): string[] {
+  return [at === null ? 'earlier' : formatMinute(at), DECISIONS[kind], by, reason ?? '']
+}
+
+function rowsOf({ region, state, clusters }: RegionStatus, status: Status): string[][] {
+  const start = [region, paint(TONES[state], state)]
+  if (clusters.length === 0) return [[...start, '-', '-', '-']]
+  return clusters.map((cluster) => {
+    if (cluster.hsms.length === 0) return [...start, cluster.clusterId, 'cold', '-']
+    const { tone, text } = verdictOnCluster(cluster, status)
+    return [...start, cluster.clusterId, String(cluster.hsms.length), paint(tone, text)]
+  })
+}
+
+function remarksOnRegion(
+  { error, serves, stopped, pausedBy, inUse }: RegionStatus,
+  status: Status,
+): string[] {
+  const remarks: string[] = []
+  if (error !== null) remarks.push(error.message.replaceAll('\n', ' '))
+  if (inUse !== null) remarks.push(`in use by ${inUse.holder} until ${formatMinute(inUse.until)}`)
+  else if (pausedBy !== null) remarks.push(`paused by ${pausedBy}`)
+  if (serves === 'other') remarks.push("applications get a password that the state doesn't have")
+  else if (serves !== null && serves.id !== status.wanted?.id) {
+    remarks.push(`applications get the ${nameOf(serves, status)}`)
+  }
+  if (stopped) remarks.push('applications may be stopped until the change has ended')
+  return remarks
+}
+
+function nameOf({ id, createdAt }: GenerationStatus, { wanted, history }: Status): string {
+  if (wanted === null || createdAt < wanted.createdAt) return 'old password'
+  if (id !== wanted.id) return 'rolled-back password'
+  const names = { rotate: 'new password', adopt: 'adopted password', rollback: 'restored password' }
+  return names[history.at(-1)?.kind ?? 'rotate']
+}
+
+function regionsIn(state: RegionStatus['state'], regions: readonly RegionStatus[]): string {
+  return formatList(regions.filter((region) => region.state === state).map(({ region }) => region))
+}
