@@ -14,7 +14,7 @@ export interface Place extends Identity {
   readonly region: RegionName
 }
 
-/** A run's way into AWS. No method calls another Region than the place's, not even to sign in. */
+/** A run's way into AWS. No method needs another Region than the place's, not even to sign in. */
 export interface Aws {
   cloudHsm(place: Place): Promise<CloudHSMV2Client>
   secretsManager(place: Place): Promise<SecretsManagerClient>

@@ -7,6 +7,7 @@ import type {
 } from '@aws-sdk/client-cloudhsm-v2'
 import type { Aws, Place } from '../aws/aws.js'
 import { awsError } from '../aws/errors.js'
+import { timeoutSignal } from '../aws/timeout.js'
 import { tryOrNull } from '../common/errors.js'
 import { type EniIp, isClusterId, isHsmId, type RegionName } from '../common/ids.js'
 import { sha256Of } from '../common/sha256.js'
@@ -33,17 +34,18 @@ export interface Backup {
 
 /**
  * Lists a Region's clusters, without those that AWS has deleted or is deleting.
- * @param abortSignal gives up on the Region
+ * @param limitMs gives up on the Region sooner than the SDK's retries would
  * @throws {LockstepError} one of the `AWS_` codes, or `INTERRUPTED`
  */
 export async function describeClusters(
   aws: Aws,
   place: Place,
-  abortSignal?: AbortSignal,
+  limitMs?: number,
 ): Promise<Cluster[]> {
   const { paginateDescribeClusters } = await import('@aws-sdk/client-cloudhsm-v2')
   try {
     const client = await aws.cloudHsm(place)
+    const abortSignal = limitMs === undefined ? undefined : timeoutSignal(limitMs)
     const clusters: Cluster[] = []
     for await (const page of paginateDescribeClusters({ client }, {}, { abortSignal })) {
       // If a missing list counted as empty, clusters would seem to be deleted.
@@ -58,17 +60,14 @@ export async function describeClusters(
 
 /**
  * Lists a Region's backups: the account's own, and those that other accounts share with it.
- * @param abortSignal gives up on the Region
+ * @param limitMs gives up on the Region sooner than the SDK's retries would
  * @throws {LockstepError} one of the `AWS_` codes, or `INTERRUPTED`
  */
-export async function describeBackups(
-  aws: Aws,
-  place: Place,
-  abortSignal?: AbortSignal,
-): Promise<Backup[]> {
+export async function describeBackups(aws: Aws, place: Place, limitMs?: number): Promise<Backup[]> {
   const { paginateDescribeBackups } = await import('@aws-sdk/client-cloudhsm-v2')
   try {
     const client = await aws.cloudHsm(place)
+    const abortSignal = limitMs === undefined ? undefined : timeoutSignal(limitMs)
     const backups = new Map<string, Backup>()
     for (const isShared of [false, true]) {
       const request = isShared ? { Shared: true } : {}

@@ -1,0 +1,63 @@
+import type { Pluggable } from '@smithy/types'
+import { isoTime } from '../common/clock.js'
+import type { Operator } from '../common/operator.js'
+import type { Place } from './aws.js'
+import { HttpHandler, REQUEST_MS } from './http-handler.js'
+import { findEndpoint, profileName, type Service } from './profiles.js'
+
+/** The SDK sends a request this often, unless `AWS_MAX_ATTEMPTS` or the profile says otherwise. */
+const ATTEMPTS = 3
+
+/** What all AWS clients of a run share, including those that sign in. */
+export class Connections {
+  readonly #handlers = new Map<string, Promise<HttpHandler>>()
+  readonly #waits = new Set<string>()
+
+  constructor(private readonly operator: Operator) {}
+
+  /** Returns the options of a client, except for its credentials. */
+  async optionsFor(service: Service, place: Place) {
+    const profile = profileName(place)
+    const endpoint = await findEndpoint(service, place)
+    const handler = this.#handlers.get(profile) ?? HttpHandler.open(place, this.operator.signal)
+    this.#handlers.set(profile, handler)
+    return {
+      profile,
+      region: place.region,
+      requestHandler: await handler,
+      ignoreConfiguredEndpointUrls: true,
+      // The SDK refuses FIPS and dual-stack beside a custom endpoint. The AWS CLI ignores them.
+      ...(endpoint && { endpoint, useFipsEndpoint: false, useDualstackEndpoint: false }),
+    }
+  }
+
+  /** Returns a client's plugin that tells the operator of a call whose first request got no answer. */
+  waitReporter<Input extends object, Output extends object>({
+    region,
+  }: Place): Pluggable<Input, Output> {
+    return {
+      applyToStack: (stack) =>
+        stack.add((next) => (args) => this.#reportWait(`AWS in ${region}`, next(args))),
+    }
+  }
+
+  async #reportWait<T>(what: string, call: Promise<T>): Promise<T> {
+    const until = isoTime(Date.now() + ATTEMPTS * REQUEST_MS)
+    let isReported = false
+    const timer = setTimeout(() => {
+      if (this.#waits.has(what)) return
+      this.#waits.add(what)
+      isReported = true
+      this.operator.report({ type: 'wait-started', what, until })
+    }, REQUEST_MS)
+    try {
+      return await call
+    } finally {
+      clearTimeout(timer)
+      if (isReported) {
+        this.#waits.delete(what)
+        this.operator.report({ type: 'wait-ended', what })
+      }
+    }
+  }
+}

@@ -1,0 +1,83 @@
+import { readFile } from 'node:fs/promises'
+import { homedir } from 'node:os'
+import { type ConnectionOptions, createSecureContext } from 'node:tls'
+import type { HttpRequest } from '@smithy/core/protocols'
+import { NodeHttpHandler } from '@smithy/node-http-handler'
+import type { HttpHandlerOptions } from '@smithy/types'
+import { LockstepError } from '../common/errors.js'
+import type { Identity } from './aws.js'
+import { readProfile } from './profiles.js'
+import { openTunnel, proxyFor } from './proxy.js'
+import { timeoutError } from './timeout.js'
+
+/** A request may take this long, until the end of its response. The SDK may then repeat it. */
+export const REQUEST_MS = 10_000
+
+/** A signal ends only requests that have taken this long, so that a pause can still write the state. */
+const INTERRUPTIBLE_AFTER_MS = 3_000
+
+/** Sends the requests of any AWS client with a time limit, and with the AWS CLI's proxy and CA bundle. */
+export class HttpHandler extends NodeHttpHandler {
+  /** @throws {LockstepError} `FILE_UNUSABLE` for the CA bundle */
+  static async open(identity: Identity, interrupt: AbortSignal): Promise<HttpHandler> {
+    return new HttpHandler(await readCaBundle(identity), interrupt)
+  }
+
+  private constructor(
+    private readonly tls: ConnectionOptions,
+    private readonly interrupt: AbortSignal,
+  ) {
+    super({ httpsAgent: tls })
+  }
+
+  override async handle(request: HttpRequest, options?: HttpHandlerOptions) {
+    const limit = limitRequest(this.interrupt)
+    const signals = [limit.signal, options?.abortSignal]
+    const abortSignal = AbortSignal.any(signals.filter((signal) => signal instanceof AbortSignal))
+    try {
+      const { response } = await this.#send(request, abortSignal)
+      // The SDK's own limit ends with the headers, and it would wait forever for the rest.
+      response.body = Buffer.concat(await response.body.toArray())
+      return { response }
+    } catch (error) {
+      throw abortSignal.aborted ? abortSignal.reason : error
+    } finally {
+      limit.clear()
+    }
+  }
+
+  async #send(request: HttpRequest, abortSignal: AbortSignal) {
+    const proxy = request.protocol === 'https:' ? proxyFor(request.hostname, request.port) : null
+    if (proxy === null) return super.handle(request, { abortSignal })
+    const httpsAgent = await openTunnel(proxy, this.tls, abortSignal)
+    return new NodeHttpHandler({ httpsAgent }).handle(request, { abortSignal })
+  }
+}
+
+/** Returns a signal whose reason is the error of a request that has taken too long. */
+function limitRequest(interrupt: AbortSignal): { signal: AbortSignal; clear(): void } {
+  const controller = new AbortController()
+  const tickMs = 250
+  let waitedMs = 0
+  // Ticks are counted, so that a process that was frozen doesn't take AWS for silent.
+  const timer = setInterval(() => {
+    waitedMs += tickMs
+    if (interrupt.aborted && waitedMs >= INTERRUPTIBLE_AFTER_MS) {
+      controller.abort(new LockstepError('INTERRUPTED', 'interrupted while waiting for AWS'))
+    } else if (waitedMs >= REQUEST_MS) {
+      controller.abort(timeoutError(REQUEST_MS))
+    }
+  }, tickMs)
+  return { signal: controller.signal, clear: () => clearInterval(timer) }
+}
+
+/** As in the AWS CLI, a bundle has the only certificate authorities to trust. */
+async function readCaBundle(identity: Identity): Promise<ConnectionOptions> {
+  const path = process.env['AWS_CA_BUNDLE'] || (await readProfile(identity))['ca_bundle']
+  if (!path) return {}
+  const ca = await readFile(path.replace(/^~(?=\/)/, homedir()), 'utf8').catch(() => '')
+  if (ca.includes('CERTIFICATE-----')) return { secureContext: createSecureContext({ ca }) }
+  throw new LockstepError('FILE_UNUSABLE', `can't read certificates from the CA bundle ${path}`, {
+    hints: ["Correct AWS_CA_BUNDLE or the profile's ca_bundle."],
+  })
+}

@@ -1,0 +1,121 @@
+import { once } from 'node:events'
+import { get } from 'node:http'
+import { LockstepError } from '../common/errors.js'
+import { isRegionName, type RegionName } from '../common/ids.js'
+import type { Operator } from '../common/operator.js'
+import type { Aws, Place } from './aws.js'
+import type { Connections } from './connections.js'
+import { awsError } from './errors.js'
+import { findEndpoint, type Service } from './profiles.js'
+import { regionsInPartition } from './regions.js'
+import type { SignIn } from './sign-in.js'
+import { timeoutSignal } from './timeout.js'
+
+/** A network may have a route to CloudHSM and none to these services, and every run would wait. */
+const LIST_REGIONS_MS = 2_000
+const CALLER_MS = 5_000
+
+const SIMULATOR_HEADER = 'x-lockstep-simulator'
+
+/** Opens a run's way into AWS. It does no I/O, and each part of the SDK is loaded at its first use. */
+export function openAws(operator: Operator): Aws {
+  // The SDK would announce on stderr that later versions of it need a later Node.js.
+  process.env['AWS_SDK_JS_NODE_VERSION_SUPPORT_WARNING_DISABLED'] = 'true'
+  return new SdkAws(operator)
+}
+
+class SdkAws implements Aws {
+  #shared: Promise<{ connections: Connections; signIn: SignIn }> | undefined
+
+  constructor(private readonly operator: Operator) {}
+
+  async cloudHsm(place: Place) {
+    const { CloudHSMV2Client } = await import('@aws-sdk/client-cloudhsm-v2')
+    const client = new CloudHSMV2Client(await this.#signedOptions('cloudhsm_v2', place))
+    client.middlewareStack.use((await this.#load()).connections.waitReporter(place))
+    return client
+  }
+
+  async secretsManager(place: Place) {
+    const { SecretsManagerClient } = await import('@aws-sdk/client-secrets-manager')
+    const client = new SecretsManagerClient(await this.#signedOptions('secrets_manager', place))
+    client.middlewareStack.use((await this.#load()).connections.waitReporter(place))
+    return client
+  }
+
+  async callerArn(place: Place): Promise<string> {
+    const { GetCallerIdentityCommand, STSClient } = await import('@aws-sdk/client-sts')
+    const client = new STSClient(await this.#signedOptions('sts', place))
+    try {
+      const abortSignal = timeoutSignal(CALLER_MS)
+      const { Arn = 'unknown' } = await client.send(new GetCallerIdentityCommand(), { abortSignal })
+      return Arn
+    } catch (error) {
+      throw awsError(error, 'GetCallerIdentity', place)
+    }
+  }
+
+  async enabledRegions(place: Place): Promise<readonly RegionName[]> {
+    const { AccountClient, paginateListRegions } = await import('@aws-sdk/client-account')
+    const client = new AccountClient({
+      ...(await this.#signedOptions('account', place)),
+      maxAttempts: 1,
+    })
+    const pages = paginateListRegions(
+      { client, pageSize: 50 },
+      { RegionOptStatusContains: ['ENABLED', 'ENABLED_BY_DEFAULT'] },
+      { abortSignal: timeoutSignal(LIST_REGIONS_MS) },
+    )
+    try {
+      const names = new Set<string>([place.region])
+      for await (const { Regions = [] } of pages) {
+        for (const { RegionName = '' } of Regions) names.add(RegionName)
+      }
+      return [...names].filter(isRegionName)
+    } catch {
+      // The permission is optional, and the service has one Region, which may be lost.
+      return regionsInPartition(place.region)
+    }
+  }
+
+  async isSimulated(place: Place): Promise<boolean> {
+    const endpoint = await findEndpoint('cloudhsm_v2', place)
+    // AWS's endpoints, also those in a VPC, use HTTPS. The simulator has only plain HTTP.
+    if (!endpoint?.startsWith('http:')) return false
+    try {
+      // The request names no Region, so the simulator answers whichever of its Regions are lost.
+      const [response] = await once(get(endpoint, { signal: timeoutSignal(CALLER_MS) }), 'response')
+      response.resume()
+      return SIMULATOR_HEADER in response.headers
+    } catch (cause) {
+      throw new LockstepError(
+        'AWS_UNREACHABLE',
+        `the endpoint ${new URL(endpoint).origin} doesn't answer`,
+        {
+          hints: ['Start lockstep-sim, or unset AWS_ENDPOINT_URL.'],
+          cause,
+        },
+      )
+    }
+  }
+
+  async #signedOptions(service: Service, place: Place) {
+    const { connections, signIn } = await this.#load()
+    // This comes first, so that a prompt doesn't use up the time of a call.
+    await signIn.credentialsFor(place)
+    const options = await connections.optionsFor(service, place)
+    return { ...options, credentials: () => signIn.credentialsFor(place) }
+  }
+
+  #load() {
+    this.#shared ??= loadShared(this.operator)
+    return this.#shared
+  }
+}
+
+async function loadShared(operator: Operator) {
+  const { Connections } = await import('./connections.js')
+  const { SignIn } = await import('./sign-in.js')
+  const connections = new Connections(operator)
+  return { connections, signIn: new SignIn(operator, connections) }
+}

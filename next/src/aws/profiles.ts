@@ -1,0 +1,52 @@
+import { LockstepError } from '../common/errors.js'
+import type { Identity } from './aws.js'
+
+/** One section of the AWS config and credentials files. */
+type Section = Readonly<Record<string, string | undefined>>
+
+/** A service, as a `services` section of the AWS config file names it. */
+export type Service = 'cloudhsm_v2' | 'secrets_manager' | 'sts' | 'account'
+
+/** Reads the sections of both files by name. The SDK caches the files. */
+export async function readProfiles(): Promise<Readonly<Record<string, Section>>> {
+  const { parseKnownFiles } = await import('@smithy/core/config')
+  return parseKnownFiles({})
+}
+
+/** Returns the name of the profile that the AWS CLI would use. */
+export function profileName({ profile }: Identity): string {
+  return profile ?? (process.env['AWS_DEFAULT_PROFILE'] || process.env['AWS_PROFILE'] || 'default')
+}
+
+/** Reads a profile's settings, which apply even if the keys come from the environment. */
+export async function readProfile(identity: Identity): Promise<Section> {
+  return (await readProfiles())[profileName(identity)] ?? {}
+}
+
+/**
+ * Finds the custom endpoint of a service, in the AWS CLI's order. The SDK would ignore a named
+ * profile here. Source: AWS SDKs and Tools Reference Guide, "Service-specific endpoints".
+ * @throws {LockstepError} `USAGE`
+ */
+export async function findEndpoint(
+  service: Service,
+  identity: Identity,
+): Promise<string | undefined> {
+  const { env } = process
+  const profile = await readProfile(identity)
+  const ignore =
+    env['AWS_IGNORE_CONFIGURED_ENDPOINT_URLS'] || profile['ignore_configured_endpoint_urls']
+  if (ignore?.toLowerCase() === 'true') return undefined
+
+  const services = (await readProfiles())[`services.${profile['services']}`]
+  const endpoint =
+    env[`AWS_ENDPOINT_URL_${service.toUpperCase()}`] ||
+    env['AWS_ENDPOINT_URL'] ||
+    services?.[`${service}.endpoint_url`] ||
+    profile['endpoint_url']
+  if (!endpoint) return undefined
+  if (/^https?:\/\//.test(endpoint) && URL.canParse(endpoint)) return endpoint
+  throw new LockstepError('USAGE', "the AWS endpoint isn't an http or https URL", {
+    hints: ["Check the AWS_ENDPOINT_URL variables, and the profile's endpoint_url."],
+  })
+}

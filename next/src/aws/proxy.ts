@@ -1,0 +1,61 @@
+import type { Agent, ClientRequest } from 'node:http'
+import type { ConnectionOptions } from 'node:tls'
+import { LockstepError } from '../common/errors.js'
+
+/**
+ * Chooses the proxy for an HTTPS request as the AWS CLI does: `HTTPS_PROXY`, unless `NO_PROXY`
+ * matches the host. A lower-case variable overrides the upper-case one, even if it's empty.
+ * @throws {LockstepError} `USAGE`, without the variable's value, which may contain a password
+ */
+export function proxyFor(hostname: string, port = 443): URL | null {
+  const { https_proxy, HTTPS_PROXY, no_proxy, NO_PROXY } = process.env
+  const proxy = (https_proxy ?? HTTPS_PROXY)?.trim()
+  const exempt = (no_proxy ?? NO_PROXY ?? '').toLowerCase().split(/[\s,]+/)
+  if (!proxy || exempt.some((entry) => matchesHost(entry, hostname, port))) return null
+
+  const url = proxy.includes('://') ? proxy : `http://${proxy}`
+  if (/^https?:/i.test(url) && URL.canParse(url)) return new URL(url)
+  throw new LockstepError('USAGE', "HTTPS_PROXY isn't the URL of an HTTP proxy", {
+    hints: ['Use http://HOST:PORT, or http://USER:PASSWORD@HOST:PORT with a URL-encoded password.'],
+  })
+}
+
+/**
+ * Returns an agent that tunnels one request through a proxy.
+ * @param tls applies to both the proxy and AWS
+ * @param signal closes the connection, also if the proxy never answers
+ */
+export async function openTunnel(
+  proxy: URL,
+  tls: ConnectionOptions,
+  signal: AbortSignal,
+): Promise<Agent> {
+  const { HttpsProxyAgent } = await import('https-proxy-agent')
+  type Options = Parameters<InstanceType<typeof HttpsProxyAgent>['connect']>[1]
+
+  /** The base class would pass on the proxy's refusal as a response from AWS. */
+  class Tunnel extends HttpsProxyAgent<string> {
+    override async connect(request: ClientRequest, options: Options) {
+      let status = 200
+      request.once('proxyConnect', (response: { statusCode: number }) => {
+        status = response.statusCode
+      })
+      const socket = await super.connect(request, { ...tls, ...options })
+      if (status === 200) return socket
+      socket.destroy()
+      const message = `The proxy ${proxy.host} refused ${options.host} (HTTP ${status}).`
+      throw Object.assign(new Error(message), { code: 'ECONNABORTED' })
+    }
+  }
+  return new Tunnel(proxy, {
+    ...(tls.secureContext && { secureContext: tls.secureContext }),
+    signal,
+  })
+}
+
+/** An entry is `*`, or a domain or address with an optional `:PORT`. */
+function matchesHost(entry: string, hostname: string, port: number): boolean {
+  if (entry === '*') return true
+  const suffix = `.${entry.replace(/^\*?\./, '')}`
+  return `.${hostname}`.endsWith(suffix) || `.${hostname}:${port}`.endsWith(suffix)
+}

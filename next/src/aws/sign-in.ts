@@ -1,0 +1,141 @@
+import type { AssumeRoleRequest } from '@aws-sdk/client-sts'
+import {
+  fromEnv,
+  fromIni,
+  fromNodeProviderChain,
+  fromTemporaryCredentials,
+} from '@aws-sdk/credential-providers'
+import type { AwsCredentialIdentity as Credentials } from '@smithy/types'
+import pLimit from 'p-limit'
+import { hasCode, LockstepError } from '../common/errors.js'
+import type { Operator } from '../common/operator.js'
+import { nearest } from '../common/text.js'
+import type { Place } from './aws.js'
+import type { Connections } from './connections.js'
+import { awsError, isOutage, signInHints, wordsOf } from './errors.js'
+import { profileName, readProfiles } from './profiles.js'
+
+const RENEW_BEFORE_MS = 60_000
+
+const CREDENTIAL_SETTINGS =
+  /^(aws_access_key_id|role_arn|credential_process|sso_\w+|login_session)$/
+
+/** One attempt to sign in. If it needs STS, it calls that of its Region. */
+interface Session {
+  readonly region: string
+  readonly credentials: Promise<Credentials>
+}
+
+/**
+ * Signs in to AWS as the AWS CLI does. All Regions share an identity's credentials, so that an MFA
+ * code is entered once. The first Region that needs them fetches them; if it's silent, the next does.
+ */
+export class SignIn {
+  readonly #sessions = new Map<string, Session>()
+  /** Two profiles may need a code at the same time, and a terminal shows one prompt at a time. */
+  readonly #inTurn = pLimit(1)
+
+  constructor(
+    private readonly operator: Operator,
+    private readonly connections: Connections,
+  ) {}
+
+  /** @throws {LockstepError} `AWS_SIGN_IN_FAILED`, `AWS_UNREACHABLE`, and those of the prompt */
+  async credentialsFor(place: Place): Promise<Credentials> {
+    const key = JSON.stringify([place.profile, place.roleArn])
+    const earlier = this.#sessions.get(key)
+    const session = earlier ?? { region: place.region, credentials: this.#signIn(place) }
+    this.#sessions.set(key, session)
+    try {
+      const credentials = await session.credentials
+      if (earlier === undefined || !expiresSoon(credentials)) return credentials
+      this.#forget(key, session)
+    } catch (error) {
+      this.#forget(key, session)
+      if (session.region === place.region || !hasCode(error, 'AWS_UNREACHABLE')) throw error
+    }
+    return this.credentialsFor(place)
+  }
+
+  #forget(key: string, session: Session): void {
+    if (this.#sessions.get(key) === session) this.#sessions.delete(key)
+  }
+
+  async #signIn(place: Place): Promise<Credentials> {
+    const { roleArn, ...base } = place
+    try {
+      if (roleArn === undefined) return await this.#fromProfile(place)
+      return await fromTemporaryCredentials({
+        masterCredentials: await this.credentialsFor(base),
+        params: { RoleArn: roleArn, RoleSessionName: 'lockstep' },
+        clientConfig: await this.connections.optionsFor('sts', place),
+        clientPlugins: [this.connections.waitReporter(place)],
+      })()
+    } catch (error) {
+      throw signInError(error, place)
+    }
+  }
+
+  async #fromProfile(place: Place): Promise<Credentials> {
+    const profile = profileName(place)
+    const profiles = await readProfiles()
+    if (profile !== 'default' && profiles[profile] === undefined) {
+      const guesses = nearest(profile, Object.keys(profiles)).map((name) => `Did you mean ${name}?`)
+      throw new LockstepError('AWS_SIGN_IN_FAILED', `the AWS profile "${profile}" doesn't exist`, {
+        hints: [...guesses, 'To see your profiles:', 'aws configure list-profiles'],
+      })
+    }
+    // As in the AWS CLI, keys in the environment override AWS_PROFILE, but not a named profile.
+    if (place.profile === undefined && process.env['AWS_ACCESS_KEY_ID']) return fromEnv()()
+
+    const sts = await this.connections.optionsFor('sts', place)
+    const init = {
+      profile,
+      // SSO gets these options too, and has a Region of its own.
+      clientConfig: { requestHandler: sts.requestHandler },
+      mfaCodeProvider: (device: string) => this.#askMfaCode(device),
+      ...(await this.#roleAssumers(place)),
+    }
+    // If a profile's own credentials fail, the SDK's chain would move on to another identity.
+    const hasOwn = Object.keys(profiles[profile] ?? {}).some((key) => CREDENTIAL_SETTINGS.test(key))
+    return hasOwn ? fromIni(init)() : fromNodeProviderChain(init)()
+  }
+
+  /** The SDK would call STS in the profile's Region, which may be the one that is lost. */
+  async #roleAssumers(place: Place) {
+    const sts = await import('@aws-sdk/client-sts')
+    const options = await this.connections.optionsFor('sts', place)
+    const plugins = [this.connections.waitReporter(place)]
+    return {
+      // An assumer keeps its first credentials, so each role of a chain needs a new one.
+      roleAssumer: (source: Credentials, role: AssumeRoleRequest) =>
+        sts.getDefaultRoleAssumer(options, plugins)(source, role),
+      roleAssumerWithWebIdentity: sts.getDefaultRoleAssumerWithWebIdentity(options, plugins),
+    }
+  }
+
+  async #askMfaCode(device: string): Promise<string> {
+    const answer = await this.#inTurn(() => this.operator.askSecret(`MFA code of ${device}`))
+    const code = answer.reveal().trim()
+    // AWS repeats a malformed code in its error, and it may be a password typed at the wrong prompt.
+    if (/^\d{6}$/.test(code)) return code
+    throw new LockstepError('AWS_SIGN_IN_FAILED', `the MFA code of ${device} must have six digits`)
+  }
+}
+
+function expiresSoon({ expiration }: Credentials): boolean {
+  return expiration !== undefined && expiration.getTime() - Date.now() < RENEW_BEFORE_MS
+}
+
+function signInError(error: unknown, place: Place): LockstepError {
+  if (error instanceof LockstepError || isOutage(error))
+    return awsError(error, 'the sign-in', place)
+  const headline = place.roleArn
+    ? `can't assume ${place.roleArn}`
+    : `can't sign in to AWS with the profile "${profileName(place)}"`
+  // The SDK repeats the command and its output, which may contain keys. So the error has no cause.
+  const words = wordsOf(error).replace(/Command failed: .*/, 'Its credential_process failed.')
+  return new LockstepError('AWS_SIGN_IN_FAILED', `${headline}\n${words}`, {
+    hints: signInHints(place),
+  })
+}

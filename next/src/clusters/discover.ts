@@ -1,0 +1,231 @@
+import type { Aws, Identity, Place } from '../aws/aws.js'
+import { mayBeDisabled } from '../aws/errors.js'
+import { CLOUDHSM_REGIONS, defaultPlace, regionsInPartition } from '../aws/regions.js'
+import { LockstepError, orError } from '../common/errors.js'
+import { groupBy } from '../common/group-by.js'
+import type { ClusterId, RegionName } from '../common/ids.js'
+import { cutShort, nearest } from '../common/text.js'
+import { type Cluster, type ClusterRef, showCluster, showClusterRef } from './cluster.js'
+import { type Backup, describeBackups, describeClusters } from './describe.js'
+import { type CloneGroup, findOrigin, groupClones } from './lineage.js'
+
+/** Where to look for clusters. */
+export interface Search {
+  /** Each identity signs in at the first of its places here. Their Regions are always searched. */
+  readonly from: readonly Place[]
+  /** These are searched in place of all enabled Regions. */
+  readonly regions?: readonly RegionName[] | undefined
+  /** These Regions are lost or skipped, and aren't searched. */
+  readonly without?: readonly string[] | undefined
+}
+
+/** A Region whose clusters or backups aren't known. */
+export interface RegionFailure {
+  readonly region: RegionName
+  readonly error: LockstepError
+}
+
+/** A cluster that was cloned from one which the search couldn't have listed. */
+export interface UnseenOrigin {
+  readonly clusterId: ClusterId
+  readonly region: RegionName
+  /** The cluster that it was cloned from is null if AWS doesn't list the backup. */
+  readonly originId: string | null
+  /** This is a whole sentence. */
+  readonly message: string
+}
+
+/** What AWS listed. It doesn't depend on the order in which the Regions answered. */
+export interface Discovery {
+  /** They are sorted by Region, then ID. */
+  readonly clusters: readonly Cluster[]
+  /** Each cluster is in one group. The largest comes first. */
+  readonly groups: readonly CloneGroup[]
+  readonly unseenOrigins: readonly UnseenOrigin[]
+  /** These Regions listed their clusters. */
+  readonly searched: readonly RegionName[]
+  /** A Region that isn't enabled or has no CloudHSM is a failure only if it was named. */
+  readonly failures: readonly RegionFailure[]
+}
+
+/** What one Region returned to one identity. */
+interface Answer {
+  readonly region: RegionName
+  readonly clusters?: readonly Cluster[]
+  readonly backups?: readonly Backup[]
+  readonly error?: LockstepError
+}
+
+/** A host in a private subnet reaches only a few Regions, so a search doesn't wait long. */
+const SEARCH_MS = 8_000
+
+/**
+ * Asks all Regions at once, and groups their clusters into clones. Regions that fail are in the result.
+ * @throws {LockstepError} `INTERRUPTED`
+ */
+export async function discoverClusters(aws: Aws, search: Search): Promise<Discovery> {
+  const from = search.from.filter(({ region }) => !search.without?.includes(region))
+  const identities = groupBy(from, ({ profile, roleArn }) => `${profile} ${roleArn}`)
+  const searches = [...identities.values()].map((places) => searchAs(aws, places, search))
+  const answers = (await Promise.all(searches)).flat()
+  const failures = answers.flatMap(({ region, error }) => (error ? [{ region, error }] : []))
+  for (const { error } of failures) if (error.code === 'INTERRUPTED') throw error
+
+  // Two profiles of one account list the same clusters. The one that was named first counts.
+  const listings = groupBy(
+    answers.flatMap(({ clusters = [] }) => clusters),
+    showCluster,
+  )
+  const clusters = [...listings.values()]
+    .map(([first]) => first)
+    .sort((a, b) => (showCluster(a) < showCluster(b) ? -1 : 1))
+  const backups = answers.flatMap(({ backups = [] }) => backups)
+  const groups = groupClones(clusters, backups)
+  const answered = answers.filter((answer) => answer.clusters !== undefined)
+  const searched = [...new Set(answered.map(({ region }) => region))].sort()
+  const covered = [...searched, ...(search.without ?? [])]
+  const unseenOrigins = groups.flatMap((group) => findUnseenOrigins(group, backups, covered))
+  return { clusters, groups, unseenOrigins, searched, failures }
+}
+
+/**
+ * Searches as the flags `--profile`, `--region` and `--cluster` say.
+ * @throws {LockstepError} the first Region's error if none answered
+ */
+export async function searchProfiles(
+  aws: Aws,
+  options: Omit<Search, 'from'> & {
+    readonly profiles?: readonly (string | undefined)[] | undefined
+    readonly refs?: readonly ClusterRef[] | undefined
+  },
+): Promise<Discovery> {
+  const { profiles = [undefined], refs = [], regions, without } = options
+  const from: Place[] = []
+  for (const profile of profiles) {
+    for (const ref of refs.length > 0 ? refs : [undefined]) {
+      const place = await defaultPlace({ profile: ref?.profile ?? profile })
+      const choices = [ref?.region, ...(regions ?? regionsInPartition(place.region))]
+      const region = choices.find((choice) => choice !== undefined && !without?.includes(choice))
+      from.push({ ...place, region: region ?? place.region })
+    }
+  }
+  const discovery = await discoverClusters(aws, { from, regions, without })
+  const [failure] = discovery.failures
+  if (failure !== undefined && discovery.searched.length === 0) throw failure.error
+  return discovery
+}
+
+/**
+ * Finds the named clusters, in their order and each once. It searches all Regions only if a name has none.
+ * @throws {LockstepError} `CLUSTER_NOT_FOUND`, or one of the `AWS_` codes
+ */
+export async function findClusters(
+  aws: Aws,
+  refs: readonly ClusterRef[],
+  { profile }: Identity,
+): Promise<Cluster[]> {
+  const regions = refs.every(({ region }) => region !== undefined) ? [] : undefined
+  const discovery = await searchProfiles(aws, { profiles: [profile], refs, regions })
+  return [...new Set(refs.map((ref) => requireCluster(discovery, ref)))]
+}
+
+/** @throws {LockstepError} `CLUSTER_NOT_FOUND`, or the error of the cluster's Region */
+export function requireCluster(
+  { clusters, failures, searched }: Discovery,
+  ref: ClusterRef,
+): Cluster {
+  const found = clusters.find(
+    ({ clusterId, region }) => clusterId === ref.clusterId && region === (ref.region ?? region),
+  )
+  if (found !== undefined) return found
+  const failure = failures.find(
+    ({ region }) => region === (ref.region ?? region) && !searched.includes(region),
+  )
+  if (failure !== undefined) throw failure.error
+
+  const [similarId] = nearest(
+    ref.clusterId,
+    clusters.map(({ clusterId }) => clusterId),
+  )
+  const guesses = clusters
+    .filter(({ clusterId }) => clusterId === similarId)
+    .map((cluster) => `Did you mean ${showCluster(cluster)}?`)
+  throw new LockstepError(
+    'CLUSTER_NOT_FOUND',
+    `AWS doesn't list ${showClusterRef(ref)} for these credentials`,
+    {
+      hints: [...guesses, 'To see your clusters:', 'lockstep clusters list'],
+    },
+  )
+}
+
+/** Returns one message for each cause, since one policy or route often affects many Regions. */
+export function formatFailures(failures: readonly RegionFailure[]): string[] {
+  const causes = groupBy(failures, ({ region, error }) => error.message.replaceAll(region, ''))
+  return [...causes.values()].map(([{ error }, ...others]) => {
+    if (others.length === 0) return error.message
+    return `${error.message}\nThe same happened in ${cutShort(others.map(({ region }) => region))}.`
+  })
+}
+
+async function searchAs(
+  aws: Aws,
+  places: readonly [Place, ...Place[]],
+  search: Search,
+): Promise<Answer[]> {
+  const [home] = places
+  const named = [...places.map(({ region }) => region), ...(search.regions ?? [])]
+  const enabled = search.regions ?? (await orError(aws.enabledRegions(home)))
+  if (enabled instanceof LockstepError) return [{ region: home.region, error: enabled }]
+
+  const regions = [...new Set([...named, ...enabled])].filter(
+    (region) => !search.without?.includes(region),
+  )
+  const answers = await Promise.all(regions.map((region) => askRegion(aws, { ...home, region })))
+  return answers.filter((answer) => named.includes(answer.region) || !isUnavailable(answer))
+}
+
+async function askRegion(aws: Aws, place: Place): Promise<Answer> {
+  const { region } = place
+  const clusters = await orError(describeClusters(aws, place, SEARCH_MS))
+  if (clusters instanceof LockstepError) return { region, error: clusters }
+  if (clusters.every(({ sourceBackupId }) => sourceBackupId === null)) return { region, clusters }
+  // The clusters count even if their backups can't be listed.
+  const backups = await orError(describeBackups(aws, place, SEARCH_MS))
+  if (backups instanceof LockstepError) return { region, clusters, error: backups }
+  return { region, clusters, backups }
+}
+
+/** Tells whether an error only shows that the Region isn't enabled, or has no CloudHSM. */
+function isUnavailable({ region, clusters, error }: Answer): boolean {
+  if (error === undefined || clusters !== undefined) return false
+  return (
+    mayBeDisabled(error) || (error.code === 'AWS_UNREACHABLE' && !CLOUDHSM_REGIONS.includes(region))
+  )
+}
+
+/** An origin whose own account and Region answered without it was deleted, and isn't reported. */
+function findUnseenOrigins(
+  { clusters }: CloneGroup,
+  backups: readonly Backup[],
+  covered: readonly string[],
+): UnseenOrigin[] {
+  return clusters.flatMap((cluster): UnseenOrigin[] => {
+    const { clusterId, region } = cluster
+    const backup = findOrigin(cluster, backups)
+    if (!backup?.clusterId) {
+      // Backups expire, which hides nothing as long as the first of the clones is listed.
+      if (clusters.some(({ sourceBackupId }) => sourceBackupId === null)) return []
+      const message = `${showCluster(cluster)} was created from a backup that AWS didn't list, so its origin isn't known.`
+      return [{ clusterId, region, originId: null, message }]
+    }
+    const originId = backup.clusterId
+    const originRegion = backup.sourceRegion ?? backup.region
+    if (clusters.some((clone) => clone.clusterId === originId)) return []
+    if (!backup.isShared && covered.includes(originRegion)) return []
+    const owner = backup.account === null ? 'another account' : `account ${backup.account}`
+    const where = backup.isShared ? owner : "a Region that wasn't searched"
+    const message = `${showCluster(cluster)} is a clone of ${originRegion}/${originId}, in ${where}.`
+    return [{ clusterId, region, originId, message }]
+  })
+}

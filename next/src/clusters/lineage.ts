@@ -1,0 +1,76 @@
+import { findDifference, pairsOf, shortFingerprint } from './clones.js'
+import { type Cluster, originalFirst } from './cluster.js'
+import type { Backup } from './describe.js'
+
+/** Clusters that are clones of each other, or one cluster without clones. */
+export interface CloneGroup {
+  /** The one that wasn't created from a backup comes first. */
+  readonly clusters: readonly Cluster[]
+  /** These say why they are clones, for example `same cluster certificate (SHA-256 0123456789ab)`. */
+  readonly evidence: readonly string[]
+}
+
+/**
+ * Groups clusters by their certificates, and then by their backups. It never joins clusters whose
+ * certificates or modes differ. Equal cluster certificates mean a shared backup history.
+ * Sources: AWS CloudHSM User Guide on cloned clusters; KMS API, `CloudHsmClusterNotRelatedException`.
+ */
+export function groupClones(
+  clusters: readonly Cluster[],
+  backups: readonly Backup[],
+): CloneGroup[] {
+  let groups = clusters.map((cluster): CloneGroup => ({ clusters: [cluster], evidence: [] }))
+  for (const findLink of [linkByCertificate, linkByBackup]) {
+    for (const [first, second] of pairsOf(clusters)) {
+      const link = findLink(first, second, backups)
+      if (link === null) continue
+      const linked = groups.filter(
+        (group) => group.clusters.includes(first) || group.clusters.includes(second),
+      )
+      const members = clusters.filter((cluster) =>
+        linked.some((group) => group.clusters.includes(cluster)),
+      )
+      if (pairsOf(members).some((pair) => findDifference(...pair) !== null)) continue
+      const evidence = new Set([...linked.flatMap((group) => group.evidence), link])
+      groups = groups.filter((group) => !linked.includes(group))
+      groups.push({ clusters: members.sort(originalFirst), evidence: [...evidence] })
+    }
+  }
+  return groups.sort((a, b) => b.clusters.length - a.clusters.length)
+}
+
+/** Returns the earliest listed backup in the chain of copies that a cluster was created from. */
+export function findOrigin(cluster: Cluster, backups: readonly Backup[]): Backup | undefined {
+  function find(region: string | null, backupId: string | null): Backup | undefined {
+    return backups.find((backup) => backup.region === region && backup.backupId === backupId)
+  }
+
+  const chain: Backup[] = []
+  let backup = find(cluster.region, cluster.sourceBackupId)
+  while (backup !== undefined && !chain.includes(backup)) {
+    chain.push(backup)
+    backup = find(backup.sourceRegion, backup.sourceBackup)
+  }
+  return chain.at(-1)
+}
+
+function linkByCertificate(first: Cluster, second: Cluster): string | null {
+  const fingerprint = first.certificateFingerprint
+  if (fingerprint === null || fingerprint !== second.certificateFingerprint) return null
+  return `same cluster certificate (SHA-256 ${shortFingerprint(fingerprint)})`
+}
+
+function linkByBackup(first: Cluster, second: Cluster, backups: readonly Backup[]): string | null {
+  const [one, other] = [first.clusterId, second.clusterId]
+  const parentOfOne = findOrigin(first, backups)?.clusterId
+  const parentOfOther = findOrigin(second, backups)?.clusterId
+  if (parentOfOne === other) return `${one} was created from a backup of ${other}`
+  if (parentOfOther === one) return `${other} was created from a backup of ${one}`
+  if (parentOfOne && parentOfOne === parentOfOther) {
+    return `several were created from backups of ${parentOfOne}`
+  }
+  if (first.sourceBackupId && first.sourceBackupId === second.sourceBackupId) {
+    return `several were created from ${first.sourceBackupId}`
+  }
+  return null
+}

@@ -1,0 +1,162 @@
+import type { Aws } from '../aws/aws.js'
+import { requireClones } from '../clusters/clones.js'
+import { type Cluster, type ClusterRef, isEmpty, showCluster } from '../clusters/cluster.js'
+import {
+  type Discovery,
+  formatFailures,
+  requireCluster,
+  searchProfiles,
+} from '../clusters/discover.js'
+import { allSettled } from '../common/all-settled.js'
+import { LockstepError } from '../common/errors.js'
+import { type ClusterId, isHsmId, isRegionName, type RegionName } from '../common/ids.js'
+import type { Operator } from '../common/operator.js'
+import { counted } from '../common/text.js'
+import type { OpenFamily } from './family.js'
+
+/** The flags that name clusters without lockstep.yaml, and what it takes to find them. */
+export interface NamedClusters {
+  readonly aws: Aws
+  readonly operator: Operator
+  /** One stands for itself and its clones, several for themselves, and none for the only group of clones. */
+  readonly refs: readonly ClusterRef[]
+  readonly profile?: string | undefined
+  /** Only these are searched, beside the Regions of `refs`. */
+  readonly regions?: readonly RegionName[] | undefined
+}
+
+/** The clones that a command works on. */
+export interface ChosenClusters {
+  /** These have HSMs, and the source comes first. They are as AWS lists them, with the skipped HSMs. */
+  readonly clusters: readonly [Cluster, ...Cluster[]]
+  /** These have no HSMs. */
+  readonly cold: readonly Cluster[]
+  /** These are cold, or in a skipped Region. */
+  readonly omitted: readonly ClusterId[]
+  /** These are all that were seen. An unrelated one may have the same addresses. */
+  readonly listed: readonly Cluster[]
+}
+
+interface Found {
+  readonly clones: readonly Cluster[]
+  readonly listed: readonly Cluster[]
+}
+
+/**
+ * Finds the clusters of a family, or those that `--cluster` names. It warns if the search has gaps.
+ * @param skip has the IDs of HSMs, and Regions, which aren't called
+ * @throws {LockstepError} `USAGE`, `CLUSTER_NOT_FOUND`, `CLUSTER_UNUSABLE`, `NOT_A_CLONE`, or one of the `AWS_` codes
+ */
+export async function chooseClusters(
+  from: OpenFamily | NamedClusters,
+  skip: readonly string[] = [],
+): Promise<ChosenClusters> {
+  const isFamily = 'settings' in from
+  const { clones, listed } = isFamily ? await listFamily(from, skip) : await findNamed(from, skip)
+  requireClones(clones)
+  checkSkippedHsms(clones, skip)
+
+  const [source, ...others] = clones.filter((cluster) => !isEmpty(cluster))
+  if (source === undefined) {
+    throw new LockstepError('CLUSTER_UNUSABLE', 'all of the clusters are skipped or have no HSMs', {
+      hints: ['To see your clusters:', 'lockstep clusters list'],
+    })
+  }
+  const cold = clones.filter(isEmpty)
+  const named = isFamily ? from.settings.members : from.refs
+  const skipped = named.filter(({ region = '' }) => skip.includes(region))
+  const omitted = [...cold, ...skipped].map(({ clusterId }) => clusterId)
+  return { clusters: [source, ...others], cold, omitted, listed }
+}
+
+async function listFamily(family: OpenFamily, skip: readonly string[]): Promise<Found> {
+  const { name, members, regions } = family.settings
+  const unknown = skip.filter(isRegionName).find((region) => !regions.includes(region))
+  if (unknown !== undefined) {
+    throw new LockstepError('USAGE', `can't skip ${unknown}, which isn't a Region of ${name}`, {
+      hints: [`Its Regions are ${regions.join(', ')}.`],
+    })
+  }
+  const wanted = new Set(
+    members.map(({ region }) => region).filter((region) => !skip.includes(region)),
+  )
+  const listed = (await allSettled([...wanted].map((region) => family.listClusters(region)))).flat()
+  const clones = members.flatMap((member) =>
+    listed.filter(({ clusterId }) => clusterId === member.clusterId),
+  )
+  return { clones, listed }
+}
+
+async function findNamed(named: NamedClusters, skip: readonly string[]): Promise<Found> {
+  const refs = named.refs.filter(({ region = '' }) => !skip.includes(region))
+  if (refs.length === 0 && named.refs.length > 0) return { clones: [], listed: [] }
+  const isExact = named.refs.length > 1
+  const regions = isExact && refs.every(({ region }) => region !== undefined) ? [] : named.regions
+  const discovery = await searchProfiles(named.aws, {
+    profiles: [named.profile],
+    refs,
+    regions,
+    without: skip,
+  })
+  const found = [...new Set(refs.map((ref) => requireCluster(discovery, ref)))]
+  if (isExact) return { clones: found, listed: discovery.clusters }
+
+  for (const failure of formatFailures(discovery.failures)) {
+    named.operator.report({ type: 'warning', message: `Clones may be missing: ${failure}` })
+  }
+  const source = found[0] ?? requireOnlySource(discovery)
+  const group = discovery.groups.find(({ clusters }) => clusters.includes(source))
+  const clones = [...new Set([source, ...(group?.clusters ?? [])])]
+  for (const { clusterId, message } of discovery.unseenOrigins) {
+    if (clones.some((clone) => clone.clusterId === clusterId)) {
+      named.operator.report({ type: 'warning', message })
+    }
+  }
+  return { clones, listed: discovery.clusters }
+}
+
+/** Clusters without clones count only if there are no others. */
+function requireOnlySource({ groups, searched }: Discovery): Cluster {
+  const running = groups.filter(({ clusters }) => clusters.some(hasHsms))
+  const cloned = running.filter(({ clusters }) => clusters.length > 1)
+  const sources = (cloned.length > 0 ? cloned : running).flatMap(
+    ({ clusters }) => clusters.find(hasHsms) ?? [],
+  )
+  const [source] = sources
+  if (source === undefined) {
+    throw new LockstepError(
+      'CLUSTER_NOT_FOUND',
+      `found no cluster with HSMs in ${counted(searched.length, 'Region')}`,
+      {
+        hints: ['For another account, add --profile NAME.'],
+      },
+    )
+  }
+  if (sources.length === 1) return source
+  throw new LockstepError('USAGE', `found ${sources.length} unrelated groups of clusters`, {
+    hints: sources.map((cluster) => {
+      const group = cluster.nameTag ?? 'one of them'
+      return `For ${group}, add --cluster ${showCluster(cluster)}`
+    }),
+  })
+}
+
+function hasHsms({ hsms }: Cluster): boolean {
+  return hsms.length > 0
+}
+
+function checkSkippedHsms(clusters: readonly Cluster[], skip: readonly string[]): void {
+  for (const hsmId of skip.filter(isHsmId)) {
+    const cluster = clusters.find(({ hsms }) => hsms.some((hsm) => hsm.hsmId === hsmId))
+    if (cluster === undefined) {
+      throw new LockstepError('USAGE', `can't skip ${hsmId}, which none of the clusters has`, {
+        hints: ['To see the HSMs:', 'lockstep clusters list --verbose'],
+      })
+    }
+    if (cluster.hsms.every((hsm) => skip.includes(hsm.hsmId))) {
+      throw new LockstepError('USAGE', `can't skip all HSMs of ${showCluster(cluster)}`, {
+        hints: [`Use --skip ${cluster.region} instead.`],
+      })
+    }
+  }
+}
