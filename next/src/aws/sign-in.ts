@@ -1,4 +1,4 @@
-import type { AssumeRoleRequest } from '@aws-sdk/client-sts'
+import type { AssumeRoleRequest, ServiceInputTypes, ServiceOutputTypes } from '@aws-sdk/client-sts'
 import {
   fromEnv,
   fromIni,
@@ -105,7 +105,7 @@ export class SignIn {
   async #roleAssumers(place: Place) {
     const sts = await import('@aws-sdk/client-sts')
     const options = await this.connections.optionsFor('sts', place)
-    const plugins = [this.connections.waitReporter(place)]
+    const plugins = [this.connections.waitReporter<ServiceInputTypes, ServiceOutputTypes>(place)]
     return {
       // An assumer keeps its first credentials, so each role of a chain needs a new one.
       roleAssumer: (source: Credentials, role: AssumeRoleRequest) =>
