@@ -10,7 +10,7 @@ export class RecordingOperator implements Operator {
   onEvent: (event: RunEvent) => void = () => undefined
   readonly #answers: string[]
   readonly #interruption = new AbortController()
-  readonly signal = this.#interruption.signal
+  readonly signal: AbortSignal = this.#interruption.signal
 
   /** Once the answers are used up, a question fails as it does without a terminal. */
   constructor(answers: readonly string[] = []) {

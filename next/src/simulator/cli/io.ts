@@ -6,6 +6,7 @@ import { readText } from '../files.js'
 export const TEXT = { type: 'string' } as const
 export const BOOLEAN = { type: 'boolean' } as const
 
+const COMMON_FLAGS = { dir: TEXT, json: BOOLEAN }
 const SEE_HELP = 'See all commands and flags:\n  lockstep-sim --help'
 
 /** Adds `--dir` and `--json`, which every command has. */
@@ -13,11 +14,11 @@ export function parseFlags<T extends NonNullable<ParseArgsConfig['options']>>(
   args: readonly string[],
   flags: T,
   allowPositionals = false,
-) {
+): ReturnType<typeof parseArgs<{ options: typeof COMMON_FLAGS & T; allowPositionals: boolean }>> {
   try {
     return parseArgs({
       args: [...args],
-      options: { dir: TEXT, json: BOOLEAN, ...flags },
+      options: { ...COMMON_FLAGS, ...flags },
       allowPositionals,
     })
   } catch (error) {
