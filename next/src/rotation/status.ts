@@ -1,6 +1,29 @@
-import type { ErrorCode, LockstepError } from '../common/errors.js'
+import type { Cluster } from '../clusters/cluster.js'
+import { isoTime } from '../common/clock.js'
+import { type ErrorCode, LockstepError } from '../common/errors.js'
+import { userKey } from '../common/hsm-user.js'
 import type { ClusterId, HsmId, RegionName } from '../common/ids.js'
-import type { Member } from '../family/family.js'
+import type { FamilySettings, Member, OpenFamily } from '../family/family.js'
+import { type Generation, ifRunning, type RegionState, userRecord } from '../state/document.js'
+import {
+  BEFORE_ALL,
+  generationById,
+  generationWith,
+  type History,
+  rollbackTarget,
+  wantedGeneration,
+  wasVerified,
+} from '../state/history.js'
+import {
+  damageError,
+  historyOf,
+  type Region,
+  readableRegions,
+  type Survey,
+  servedLogins,
+  surveyRegions,
+} from './region.js'
+import { emptySlots, includesLogin, loginsOf } from './slots.js'
 
 /** What the states and secrets say about a family. It has no password. Times are UTC, ISO 8601. */
 export interface Status {
@@ -66,4 +89,175 @@ export interface ClusterStatus {
   } | null
   /** The users, also the admin, for whom it has refused a password. */
   readonly refused: readonly string[]
+}
+
+const WORST_FIRST = ['changing', 'unknown', 'behind', 'empty'] as const
+
+/**
+ * Reads a family's states and secrets, and AWS's list of its HSMs. It connects to no HSM.
+ * @throws {LockstepError} `USAGE` for a wrong `skip`
+ */
+export async function readStatus(
+  family: OpenFamily,
+  skip: readonly string[] = [],
+): Promise<Status> {
+  return statusOf(family, await surveyRegions(family, skip))
+}
+
+/** Returns the status that follows from what was read. */
+export function statusOf(family: OpenFamily, survey: Survey): Status {
+  const { settings } = family
+  const history = historyOf(readableRegions(survey))
+  const wanted = wantedGeneration(history)
+  const regions = settings.regions.map((name) => {
+    const region = survey.get(name) ?? null
+    if (region === null || region instanceof LockstepError) return unreadRegion(name, region)
+    return regionStatus(family, region, history)
+  })
+  const state =
+    WORST_FIRST.find((worst) => regions.some((region) => region.state === worst)) ?? 'current'
+  return {
+    family: settings.name,
+    state,
+    wanted: wanted ? generationStatus(settings, wanted) : null,
+    dueAt:
+      wanted && settings.everyMs ? isoTime(Date.parse(wanted.createdAt) + settings.everyMs) : null,
+    regions,
+    history: history.decisions.map(({ at, kind, generation, by, reason = null }) => {
+      const adoptedAt = generationById(history, generation)?.createdAt ?? null
+      return { at: at === BEFORE_ALL ? adoptedAt : at, kind, generation, by, reason }
+    }),
+    next: nextSteps(family, state, regions, history),
+  }
+}
+
+/** Compares one Region with the generation that this history wants. */
+export function regionStatus(family: OpenFamily, region: Region, history: History): RegionStatus {
+  const { settings, clock } = family
+  const { document } = region.state
+  if (region.state.damage) return unreadRegion(region.name, damageError(family, region.state))
+  return {
+    region: region.name,
+    state: regionState(settings, region, history),
+    error: null,
+    serves: describeServed(settings, region, history),
+    stopped: document.changing?.stopped ?? false,
+    pausedBy: document.changing?.error ?? null,
+    inUse: ifRunning(document.lease, clock.now()),
+    clusters: settings.members.flatMap((member) => {
+      const cluster = region.clusters.find(({ clusterId }) => clusterId === member.clusterId)
+      return cluster ? [clusterStatus(settings, member, cluster, document)] : []
+    }),
+  }
+}
+
+function unreadRegion(region: RegionName, error: LockstepError | null): RegionStatus {
+  const state = error ? 'unknown' : 'skipped'
+  return {
+    region,
+    state,
+    error,
+    serves: null,
+    stopped: false,
+    pausedBy: null,
+    inUse: null,
+    clusters: [],
+  }
+}
+
+function regionState(
+  settings: FamilySettings,
+  region: Region,
+  history: History,
+): RegionStatus['state'] {
+  const { document } = region.state
+  if (document.changing) return 'changing'
+  const wanted = loginsOf(settings, wantedGeneration(history))
+  if (wanted.length === 0) return 'empty'
+  const served = servedLogins(settings, region)
+  const running = region.clusters.filter(({ hsms }) => hsms.length > 0)
+  const inPlace = wanted.filter(
+    (login) =>
+      includesLogin(served, login) &&
+      running.every(({ clusterId }) => wasVerified(document, clusterId, login)),
+  )
+  return emptySlots(settings, inPlace).length === 0 ? 'current' : 'behind'
+}
+
+function describeServed(
+  settings: FamilySettings,
+  region: Region,
+  history: History,
+): RegionStatus['serves'] {
+  const served = servedLogins(settings, region)
+  if (served.length === 0) return null
+  const generation = generationWith(history, served)
+  return generation ? generationStatus(settings, generation) : 'other'
+}
+
+function clusterStatus(
+  settings: FamilySettings,
+  member: Member,
+  cluster: Cluster,
+  state: RegionState,
+): ClusterStatus {
+  const { clusterId, role, admin } = member
+  const { verifiedAt: at, hsms = [] } = state.clusters[clusterId] ?? {}
+  const generation = generationById(state, state.changing?.generation ?? state.serving)
+  const logins = loginsOf(settings, generation)
+  const isVerified =
+    generation && at && logins.every((login) => wasVerified(state, clusterId, login))
+  const refused = [...settings.users, admin].filter(
+    (user) => userRecord(state, clusterId, user).refused.length > 0,
+  )
+  return {
+    clusterId,
+    role,
+    hsms: cluster.hsms.map(({ hsmId }) => hsmId),
+    verified: isVerified ? { generation: generationStatus(settings, generation), at, hsms } : null,
+    refused: refused.map(userKey),
+  }
+}
+
+function generationStatus(settings: FamilySettings, generation: Generation): GenerationStatus {
+  const { id, createdAt } = generation
+  return { id, createdAt, users: loginsOf(settings, generation).map(({ user }) => userKey(user)) }
+}
+
+function nextSteps(
+  family: OpenFamily,
+  state: Status['state'],
+  regions: readonly RegionStatus[],
+  history: History,
+): string[] {
+  const away = regions.filter(
+    (region) => region.state === 'skipped' || region.error?.code === 'AWS_UNREACHABLE',
+  )
+  const skips = away.flatMap(({ region }) => ['--skip', region])
+  switch (state) {
+    case 'changing': {
+      const isHeld = regions.some(({ inUse }) => inUse)
+      const resume = [
+        isHeld ? 'If that run has ended, continue it:' : 'To continue:',
+        family.commandLine('rotate resume', ...skips),
+      ]
+      const rotation = history.decisions.at(-1)?.kind === 'rotate' && rollbackTarget(history)
+      if (!rotation) return resume
+      return [
+        ...resume,
+        'To return to the password before the last rotation:',
+        family.commandLine('rotate rollback', ...skips),
+      ]
+    }
+    case 'behind':
+      return ['To set the current password on every HSM:', family.commandLine('repair', ...skips)]
+    case 'empty':
+      return ['To rotate for the first time:', family.commandLine('rotate start', ...skips)]
+    case 'current':
+      return away.length > 0
+        ? ['To include the skipped Regions later:', family.commandLine('repair')]
+        : []
+    case 'unknown':
+      return []
+  }
 }

@@ -1,0 +1,122 @@
+import {
+  DescribeSecretCommand,
+  GetSecretValueCommand,
+  PutSecretValueCommand,
+  type SecretsManagerClient,
+} from '@aws-sdk/client-secrets-manager'
+import { LockstepError } from '../common/errors.js'
+import { Secret } from '../common/secret.js'
+import { shellWord } from '../common/text.js'
+import type { Aws, Place } from './aws.js'
+import { awsError } from './errors.js'
+
+/** What `DescribeSecret` says. */
+export interface SecretDescription {
+  readonly arn: string
+  /** It's null unless this secret is a replica. */
+  readonly primaryRegion: string | null
+  /** Only a primary lists them. `status` is `InSync`, `InProgress` or `Failed`. */
+  readonly replicas: readonly { readonly region: string; readonly status: string }[]
+  /** Whether AWS's own rotation is on. */
+  readonly rotationEnabled: boolean
+}
+
+/** One version of a secret. */
+export interface SecretVersion {
+  readonly id: string
+  readonly text: Secret
+}
+
+/** One secret of Secrets Manager in one Region. The methods throw `LockstepError`. */
+export class AwsSecret {
+  constructor(
+    private readonly aws: Aws,
+    readonly place: Place,
+    readonly name: string,
+  ) {}
+
+  /** Names it in a sentence, for example `the secret hsm/app in eu-west-1`. */
+  get label(): string {
+    return `the secret ${this.name} in ${this.place.region}`
+  }
+
+  /** @throws {LockstepError} `SECRET_UNUSABLE` if it's missing, or scheduled for deletion */
+  async describe(): Promise<SecretDescription> {
+    const { region } = this.place
+    const found = await this.#call('DescribeSecret', 'ResourceNotFoundException', (client) =>
+      client.send(new DescribeSecretCommand({ SecretId: this.name })),
+    )
+    if (found === null) {
+      throw new LockstepError('SECRET_UNUSABLE', `${region} has no secret named ${this.name}`, {
+        hints: [this.commandLine('create-secret')],
+      })
+    }
+    if (found.DeletedDate) {
+      throw new LockstepError('SECRET_UNUSABLE', `${this.label} is scheduled for deletion`, {
+        hints: [this.commandLine('restore-secret')],
+      })
+    }
+    const { ARN = '', PrimaryRegion = region, ReplicationStatus = [] } = found
+    return {
+      arn: ARN,
+      primaryRegion: PrimaryRegion === region ? null : PrimaryRegion,
+      replicas: ReplicationStatus.map(({ Region = '', Status = '' }) => ({
+        region: Region,
+        status: Status,
+      })),
+      rotationEnabled: found.RotationEnabled === true,
+    }
+  }
+
+  /**
+   * Reads AWSCURRENT. The request names that stage, because a policy may allow no other.
+   * @returns null if the secret is empty or missing, which only `describe` tells apart
+   */
+  async read(): Promise<SecretVersion | null> {
+    const found = await this.#call('GetSecretValue', 'ResourceNotFoundException', (client) =>
+      client.send(new GetSecretValueCommand({ SecretId: this.name, VersionStage: 'AWSCURRENT' })),
+    )
+    if (found === null) return null
+    if (found.SecretString === undefined) {
+      throw new LockstepError('SECRET_UNUSABLE', `${this.label} is binary`, {
+        hints: ['lockstep reads only secrets that have a SecretString.'],
+      })
+    }
+    return { id: found.VersionId ?? '', text: new Secret(found.SecretString) }
+  }
+
+  /**
+   * Makes a new version the current one. Repeating an existing version changes nothing.
+   * Source: AWS Secrets Manager API, `PutSecretValue` (`ClientRequestToken`).
+   * @returns false if a version with this ID has another text
+   */
+  async put({ id, text }: SecretVersion): Promise<boolean> {
+    const input = { SecretId: this.name, ClientRequestToken: id, SecretString: text.reveal() }
+    const answer = await this.#call('PutSecretValue', 'ResourceExistsException', (client) =>
+      client.send(new PutSecretValueCommand(input)),
+    )
+    return answer !== null
+  }
+
+  /** Writes a command of the AWS CLI for this secret, such as `restore-secret`. */
+  commandLine(command: string, region: string = this.place.region): string {
+    const nameFlag = command === 'create-secret' ? '--name' : '--secret-id'
+    const words = ['aws', 'secretsmanager', command, '--region', region, nameFlag, this.name]
+    if (this.place.profile) words.push('--profile', this.place.profile)
+    return words.map(shellWord).join(' ')
+  }
+
+  /** Returns null if AWS answers with the expected exception. */
+  async #call<Output>(
+    action: string,
+    expected: string,
+    send: (client: SecretsManagerClient) => Promise<Output>,
+  ): Promise<Output | null> {
+    try {
+      return await send(await this.aws.secretsManager(this.place))
+    } catch (error) {
+      if ((error as Error).name === expected) return null
+      throw awsError(error, `${action} of ${this.name}`, this.place)
+    }
+  }
+}

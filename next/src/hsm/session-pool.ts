@@ -1,0 +1,34 @@
+import { setMaxListeners } from 'node:events'
+import type { HsmClient, HsmSession } from './hsm-client.js'
+import type { Target } from './target.js'
+
+/** Keeps the sessions of one run open, because starting a utility takes longer than most commands. */
+export class SessionPool {
+  readonly #sessions = new Map<string, Promise<HsmSession>>()
+
+  /** @param signal ends what only connects or reads, and whatever is silent */
+  constructor(
+    readonly client: HsmClient,
+    private readonly signal: AbortSignal,
+  ) {
+    setMaxListeners(0, signal)
+  }
+
+  /**
+   * Returns a session for exactly these targets, and opens it the first time. An admin stays logged
+   * in, so it has sessions of its own. A session that has failed isn't opened again.
+   */
+  get(role: 'user' | 'admin', targets: readonly Target[]): Promise<HsmSession> {
+    const key = JSON.stringify([role, targets])
+    const session = this.#sessions.get(key) ?? this.client.open(targets, this.signal)
+    this.#sessions.set(key, session)
+    return session
+  }
+
+  /** Ends all sessions. It never throws, and `get` opens new ones afterward. */
+  async close(): Promise<void> {
+    const sessions = [...this.#sessions.values()]
+    this.#sessions.clear()
+    await Promise.allSettled(sessions.map(async (session) => (await session).close()))
+  }
+}

@@ -1,0 +1,241 @@
+import { showCluster } from '../clusters/cluster.js'
+import { allSettled } from '../common/all-settled.js'
+import { LockstepError } from '../common/errors.js'
+import { userKey } from '../common/hsm-user.js'
+import type { Login } from '../common/password.js'
+import type { Decision, Generation, RegionState } from '../state/document.js'
+import {
+  generationById,
+  generationWith,
+  type History,
+  isKnown,
+  mergeHistories,
+  newGeneration,
+  wantedGeneration,
+  withDecision,
+} from '../state/history.js'
+import {
+  adoptionHints,
+  currentLogins,
+  failoverRollback,
+  mustStop,
+  newLogins,
+  requireRepairable,
+  requireRollbackTarget,
+} from './intent.js'
+import type { Logins } from './logins.js'
+import type { Plan, RegionPlan } from './plan.js'
+import { historyOf, type Region, servedLogins } from './region.js'
+import { emptySlots, includesLogin, loginFor, loginsOf, slotsOf } from './slots.js'
+import type { RunningCluster } from './targets.js'
+
+/** The passwords of `--current-password` and `--new-password`. */
+export interface GivenPasswords {
+  readonly current: readonly Login[]
+  readonly next: readonly Login[]
+}
+
+/** What a run has decided, before any of it is written. */
+export interface Change {
+  readonly history: History
+  /** This generation was adopted into an empty state. It fills each Region's `serving`. */
+  readonly firstAdopted: Generation | undefined
+  readonly goals: readonly Goal[]
+}
+
+/** What is to be set in one Region. */
+export interface Goal {
+  readonly region: Region
+  /** They're replaced when AWS's list is read again. */
+  clusters: readonly RunningCluster[]
+  readonly generation: Generation
+  /** The generation's passwords. */
+  readonly logins: readonly Login[]
+  /** What the Region served when the run began, and its state at that time. */
+  readonly served: readonly Login[]
+  readonly before: RegionState
+  /** Whether its applications must stop first. */
+  readonly stops: boolean
+  /** The served passwords that a whole cluster has just accepted. */
+  readonly working: readonly { readonly cluster: RunningCluster; readonly login: Login }[]
+}
+
+interface Deciding {
+  readonly plan: Plan
+  readonly given: GivenPasswords
+  readonly logins: Logins
+}
+
+/**
+ * Decides which generation is wanted, and tries what each Region serves. It needs the leases, and
+ * writes only refusals.
+ * @throws {LockstepError} `PASSWORD_UNKNOWN`, `LOGIN_REFUSED`
+ */
+export async function decide(deciding: Deciding): Promise<Change> {
+  const { plan } = deciding
+  const regions = plan.regions.map(({ region }) => region)
+  const history = await decideGeneration(deciding, regions)
+  const [first] = history.decisions
+  const isFirstAdoption = historyOf(regions).decisions.length === 0 && first?.kind === 'adopt'
+  const firstAdopted = isFirstAdoption ? generationById(history, first.generation) : undefined
+
+  const chosen = plan.regions.map((region) =>
+    chooseGoal(deciding, region, { history, firstAdopted }),
+  )
+  const goals = (await allSettled(chosen)).filter((goal) => goal !== null)
+  const generations = goals.map(({ generation }) => generation)
+  return { history: mergeHistories([history, { generations, decisions: [] }]), firstAdopted, goals }
+}
+
+async function decideGeneration(deciding: Deciding, regions: readonly Region[]): Promise<History> {
+  const { plan, given } = deciding
+  const { family, request } = plan
+  const { settings, clock } = family
+  const current = currentLogins(settings, request.action, regions, given.current)
+  let history = historyOf(regions)
+
+  function want(kind: Decision['kind'], generation: Generation): void {
+    const by = plan.regions[0]?.callerArn ?? ''
+    const reason = kind === 'adopt' ? undefined : request.reason
+    history = withDecision(history, generation, { kind, by, reason }, clock.now())
+  }
+
+  const unknown = current.filter((login) => !isKnown(history, login))
+  switch (request.action) {
+    case 'rotate': {
+      const canAdopt = unknown.length > 0 && emptySlots(settings, current).length === 0
+      if (canAdopt && (await sourceAccepts(deciding, unknown)))
+        want('adopt', newGeneration(current, clock.now()))
+      want('rotate', newGeneration(newLogins(settings, current, given.next), clock.now()))
+      break
+    }
+    case 'repair':
+      requireRepairable(family, current)
+      for (const login of unknown) await requireAdoptable(deciding, login)
+      want('adopt', generationWith(history, current) ?? newGeneration(current, clock.now()))
+      break
+    case 'rollback':
+      want('rollback', requireRollbackTarget(family, history))
+      break
+    case 'failover': {
+      const previous = failoverRollback(settings, regions)
+      if (previous) want('rollback', previous)
+    }
+  }
+  return history
+}
+
+/** A rotation goes on without a served password that is refused, but not without one that a person gave. */
+async function sourceAccepts(
+  { plan, given, logins }: Deciding,
+  current: readonly Login[],
+): Promise<boolean> {
+  const [source] = plan.regions.flatMap(({ clusters }) => clusters)
+  if (source === undefined) return false
+  for (const login of current) {
+    const { accepted } = await logins.tryPassword(source, login)
+    if (accepted.length > 0) continue
+    const refusal = `${showCluster(source)} refused the current password of ${userKey(login.user)}`
+    if (includesLogin(given.current, login)) {
+      throw new LockstepError('LOGIN_REFUSED', refusal, {
+        hints: [
+          'Give another one, or leave out --current-password. To try the same one again, add --retry.',
+        ],
+      })
+    }
+    plan.family.operator.report({
+      type: 'warning',
+      message: `${refusal}, so you can't roll back to it.`,
+    })
+    return false
+  }
+  return true
+}
+
+/**
+ * A repair adopts a password only if two of these agree on it: a person, a secret and an HSM. So
+ * neither a typo nor a write to the secret chooses the HSMs' password.
+ */
+async function requireAdoptable({ plan, given, logins }: Deciding, login: Login): Promise<void> {
+  const { family, regions } = plan
+  const served = regions.flatMap(({ region }) => servedLogins(family.settings, region))
+  if (includesLogin(given.current, login) && includesLogin(served, login)) return
+  for (const cluster of regions.flatMap(({ clusters }) => clusters)) {
+    const { accepted } = await logins.tryPassword(cluster, login)
+    if (accepted.length > 0) return
+  }
+  throw new LockstepError(
+    'LOGIN_REFUSED',
+    `every cluster has refused the current password of ${userKey(login.user)}`,
+    {
+      hints: ['To try the same one again, add --retry.', ...adoptionHints(family, login.user)],
+    },
+  )
+}
+
+/** Returns null if a failover has nothing to do in the Region, or no password to do it with. */
+async function chooseGoal(
+  deciding: Deciding,
+  { region, clusters }: RegionPlan,
+  { history, firstAdopted }: Omit<Change, 'goals'>,
+): Promise<Goal | null> {
+  const { family, request } = deciding.plan
+  const { settings } = family
+  const before = region.state.document
+  const servesAdopted = firstAdopted !== undefined && settings.secret === undefined
+  const served = servesAdopted ? loginsOf(settings, firstAdopted) : servedLogins(settings, region)
+
+  // In a stopped Region, a change has probably replaced a known password, and trying it would count.
+  const toTry = served.filter((login) => !before.changing?.stopped || !isKnown(history, login))
+  const attempts = clusters.flatMap((cluster) => toTry.map((login) => ({ cluster, login })))
+  const working = []
+  for (const { cluster, login } of attempts) {
+    const { works, accepted } = await deciding.logins.tryPassword(cluster, login)
+    if (works) working.push({ cluster, login })
+    if (accepted.length > 0 && !isKnown(history, login))
+      requireReplaceable(deciding, cluster, login)
+  }
+  const isRefused = working.length < attempts.length
+
+  const isFailover = request.action === 'failover'
+  if (isFailover && !isRefused && before.changing === null) return null
+  const generation = isFailover
+    ? servedGeneration(deciding, history, served)
+    : wantedGeneration(history)
+  if (generation === undefined) return null
+  const logins = loginsOf(settings, generation)
+  const stops = isRefused || mustStop(region, served, logins)
+  return { region, clusters, generation, logins, served, before, stops, working }
+}
+
+/** A failover sets only passwords of the state. Otherwise a write to a secret could choose them. */
+function servedGeneration(
+  { plan }: Deciding,
+  history: History,
+  served: readonly Login[],
+): Generation | undefined {
+  const { settings, clock } = plan.family
+  const known = served.filter((login) => isKnown(history, login))
+  if (emptySlots(settings, known).length > 0) return undefined
+  // A run that stopped between two users' secrets has left a mix that no generation has.
+  return generationWith(history, served) ?? newGeneration(served, clock.now())
+}
+
+/** A repair doesn't undo a password that a person may have set after a leak, unless a person says so. */
+function requireReplaceable(
+  { plan, given }: Deciding,
+  cluster: RunningCluster,
+  login: Login,
+): void {
+  const { family, request } = plan
+  const { verifiedAt } = cluster.state.document.clusters[cluster.clusterId] ?? {}
+  const isChosen = slotsOf(family.settings).some(
+    (slot) => loginFor(slot, [login]) && loginFor(slot, given.current),
+  )
+  if (request.action !== 'repair' || !verifiedAt || isChosen) return
+  throw new LockstepError(
+    'PASSWORD_UNKNOWN',
+    `${cluster.region} works with a password of ${userKey(login.user)} that lockstep didn't set\nIf it was changed after a leak, a repair would bring the leaked one back.`,
+    { hints: adoptionHints(family, login.user) },
+  )
+}

@@ -1,0 +1,228 @@
+import { allSettled } from '../common/all-settled.js'
+import { LockstepError } from '../common/errors.js'
+import { findUser, userKey } from '../common/hsm-user.js'
+import type { HsmId } from '../common/ids.js'
+import type { Login } from '../common/password.js'
+import type { OpenFamily } from '../family/family.js'
+import type { Answer, HsmSession, WriteOptions } from '../hsm/hsm-client.js'
+import type { SessionPool } from '../hsm/session-pool.js'
+import { formatWhere, type Target, whereOf } from '../hsm/target.js'
+import { userRecord, wasRefused } from '../state/document.js'
+import { wasVerified } from '../state/history.js'
+import type { Goal } from './decide.js'
+import type { Leases } from './leases.js'
+import { type Logins, refusedError } from './logins.js'
+import { canSyncUser, lacksUser } from './obstacles.js'
+import { includesLogin } from './slots.js'
+import type { RunningCluster, StagePart } from './targets.js'
+import { waitFor } from './waits.js'
+
+const LOGOUT_POLL_MS = 5_000
+
+/** One password for one target, with the session of its admin. */
+interface Write {
+  readonly session: HsmSession
+  readonly cluster: RunningCluster
+  readonly target: Target
+  readonly login: Login
+}
+
+type Failure = Exclude<Answer, { kind: 'done' }>
+
+/** Sets the goals' passwords on HSMs, and verifies them by logins. The methods throw `LockstepError`. */
+export class HsmWriter {
+  readonly #verifiedAt = new Map<HsmId, number>()
+  readonly #loggedIn = new WeakSet<HsmSession>()
+
+  constructor(
+    private readonly family: OpenFamily,
+    private readonly goals: readonly Goal[],
+    private readonly sessions: SessionPool,
+    private readonly logins: Logins,
+    private readonly leases: Leases,
+  ) {}
+
+  /** Returns when the last of these targets accepted all its passwords, or null if one hasn't. */
+  verifiedAt(targets: readonly Target[]): number | null {
+    const times = targets
+      .flatMap(({ hsms }) => hsms)
+      .map(({ hsmId }) => this.#verifiedAt.get(hsmId))
+    return times.every((time) => time !== undefined) ? Math.max(...times) : null
+  }
+
+  /** Connects to all clusters at once. It logs in one at a time, so that a wrong password counts once. */
+  async logInAdmins(clusters: readonly RunningCluster[]): Promise<void> {
+    await allSettled(clusters.map((cluster) => this.#adminSession(cluster)))
+    for (const cluster of clusters) {
+      const session = await this.#adminSession(cluster)
+      if (this.#loggedIn.has(session)) continue
+      await this.logins.logInAdmin(session, cluster, cluster.targets)
+      const origin = this.#originOf(cluster)
+      if (origin !== cluster) await this.logins.logInAdmin(session, origin, [origin.targets[0]])
+      this.#loggedIn.add(session)
+    }
+  }
+
+  /** Sets and verifies a stage: its clusters at once, and the targets of each in turn. */
+  async setStage(parts: readonly StagePart[]): Promise<void> {
+    await this.logInAdmins(parts.map(({ cluster }) => cluster))
+    await allSettled(parts.map((part) => this.#setPart(part)))
+  }
+
+  /** @throws {LockstepError} `LOGIN_REFUSED` if a verified target no longer accepts its passwords */
+  async verifyAgain({ cluster, targets }: StagePart): Promise<void> {
+    for (const target of targets) {
+      for (const login of this.#goalOf(cluster).logins) {
+        if (await this.logins.verify(cluster, target, login)) continue
+        for (const { hsmId } of target.hsms) this.#verifiedAt.delete(hsmId)
+        throw refusedError(target, login)
+      }
+    }
+  }
+
+  async #setPart({ cluster, targets }: StagePart): Promise<void> {
+    const session = await this.#adminSession(cluster)
+    for (const target of targets) {
+      for (const login of this.#goalOf(cluster).logins) {
+        const write = { session, cluster, target, login }
+        if (!(await this.#syncUser(write))) await this.#changePassword(write)
+      }
+      for (const { hsmId } of target.hsms) this.#verifiedAt.set(hsmId, this.family.clock.now())
+    }
+  }
+
+  /** Copies the user from a verified HSM. It returns false if that isn't safe, or didn't bring the password. */
+  async #syncUser(write: Write): Promise<boolean> {
+    const { session, cluster, target, login } = write
+    const [from] = this.#originOf(cluster).targets
+    if (from === target || this.verifiedAt([from]) === null) return false
+    // syncUser may report success and copy nothing. Each run would then add a failed login.
+    if (userRecord(cluster.state.document, cluster.clusterId, login.user).refused.length > 0)
+      return false
+    const row = findUser(await session.listUsers(from), login.user)
+    if (row === undefined || !canSyncUser(row, await session.listUsers(target))) return false
+    const failure = await this.#send(write, (options) =>
+      session.replicate(from, target, row, options),
+    )
+    return failure === null && this.#verify(write, 'verified')
+  }
+
+  async #changePassword(write: Write): Promise<void> {
+    let failure = await this.#setOrCreate(write)
+    // A write that fails proves nothing: a logged-in application also blocks one that changes nothing.
+    if (failure && this.#isLikelyThere(write) && (await this.#verify(write, 'accepted'))) return
+    if (isLoggedIn(failure)) {
+      const isOver = async () => {
+        failure = await this.#setOrCreate(write)
+        return !isLoggedIn(failure)
+      }
+      await waitFor(this.family, {
+        what: `${userKey(write.login.user)} to log out of ${formatWhere(whereOf(write.target))}`,
+        limitMs: this.family.settings.waitForLogoutMs,
+        poll: { everyMs: LOGOUT_POLL_MS, isOver },
+      })
+    }
+    if (failure) throw writeError(write, failure)
+    if (!(await this.#verify(write, 'verified'))) throw refusedError(write.target, write.login)
+  }
+
+  async #setOrCreate(write: Write): Promise<Failure | null> {
+    const { session, target } = write
+    const { user, password } = write.login
+    const set = () =>
+      this.#send(write, (options) => session.setPassword(target, user, password, options))
+    const failure = await set()
+    if (failure === null || !lacksUser(await session.listUsers(target), user)) return failure
+    const notCreated = await this.#send(write, (options) =>
+      session.createUser(target, user, password, options),
+    )
+    // HSMs of the cluster that had the user keep it as it is.
+    return notCreated ?? set()
+  }
+
+  /** A login with any other password would probably fail, and repeated runs would lock the user. */
+  #isLikelyThere({ cluster, login }: Write): boolean {
+    const { served, before } = this.#goalOf(cluster)
+    if (wasRefused(cluster.state.document, cluster.clusterId, login)) return false
+    return includesLogin(served, login) || wasVerified(before, cluster.clusterId, login)
+  }
+
+  /** Sends one command. It returns null for success, and throws if the command may still arrive. */
+  async #send(
+    write: Write,
+    send: (options: WriteOptions) => Promise<Answer>,
+  ): Promise<Failure | null> {
+    const { operator, clock } = this.family
+    let sentAt: number | undefined
+    const beforeSend = async (command: string) => {
+      await this.leases.confirm()
+      sentAt = clock.now()
+      operator.report({
+        type: 'write',
+        command,
+        user: userKey(write.login.user),
+        ...whereOf(write.target),
+      })
+    }
+    try {
+      const answer = await send({ beforeSend })
+      if (answer.kind === 'unknown') throw writeError(write, answer)
+      return answer.kind === 'done' ? null : answer
+    } catch (error) {
+      if (sentAt !== undefined) this.leases.expectLateWrite(sentAt)
+      throw error
+    }
+  }
+
+  async #verify(
+    { cluster, target, login }: Write,
+    type: 'verified' | 'accepted',
+  ): Promise<boolean> {
+    const isAccepted = await this.logins.verify(cluster, target, login)
+    if (isAccepted)
+      this.family.operator.report({ type, user: userKey(login.user), ...whereOf(target) })
+    return isAccepted
+  }
+
+  /** With CMU, the session's config merges the cluster's HSMs with the one that `syncUser` copies from. */
+  #adminSession(cluster: RunningCluster): Promise<HsmSession> {
+    const [from] = this.#originOf(cluster).targets
+    return this.sessions.get('admin', [...new Set([from, ...cluster.targets])])
+  }
+
+  /** Returns the cluster from whose first HSM `syncUser` copies: the first that gets the same passwords. */
+  #originOf(cluster: RunningCluster): RunningCluster {
+    if (this.sessions.client.utility !== 'cmu') return cluster
+    const { id } = this.#goalOf(cluster).generation
+    const alike = this.goals.filter(({ generation }) => generation.id === id)
+    return alike.flatMap(({ clusters }) => clusters)[0] ?? cluster
+  }
+
+  #goalOf(cluster: RunningCluster): Goal {
+    const goal = this.goals.find(({ region }) => region.name === cluster.region)
+    if (goal === undefined) throw new Error(`${cluster.region} isn't part of this change`)
+    return goal
+  }
+}
+
+function isLoggedIn(failure: Failure | null): boolean {
+  return failure?.kind === 'refused' && failure.reason === 'user-logged-in'
+}
+
+function writeError({ target, login }: Write, failure: Failure): LockstepError {
+  const where = formatWhere(whereOf(target))
+  const user = userKey(login.user)
+  if (isLoggedIn(failure)) {
+    return new LockstepError(
+      'USER_LOGGED_IN',
+      `${user} is logged in on ${where}\n${failure.text}`,
+      {
+        hints: ['Stop the applications that use it. "before-change" in lockstep.yaml can do that.'],
+      },
+    )
+  }
+  return new LockstepError(
+    'WRITE_FAILED',
+    `${where} didn't confirm the change of ${user}\n${failure.text}`,
+  )
+}

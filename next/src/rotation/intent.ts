@@ -1,0 +1,146 @@
+import { LockstepError } from '../common/errors.js'
+import { type HsmUserRef, sameName, sameUser, userKey, userName } from '../common/hsm-user.js'
+import { generatePassword, type Login } from '../common/password.js'
+import { formatList } from '../common/text.js'
+import type { FamilySettings, OpenFamily, PasswordSource } from '../family/family.js'
+import type { Generation } from '../state/document.js'
+import { type History, hasLogin, rollbackTarget, wantedGeneration } from '../state/history.js'
+import type { ChangeRequest, UserPasswordSource } from './change.js'
+import { historyOf, type Region, servedLogins } from './region.js'
+import { emptySlots, includesLogin, loginsOf, oneForEachSlot } from './slots.js'
+
+// These rules say which passwords a command wants. They do no I/O, so the plan shows by them what
+// `converge` will decide by them.
+
+/** A flag's password, and the user that it's for. */
+export interface UserSource {
+  readonly user: HsmUserRef
+  readonly source: PasswordSource
+}
+
+/**
+ * Finds the user of each `[USER=]SOURCE`.
+ * @param users those that the flag may name
+ * @param implied those that a flag without a name can mean
+ * @throws {LockstepError} `USAGE`
+ */
+export function matchUsers(
+  flag: string,
+  given: readonly UserPasswordSource[],
+  users: readonly HsmUserRef[],
+  implied: readonly HsmUserRef[] = users,
+): UserSource[] {
+  return given.flatMap(({ user: typed, source }) => {
+    const matches =
+      typed === null ? implied : users.filter(({ name }) => sameName(name, userName(typed)))
+    // A prompt says whose password it wants. Any other source would give all users the same one.
+    if (matches.length === 1 || (matches.length > 1 && source.kind === 'prompt'))
+      return matches.map((user) => ({ user, source }))
+    throw new LockstepError('USAGE', `${flag} has to say which user it's for`, {
+      hints: [
+        `Write USER=SOURCE, where USER is ${formatList(
+          users.map(({ name }) => name),
+          'or',
+        )}.`,
+      ],
+    })
+  })
+}
+
+/**
+ * Returns the passwords that count as the current ones. Those that a person has given come first.
+ * Then a rotation believes what is served, and a repair believes the state.
+ */
+export function currentLogins(
+  settings: FamilySettings,
+  action: ChangeRequest['action'],
+  regions: readonly Region[],
+  given: readonly Login[],
+): Login[] {
+  const served = regions.flatMap((region) => servedLogins(settings, region))
+  const wanted = loginsOf(settings, wantedGeneration(historyOf(regions)))
+  const stored = action === 'rotate' ? [...served, ...wanted] : [...wanted, ...served]
+  return oneForEachSlot(settings, [...given, ...stored])
+}
+
+/** Returns a rotation's passwords. With `alternate`, they're for the user that isn't the current one. */
+export function newLogins(
+  settings: FamilySettings,
+  current: readonly Login[],
+  given: readonly Login[],
+): Login[] {
+  const generated = settings.users.map((user) => ({ user, password: generatePassword() }))
+  const candidates = [...given, ...generated].filter(
+    ({ user }) => !settings.alternate || !current.some((login) => sameUser(login.user, user)),
+  )
+  return oneForEachSlot(settings, candidates)
+}
+
+/** @throws {LockstepError} `PASSWORD_UNKNOWN` unless a repair has a password for every user */
+export function requireRepairable(family: OpenFamily, current: readonly Login[]): void {
+  const [user] = emptySlots(family.settings, current).flat()
+  if (user === undefined) return
+  throw new LockstepError('PASSWORD_UNKNOWN', `lockstep has no password of ${userKey(user)} yet`, {
+    hints: adoptionHints(family, user),
+  })
+}
+
+/** Names the two ways in which a person can say which password a user should have. */
+export function adoptionHints(family: OpenFamily, user: HsmUserRef): string[] {
+  return [
+    'To set the current password on every HSM:',
+    family.commandLine('repair', '--current-password', `${user.name}=prompt`),
+    'To set a new one:',
+    family.commandLine('rotate start'),
+  ]
+}
+
+/** @throws {LockstepError} `PASSWORD_UNKNOWN` unless the state has every user's earlier password */
+export function requireRollbackTarget(family: OpenFamily, history: History): Generation {
+  const { settings } = family
+  const target = rollbackTarget(history)
+  if (target && emptySlots(settings, loginsOf(settings, target)).length === 0) return target
+  throw new LockstepError(
+    'PASSWORD_UNKNOWN',
+    `${settings.name} has no earlier password to roll back to`,
+    {
+      hints: [
+        'If you know it, set it as a new one:',
+        family.commandLine('rotate start', '--new-password', 'prompt', '--take-over'),
+      ],
+    },
+  )
+}
+
+/**
+ * Returns the generation that a failover rolls back to, if a rotation has stopped before any of these
+ * Regions served it. Otherwise the failback would finish it, and stop the Regions that have the traffic.
+ */
+export function failoverRollback(
+  settings: FamilySettings,
+  regions: readonly Region[],
+): Generation | undefined {
+  const history = historyOf(regions)
+  const previous = rollbackTarget(history)
+  const isRotating =
+    history.decisions.at(-1)?.kind === 'rotate' &&
+    regions.some(({ state }) => state.document.changing)
+  const isStillServed = regions.every((region) =>
+    servedLogins(settings, region).every((login) => hasLogin(previous, login)),
+  )
+  return isRotating && isStillServed ? previous : undefined
+}
+
+/** Tells whether a Region's applications must stop for these passwords, even if their own still works. */
+export function mustStop(
+  region: Region,
+  served: readonly Login[],
+  next: readonly Login[],
+): boolean {
+  const isReplaced = served.some(
+    (login) => next.some(({ user }) => sameUser(user, login.user)) && !includesLogin(next, login),
+  )
+  return (
+    region.state.document.changing?.stopped === true || served.length < next.length || isReplaced
+  )
+}

@@ -1,0 +1,45 @@
+import { showCluster } from '../clusters/cluster.js'
+import { LockstepError } from '../common/errors.js'
+import { sameName, sameUser, userKey } from '../common/hsm-user.js'
+import { counted, cutShort, shellWord } from '../common/text.js'
+import type { TokenKey } from '../hsm/hsm-client.js'
+import type { Goal } from './decide.js'
+import type { Logins } from './logins.js'
+
+const SHOWN_COMMANDS = 10
+
+/**
+ * Checks, for `alternate`, that a Region's next user sees every key that its served one sees. A cluster
+ * that refuses the served password is left out: applications have nothing to lose there.
+ * @throws {LockstepError} `KEYS_MISSING`
+ */
+export async function requireSameKeys(goal: Goal, logins: Logins): Promise<void> {
+  const [served] = goal.served
+  const [next] = goal.logins
+  if (served === undefined || next === undefined || sameUser(served.user, next.user)) return
+  const { name } = next.user
+  for (const cluster of goal.clusters) {
+    if (!(await logins.tryPassword(cluster, served)).works) continue
+    const needed = await logins.listKeys(cluster, served)
+    const usable = (await logins.listKeys(cluster, next)).filter((key) => isUsableBy(name, key))
+    const references = new Set(usable.map(({ reference }) => reference))
+    const missing = needed.filter(({ reference }) => !references.has(reference))
+    if (missing.length === 0) continue
+
+    const labels = cutShort(missing.map(({ label, reference }) => label || reference))
+    const commands = missing.map(
+      ({ reference }) =>
+        `cloudhsm-cli key share --filter key-reference=${shellWord(reference)} --username ${name} --role crypto-user --cluster-id ${cluster.clusterId}`,
+    )
+    throw new LockstepError(
+      'KEYS_MISSING',
+      `${userKey(next.user)} lacks ${counted(missing.length, 'key')} on ${showCluster(cluster)}\nApplications still use ${userKey(served.user)}, which sees: ${labels}.`,
+      { hints: ['Share each key, logged in as its owner:', ...commands.slice(0, SHOWN_COMMANDS)] },
+    )
+  }
+}
+
+/** A key that is shared on only some HSMs fails on the others. */
+function isUsableBy(name: string, key: TokenKey): boolean {
+  return key.users.find((user) => sameName(user.name, name))?.isEverywhere ?? key.isOnEveryHsm
+}

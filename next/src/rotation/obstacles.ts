@@ -1,0 +1,91 @@
+import { LockstepError } from '../common/errors.js'
+import { findUser, type HsmUser, type HsmUserRef, sameName, userKey } from '../common/hsm-user.js'
+import { formatList, nearest } from '../common/text.js'
+import { formatWhere, type Target, whereOf } from '../hsm/target.js'
+
+/** A write creates a user on the HSMs that lack it, and unlocks it. */
+const FIXED_BY_A_WRITE = ['cluster-coverage', 'locked']
+
+/** A target's users, as the utility lists them without a login. */
+export interface Listing {
+  readonly target: Target
+  readonly users: readonly HsmUser[]
+}
+
+/**
+ * Checks that an admin exists, and can change users with its password alone.
+ * @param quorum how many admins must approve
+ * @throws {LockstepError} `USER_NOT_FOUND`, `APPROVAL_NEEDED`
+ */
+export function requireAdmin({ target, users }: Listing, admin: HsmUserRef, quorum: number): void {
+  const where = formatWhere(whereOf(target))
+  const row = findUser(users, admin)
+  if (row === undefined) {
+    throw new LockstepError('USER_NOT_FOUND', `${where} has no admin named ${admin.name}`, {
+      hints: similarUsers(admin, users),
+    })
+  }
+  const hints = ["lockstep can't collect signatures. Make this change with AWS's utility."]
+  if (quorum > 1)
+    throw new LockstepError('APPROVAL_NEEDED', `${where} needs a quorum of ${quorum} admins`, {
+      hints,
+    })
+  if (row.mfa || row.inconsistent.includes('mfa'))
+    throw new LockstepError('APPROVAL_NEEDED', `${userKey(admin)} needs MFA on ${where}`, { hints })
+}
+
+/** @throws {LockstepError} `USER_NOT_ROTATABLE` if setting this user's password would do harm, or can't work */
+export function requireRotatable({ target, users }: Listing, user: HsmUserRef): void {
+  const who = `${userKey(user)} on ${formatWhere(whereOf(target))}`
+  const row = findUser(users, user)
+  if (row === undefined) {
+    const namesake = users.find(({ name }) => sameName(name, user.name))
+    if (namesake === undefined) return
+    throw new LockstepError('USER_NOT_ROTATABLE', `${who} is listed as ${userKey(namesake)}`, {
+      hints: ['Check "users" in lockstep.yaml.'],
+    })
+  }
+  if (row.mfa || row.mofnPubKey) {
+    throw new LockstepError('USER_NOT_ROTATABLE', `${who} has MFA or a quorum key`, {
+      hints: ["A new password would remove that registration. Change it with AWS's utility."],
+    })
+  }
+  const differences = row.inconsistent.filter((attribute) => !FIXED_BY_A_WRITE.includes(attribute))
+  if (differences.length > 0) {
+    throw new LockstepError(
+      'USER_NOT_ROTATABLE',
+      `${who} is inconsistent: ${formatList(differences)}`,
+      {
+        hints: ["Repair the user with AWS's utility first."],
+      },
+    )
+  }
+}
+
+/** @throws {LockstepError} `USER_NOT_FOUND` if no target has the user, which suggests a typo */
+export function requireListed(listings: readonly Listing[], user: HsmUserRef): void {
+  const [first] = listings
+  if (first === undefined || listings.some(({ users }) => findUser(users, user))) return
+  throw new LockstepError('USER_NOT_FOUND', `no cluster has the user ${userKey(user)}`, {
+    hints: [...similarUsers(user, first.users), 'Check "users" in lockstep.yaml.'],
+  })
+}
+
+/** Tells whether an HSM of the listed target lacks a user. */
+export function lacksUser(users: readonly HsmUser[], user: HsmUserRef): boolean {
+  return findUser(users, user)?.inconsistent.includes('cluster-coverage') ?? true
+}
+
+/**
+ * Tells whether `syncUser` can copy a user to an HSM. It goes by the user's ID, so it would overwrite
+ * another user who has that ID there.
+ */
+export function canSyncUser(row: HsmUser, destination: readonly HsmUser[]): boolean {
+  const withSameId = destination.find(({ userId }) => userId === row.userId)
+  return row.userId !== null && withSameId === findUser(destination, row)
+}
+
+function similarUsers(user: HsmUserRef, users: readonly HsmUser[]): string[] {
+  const similar = nearest(userKey(user), users.map(userKey))
+  return similar.length === 0 ? [] : [`Did you mean ${formatList(similar, 'or')}?`]
+}

@@ -1,0 +1,129 @@
+import { findUser, type HsmUserRef, userKey } from '../common/hsm-user.js'
+import type { RegionName } from '../common/ids.js'
+import { cutShort } from '../common/text.js'
+import { formatWhere, type Target, whereOf } from '../hsm/target.js'
+import { ifRunning, userRecord } from '../state/document.js'
+import { generationWith, isKnown } from '../state/history.js'
+import type { PlanSummary, RegionSummary, StageSummary } from './change.js'
+import { failoverRollback, mustStop } from './intent.js'
+import { canSyncUser, type Listing, lacksUser } from './obstacles.js'
+import type { Plan } from './plan.js'
+import { historyOf, readableRegions, servedLogins } from './region.js'
+import { emptySlots } from './slots.js'
+import { type RunningCluster, stagesOf } from './targets.js'
+
+/** Says what a plan would do, without its passwords. */
+export async function summarizePlan(plan: Plan): Promise<PlanSummary> {
+  const { family, request, regions, obstacle } = plan
+  const { settings, clock } = family
+  const [first] = readableRegions(plan.survey)
+  const logins = [plan, ...regions].flatMap(({ expected }) => expected)
+  const users = logins.length > 0 ? logins.map(({ user }) => user) : settings.users
+  const holders = regions.flatMap(
+    ({ region }) => ifRunning(region.state.document.lease, clock.now())?.holder ?? [],
+  )
+  return {
+    family: settings.name,
+    action: request.action,
+    simulated: first !== undefined && (await family.aws.isSimulated(family.placeOf(first.name))),
+    utility: plan.sessions.client.utility,
+    users: [...new Set(users.map(userKey))],
+    password: describePassword(plan),
+    regions: settings.regions.map((name) => summarizeRegion(plan, name)),
+    stages: obstacle ? [] : summarizeStages(plan),
+    bakeTimeMs: request.action === 'rotate' ? settings.bakeTimeMs : 0,
+    pauseBefore: request.pauseBefore ?? null,
+    notes: obstacle ? [] : [...notesOnRollback(plan), ...notesOnRegions(plan)],
+    takesOver: [...new Set(holders)],
+    obstacle,
+  }
+}
+
+function describePassword({ request, survey, expected }: Plan): PlanSummary['password'] {
+  if (request.action === 'rotate') return 'new'
+  if (request.action === 'failover') return 'served'
+  const generation = generationWith(historyOf(readableRegions(survey)), expected)
+  return generation && expected.length > 0 ? { createdAt: generation.createdAt } : 'current'
+}
+
+function summarizeRegion(plan: Plan, name: RegionName): RegionSummary {
+  const planned = plan.regions.find(({ region }) => region.name === name)
+  if (planned === undefined) {
+    const obstacle = plan.obstacles.get(name) ?? null
+    const state = obstacle ? 'unknown' : 'skipped'
+    return { region: name, state, account: null, stops: false, publishes: [], obstacle }
+  }
+  const { region, clusters, callerArn, expected } = planned
+  const outdated = region.secrets.filter((secret) => !secret.servesOneOf(expected))
+  return {
+    region: name,
+    state: clusters.length > 0 ? 'running' : 'cold',
+    account: callerArn.split(':')[4] ?? null,
+    stops: mustStop(region, servedLogins(plan.family.settings, region), expected),
+    publishes: plan.expected.length > 0 ? outdated.map(({ secret }) => secret.name) : [],
+    obstacle: null,
+  }
+}
+
+function summarizeStages(plan: Plan): StageSummary[] {
+  const changed = plan.regions.filter(({ expected }) => expected.length > 0)
+  const stages = stagesOf(changed.flatMap(({ clusters }) => clusters))
+  const listings = changed.flatMap((region) => region.listings)
+  const users = changed[0]?.expected.map(({ user }) => user) ?? []
+  return (['source', 'canary', 'rollout'] as const).flatMap((stage) =>
+    stages[stage].map(({ cluster, targets }) => {
+      const commands = targets.flatMap((target) =>
+        users.map((user) => expectedCommand(listings, cluster, target, user)),
+      )
+      const hsmIds = targets.flatMap((target) => whereOf(target).hsmIds)
+      const { region, clusterId } = cluster
+      return { stage, region, clusterId, hsmIds, commands: [...new Set(commands)] }
+    }),
+  )
+}
+
+function expectedCommand(
+  listings: readonly Listing[],
+  cluster: RunningCluster,
+  target: Target,
+  user: HsmUserRef,
+): string {
+  const users = listings.find((listing) => listing.target === target)?.users ?? []
+  const isMissing = lacksUser(users, user)
+  if (target.id === cluster.clusterId) return isMissing ? 'user create' : 'user change-password'
+  const [source] = listings
+  const row = source && source.target !== target && findUser(source.users, user)
+  const { refused } = userRecord(cluster.state.document, cluster.clusterId, user)
+  if (row && refused.length === 0 && canSyncUser(row, users)) return 'syncUser'
+  return isMissing ? 'createUser' : 'changePswd'
+}
+
+function notesOnRollback({ family: { settings }, request, survey, current }: Plan): string[] {
+  const regions = readableRegions(survey)
+  if (request.action === 'failover' && failoverRollback(settings, regions))
+    return ['This rolls the unfinished rotation back.']
+  if (request.action !== 'rotate') return []
+  if (emptySlots(settings, current).length > 0)
+    return [
+      "There is no rollback, because the current password isn't known. To have one, add --current-password prompt.",
+    ]
+  const history = historyOf(regions)
+  if (current.every((login) => isKnown(history, login))) return []
+  return ['If the source accepts the current password, lockstep keeps it for a rollback.']
+}
+
+function notesOnRegions({ regions }: Plan): string[] {
+  const notes: string[] = []
+  for (const { region, clusters, listings, expected } of regions) {
+    if (region.state.damage) notes.push(`The damaged state in ${region.name} is replaced.`)
+    for (const { clusterId } of clusters.filter(({ isWhole }) => !isWhole))
+      notes.push(`${clusterId} has a skipped HSM, so logins may fail there until a repair.`)
+    for (const { user } of expected) {
+      const lacking = listings.filter(({ users }) => lacksUser(users, user))
+      const where = cutShort(lacking.map(({ target }) => formatWhere(whereOf(target))))
+      if (lacking.length > 0)
+        notes.push(`${userKey(user)} is created on ${where}. That gives it no keys.`)
+    }
+  }
+  return notes
+}

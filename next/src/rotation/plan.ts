@@ -1,0 +1,252 @@
+import { requireClones } from '../clusters/clones.js'
+import { requireDistinctAddresses } from '../clusters/cluster.js'
+import { allSettled } from '../common/all-settled.js'
+import { hasCode, LockstepError, orError } from '../common/errors.js'
+import { isHsmId, type RegionName } from '../common/ids.js'
+import { generatePassword, type Login } from '../common/password.js'
+import { formatMinute } from '../common/text.js'
+import type { OpenFamily } from '../family/family.js'
+import type { SessionPool } from '../hsm/session-pool.js'
+import { ifRunning, stateKey, wasRefused } from '../state/document.js'
+import { rollbackTarget } from '../state/history.js'
+import type { ChangeRequest } from './change.js'
+import {
+  currentLogins,
+  matchUsers,
+  newLogins,
+  requireRepairable,
+  requireRollbackTarget,
+  type UserSource,
+} from './intent.js'
+import { requireNoAdminRefusal } from './logins.js'
+import { type Listing, requireAdmin, requireListed, requireRotatable } from './obstacles.js'
+import {
+  damageError,
+  historyOf,
+  type Region,
+  readableRegions,
+  type Survey,
+  servedLogins,
+} from './region.js'
+import { loginsOf } from './slots.js'
+import { type RunningCluster, runningClusters } from './targets.js'
+
+/** What a command asks for, and what it has to work with. */
+export interface Job {
+  readonly family: OpenFamily
+  readonly request: ChangeRequest
+  readonly survey: Survey
+  readonly sessions: SessionPool
+}
+
+/** What a command would do. Only one without an obstacle may be given to `converge`. */
+export interface Plan extends Job, Forecast {
+  /** The Regions that have no obstacle. */
+  readonly regions: readonly RegionPlan[]
+  readonly obstacles: ReadonlyMap<RegionName, LockstepError>
+  /** The first Region's obstacle, or else one of the whole family. */
+  readonly obstacle: LockstepError | null
+}
+
+/** What a command would do in one Region. */
+export interface RegionPlan {
+  readonly region: Region
+  readonly callerArn: string
+  readonly clusters: readonly RunningCluster[]
+  readonly listings: readonly Listing[]
+  /** The passwords to be set, as in `Forecast`. A failover has none for a Region that seems to work. */
+  readonly expected: readonly Login[]
+}
+
+/** The plan comes before any prompt, so random passwords stand in for those that a person will give. */
+interface Forecast {
+  readonly current: readonly Login[]
+  /** The passwords to be set. A failover has none that all Regions share. */
+  readonly expected: readonly Login[]
+  readonly currentSources: readonly UserSource[]
+  readonly newSources: readonly UserSource[]
+}
+
+/**
+ * Looks at the HSMs' users, and finds what is in the way. It changes nothing, and logs in nowhere.
+ * @throws {LockstepError} `USAGE`, or `CLUSTER_UNUSABLE` and `NOT_A_CLONE` for clusters that don't fit together
+ */
+export async function planChange(job: Job): Promise<Plan> {
+  const clusters = readableRegions(job.survey).flatMap((region) => region.clusters)
+  requireClones(clusters)
+  requireDistinctAddresses(clusters)
+
+  const forecast = forecastPasswords(job)
+  const results = [...job.survey].map(async ([name, region]) => ({
+    name,
+    result:
+      region instanceof LockstepError ? region : await orError(planRegion(job, region, forecast)),
+  }))
+  const regions: RegionPlan[] = []
+  const obstacles = new Map<RegionName, LockstepError>()
+  for (const { name, result } of await allSettled(results)) {
+    if (result instanceof LockstepError) obstacles.set(name, withSkipHint(job, name, result))
+    else regions.push(result)
+  }
+  const [first] = obstacles.values()
+  const obstacle = first ?? (await orError(requireFamilyReady(job, regions, forecast))) ?? null
+  return { ...job, ...forecast, regions, obstacles, obstacle }
+}
+
+function forecastPasswords({ family: { settings }, request, survey }: Job): Forecast {
+  const { action, currentPasswords = [], newPasswords = [] } = request
+  const regions = readableRegions(survey)
+  const [active] = currentLogins(settings, 'rotate', regions, [])
+  const implied = settings.alternate ? [active?.user ?? settings.users[0]] : settings.users
+  const currentSources = matchUsers('--current-password', currentPasswords, settings.users, implied)
+  const standIns = currentSources.map(({ user }) => ({ user, password: generatePassword() }))
+  const current = currentLogins(settings, action, regions, standIns)
+  const expected = {
+    rotate: newLogins(settings, current, []),
+    rollback: loginsOf(settings, rollbackTarget(historyOf(regions))),
+    repair: current,
+    failover: [],
+  }[action]
+  const newSources = matchUsers(
+    '--new-password',
+    newPasswords,
+    expected.map(({ user }) => user),
+  )
+  return { current, expected, currentSources, newSources }
+}
+
+/** It throws the Region's first obstacle. */
+async function planRegion(job: Job, region: Region, forecast: Forecast): Promise<RegionPlan> {
+  const { family, request, sessions } = job
+  if (!request.takeOver) requireNoTakeover(job, region)
+  const clusters = runningClusters(
+    family.settings,
+    region,
+    sessions.client.utility,
+    request.skip ?? [],
+  )
+  const isFailover = request.action === 'failover'
+  const expected = isFailover ? expectedInFailover(family, region) : forecast.expected
+
+  const listings = allSettled(clusters.map((cluster) => inspectCluster(job, cluster, expected)))
+  const callerArn = family.aws.callerArn(family.placeOf(region.name))
+  await allSettled<unknown>([
+    listings,
+    callerArn,
+    requirePublishable(job, region, forecast.expected),
+  ])
+  return {
+    region,
+    clusters,
+    expected,
+    callerArn: await callerArn,
+    listings: (await listings).flat(),
+  }
+}
+
+/** Throws if the Region has something that only `--take-over` may override. */
+function requireNoTakeover({ family, request }: Job, { name, state }: Region): void {
+  const damage = damageError(family, state)
+  if (damage) throw damage
+  const lease = ifRunning(state.document.lease, family.clock.now())
+  if (lease && !request.asksPerson && request.action !== 'failover') {
+    throw new LockstepError('IN_USE', `${family.settings.name} is in use by ${lease.holder}`, {
+      hints: [
+        `If that run was killed, add --take-over, or wait until ${formatMinute(lease.until)}.`,
+      ],
+    })
+  }
+  if (state.document.changing && request.action === 'rotate') {
+    throw new LockstepError('UNFINISHED_CHANGE', `an earlier change hasn't ended in ${name}`, {
+      hints: [
+        'To finish it:',
+        family.commandLine('rotate resume'),
+        'To replace it with yet another password, add --take-over.',
+      ],
+    })
+  }
+}
+
+function expectedInFailover({ settings }: OpenFamily, region: Region): Login[] {
+  const { document } = region.state
+  const served = servedLogins(settings, region)
+  const refuses = region.clusters.some(({ clusterId }) =>
+    served.some((login) => wasRefused(document, clusterId, login)),
+  )
+  return document.changing || refuses ? served : []
+}
+
+async function inspectCluster(
+  { request, sessions }: Job,
+  cluster: RunningCluster,
+  expected: readonly Login[],
+): Promise<Listing[]> {
+  if (expected.length === 0) return []
+  if (!request.retry) requireNoAdminRefusal(cluster)
+  const session = await sessions.get('user', cluster.targets)
+  const quorum = await session.quorum(cluster.targets[0])
+  const listings: Listing[] = []
+  for (const target of cluster.targets) {
+    const listing = { target, users: await session.listUsers(target) }
+    requireAdmin(listing, cluster.admin, quorum.change)
+    for (const { user } of expected) requireRotatable(listing, user)
+    listings.push(listing)
+  }
+  return listings
+}
+
+async function requirePublishable(
+  { survey, request }: Job,
+  region: Region,
+  expected: readonly Login[],
+): Promise<void> {
+  if (expected.length === 0) return
+  const outdated = region.secrets.filter((secret) => !secret.servesOneOf(expected))
+  await allSettled(
+    outdated.map((secret) => secret.requirePublishable([...survey.keys()], request.skip ?? [])),
+  )
+}
+
+/** Throws an obstacle that no single Region has. It's only known once all of them were read. */
+async function requireFamilyReady(
+  job: Job,
+  plans: readonly RegionPlan[],
+  { current }: Forecast,
+): Promise<void> {
+  const { family, request, sessions } = job
+  const { settings } = family
+  const regions = plans.map(({ region }) => region)
+  const history = historyOf(regions)
+  const hsms = regions.flatMap(({ clusters }) => clusters).flatMap((cluster) => cluster.hsms)
+  const stray = request.skip?.find(
+    (word) => isHsmId(word) && !hsms.some(({ hsmId }) => hsmId === word),
+  )
+  if (stray) throw new LockstepError('USAGE', `${stray} isn't an HSM of the Regions to be changed`)
+  if (request.action === 'failover') return
+
+  if (hsms.length === 0)
+    throw new LockstepError(
+      'CLUSTER_UNUSABLE',
+      'only cold Regions are left, so no login could verify a password',
+    )
+  if (settings.alternate && sessions.client.utility === 'cmu') {
+    throw new LockstepError('SETTINGS_INVALID', '"alternate" needs CloudHSM CLI, to compare keys', {
+      hints: ['Set "utility: cloudhsm-cli" in lockstep.yaml.'],
+    })
+  }
+  if (request.action === 'rollback') requireRollbackTarget(family, history)
+  if (request.action === 'repair') requireRepairable(family, current)
+
+  // The standby of `alternate`, and a user whose password is stored, are created if they're missing.
+  const inUse = settings.alternate ? [current[0]?.user ?? settings.users[0]] : settings.users
+  const listings = plans.flatMap((plan) => plan.listings)
+  for (const user of inUse) {
+    if (!history.generations.some(({ passwords }) => stateKey(user) in passwords))
+      requireListed(listings, user)
+  }
+}
+
+function withSkipHint({ survey }: Job, region: RegionName, error: LockstepError): LockstepError {
+  if (survey.size === 1 || !hasCode(error, 'AWS_UNREACHABLE', 'HSM_UNREACHABLE')) return error
+  return error.withHints(`To go on without ${region}, add --skip ${region}.`)
+}

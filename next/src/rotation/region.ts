@@ -1,0 +1,101 @@
+import type { Cluster } from '../clusters/cluster.js'
+import { LockstepError, orError } from '../common/errors.js'
+import { isHsmId, looksLikePlace, type RegionName } from '../common/ids.js'
+import type { Login } from '../common/password.js'
+import { formatList } from '../common/text.js'
+import type { FamilySettings, OpenFamily } from '../family/family.js'
+import { generationById, type History, mergeHistories } from '../state/history.js'
+import { StoredState } from '../state/stored-state.js'
+import { readSecrets, type ServedSecret } from './served-secret.js'
+import { loginsOf } from './slots.js'
+
+/** What AWS says about a family in one Region. A run keeps it current as it reads and writes. */
+export interface Region {
+  readonly name: RegionName
+  clusters: readonly Cluster[]
+  readonly state: StoredState
+  readonly secrets: readonly ServedSecret[]
+}
+
+/** The Regions that aren't skipped, in the family's order. One that couldn't be read has its error. */
+export type Survey = ReadonlyMap<RegionName, Region | LockstepError>
+
+/**
+ * Reads all Regions that aren't skipped, at once.
+ * @throws {LockstepError} `USAGE`, as `includedRegions` does
+ */
+export async function surveyRegions(family: OpenFamily, skip: readonly string[]): Promise<Survey> {
+  const entries = includedRegions(family.settings, skip).map(
+    async (name) => [name, await orError(readRegion(family, name))] as const,
+  )
+  return new Map(await Promise.all(entries))
+}
+
+/**
+ * Returns the family's Regions without those that `--skip` names.
+ * @throws {LockstepError} `USAGE` if none is left, or a word is neither one of them nor an HSM's ID
+ */
+export function includedRegions(
+  { name, regions }: FamilySettings,
+  skip: readonly string[],
+): RegionName[] {
+  const stray = skip.find((word) => !isHsmId(word) && !regions.includes(word as RegionName))
+  if (stray !== undefined) {
+    const shown = looksLikePlace(stray) ? stray : 'what you want to leave out'
+    throw new LockstepError('USAGE', `${shown} isn't a Region or an HSM of ${name}`, {
+      hints: [`Its Regions are ${formatList(regions)}.`],
+    })
+  }
+  const included = regions.filter((region) => !skip.includes(region))
+  if (included.length === 0) throw new LockstepError('USAGE', `no Region of ${name} is left`)
+  return included
+}
+
+/** Reads a Region's clusters, state and secrets. It throws the first `LockstepError` in that order. */
+export async function readRegion(family: OpenFamily, name: RegionName): Promise<Region> {
+  const clusters = family.listClusters(name)
+  const state = readState(family, name)
+  const secrets = readSecrets(family, name)
+  await Promise.allSettled([clusters, state, secrets])
+  return { name, clusters: await clusters, state: await state, secrets: await secrets }
+}
+
+/** Reads a Region's state. A damaged one isn't thrown: see `damageError`. */
+export async function readState(family: OpenFamily, region: RegionName): Promise<StoredState> {
+  const backend = family.stateOf(region)
+  return new StoredState(region, backend, family.clock, await backend.read())
+}
+
+/** Returns the error for a damaged state, and null for a valid one. */
+export function damageError(
+  family: OpenFamily,
+  { region, damage }: StoredState,
+): LockstepError | null {
+  if (damage === null) return null
+  return new LockstepError('STATE_UNUSABLE', `the state in ${region} is damaged\n${damage}`, {
+    hints: [
+      'To replace it with what the other Regions know:',
+      family.commandLine('repair', '--take-over'),
+    ],
+  })
+}
+
+/** Returns the Regions of a survey that could be read. */
+export function readableRegions(survey: Survey): Region[] {
+  return [...survey.values()].flatMap((region) => (region instanceof LockstepError ? [] : [region]))
+}
+
+/** Merges what these Regions know of generations and decisions. */
+export function historyOf(regions: readonly Pick<Region, 'state'>[]): History {
+  return mergeHistories(regions.map(({ state }) => state.document))
+}
+
+/** Returns what a Region serves: what its secrets have, or without `secret` its state's `serving`. */
+export function servedLogins(
+  settings: FamilySettings,
+  region: Pick<Region, 'state' | 'secrets'>,
+): Login[] {
+  if (settings.secret !== undefined) return region.secrets.flatMap(({ login }) => login ?? [])
+  const { document } = region.state
+  return loginsOf(settings, generationById(document, document.serving))
+}

@@ -1,0 +1,70 @@
+import { LockstepError, throwIfInterrupted } from '../common/errors.js'
+import { userKey } from '../common/hsm-user.js'
+import type { Login } from '../common/password.js'
+import type { OpenFamily } from '../family/family.js'
+import { SessionPool } from '../hsm/session-pool.js'
+import { MAX_REASON_LENGTH } from '../state/document.js'
+import type { ChangeRequest, ChangeResult } from './change.js'
+import { converge } from './converge.js'
+import type { GivenPasswords } from './decide.js'
+import type { UserSource } from './intent.js'
+import { type Plan, planChange } from './plan.js'
+import { summarizePlan } from './plan-summary.js'
+import { readableRegions, surveyRegions } from './region.js'
+import { statusOf } from './status.js'
+
+/**
+ * Plans a change of passwords, asks, and carries it out.
+ * @throws {LockstepError} if it stops before anything has changed, or `IN_USE` if another run takes over
+ */
+export async function runChange(family: OpenFamily, request: ChangeRequest): Promise<ChangeResult> {
+  const { skip = [], reason = '' } = request
+  if (reason.length > MAX_REASON_LENGTH)
+    throw new LockstepError('USAGE', `--reason has more than ${MAX_REASON_LENGTH} characters`)
+
+  const survey = await surveyRegions(family, skip)
+  const client = await family.openClient(
+    readableRegions(survey).flatMap(({ clusters }) => clusters),
+  )
+  const sessions = new SessionPool(client, family.operator.signal)
+  try {
+    const plan = await planChange({ family, request, survey, sessions })
+    throwIfInterrupted(family.operator.signal)
+    const isConfirmed = await request.confirm(await summarizePlan(plan))
+    if (plan.obstacle) throw plan.obstacle
+    if (!isConfirmed) return { outcome: 'declined', error: null, status: statusOf(family, survey) }
+
+    const error = await converge(plan, await readPasswords(plan))
+    // This run no longer knows the state, and it's not for its operator to resume.
+    if (error?.code === 'IN_USE') throw error.withHints(family.commandLine('status'))
+    const status = statusOf(family, survey)
+    if (error) return { outcome: 'paused', error, status }
+    return { outcome: skip.length > 0 ? 'partial' : 'done', error, status }
+  } finally {
+    await sessions.close()
+  }
+}
+
+/** Prompts come before the leases, so that a person who walks away blocks no other run. */
+async function readPasswords(plan: Plan): Promise<GivenPasswords> {
+  const { family, regions } = plan
+  const region = regions[0]?.region.name ?? family.settings.members[0].region
+
+  async function read(sources: readonly UserSource[], which: 'current' | 'new'): Promise<Login[]> {
+    const logins: Login[] = []
+    for (const { user, source } of sources) {
+      const label = `the ${which} password of ${userKey(user)}`
+      const password = await family.readPassword(source, { label, region, isNew: which === 'new' })
+      logins.push({ user, password })
+    }
+    return logins
+  }
+
+  const changed = regions.filter(({ expected }) => expected.length > 0)
+  for (const cluster of changed.flatMap(({ clusters }) => clusters))
+    await family.readAdminPassword(cluster)
+  return {
+    current: await read(plan.currentSources, 'current'),
+    next: await read(plan.newSources, 'new'),
+  }
+}

@@ -1,0 +1,41 @@
+import { type HsmUserRef, sameUser } from '../common/hsm-user.js'
+import type { Login } from '../common/password.js'
+import type { FamilySettings } from '../family/family.js'
+import { type Generation, stateKey } from '../state/document.js'
+
+/** The users of which applications get one: a single user, or the two that alternate. A slot has one secret. */
+export type Slot = readonly [HsmUserRef, ...HsmUserRef[]]
+
+/** Returns the slots of a family. */
+export function slotsOf({ users, alternate }: FamilySettings): Slot[] {
+  return alternate ? [users] : users.map((user) => [user])
+}
+
+/** Finds the first login of one of a slot's users. */
+export function loginFor(slot: Slot, logins: readonly Login[]): Login | undefined {
+  return logins.find((login) => slot.some((user) => sameUser(user, login.user)))
+}
+
+/** Takes the first of these logins for each slot that has one. */
+export function oneForEachSlot(settings: FamilySettings, logins: readonly Login[]): Login[] {
+  return slotsOf(settings).flatMap((slot) => loginFor(slot, logins) ?? [])
+}
+
+/** Returns the slots for which these logins have no password. */
+export function emptySlots(settings: FamilySettings, logins: readonly Login[]): Slot[] {
+  return slotsOf(settings).filter((slot) => loginFor(slot, logins) === undefined)
+}
+
+/** Returns a generation's passwords. It ignores users that lockstep.yaml doesn't name. */
+export function loginsOf(settings: FamilySettings, generation: Generation | undefined): Login[] {
+  const logins = settings.users.flatMap((user) => {
+    const password = generation?.passwords[stateKey(user)]
+    return password === undefined ? [] : [{ user, password }]
+  })
+  return oneForEachSlot(settings, logins)
+}
+
+/** Tells whether a list has this user with this password. */
+export function includesLogin(logins: readonly Login[], { user, password }: Login): boolean {
+  return logins.some((login) => sameUser(login.user, user) && login.password.equals(password))
+}

@@ -1,0 +1,35 @@
+import { isoTime } from '../common/clock.js'
+import { throwIfInterrupted } from '../common/errors.js'
+import type { OpenFamily } from '../family/family.js'
+
+interface Wait {
+  /** It completes "Waiting for …". */
+  readonly what: string
+  readonly limitMs: number
+  /** This condition ends the wait early. */
+  readonly poll?: { readonly everyMs: number; isOver(): Promise<boolean> }
+}
+
+/**
+ * Waits, and tells the operator for what and how long.
+ * @returns whether the wait's condition was met
+ * @throws {LockstepError} `INTERRUPTED`
+ */
+export async function waitFor(
+  { clock, operator }: OpenFamily,
+  { what, limitMs, poll }: Wait,
+): Promise<boolean> {
+  if (limitMs <= 0) return false
+  const end = clock.now() + limitMs
+  operator.report({ type: 'wait-started', what, until: isoTime(end) })
+  try {
+    while (clock.now() < end) {
+      await clock.wait(Math.min(end - clock.now(), poll?.everyMs ?? limitMs), operator.signal)
+      throwIfInterrupted(operator.signal)
+      if (await poll?.isOver()) return true
+    }
+    return false
+  } finally {
+    operator.report({ type: 'wait-ended', what })
+  }
+}

@@ -1,0 +1,123 @@
+import { randomBytes } from 'node:crypto'
+import { isoTime } from '../common/clock.js'
+import type { ClusterId } from '../common/ids.js'
+import type { Login } from '../common/password.js'
+import {
+  type Decision,
+  type Generation,
+  type RegionState,
+  stateKey,
+  userRecord,
+  wasRefused,
+} from './document.js'
+
+/** The part of the state that Regions share. All the rest speaks only for its own Region. */
+export type History = Pick<RegionState, 'generations' | 'decisions'>
+
+/** An adoption into an empty state has this time, so that it can't undo what another Region knows. */
+export const BEFORE_ALL = isoTime(0)
+
+const KEPT_DECISIONS = 50
+const KEPT_GENERATIONS = 5
+
+/** Merges histories as sets, and sorts them from the oldest to the newest. */
+export function mergeHistories(histories: readonly History[]): History {
+  return {
+    generations: sortedSet(
+      histories.flatMap(({ generations }) => generations),
+      ({ createdAt, id }) => `${createdAt} ${id}`,
+    ),
+    decisions: sortedSet(
+      histories.flatMap(({ decisions }) => decisions),
+      ({ at, generation }) => `${at} ${generation}`,
+    ),
+  }
+}
+
+/** Returns the generation with this ID, if it's still kept. */
+export function generationById(
+  history: History,
+  id: string | null | undefined,
+): Generation | undefined {
+  return history.generations.find((generation) => generation.id === id)
+}
+
+/** Returns the generation that the last decision has chosen. */
+export function wantedGeneration(history: History): Generation | undefined {
+  return generationById(history, history.decisions.at(-1)?.generation)
+}
+
+/** Returns the generation that was wanted before the last rotation. */
+export function rollbackTarget(history: History): Generation | undefined {
+  const rotation = history.decisions.findLast(({ kind }) => kind === 'rotate')
+  return generationById(history, rotation?.previous)
+}
+
+/** Tells whether a generation has this password for this user. */
+export function hasLogin(generation: Generation | undefined, { user, password }: Login): boolean {
+  return generation?.passwords[stateKey(user)]?.equals(password) ?? false
+}
+
+/** Tells whether any generation has this password for this user. */
+export function isKnown(history: History, login: Login): boolean {
+  return history.generations.some((generation) => hasLogin(generation, login))
+}
+
+/** Finds a generation that has all these passwords: the wanted one, or else the newest. */
+export function generationWith(history: History, logins: readonly Login[]): Generation | undefined {
+  return [...history.generations, wantedGeneration(history)].findLast((generation) =>
+    logins.every((login) => hasLogin(generation, login)),
+  )
+}
+
+/** Tells whether the state says that a whole cluster has accepted this password, and not refused it since. */
+export function wasVerified(state: RegionState, clusterId: ClusterId, login: Login): boolean {
+  const { generation } = userRecord(state, clusterId, login.user)
+  return hasLogin(generationById(state, generation), login) && !wasRefused(state, clusterId, login)
+}
+
+/** Makes a generation with an ID such as `20261202-3fa9c1d2`, which says nothing about its passwords. */
+export function newGeneration(logins: readonly Login[], now: number): Generation {
+  const createdAt = isoTime(now)
+  return {
+    id: `${createdAt.slice(0, 10).replaceAll('-', '')}-${randomBytes(4).toString('hex')}`,
+    createdAt,
+    passwords: Object.fromEntries(logins.map(({ user, password }) => [stateKey(user), password])),
+  }
+}
+
+/** Makes a generation the wanted one. The decision is dated after all others, whatever the clock says. */
+export function withDecision(
+  history: History,
+  generation: Generation,
+  decision: Pick<Decision, 'kind' | 'by' | 'reason'>,
+  now: number,
+): History {
+  const last = history.decisions.at(-1)
+  if (last?.generation === generation.id) return history
+  const isFirstAdoption = last === undefined && decision.kind === 'adopt'
+  const at = isFirstAdoption
+    ? BEFORE_ALL
+    : isoTime(Math.max(now, Date.parse(last?.at ?? BEFORE_ALL) + 1))
+  const added = { ...decision, at, generation: generation.id, previous: last?.generation }
+  return mergeHistories([history, { generations: [generation], decisions: [added] }])
+}
+
+/** Drops old decisions, and old generations that nothing needs. */
+export function pruneHistory(draft: RegionState): void {
+  draft.decisions = draft.decisions.slice(-KEPT_DECISIONS)
+  const records = Object.values(draft.clusters).flatMap(({ users }) => Object.values(users))
+  const kept = [
+    ...draft.generations.slice(-KEPT_GENERATIONS).map(({ id }) => id),
+    ...records.map(({ generation }) => generation),
+    wantedGeneration(draft)?.id,
+    rollbackTarget(draft)?.id,
+    draft.serving,
+  ]
+  draft.generations = draft.generations.filter(({ id }) => kept.includes(id))
+}
+
+function sortedSet<Item>(items: readonly Item[], keyOf: (item: Item) => string): Item[] {
+  const unique = new Map(items.map((item) => [keyOf(item), item]))
+  return [...unique].sort(([a], [b]) => (a < b ? -1 : 1)).map(([, item]) => item)
+}
