@@ -29,7 +29,12 @@ import type {
   OpenFamily,
   PasswordSource,
 } from './family.js'
-import { type AdminPassword, readPassword, readSource } from './password-source.js'
+import {
+  type AdminPassword,
+  type ReadOptions,
+  readPassword,
+  readSource,
+} from './password-source.js'
 import { placeOf } from './settings.js'
 
 /** The ways in which a family reaches the world. Tests replace them. */
@@ -148,13 +153,16 @@ class Family implements OpenFamily {
     source: PasswordSource,
     options: { label: string; region: RegionName; isNew?: boolean },
   ): Promise<Secret> {
-    const { operator, aws } = this
     this.#passwordSources.push(source)
-    return readPassword(source, { ...options, operator, aws, place: this.placeOf(options.region) })
+    return readPassword(source, {
+      ...options,
+      ...this.#readers,
+      place: this.placeOf(options.region),
+    })
   }
 
   readAdminPassword(member: Member): Promise<Secret> {
-    const { operator, aws, settings } = this
+    const { settings } = this
     const source = this.#adminSourceOf(member)
     // Sources are compared as objects, so that a cluster with a `prompt` of its own gets one.
     const sharing = settings.members
@@ -165,7 +173,7 @@ class Family implements OpenFamily {
     const scope = sharing.length === settings.members.length ? settings.name : cutShort(sharing)
     const label = `the password of ${member.admin.name} (${scope})`
     return cached(this.#adminPasswords, label, () =>
-      readPassword(source, { label, operator, aws, place: member }),
+      readPassword(source, { label, ...this.#readers, place: member }),
     )
   }
 
@@ -200,6 +208,10 @@ class Family implements OpenFamily {
     return ['lockstep', command, this.settings.name, ...flags, ...fileFlag].join(' ')
   }
 
+  get #readers(): Pick<ReadOptions, 'operator' | 'aws' | 'runShell'> {
+    return { operator: this.operator, aws: this.aws, runShell: this.options.services?.runShell }
+  }
+
   #adminSourceOf(member: Member): PasswordSource {
     const flags = this.options.adminPasswords ?? []
     const flag =
@@ -209,7 +221,6 @@ class Family implements OpenFamily {
   }
 
   async #findFileKey(place: Place): Promise<FileKey> {
-    const { operator, aws } = this
     const { name, state, stateKey } = this.settings
     // A rehearsal may use the real lockstep.yaml, so its state gets a folder of its own.
     const path = join(state.value, (await aws.isSimulated(place)) ? 'simulated' : '', 'key.age')
@@ -220,7 +231,9 @@ class Family implements OpenFamily {
       this.#fileKeys,
       sharedBy,
       () =>
-        new FileKey(path, (isNew) => readSource(stateKey, { label, isNew, operator, aws, place })),
+        new FileKey(path, (isNew) =>
+          readSource(stateKey, { label, isNew, ...this.#readers, place }),
+        ),
     )
   }
 }

@@ -37,6 +37,7 @@ export interface ReadOptions {
   readonly aws: Aws
   /** The name of a secret is looked up here. An ARN has its own Region. */
   readonly place: Place
+  readonly runShell?: typeof runShell | undefined
 }
 
 /**
@@ -143,7 +144,8 @@ async function readCommand(
   options: ReadOptions,
 ): Promise<string> {
   const { signal } = options.operator
-  const { error, stdout } = await runShell(value, { cwd: folder, signal })
+  const run = options.runShell ?? runShell
+  const { error, stdout } = await run(value, { cwd: folder, signal })
   throwIfInterrupted(signal)
   if (error === null) return decodeText(stdout) ?? ''
   const hint = 'Its output may have a password, so run it yourself to see why.'
