@@ -1,9 +1,13 @@
 import type { ZodType } from 'zod'
 import type { UtilityName } from '../clusters/choose-utility.js'
+import type { Cluster } from '../clusters/cluster.js'
+import { type ErrorCode, LockstepError } from '../common/errors.js'
 import type { HsmUser, HsmUserRef } from '../common/hsm-user.js'
-import type { HsmId } from '../common/ids.js'
+import type { ClusterId, HsmId } from '../common/ids.js'
+import type { Operator } from '../common/operator.js'
 import type { Secret } from '../common/secret.js'
-import type { Target, Where } from './target.js'
+import { formatWhere, type Target, type Where } from './target.js'
+import type { Transcript } from './transcript.js'
 
 /** One of AWS's two utilities, run as a program. */
 export interface HsmClient {
@@ -21,23 +25,33 @@ export interface HsmClient {
   version(): Promise<string | null>
   /**
    * Connects to these targets and checks that their HSMs are the ones that AWS lists.
-   * @param signal ends connecting and any command that only reads, with a `disconnected` failure.
+   * @param signal ends connecting and any command that only reads, with an `interrupted` failure.
    *   No login or write begins after it. One that was sent ends like that once it's silent.
    * @throws {HsmFailure}
    * @throws {LockstepError} if the program is missing, is too old, can't run or doesn't answer
    */
   open(targets: readonly Target[], signal: AbortSignal): Promise<HsmSession>
-  /**
-   * Checks without a login that this host's setup allows `listKeys`. A session must have been open.
-   * @throws {LockstepError} `CLI_CONFIG_DIFFERS`
-   */
-  requireKeyListing?(targets: readonly Target[]): Promise<void>
+}
+
+/** These say which utility a client runs, and for whom. */
+export interface ClientOptions {
+  readonly utility: UtilityName
+  readonly operator: Operator
+  /** Returns the clusters that AWS has listed so far, which may be none. Each session asks again. */
+  readonly listed: () => readonly Cluster[]
+  /** These clones share their certificates, even if a Region is lost. The source comes first. */
+  readonly family?: readonly ClusterId[] | undefined
+  readonly responseTimeoutMs?: number | undefined
+  readonly utilityPath?: string | undefined
+  /** This is the path of the host's client config. */
+  readonly clientConfig?: string | undefined
+  readonly transcript?: Transcript | undefined
 }
 
 /**
  * A running utility. Commands run one at a time. Reads and writes are repeated for a while if an
  * HSM is busy. A password with a control character, or a name that isn't one word, is the
- * `LockstepError` `NOT_TYPABLE`. Every method but `close` throws `HsmFailure` if the session
+ * `LockstepError` `USAGE`. Every method but `close` throws `HsmFailure` if the session
  * breaks; after that it can only be closed.
  */
 export interface HsmSession {
@@ -91,14 +105,14 @@ export interface HsmSession {
   replicate(from: Target, to: Target, user: HsmUser, options: WriteOptions): Promise<Answer>
   /**
    * Checks that no other admin's token is in the way of `requestApproval`. Needs an admin login.
-   * @throws {LockstepError} `TOKEN_IN_USE`
+   * @throws {LockstepError} `APPROVAL_NEEDED`
    */
   requireRoomForToken?(target: Target, admin: HsmUserRef): Promise<void>
   /**
    * Generates a quorum token, which lives as long as the admin's login. Deletes the admin's earlier
    * token.
    * @returns null if the utility takes no approval for this operation
-   * @throws {LockstepError} `TOKEN_IN_USE`
+   * @throws {LockstepError} `APPROVAL_NEEDED`
    */
   requestApproval(
     target: Target,
@@ -224,43 +238,52 @@ export interface ApproverSignature {
   readonly signature: Uint8Array
 }
 
-export type HsmFailureKind =
-  /** An HSM refuses connections. */
-  | 'unreachable'
-  /**
-   * The response timeout passed, or an HSM that accepts connections is missing from the session.
-   */
-  | 'not-responding'
+/** Each way in which a session can break has a code, and words that the HSM or cluster follows. */
+const FAILURES = {
+  /** An HSM accepts no connections. */
+  unreachable: ['HSM_UNREACHABLE', "can't reach"],
+  /** The response timeout passed, or an HSM that accepts connections is missing from the session. */
+  'not-responding': ['HSM_UNREACHABLE', 'no answer from'],
   /** The utility ended or lost a connection. A new session may work. */
-  | 'disconnected'
+  disconnected: ['HSM_UNREACHABLE', 'lost the connection to'],
   /** The port accepts connections, but the utility was disconnected before its first answer. */
-  | 'turned-away'
-  /** An address leads to another HSM than before, or the cluster has more HSMs than AWS listed. */
-  | 'hsms-changed'
-  /** A cluster answers, but AWS lists another one at that address too. */
-  | 'shared-address'
-  | 'busy'
+  'turned-away': ['HSM_UNREACHABLE', 'the utility was turned away by'],
+  busy: ['HSM_UNREACHABLE', 'gave up on the busy'],
+  /** An address leads to another HSM, or the cluster has more HSMs than AWS listed. */
+  'hsms-changed': ['CLUSTER_UNUSABLE', "AWS's list doesn't match what answers for"],
+  'shared-address': ['CLUSTER_UNUSABLE', 'another cluster may answer in place of'],
   /** The utility printed something unknown, or runs in limited commands mode. */
-  | 'not-understood'
+  'not-understood': ['UTILITY_FAILED', "can't use the utility's answer for"],
+  interrupted: ['INTERRUPTED', 'interrupted while working on'],
+} as const satisfies Record<string, readonly [ErrorCode, string]>
 
-/**
- * A session broke. If `beforeSend` was called, the command may have taken effect, and still may.
- */
-export class HsmFailure extends Error {
+/** This says why a session broke. */
+export type HsmFailureKind = keyof typeof FAILURES
+
+const HINTS: Partial<Record<HsmFailureKind, readonly string[]>> = {
+  'turned-away': [
+    "If the cluster enforces mutual TLS, the host's client config needs a client certificate and its key.",
+  ],
+  'hsms-changed': ["AWS may be adding or replacing an HSM. If it isn't, check this host's routes."],
+  'not-understood': ['To record the whole dialog for a bug report, add --transcript FILE.'],
+}
+
+/** A session broke. If `beforeSend` was called, the command may have taken effect, and still may. */
+export class HsmFailure extends LockstepError {
   override readonly name = 'HsmFailure'
 
+  /**
+   * @param detail is what was seen, without passwords. It follows the message's first line.
+   * @param where has only the HSMs that are known to be at fault, which may be none
+   */
   constructor(
     readonly kind: HsmFailureKind,
-    message: string,
-    /**
-     * `hsmIds` has only the HSMs that are known to be at fault, and is empty if only the cluster is
-     * known.
-     */
+    detail: string,
     readonly where: Where,
-    /** The last lines of the session, without secrets. */
-    readonly transcript = '',
+    hints = HINTS[kind] ?? [],
   ) {
-    super(message)
+    const [code, words] = FAILURES[kind]
+    super(code, `${words} ${formatWhere(where)}\n${detail}`.trimEnd(), { hints })
   }
 }
 

@@ -1,0 +1,193 @@
+import { clusterElement, withoutKeyAvailabilityCheck } from '../../client-config/cloudhsm-cli.js'
+import type { ClientConfig } from '../../client-config/config-file.js'
+import { retryWhileBusy } from '../busy.js'
+import { Dialog, SILENT_AFTER_MS } from '../dialog.js'
+import { type ClientOptions, type HsmClient, HsmFailure, type HsmSession } from '../hsm-client.js'
+import { configPath } from '../installation.js'
+import { notStarted, startProgram } from '../process/program.js'
+import { SessionFolder } from '../process/session-folder.js'
+import { knownClusters, routeTargets } from '../routes.js'
+import type { Target } from '../target.js'
+import { oneWord } from '../typable.js'
+import { type CliDialog, findPrompt } from './commands.js'
+import { requireFixedConfig } from './fixed-config.js'
+import { connectFailure, HsmCheck } from './hsm-check.js'
+import { errorLine } from './json-answer.js'
+import { loggedErrors, sessionLogging, withoutLog } from './log.js'
+import { type CliProgram, inspectCli, rejectsConfig } from './program.js'
+import { CliSession } from './session.js'
+
+/** The program retries by itself. A published measurement shows an error only after 87 s. */
+const RESPONSE_MS = 180_000
+
+/** This matches how the program itself reports that it can't start. */
+const OWN_ERROR = /^[ \t]*error:|"error_code"|panicked at/im
+
+/**
+ * These places for `--config` are tried in turn, because AWS's help no longer lists that option,
+ * which may still work. Without it, the program reads a fixed file.
+ */
+const CONFIG_PLACES = ['after-interactive', 'before-interactive'] as const
+
+/** This describes one start of the program. */
+interface Start {
+  readonly program: CliProgram
+  readonly place: (typeof CONFIG_PLACES)[number] | undefined
+  readonly targets: readonly Target[]
+  readonly signal: AbortSignal
+}
+
+/**
+ * This client runs one `cloudhsm-cli` for each session. If lockstep is killed, the process finishes
+ * its command, reads the end of its input, and exits.
+ */
+export class CliClient implements HsmClient {
+  readonly utility = 'cloudhsm-cli'
+  readonly responseTimeoutMs: number
+  #program: Promise<CliProgram> | undefined
+  #ignoresConfig: Promise<boolean> | undefined
+  readonly #places = new Set(CONFIG_PLACES)
+
+  constructor(
+    private readonly options: ClientOptions,
+    private readonly hostConfig: Extract<ClientConfig, { utility: 'cloudhsm-cli' }> | null,
+  ) {
+    this.responseTimeoutMs = options.responseTimeoutMs ?? RESPONSE_MS
+  }
+
+  async version(): Promise<string | null> {
+    return (await this.#inspect()).version
+  }
+
+  async open(targets: readonly Target[], signal: AbortSignal): Promise<HsmSession> {
+    const { options, hostConfig } = this
+    // Every command names its cluster.
+    for (const { clusterId } of targets) oneWord(clusterId)
+    const program = await this.#inspect()
+    const [place] = this.#places
+    if (place === undefined) {
+      requireFixedConfig(
+        hostConfig?.document,
+        configPath(this.utility, options.clientConfig),
+        targets,
+      )
+    }
+    const start = {
+      program,
+      place,
+      targets: await routeTargets(targets, hostConfig, options),
+      signal,
+    }
+    try {
+      return await retryWhileBusy(() => this.#connect(start), {
+        operator: options.operator,
+        targets,
+        signal,
+      })
+    } catch (error) {
+      if (place === undefined || this.#places.has(place)) throw error
+      return this.open(targets, signal)
+    }
+  }
+
+  #inspect(): Promise<CliProgram> {
+    this.#program ??= inspectCli(this.options, this.responseTimeoutMs)
+    return this.#program
+  }
+
+  async #connect(start: Start): Promise<CliSession> {
+    const startedAt = performance.now()
+    const dialog = this.#start(start, start.targets, this.responseTimeoutMs)
+    try {
+      await dialog.begin(start.targets).catch(async (error) => {
+        throw (await this.#explainStart(start, dialog)) ?? error
+      })
+      const check = new HsmCheck(dialog)
+      for (const target of start.targets) await check.connect(target)
+      if (start.place !== undefined) {
+        // One session finds that out for all. If it fails to, the next one does.
+        const findOut = () => this.#connectsWithoutClusters(start, performance.now() - startedAt)
+        this.#ignoresConfig = this.#ignoresConfig?.catch(findOut) ?? findOut()
+        if (await this.#ignoresConfig) {
+          this.#places.clear()
+          throw dialog.failure('not-understood', 'cloudhsm-cli ignores --config')
+        }
+      }
+      return new CliSession(dialog, check, start.program)
+    } catch (error) {
+      await dialog.close()
+      throw error
+    }
+  }
+
+  /** Returns a better error, if there is one, for a program that never showed its prompt. */
+  async #explainStart(
+    { program, place, targets, signal }: Start,
+    dialog: CliDialog,
+  ): Promise<Error | null> {
+    const { driver } = dialog
+    if (driver.isAsking) return notStarted(program, driver)
+    if (signal.aborted || !driver.hasEnded) return null
+    if (place !== undefined && rejectsConfig(driver)) this.#places.delete(place)
+    const output = driver.lastOutput()
+    if (OWN_ERROR.test(output)) return connectFailure(dialog, errorLine(output), targets)
+    // Unknown words may also be the program's own, about HSMs that it can't reach.
+    return (await dialog.probe(targets)) ?? notStarted(program, driver)
+  }
+
+  /**
+   * A program that ignored `--config` could send every cluster's commands to one, and nothing in its
+   * answers would say so. So it gets a config without clusters, and is asked for a cluster that it
+   * has just reached within `connectedMs`.
+   */
+  async #connectsWithoutClusters(start: Start, connectedMs: number): Promise<boolean> {
+    const dialog = this.#start(
+      start,
+      [],
+      Math.min(this.responseTimeoutMs, SILENT_AFTER_MS + 2 * connectedMs),
+    )
+    try {
+      await dialog.begin(start.targets)
+      for (const target of start.targets.slice(0, 1)) await new HsmCheck(dialog).connect(target)
+      return true
+    } catch (error) {
+      if (start.signal.aborted || !(error instanceof HsmFailure) || error.kind === 'busy')
+        throw error
+      return false
+    } finally {
+      await dialog.close()
+    }
+  }
+
+  #start(
+    { program, place, targets, signal }: Start,
+    configured: readonly Target[],
+    timeoutMs: number,
+  ): CliDialog {
+    const base = this.hostConfig?.document
+    // That check protects new keys, and a session creates none.
+    const clusters = configured.map((target) =>
+      withoutKeyAvailabilityCheck(clusterElement(target, base, knownClusters(this.options))),
+    )
+    const folder = new SessionFolder()
+    const config = { ...base, clusters, logging: sessionLogging(folder.path) }
+    const option = ['--config', folder.write('session.cfg', JSON.stringify(config, null, 2))]
+    const args = ['interactive', '--cluster-id', targets[0]?.clusterId ?? '']
+    if (place === 'after-interactive') args.push(...option)
+    if (place === 'before-interactive') args.unshift(...option)
+    const driver = startProgram(
+      program,
+      { findPrompt, withoutLog },
+      { args, cwd: folder.path, ignoredSignals: ['HUP', 'INT', 'TERM'] },
+    )
+    return new Dialog(driver, {
+      client: this.options,
+      connectMs: timeoutMs,
+      responseMs: timeoutMs,
+      folder,
+      signal,
+      mainPrompt: 'command',
+      logLines: () => loggedErrors(folder.path),
+    })
+  }
+}

@@ -1,0 +1,47 @@
+import type { CliConfigDocument } from '../../client-config/schemas.js'
+import { hasAddress, showCluster } from '../../clusters/cluster.js'
+import { LockstepError } from '../../common/errors.js'
+import { shellWord } from '../../common/text.js'
+import type { Target } from '../target.js'
+
+/**
+ * Checks, for a program without `--config`, that the host's client config lists these clusters with
+ * AWS's addresses and no others. Other clusters don't matter, because every command names its own.
+ * @throws {LockstepError} `CLIENT_CONFIG_UNUSABLE`
+ */
+export function requireFixedConfig(
+  config: CliConfigDocument | undefined,
+  path: string,
+  targets: readonly Target[],
+): void {
+  for (const target of targets) {
+    const difference = findDifference(config, target)
+    if (difference === null) continue
+    throw new LockstepError(
+      'CLIENT_CONFIG_UNUSABLE',
+      `the host's client config doesn't match ${showCluster(target)}\nCloudHSM CLI rejected or ignored --config, so it only reads ${path}. ${difference}`,
+      {
+        hints: [
+          "Once that file has several clusters, this host's other scripts must pass --cluster-id. To update it:",
+          `lockstep config generate --utility cloudhsm-cli --out ${shellWord(path)}`,
+        ],
+      },
+    )
+  }
+}
+
+function findDifference(
+  config: CliConfigDocument | undefined,
+  { clusterId, hsms, ignored }: Target,
+): string | null {
+  const entry = config?.clusters.find(({ cluster }) => cluster.cluster_id === clusterId)
+  if (entry === undefined) return "That file lacks the cluster's ID."
+  const enabled = entry.cluster.servers
+    .filter(({ enable }) => enable !== false)
+    .map(({ hostname }) => hostname)
+  const missing = hsms.find((hsm) => !enabled.some((hostname) => hasAddress(hsm, hostname)))
+  if (missing !== undefined) return `That file lacks or disables ${missing.eniIp}.`
+  const others = enabled.filter((hostname) => !hsms.some((hsm) => hasAddress(hsm, hostname)))
+  // The addresses of ignored HSMs aren't known here, so they are only counted.
+  return others.length > ignored.length ? `That file also has ${others.join(', ')}.` : null
+}

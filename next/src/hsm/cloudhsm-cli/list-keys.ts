@@ -1,0 +1,113 @@
+import * as z from 'zod'
+import { NotUnderstood, type TokenKey, understood } from '../hsm-client.js'
+import type { Target } from '../target.js'
+import { type CliDialog, dataOf } from './commands.js'
+import { anyText, count, entriesLike } from './fields.js'
+
+/**
+ * The default is 10. The program prints nothing while it reads a page, so a page must fit the
+ * response timeout.
+ */
+const KEY_LIST = 'key list --filter attr.token=true --verbose --max-items 200'
+
+const coverage = anyText.transform((text) => text || 'full')
+
+/** Names and references end up in commands that people paste. */
+const keyUsers = entriesLike(
+  z.object({ username: z.string().regex(/^[\w.-]+$/), 'key-coverage': coverage }),
+).catch([])
+
+/** No bytes are `""` in AWS's examples, and `"0x"` on real HSMs. */
+const bytes = anyText.transform((text) => text.toLowerCase().replace(/^0x/, ''))
+
+/**
+ * Source: AWS CloudHSM User Guide, `cloudhsm_cli-key-list`. It doesn't show the `key-info` of a
+ * shared user.
+ */
+const KEY = z.object({
+  'key-reference': z.string().regex(/^0x[\da-f]+$/i),
+  'key-info': z
+    .object({
+      'key-owners': keyUsers,
+      'shared-users': keyUsers,
+      'cluster-coverage': coverage,
+    })
+    .catch({ 'key-owners': [], 'shared-users': [], 'cluster-coverage': 'full' }),
+  attributes: z.object({
+    label: anyText,
+    class: z.string(),
+    token: anyText,
+    'key-type': anyText,
+    'check-value': bytes,
+    id: bytes,
+  }),
+})
+type ListedKey = z.infer<typeof KEY>
+
+const PAGE = z.object({
+  matched_keys: z.array(KEY),
+  total_key_count: count,
+  returned_key_count: count,
+  next_token: anyText,
+})
+
+/**
+ * Reads pages until the counts agree, because a page can be cut short without a `next_token`. A
+ * token is an offset, so a key that is deleted meanwhile would hide another. Therefore each page
+ * begins with the last key of the one before.
+ * @throws {HsmFailure} `busy` if that key has moved, so that the list is read again
+ * @throws {NotUnderstood}
+ */
+export async function listKeys(dialog: CliDialog, target: Target): Promise<readonly TokenKey[]> {
+  const keys: ListedKey[] = []
+  const references = new Set<string>()
+  for (;;) {
+    const last = keys.pop()
+    const command = last === undefined ? KEY_LIST : `${KEY_LIST} --starting-token ${keys.length}`
+    const page = understood(
+      PAGE,
+      await dataOf(dialog, target, command),
+      '"key list" has an unknown form',
+    )
+    if (last !== undefined && last['key-reference'] !== page.matched_keys[0]?.['key-reference']) {
+      throw dialog.failure('busy', 'keys were created or deleted while "key list" read them')
+    }
+    for (const key of page.matched_keys) {
+      keys.push(key)
+      references.add(key['key-reference'])
+    }
+    const counted = references.size
+    const isConsistent =
+      counted === keys.length && page.returned_key_count === page.matched_keys.length
+    if (isConsistent && counted === page.total_key_count && !page.next_token) break
+    if (!isConsistent || counted >= page.total_key_count || page.matched_keys.length < 2) {
+      throw new NotUnderstood(
+        `the counts of "key list" don't agree: it showed ${counted} of ${page.total_key_count}`,
+      )
+    }
+  }
+  return keys
+    .filter(({ attributes }) => attributes.token !== 'false' && attributes.class !== 'public-key')
+    .map(tokenKey)
+}
+
+const IDENTITY = ['class', 'key-type', 'check-value', 'label', 'id'] as const
+
+function tokenKey({
+  'key-reference': reference,
+  'key-info': info,
+  attributes,
+}: ListedKey): TokenKey {
+  return {
+    reference,
+    label: attributes.label.replace(/[\p{Cc}\p{Cf}\p{Zl}\p{Zp}]/gu, '?'),
+    identity: JSON.stringify(IDENTITY.map((name) => attributes[name])),
+    hasCheckValue: /^0*[1-9a-f][\da-f]*$/.test(attributes['check-value']),
+    isOnEveryHsm: info['cluster-coverage'] === 'full',
+    owner: info['key-owners'][0]?.username ?? null,
+    users: [...info['key-owners'], ...info['shared-users']].map((user) => ({
+      name: user.username,
+      isEverywhere: user['key-coverage'] === 'full',
+    })),
+  }
+}

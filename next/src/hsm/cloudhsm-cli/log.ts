@@ -1,0 +1,73 @@
+import { readdirSync, readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { plainText } from '../process/output.js'
+
+const COLOR = String.raw`\u001b\[[\d;]*m`
+const TIME = String.raw`\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(?:\.\d+)?Z`
+const LEVEL = '(?:ERROR|WARN|INFO|DEBUG|TRACE)'
+const RECORD = `(?:${COLOR}){0,4}${TIME}(?:${COLOR}| )+${LEVEL}(?:${COLOR}| )`
+/**
+ * A panic of the main thread ends the program, so it stays. Newer versions print the message on its
+ * own line.
+ */
+const PANIC = String.raw`thread '(?!main')[^'\n]*'(?: \(\d+\))? panicked at `
+const OTHERS = [
+  'note: run with `RUST_BACKTRACE=',
+  String.raw`Error writing to log file\. Falling back to standard error\.`,
+]
+
+/** Matches each entry of the log, with its line end. */
+const LOG_ENTRY = new RegExp(
+  String.raw`(?:${[RECORD, ...OTHERS].join('|')})[^\n]*\n|${PANIC}(?:[^\n]*:\r*\n)?[^\n]*\n`,
+  'g',
+)
+const HAS_PANIC = new RegExp(PANIC)
+
+function endsInPanic(text: string): boolean {
+  const lastLine = text.slice(text.lastIndexOf('\n', text.length - 2) + 1)
+  return /:\r*\n$/.test(lastLine) && HAS_PANIC.test(lastLine)
+}
+
+/**
+ * Removes the program's log from its output. If it can't write its log file, or `log_type` is
+ * `term`, log lines come at any moment: after a prompt, or in the middle of a line, which continues
+ * after the log line's end.
+ * Source: a public transcript of version 5.8 (issue 16 of AWS's CloudFormation template for
+ * CloudHSM).
+ * @param text whole lines
+ * @returns null if it ends between the two lines of a panic
+ */
+export function withoutLog(text: string): string | null {
+  return endsInPanic(text) ? null : text.replace(LOG_ENTRY, '')
+}
+
+const NAME = 'session.log'
+const LINES = 2
+
+/** Returns a session's `logging`. The host's own log file may not be writable. */
+export function sessionLogging(folder: string): Record<string, string> {
+  return {
+    log_type: 'file',
+    log_file: join(folder, NAME),
+    log_level: 'error',
+    log_interval: 'never',
+  }
+}
+
+/**
+ * The last errors in the program's log. They may name a certificate or a route that its answer
+ * doesn't.
+ */
+export function loggedErrors(folder: string): readonly string[] {
+  try {
+    // The program may add a date to the name.
+    const logs = readdirSync(folder).filter((name) => name.startsWith(NAME))
+    const lines = logs
+      .sort()
+      .flatMap((name) => readFileSync(join(folder, name), 'utf8').split('\n'))
+    const errors = lines.flatMap((line) => /Z\s+ERROR\s+(\S.*)/.exec(line)?.[1]?.trimEnd() ?? [])
+    return [...new Set(errors)].slice(-LINES).map((error) => `log: ${plainText(error)}`)
+  } catch {
+    return []
+  }
+}

@@ -1,0 +1,107 @@
+import * as z from 'zod'
+import { sameName } from '../../common/hsm-user.js'
+import { isBusy } from '../busy.js'
+import { type Answer, NotUnderstood, type RefusalReason, understood } from '../hsm-client.js'
+import { isSuccess } from './commands.js'
+import { type CliAnswer, failureText } from './json-answer.js'
+import { inconsistentKeys, LISTED_USER, sameRole, type TypedUser } from './list-users.js'
+
+const PARTIAL = /failed on (\d+) of (\d+) connections?\b/i
+/**
+ * Known reasons why an HSM refuses a write. The one about a logged-in user is CMU's; this program's
+ * isn't known.
+ * Source: AWS CloudHSM User Guide, `quorum-auth-chsm-cli-admin`,
+ * `troubleshoot-sdk5-user-replicate-failures`; public measurements.
+ */
+const REFUSALS: readonly (readonly [RegExp, RefusalReason])[] = [
+  [
+    /quorum approval|quorum failed|quorum authorization|invalid ?quorum ?signature|no token signatures/i,
+    'quorum',
+  ],
+  [/inconsistent across/i, 'inconsistent'],
+  [/user does not exist/i, 'no-such-user'],
+  [/user already exists/i, 'user-exists'],
+  [
+    /logged.?in user is denied|user is (?:(?:still|already|currently) )?logged.?in\b/i,
+    'user-logged-in',
+  ],
+]
+/**
+ * A wrong password or a locked user. This program's message isn't known.
+ * Source: the same SDK in Java says "Incorrect authentication credentials".
+ */
+const LOGIN_REFUSAL = /credential|password|authenticat|login.?failure|\blocked\b/i
+
+/** An HSM was lost, or may still be working. */
+const UNANSWERED = /connect|communication|lost|time.?out|timed out/i
+
+const ECHO = z.looseObject({ username: z.string(), role: z.string() })
+const REPLICATED = z.looseObject({ user: LISTED_USER })
+
+/**
+ * The caller must see every HSM answer afterward, because a lost HSM may cause the same message as
+ * a wrong password.
+ * @param asked whether the password was typed
+ * @throws {NotUnderstood} if it succeeded for another user
+ */
+export function loginResult(answer: CliAnswer, user: TypedUser, asked: boolean): Answer {
+  if (isSuccess(answer)) return echoed('login', answer.data, user)
+  const text = failureText(answer)
+  // If an HSM also rejected the password, it counted the login, and a retry would count again.
+  if (isBusy(text) && !PARTIAL.test(text) && !LOGIN_REFUSAL.test(text))
+    return { kind: 'refused', reason: 'busy', text }
+  return asked ? { kind: 'refused', reason: 'login-refused', text } : { kind: 'failed', text }
+}
+
+/**
+ * The result of `user change-password`, `user change-mfa` or `user create`.
+ * @throws {NotUnderstood} if it succeeded for another user
+ */
+export function changeResult(answer: CliAnswer, user: TypedUser): Answer {
+  return isSuccess(answer) ? echoed('the change', answer.data, user) : writeFailure(answer)
+}
+
+/**
+ * @param connections how many HSMs the destination has. If as many connections failed, all of them
+ *   refused.
+ * @throws {NotUnderstood} if it succeeded for another user
+ */
+export function replicateResult(answer: CliAnswer, user: TypedUser, connections: number): Answer {
+  if (!isSuccess(answer)) {
+    const text = failureText(answer)
+    const [, failed, all] = (answer.kind === 'answered' ? PARTIAL.exec(text) : null) ?? []
+    const everywhere = failed === all && Number(all) === connections
+    return everywhere
+      ? { kind: 'refused', reason: 'replication-refused', text }
+      : writeFailure(answer)
+  }
+  const { user: row } = understood(
+    REPLICATED,
+    answer.data,
+    '"user replicate" succeeded without showing the user',
+  )
+  const answered = echoed('user replicate', row, user)
+  const differing = inconsistentKeys(row)
+  if (differing.length === 0) return answered
+  return {
+    kind: 'failed',
+    text: `${user.name} was replicated, and its ${differing.join(', ')} is inconsistent there`,
+  }
+}
+
+function writeFailure(answer: CliAnswer): Answer {
+  const text = failureText(answer)
+  if (UNANSWERED.test(text.replace(PARTIAL, ''))) return { kind: 'unknown', text }
+  if (PARTIAL.test(text)) return { kind: 'failed', text }
+  const reason = isBusy(text) ? 'busy' : REFUSALS.find(([pattern]) => pattern.test(text))?.[1]
+  return reason === undefined ? { kind: 'failed', text } : { kind: 'refused', reason, text }
+}
+
+/** A success counts only if it names the user. */
+function echoed(command: string, data: unknown, { name, role }: TypedUser): Answer {
+  const echo = understood(ECHO, data, `"${command}" succeeded without naming the user`)
+  if (!sameName(echo.username, name) || !sameRole(echo.role, role)) {
+    throw new NotUnderstood(`"${command}" for ${name} (${role}) answered for another user`)
+  }
+  return { kind: 'done' }
+}

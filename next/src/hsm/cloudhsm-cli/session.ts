@@ -1,0 +1,288 @@
+import { LockstepError } from '../../common/errors.js'
+import { type HsmUser, type HsmUserRef, sameName } from '../../common/hsm-user.js'
+import type { Secret } from '../../common/secret.js'
+import type { Command, Question } from '../dialog.js'
+import {
+  type Answer,
+  type ApprovalToken,
+  type ApproverSignature,
+  type CommandOptions,
+  HsmFailure,
+  type HsmSession,
+  type Mfa,
+  NotUnderstood,
+  type Quorum,
+  TOKEN_SECONDS,
+  type TokenKey,
+  type WriteOptions,
+} from '../hsm-client.js'
+import type { SessionFolder } from '../process/session-folder.js'
+import { hasSeveralHsms, type Target, type TargetId } from '../target.js'
+import { askEveryHsm, type CliDialog, type CliPrompt, dataOf } from './commands.js'
+import type { HsmCheck } from './hsm-check.js'
+import { type CliAnswer, parseAnswer } from './json-answer.js'
+import { listKeys } from './list-keys.js'
+import { parseUserList, typedUser } from './list-users.js'
+import { type CliProgram, tooOldFor } from './program.js'
+import { changeResult, loginResult, replicateResult } from './results.js'
+import {
+  type ListedToken,
+  parseQuorumValues,
+  parseTokenList,
+  readMfaToken,
+  readQuorumToken,
+  signedMfaToken,
+  signedQuorumToken,
+} from './tokens.js'
+
+/**
+ * CloudHSM CLI in interactive mode. Every command names its cluster, and passwords are typed at
+ * prompts.
+ */
+export class CliSession implements HsmSession {
+  readonly #loggedIn = new Map<TargetId, Target>()
+  readonly #folder: SessionFolder
+
+  constructor(
+    private readonly dialog: CliDialog,
+    private readonly check: HsmCheck,
+    private readonly program: CliProgram,
+  ) {
+    this.#folder = dialog.options.folder
+  }
+
+  listUsers(target: Target): Promise<readonly HsmUser[]> {
+    return this.dialog.read([target], async () => {
+      const users = parseUserList(await dataOf(this.dialog, target, 'user list'))
+      // The list omits an HSM whose connection was lost.
+      await this.check.confirm(target)
+      return users
+    })
+  }
+
+  listKeys(target: Target): Promise<readonly TokenKey[]> {
+    return this.dialog.read([target], async () => {
+      const keys = await listKeys(this.dialog, target)
+      await this.check.confirm(target)
+      return keys
+    })
+  }
+
+  /** AWS doesn't document a quorum for `user replicate`, which takes no approval. */
+  async quorum(target: Target): Promise<Quorum> {
+    const data = await this.dialog.read([target], () => askEveryHsm(this.dialog, target))
+    return { change: parseQuorumValues(data), replicate: 0 }
+  }
+
+  async login(
+    target: Target,
+    user: HsmUserRef,
+    password: Secret,
+    options: CommandOptions,
+  ): Promise<Answer> {
+    const { mfa, beforeSend } = options
+    const typed = typedUser(user)
+    const token = this.#folder.newTokenName()
+    const withMfa = mfa ? ` mfa-token-sign --token ${token}` : ''
+    const line = `login ${userFlags(user)}${withMfa} --cluster-id ${target.clusterId}`
+    const questions: Question<CliPrompt>[] = [{ prompts: ['password'], answer: password }]
+    if (mfa) questions.push(this.#signing(token, mfa))
+    // One busy HSM can hide that the others rejected the password, and each repetition would count
+    // there.
+    const mayRepeat = !hasSeveralHsms(target)
+    const answer = await this.#send(
+      [target],
+      { line, questions, beforeSend, mayRepeat },
+      (printed, answered) => loginResult(printed, typed, answered > 0),
+    )
+    if (answer.kind === 'done') this.#loggedIn.set(target.id, target)
+    return answer
+  }
+
+  async logout(): Promise<void> {
+    for (const target of this.#loggedIn.values()) {
+      await this.dialog.run([target], () =>
+        this.dialog.retry(() => dataOf(this.dialog, target, 'logout')),
+      )
+      this.#loggedIn.delete(target.id)
+    }
+  }
+
+  setPassword(
+    target: Target,
+    user: HsmUserRef,
+    password: Secret,
+    options: WriteOptions,
+  ): Promise<Answer> {
+    const { mfa } = options
+    const change = { target, user, password }
+    if (!mfa) return this.#change({ ...change, command: 'user change-password' }, options)
+    const token = this.#folder.newTokenName()
+    const args = ` token-sign --token ${token}${mfa.isQuorumKey ? ' --change-quorum' : ''}`
+    const writeKey = async () => {
+      this.#folder.write(`${token}.pem`, mfa.publicKey)
+      return `${token}.pem`
+    }
+    const questions: Question<CliPrompt>[] = [
+      this.#signing(token, mfa),
+      { prompts: ['publicKey'], answer: writeKey },
+    ]
+    return this.#change({ ...change, command: 'user change-mfa', args, questions }, options)
+  }
+
+  createUser(
+    target: Target,
+    user: HsmUserRef,
+    password: Secret,
+    options: WriteOptions,
+  ): Promise<Answer> {
+    return this.#change({ command: 'user create', target, user, password }, options)
+  }
+
+  async replicate(
+    from: Target,
+    to: Target,
+    user: HsmUser,
+    { beforeSend }: WriteOptions,
+  ): Promise<Answer> {
+    const tooOld = tooOldFor(this.program, 'user replicate')
+    if (tooOld !== null) throw tooOld
+    const clusters = `--source-cluster-id ${from.clusterId} --destination-cluster-id ${to.clusterId}`
+    const line = `user replicate ${userFlags(user)} ${clusters}`
+    return this.#send(
+      [to, from],
+      { line, questions: [], beforeSend: () => beforeSend('user replicate') },
+      (printed) => replicateResult(printed, typedUser(user), this.check.count(to)),
+    )
+  }
+
+  async requestApproval(
+    target: Target,
+    operation: keyof Quorum,
+    admin: HsmUserRef,
+  ): Promise<ApprovalToken | null> {
+    if (operation === 'replicate') return null
+    const isOwn = ({ username }: ListedToken) => sameName(username, admin.name)
+    const result = await this.dialog.read([target], async () => {
+      const earlier = await this.#listTokens(target)
+      if (earlier?.some(isOwn) ?? true) await this.#deleteOwnTokens(target)
+      const id = this.#folder.newTokenName()
+      try {
+        await dataOf(this.dialog, target, `quorum token-sign generate --service user --token ${id}`)
+      } catch (error) {
+        const other = earlier?.find((token) => !isOwn(token))
+        const wasRefused = error instanceof HsmFailure && error.kind === 'not-understood'
+        if (!wasRefused || (earlier !== null && other === undefined)) throw error
+        // Throwing here would end the session, which still works.
+        return new LockstepError(
+          'APPROVAL_NEEDED',
+          `${target.clusterId} didn't generate a quorum token`,
+          {
+            hints: [
+              `A token of ${other?.username ?? 'another admin'} may be in the way. Wait until it's used or has expired.`,
+            ],
+            cause: error,
+          },
+        )
+      }
+      const token = readQuorumToken(this.#folder.read(id))
+      const listed = (await this.#listTokens(target))?.find(isOwn)
+      return { ...token, id, leftMs: (listed?.['token-timeout-seconds'] ?? TOKEN_SECONDS) * 1000 }
+    })
+    if (result instanceof LockstepError) throw result
+    return result
+  }
+
+  /** AWS's pages differ on whether each admin can have a token, so it tries to get one. */
+  async requireRoomForToken(target: Target, admin: HsmUserRef): Promise<void> {
+    const tokens = await this.dialog.read([target], () => this.#listTokens(target))
+    if (tokens?.every(({ username }) => sameName(username, admin.name))) return
+    await this.requestApproval(target, 'change', admin)
+    await this.dialog.read([target], () => this.#deleteOwnTokens(target))
+  }
+
+  /** The HSMs check the signatures with the command that they approve. */
+  async approve(
+    _: Target,
+    { id, file }: ApprovalToken,
+    signatures: readonly ApproverSignature[],
+  ): Promise<Answer> {
+    this.#folder.write(id, signedQuorumToken(file, signatures))
+    return { kind: 'done' }
+  }
+
+  close(): Promise<void> {
+    return this.dialog.close()
+  }
+
+  /** Returns null if the program can't list them. A rotation works without the list. */
+  async #listTokens(target: Target): Promise<readonly ListedToken[] | null> {
+    if (tooOldFor(this.program, 'quorum token-sign list') !== null) return null
+    return parseTokenList(await dataOf(this.dialog, target, 'quorum token-sign list', null))
+  }
+
+  #deleteOwnTokens(target: Target): Promise<unknown> {
+    return dataOf(this.dialog, target, 'quorum token-sign delete --scope user', null)
+  }
+
+  async #change(
+    { command, args = '', target, user, password, questions: laterQuestions = [] }: Change,
+    { approval, beforeSend }: WriteOptions,
+  ): Promise<Answer> {
+    const approved = approval ? ` --approval ${approval.id}` : ''
+    const line = `${command}${args} ${userFlags(user)}${approved} --cluster-id ${target.clusterId}`
+    const questions: Question<CliPrompt>[] = [
+      { prompts: ['password'], answer: password },
+      { prompts: ['confirmation'], answer: password },
+      ...laterQuestions,
+    ]
+    const sent = { line, questions, beforeSend: () => beforeSend(command) }
+    return this.#send([target], sent, (printed) => changeResult(printed, typedUser(user)))
+  }
+
+  /** Sends a login or a write, and checks that every HSM was still there afterward. */
+  #send(
+    targets: readonly Target[],
+    {
+      mayRepeat = true,
+      ...command
+    }: Omit<Command<CliPrompt>, 'ends'> & { readonly mayRepeat?: boolean },
+    interpret: (printed: CliAnswer, answered: number) => Answer,
+  ): Promise<Answer> {
+    const work = async () => {
+      const { reply, answered } = await this.dialog.send({ ...command, ends: ['command'] })
+      const answer = interpret(parseAnswer(reply.text, reply.verbatim), answered)
+      if (answer.kind === 'done' && answered < command.questions.length) {
+        throw new NotUnderstood('the command succeeded before it had all of its input')
+      }
+      for (const target of targets) await this.check.confirm(target)
+      return answer
+    }
+    return this.dialog.attempt(targets, work, {
+      mayRepeat,
+      confirm: (target) => askEveryHsm(this.dialog, target),
+    })
+  }
+
+  #signing(token: string, { sign }: Mfa): Question<CliPrompt> {
+    const signed = async (file: Uint8Array) => signedMfaToken(file, await sign(readMfaToken(file)))
+    return { prompts: ['tokenFile'], answer: () => this.#folder.sign(token, signed) }
+  }
+}
+
+/** A command that sets a user's password. */
+interface Change {
+  readonly command: string
+  /** These words follow the command, and begin with a space. */
+  readonly args?: string
+  readonly target: Target
+  readonly user: HsmUserRef
+  readonly password: Secret
+  /** The utility asks these after the password. */
+  readonly questions?: readonly Question<CliPrompt>[]
+}
+
+function userFlags(user: HsmUserRef): string {
+  const { name, role } = typedUser(user)
+  return `--username ${name} --role ${role}`
+}

@@ -1,0 +1,96 @@
+import * as z from 'zod'
+import { parseJson } from '../../common/errors.js'
+import { isUserName } from '../../common/hsm-user.js'
+import { type ApproverSignature, type UnsignedToken, understood } from '../hsm-client.js'
+import { count, entriesLike } from './fields.js'
+
+const digest = z.string().regex(/^[A-Za-z0-9+/]{43}=$/, 'expected a SHA-256 digest in base64')
+
+/**
+ * A quorum token: one digest for all HSMs. Source: AWS CloudHSM User Guide,
+ * `quorum-auth-chsm-cli-admin`.
+ */
+const QUORUM = z.looseObject({ token: digest })
+/** MFA tokens: one for each HSM. Source: the same guide, `reference-mfa-cloudhsm-cli`. */
+const MFA = z.looseObject({ tokens: z.array(z.looseObject({ unsigned: digest })).min(1) })
+
+function documentOf<T>(file: Uint8Array, form: z.ZodType<T>): T {
+  return understood(
+    form,
+    parseJson(Buffer.from(file).toString('utf8')),
+    'the token file has an unknown form',
+  )
+}
+
+function bytesOf(text: string): Buffer {
+  return Buffer.from(text, 'base64')
+}
+function textOf(bytes: Uint8Array): string {
+  return Buffer.from(bytes).toString('base64')
+}
+
+/** @throws {NotUnderstood} */
+export function readQuorumToken(file: Uint8Array): UnsignedToken {
+  const document = documentOf(file, QUORUM)
+  return { file, digests: [{ hsmId: null, digest: bytesOf(document.token) }] }
+}
+
+export function signedQuorumToken(
+  file: Uint8Array,
+  signatures: readonly ApproverSignature[],
+): string {
+  const signed = signatures.map(({ name, signature }) => ({
+    username: name,
+    role: 'admin',
+    signature: textOf(signature),
+  }))
+  return JSON.stringify({ ...documentOf(file, QUORUM), signatures: signed }, null, 2)
+}
+
+/** @throws {NotUnderstood} */
+export function readMfaToken(file: Uint8Array): UnsignedToken {
+  const document = documentOf(file, MFA)
+  return {
+    file,
+    digests: document.tokens.map(({ unsigned }) => ({ hsmId: null, digest: bytesOf(unsigned) })),
+  }
+}
+
+export function signedMfaToken(file: Uint8Array, signatures: readonly Uint8Array[]): string {
+  const document = documentOf(file, MFA)
+  const tokens = document.tokens.map((token, at) => ({
+    ...token,
+    signed: textOf(signatures[at] ?? new Uint8Array()),
+  }))
+  return JSON.stringify({ ...document, tokens }, null, 2)
+}
+
+const USER_TOKEN = z.object({
+  username: z.string().refine(isUserName),
+  // A token file has the second name.
+  service: z.enum(['user', 'user-management']),
+  'token-timeout-seconds': count.nullable().catch(null),
+})
+const LIST = z.object({ tokens: entriesLike(USER_TOKEN) })
+
+/** This is an admin's token for a change to users. */
+export type ListedToken = z.infer<typeof USER_TOKEN>
+
+/**
+ * Reads `quorum token-sign list`, without the tokens of other services, which have other fields.
+ * Source: AWS CloudHSM User Guide, `cloudhsm_cli-qm-token-list`, `quorum-auth-chsm-cli-admin`.
+ * @returns null if it isn't a list of tokens
+ */
+export function parseTokenList(data: unknown): readonly ListedToken[] | null {
+  return LIST.safeParse(data).data?.tokens ?? null
+}
+
+const VALUES = z.looseObject({ user: count.pipe(z.int().nonnegative()) })
+
+/**
+ * How many admins must approve a change to users. 0 if the answer has no number.
+ * Source: AWS CloudHSM User Guide, `cloudhsm_cli-qm-token-list-qm`.
+ */
+export function parseQuorumValues(data: unknown): number {
+  return VALUES.safeParse(data).data?.user ?? 0
+}

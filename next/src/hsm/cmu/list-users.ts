@@ -1,0 +1,70 @@
+import { type HsmUser, type HsmUserType, userKey } from '../../common/hsm-user.js'
+import { NotUnderstood } from '../hsm-client.js'
+import { matchLines, plainText } from '../process/output.js'
+import type { ServerName } from './results.js'
+
+const HEADING = /^(?:Users on|listUsers on) server (\d+)\(([^)]*)\):$/
+const COUNT = /^Number of users found ?: ?(\d+)$/
+/** `\s` would take a no-break space for the end of a name. */
+const BLANK = '[ \t]'
+const COLUMNS = ['[0-9]+', 'CO|CU|AU|PCO|PRECO', '[^ \t]{1,255}', 'YES|NO', '[0-9]+', 'YES|NO']
+const ROW = new RegExp(
+  `^${BLANK}*${COLUMNS.map((column) => `(${column})`).join(`${BLANK}+`)}${BLANK}*$`,
+)
+
+/**
+ * Reads one server's users from the reply of `listUsers`. Column offsets differ between versions.
+ * Names keep their control characters, so two that look alike are two users.
+ * Source: AWS CloudHSM User Guide, `listUsers`; public transcripts.
+ * @returns null if the reply shows nothing for that server
+ * @throws {NotUnderstood} if a row is malformed, missing or there twice
+ */
+export function parseListUsers(verbatim: string, server: ServerName): HsmUser[] | null {
+  const lines = sectionOf(verbatim, server)
+  if (lines.length === 0) return null
+  const users = lines.filter(isUserRow).map(parseRow)
+  const announced = matchLines(plainText(lines.join('\n')), COUNT).map(([, count]) => Number(count))
+  if (announced.length !== 1 || announced[0] !== users.length) {
+    throw new NotUnderstood(
+      `listUsers shows ${users.length} users, but didn't announce that number`,
+    )
+  }
+  const ids = new Set(users.map(({ userId }) => userId))
+  const keys = new Set(users.map((user) => userKey(user).toLowerCase()))
+  if (ids.size < users.length || keys.size < users.length) {
+    throw new NotUnderstood('listUsers shows a user or an ID twice')
+  }
+  return users
+}
+
+/** Tells whether a line is a row of `listUsers`. A user's name may look like an error. */
+export function isUserRow(line: string): boolean {
+  return /^\d+\s/.test(plainText(line).trim())
+}
+
+function sectionOf(verbatim: string, { serverId, label }: ServerName): string[] {
+  const lines: string[] = []
+  let isInside = false
+  for (const line of verbatim.split('\n')) {
+    const heading = HEADING.exec(plainText(line).trim())
+    if (heading !== null) isInside = Number(heading[1]) === serverId && heading[2] === label
+    if (isInside) lines.push(line)
+  }
+  return lines
+}
+
+function parseRow(line: string): HsmUser {
+  const [, id, type, name, mofnPubKey, failures, mfa] = ROW.exec(line) ?? []
+  if (name === undefined)
+    throw new NotUnderstood("a row of listUsers doesn't have the six known columns")
+  return {
+    userId: Number(id),
+    type: type as HsmUserType,
+    name,
+    mofnPubKey: mofnPubKey === 'YES',
+    loginFailureCount: Number(failures),
+    mfa: mfa === 'YES',
+    locked: null,
+    inconsistent: [],
+  }
+}

@@ -1,0 +1,87 @@
+import type { HsmId } from '../../common/ids.js'
+import { NotUnderstood } from '../hsm-client.js'
+import { matchLines } from '../process/output.js'
+
+/**
+ * Every known prompt. Each is a whole line, because its words may also be in an echo, a reply or a
+ * user's name.
+ * Source: AWS CloudHSM User Guide (global and server prompts, caution block, menus) and public
+ * transcripts.
+ */
+const PROMPTS = {
+  global: /^aws-cloudhsm ?> ?$/,
+  server: /^server ?(\d{1,4}) ?> ?$/,
+  password: /^Enter password: ?$/,
+  newPassword: /^Enter new password: ?$/,
+  repeatPassword: /^Re-enter (?:new )?password: ?$/,
+  /** The guide shows it on its own line, and after a sentence. */
+  filename: /^(?:.*\. ?)?Enter filename: ?$/,
+  continue: /^\s*Do you want to continue ?\(y\/n\) ?\? ?$/,
+  retryIgnoreAbort: /^\s*Retry\/Ignore\/Abort\?\(R\/I\/A\): ?$/,
+} as const
+
+export type CmuPrompt = keyof typeof PROMPTS
+
+const NAMES = Object.keys(PROMPTS) as CmuPrompt[]
+
+export function findPrompt(line: string): CmuPrompt | null {
+  return NAMES.find((name) => PROMPTS[name].test(line)) ?? null
+}
+
+/** The server that a prompt is for. Null in global mode. */
+export function serverOfPrompt(line: string): number | null {
+  const serverId = PROMPTS.server.exec(line)?.[1]
+  return serverId === undefined ? null : Number(serverId)
+}
+
+/** What the utility printed before its first prompt. Servers are named by their addresses. */
+interface Banner {
+  readonly connected: readonly string[]
+  readonly failed: readonly string[]
+  /** The server that it's still connecting to. It connects to one after the other. */
+  readonly connecting: string | null
+  /** It runs without the secure channel to the HSM. */
+  readonly limited: boolean
+}
+
+const CONNECTING = /^Connecting to server '[^']*': hostname '([^']*)'/
+const CONNECTED = /^Connected to server '[^']*': hostname '([^']*)', port \d+/
+const FAILED = /^Connection to server ([^\s(]+)\s*(?:\(([^)]*)\))? on port \d+ failed/
+const LIMITED = /limited commands mode|E2E Session failed|Enabling E2E failed/
+
+/**
+ * Source: AWS CloudHSM User Guide, getting started; an older page for the failure; public
+ * transcripts for limited mode.
+ */
+export function parseBanner(text: string): Banner {
+  const addresses = (pattern: RegExp) =>
+    matchLines(text, pattern).map((match) => match[2] ?? match[1] ?? '')
+  const connected = addresses(CONNECTED)
+  const failed = addresses(FAILED)
+  const finished = new Set([...connected, ...failed])
+  const connecting = addresses(CONNECTING).find((address) => !finished.has(address)) ?? null
+  return { connected, failed, connecting, limited: LIMITED.test(text) }
+}
+
+/** Which HSM answers behind a server ID. */
+interface ServerInfo {
+  readonly hostname: string
+  readonly hsmId: HsmId
+  /** `Connected` is the only state known. */
+  readonly state: string
+}
+
+/** Id, name, host name, port, state, partition (the HSM ID), login state; blanks and TABs mixed. */
+const ROW = /^\d+\s+(\S+)\s+(\S+)\s+\d+\s+(\S+)\s+(hsm-[0-9a-zA-Z]+)\b/
+
+/**
+ * Reads the reply of `info server N`. Its first column isn't used, because a documented sample
+ * shows 0 for server 1.
+ * Source: AWS CloudHSM User Guide, `info`.
+ * @throws {NotUnderstood} if no row has an HSM ID
+ */
+export function parseInfoServer(text: string): ServerInfo {
+  const [row] = matchLines(text, ROW)
+  if (row === undefined) throw new NotUnderstood(`"info server" didn't show which HSM answers`)
+  return { hostname: row[2] ?? '', state: row[3] ?? '', hsmId: (row[4] ?? '') as HsmId }
+}

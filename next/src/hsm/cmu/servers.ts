@@ -1,0 +1,142 @@
+import { hostnameOf } from '../../client-config/addresses.js'
+import type { HsmUser } from '../../common/hsm-user.js'
+import type { Dialog, WaitingFor } from '../dialog.js'
+import { NotUnderstood } from '../hsm-client.js'
+import type { Reply } from '../process/output.js'
+import type { Target } from '../target.js'
+import { isUserRow, parseListUsers } from './list-users.js'
+import { lostIn, refusalIn, type ServerName } from './results.js'
+import { type CmuPrompt, parseBanner, parseInfoServer, serverOfPrompt } from './screens.js'
+
+export type CmuDialog = Dialog<CmuPrompt>
+
+/**
+ * The HSMs of a session, and which of them the next command reaches. The n-th target is server n.
+ */
+export class Servers {
+  /** Null in global mode. */
+  #current: number | null = null
+
+  constructor(
+    private readonly dialog: CmuDialog,
+    readonly targets: readonly Target[],
+  ) {}
+
+  /** Waits for the connections, and checks that each address leads to the HSM that AWS lists. */
+  async connect(): Promise<void> {
+    const { dialog, targets } = this
+    const waitingFor: WaitingFor = (output) => {
+      const { failed, connecting } = parseBanner(output)
+      return targets.filter((target) => addressOf(target) === (failed[0] ?? connecting))
+    }
+    const banner = parseBanner((await dialog.begin(targets, waitingFor)).text)
+    await dialog.run(targets, async () => {
+      const missing = targets.find((target) => !banner.connected.includes(addressOf(target)))
+      if (banner.limited)
+        throw new NotUnderstood('CMU runs in limited commands mode: its secure channel failed')
+      if (missing !== undefined)
+        throw (
+          (await dialog.probe(targets)) ??
+          dialog.failure('unreachable', "CMU couldn't connect to it.", [missing])
+        )
+    })
+    for (const target of targets) await dialog.read([target], () => this.#identify(target))
+  }
+
+  nameOf(target: Target): ServerName {
+    const serverId = this.targets.findIndex(({ id }) => id === target.id)
+    const own = this.targets[serverId]
+    if (own === undefined) throw new Error(`${target.id} isn't part of this session`)
+    return { serverId, label: addressOf(own) }
+  }
+
+  /** Makes the next commands reach only this target. @returns the prompt that ends them */
+  async select(target: Target): Promise<'global' | 'server'> {
+    if (this.targets.length === 1) return 'global'
+    const { serverId } = this.nameOf(target)
+    if (this.#current === serverId) return 'server'
+    await this.selectAll()
+    const reply = await this.dialog.enter({ line: `server ${serverId}` }, ['server', 'global'])
+    if (
+      serverOfPrompt(reply.promptLine) !== serverId ||
+      !/Server is in '[^']*' mode/.test(reply.text)
+    ) {
+      throw await this.dialog.diagnose(
+        'disconnected',
+        `"server ${serverId}" didn't select that server`,
+        [target],
+      )
+    }
+    this.#current = serverId
+    return 'server'
+  }
+
+  async selectAll(): Promise<void> {
+    if (this.#current === null) return
+    await this.dialog.enter({ line: 'exit' }, ['global'])
+    this.#current = null
+  }
+
+  /** The text of a reply that left the selection as it was. */
+  textOf({ promptLine, text }: Reply<CmuPrompt>): string {
+    if (serverOfPrompt(promptLine) !== this.#current)
+      throw new NotUnderstood('the prompt is for another server')
+    return text
+  }
+
+  /**
+   * Runs a command that asks no questions, on one target or on all.
+   * @throws {HsmFailure} if the reply says that an HSM is busy or was lost
+   */
+  async query(line: string, target?: Target): Promise<string> {
+    if (target === undefined) await this.selectAll()
+    const prompt = target === undefined ? 'global' : await this.select(target)
+    const text = this.textOf(await this.dialog.enter({ line }, [prompt]))
+    await this.#requireAnswers(text)
+    return text
+  }
+
+  /**
+   * Lists the users of one HSM. It needs no login, so it also shows that the HSM still answers.
+   * @throws {HsmFailure}
+   */
+  async listUsers(target: Target): Promise<readonly HsmUser[]> {
+    const { text, verbatim } = await this.dialog.enter({ line: 'listUsers' }, [
+      await this.select(target),
+    ])
+    await this.#requireAnswers(
+      text
+        .split('\n')
+        .filter((line) => !isUserRow(line))
+        .join('\n'),
+    )
+    const users = parseListUsers(verbatim, this.nameOf(target))
+    if (users !== null) return users
+    throw await this.dialog.diagnose('disconnected', 'listUsers shows nothing for it.', [target])
+  }
+
+  /** @throws {HsmFailure} if `text` says that an HSM is busy or was lost */
+  async #requireAnswers(text: string): Promise<void> {
+    const refusal = refusalIn(text)
+    if (refusal?.reason === 'busy') throw this.dialog.failure('busy', refusal.text)
+    const line = lostIn(text)
+    if (line === undefined) return
+    const named = this.targets.filter((target) => line.includes(`(${addressOf(target)})`))
+    throw await this.dialog.diagnose('disconnected', line, named.length > 0 ? named : undefined)
+  }
+
+  async #identify(target: Target): Promise<void> {
+    const { serverId, label } = this.nameOf(target)
+    const { hsmId, hostname, state } = parseInfoServer(await this.query(`info server ${serverId}`))
+    if (hsmId !== target.id || hostname !== label) {
+      const message = `${hsmId} at ${hostname} answers in its place.`
+      throw this.dialog.failure('hsms-changed', message)
+    }
+    if (state !== 'Connected') throw this.dialog.failure('unreachable', `CMU shows it as ${state}.`)
+  }
+}
+
+/** A target of CMU is one HSM. Only the session's own targets have its chosen address. */
+function addressOf({ hsms: [hsm] }: Target): string {
+  return hsm ? hostnameOf(hsm) : ''
+}

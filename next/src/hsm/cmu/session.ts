@@ -1,0 +1,238 @@
+import type { HsmUser, HsmUserRef } from '../../common/hsm-user.js'
+import type { Secret } from '../../common/secret.js'
+import type { Command, Question } from '../dialog.js'
+import {
+  type Answer,
+  type ApprovalToken,
+  type ApproverSignature,
+  type CommandOptions,
+  type HsmSession,
+  type Mfa,
+  NotUnderstood,
+  type Quorum,
+  TOKEN_SECONDS,
+  type WriteOptions,
+} from '../hsm-client.js'
+import type { SessionFolder } from '../process/session-folder.js'
+import type { Target } from '../target.js'
+import { oneWord } from '../typable.js'
+import { parseLogin, parseResult, parseSyncUser } from './results.js'
+import type { CmuPrompt } from './screens.js'
+import type { CmuDialog, Servers } from './servers.js'
+import {
+  approvalFile,
+  parseMValue,
+  readMfaToken,
+  readQuorumToken,
+  SERVICE,
+  signedMfaToken,
+  validityOf,
+} from './tokens.js'
+
+/** The flag of `delToken` that deletes all tokens of a user. */
+const DELETE_ALL = 4
+
+/**
+ * `cloudhsm_mgmt_util`. Logins and writes go to one HSM at a time, and passwords are typed at
+ * prompts.
+ */
+export class CmuSession implements HsmSession {
+  readonly #folder: SessionFolder
+
+  constructor(
+    private readonly dialog: CmuDialog,
+    private readonly servers: Servers,
+  ) {
+    this.#folder = dialog.options.folder
+  }
+
+  listUsers(target: Target): Promise<readonly HsmUser[]> {
+    return this.dialog.read([target], () => this.servers.listUsers(target))
+  }
+
+  quorum(target: Target): Promise<Quorum> {
+    return this.dialog.read([target], async () => ({
+      change: await this.#readQuorum(target, SERVICE.change),
+      replicate: await this.#readQuorum(target, SERVICE.replicate),
+    }))
+  }
+
+  /** It asks in global mode, because the reply in server mode isn't documented. */
+  async #readQuorum(target: Target, service: number): Promise<number> {
+    const values = parseMValue(await this.servers.query(`getMValue ${service}`), service)
+    const value = values.get(this.servers.nameOf(target).serverId)
+    // No value means no quorum, but only if the HSM is still there.
+    if (value === undefined) await this.servers.listUsers(target)
+    return value ?? 0
+  }
+
+  async login(
+    target: Target,
+    user: HsmUserRef,
+    password: Secret,
+    { mfa, beforeSend }: CommandOptions,
+  ): Promise<Answer> {
+    const token = this.#folder.newTokenName()
+    const line = `loginHSM ${userWords(user)} -hpswd${mfa ? ` -2fa ${token}` : ''}`
+    const questions: Question<CmuPrompt>[] = [{ prompts: ['password'], answer: password }]
+    if (mfa) questions.push(this.#signing(token, mfa, null))
+    return this.#send([target], { line, questions, beforeSend }, (text, answered) =>
+      parseLogin(text, this.servers.nameOf(target), answered > 0),
+    )
+  }
+
+  async logout(): Promise<void> {
+    await this.dialog.run(this.servers.targets, () =>
+      this.dialog.retry(() => this.servers.query('logoutHSM')),
+    )
+  }
+
+  setPassword(
+    target: Target,
+    user: HsmUserRef,
+    password: Secret,
+    options: WriteOptions,
+  ): Promise<Answer> {
+    return this.#change('changePswd', target, user, password, options)
+  }
+
+  createUser(
+    target: Target,
+    user: HsmUserRef,
+    password: Secret,
+    { beforeSend }: WriteOptions,
+  ): Promise<Answer> {
+    return this.#change('createUser', target, user, password, { beforeSend })
+  }
+
+  async replicate(
+    from: Target,
+    to: Target,
+    { userId }: HsmUser,
+    { beforeSend }: WriteOptions,
+  ): Promise<Answer> {
+    if (userId === null) throw new Error("syncUser needs the user's ID")
+    const line = `syncUser ${userId} ${this.servers.nameOf(to).serverId}`
+    const command = { line, questions: [], beforeSend: () => beforeSend(line) }
+    return this.#send([to, from], command, parseSyncUser, from)
+  }
+
+  async requestApproval(
+    target: Target,
+    operation: keyof Quorum,
+    admin: HsmUserRef,
+  ): Promise<ApprovalToken> {
+    const name = oneWord(admin.name)
+    const service = SERVICE[operation]
+    const validity = async () =>
+      validityOf(await this.servers.query('listTokens', target), name, service)
+    return this.dialog.read([target], async () => {
+      if ((await validity()) !== null)
+        await this.servers.query(`delToken ${service} ${name} ${DELETE_ALL}`, target)
+      const id = this.#folder.newTokenName()
+      const text = await this.servers.query(`getToken ${service} ${name} ${id}`, target)
+      const answer = this.#result(text, 'getToken', target)
+      if (answer.kind !== 'done') {
+        await this.servers.listUsers(target)
+        throw new NotUnderstood(`getToken failed: ${answer.text}`)
+      }
+      const token = readQuorumToken(this.#folder.read(id))
+      return {
+        ...token,
+        id,
+        leftMs: Math.min(TOKEN_SECONDS, (await validity()) ?? TOKEN_SECONDS) * 1000,
+      }
+    })
+  }
+
+  async approve(
+    target: Target,
+    { id }: ApprovalToken,
+    signatures: readonly ApproverSignature[],
+  ): Promise<Answer> {
+    const approvals = signatures.map(({ name, signature }, index) => {
+      const file = `${id}.sig${index + 1}`
+      this.#folder.write(file, signature)
+      return { name, file }
+    })
+    this.#folder.write(`${id}.txt`, approvalFile(id, approvals))
+    const command = {
+      line: `approveToken ${id}.txt`,
+      questions: [],
+      beforeSend: async () => undefined,
+    }
+    return this.#send([target], command, (text) => this.#result(text, 'approveToken', target))
+  }
+
+  async close(): Promise<void> {
+    // Only global mode understands `quit`.
+    if (this.dialog.driver.prompt() === 'server') {
+      await this.dialog
+        .run(this.servers.targets, () => this.servers.selectAll())
+        .catch(() => undefined)
+    }
+    await this.dialog.close()
+  }
+
+  async #change(
+    command: 'changePswd' | 'createUser',
+    target: Target,
+    user: HsmUserRef,
+    password: Secret,
+    { mfa, beforeSend }: WriteOptions,
+  ): Promise<Answer> {
+    const token = this.#folder.newTokenName()
+    const line = `${command} ${userWords(user)} -hpswd${mfa ? ` -2fa ${token}` : ''}`
+    const questions: Question<CmuPrompt>[] = [
+      { prompts: ['newPassword', 'password'], answer: password },
+      { prompts: ['repeatPassword'], answer: password },
+      { prompts: ['continue'], answer: 'y' },
+    ]
+    if (mfa) questions.push(this.#signing(token, mfa, mfa.publicKey))
+    const sent = { line, questions, beforeSend: () => beforeSend(command) }
+    return this.#send([target], sent, (text, answered) =>
+      parseResult(text, command, this.servers.nameOf(target), answered < questions.length),
+    )
+  }
+
+  /** @param on the target that the command is typed for, if there are two */
+  #send(
+    targets: readonly [Target, ...Target[]],
+    command: Omit<Command<CmuPrompt>, 'ends'>,
+    interpret: (text: string, answered: number) => Answer,
+    on = targets[0],
+  ): Promise<Answer> {
+    const work = async () => {
+      const mode = await this.servers.select(on)
+      const { reply, answered } = await this.dialog.send({
+        ...command,
+        ends: [mode, 'retryIgnoreAbort'],
+      })
+      // The menu follows a failure. With one server, aborting changes nothing more.
+      const aborted = reply.prompt === mode ? null : await this.dialog.enter({ line: 'A' }, [mode])
+      const text = `${aborted ? `${reply.text}\n` : ''}${this.servers.textOf(aborted ?? reply)}`
+      const answer = interpret(text, answered)
+      if (answer.kind !== 'done' || (answered === command.questions.length && !aborted))
+        return answer
+      throw new NotUnderstood('the command ended early without an error')
+    }
+    return this.dialog.attempt(targets, work, {
+      confirm: (target) => this.servers.listUsers(target),
+    })
+  }
+
+  #result(text: string, command: string, target: Target): Answer {
+    return parseResult(text, command, this.servers.nameOf(target))
+  }
+
+  /** @param publicKey to register it */
+  #signing(token: string, { sign }: Mfa, publicKey: string | null): Question<CmuPrompt> {
+    const signed = async (file: Uint8Array) =>
+      signedMfaToken(file, await sign(readMfaToken(file)), publicKey)
+    return { prompts: ['filename'], answer: () => this.#folder.sign(token, signed) }
+  }
+}
+
+function userWords({ type, name }: HsmUserRef): string {
+  return `${oneWord(type)} ${oneWord(name)}`
+}

@@ -1,0 +1,120 @@
+import * as z from 'zod'
+import { parseJson } from '../../common/errors.js'
+import { sameName } from '../../common/hsm-user.js'
+import type { HsmId } from '../../common/ids.js'
+import { sha256 } from '../../common/sha256.js'
+import { type ApproverSignature, type UnsignedToken, understood } from '../hsm-client.js'
+import { matchLines } from '../process/output.js'
+import { oneWord } from '../typable.js'
+
+/**
+ * A quorum token holds a record for each HSM, and is signed as a whole.
+ * Source: AWS CloudHSM User Guide, quorum authentication.
+ */
+export function readQuorumToken(file: Uint8Array): UnsignedToken {
+  return {
+    file,
+    digests: [{ hsmId: null, digest: sha256(file) }],
+  }
+}
+
+/** The file that `approveToken` reads. Source: the same page. */
+export function approvalFile(
+  token: string,
+  signatures: readonly (Pick<ApproverSignature, 'name'> & { readonly file: string })[],
+): string {
+  return [
+    `Multi Token File Path = ${token};`,
+    'Token File Path = ;',
+    `Number of Approvals = ${signatures.length};`,
+    ...signatures.flatMap(({ name, file }) => [
+      'Approver Type = 2;',
+      `Approver Name = ${oneWord(name)};`,
+      `Approval File = ${file};`,
+    ]),
+    '',
+  ].join('\n')
+}
+
+/** Source: AWS CloudHSM User Guide, `reference-2fa`. */
+const MFA = z.looseObject({
+  Data: z
+    .array(z.looseObject({ HsmId: z.string(), Digest: z.string().regex(/^[A-Za-z0-9+/]{43}=$/) }))
+    .min(1),
+})
+
+function documentOf(file: Uint8Array): z.infer<typeof MFA> {
+  return understood(
+    MFA,
+    parseJson(Buffer.from(file).toString('utf8')),
+    'the MFA data has an unknown form',
+  )
+}
+
+/** @throws {NotUnderstood} */
+export function readMfaToken(file: Uint8Array): UnsignedToken {
+  return {
+    file,
+    digests: documentOf(file).Data.map(({ HsmId, Digest }) => ({
+      hsmId: HsmId as HsmId,
+      digest: Buffer.from(Digest, 'base64'),
+    })),
+  }
+}
+
+/** @param publicKey PEM, to register it */
+export function signedMfaToken(
+  file: Uint8Array,
+  signatures: readonly Uint8Array[],
+  publicKey: string | null,
+): string {
+  const document = documentOf(file)
+  const Data = document.Data.map((entry, at) => ({
+    ...entry,
+    Signature: Buffer.from(signatures[at] ?? []).toString('base64'),
+  }))
+  return JSON.stringify(
+    { ...document, ...(publicKey === null ? {} : { PublicKey: publicKey }), Data },
+    null,
+    2,
+  )
+}
+
+/**
+ * How many seconds the admin's token is still valid; of several, the shortest. Null if there is
+ * none.
+ * Source: AWS CloudHSM User Guide, `listTokens`.
+ */
+export function validityOf(text: string, admin: string, service: number): number | null {
+  let shortest: number | null = null
+  let token = { service: Number.NaN, user: '' }
+  for (const [, key, value = ''] of matchLines(text, /^(Service|User|Token Validity):(.*)/)) {
+    if (key === 'Service') token = { service: Number(value), user: '' }
+    if (key === 'User') token.user = value.trim()
+    const seconds = key === 'Token Validity' ? /^ (\d+) sec$/.exec(value)?.[1] : undefined
+    if (seconds === undefined || token.service !== service || !sameName(token.user, admin)) continue
+    shortest = Math.min(Number(seconds), shortest ?? Number.POSITIVE_INFINITY)
+  }
+  return shortest
+}
+
+/**
+ * Service 3 covers creating, deleting and changing users. AWS doesn't document service 2, but the
+ * vendor's published source calls it cloning, so it may apply to `syncUser`.
+ */
+export const SERVICE = { change: 3, replicate: 2 } as const
+
+const LINE = /^MValue of service (\d+)\[\w*\] on server (\d+) : \[(\d+)\]$/
+
+/**
+ * Reads the reply of `getMValue <service>`: approvals needed, by server ID. A server without a
+ * readable line is left out.
+ * Source: AWS CloudHSM User Guide, quorum authentication, `getMValue`.
+ */
+export function parseMValue(text: string, service: number): ReadonlyMap<number, number> {
+  return new Map(
+    matchLines(text, LINE)
+      .filter((match) => Number(match[1]) === service)
+      .map((match) => [Number(match[2]), Number(match[3])]),
+  )
+}

@@ -1,0 +1,15 @@
+import { CliClient } from './cloudhsm-cli/client.js'
+import { CmuClient } from './cmu/client.js'
+import type { ClientOptions, HsmClient } from './hsm-client.js'
+import { installedConfig } from './installation.js'
+
+/**
+ * Returns a client for a utility of this host. It only reads the host's client config, and starts
+ * nothing, so a missing program is reported by `open` and `version`.
+ * @throws {LockstepError} `FILE_UNUSABLE`, `CLIENT_CONFIG_UNUSABLE`
+ */
+export async function openClient(options: ClientOptions): Promise<HsmClient> {
+  const { utility, clientConfig } = options
+  if (utility === 'cmu') return new CmuClient(options, await installedConfig(utility, clientConfig))
+  return new CliClient(options, await installedConfig(utility, clientConfig))
+}

@@ -1,0 +1,223 @@
+/** How a utility's output is read. */
+export interface Syntax<Name extends string> {
+  /**
+   * The prompt that the last line is, if any.
+   * @param isOwnLine false if no line has ended since the last input
+   */
+  readonly findPrompt: (line: string, isOwnLine: boolean) => Name | null
+  /**
+   * Removes the program's log from whole lines. Returns null if the text ends inside a log entry.
+   */
+  readonly withoutLog?: (text: string) => string | null
+}
+
+/** One typed line. */
+export interface Input {
+  readonly line: string
+  readonly hidden?: boolean
+}
+
+/** What the utility printed up to a prompt, without the echo. Lines end with `\n`. */
+export interface Reply<Name extends string> {
+  readonly prompt: Name
+  readonly promptLine: string
+  /** Without control characters. */
+  readonly text: string
+  /** With them, because a name that differs in a control character is another name. */
+  readonly verbatim: string
+}
+
+/**
+ * Limits in characters. 1,024 users of one HSM are about 100 KB, and the longest known line has
+ * about 120.
+ */
+const MAX_REPLY = 32 * 1024 * 1024
+const MAX_LINE = 64 * 1024
+/** Includes all that a line editor draws around a prompt. */
+const MAX_PROMPT = 4 * 1024
+const MAX_TRANSCRIPT = 64 * 1024
+
+/** What a utility has printed since one input. */
+export class Output<Name extends string> {
+  /** Whole lines, without log entries. */
+  readonly #pieces: string[] = []
+  #piecesLength = 0
+  /** `#piecesLength` when the last piece was checked for a prompt. */
+  #checkedAt = 0
+  /**
+   * The unfinished line: its part before a log entry, and what came since, which may begin another
+   * entry.
+   */
+  #line = ''
+  #rest = ''
+  #longestLine = 0
+
+  /** @param input null for the output at start */
+  constructor(
+    private readonly syntax: Syntax<Name>,
+    private readonly input: Input | null,
+  ) {}
+
+  /** Log entries don't count, so a program that only logs is silent. */
+  get length(): number {
+    return this.#piecesLength + this.#line.length + this.#rest.length
+  }
+
+  get isTooLong(): boolean {
+    return this.length > MAX_REPLY || this.#longestLine > MAX_LINE
+  }
+
+  /** The unfinished line, as far as it can be a prompt. */
+  get lastLine(): string {
+    return plainText((this.#line + this.#rest).slice(-MAX_PROMPT))
+  }
+
+  add(piece: string): void {
+    const end = piece.lastIndexOf('\n') + 1
+    const first = end > 0 ? piece.indexOf('\n') : piece.length
+    this.#longestLine = Math.max(
+      this.#longestLine,
+      this.#line.length + this.#rest.length + first,
+      piece.length - end,
+    )
+    if (this.isTooLong) return
+    const lines = this.#rest + piece.slice(0, end)
+    const text = end > 0 ? this.#withoutLog(lines) : null
+    if (text === null) {
+      this.#rest += piece
+      return
+    }
+    this.#rest = piece.slice(end)
+    this.#append(text)
+    if (text.length < lines.length && this.#line === '' && this.#piecesLength > this.#checkedAt)
+      this.#reopenPrompt()
+  }
+
+  /** Null until the output ends in a prompt. */
+  reply(): Reply<Name> | null {
+    const line = this.#line + this.#rest
+    const prompt = this.#findPrompt(line, this.input === null || this.#piecesLength > 0)
+    if (prompt === null) return null
+    const printed = this.#pieces.join('')
+    const answer = (text: string) => withoutEcho(text, this.input?.line).replace(/\n$/, '')
+    return {
+      prompt,
+      promptLine: lastPainted(line),
+      text: answer(plainText(printed)),
+      verbatim: answer(withPlainLineEnds(printed)),
+    }
+  }
+
+  /** The end of the output, for a transcript. Secrets that the program printed are still in it. */
+  tail(): string {
+    // Text that was cut off may be part of a log entry.
+    const rest = this.#withoutLog(`${this.#rest}\n`) ?? ''
+    const printed = `${this.#pieces.join('')}${this.#line}${rest}`.replace(/\n$/, '')
+    const text = plainText(printed.slice(-MAX_TRANSCRIPT))
+    if (printed.length > MAX_TRANSCRIPT) return text.slice(text.indexOf('\n') + 1)
+    // Whatever is on the line of a hidden input may be its echo, or a part of it.
+    return this.input?.hidden ? text.replace(/^[^\n]+/, '[not shown]') : text
+  }
+
+  #append(text: string): void {
+    const end = text.lastIndexOf('\n') + 1
+    if (end > 0) {
+      const lines = this.#line + text.slice(0, end)
+      this.#pieces.push(lines)
+      this.#piecesLength += lines.length
+      this.#line = ''
+    }
+    this.#line += text.slice(end)
+  }
+
+  /** A log entry may begin with a line end. If that follows a prompt, the prompt still waits. */
+  #reopenPrompt(): void {
+    const last = this.#pieces.at(-1) ?? ''
+    const start = last.trimEnd().lastIndexOf('\n') + 1
+    const line = last.slice(start).replace(/(?<![\r\n])[\r\n]+$/, '')
+    this.#checkedAt = this.#piecesLength
+    if (this.#findPrompt(line, true) === null) return
+    this.#pieces.splice(-1, 1, last.slice(0, start))
+    this.#piecesLength -= last.length - start
+    this.#line = line
+  }
+
+  #findPrompt(line: string, isOwnLine: boolean): Name | null {
+    return line.length > MAX_PROMPT ? null : this.syntax.findPrompt(lastPainted(line), isOwnLine)
+  }
+
+  #withoutLog(text: string): string | null {
+    return this.syntax.withoutLog ? this.syntax.withoutLog(text) : text
+  }
+}
+
+function withoutEcho(text: string, typed: string | undefined): string {
+  if (typed === undefined) return text
+  // A line editor that repaints shows the prompt again, with the input after it.
+  const firstLine = text.slice(0, text.indexOf('\n') + 1)
+  if (plainText(firstLine).endsWith(`> ${typed}\n`)) return text.slice(firstLine.length)
+  const body = text.startsWith(' ') ? text.slice(1) : text
+  return body.startsWith(`${typed}\n`) ? body.slice(typed.length + 1) : text
+}
+
+const ESCAPE = String.raw`\u001b`
+/**
+ * Control sequences, commands such as a window's title, and short sequences. None spans lines.
+ * Node's own pattern takes quadratic time.
+ * Source: ECMA-48, sections 5.3 to 5.6.
+ */
+const SEQUENCE = new RegExp(
+  [
+    String.raw`(?:${ESCAPE}\[|\u009b)[0-?]*[ -/]*[@-~]`,
+    String.raw`${ESCAPE}\][ -~\u00a0-\uffff]*(?:\u0007|\u009c|${ESCAPE}\\)`,
+    `${ESCAPE}[ -/]*[0-~]`,
+  ].join('|'),
+  'g',
+)
+
+/** Removes terminal sequences and control characters, except tab and line feed. */
+export function plainText(text: string): string {
+  return (
+    // biome-ignore lint/suspicious/noControlCharactersInRegex: removing them is the point
+    text.replace(SEQUENCE, '').replace(/[\u0000-\u0008\u000b-\u001f\u007f-\u009f]+/g, '')
+  )
+}
+
+/** These move the cursor to the first column. */
+const LINE_START = new RegExp(String.raw`\r|${ESCAPE}\[(?:[01]?G|\d*(?:;1?)?H)`)
+
+/** The text of a line that may have been drawn several times. */
+function lastPainted(line: string): string {
+  return (
+    line
+      .split(LINE_START)
+      .map(plainText)
+      .findLast((text) => text !== '') ?? ''
+  )
+}
+
+/**
+ * Removes only the carriage returns before line feeds. The look-behind keeps a long run of them
+ * linear.
+ */
+function withPlainLineEnds(text: string): string {
+  return text.replace(/(?<!\r)\r+\n/g, '\n')
+}
+
+/**
+ * The lines that aren't blank, trimmed. Match these one by one: a pattern that begins with `^\s*`
+ * scans all following blank lines again from each of them.
+ */
+export function linesOf(text: string): string[] {
+  return text
+    .split(/\n+/)
+    .map((line) => line.trim())
+    .filter((line) => line !== '')
+}
+
+/** The matches of a pattern in `linesOf`. */
+export function matchLines(text: string, pattern: RegExp): RegExpExecArray[] {
+  return linesOf(text)
+    .map((line) => pattern.exec(line))
+    .filter((match) => match !== null)
+}

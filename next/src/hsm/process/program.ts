@@ -1,0 +1,69 @@
+import { access, constants } from 'node:fs/promises'
+import { basename, resolve } from 'node:path'
+import { LockstepError } from '../../common/errors.js'
+import { fileError } from '../../common/files.js'
+import type { ClientOptions } from '../hsm-client.js'
+import { LOCATIONS, programPath } from '../installation.js'
+import type { Transcript } from '../transcript.js'
+import type { Syntax } from './output.js'
+import { startInTerminal, type TerminalOptions } from './terminal.js'
+import { TerminalDriver } from './terminal-driver.js'
+
+/** A program is AWS's utility, or a wrapper that starts it. Its path is absolute. */
+export interface Program {
+  readonly path: string
+  readonly transcript: Transcript | undefined
+}
+
+/**
+ * Checks that this account may start the utility.
+ * @throws {LockstepError} `UTILITY_FAILED`
+ */
+export async function findProgram({
+  utility,
+  utilityPath,
+  transcript,
+}: ClientOptions): Promise<Program> {
+  // Sessions run in another folder.
+  const path = resolve(programPath(utility, utilityPath))
+  await access(path, constants.X_OK).catch((error) => {
+    const { program, programVariable } = LOCATIONS[utility]
+    throw new LockstepError('UTILITY_FAILED', fileError(error, 'run', path).message, {
+      hints: [
+        `Install ${basename(program)} from AWS's package.`,
+        `If it's elsewhere, set utility-path in lockstep.yaml, or ${programVariable}.`,
+      ],
+    })
+  })
+  return { path, transcript }
+}
+
+/**
+ * Starts a program in a terminal, and adds it to the transcript.
+ * @throws {LockstepError} `UTILITY_FAILED`
+ */
+export function startProgram<Name extends string>(
+  { path, transcript }: Program,
+  syntax: Syntax<Name>,
+  options: TerminalOptions,
+): TerminalDriver<Name> {
+  const driver = new TerminalDriver(startInTerminal(path, options), syntax)
+  transcript?.add([path, ...options.args].join(' '), driver)
+  return driver
+}
+
+/** Returns the error for a program that didn't begin as AWS's utility does. It blames no HSM. */
+export function notStarted<Name extends string>(
+  { path }: Program,
+  driver: TerminalDriver<Name>,
+): LockstepError {
+  let ending = `ended with exit code ${driver.exitCode}`
+  if (!driver.hasEnded) ending = driver.isAsking ? 'asked a question' : "didn't answer in time"
+  const lines = [`${basename(path)} didn't start`, `${path} ${ending}.`, ...driver.lastLines()]
+  return new LockstepError('UTILITY_FAILED', lines.join('\n'), {
+    hints: [
+      "Check that AWS's package for this system and processor is installed.",
+      'A wrapper must ask no questions, and gets only a few variables, such as PATH and HOME.',
+    ],
+  })
+}

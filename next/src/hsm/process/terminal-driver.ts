@@ -1,0 +1,237 @@
+import { truncate } from '../../common/text.js'
+import { requireOneLine } from '../typable.js'
+import { type Input, Output, type Reply, type Syntax } from './output.js'
+import type { Terminal } from './terminal.js'
+
+/** No expected prompt came. */
+export class NoPrompt extends Error {
+  override readonly name = 'NoPrompt'
+
+  constructor(
+    readonly kind: 'silent' | 'ended' | 'unexpected-prompt' | 'endless',
+    message: string,
+  ) {
+    super(message)
+  }
+}
+
+/** How long one reply may take. */
+interface Limits {
+  /** The longest pause in the output. */
+  readonly silenceMs: number
+  /** From the input to the prompt, however much is printed. */
+  readonly replyMs: number
+  /** Called once, when the output has paused for `afterMs`. */
+  readonly notice?: { readonly afterMs: number; readonly call: (leftMs: number) => void }
+}
+
+const SHOWN_LINES = 8
+const SHOWN_COLUMNS = 200
+/** A wait reads the clock this often. */
+const TICK_MS = 250
+/** If a tick is this late, the process was frozen: by Ctrl-Z, `docker pause`, or a snapshot. */
+const FROZEN_MS = 1_000
+
+/**
+ * What `sudo`, `su` and `ssh` ask before they start a program. lockstep has no answer to any of it.
+ */
+const WRAPPER_QUESTION = /(?:\bpass(?:word|phrase)(?: for .{0,200})?:|\(yes\/no.{0,40}\)\?) ?$/i
+
+/**
+ * Waits for a prompt, types one line and waits for the next prompt. There is no type-ahead, because
+ * a utility reads leftover input as the answer to its next question.
+ */
+export class TerminalDriver<Name extends string> {
+  /** The exit code, once the program has ended. */
+  readonly ended: Promise<number>
+  readonly #redactor = new Redactor()
+  #earlier = ''
+  #hasInput = false
+  #output: Output<Name>
+  #exitCode: number | null = null
+  #interruption: Error | null = null
+  #wake: (() => void) | null = null
+
+  constructor(
+    private readonly terminal: Terminal,
+    private readonly syntax: Syntax<Name>,
+  ) {
+    this.#output = new Output(syntax, null)
+    terminal.onOutput((piece) => {
+      this.#output.add(piece)
+      this.#wake?.()
+    })
+    this.ended = new Promise((resolve) => {
+      terminal.onExit((exitCode) => {
+        this.#exitCode = exitCode
+        this.#wake?.()
+        resolve(exitCode)
+      })
+    })
+  }
+
+  get hasEnded(): boolean {
+    return this.#exitCode !== null
+  }
+
+  /** Null while the program runs. */
+  get exitCode(): number | null {
+    return this.#exitCode
+  }
+
+  /** Whether a wrapper waits for an answer before it starts the program. */
+  get isAsking(): boolean {
+    return !this.#hasInput && WRAPPER_QUESTION.test(this.#output.lastLine)
+  }
+
+  /** The prompt that the program waits at. Null while it works. */
+  prompt(): Name | null {
+    return this.#output.reply()?.prompt ?? null
+  }
+
+  /** The end of the output since the last input, without secrets. */
+  lastOutput(): string {
+    return this.redact(this.#output.tail())
+  }
+
+  /** Returns the session as a terminal has shown it, without passwords and log entries. */
+  history(): string {
+    return `${this.#earlier}${this.lastOutput()}`.trim()
+  }
+
+  /** Returns the end of the history, marked as a quotation for an error. */
+  lastLines(): string[] {
+    const lines = this.history()
+      .split('\n')
+      .filter((line) => line.trim() !== '')
+    return lines.slice(-SHOWN_LINES).map((line) => `  | ${truncate(line, SHOWN_COLUMNS)}`)
+  }
+
+  /** Removes everything that was typed as a hidden line. */
+  redact(text: string): string {
+    return this.#redactor.redact(text)
+  }
+
+  /** Types one line. It throws if the line has a control character. */
+  send(input: Input): void {
+    requireOneLine(input.line)
+    this.#hasInput = true
+    this.#earlier += this.lastOutput()
+    if (input.hidden) {
+      this.#redactor.add(input.line)
+      // CloudHSM CLI answers in JSON, which escapes quotes and backslashes.
+      this.#redactor.add(JSON.stringify(input.line).slice(1, -1))
+    }
+    this.#output = new Output(this.syntax, input)
+    // Programs in raw mode read Enter as a carriage return.
+    if (!this.hasEnded) this.terminal.type(`${input.line}\r`)
+  }
+
+  /** @throws {NoPrompt} or the error of `interrupt` */
+  async expect(
+    prompts: readonly Name[],
+    { silenceMs, replyMs, notice }: Limits,
+  ): Promise<Reply<Name>> {
+    let pendingNotice = notice
+    let waitedMs = 0
+    let silentMs = 0
+    for (;;) {
+      const reply = this.#replyAt(prompts)
+      if (reply !== null) return reply
+      if (silentMs >= silenceMs)
+        throw new NoPrompt('silent', `no response within ${silenceMs / 1000} s`)
+      if (waitedMs >= replyMs)
+        throw new NoPrompt('endless', `the utility didn't finish within ${replyMs / 1000} s`)
+      if (pendingNotice !== undefined && silentMs >= pendingNotice.afterMs) {
+        pendingNotice.call(silenceMs - silentMs)
+        pendingNotice = undefined
+      }
+      const { length } = this.#output
+      const elapsedMs = await this.#tick(Math.min(TICK_MS, silenceMs - silentMs))
+      waitedMs += elapsedMs
+      silentMs = this.#output.length === length ? silentMs + elapsedMs : 0
+    }
+  }
+
+  /** Makes `expect` throw, now and from now on. */
+  interrupt(error: Error): void {
+    this.#interruption ??= error
+    this.#wake?.()
+  }
+
+  /**
+   * Types `quit` and waits for the program to end. Kills it after `timeoutMs`, or at once if `quit`
+   * is null.
+   */
+  async close(quit: string | null, timeoutMs: number): Promise<void> {
+    if (this.hasEnded) return
+    if (quit === null) this.terminal.kill()
+    else this.send({ line: quit })
+    const timer = setTimeout(() => this.terminal.kill(), timeoutMs)
+    await this.ended
+    clearTimeout(timer)
+  }
+
+  #replyAt(prompts: readonly Name[]): Reply<Name> | null {
+    if (this.#interruption !== null) throw this.#interruption
+    if (this.#output.isTooLong) throw new NoPrompt('endless', 'the utility printed too much output')
+    const reply = this.#output.reply()
+    if (reply === null && this.hasEnded)
+      throw new NoPrompt('ended', `the utility ended (exit ${this.#exitCode})`)
+    if (this.isAsking)
+      throw new NoPrompt('unexpected-prompt', 'the utility asked a question before it started')
+    if (reply === null || prompts.includes(reply.prompt)) return reply
+    throw new NoPrompt(
+      'unexpected-prompt',
+      `the utility asked for something unexpected (${reply.prompt})`,
+    )
+  }
+
+  /** Waits for output, but at most `ms`. @returns the time that counts as waited */
+  async #tick(ms: number): Promise<number> {
+    const startedAt = performance.now()
+    let timer: NodeJS.Timeout | undefined
+    await new Promise<void>((resolve) => {
+      timer = setTimeout(resolve, ms)
+      this.#wake = resolve
+    })
+    clearTimeout(timer)
+    const elapsedMs = performance.now() - startedAt
+    return elapsedMs < FROZEN_MS ? elapsedMs : 0
+  }
+}
+
+/**
+ * Parts of a secret of this length are removed too, because echoes get cut and lines get wrapped.
+ */
+const PIECE = 8
+
+/** Removes typed secrets from what is shown later. */
+class Redactor {
+  readonly #pieces = new Set<string>()
+
+  add(secret: string): void {
+    const length = Math.min(PIECE, secret.length)
+    if (length === 0) return
+    for (let at = 0; at + length <= secret.length; at += 1)
+      this.#pieces.add(secret.slice(at, at + length))
+  }
+
+  redact(text: string): string {
+    const found: { from: number; to: number }[] = []
+    for (const piece of this.#pieces) {
+      for (let at = text.indexOf(piece); at >= 0; at = text.indexOf(piece, at + 1)) {
+        found.push({ from: at, to: at + piece.length })
+      }
+    }
+    if (found.length === 0) return text
+    let result = ''
+    let end = 0
+    // Pieces that overlap are one secret.
+    for (const { from, to } of found.sort((a, b) => a.from - b.from)) {
+      if (from >= end) result += `${text.slice(end, from)}[secret]`
+      end = Math.max(end, to)
+    }
+    return result + text.slice(end)
+  }
+}

@@ -1,0 +1,40 @@
+import { probeHsm } from '../client-config/addresses.js'
+import type { Cluster } from '../clusters/cluster.js'
+import { HsmFailure } from './hsm-client.js'
+import { type Target, whereOf } from './target.js'
+
+/** Tries each HSM's port, and returns a failure for the first target that can't be reached, if any. */
+export async function findUnreachable(
+  targets: readonly Target[],
+  port: number,
+  listed: readonly Cluster[],
+): Promise<HsmFailure | null> {
+  const probes = await Promise.all(
+    targets.flatMap((target) =>
+      target.hsms.map(async (hsm) => ({ target, hsm, ...(await probeHsm(hsm, { port })) })),
+    ),
+  )
+  const failed = probes.filter(({ failures }) => failures.length > 0)
+  const first = failed[0]?.target
+  if (first === undefined) return null
+  const own = failed.filter(({ target }) => target === first)
+  const hasRoute = probes.some(
+    ({ target, failures }) => target.clusterId === first.clusterId && failures.length === 0,
+  )
+  const cluster = listed.find(({ clusterId }) => clusterId === first.clusterId)
+  return new HsmFailure(
+    'unreachable',
+    `${own.flatMap(({ failures }) => failures).join(', and ')}.`,
+    whereOf({ ...first, hsms: own.map(({ hsm }) => hsm) }),
+    [
+      hasRoute
+        ? 'Another HSM of the cluster answers. AWS replaces an HSM that has failed.'
+        : networkHint(port, cluster?.securityGroup),
+    ],
+  )
+}
+
+/** Says what a host needs to reach the HSMs of a cluster. */
+export function networkHint(port: number, securityGroup = "the cluster's security group"): string {
+  return `This host needs routes both ways, and a rule in ${securityGroup} for TCP ${port}. From another Region or VPC, it also needs peering or a transit gateway.`
+}

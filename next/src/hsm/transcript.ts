@@ -1,0 +1,32 @@
+import { printableLines } from '../common/printable.js'
+import { VERSION } from '../common/version.js'
+
+/** A program that was started. Its history has no passwords. */
+interface Recorded {
+  readonly exitCode: number | null
+  history(): string
+}
+
+/** A transcript has the dialogs with AWS's utilities, for a bug report. It never gets a password. */
+export class Transcript {
+  readonly #runs: { heading: string; program: Recorded }[] = []
+
+  /** Adds a program that has just been started. */
+  add(commandLine: string, program: Recorded): void {
+    this.#runs.push({ heading: `# ${new Date().toISOString()}\n$ ${commandLine}`, program })
+  }
+
+  /** Returns the dialogs so far as text. */
+  format(title: string): string {
+    const lines = [
+      `# ${title}`,
+      `# lockstep ${VERSION}, Node ${process.version}, ${process.platform} ${process.arch}`,
+      "# Passwords are hidden. Names, addresses and IDs aren't, so read this before you share it.",
+    ]
+    for (const { heading, program } of this.#runs) {
+      const end = program.exitCode === null ? '# still running' : `# exit code ${program.exitCode}`
+      lines.push('', heading, program.history().replaceAll('\t', '  '), end)
+    }
+    return printableLines(`${lines.join('\n')}\n`)
+  }
+}
