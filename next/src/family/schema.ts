@@ -25,13 +25,15 @@ const user = parsed(readUserRef, 'NAME or CU:NAME, of up to 31 letters, digits a
 )
 
 /** This is a cluster with settings of its own. */
-export const clusterSchema = z.strictObject({
-  cluster: location,
-  profile: text.optional(),
-  'role-arn': roleArn.optional(),
-  admin: admin.optional(),
-  'admin-password': passwordSource.optional(),
-})
+export const clusterSchema = z
+  .strictObject({
+    cluster: location,
+    profile: text.optional(),
+    'role-arn': roleArn.optional(),
+    admin: admin.optional(),
+    'admin-password': passwordSource.optional(),
+  })
+  .meta({ id: 'cluster' })
 
 /** One cluster of lockstep.yaml. */
 export type ClusterEntry = z.output<typeof clusterSchema>
@@ -108,11 +110,14 @@ export type FamilyEntry = z.output<typeof familySchema>
 /** This matches the name of a family, which becomes a part of paths, commands and secrets' names. */
 export const FAMILY_NAME = /^[A-Za-z0-9][\w.-]{0,63}$/
 
-/** This is the whole file. A family may lack any key here, since `defaults` may have it. */
+/** In the file, a family may lack any key, since `defaults` may have it. */
+const partialFamily = familySchema.partial().meta({ id: 'family' })
+
+/** This is the whole file. */
 export const fileSchema = z.strictObject({
   version: z.literal(2, 'must be 2'),
-  defaults: familySchema.partial().optional().describe('Keys for each family that lacks them.'),
-  families: z.record(z.string().regex(FAMILY_NAME), familySchema.partial()),
+  defaults: partialFamily.optional().describe('Keys for each family that lacks them.'),
+  families: z.record(z.string().regex(FAMILY_NAME), partialFamily),
 })
 
 function matching(pattern: RegExp, form: string) {

@@ -1,5 +1,6 @@
 import { lstat, stat } from 'node:fs/promises'
 import { resolve } from 'node:path'
+import { fileURLToPath } from 'node:url'
 import { isMap, isNode, isScalar, LineCounter, parseDocument } from 'yaml'
 import * as z from 'zod'
 import { LockstepError, tryOrNull } from '../common/errors.js'
@@ -12,6 +13,8 @@ import { toSettings } from './settings.js'
 
 /** lockstep looks for this file in the current folder. */
 export const SETTINGS_FILE = 'lockstep.yaml'
+
+const REFERENCE = fileURLToPath(new URL('../../../docs/settings.md', import.meta.url))
 
 /** The families of a lockstep.yaml. A mistake in one of them doesn't stop the others. */
 export interface SettingsFile {
@@ -31,7 +34,7 @@ type KeyPath = readonly PropertyKey[]
 const outlineSchema = fileSchema.extend({
   defaults: z.looseObject({}).optional(),
   families: z
-    .record(fileSchema.shape.families.keyType, z.looseObject({}).catch({}))
+    .record(fileSchema.shape.families.keyType, z.unknown())
     .refine((families) => Object.keys(families).length > 0, 'must have a family'),
 })
 
@@ -62,7 +65,7 @@ export function parseSettings(text: string, path: string): SettingsFile {
 
   const families = new Map<string, FamilySettings | LockstepError>()
   for (const [name, keys] of Object.entries(outline.data.families)) {
-    const merged = { ...outline.data.defaults, ...keys }
+    const merged = hasKeys(keys) ? { ...outline.data.defaults, ...keys } : keys
     const entry = familySchema.safeParse(merged, { reportInput: true, error: describeIssue })
     if (entry.success) families.set(name, toSettings(name, entry.data, resolve(path)))
     else families.set(name, explain(entry.error.issues, ['families', name], yaml))
@@ -115,7 +118,7 @@ function explain(
   const issue = (issues.find(({ code }) => code === 'unrecognized_keys') ??
     issues[0]) as z.core.$ZodIssue
   const path = [...parent, ...issue.path]
-  if (issue.code === 'invalid_union' && z.object({}).safeParse(issue.input).success) {
+  if (issue.code === 'invalid_union' && hasKeys(issue.input)) {
     // The last form of a cluster is the one with keys.
     return explain(issue.errors.at(-1) ?? [], path, yaml)
   }
@@ -130,6 +133,10 @@ function explain(
   }
   const key = path.findLast((part) => typeof part === 'string') ?? 'the file'
   return yaml.mistakeAt(path, `${key} ${issue.input === undefined ? 'is missing' : issue.message}`)
+}
+
+function hasKeys(value: unknown): value is object {
+  return typeof value === 'object' && value !== null && !Array.isArray(value)
 }
 
 function knownKeysAt(path: KeyPath): string[] {
@@ -169,7 +176,7 @@ class YamlFile {
   mistakeAt(
     keys: KeyPath,
     message: string,
-    hint = 'See docs/settings.md in the package.',
+    hint = `The keys are described in ${REFERENCE}`,
   ): LockstepError {
     const offset = this.#offsetOf(keys) ?? this.#offsetOf(['defaults', ...keys.slice(2)])
     if (keys.length === 0) return this.#mistake(0, message, hint)

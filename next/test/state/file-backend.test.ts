@@ -1,0 +1,94 @@
+import { readdir, readFile, rm, stat, writeFile } from 'node:fs/promises'
+import { join } from 'node:path'
+import { beforeEach, expect, test } from '@jest/globals'
+import { generateIdentity, identityToRecipient } from 'age-encryption'
+import { writeFileAtomically } from '../../src/common/files.js'
+import type { RegionName } from '../../src/common/ids.js'
+import { Secret } from '../../src/common/secret.js'
+import type { Version } from '../../src/state/backend.js'
+import { FileBackend } from '../../src/state/file-backend.js'
+import { FileKey } from '../../src/state/file-key.js'
+import { errorOf } from '../helpers/errors.js'
+import { tempFolders } from '../helpers/temp-folder.js'
+
+const REGION = 'us-east-1' as RegionName
+const IDENTITY = await generateIdentity()
+const newFolder = tempFolders()
+let folder: string
+
+beforeEach(async () => {
+  folder = await newFolder()
+})
+
+test('reading an empty state creates nothing', async () => {
+  expect((await openState().read()).text).toBeNull()
+  await openState().requireWritable()
+  expect(await readdir(folder)).toEqual([])
+})
+
+test("a state's file is encrypted and private, and no output replaces it", async () => {
+  await append('TEST-text')
+  const path = join(folder, REGION, '1.age')
+  expect(await readFile(path, 'latin1')).not.toContain('TEST-text')
+  expect((await stat(path)).mode & 0o777).toBe(0o600)
+  await errorOf(writeFileAtomically(path, 'a report'))
+  expect((await openState().read()).text?.reveal()).toBe('TEST-text')
+})
+
+test('of writers that race, also for the first key, one wins and all see its text', async () => {
+  const empty = await openState().read()
+  const versions = await Promise.all(
+    [...'abcde'].map((text) => openState().write(empty, new Secret(text))),
+  )
+  versions.push(await openState().read())
+  expect(versions.map(({ text }) => text?.reveal()).join('')).toMatch(/^(.)\1{5}$/)
+})
+
+test('a writer that read long ago loses, although the successor has been removed', async () => {
+  const stale = await append('first')
+  await append('second')
+  await append('third')
+  expect((await openState().write(stale, new Secret('late'))).text?.reveal()).toBe('third')
+})
+
+test('what killed writers have left is ignored, and removed with the old versions', async () => {
+  await append('first')
+  await append('second')
+  for (const name of ['1.age', '3.age.0123.tmp'])
+    await writeFile(join(folder, REGION, name), 'half')
+  await append('third')
+  await append('fourth')
+  expect(await readdir(join(folder, REGION))).toEqual(['4.age'])
+})
+
+test.each([
+  ['a damaged file', () => writeFile(join(folder, REGION, '1.age'), '')],
+  ['a missing key.age', () => rm(join(folder, 'key.age'))],
+])("a state with %s doesn't count as empty", async (_, damage) => {
+  await append('first')
+  await damage()
+  expect((await errorOf(openState().read())).code).toBe('STATE_UNUSABLE')
+})
+
+test("another key can't write, not even in a new Region", async () => {
+  await append('first')
+  const state = openState(await generateIdentity(), 'eu-west-1' as RegionName)
+  expect((await errorOf(append('second', state))).code).toBe('STATE_UNUSABLE')
+})
+
+test.each([
+  ['an SSH key', '-----BEGIN OPENSSH PRIVATE KEY-----\nTEST'],
+  ['a public key', await identityToRecipient(IDENTITY)],
+])("%s doesn't become a passphrase", async (_, key) => {
+  expect((await errorOf(append('first', openState(key)))).code).toBe('STATE_UNUSABLE')
+})
+
+/** Opens the state as a new process would. */
+function openState(stateKey = `# created: 2026\n${IDENTITY}\n`, region = REGION): FileBackend {
+  const key = new FileKey(join(folder, 'key.age'), async () => new Secret(stateKey))
+  return new FileBackend(region, async () => key)
+}
+
+async function append(text: string, state = openState()): Promise<Version> {
+  return state.write(await state.read(), new Secret(text))
+}
