@@ -9,6 +9,7 @@ import {
   type RegionName,
   type Sha256,
 } from '../common/ids.js'
+import { shellWord } from '../common/text.js'
 
 /** An HSM as `DescribeClusters` reports it. */
 export interface Hsm {
@@ -116,6 +117,15 @@ export function matchesRef(cluster: Cluster, ref: ClusterRef): boolean {
 
 export function showCluster(cluster: Pick<Cluster, 'clusterId' | 'region'>): string {
   return `${cluster.region}/${cluster.clusterId}`
+}
+
+/** Returns the flags with which a command finds the first of these clusters, and its clones. */
+export function clusterArguments(clones: readonly Cluster[]): string {
+  const profiles = new Set(clones.flatMap(({ profile }) => profile ?? []))
+  return [
+    ...clones.slice(0, 1).map((source) => `--cluster ${showCluster(source)}`),
+    ...[...profiles].map((profile) => `--profile ${shellWord(profile)}`),
+  ].join(' ')
 }
 
 /** A cluster or an HSM that is being deleted counts too, because it can't come back. */

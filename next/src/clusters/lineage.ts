@@ -39,19 +39,11 @@ export function groupClones(
   return groups.sort((a, b) => b.clusters.length - a.clusters.length)
 }
 
-/** Returns the earliest listed backup in the chain of copies that a cluster was created from. */
+/** Returns the backup that a cluster was created from, if AWS still lists it. */
 export function findOrigin(cluster: Cluster, backups: readonly Backup[]): Backup | undefined {
-  function find(region: string | null, backupId: string | null): Backup | undefined {
-    return backups.find((backup) => backup.region === region && backup.backupId === backupId)
-  }
-
-  const chain: Backup[] = []
-  let backup = find(cluster.region, cluster.sourceBackupId)
-  while (backup !== undefined && !chain.includes(backup)) {
-    chain.push(backup)
-    backup = find(backup.sourceRegion, backup.sourceBackup)
-  }
-  return chain.at(-1)
+  return backups.find(
+    ({ region, backupId }) => region === cluster.region && backupId === cluster.sourceBackupId,
+  )
 }
 
 function linkByCertificate(first: Cluster, second: Cluster): string | null {

@@ -20,7 +20,7 @@ export interface NamedClusters {
   readonly operator: Operator
   /** One stands for itself and its clones, several for themselves, and none for the only group of clones. */
   readonly refs: readonly ClusterRef[]
-  readonly profile?: string | undefined
+  readonly profiles?: readonly string[] | undefined
   /** Only these are searched, beside the Regions of `refs`. */
   readonly regions?: readonly RegionName[] | undefined
 }
@@ -93,7 +93,7 @@ async function findNamed(named: NamedClusters, skip: readonly string[]): Promise
   const isExact = named.refs.length > 1
   const regions = isExact && refs.every(({ region }) => region !== undefined) ? [] : named.regions
   const discovery = await searchProfiles(named.aws, {
-    profiles: [named.profile],
+    profiles: named.profiles,
     refs,
     regions,
     without: skip,

@@ -1,0 +1,32 @@
+import { openAws } from '../../aws/open-aws.js'
+import { searchProfiles } from '../../clusters/discover.js'
+import { EXIT } from '../../common/errors.js'
+import { BaseCommand } from '../../ui/base-command.js'
+import { clusterFlags, searchRegionFlag } from '../../ui/clusters-command.js'
+import { verboseFlag } from '../../ui/flags.js'
+import { clustersJson, renderClusters } from '../../ui/views/clusters.js'
+
+export default class ClustersList extends BaseCommand {
+  static override summary = 'Find your clusters and their clones.'
+  static override description = "Searches all enabled Regions. Exits with 6 if some don't answer."
+  static override examples = [
+    'lockstep clusters list',
+    'lockstep clusters list --profile prod --profile standby',
+  ]
+  static override flags = {
+    region: searchRegionFlag,
+    profile: clusterFlags.profile,
+    verbose: verboseFlag,
+  }
+
+  async run() {
+    const { flags } = await this.parse(ClustersList)
+    const discovery = await searchProfiles(openAws(this.operator), {
+      profiles: flags.profile,
+      regions: flags.region,
+    })
+    this.log(renderClusters(discovery, flags.verbose))
+    if (discovery.failures.length > 0) process.exitCode = EXIT.doneWithIssues
+    return clustersJson(discovery)
+  }
+}

@@ -1,0 +1,160 @@
+import { existsSync } from 'node:fs'
+import { isMap, parseDocument, stringify } from 'yaml'
+import { type Cluster, clusterArguments, showCluster } from '../clusters/cluster.js'
+import { LockstepError } from '../common/errors.js'
+import { readText, writeFileAtomically } from '../common/files.js'
+import { isReserved, readUserRef, userKey } from '../common/hsm-user.js'
+import { shellWord } from '../common/text.js'
+import { type ChosenClusters, chooseClusters, type NamedClusters } from './choose-clusters.js'
+import { FAMILY_NAME } from './schema.js'
+import { parseSettings, readSettingsFile, SETTINGS_FILE } from './settings-file.js'
+
+/** What `init` has written. */
+export interface AddedFamily {
+  readonly path: string
+  readonly isNewFile: boolean
+  readonly name: string
+  /** The source comes first, and the cold ones last. */
+  readonly clusters: readonly Cluster[]
+  /** These are hints, as in an error. */
+  readonly next: readonly string[]
+}
+
+interface NewFamily {
+  readonly name: string
+  /** Without any, a person must complete the family. */
+  readonly users: readonly string[]
+  readonly file?: string | undefined
+}
+
+const HEADER = `# docs/settings.md explains every key. Don't write passwords here.
+version: 2
+families:
+`
+
+const COMMENT_COLUMN = 30
+
+/**
+ * Finds a group of clones, and writes it as a family to a new or existing lockstep.yaml.
+ * @throws {LockstepError} `USAGE`, `SETTINGS_INVALID`, `FILE_UNUSABLE`, and those of `chooseClusters`
+ */
+export async function addFamily(search: NamedClusters, family: NewFamily): Promise<AddedFamily> {
+  const { name, file } = family
+  const users = family.users.map(parseUser)
+  if (!FAMILY_NAME.test(name)) {
+    throw new LockstepError('USAGE', "a family's name must be up to 64 letters, digits, - and _")
+  }
+  const path = file || process.env['LOCKSTEP_FILE'] || SETTINGS_FILE
+  const isNewFile = !existsSync(path)
+  if (!isNewFile && (await readSettingsFile(file)).names.includes(name)) {
+    throw new LockstepError('USAGE', `${path} already has a family named ${name}`, {
+      hints: ['Choose another name, or edit the file.'],
+    })
+  }
+
+  const chosen = await chooseClusters(search)
+  const before = isNewFile ? HEADER : await readText(path)
+  const keys = [...formatClusters(chosen), ...formatSettings(users, before)]
+  const text = appendFamily(before, [`${toYaml(name)}:`, ...keys.map((line) => `  ${line}`)])
+  checkResult(text, path, family)
+  await writeFileAtomically(path, text, isNewFile ? { mode: 0o644, exclusive: true } : {})
+
+  const clusters = [...chosen.clusters, ...chosen.cold]
+  const fileFlag = file === undefined ? '' : ` --file ${shellWord(file)}`
+  const next = [
+    'To check this host, your AWS access and every HSM:',
+    `lockstep doctor ${name}${fileFlag}`,
+  ]
+  if (users.length === 0) {
+    next.unshift(
+      `Fill in "users" in ${path}. To see the HSM users:`,
+      `lockstep users list ${clusterArguments(clusters)}`,
+    )
+  }
+  return { path, isNewFile, name, clusters, next }
+}
+
+function parseUser(text: string): string {
+  const user = readUserRef(text)
+  if (user !== null && !isReserved(user)) return userKey(user)
+  throw new LockstepError('USAGE', "--user must name an HSM user that AWS doesn't manage", {
+    hints: ['Use NAME or CU:NAME, of up to 31 letters, digits and _.'],
+  })
+}
+
+function formatClusters({ clusters, cold }: ChosenClusters): string[] {
+  const [source, ...destinations] = clusters
+  const isOneProfile = [...clusters, ...cold].every(({ profile }) => profile === source.profile)
+
+  function entry(cluster: Cluster): string {
+    if (isOneProfile || cluster.profile === null) return showCluster(cluster)
+    return toYaml({ cluster: showCluster(cluster), profile: cluster.profile })
+  }
+
+  const lines = [commented(`source: ${entry(source)}`, 'changed first')]
+  if (destinations.length > 0) lines.push(commented('destinations:', 'its clones'))
+  lines.push(...destinations.map((cluster) => `  - ${entry(cluster)}`))
+  if (cold.length > 0) lines.push(commented('cold:', 'clones that usually have no HSMs'))
+  lines.push(...cold.map((cluster) => `  - ${entry(cluster)}`))
+  if (isOneProfile && source.profile !== null) lines.push(`profile: ${toYaml(source.profile)}`)
+  return lines
+}
+
+/** It leaves out what the file's `defaults` have. */
+function formatSettings(users: readonly string[], file: string): string[] {
+  const document = parseDocument(file)
+  const usual = [
+    ['admin', 'admin', 'the HSM admin who changes them'],
+    ['admin-password', 'prompt', 'or env:NAME, file:PATH, secretsmanager:NAME'],
+    ['state', 'file:{family}.state', 'keeps the passwords; or secretsmanager:NAME'],
+    ['every', '90d', 'how old a password may get'],
+  ] as const
+  return [
+    commented(`users: ${toYaml(users)}`, 'whose passwords change'),
+    ...usual
+      .filter(([key]) => !document.hasIn(['defaults', key]))
+      .map(([key, value, comment]) => commented(`${key}: ${value}`, comment)),
+    commented('# secret: hsm/{family}/{user}', 'what applications read, in each Region'),
+  ]
+}
+
+/** It inserts lines, so that the rest of the file stays as it was written. */
+function appendFamily(text: string, family: readonly string[]): string {
+  const families = parseDocument(text).get('families', true)
+  const start = (isMap(families) && families.range?.[0]) || text.length
+  const indent = / +$/.exec(text.slice(0, start))?.[0] ?? '  '
+  const lines = text.trimEnd().split('\n')
+  const firstLine = text.slice(0, start).split('\n').length - 1
+  const nextKey = lines.findIndex((line, index) => index > firstLine && /^[^\s#]/.test(line))
+  let end = nextKey < 0 ? lines.length : nextKey
+  // Comments and empty lines above the file's next key belong to that key.
+  while (end > firstLine && /^(#|\s*$)/.test(lines[end - 1] ?? '')) end -= 1
+  lines.splice(end, 0, ...family.map((line) => indent + line))
+  return `${lines.join('\n')}\n`
+}
+
+/** A family that shares a user with another one would make both unusable. */
+function checkResult(text: string, path: string, { name, users }: NewFamily): void {
+  try {
+    const file = parseSettings(text, path)
+    if (users.length > 0) file.family(name)
+  } catch (error) {
+    if (!(error instanceof LockstepError)) throw error
+    const mistake = error.message.replace(/^.*?, line \d+: /, '')
+    throw new LockstepError(error.code, `can't add ${name} to ${path}: ${mistake}`, {
+      hints: ['Choose another --user or --cluster, or add the family by hand.'],
+    })
+  }
+}
+
+function commented(line: string, comment: string): string {
+  return `${line.padEnd(COMMENT_COLUMN)} # ${comment}`
+}
+
+function toYaml(value: unknown): string {
+  return stringify(value, {
+    collectionStyle: 'flow',
+    flowCollectionPadding: false,
+    lineWidth: 0,
+  }).trimEnd()
+}

@@ -1,0 +1,59 @@
+import { existsSync } from 'node:fs'
+import { Flags } from '@oclif/core'
+import { openAws } from '../aws/open-aws.js'
+import type { ClusterRef } from '../clusters/cluster.js'
+import { LockstepError } from '../common/errors.js'
+import type { NamedClusters } from '../family/choose-clusters.js'
+import type { OpenFamily } from '../family/family.js'
+import type { OpenOptions } from '../family/open-family.js'
+import { SETTINGS_FILE } from '../family/settings-file.js'
+import { BaseCommand } from './base-command.js'
+import { clusterFlag, regionFlag } from './flags.js'
+
+/** These flags name clusters without lockstep.yaml. */
+export const clusterFlags = {
+  cluster: clusterFlag({
+    summary: 'Use this cluster and its clones; if repeated, only those named',
+    multiple: true,
+  }),
+  profile: Flags.string({
+    summary: 'Use this AWS profile; repeat it for several accounts',
+    helpValue: 'NAME',
+    multiple: true,
+    multipleNonGreedy: true,
+  }),
+}
+
+export const searchRegionFlag = regionFlag({
+  summary: 'Search only this Region; by default all that are enabled',
+  multiple: true,
+  delimiter: ',',
+})
+
+interface ClusterFlags {
+  readonly cluster: readonly ClusterRef[] | undefined
+  readonly profile: readonly string[] | undefined
+  readonly file: string | undefined
+}
+
+/** A command that works on a family, and also without lockstep.yaml. */
+export abstract class ClustersCommand extends BaseCommand {
+  /** Opens the family, unless flags name the clusters or there is no lockstep.yaml. */
+  protected async openClusters(
+    name: string | undefined,
+    { cluster, profile, file }: ClusterFlags,
+    options?: OpenOptions,
+  ): Promise<OpenFamily | NamedClusters> {
+    const hasFlags = cluster !== undefined || profile !== undefined
+    const namesFamily = name !== undefined || file !== undefined
+    if (hasFlags && namesFamily) {
+      throw new LockstepError('USAGE', "--cluster and --profile can't be used with a family", {
+        hints: [`A family's clusters and profile are in ${SETTINGS_FILE}.`],
+      })
+    }
+    const hasFile = Boolean(process.env['LOCKSTEP_FILE']) || existsSync(SETTINGS_FILE)
+    if (namesFamily || (hasFile && !hasFlags)) return this.openFamily(name, options)
+    const { operator } = this
+    return { aws: openAws(operator), operator, refs: cluster ?? [], profiles: profile }
+  }
+}

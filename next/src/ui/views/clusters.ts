@@ -1,0 +1,133 @@
+import {
+  activeHsms,
+  type Cluster,
+  clusterArguments,
+  isEmpty,
+  showCluster,
+} from '../../clusters/cluster.js'
+import { type Discovery, formatFailures } from '../../clusters/discover.js'
+import { counted, cutShort, formatMinute } from '../../common/text.js'
+import type { AddedFamily } from '../../family/add-family.js'
+import { renderHints } from '../errors.js'
+import { marks, paint } from '../style.js'
+import { columns } from '../table.js'
+
+/** Renders `clusters list`: each group of clones, then the clusters without clones, then what is missing. */
+export function renderClusters(discovery: Discovery, verbose: boolean): string {
+  const { groups, unseenOrigins, searched, failures } = discovery
+  const limit = failures.length > 0 ? 'in the Regions that answered' : 'from here'
+  const lines: string[] = []
+  for (const { clusters, evidence } of groups.filter((group) => group.clusters.length > 1)) {
+    lines.push(
+      paint('heading', `${clusters.length} clones of each other`),
+      ...clusterRows(clusters, verbose),
+    )
+    if (verbose) lines.push(...evidence.map((fact) => `  Why: ${fact}`))
+  }
+  const single = groups.flatMap(({ clusters }) => (clusters.length === 1 ? clusters : []))
+  if (single.length > 0)
+    lines.push(paint('heading', `No clone seen ${limit}`), ...clusterRows(single, verbose))
+  if (groups.length === 0) lines.push(`No clusters seen ${limit}`)
+
+  const warnings = [
+    ...unseenOrigins.map(({ message }) => message),
+    ...discovery.clusters.flatMap(migrationWarnings),
+  ]
+  return [
+    ...lines,
+    '',
+    ...warnings.map((warning) => `${marks().warning} ${warning}`),
+    ...formatFailures(failures).map((failure) => `${paint('warning', 'Incomplete:')} ${failure}`),
+    ...renderHints([...new Set(failures.flatMap(({ error }) => error.hints))]),
+    `Searched ${cutShort(searched)}. Other accounts weren't searched.`,
+    ...renderHints(nextSteps(discovery)),
+  ].join('\n')
+}
+
+/** Returns the JSON of `clusters list`. */
+export function clustersJson(discovery: Discovery) {
+  return {
+    ...discovery,
+    clusters: discovery.clusters.map(({ certificate: _, ...cluster }) => cluster),
+    groups: discovery.groups.map(({ clusters, evidence }) => ({
+      clusterIds: clusters.map(({ clusterId }) => clusterId),
+      evidence,
+    })),
+  }
+}
+
+/** Renders `init`. */
+export function renderAddedFamily({ path, isNewFile, name, clusters, next }: AddedFamily): string {
+  return [
+    `${marks().ok} ${isNewFile ? 'Wrote' : 'Added a family to'} ${path}`,
+    paint('heading', `Family ${name}`),
+    ...clusterRows(clusters, false),
+    '',
+    ...renderHints(next),
+  ].join('\n')
+}
+
+function nextSteps({ groups: [largest] }: Discovery): string[] {
+  if (largest === undefined) {
+    return [
+      'For another account, add --profile NAME. To see your default one:',
+      'aws sts get-caller-identity',
+    ]
+  }
+  const name = largest.clusters[0]?.nameTag ?? 'main'
+  return [
+    'To write a family to lockstep.yaml:',
+    `lockstep init ${name} ${clusterArguments(largest.clusters)}`,
+  ]
+}
+
+/** Returns one line for each cluster. `verbose` adds one for each HSM. */
+function clusterRows(clusters: readonly Cluster[], verbose: boolean): string[] {
+  return columns(
+    clusters.flatMap((cluster) => {
+      const { region, clusterId, hsms, hsmType } = cluster
+      const row = [
+        region,
+        clusterId,
+        counted(hsms.length, 'HSM'),
+        hsmType,
+        remarksOn(cluster, verbose),
+      ]
+      return verbose ? [row, ...hsmRows(cluster)] : [row]
+    }),
+  )
+}
+
+function hsmRows({ hsms }: Cluster): string[] {
+  return columns(
+    hsms.map(({ hsmId, eniIp, eniIpV6, availabilityZone, state }) => {
+      return [hsmId, [eniIp, eniIpV6].join(' ').trim(), availabilityZone ?? '', state]
+    }),
+  )
+}
+
+function remarksOn(cluster: Cluster, verbose: boolean): string {
+  const { state, hsms, hsmType, mode, profile, nameTag, leavingHsmIds } = cluster
+  const inactive = hsms.length - activeHsms(cluster).length
+  const otherType = hsms.find((hsm) => hsm.hsmType && hsm.hsmType !== hsmType)?.hsmType
+  const remarks = [
+    nameTag,
+    state !== 'ACTIVE' && paint('warning', state),
+    isEmpty(cluster) && 'cold',
+    inactive > 0 && paint('warning', `${inactive} not ACTIVE`),
+    leavingHsmIds && `${leavingHsmIds.length} more being deleted`,
+    otherType && `partly ${otherType}`,
+    verbose && mode,
+    profile && `profile ${profile}`,
+  ]
+  return remarks.filter(Boolean).join(', ')
+}
+
+/** Source: AWS CloudHSM User Guide, `hsm1-to-hsm2-migration`. */
+function migrationWarnings(cluster: Cluster): string[] {
+  const until = cluster.hsmTypeRollbackExpiration
+  if (until === null || Date.parse(until) <= Date.now()) return []
+  return [
+    `${showCluster(cluster)} was migrated to another HSM type. You can roll that back until ${formatMinute(until)}, which restores the old passwords.`,
+  ]
+}
