@@ -1,0 +1,531 @@
+import { describe, expect, test } from '@jest/globals'
+import { Secret } from '../../src/common/secret.js'
+import type { ChangeRequest } from '../../src/rotation/change.js'
+import { readStatus } from '../../src/rotation/status.js'
+import { errorOf } from '../helpers/errors.js'
+import {
+  ADMIN,
+  ADMIN_PASSWORD,
+  ADMIN_SECRET,
+  AP,
+  B,
+  EU,
+  FIRST_PASSWORD,
+  type Layout,
+  STANDBY,
+  STATE,
+  US,
+  USER,
+} from '../world/layout.js'
+import { World } from '../world/world.js'
+
+const ALL = [US, EU, AP]
+const OTHER = new Secret('another-password')
+const MINUTE = 60_000
+
+type ClusterLayout = NonNullable<Layout['clusters']>[number]
+
+/** Returns a layout of two Regions, in which the second cluster differs. */
+function withClone(clone: Partial<ClusterLayout>, layout: Layout = {}): Layout {
+  return {
+    clusters: [
+      { region: US, hsms: 2 },
+      { region: EU, hsms: 2, ...clone },
+    ],
+    ...layout,
+  }
+}
+
+/** Returns a world after its first rotation, without that rotation's calls and hooks. */
+async function rotated(layout?: Layout): Promise<World> {
+  const world = new World(layout)
+  await world.change('rotate')
+  world.calls.all.length = 0
+  world.hooks.length = 0
+  return world
+}
+
+function working(world: World): string[] {
+  return world.settings.regions.filter((region) => world.works(region))
+}
+
+function commandsOf(world: World): string[] {
+  return world.events.flatMap((event) =>
+    event.type === 'write' ? `${event.region} ${event.command}` : [],
+  )
+}
+
+function failedLogins(world: World): number {
+  return world.calls.matching({ name: 'login', outcome: 'login-refused' }).length
+}
+
+function withCurrent(world: World, password: Secret): Partial<ChangeRequest> {
+  return { currentPasswords: [{ user: null, source: world.sourceOf(password) }] }
+}
+
+describe('a rotation', () => {
+  test('stops applications, changes every Region, and starts them with the new password', async () => {
+    const world = new World({ hooks: true, users: [USER, 'second'] })
+    const result = await world.change('rotate', { reason: 'CHG-1' })
+
+    expect(result).toMatchObject({ outcome: 'done', status: { state: 'current' } })
+    expect(result.status.history).toMatchObject([
+      { kind: 'adopt' },
+      { kind: 'rotate', reason: 'CHG-1' },
+    ])
+    expect(working(world)).toEqual(ALL)
+    expect(world.hsms.accept(USER, FIRST_PASSWORD, US)).toBe(false)
+    expect(world.hooks).toEqual([`before-change ${ALL}`, `after-change ${ALL}`])
+    expect(failedLogins(world)).toBe(0)
+    expect(world.state(EU)?.revision).toBe(4)
+  })
+
+  test('that is declined logs in nowhere, and writes no state', async () => {
+    const world = new World()
+    const { outcome } = await world.change('rotate', { confirm: async () => false })
+    expect(outcome).toBe('declined')
+    expect(world.calls.matching({ name: 'login' })).toEqual([])
+    expect(world.state(US)).toBeNull()
+  })
+
+  test('sets the password of --new-password, and fills empty secrets', async () => {
+    const world = new World({ secrets: 'empty' })
+    await world.change('rotate', { newPasswords: [{ user: null, source: world.sourceOf(OTHER) }] })
+    expect(world.hsms.accept(USER, OTHER)).toBe(true)
+    expect(working(world)).toEqual(ALL)
+  })
+
+  test('refuses one password for two users', async () => {
+    const world = new World({ users: [USER, 'second'] })
+    expect((await errorOf(world.change('rotate', withCurrent(world, OTHER)))).code).toBe('USAGE')
+  })
+
+  test('pauses before the rollout if asked, and a resume sets every cluster again', async () => {
+    const world = new World()
+    expect((await world.change('rotate', { pauseBefore: 'rollout' })).outcome).toBe('paused')
+    expect(working(world)).toEqual([AP])
+
+    world.hsms.setPassword(USER, OTHER, US)
+    await world.change('repair')
+    expect(working(world)).toEqual(ALL)
+  })
+
+  test('pauses before the rollout if applications lock the user during the bake time', async () => {
+    const world = new World({ settings: { bakeTimeMs: 5 * MINUTE } })
+    world.time.after(MINUTE, () => world.hsms.lock(USER, EU))
+    const { error, status } = await world.change('rotate')
+    expect(error?.code).toBe('LOGIN_REFUSED')
+    expect(status.regions[1]?.clusters[0]?.verified).toBeNull()
+    expect(world.hsms.accept(USER, FIRST_PASSWORD, AP)).toBe(true)
+  })
+
+  test('waits for a logged-in application as long as wait-for-logout allows', async () => {
+    const world = new World({ settings: { waitForLogoutMs: MINUTE } })
+    world.applications.start(EU, world.served(EU))
+    expect((await world.change('rotate')).error?.code).toBe('USER_LOGGED_IN')
+
+    world.time.after(MINUTE / 2, () => world.applications.stop(EU))
+    await world.change('repair')
+    expect(working(world)).toEqual(ALL)
+    expect(failedLogins(world)).toBe(0)
+  })
+
+  test('whose after-change failed is finished by a resume, without another password', async () => {
+    const world = new World({ hooks: true })
+    world.calls.at({ name: 'after-change' }, 'deny')
+    const paused = await world.change('rotate')
+    expect(paused.error?.code).toBe('HOOK_FAILED')
+    expect((await errorOf(world.change('rotate'))).code).toBe('UNFINISHED_CHANGE')
+
+    const { status } = await world.change('repair')
+    expect(status.wanted).toEqual(paused.status.wanted)
+    expect([...world.applications.running.keys()]).toEqual(ALL)
+  })
+
+  test("pauses with AWS's words at a secret that is out of versions, and starts the other Regions", async () => {
+    const world = new World({ hooks: true, switches: { secretVersionsOverQuota: 'refuse' } })
+    for (let version = 1; version < 100; version++) world.overwriteSecret(EU, FIRST_PASSWORD)
+    const { error } = await world.change('rotate')
+    expect(error?.message).toContain('at most 100 versions')
+    expect(world.hooks.at(-1)).toBe(`after-change ${US},${AP}`)
+  })
+
+  test.each([
+    'cmu',
+    'cloudhsm-cli',
+  ] as const)('with %s includes an HSM that is added meanwhile', async (utility) => {
+    const world = new World({ utility, switches: { addedHsmUsers: 'original' } })
+    world.calls.at({ name: 'DescribeClusters', region: EU }, () => world.hsms.add(B), 2)
+    await world.change('rotate')
+    expect(world.hsms.in(EU)).toHaveLength(2)
+    expect(working(world)).toEqual(ALL)
+  })
+
+  test('creates the user on an HSM that lacks it, and the plan says so', async () => {
+    const world = new World(withClone({}))
+    world.hsms.deleteUser(USER, world.hsms.in(EU)[1]?.hsmId)
+    await world.change('rotate')
+    expect(world.plans[0]?.notes).toContainEqual(expect.stringContaining(`created on ${B}`))
+    expect(working(world)).toEqual([US, EU])
+  })
+
+  test("publishes a cold Region's secret, and a repair sets its cluster once that has started", async () => {
+    const world = await rotated(withClone({ hsms: 0 }))
+    world.hsms.add(B)
+    expect((await world.run(readStatus)).regions[1]).toMatchObject({ state: 'behind' })
+    await world.change('repair')
+    expect(world.plans.at(-1)?.regions[1]?.publishes).toEqual([])
+    expect(working(world)).toEqual([US, EU])
+  })
+})
+
+describe('with CMU', () => {
+  test('one HSM gets changePswd, then a canary and then the rest get syncUser', async () => {
+    const world = new World(withClone({}, { utility: 'cmu' }))
+    await world.change('rotate')
+    expect(commandsOf(world)).toEqual([
+      `${US} changePswd`,
+      `${EU} syncUser 3 1`,
+      `${US} syncUser 3 1`,
+      `${EU} syncUser 3 2`,
+    ])
+    expect(working(world)).toEqual([US, EU])
+  })
+
+  test("syncUser doesn't overwrite another user who has the same ID", async () => {
+    const stranger = { type: 'CU', name: 'stranger', id: 3, password: OTHER.reveal() } as const
+    const users = [{ type: 'CU', name: USER, absent: true } as const, stranger]
+    const world = new World(withClone({ users }, { utility: 'cmu' }))
+    await world.change('rotate')
+    expect(world.hsms.accept('stranger', OTHER, EU)).toBe(true)
+    expect(working(world)).toEqual([US, EU])
+  })
+
+  test('a syncUser that copies nothing costs one failed login in each cluster', async () => {
+    const world = new World(
+      withClone({ hsms: 3 }, { utility: 'cmu', switches: { syncUserExisting: 'ignore' } }),
+    )
+    await world.change('rotate')
+    expect(working(world)).toEqual([US, EU])
+    expect(failedLogins(world)).toBe(2)
+  })
+})
+
+describe('skipping', () => {
+  test('a skipped Region keeps its password and its secret, and a repair stops only its applications', async () => {
+    const world = new World({ hooks: true })
+    expect((await world.change('rotate', { skip: [EU] })).outcome).toBe('partial')
+    expect(world.calls.matching({ region: EU })).toEqual([])
+    expect(world.hsms.accept(USER, FIRST_PASSWORD, EU)).toBe(true)
+    expect(working(world)).toEqual(ALL)
+
+    const { status } = await world.change('repair')
+    expect(status.state).toBe('current')
+    expect(working(world)).toEqual(ALL)
+    expect(world.hooks.slice(2)).toEqual([`before-change ${EU}`, `after-change ${EU}`])
+  })
+
+  test.each([US, EU])("%s can't be skipped while it shares a replicated secret", async (region) => {
+    const world = new World({ secrets: 'replicated' })
+    const error = await errorOf(world.change('rotate', { skip: [region] }))
+    expect(error.hints.at(-1)).toContain(`stop-replication-to-replica --region ${EU}`)
+    expect(world.hsms.accept(USER, FIRST_PASSWORD)).toBe(true)
+  })
+
+  test("a repair in a skipped Region alone doesn't undo the first rotation", async () => {
+    const world = new World()
+    const { status } = await world.change('rotate', { skip: [EU] })
+    await world.change('repair', { skip: [US, AP] })
+    expect((await world.change('repair')).status.wanted).toEqual(status.wanted)
+  })
+
+  test('the cluster of a skipped HSM stays behind', async () => {
+    const world = new World({ utility: 'cmu' })
+    const skipped = world.hsms.in(US)[1]?.hsmId ?? ''
+    const { status } = await world.change('rotate', { skip: [skipped] })
+    expect(world.hsms.accept(USER, FIRST_PASSWORD, skipped)).toBe(true)
+    expect(status.regions.map(({ state }) => state)).toEqual(['behind', 'current', 'current'])
+  })
+
+  test.each([
+    [['eu-west-2'], 'USAGE'],
+    [['hsm-zzzzzzzzzzz'], 'USAGE'],
+    [ALL, 'USAGE'],
+    [['hsm-bbbbbbbbbbc'], 'CLUSTER_UNUSABLE'],
+  ])('--skip %s is refused with %s', async (skip, code) => {
+    expect((await errorOf(new World().change('rotate', { skip }))).code).toBe(code)
+  })
+})
+
+describe('an obstacle comes before any hook or write', () => {
+  async function obstacleOf(world: World): Promise<string> {
+    const { code } = await errorOf(world.change('rotate'))
+    expect(world.hooks).toEqual([])
+    expect(world.calls.hsmWrites).toEqual([])
+    for (const region of world.settings.regions)
+      expect(world.state(region)?.lease ?? null).toBeNull()
+    return code
+  }
+
+  test.each<[string, Partial<ClusterLayout>, string]>([
+    ['a quorum', { quorum: 2 }, 'APPROVAL_NEEDED'],
+    [
+      'an admin with MFA',
+      { users: [{ type: 'CO', name: ADMIN, twoFactor: true }] },
+      'APPROVAL_NEEDED',
+    ],
+    [
+      'a user with a quorum key',
+      { users: [{ type: 'CU', name: USER, mofnPubKey: true }] },
+      'USER_NOT_ROTATABLE',
+    ],
+    ['no such admin', { users: [{ type: 'CO', name: ADMIN, absent: true }] }, 'USER_NOT_FOUND'],
+    ['a joining HSM', { hsms: [{}, { state: 'CREATE_IN_PROGRESS' }] }, 'CLUSTER_UNUSABLE'],
+    ['a migration', { state: 'MODIFY_IN_PROGRESS' }, 'CLUSTER_UNUSABLE'],
+  ])('a clone with %s', async (_, clone, code) => {
+    expect(await obstacleOf(new World(withClone(clone, { hooks: true })))).toBe(code)
+  })
+
+  const SecretId = `hsm/payments/${USER}`
+  test.each<[string, (world: World) => unknown, string]>([
+    ['a lost Region', (world) => world.setLost(EU), 'AWS_UNREACHABLE'],
+    ['unreachable HSMs', (world) => world.hsms.setReachable(EU, false), 'HSM_UNREACHABLE'],
+    ['a user that no cluster has', (world) => world.hsms.deleteUser(USER), 'USER_NOT_FOUND'],
+    [
+      'a deleted secret',
+      (world) => world.cloud.send(EU, 'DeleteSecret', { SecretId }),
+      'SECRET_UNUSABLE',
+    ],
+    [
+      'a secret that AWS rotates',
+      (world) => world.cloud.send(EU, 'RotateSecret', { SecretId }),
+      'SECRET_UNUSABLE',
+    ],
+    [
+      'a binary secret',
+      (world) => world.cloud.send(EU, 'PutSecretValue', { SecretId, SecretBinary: 'AAAA' }),
+      'SECRET_UNUSABLE',
+    ],
+    [
+      'an unwritable secret',
+      (world) => world.calls.at({ name: 'PutSecretValue', secret: SecretId }, 'deny'),
+      'AWS_DENIED',
+    ],
+    [
+      'an unwritable state',
+      (world) => world.calls.at({ name: 'PutSecretValue', secret: STATE, region: US }, 'deny'),
+      'AWS_DENIED',
+    ],
+    [
+      'a damaged state',
+      (world) => world.cloud.write(EU, STATE, '{"revision": 1}'),
+      'STATE_UNUSABLE',
+    ],
+    [
+      'a replicated state',
+      (world) =>
+        world.cloud.send(EU, 'ReplicateSecretToRegions', {
+          SecretId: STATE,
+          AddReplicaRegions: [{ Region: 'eu-north-1' }],
+        }),
+      'STATE_UNUSABLE',
+    ],
+  ])('%s', async (_, arrange, code) => {
+    const world = new World({ hooks: true })
+    arrange(world)
+    expect(await obstacleOf(world)).toBe(code)
+  })
+
+  test("a wrong admin's password costs one failed login until a person adds --retry", async () => {
+    const world = new World({ utility: 'cmu', hooks: true })
+    for (const region of ALL) world.cloud.write(region, ADMIN_SECRET, OTHER.reveal())
+    for (let run = 0; run < 3; run++) expect(await obstacleOf(world)).toBe('ADMIN_REFUSED')
+    expect(failedLogins(world)).toBe(1)
+    expect(world.cloud.read(US, STATE)?.includes(OTHER.reveal())).toBe(false)
+
+    for (const region of ALL) world.cloud.write(region, ADMIN_SECRET, ADMIN_PASSWORD.reveal())
+    await world.change('rotate', { retry: true })
+    expect((await world.change('rotate')).outcome).toBe('done')
+  })
+})
+
+describe('a rollback', () => {
+  test('returns to the earlier password after a rotation has ended, also if it is repeated', async () => {
+    const world = await rotated()
+    await world.change('rollback')
+    await world.change('rollback')
+    expect(world.hsms.accept(USER, FIRST_PASSWORD)).toBe(true)
+    expect(working(world)).toEqual(ALL)
+  })
+
+  test('needs --current-password in a first rotation without a secret', async () => {
+    const without = await rotated({ secrets: 'none' })
+    expect(without.plans[0]?.notes).toContainEqual(expect.stringContaining('no rollback'))
+    expect((await errorOf(without.change('rollback'))).code).toBe('PASSWORD_UNKNOWN')
+
+    const world = new World({ secrets: 'none' })
+    await world.change('rotate', withCurrent(world, FIRST_PASSWORD))
+    await world.change('rollback')
+    expect(world.hsms.accept(USER, FIRST_PASSWORD)).toBe(true)
+  })
+
+  test.each([
+    'kill-late',
+    'drop-late',
+  ] as const)("isn't undone by a write that arrives after a %s", async (fault) => {
+    const world = new World()
+    world.calls.at({ name: 'setPassword', region: EU }, fault)
+    await world.startChange('rotate').stopped()
+    expect((await world.run(readStatus)).regions[1]?.clusters[0]?.verified).toBeNull()
+
+    await world.change('rollback', { takeOver: fault === 'kill-late' })
+    await world.time.pass(MINUTE)
+    expect(world.hsms.accept(USER, FIRST_PASSWORD)).toBe(true)
+  })
+})
+
+describe('a repair', () => {
+  test('adopts what is served into an empty state, and leaves logged-in applications running', async () => {
+    const world = new World({ hooks: true })
+    expect((await world.change('repair')).status.state).toBe('current')
+    expect(world.hooks).toEqual([])
+    expect(world.events.filter(({ type }) => type === 'accepted')).toHaveLength(3)
+  })
+
+  test('puts the password back into a secret that another tool has overwritten', async () => {
+    const world = await rotated()
+    world.overwriteSecret(EU, OTHER)
+    await world.change('repair')
+    expect(working(world)).toEqual(ALL)
+    expect(world.hsms.accept(USER, OTHER, EU)).toBe(false)
+  })
+
+  test('stops at a working password that a person has set, until it is given', async () => {
+    const world = await rotated()
+    world.overwriteSecret(EU, OTHER)
+    world.hsms.setPassword(USER, OTHER, EU)
+    expect((await errorOf(world.change('repair'))).code).toBe('PASSWORD_UNKNOWN')
+
+    await world.change('repair', withCurrent(world, OTHER))
+    expect(world.hsms.accept(USER, OTHER)).toBe(true)
+  })
+
+  test('unlocks a user everywhere without a state, if a person gives the served password', async () => {
+    const world = new World()
+    world.hsms.lock(USER)
+    expect((await errorOf(world.change('repair'))).code).toBe('LOGIN_REFUSED')
+    await world.change('repair', withCurrent(world, FIRST_PASSWORD))
+    expect(working(world)).toEqual(ALL)
+  })
+
+  test.each([
+    'repair',
+    'rotate',
+  ] as const)('a mistyped --current-password stops a %s', async (action) => {
+    const world = await rotated()
+    expect((await errorOf(world.change(action, withCurrent(world, OTHER)))).code).toBe(
+      'LOGIN_REFUSED',
+    )
+    expect(world.calls.hsmWrites).toEqual([])
+  })
+
+  test("replaces a damaged state with the other Regions' history, with --take-over", async () => {
+    const world = await rotated()
+    world.cloud.write(EU, STATE, 'not JSON')
+    await world.change('repair', { takeOver: true })
+    expect(world.state(EU)?.decisions).toEqual(world.state(US)?.decisions)
+  })
+
+  test('ignores a user that only the state names', async () => {
+    const world = await rotated()
+    const forged = world.state(US)
+    for (const { passwords } of forged?.generations ?? [])
+      Object.assign(passwords, { 'CO:admin': OTHER.reveal() })
+    for (const region of ALL) world.cloud.write(region, STATE, JSON.stringify(forged))
+    await world.change('repair')
+    expect(new Set(world.calls.hsmWrites.map(({ user }) => user))).toEqual(new Set([USER]))
+  })
+
+  test('finishes a Region whose replica lagged, which had no after-change until then', async () => {
+    const world = new World({ secrets: 'replicated', hooks: true })
+    world.cloud.secrets.stopReplicas(EU, 'InProgress')
+    const { status } = await world.change('rotate')
+    expect(status.regions.map(({ state }) => state)).toEqual(['current', 'changing', 'current'])
+    expect(world.applications.running.has(EU)).toBe(false)
+
+    world.cloud.secrets.restartReplicas(EU)
+    await world.change('repair')
+    expect(world.hooks.at(-1)).toBe(`after-change ${EU}`)
+    expect(working(world)).toEqual(ALL)
+  })
+})
+
+describe('leases', () => {
+  test('of two rotations that start together, one changes the password', async () => {
+    const world = new World()
+    const [first, second] = [world.startChange('rotate'), world.startChange('rotate')]
+    expect((await first.result()).outcome).toBe('done')
+    expect((await errorOf(second.result())).code).toBe('IN_USE')
+    expect(world.calls.hsmWrites).toHaveLength(3)
+  })
+
+  test("a job takes a killed run's lease only after it has expired", async () => {
+    const world = new World()
+    world.calls.at({ name: 'setPassword' }, 'kill-after')
+    await world.startChange('rotate').stopped()
+    expect((await errorOf(world.change('repair'))).code).toBe('IN_USE')
+    await world.time.pass(17 * MINUTE)
+    expect((await world.change('repair')).outcome).toBe('done')
+  })
+
+  test('a person resumes a killed run after a question, and without a wait', async () => {
+    const world = new World()
+    world.calls.at({ name: 'setPassword' }, 'kill-after')
+    await world.startChange('rotate').stopped()
+    await world.change('repair', { asksPerson: true })
+    expect(world.plans.at(-1)?.takesOver).toHaveLength(1)
+    expect(world.events.filter(({ type }) => type === 'wait-started')).toEqual([])
+    expect(working(world)).toEqual(ALL)
+  })
+
+  test('a long run renews its leases, and writes nothing more after one was taken', async () => {
+    const world = new World({ settings: { bakeTimeMs: 60 * MINUTE } })
+    const baking = world.startChange('rotate')
+    await world.time.pass(40 * MINUTE)
+    expect((await errorOf(world.change('repair'))).code).toBe('IN_USE')
+
+    await world.change('repair', { takeOver: true, skip: [EU, AP] })
+    expect((await errorOf(baking.result())).code).toBe('IN_USE')
+    expect(world.hsms.accept(USER, FIRST_PASSWORD, AP)).toBe(true)
+  })
+})
+
+describe('with alternate', () => {
+  test('the two users take turns, and applications are never stopped', async () => {
+    const keys = [{ label: 'signing', owner: USER, sharedWith: [STANDBY] }]
+    const world = new World({ alternate: true, hooks: true, keys })
+    for (const user of [STANDBY, USER]) {
+      await world.change('rotate')
+      expect(world.applications.running.get(EU)?.[0]?.user.name).toBe(user)
+      expect(working(world)).toEqual(ALL)
+    }
+    expect(world.hooks).toEqual([`after-change ${ALL}`, `after-change ${ALL}`])
+  })
+
+  test("a missing standby is created, but isn't served while it lacks a key", async () => {
+    const world = new World({ alternate: true, keys: [{ label: 'signing', owner: USER }] })
+    world.hsms.deleteUser(STANDBY)
+    expect((await world.change('rotate')).error?.code).toBe('KEYS_MISSING')
+    expect((await world.change('repair')).error?.code).toBe('KEYS_MISSING')
+    expect(world.served(US)[0]?.user.name).toBe(USER)
+    expect(working(world)).toEqual(ALL)
+  })
+
+  test('a rollback returns to a user whose applications are still logged in', async () => {
+    const world = new World({ alternate: true })
+    world.applications.start(EU, world.served(EU))
+    await world.change('rotate')
+    expect((await world.change('rollback')).outcome).toBe('done')
+    expect(world.served(EU)[0]?.user.name).toBe(USER)
+  })
+})

@@ -1,0 +1,65 @@
+import { expect, test } from '@jest/globals'
+import { isoTime } from '../../src/common/clock.js'
+import type { ClusterId } from '../../src/common/ids.js'
+import { Secret } from '../../src/common/secret.js'
+import {
+  emptyState,
+  formatState,
+  parseState,
+  type RegionState,
+  setUserRecord,
+} from '../../src/state/document.js'
+import {
+  hasLogin,
+  mergeHistories,
+  newGeneration,
+  pruneHistory,
+  wantedGeneration,
+  withDecision,
+} from '../../src/state/history.js'
+
+const NOW = Date.parse('2026-12-02T03:15:00Z')
+const user = { type: 'CU', name: 'App' } as const
+const password = new Secret('some-password')
+
+function rotate(state: RegionState, now = NOW): RegionState {
+  const generation = newGeneration([{ user, password }], now)
+  return { ...state, ...withDecision(state, generation, { kind: 'rotate', by: 'alice' }, now) }
+}
+
+test("a state that is read again has its passwords, whatever the case of the user's name", () => {
+  const state = parseState(formatState(rotate(emptyState())), NOW) as RegionState
+  expect(hasLogin(wantedGeneration(state), { user: { ...user, name: 'APP' }, password })).toBe(true)
+  expect(JSON.stringify(state).includes(password.reveal())).toBe(false)
+})
+
+test.each<[string, string | RegExp, string]>([
+  ['an unknown field', '{', `{"${password.reveal()}": 1,`],
+  ['a password that would type a command', password.reveal(), `${password.reveal()}\\nquit`],
+  ['a time two days ahead', isoTime(NOW), '2026-12-04T03:15:00.000Z'],
+  ['no wanted generation', /"generation":"/, '"generation":"x'],
+  ['a missing end', /}$/, ''],
+])("a state with %s is damaged, and isn't quoted", (_, part, replacement) => {
+  const text = formatState(rotate(emptyState())).reveal().replace(part, replacement)
+  const damage = parseState(new Secret(text), NOW)
+  expect(typeof damage).toBe('string')
+  expect(String(damage).includes(password.reveal())).toBe(false)
+})
+
+test('a decision on a slow clock wins over the ones that it has read', () => {
+  const first = rotate(emptyState())
+  const second = rotate(first, NOW - 10_000)
+  const { decisions } = mergeHistories([second, first])
+  expect(decisions.map(({ previous }) => previous)).toEqual([undefined, first.generations[0]?.id])
+})
+
+test('pruning keeps 50 decisions, five generations, and those that are served or on a cluster', () => {
+  let state = emptyState()
+  for (let second = 0; second < 60; second++) state = rotate(state, NOW + second * 1000)
+  const [served = '', onCluster = '', ...others] = state.generations.map(({ id }) => id)
+  state.serving = served
+  setUserRecord(state, 'cluster-aaaaaaaaaaa' as ClusterId, user, { generation: onCluster })
+  pruneHistory(state)
+  expect(state.decisions).toHaveLength(50)
+  expect(state.generations.map(({ id }) => id)).toEqual([served, onCluster, ...others.slice(-5)])
+})
