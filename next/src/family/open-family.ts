@@ -223,7 +223,11 @@ class Family implements OpenFamily {
   async #findFileKey(place: Place): Promise<FileKey> {
     const { name, state, stateKey } = this.settings
     // A rehearsal may use the real lockstep.yaml, so its state gets a folder of its own.
-    const path = join(state.value, (await this.aws.isSimulated(place)) ? 'simulated' : '', 'key.age')
+    const path = join(
+      state.value,
+      (await this.aws.isSimulated(place)) ? 'simulated' : '',
+      'key.age',
+    )
     // All Regions share one prompt, but each reads its own secret, so that it needs no other.
     const sharedBy = stateKey.kind === 'secretsmanager' ? place.region : path
     const label = `the passphrase for the state of ${name}`

@@ -1,8 +1,7 @@
 import { realpath, stat } from 'node:fs/promises'
 import { dirname } from 'node:path'
-import { GetSecretValueCommand } from '@aws-sdk/client-secrets-manager'
 import type { Aws, Place } from '../aws/aws.js'
-import { awsError } from '../aws/errors.js'
+import { AwsSecret } from '../aws/secret.js'
 import { readClusterRef } from '../clusters/cluster.js'
 import { LockstepError, parseJson, throwIfInterrupted } from '../common/errors.js'
 import { decodeText, othersMay, readText, resolvePath } from '../common/files.js'
@@ -154,20 +153,12 @@ async function readCommand(
 
 async function readSecret({ value }: PasswordSource, options: ReadOptions): Promise<string> {
   const { id, key, region = options.place.region } = parseSecretSource(value)
-  const place = { ...options.place, region }
-  const client = await options.aws.secretsManager(place)
-  // A policy may allow only AWSCURRENT, and then denies a request that doesn't name it.
-  const request = new GetSecretValueCommand({ SecretId: id, VersionStage: 'AWSCURRENT' })
-  const { SecretString } = await client.send(request).catch((error: Error) => {
-    if (error.name !== 'ResourceNotFoundException') {
-      throw awsError(error, `GetSecretValue of ${id}`, place)
-    }
+  const version = await new AwsSecret(options.aws, { ...options.place, region }, id).read()
+  if (version === null) {
     const hint = 'Create or replicate the secret there, so that the Region needs no other.'
     throw unreadable(options, `${id} is missing or empty in ${region}`, hint)
-  })
-  if (SecretString === undefined) throw unreadable(options, `${id} in ${region} is binary`)
-
-  const text = SecretString.replace(/^\ufeff/, '')
+  }
+  const text = version.text.reveal().replace(/^\ufeff/, '')
   const json = /^\s*\{/.test(text) ? (parseJson(text) as Record<string, unknown> | null) : null
   if (json === null && key === undefined) return text
   const found = json?.[key ?? 'password']

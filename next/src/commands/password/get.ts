@@ -1,0 +1,48 @@
+import { Flags } from '@oclif/core'
+import { userKey } from '../../common/hsm-user.js'
+import {
+  type Destination,
+  deliverPassword,
+  getPassword,
+  parseDestination,
+} from '../../family/get-password.js'
+import { BaseCommand } from '../../ui/base-command.js'
+import { familyArg, fileFlag, regionFlag } from '../../ui/flags.js'
+
+export default class GetPassword extends BaseCommand {
+  static override summary = "Write a user's password to a file, or to a command's stdin."
+  static override description =
+    "It reads one Region's state, and never prints the password. In a hook, it delivers the password that is being set."
+  static override examples = [
+    'lockstep password get payments --to file:app-password',
+    "lockstep password get payments --region eu-west-1 --to 'command:./store-password'",
+  ]
+  static override args = { family: familyArg }
+  static override flags = {
+    to: Flags.custom<Destination>({ parse: async (text) => parseDestination(text) })({
+      summary: 'Deliver it here; a command also gets LOCKSTEP_USERNAME',
+      helpValue: 'file:PATH|command:CMD',
+      required: true,
+    }),
+    user: Flags.string({ summary: 'Choose this user, if there are several', helpValue: 'NAME' }),
+    region: regionFlag({ summary: "Read this Region's state; by default the source's" }),
+    generation: Flags.string({
+      summary: 'Deliver this password instead of the served one; see status --verbose',
+      helpValue: 'ID',
+    }),
+    file: fileFlag,
+  }
+
+  async run(): Promise<{ family: string; user: string; region: string; generation: string }> {
+    const { args, flags } = await this.parse(GetPassword)
+    const family = await this.openFamily(args.family ?? process.env['LOCKSTEP_FAMILY'])
+    const login = await getPassword(family, flags)
+    await deliverPassword(login, flags.to, this.operator.signal)
+
+    const { region, generation } = login
+    const user = userKey(login.user)
+    const to = flags.to.kind === 'file' ? flags.to.value : 'the command'
+    this.log(`Wrote the password of ${user} (${region}, ${generation}) to ${to}`)
+    return { family: family.settings.name, user, region, generation }
+  }
+}

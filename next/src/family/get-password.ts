@@ -1,0 +1,147 @@
+import { LockstepError, throwIfInterrupted } from '../common/errors.js'
+import { resolvePath, writeFileAtomically } from '../common/files.js'
+import { type HsmUserRef, sameName, userKey, userName } from '../common/hsm-user.js'
+import type { RegionName } from '../common/ids.js'
+import type { Login } from '../common/password.js'
+import { runShell } from '../common/shell.js'
+import { cutShort, formatList } from '../common/text.js'
+import { damageError, readState } from '../rotation/region.js'
+import { loginsOf } from '../rotation/slots.js'
+import type { Generation } from '../state/document.js'
+import { generationById } from '../state/history.js'
+import type { FamilySettings, OpenFamily } from './family.js'
+
+/** A read of the state lags at most this far behind a write. */
+const READ_LAG_MS = 5000
+
+/** Which password is wanted. By default it's the one that the source's Region serves. */
+export interface PasswordRequest {
+  /** It's needed if several users rotate together. */
+  readonly user?: string | undefined
+  readonly region?: string | undefined
+  readonly generation?: string | undefined
+}
+
+/** A password, with the Region and the ID of the generation that have it. */
+export interface StoredLogin extends Login {
+  readonly region: RegionName
+  readonly generation: string
+}
+
+/** Where a password goes. It's never the screen, because scrollback and logs would keep it. */
+export interface Destination {
+  readonly kind: 'file' | 'command'
+  readonly value: string
+}
+
+/**
+ * Reads a password from one Region's state, and calls no other Region. In a hook of this family,
+ * the defaults are the hook's generation and its first Region.
+ * @throws {LockstepError} `USAGE`, `PASSWORD_UNKNOWN`, or what reading the state throws
+ */
+export async function getPassword(
+  family: OpenFamily,
+  asked: PasswordRequest,
+  env = process.env,
+): Promise<StoredLogin> {
+  const { settings } = family
+  const request = withHookDefaults(asked, settings.name, env)
+  const users = chooseUsers(settings, request.user)
+  const region = settings.regions.find((name) => !request.region || name === request.region)
+  if (region === undefined) {
+    throw new LockstepError('USAGE', `${request.region} isn't a Region of ${settings.name}`, {
+      hints: [`Its Regions are ${formatList(settings.regions)}.`],
+    })
+  }
+  let generation = await readGeneration(family, region, request.generation)
+  if (generation === undefined && request.generation !== undefined) {
+    await family.clock.wait(READ_LAG_MS, family.operator.signal)
+    throwIfInterrupted(family.operator.signal)
+    generation = await readGeneration(family, region, request.generation)
+  }
+  const login = loginsOf(settings, generation).find(({ user }) => users.includes(user))
+  if (generation && login) return { ...login, region, generation: generation.id }
+  const which = request.generation === undefined ? 'serves no password' : 'has no such password'
+  throw new LockstepError(
+    'PASSWORD_UNKNOWN',
+    `the state in ${region} ${which} for ${formatList(users.map(userKey), 'or')}`,
+    {
+      hints: ['To see what it has:', family.commandLine('status', '--verbose')],
+    },
+  )
+}
+
+/**
+ * Parses `file:PATH` or `command:CMD`.
+ * @throws {LockstepError} `USAGE`
+ */
+export function parseDestination(text: string): Destination {
+  const [, kind, value = ''] = /^(\w+):(.*\S.*)$/s.exec(text) ?? []
+  if (kind === 'command') return { kind, value }
+  if (kind === 'file' && value !== '-') return { kind, value: resolvePath(value) }
+  throw new LockstepError('USAGE', 'expected file:PATH or command:CMD', {
+    hints: ['lockstep never prints a password.'],
+  })
+}
+
+/**
+ * Writes a password without a newline, to a file that only its owner can read or to a command's
+ * stdin. The command gets the user's name in LOCKSTEP_USERNAME.
+ * @throws {LockstepError} `FILE_UNUSABLE`, `HOOK_FAILED`
+ */
+export async function deliverPassword(
+  { user, password }: Login,
+  to: Destination,
+  signal: AbortSignal,
+): Promise<void> {
+  if (to.kind === 'file') return writeFileAtomically(to.value, password.reveal(), { mode: 0o600 })
+  const variables = { LOCKSTEP_USERNAME: user.name }
+  const { error } = await runShell(to.value, { input: password, variables, signal })
+  if (error === null) return
+  throw new LockstepError('HOOK_FAILED', `the command of --to ${error}`, {
+    hints: ["Its output isn't shown, since it may have the password."],
+  })
+}
+
+function withHookDefaults(
+  request: PasswordRequest,
+  family: string,
+  env: NodeJS.ProcessEnv,
+): PasswordRequest {
+  const { LOCKSTEP_FAMILY = family, LOCKSTEP_REGIONS, LOCKSTEP_GENERATION } = env
+  if (!LOCKSTEP_GENERATION || LOCKSTEP_FAMILY !== family) return request
+  const regions = LOCKSTEP_REGIONS?.split(' ')
+  // A Region that the hook isn't for may keep another password.
+  if (request.region && regions && !regions.includes(request.region)) return request
+  return {
+    user: request.user,
+    region: request.region ?? regions?.[0],
+    generation: request.generation ?? LOCKSTEP_GENERATION,
+  }
+}
+
+/** Returns one user, or both alternating ones, of whom a generation has one. */
+function chooseUsers(settings: FamilySettings, typed: string | undefined): readonly HsmUserRef[] {
+  const { name, users, alternate } = settings
+  if (typed === undefined && (alternate || users.length === 1)) return users
+  const user = users.find((candidate) => sameName(candidate.name, userName(typed ?? '')))
+  if (user !== undefined) return [user]
+  throw new LockstepError('USAGE', `--user must name one of the users of ${name}`, {
+    hints: [`They are ${cutShort(users.map(userKey))}.`],
+  })
+}
+
+async function readGeneration(
+  family: OpenFamily,
+  region: RegionName,
+  id: string | undefined,
+): Promise<Generation | undefined> {
+  const state = await readState(family, region)
+  const damage = damageError(family, state)
+  if (damage) throw damage
+  if (id === undefined && state.document.changing) {
+    const message = `${region} is changing, so its HSMs may refuse the password that it serves.`
+    family.operator.report({ type: 'warning', message })
+  }
+  return generationById(state.document, id ?? state.document.serving)
+}

@@ -1,0 +1,303 @@
+import { chmod, readFile, stat, writeFile } from 'node:fs/promises'
+import { join } from 'node:path'
+import { afterEach, beforeEach, describe, expect, jest, test } from '@jest/globals'
+import { generateIdentity } from 'age-encryption'
+import type { Aws, Place } from '../../src/aws/aws.js'
+import { Secret } from '../../src/common/secret.js'
+import type { OpenFamily } from '../../src/family/family.js'
+import {
+  deliverPassword,
+  getPassword,
+  type PasswordRequest,
+  parseDestination,
+} from '../../src/family/get-password.js'
+import { type OpenOptions, openFamily } from '../../src/family/open-family.js'
+import { parseAdminPassword, parsePasswordSource } from '../../src/family/password-source.js'
+import { parseSettings } from '../../src/family/settings-file.js'
+import { emptyState, formatState } from '../../src/state/document.js'
+import { newGeneration } from '../../src/state/history.js'
+import { errorOf } from '../helpers/errors.js'
+import { RecordingOperator } from '../helpers/operator.js'
+import { projectPath } from '../helpers/project.js'
+import { tempFolders } from '../helpers/temp-folder.js'
+import {
+  A,
+  ADMIN_SECRET,
+  AP,
+  B,
+  C,
+  EU,
+  FIRST_PASSWORD,
+  STANDBY,
+  STATE,
+  US,
+  USER,
+} from '../world/layout.js'
+import { World } from '../world/world.js'
+
+const LOGIN = { user: { type: 'CU', name: USER }, password: new Secret('TEST-one') } as const
+const newFolder = tempFolders()
+let folder: string
+let operator: RecordingOperator
+
+beforeEach(async () => {
+  folder = await newFolder()
+  operator = new RecordingOperator(['TEST-one', 'TEST-two'])
+  jest.replaceProperty(process, 'env', { PATH: process.env['PATH'], HOME: folder })
+})
+
+afterEach(() => {
+  jest.restoreAllMocks()
+})
+
+describe('password sources', () => {
+  test.each([
+    ['UTF-8', Buffer.from('\ufeffTEST-one\r\na note')],
+    ['UTF-16LE', Buffer.from('\ufeffTEST-one\r\n', 'utf16le')],
+    ['UTF-16BE', Buffer.from('TEST-one\n', 'utf16le').swap16()],
+  ])('the password in a %s file is its first line', async (_, bytes) => {
+    await writeFile(join(folder, 'password'), bytes)
+    expect(await read('file:password')).toBe('TEST-one')
+  })
+
+  test('a readable password file gets a warning, unless its folder is private', async () => {
+    await writeFile(join(folder, 'password'), 'TEST-one')
+    await chmod(join(folder, 'password'), 0o644)
+    await read('file:password')
+    expect(operator.warnings).toEqual([])
+    await chmod(folder, 0o755)
+    await read('file:password')
+    expect(operator.warnings).toHaveLength(1)
+  })
+
+  test.each([
+    ['a password itself', 'TEST-one', 'USAGE'],
+    ['an expanded variable', 'env:TESTone1', 'PASSWORD_UNUSABLE'],
+    ['a missing file', 'file:missing', 'PASSWORD_UNUSABLE'],
+    ['a failing command', 'command:echo TEST-one; false', 'PASSWORD_UNUSABLE'],
+    ['an impossible password', 'command:echo TEST', 'PASSWORD_UNUSABLE'],
+  ])('%s is refused without showing a password', async (_, source, code) => {
+    const error = await errorOf(read(source))
+    expect(error.code).toBe(code)
+    expect(JSON.stringify(error)).not.toContain('TEST')
+  })
+
+  test('a signal ends the wait for a command', async () => {
+    const reading = read('command:exec tail -f /dev/null')
+    operator.interrupt()
+    expect((await errorOf(reading)).code).toBe('INTERRUPTED')
+  })
+
+  test('clusters share one prompt, unless a flag gives one its own', async () => {
+    const family = await open({}, { adminPasswords: [parseAdminPassword(`${B}=prompt`)] })
+    expect(await readAdminPasswords(family)).toEqual(['TEST-one', 'TEST-two', 'TEST-one'])
+  })
+
+  test("a cluster's --admin-password wins over one for all", async () => {
+    const flags = [`${AP}/${C}=prompt`, 'command:echo TEST=all']
+    const family = await open({}, { adminPasswords: flags.map(parseAdminPassword) })
+    expect(await readAdminPasswords(family)).toEqual(['TEST=all', 'TEST=all', 'TEST-one'])
+  })
+
+  test("--admin-password for another family's cluster is refused", async () => {
+    const adminPasswords = [parseAdminPassword('cluster-zzzzzzzzzzz=prompt')]
+    expect((await errorOf(open({}, { adminPasswords }))).code).toBe('USAGE')
+  })
+
+  test("a secret's name is read in each cluster's Region, and only as AWSCURRENT", async () => {
+    const world = new World()
+    for (const region of [US, EU]) world.cloud.write(region, ADMIN_SECRET, `TEST-${region}`)
+    world.cloud.write(AP, ADMIN_SECRET, '{"password": "TEST-json"}')
+    const send = jest.spyOn(world.cloud, 'send')
+    expect(await world.run(readAdminPasswords)).toEqual([`TEST-${US}`, `TEST-${EU}`, 'TEST-json'])
+    expect(send.mock.lastCall?.[2]).toMatchObject({ VersionStage: 'AWSCURRENT' })
+  })
+
+  test('an ARN is read in its own Region, and #KEY chooses the value', async () => {
+    const world = new World()
+    const input = { Name: 'all', SecretString: '{"password": "TEST-one", "hsm": "TEST-two"}' }
+    const { ARN } = world.cloud.send(EU, 'CreateSecret', input) as { ARN: string }
+    const adminPasswords = [parseAdminPassword(`secretsmanager:${ARN}#hsm`)]
+    expect(await world.run(readAdminPasswords, { adminPasswords })).toEqual(
+      Array(3).fill('TEST-two'),
+    )
+  })
+})
+
+describe('an open family', () => {
+  test("a Region's state, secrets and clusters are read with its profile and role", async () => {
+    const role = 'arn:aws:iam::111122223333:role'
+    const connect = jest.fn((_: Place) => Promise.reject(new Error('no answer')))
+    const aws: Aws = { ...(await open()).aws, secretsManager: connect, cloudHsm: connect }
+    const keys = {
+      source: { cluster: `${US}/${A}`, profile: 'own' },
+      destinations: [],
+      cold: [EU],
+      profile: 'shared',
+      'role-arn': `${role}/rotate`,
+      state: 'secretsmanager:state',
+      'admin-password': 'secretsmanager:admin',
+    }
+    const family = await open(keys, { roleName: 'check', services: { aws } })
+    await Promise.allSettled([
+      family.listClusters(US),
+      readAdminPasswords(family),
+      family.stateOf(US).read(),
+      family.stateOf(EU).read(),
+    ])
+    const used = connect.mock.calls.map(
+      ([place]) => `${place.region} ${place.profile} ${place.roleArn}`,
+    )
+    expect(new Set(used)).toEqual(
+      new Set([`${US} own ${role}/check`, `${EU} shared ${role}/check`]),
+    )
+  })
+
+  test("a cluster that AWS doesn't list is an error", async () => {
+    const world = new World({ clusters: [{ region: US, hsms: 1 }] })
+    world.settings = (await open()).settings
+    expect((await errorOf(world.run((family) => family.listClusters(EU)))).code).toBe(
+      'CLUSTER_NOT_FOUND',
+    )
+  })
+
+  test('all Regions share one prompt for the passphrase, which is confirmed only if new', async () => {
+    for (const twice of [true, false]) {
+      operator = new RecordingOperator(['TEST-passphrase'])
+      const family = await open()
+      const states = [US, EU].map((region) => family.stateOf(region))
+      await Promise.all(
+        states.map(async (state) => state.write(await state.read(), new Secret('{}'))),
+      )
+      expect(operator.questions).toMatchObject([{ twice }])
+    }
+  })
+
+  test("a rehearsal doesn't write the real file: state", async () => {
+    operator = new RecordingOperator([await generateIdentity()])
+    const real = await open()
+    const aws = { ...real.aws, isSimulated: async () => true }
+    const rehearsal = (await open({}, { services: { aws } })).stateOf(US)
+    await rehearsal.write(await rehearsal.read(), new Secret('{}'))
+    expect((await real.stateOf(US).read()).text).toBeNull()
+  })
+
+  test('a hook inherits all but the passwords, and prints to stderr', async () => {
+    const passwords = { ADMIN: 'TEST-one', OLD: 'TEST-two', CLOUDHSM_PIN: 'app:TEST-one' }
+    Object.assign(process.env, passwords, { KUBECONFIG: '/kube' })
+    const family = await open({
+      'admin-password': 'env:ADMIN',
+      'before-change': 'env; echo problem >&2; false',
+    })
+    await family.readPassword(parsePasswordSource('env:OLD'), { label: 'it', region: US })
+    const stderr = jest.spyOn(process.stderr, 'write').mockReturnValue(true)
+    const error = await errorOf(
+      family.runHook('before-change', { regions: [US, EU], users: [LOGIN.user], generation: 'g' }),
+    )
+    const printed = stderr.mock.calls.join('')
+    expect(error.code).toBe('HOOK_FAILED')
+    expect(printed).not.toContain('TEST')
+    expect(printed.split('\n')).toEqual(
+      expect.arrayContaining([
+        'KUBECONFIG=/kube',
+        `LOCKSTEP_REGIONS=${US} ${EU}`,
+        `LOCKSTEP_USERS=CU:${USER}`,
+        'problem',
+      ]),
+    )
+  })
+})
+
+describe('password get', () => {
+  const generation = newGeneration([LOGIN], 0)
+  const stateText = formatState({ ...emptyState(), generations: [generation] })
+
+  test('a hook gets its own password from a file: state, in a private file without a newline', async () => {
+    process.env['KEY'] = await generateIdentity()
+    const hook = `cd / && '${process.execPath}' '${projectPath('bin/run.js')}' password get --to "file:$OLDPWD/out" > /dev/null`
+    const family = await open({ 'state-key': 'env:KEY', 'after-change': hook })
+    await family.stateOf(EU).write(await family.stateOf(EU).read(), stateText)
+    await writeFile(join(folder, 'out'), 'older', { mode: 0o644 })
+    await family.runHook('after-change', { regions: [EU], users: [], generation: generation.id })
+    expect(await readFile(join(folder, 'out'), 'utf8')).toBe('TEST-one')
+    expect((await stat(join(folder, 'out'))).mode & 0o777).toBe(0o600)
+  })
+
+  test("a command gets the password on stdin, and the user's name", async () => {
+    const to = parseDestination('command:(echo $LOCKSTEP_USERNAME; cat) > ~/out')
+    await deliverPassword(LOGIN, to, operator.signal)
+    expect(await readFile(join(folder, 'out'), 'utf8')).toBe(`${USER}\nTEST-one`)
+  })
+
+  test.each([
+    ['file:-', 'USAGE'],
+    ['file:/dev/fd/1', 'FILE_UNUSABLE'],
+    ['command:false', 'HOOK_FAILED'],
+  ])('a delivery to %s fails with %s', async (to, code) => {
+    const error = await errorOf(() => deliverPassword(LOGIN, parseDestination(to), operator.signal))
+    expect(error.code).toBe(code)
+  })
+
+  test('a hook waits out a stale read while the source is lost, and never gets the old password', async () => {
+    const world = new World()
+    await world.change('repair')
+    world.setLost(US)
+    Object.assign(process.env, {
+      LOCKSTEP_GENERATION: generation.id,
+      LOCKSTEP_REGIONS: `${EU} ${AP}`,
+    })
+    expect((await errorOf(get(world))).code).toBe('PASSWORD_UNKNOWN')
+    world.cloud.secrets.setDelay('stale-reads', EU, 4000)
+    world.cloud.write(EU, STATE, stateText.reveal())
+    expect((await get(world)).password.equals(LOGIN.password)).toBe(true)
+  })
+
+  test('each Region gives the alternating user that it serves', async () => {
+    const world = new World({ alternate: true })
+    await world.change('repair')
+    await world.change('rotate', { skip: [EU] })
+    const { user, password } = await get(world)
+    expect([user.name, world.hsms.accept(user.name, password, US)]).toEqual([STANDBY, true])
+    expect((await get(world, { region: EU })).password.equals(FIRST_PASSWORD)).toBe(true)
+  })
+
+  test('one of several users must be named', async () => {
+    const world = new World({ users: ['a', 'b'] })
+    await world.change('rotate')
+    expect((await errorOf(get(world))).code).toBe('USAGE')
+    expect(world.hsms.accept('b', (await get(world, { user: 'CU:B' })).password, US)).toBe(true)
+  })
+})
+
+/** Writes settings with two families into the folder, and opens the one that has these keys. */
+async function open(keys: object = {}, options?: OpenOptions): Promise<OpenFamily> {
+  const payments = {
+    source: `${US}/${A}`,
+    destinations: [`${EU}/${B}`, `${AP}/${C}`],
+    users: [USER],
+    state: 'file:state',
+    ...keys,
+  }
+  const text = JSON.stringify({ version: 2, families: { other: {}, payments } })
+  const path = join(folder, 'settings.yaml')
+  await writeFile(path, text)
+  return openFamily(parseSettings(text, path).family('payments'), operator, options)
+}
+
+async function read(source: string): Promise<string> {
+  const family = await open()
+  const password = await family.readPassword(parsePasswordSource(source, folder), {
+    label: 'it',
+    region: US,
+  })
+  return password.reveal()
+}
+
+async function readAdminPasswords(family: OpenFamily): Promise<string[]> {
+  const reads = family.settings.members.map((member) => family.readAdminPassword(member))
+  return (await Promise.all(reads)).map((password) => password.reveal())
+}
+
+function get(world: World, request: PasswordRequest = {}) {
+  return world.run((family) => getPassword(family, request))
+}
