@@ -3,9 +3,12 @@
 import { Args, Flags } from '@oclif/core'
 import { type ClusterRef, readClusterRef } from '../clusters/cluster.js'
 import { LockstepError } from '../common/errors.js'
-import { isClusterId, isHsmId, isRegionName, type RegionName } from '../common/ids.js'
-import type { PasswordSource } from '../family/family.js'
-import { parsePasswordSource } from '../family/password-source.js'
+import { isHsmId, isRegionName, type RegionName } from '../common/ids.js'
+import {
+  type AdminPassword,
+  parseAdminPassword,
+  parsePasswordSource,
+} from '../family/password-source.js'
 import type { UserPasswordSource } from '../rotation/change.js'
 
 /** Without `ignoreStdin`, oclif would read a piped password as the family. */
@@ -107,19 +110,13 @@ export const currentPasswordFlag = userPasswordFlag({
   multiple: true,
 })
 
-export const adminPasswordFlag = Flags.custom<{ clusterId: string | null; source: PasswordSource }>(
-  {
-    summary:
-      "Read the admin's password from prompt, env:NAME, file:PATH, command:CMD or secretsmanager:NAME",
-    helpValue: '[CLUSTER=]SOURCE',
-    multipleNonGreedy: true,
-    async parse(text) {
-      const [clusterId = '', ...rest] = text.split('=')
-      if (isClusterId(clusterId)) return { clusterId, source: parsePasswordSource(rest.join('=')) }
-      return { clusterId: null, source: parsePasswordSource(text) }
-    },
-  },
-)({ multiple: true })
+export const adminPasswordFlag = Flags.custom<AdminPassword>({
+  summary:
+    "Read the admin's password from prompt, env:NAME, file:PATH, command:CMD or secretsmanager:NAME",
+  helpValue: '[CLUSTER=]SOURCE',
+  multipleNonGreedy: true,
+  parse: async (text) => parseAdminPassword(text),
+})({ multiple: true })
 
 /** Every command that changes passwords has these flags. */
 export const changeFlags = {
