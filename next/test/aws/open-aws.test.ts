@@ -1,0 +1,335 @@
+import { createHash } from 'node:crypto'
+import { once } from 'node:events'
+import { mkdir, writeFile } from 'node:fs/promises'
+import { createServer } from 'node:http'
+import { inspect } from 'node:util'
+import { afterEach, beforeEach, describe, expect, jest, test } from '@jest/globals'
+import nock from 'nock'
+import type { Aws, Place } from '../../src/aws/aws.js'
+import { openAws } from '../../src/aws/open-aws.js'
+import { findEndpoint } from '../../src/aws/profiles.js'
+import { proxyFor } from '../../src/aws/proxy.js'
+import { describeClusters } from '../../src/clusters/describe.js'
+import { errorOf } from '../helpers/errors.js'
+import { RecordingOperator } from '../helpers/operator.js'
+import { at, listen, startAwsBehindProxy, useAwsEnvironment } from './stand-ins.js'
+
+const EU = at('eu-west-1')
+const ROLE = 'arn:aws:iam::111122223333:role/Hsm'
+const KEYS = '[profile keys]\naws_access_key_id = PROFILE\naws_secret_access_key = TEST-SECRET-keys'
+const home = useAwsEnvironment()
+let operator: RecordingOperator
+let aws: Aws
+
+beforeEach(() => {
+  open()
+  if (!nock.isActive()) nock.activate()
+})
+afterEach(() => {
+  jest.useRealTimers()
+  nock.cleanAll()
+  nock.restore()
+})
+
+function open(...answers: string[]): void {
+  operator = new RecordingOperator(answers)
+  aws = openAws(operator)
+}
+
+async function keyAt(place: Place): Promise<string> {
+  const client = await aws.secretsManager(place)
+  return (await client.config.credentials()).accessKeyId
+}
+
+/** The Region grants keys whose ID is its name. It returns the requests so far. */
+function serveSts(region: string, expiration = '2999-01-01T00:00:00Z') {
+  const requests: Record<string, string | undefined>[] = []
+  nock(`https://sts.${region}.amazonaws.com`)
+    .persist()
+    .post('/')
+    .reply(200, function (_, body) {
+      const request = Object.fromEntries(new URLSearchParams(String(body)))
+      const signedBy = /Credential=([\w-]+)/.exec(this.req.headers['authorization'] ?? '')?.[1]
+      requests.push({ ...request, signedBy })
+      const action = request['Action']
+      return `<${action}Response><${action}Result><Credentials><AccessKeyId>${region}</AccessKeyId>
+        <SecretAccessKey>x</SecretAccessKey><Expiration>${expiration}</Expiration>
+        </Credentials></${action}Result></${action}Response>`
+    })
+  return requests
+}
+
+function failSts(region: string, status: number, code: string): void {
+  nock(`https://sts.${region}.amazonaws.com`)
+    .post('/')
+    .reply(
+      status,
+      `<ErrorResponse><Error><Code>${code}</Code><Message>no</Message></Error></ErrorResponse>`,
+    )
+}
+
+describe('signing in', () => {
+  const MFA = `[profile mfa]\nrole_arn = ${ROLE}\nsource_profile = keys\nmfa_serial = device`
+
+  test('keys in the environment override AWS_PROFILE, but not a named profile', async () => {
+    await home.configure(KEYS)
+    process.env['AWS_PROFILE'] = 'keys'
+    expect(await keyAt(EU)).toBe('ENVIRONMENT')
+    expect(await keyAt({ ...EU, profile: 'keys' })).toBe('PROFILE')
+  })
+
+  test.each([
+    'unknown',
+    'sso',
+    'process',
+    'default',
+  ])('the unusable profile "%s" is named, without its secrets', async (profile) => {
+    await home.configure(
+      '[profile sso]\nsso_start_url = https://example.com\nsso_region = eu-west-1\nsso_account_id = 1\nsso_role_name = A',
+      '[profile process]\ncredential_process = sh -c "echo TEST-SECRET-1 >&2 && false"',
+    )
+    const error = await errorOf(keyAt({ ...EU, profile }))
+    expect(error).toMatchObject({
+      code: 'AWS_SIGN_IN_FAILED',
+      message: expect.stringContaining(`"${profile}"`),
+    })
+    expect(inspect(error)).not.toContain('TEST-SECRET')
+  })
+
+  test("a profile that fails isn't replaced by the host's identity", async () => {
+    await home.configure('[profile process]\ncredential_process = false')
+    await writeFile(home.path('token'), 'token')
+    Object.assign(process.env, {
+      AWS_WEB_IDENTITY_TOKEN_FILE: home.path('token'),
+      AWS_ROLE_ARN: ROLE,
+    })
+    serveSts('eu-west-1')
+    expect(await keyAt({ ...EU, profile: 'default' })).toBe('eu-west-1')
+    expect((await errorOf(keyAt({ ...EU, profile: 'process' }))).code).toBe('AWS_SIGN_IN_FAILED')
+  })
+
+  test('each role of a chain is assumed with the keys of the one before', async () => {
+    await home.configure(
+      KEYS,
+      `[profile first]\nrole_arn = ${ROLE}1\nsource_profile = keys`,
+      `[profile second]\nrole_arn = ${ROLE}2\nsource_profile = first`,
+    )
+    const requests = serveSts('eu-west-1')
+    await keyAt({ ...EU, profile: 'second', roleArn: `${ROLE}3` })
+    expect(requests).toMatchObject([
+      { RoleArn: `${ROLE}1`, signedBy: 'PROFILE' },
+      { RoleArn: `${ROLE}2`, signedBy: 'eu-west-1' },
+      { RoleArn: `${ROLE}3`, signedBy: 'eu-west-1' },
+    ])
+  })
+
+  test.each([
+    'source_profile = keys',
+    'credential_source = Environment',
+    'web_identity_token_file = /dev/null',
+  ])("a role with %s doesn't need STS in the profile's Region", async (source) => {
+    await home.configure(KEYS, '[profile role]', `role_arn = ${ROLE}`, 'region = us-east-1', source)
+    process.env['AWS_REGION'] = 'us-east-1'
+    serveSts('eu-west-1')
+    expect(await keyAt({ ...EU, profile: 'role' })).toBe('eu-west-1')
+  })
+
+  test.each([
+    [
+      'an outage of STS fails only its own Region',
+      503,
+      'Unavailable',
+      ['AWS_UNREACHABLE', 'eu-west-1'],
+    ],
+    [
+      'a refusal of STS counts for all Regions',
+      403,
+      'AccessDenied',
+      ['AWS_SIGN_IN_FAILED', 'AWS_SIGN_IN_FAILED'],
+    ],
+  ])('%s', async (_, status, code, results) => {
+    failSts('us-east-1', status, code)
+    serveSts('eu-west-1')
+    const keys = ['us-east-1', 'eu-west-1'].map((region) => keyAt(at(region, { roleArn: ROLE })))
+    expect(await Promise.all(keys.map((key) => key.catch((error) => error.code)))).toEqual(results)
+  })
+
+  test('credentials are renewed before they expire', async () => {
+    serveSts('us-east-1', new Date(Date.now() + 30_000).toISOString())
+    serveSts('eu-west-1')
+    await keyAt(at('us-east-1', { roleArn: ROLE }))
+    expect(await keyAt({ ...EU, roleArn: ROLE })).toBe('eu-west-1')
+  })
+
+  test('one MFA code serves all Regions', async () => {
+    await home.configure(KEYS, MFA)
+    open('123456')
+    const requests = serveSts('eu-west-1')
+    await Promise.all(
+      ['eu-west-1', 'us-east-1'].map((region) => keyAt(at(region, { profile: 'mfa' }))),
+    )
+    expect(requests).toMatchObject([{ TokenCode: '123456', SerialNumber: 'device' }])
+  })
+
+  test('a password at the MFA prompt is neither sent nor shown', async () => {
+    await home.configure(KEYS, MFA)
+    open('TEST-SECRET-1')
+    const requests = serveSts('eu-west-1')
+    expect(inspect(await errorOf(keyAt({ ...EU, profile: 'mfa' })))).not.toContain('TEST-SECRET')
+    expect(requests).toEqual([])
+  })
+})
+
+describe('endpoints', () => {
+  test("custom endpoints have the AWS CLI's order, also for a named profile", async () => {
+    await home.configure(
+      '[profile vpc]\nendpoint_url = https://profile\nservices = own',
+      '[services own]\nsts =\n  endpoint_url = https://services',
+    )
+    const vpc = { profile: 'vpc' }
+    expect(await findEndpoint('cloudhsm_v2', vpc)).toBe('https://profile')
+    expect(await findEndpoint('sts', vpc)).toBe('https://services')
+    process.env['AWS_ENDPOINT_URL'] = 'https://variable'
+    expect(await findEndpoint('sts', vpc)).toBe('https://variable')
+    process.env['AWS_ENDPOINT_URL_STS'] = 'https://sts'
+    expect(await findEndpoint('sts', vpc)).toBe('https://sts')
+    process.env['AWS_IGNORE_CONFIGURED_ENDPOINT_URLS'] = 'true'
+    expect(await findEndpoint('sts', vpc)).toBeUndefined()
+  })
+
+  test("a profile's FIPS setting applies, except to a custom endpoint", async () => {
+    await home.configure(KEYS, 'use_fips_endpoint = true')
+    for (const host of ['cloudhsmv2-fips.eu-west-1.amazonaws.com', 'vpce.example.com']) {
+      nock(`https://${host}`).post('/').reply(200, { Clusters: [] })
+      expect(await describeClusters(aws, { ...EU, profile: 'keys' })).toEqual([])
+      process.env['AWS_ENDPOINT_URL'] = 'https://vpce.example.com'
+    }
+  })
+
+  test("without ListRegions, the partition's Regions are searched", async () => {
+    nock(/account/)
+      .post('/listRegions')
+      .reply(403, {})
+    expect(await aws.enabledRegions(at('us-gov-east-1'))).toEqual([
+      'us-gov-east-1',
+      'us-gov-west-1',
+    ])
+  })
+
+  test("an endpoint is the simulator only if it says so, and silence isn't a no", async () => {
+    expect(await aws.isSimulated(EU)).toBe(false)
+    nock.restore()
+    using endpoint = await listen(
+      createServer(({ url }, response) => {
+        if (url === '/silent') response.destroy()
+        else response.writeHead(404, url === '/sim' ? { 'x-lockstep-simulator': '1' } : {}).end()
+      }),
+    )
+    const answers = []
+    for (const path of ['sim', 'other', 'silent']) {
+      process.env['AWS_ENDPOINT_URL'] = `${endpoint.url}/${path}`
+      answers.push(await aws.isSimulated(EU).catch((error) => error.code))
+    }
+    expect(answers).toEqual([true, false, 'AWS_UNREACHABLE'])
+  })
+})
+
+describe('a proxy and a CA bundle', () => {
+  async function startProxy(password = 'TEST-SECRET-p%40ss') {
+    nock.restore()
+    const proxy = await startAwsBehindProxy(home.path('ca.pem'), 'me:TEST-SECRET-p@ss')
+    process.env['HTTPS_PROXY'] = `http://me:${password}@127.0.0.1:${proxy.proxyPort}`
+    return proxy
+  }
+
+  test("the sign-in and the calls use the proxy and the profile's CA bundle", async () => {
+    using proxy = await startProxy()
+    await home.configure(
+      `[profile sso]\nca_bundle = ${home.path('ca.pem')}\nsso_session = work\nsso_account_id = 1\nsso_role_name = A`,
+      '[sso-session work]\nsso_region = us-east-2\nsso_start_url = https://example.com',
+    )
+    const cache = home.path('.aws/sso/cache')
+    await mkdir(cache, { recursive: true })
+    const token = JSON.stringify({ accessToken: 'x', expiresAt: '2999-01-01T00:00:00Z' })
+    await writeFile(`${cache}/${createHash('sha1').update('work').digest('hex')}.json`, token)
+    await describeClusters(aws, { ...EU, profile: 'sso' })
+    expect(proxy.tunnels).toEqual([
+      'portal.sso.us-east-2.amazonaws.com:443',
+      'cloudhsmv2.eu-west-1.amazonaws.com:443',
+    ])
+  })
+
+  test('an endpoint with a private CA is trusted only with AWS_CA_BUNDLE', async () => {
+    using proxy = await startProxy()
+    Object.assign(process.env, {
+      NO_PROXY: '*',
+      AWS_ENDPOINT_URL: `https://127.0.0.1:${proxy.awsPort}`,
+    })
+    expect((await errorOf(describeClusters(aws, EU))).message).toContain('TLS certificate')
+    process.env['AWS_CA_BUNDLE'] = home.path('missing.pem')
+    expect((await errorOf(describeClusters(openAws(operator), EU))).code).toBe('FILE_UNUSABLE')
+    process.env['AWS_CA_BUNDLE'] = home.path('ca.pem')
+    expect(await describeClusters(openAws(operator), EU)).toEqual([])
+  })
+
+  test("a proxy's refusal is reported as the proxy's, without its password", async () => {
+    using _proxy = await startProxy('TEST-SECRET-wrong')
+    const error = await errorOf(describeClusters(aws, EU))
+    expect(error).toMatchObject({
+      code: 'AWS_UNREACHABLE',
+      message: expect.stringMatching(/proxy.*407/),
+    })
+    expect(inspect(error)).not.toContain('TEST-SECRET')
+  })
+
+  test.each([
+    ['amazonaws.com', true],
+    ['localhost, .AMAZONAWS.com', true],
+    ['sts.amazonaws.com:443', true],
+    ['sts.amazonaws.com:8443', false],
+    ['aws.com,', false],
+  ])('NO_PROXY=%s exempts sts.amazonaws.com: %s', (NO_PROXY, isExempt) => {
+    Object.assign(process.env, { NO_PROXY, HTTPS_PROXY: 'proxy:3128' })
+    expect(proxyFor('sts.amazonaws.com') === null).toBe(isExempt)
+  })
+})
+
+describe('a silent Region', () => {
+  /** Starts a call, and returns once the endpoint has its request. */
+  async function startCall() {
+    nock.restore()
+    const endpoint = await listen(createServer())
+    process.env['AWS_ENDPOINT_URL'] = endpoint.url
+    jest.useFakeTimers({ doNotFake: ['nextTick', 'setImmediate', 'queueMicrotask'] })
+    const result = describeClusters(aws, EU).catch((error) => error.code)
+    const [, response] = await once(endpoint.server, 'request')
+    return { ...endpoint, result, response }
+  }
+
+  test('a response that never ends is reported as a wait, and then fails', async () => {
+    using call = await startCall()
+    await new Promise((resolve) => call.response.write('{', resolve))
+    await jest.advanceTimersByTimeAsync(10_000)
+    expect(await call.result).toBe('AWS_UNREACHABLE')
+    expect(operator.events).toMatchObject([
+      { type: 'wait-started', what: 'AWS in eu-west-1' },
+      { type: 'wait-ended' },
+    ])
+  })
+
+  test('the first Ctrl-C ends the wait for AWS, without a retry', async () => {
+    process.env['AWS_MAX_ATTEMPTS'] = '3'
+    using call = await startCall()
+    operator.interrupt()
+    jest.advanceTimersByTime(3_000)
+    expect(await call.result).toBe('INTERRUPTED')
+  })
+
+  test('a call that begins after Ctrl-C still gets its answer', async () => {
+    operator.interrupt()
+    using call = await startCall()
+    jest.advanceTimersByTime(2_000)
+    call.response.end('{"Clusters": []}')
+    expect(await call.result).toEqual([])
+  })
+})
