@@ -93,6 +93,8 @@ export class SignIn {
       profile,
       // SSO gets these options too, and has a Region of its own.
       clientConfig: { requestHandler: sts.requestHandler },
+      // The SDK would warn on stderr that a named profile overrides keys in the environment.
+      logger: { debug() {}, info() {}, warn() {}, error() {} },
       mfaCodeProvider: (device: string) => this.#askMfaCode(device),
       ...(await this.#roleAssumers(place)),
     }

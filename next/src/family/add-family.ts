@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs'
 import { isMap, parseDocument, stringify } from 'yaml'
 import { type Cluster, clusterArguments, showCluster } from '../clusters/cluster.js'
-import { LockstepError } from '../common/errors.js'
+import { LockstepError, throwIfInterrupted } from '../common/errors.js'
 import { readText, writeFileAtomically } from '../common/files.js'
 import { isReserved, readUserRef, userKey } from '../common/hsm-user.js'
 import { shellWord } from '../common/text.js'
@@ -53,6 +53,7 @@ export async function addFamily(search: NamedClusters, family: NewFamily): Promi
   }
 
   const chosen = await chooseClusters(search)
+  throwIfInterrupted(search.operator.signal)
   const before = isNewFile ? HEADER : await readText(path)
   const keys = [...formatClusters(chosen), ...formatSettings(users, before)]
   const text = appendFamily(before, [`${toYaml(name)}:`, ...keys.map((line) => `  ${line}`)])

@@ -84,7 +84,7 @@ async function listFamily(family: OpenFamily, skip: readonly string[]): Promise<
   const clones = members.flatMap((member) =>
     listed.filter(({ clusterId }) => clusterId === member.clusterId),
   )
-  return { clones, listed }
+  return { clones, listed: family.seenClusters() }
 }
 
 async function findNamed(named: NamedClusters, skip: readonly string[]): Promise<Found> {

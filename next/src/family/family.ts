@@ -80,6 +80,8 @@ export interface OpenFamily {
    * @throws {LockstepError} `CLUSTER_NOT_FOUND` also for a deleted one
    */
   listClusters(region: RegionName): Promise<readonly Cluster[]>
+  /** Returns all clusters of AWS's last answers, also those of other families. */
+  seenClusters(): readonly Cluster[]
   /** Opens the utility that fits these clusters. A missing program is reported by the first session. */
   openClient(clusters: readonly Cluster[]): Promise<HsmClient>
   /**

@@ -134,13 +134,17 @@ class Family implements OpenFamily {
     })
   }
 
+  seenClusters(): readonly Cluster[] {
+    return [...this.#listings.values()].flat()
+  }
+
   async openClient(clusters: readonly Cluster[]): Promise<HsmClient> {
     const { members, utility, utilityPath, clientConfig, responseTimeoutMs } = this.settings
     const open = this.options.services?.openClient ?? openClient
     return open({
       utility: chooseUtility(utility, clusters),
       operator: this.operator,
-      listed: () => [...this.#listings.values()].flat(),
+      listed: () => this.seenClusters(),
       family: members.map(({ clusterId }) => clusterId),
       utilityPath,
       clientConfig,

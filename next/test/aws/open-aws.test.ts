@@ -10,6 +10,8 @@ import { openAws } from '../../src/aws/open-aws.js'
 import { findEndpoint } from '../../src/aws/profiles.js'
 import { proxyFor } from '../../src/aws/proxy.js'
 import { describeClusters } from '../../src/clusters/describe.js'
+import { openFamily } from '../../src/family/open-family.js'
+import { parseSettings } from '../../src/family/settings-file.js'
 import { errorOf } from '../helpers/errors.js'
 import { RecordingOperator } from '../helpers/operator.js'
 import { at, listen, startAwsBehindProxy, useAwsEnvironment } from './stand-ins.js'
@@ -152,6 +154,29 @@ describe('signing in', () => {
     serveSts('eu-west-1')
     const keys = ['us-east-1', 'eu-west-1'].map((region) => keyAt(at(region, { roleArn: ROLE })))
     expect(await Promise.all(keys.map((key) => key.catch((error) => error.code)))).toEqual(results)
+  })
+
+  test("a family's role signs the calls for its clusters and its state", async () => {
+    const keys = {
+      source: 'eu-west-1/cluster-aaaaaaaaaaa',
+      users: ['app'],
+      state: 'secretsmanager:state',
+      'role-arn': ROLE,
+    }
+    const file = parseSettings(
+      JSON.stringify({ version: 2, families: { main: keys } }),
+      'lockstep.yaml',
+    )
+    const family = openFamily(file.family(), operator)
+    serveSts('eu-west-1')
+    const calls = [/cloudhsmv2/, /secretsmanager/].map((host) =>
+      nock(host)
+        .matchHeader('authorization', /Credential=eu-west-1/)
+        .post('/')
+        .reply(400, {}),
+    )
+    await Promise.allSettled([family.listClusters(EU.region), family.stateOf(EU.region).read()])
+    expect(calls.map((call) => call.isDone())).toEqual([true, true])
   })
 
   test('credentials are renewed before they expire', async () => {

@@ -10,9 +10,12 @@ import { describeClusters } from '../../src/clusters/describe.js'
 import { discoverClusters, searchProfiles } from '../../src/clusters/discover.js'
 import { addFamily } from '../../src/family/add-family.js'
 import { chooseClusters, type NamedClusters } from '../../src/family/choose-clusters.js'
-import { readSettingsFile } from '../../src/family/settings-file.js'
+import { openFamily } from '../../src/family/open-family.js'
+import { parseSettings, readSettingsFile } from '../../src/family/settings-file.js'
+import { writeConfig } from '../../src/family/write-config.js'
 import { formatFor } from '../../src/ui/style.js'
 import { renderAddedFamily, renderClusters } from '../../src/ui/views/clusters.js'
+import { renderConfig } from '../../src/ui/views/config.js'
 import { at, useAwsEnvironment } from '../aws/stand-ins.js'
 import { errorOf } from '../helpers/errors.js'
 import { RecordingOperator } from '../helpers/operator.js'
@@ -332,5 +335,59 @@ describe('init', () => {
     await writeFile(file, FAMILIES + DEFAULTS)
     expect((await errorOf(addFamily(named(), { name, users: [user], file }))).code).toBe(code)
     expect(await readFile(file, 'utf8')).toBe(FAMILIES + DEFAULTS)
+  })
+})
+
+describe('config generate', () => {
+  function family() {
+    const keys = { source: A, destinations: [B], users: ['app'], state: 'file:state' }
+    const file = parseSettings(
+      JSON.stringify({ version: 2, families: { main: keys } }),
+      'lockstep.yaml',
+    )
+    return openFamily(file.family(), operator)
+  }
+
+  test("a new file has the family's HSMs, and is then up to date", async () => {
+    serve()
+    const out = home.path('merged.cfg')
+    const result = await writeConfig(family(), { out })
+    expectScreen('config-generate.txt', renderConfig(result, { out: 'my merged.cfg' }))
+    expect((await readFile(out, 'utf8')).match(/"10\.[\d.]+"/g)).toHaveLength(5)
+    expect(await writeConfig(family(), { out })).toMatchObject({ diff: '', changed: false })
+  })
+
+  test("--check shows the difference and CMU's new server IDs, and writes nothing", async () => {
+    serve(undefined, JSON.parse(JSON.stringify(fixture()).replaceAll('hsm2m', 'hsm1')))
+    const out = home.path('merged.cfg')
+    await writeConfig(named(), { out, skip: ['hsm-aaaaaaaaaa3'] })
+    const text = await readFile(out, 'utf8')
+    const result = await writeConfig(named(), {
+      out,
+      skip: ['hsm-aaaaaaaaaa4', 'hsm-bbbbbbbbbb2'],
+      check: true,
+    })
+    expectScreen('config-check.txt', renderConfig(result, { out }).replaceAll(out, 'merged.cfg'))
+    expect(await readFile(out, 'utf8')).toBe(text)
+  })
+
+  test("a clone gets the CA file of --base while the source's Region is skipped", async () => {
+    const called = serve()
+    const base = home.path('base.cfg')
+    const { config } = await writeConfig(family(), { skip: ['eu-west-1'] })
+    await writeFile(base, JSON.stringify(config.document).replace('customerCA', 'ourCA'))
+    called.clear()
+    const result = await writeConfig(family(), { base, skip: ['us-east-1'] })
+    expect(result.config.document).toMatchObject({
+      clusters: [
+        {
+          cluster: {
+            cluster_id: 'cluster-bbbbbbbbbbb',
+            hsm_ca_file: expect.stringContaining('ourCA'),
+          },
+        },
+      ],
+    })
+    expect([...called]).toEqual(['eu-west-1'])
   })
 })

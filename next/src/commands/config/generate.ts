@@ -1,0 +1,50 @@
+import { Flags } from '@oclif/core'
+import { UTILITIES } from '../../clusters/choose-utility.js'
+import { EXIT } from '../../common/errors.js'
+import { formatJson } from '../../common/printable.js'
+import { writeConfig } from '../../family/write-config.js'
+import { ClustersCommand, clusterFlags } from '../../ui/clusters-command.js'
+import { familyArg, fileFlag, outFlag, skipFlag } from '../../ui/flags.js'
+import { renderConfig } from '../../ui/views/config.js'
+
+export default class ConfigGenerate extends ClustersCommand {
+  static override summary = 'Write the merged client config of cloned clusters.'
+  static override description =
+    'An existing file keeps its settings, and its HSMs are updated. Without --out, the config is printed.'
+  static override examples = [
+    'lockstep config generate payments --out merged.cfg',
+    'lockstep config generate payments --out merged.cfg --check',
+    'lockstep config generate --cluster us-east-1/cluster-aaaaaaaaaaa',
+  ]
+  static override args = { family: familyArg }
+  static override flags = {
+    ...clusterFlags,
+    utility: Flags.option({
+      summary: 'Write it for this utility; by default CMU if all clusters are hsm1.medium',
+      options: UTILITIES,
+    })(),
+    base: Flags.string({
+      summary: 'Take certificates and settings from this client config',
+      helpValue: 'FILE',
+    }),
+    out: outFlag,
+    check: Flags.boolean({
+      summary: 'Write nothing, and exit with 6 if the file is out of date',
+      dependsOn: ['out'],
+    }),
+    skip: skipFlag,
+    file: fileFlag,
+  }
+
+  async run() {
+    const { args, flags } = await this.parse(ConfigGenerate)
+    const from = await this.openClusters(args.family, flags)
+    const result = await writeConfig(from, flags)
+    const { config, servers, warnings, diff, changed } = result
+    const utilityPath = 'settings' in from ? from.settings.utilityPath : undefined
+    if (flags.out === undefined) await this.writeDocument(formatJson(config.document))
+    else this.log(renderConfig(result, flags, utilityPath))
+    if (flags.check && diff !== '') process.exitCode = EXIT.doneWithIssues
+    return { path: flags.out ?? null, ...config, servers, warnings, diff, changed }
+  }
+}
