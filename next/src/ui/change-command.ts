@@ -27,7 +27,16 @@ export abstract class ChangeCommand extends BaseCommand {
     own: Omit<ChangeRequest, 'confirm'>,
   ): Promise<ChangeOutput> {
     const { family, request } = await this.prepareChange(name, flags)
-    return this.finishChange(await runChange(family, { ...request, ...own }))
+    const result = await runChange(family, { ...request, ...own })
+    const output = await this.finishChange(result)
+    const { secret, hooks, users, alternate } = family.settings
+    const hasEnded = result.outcome === 'done' || result.outcome === 'partial'
+    if (hasEnded && secret === undefined && hooks['after-change'] === undefined) {
+      const user = users.length > 1 && !alternate ? ['--user', users[0].name] : []
+      const command = family.commandLine('password get', ...user, '--to', 'file:app-password')
+      this.log(`To deliver the password to an application:\n  ${command}`)
+    }
+    return output
   }
 
   /** Opens the family, and turns the shared flags into a request. */
@@ -72,7 +81,7 @@ export abstract class ChangeCommand extends BaseCommand {
     }
     this.operator.note(screen, '')
     if (plan.obstacle !== null) return false
-    this.operator.progress.expect(plan.stages.map(({ stage }) => stage))
+    this.operator.progress.expect(plan)
     return flags.yes || this.operator.askYesNo(questionOf(plan))
   }
 }

@@ -11,16 +11,18 @@ import { formatFor } from './style.js'
 /** Runs the program, and ends the process, which a silent connection would otherwise keep alive. */
 export async function main(argv: string[]): Promise<never> {
   surviveLostOutput()
+  // Node would print the error's message and properties, which may have a password.
+  process.on('uncaughtException', (error) => {
+    reportError(error, argv)
+    process.exit(EXIT.bug)
+  })
   const config = await loadConfig()
   try {
     refuseDiagnostics()
     await run(argv[0] === 'help' ? [...argv.slice(1), '--help'] : argv, config)
   } catch (thrown) {
     // Our commands report their own errors. What oclif throws repeats what was typed.
-    const error = thrown instanceof Errors.CLIError ? unknownCommand(argv, config) : thrown
-    process.exitCode = exitCodeOf(error)
-    if (argv.includes('--json')) process.stdout.write(formatJson({ error: reportOf(error) }))
-    else process.stderr.write(formatFor(process.stderr, renderError(reportOf(error))))
+    reportError(thrown instanceof Errors.CLIError ? unknownCommand(argv, config) : thrown, argv)
   }
   for (const stream of [process.stdout, process.stderr]) {
     if (stream.writableLength > 0) await new Promise((resolve) => stream.write('', resolve))
@@ -28,6 +30,12 @@ export async function main(argv: string[]): Promise<never> {
   // A stream reports its error a moment after the write.
   await setImmediate()
   return process.exit()
+}
+
+function reportError(error: unknown, argv: readonly string[]): void {
+  process.exitCode = exitCodeOf(error)
+  if (argv.includes('--json')) process.stdout.write(formatJson({ error: reportOf(error) }))
+  else process.stderr.write(formatFor(process.stderr, renderError(reportOf(error))))
 }
 
 function loadConfig(): Promise<Config> {

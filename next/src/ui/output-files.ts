@@ -10,13 +10,18 @@ export interface LogFile {
 }
 
 /** These are the process's own descriptors, such as a shell makes for `>(jq)`. */
-const OWN_DESCRIPTOR = /^\/dev\/(stdout|stderr|null|fd\/\d+)$/
+const OWN_DESCRIPTOR = /^\/dev\/(null|fd\/\d+)$/
 
 /**
  * Opens a file to append to. A new one is for this account only.
  * @throws {LockstepError} `FILE_UNUSABLE`
  */
 export async function openLogFile(path: string, warn: (message: string) => void): Promise<LogFile> {
+  // Under systemd these are sockets, which can't be opened again.
+  if (path === '/dev/stdout' || path === '/dev/stderr') {
+    const stream = path === '/dev/stdout' ? process.stdout : process.stderr
+    return { append: (text) => stream.write(text), close() {} }
+  }
   const fd = await openForAppending(path)
   let hasFailed = false
   return {

@@ -1,10 +1,11 @@
 import type { RunEvent, Step, UserOnHsms } from '../common/operator.js'
 import { printable } from '../common/printable.js'
 import { formatDuration } from '../common/text.js'
+import type { PlanSummary } from '../rotation/change.js'
 import { marks } from './style.js'
 
 const TITLES: Record<Step, string> = {
-  prepare: 'Prepare',
+  prepare: 'Prepare: log in, and store the password',
   'before-change': 'Stop applications (before-change)',
   source: 'Source',
   canary: 'Canary',
@@ -28,6 +29,7 @@ export class Progress {
   /** Whether the run may have changed something. */
   hasBegun = false
   #upcoming: readonly Step[] = []
+  #namesUser = true
   #step: Step | null = null
   /** These two have the step's last event and last command for each user and target. */
   readonly #latest = new Map<string, HsmEvent>()
@@ -41,13 +43,14 @@ export class Progress {
     return this.#step === null ? this.#waits.size > 0 : !isHook(this.#step)
   }
 
-  /** Sets the steps that are shown before they start. */
-  expect(steps: readonly Step[]): void {
-    this.#upcoming = [...new Set(steps)]
+  /** Takes from the plan which stages to show before they start, and whether lines must name the user. */
+  expect({ stages, users }: PlanSummary): void {
+    this.#upcoming = [...new Set(stages.map(({ stage }) => stage))]
+    this.#namesUser = users.length > 1
   }
 
   apply(event: RunEvent): void {
-    if ('hsmIds' in event) this.#latest.set(subjectOf(event), event)
+    if ('hsmIds' in event) this.#latest.set(this.#subjectOf(event), event)
     switch (event.type) {
       case 'step-started':
         this.hasBegun = true
@@ -61,7 +64,7 @@ export class Progress {
         break
       case 'write':
         this.hasBegun = true
-        this.#commands.set(subjectOf(event), event.command)
+        this.#commands.set(this.#subjectOf(event), event.command)
         break
       case 'published':
         this.#published.push(`${event.region} ${event.secret}`)
@@ -116,22 +119,23 @@ export class Progress {
     const { ok, failed, warning, unknown } = marks()
     const markOf = { write: unknown, verified: ok, accepted: warning, refused: failed }
     const targets = [...this.#latest.values()].map((event) => {
-      const doubt = event.type === 'write' ? ', password not known' : ''
-      return `  ${markOf[event.type]} ${this.#describe(event)}${doubt}`
+      const result = event.type === 'write' ? 'password not known' : RESULTS[event.type]
+      return `  ${markOf[event.type]} ${this.#describe(event, result)}`
     })
-    const secrets = this.#published.map((secret) => `  ${ok} ${secret}`)
+    const secrets = this.#published.toSorted().map((secret) => `  ${ok} ${secret}`)
     return [`${mark} ${TITLES[step]}`, ...targets, ...secrets]
   }
 
-  #describe(event: HsmEvent): string {
-    const command = this.#commands.get(subjectOf(event))
-    const facts = command === undefined ? RESULTS[event.type] : `${command}, ${RESULTS[event.type]}`
-    return printable(`${subjectOf(event)}: ${facts}`)
+  #describe(event: HsmEvent, result = RESULTS[event.type]): string {
+    const subject = this.#subjectOf(event)
+    const command = this.#commands.get(subject)
+    return printable(`${subject}: ${command === undefined ? result : `${command}, ${result}`}`)
   }
-}
 
-function subjectOf({ region, clusterId, hsmIds, user }: UserOnHsms): string {
-  return `${region} ${hsmIds.length === 1 ? hsmIds[0] : clusterId} ${user}`
+  #subjectOf({ region, clusterId, hsmIds, user }: UserOnHsms): string {
+    const target = `${region} ${hsmIds.length === 1 ? hsmIds[0] : clusterId}`
+    return this.#namesUser ? `${target} ${user}` : target
+  }
 }
 
 function describeWait(what: string, until: number): string {

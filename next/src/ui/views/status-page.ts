@@ -17,7 +17,7 @@ import {
 } from '../html.js'
 import {
   describeDecision,
-  remarksOn,
+  nextSteps, remarksOn,
   TONES,
   type Tone,
   verdictOn,
@@ -74,7 +74,8 @@ export function renderStatusPage({ readAt, simulated, families, errors }: Status
 }
 
 function familyArticle(status: Status, readAt: string): Content {
-  const { family, wanted, regions, history, next } = status
+  const { family, wanted, regions, history } = status
+  const next = nextSteps(status)
   const { tone, text } = verdictOn(status)
   const facts = factList([
     ['Family', family],

@@ -28,7 +28,7 @@ export const TONES: Record<RegionStatus['state'], Tone> = {
   empty: 'warning',
   behind: 'warning',
   skipped: 'warning',
-  changing: 'failed',
+  changing: 'warning',
   unknown: 'unknown',
 }
 
@@ -39,12 +39,13 @@ export function renderStatus(status: Status, { verbose = false } = {}): string {
   const { tone, text } = verdictOn(status)
   const rows = status.regions.flatMap((region) => rowsOf(region, status))
   const history = verbose ? status.history.map(describeDecision) : []
+  const next = nextSteps(status)
   return [
     `${marks()[tone]} ${text}`,
     renderTable(['REGION', 'STATE', 'CLUSTER', 'HSMS', 'VERIFIED'], rows),
     ...remarksOn(status).map(printable),
     ...(history.length > 0 ? ['', 'History:', ...columns(history)] : []),
-    ...(status.next.length > 0 ? ['', ...renderHints(status.next)] : []),
+    ...(next.length > 0 ? ['', ...renderHints(next)] : []),
   ].join('\n')
 }
 
@@ -56,19 +57,21 @@ export function renderPause({ message, hints }: LockstepError): string {
 /** Says in one line what matters most. */
 export function verdictOn({ family, state, regions, wanted }: Status): Verdict {
   const tone = TONES[state]
-  const where = regionsIn(state, regions)
+  const where = nameRegions(regions, (region) => region.state === state)
   if (state === 'unknown') return { tone, text: `${family} can't be read in ${where}` }
   if (state === 'changing') return { tone, text: `${family} has an unfinished change in ${where}` }
   if (state === 'behind') return { tone, text: `${family} is behind in ${where}` }
   if (wanted === null) return { tone, text: `${family} has no password in its state yet` }
-  const skipped = regionsIn('skipped', regions)
+  const skipped = nameRegions(regions, (region) => region.state === 'skipped')
   if (skipped !== '')
-    return { tone: 'warning', text: `${family} is current in ${where}, but ${skipped} was skipped` }
-  const hsms = regions
-    .flatMap(({ clusters }) => clusters)
-    .flatMap(({ hsms, verified }) => hsms.filter((hsm) => verified?.hsms.includes(hsm)))
+    return { tone: 'warning', text: `${family} is current in ${where}; skipped: ${skipped}` }
+  const clusters = regions.flatMap((region) => region.clusters)
+  // An HSM that has joined since the last login doesn't count.
+  const hsms = clusters.flatMap(({ hsms, verified }) => hsms.filter((hsm) => verified?.hsms.includes(hsm)))
+  const [oldest] = clusters.flatMap(({ verified }) => verified?.at ?? []).sort()
+  if (oldest === undefined || hsms.length === 0) return { tone, text: `${family} is current` }
   const verified = `${formatUsers(wanted.users)} verified on ${counted(hsms.length, 'HSM')}`
-  return { tone, text: `${family} is current: ${verified}` }
+  return { tone, text: `${family} is current: ${verified} (${formatDay(oldest)})` }
 }
 
 /** Says which password a login has last shown a cluster to have. */
@@ -86,22 +89,21 @@ export function verdictOnCluster(
 /** Returns the sentences that a table of the clusters can't hold. */
 export function remarksOn(status: Status): string[] {
   const { wanted, dueAt, regions } = status
-  const remarks: string[] = []
-  if (wanted !== null) {
-    const due = dueAt === null ? '' : `, and due on ${formatDay(dueAt)}`
-    remarks.push(`The ${nameOf(wanted, status)} is from ${formatMinute(wanted.createdAt)}${due}.`)
-  }
+  const remarks = [...new Set(regions.flatMap(({ error }) => error?.message.split('\n') ?? []))]
+  if (wanted === null) return remarks
+  const due = dueAt === null ? '' : `, and is due on ${formatDay(dueAt)}`
+  remarks.push(`The ${nameOf(wanted, status)} was stored on ${formatDay(wanted.createdAt)}${due}.`)
   // Regions usually share a remark, so each is said once.
-  const each = regions.map((region) => remarksOnRegion(region, status))
-  for (const remark of new Set(each.flat())) {
-    const names = regions
-      .filter((_, index) => each[index]?.includes(remark))
-      .map(({ region }) => region)
-    remarks.push(
-      `${names.length === regions.length ? 'All Regions' : formatList(names)}: ${remark}`,
-    )
+  for (const remark of new Set(regions.flatMap((region) => remarksOnRegion(region, status)))) {
+    const where = nameRegions(regions, (region) => remarksOnRegion(region, status).includes(remark))
+    remarks.push(`In ${where}, ${remark}.`)
   }
   return remarks
+}
+
+/** Returns what to do about the Regions that can't be read, and then about the family. */
+export function nextSteps({ regions, next }: Status): string[] {
+  return [...new Set(regions.flatMap(({ error }) => error?.hints ?? [])), ...next]
 }
 
 /** Returns a decision's time, kind, caller and reason. */
@@ -120,13 +122,12 @@ function rowsOf({ region, state, clusters }: RegionStatus, status: Status): stri
 }
 
 function remarksOnRegion(
-  { error, serves, stopped, pausedBy, inUse }: RegionStatus,
+  { serves, stopped, pausedBy, inUse }: RegionStatus,
   status: Status,
 ): string[] {
   const remarks: string[] = []
-  if (error !== null) remarks.push(error.message.replaceAll('\n', ' '))
-  if (inUse !== null) remarks.push(`in use by ${inUse.holder} until ${formatMinute(inUse.until)}`)
-  else if (pausedBy !== null) remarks.push(`paused by ${pausedBy}`)
+  if (inUse !== null) remarks.push(`the state is in use by ${inUse.holder} until ${formatMinute(inUse.until)}`)
+  else if (pausedBy !== null) remarks.push(`the change has paused with ${pausedBy}`)
   if (serves === 'other') remarks.push("applications get a password that the state doesn't have")
   else if (serves !== null && serves.id !== status.wanted?.id) {
     remarks.push(`applications get the ${nameOf(serves, status)}`)
@@ -136,12 +137,12 @@ function remarksOnRegion(
 }
 
 function nameOf({ id, createdAt }: GenerationStatus, { wanted, history }: Status): string {
-  if (wanted === null || createdAt < wanted.createdAt) return 'old password'
-  if (id !== wanted.id) return 'rolled-back password'
+  if (id !== wanted?.id) return wanted && createdAt <= wanted.createdAt ? 'old password' : 'other password'
   const names = { rotate: 'new password', adopt: 'adopted password', rollback: 'restored password' }
   return names[history.at(-1)?.kind ?? 'rotate']
 }
 
-function regionsIn(state: RegionStatus['state'], regions: readonly RegionStatus[]): string {
-  return formatList(regions.filter((region) => region.state === state).map(({ region }) => region))
+function nameRegions(regions: readonly RegionStatus[], matches: (region: RegionStatus) => boolean): string {
+  if (regions.length > 1 && regions.every(matches)) return 'all Regions'
+  return formatList(regions.filter(matches).map(({ region }) => region))
 }
