@@ -1,4 +1,4 @@
-import { EXIT, LockstepError, orError } from '../common/errors.js'
+import { EXIT, LockstepError, orError, throwIfInterrupted } from '../common/errors.js'
 import { readStatus, type Status } from '../rotation/status.js'
 import { BaseCommand } from '../ui/base-command.js'
 import { exitCodeOf, renderError } from '../ui/errors.js'
@@ -26,8 +26,10 @@ export default class ShowStatus extends BaseCommand {
     const { args, flags } = await this.parse(ShowStatus)
     const families: Status[] = []
     const errors: LockstepError[] = []
-    for (const name of await this.familyNames(args.family)) {
-      const status = await orError(this.#read(name, flags.skip ?? []))
+    const names = await this.familyNames(args.family)
+    for (const name of names) {
+      const status = await orError(this.#read(name, flags.skip ?? [], names.length > 1))
+      throwIfInterrupted(this.operator.signal)
       if (status instanceof LockstepError) errors.push(status)
       else families.push(status)
     }
@@ -52,9 +54,11 @@ export default class ShowStatus extends BaseCommand {
     return report
   }
 
-  async #read(name: string, skip: readonly string[]): Promise<Status> {
+  async #read(name: string, skip: readonly string[], isOneOfSeveral: boolean): Promise<Status> {
     const family = await this.openFamily(name)
-    const status = await readStatus(family, skip)
+    // A skipped Region may belong to another family only.
+    const own = family.settings.regions.filter((region) => skip.includes(region))
+    const status = await readStatus(family, isOneOfSeveral ? own : skip)
     const read = status.regions.find(({ state }) => state !== 'skipped' && state !== 'unknown')
     if (read !== undefined)
       this.#simulated ||= await family.aws.isSimulated(family.placeOf(read.region))

@@ -72,7 +72,8 @@ function headlineOf({ action, family, users, password, stages, obstacle }: PlanS
 
 function remarksOn({ region, state, obstacle }: RegionSummary): string[][] {
   if (obstacle !== null) return [[paint('failed', region), firstLine(obstacle.message)]]
-  if (state === 'skipped') return [['Skipped', `${region} is left alone, with its clusters and its secret`]]
+  if (state === 'skipped')
+    return [['Skipped', `${region} is left alone, with its clusters and its secret`]]
   if (state === 'cold') return [['Cold', `${region} has no HSMs. Repair it when you start it.`]]
   return []
 }

@@ -17,7 +17,8 @@ import {
 } from '../html.js'
 import {
   describeDecision,
-  nextSteps, remarksOn,
+  nextSteps,
+  remarksOn,
   TONES,
   type Tone,
   verdictOn,

@@ -67,7 +67,9 @@ export function verdictOn({ family, state, regions, wanted }: Status): Verdict {
     return { tone: 'warning', text: `${family} is current in ${where}; skipped: ${skipped}` }
   const clusters = regions.flatMap((region) => region.clusters)
   // An HSM that has joined since the last login doesn't count.
-  const hsms = clusters.flatMap(({ hsms, verified }) => hsms.filter((hsm) => verified?.hsms.includes(hsm)))
+  const hsms = clusters.flatMap(({ hsms, verified }) =>
+    hsms.filter((hsm) => verified?.hsms.includes(hsm)),
+  )
   const [oldest] = clusters.flatMap(({ verified }) => verified?.at ?? []).sort()
   if (oldest === undefined || hsms.length === 0) return { tone, text: `${family} is current` }
   const verified = `${formatUsers(wanted.users)} verified on ${counted(hsms.length, 'HSM')}`
@@ -126,7 +128,8 @@ function remarksOnRegion(
   status: Status,
 ): string[] {
   const remarks: string[] = []
-  if (inUse !== null) remarks.push(`the state is in use by ${inUse.holder} until ${formatMinute(inUse.until)}`)
+  if (inUse !== null)
+    remarks.push(`the state is in use by ${inUse.holder} until ${formatMinute(inUse.until)}`)
   else if (pausedBy !== null) remarks.push(`the change has paused with ${pausedBy}`)
   if (serves === 'other') remarks.push("applications get a password that the state doesn't have")
   else if (serves !== null && serves.id !== status.wanted?.id) {
@@ -137,12 +140,16 @@ function remarksOnRegion(
 }
 
 function nameOf({ id, createdAt }: GenerationStatus, { wanted, history }: Status): string {
-  if (id !== wanted?.id) return wanted && createdAt <= wanted.createdAt ? 'old password' : 'other password'
+  if (id !== wanted?.id)
+    return wanted && createdAt <= wanted.createdAt ? 'old password' : 'other password'
   const names = { rotate: 'new password', adopt: 'adopted password', rollback: 'restored password' }
   return names[history.at(-1)?.kind ?? 'rotate']
 }
 
-function nameRegions(regions: readonly RegionStatus[], matches: (region: RegionStatus) => boolean): string {
+function nameRegions(
+  regions: readonly RegionStatus[],
+  matches: (region: RegionStatus) => boolean,
+): string {
   if (regions.length > 1 && regions.every(matches)) return 'all Regions'
   return formatList(regions.filter(matches).map(({ region }) => region))
 }
