@@ -19,6 +19,8 @@ export interface SecretDescription {
   readonly replicas: readonly { readonly region: string; readonly status: string }[]
   /** Whether AWS's own rotation is on. */
   readonly rotationEnabled: boolean
+  /** Whether it has no version with AWSCURRENT. */
+  readonly isEmpty: boolean
 }
 
 /** One version of a secret. */
@@ -65,6 +67,9 @@ export class AwsSecret {
         status: Status,
       })),
       rotationEnabled: found.RotationEnabled === true,
+      isEmpty: !Object.values(found.VersionIdsToStages ?? {})
+        .flat()
+        .includes('AWSCURRENT'),
     }
   }
 

@@ -30,6 +30,9 @@ export interface Backup {
   readonly state: string
   /** The time is UTC, ISO 8601. A copy has the time of its original. */
   readonly createdAt: string | null
+  /** A cluster that is created from it needs these two. */
+  readonly hsmType?: string | undefined
+  readonly mode?: string | undefined
 }
 
 /**
@@ -131,6 +134,8 @@ function toBackup(listed: AwsBackup, region: RegionName, isShared: boolean): Bac
     sourceBackup: listed.SourceBackup || null,
     state: listed.BackupState ?? 'UNKNOWN',
     createdAt: listed.CreateTimestamp?.toJSON() ?? null,
+    hsmType: listed.HsmType,
+    mode: listed.Mode,
   }
 }
 

@@ -1,0 +1,74 @@
+import type { Place } from '../aws/aws.js'
+import { type Cluster, showCluster } from '../clusters/cluster.js'
+import { type Backup, describeBackups } from '../clusters/describe.js'
+import { allSettled } from '../common/all-settled.js'
+import { formatDay } from '../common/text.js'
+import type { Probe } from './probe.js'
+
+/** The newest backup that a cluster could start from. */
+export interface RestorePoint {
+  readonly place: Place
+  /** It's undefined in a Region that has only backups. */
+  readonly cluster: Cluster | undefined
+  readonly backup: Backup
+}
+
+/** The runbook asks for a look at the backups every quarter. */
+const OLD_MS = 90 * 24 * 60 * 60 * 1000
+
+/** Finds the newest backup of each cluster in a Region. For a cold one, a missing or old backup is a finding. */
+export async function checkBackups(probe: Probe): Promise<RestorePoint[]> {
+  const { clusters } = probe
+  if (clusters === null) return []
+  const points = (clusters.length > 0 ? clusters : [undefined]).map((cluster) =>
+    findRestorePoint(probe, cluster),
+  )
+  return (await allSettled(points)).filter((point) => point !== null)
+}
+
+async function findRestorePoint(
+  { family, name, findings }: Probe,
+  cluster: Cluster | undefined,
+): Promise<RestorePoint | null> {
+  const { members } = family.settings
+  const isCold = !cluster?.hsms.length
+  const place =
+    members.find(({ clusterId }) => clusterId === cluster?.clusterId) ?? family.placeOf(name)
+  const listed = await findings.attempt(
+    () => describeBackups(family.aws, place),
+    isCold ? 'unknown' : 'note',
+  )
+  if (listed === null) return null
+
+  const backup = newestBackup(listed, cluster ? [cluster] : members)
+  const where = cluster ? showCluster(cluster) : name
+  if (isCold && backup === undefined) {
+    findings.add('error', 'NO_BACKUP', `${where} has no backup to start from`, [
+      "AWS's restore-backup brings a deleted one back for seven days, and copy-backup-to-region brings one for a new cluster.",
+    ])
+  }
+  if (isCold && backup?.createdAt && family.clock.now() - Date.parse(backup.createdAt) > OLD_MS)
+    findings.add(
+      'note',
+      'OLD_BACKUP',
+      `${where} would lack the keys that were made since ${formatDay(backup.createdAt)}`,
+    )
+  return backup ? { place, cluster, backup } : null
+}
+
+/**
+ * A cluster starts from its own last backup, or else from the one that it was created from.
+ * Source: AWS CloudHSM User Guide, `manage-backups`.
+ */
+function newestBackup(
+  listed: readonly Backup[],
+  owners: readonly Partial<Pick<Cluster, 'clusterId' | 'sourceBackupId'>>[],
+): Backup | undefined {
+  return listed
+    .filter(({ state }) => state === 'READY')
+    .filter(({ clusterId, backupId }) =>
+      owners.some((owner) => owner.clusterId === clusterId || owner.sourceBackupId === backupId),
+    )
+    .sort((a, b) => (a.createdAt ?? '').localeCompare(b.createdAt ?? ''))
+    .at(-1)
+}

@@ -1,0 +1,305 @@
+import pLimit from 'p-limit'
+import { requireClones } from '../clusters/clones.js'
+import { requireDistinctAddresses, showCluster } from '../clusters/cluster.js'
+import { discoverClusters, formatFailures } from '../clusters/discover.js'
+import { allSettled } from '../common/all-settled.js'
+import { LockstepError, orError, throwIfInterrupted } from '../common/errors.js'
+import { sameUser, userKey } from '../common/hsm-user.js'
+import { type ClusterId, isRegionName, type RegionName } from '../common/ids.js'
+import type { Login } from '../common/password.js'
+import { cutShort, formatDay, formatList } from '../common/text.js'
+import type { OpenFamily } from '../family/family.js'
+import type { UserPasswordSource } from '../rotation/change.js'
+import { matchUsers } from '../rotation/intent.js'
+import { lacksUser } from '../rotation/obstacles.js'
+import { historyOf, includedRegions } from '../rotation/region.js'
+import { type Status, statusOf } from '../rotation/status.js'
+import { checkBackups, type RestorePoint } from './backups.js'
+import { type Finding, Findings, type Readiness, readinessOf, worstFirst } from './findings.js'
+import { checkKeys } from './keys.js'
+import { isLocked, Probe, type ProbeOptions } from './probe.js'
+import { checkSecrets } from './secrets.js'
+
+/** What `check` was asked to do. */
+export interface CheckOptions extends ProbeOptions {
+  /** These are tried in place of the served passwords, also after a refusal or without a state. */
+  readonly currentPasswords?: readonly UserPasswordSource[] | undefined
+}
+
+/** What a check has found out about a family. It has no password. Times are UTC, ISO 8601. */
+export interface FamilyCheck {
+  readonly family: string
+  readonly state: Readiness
+  readonly regions: readonly RegionCheck[]
+  /** The worst come first. */
+  readonly findings: readonly Finding[]
+  /** For example `CU:app_crypto`. */
+  readonly users: readonly string[]
+  /** It's null while no state has a password. `dueAt` is null without `every`. */
+  readonly password: { readonly createdAt: string; readonly dueAt: string | null } | null
+  /** These are phrases for what wasn't asked for or couldn't be compared, such as the keys. */
+  readonly notChecked: readonly string[]
+  readonly simulated: boolean
+}
+
+/** One Region of a check. A skipped one is `unknown`. What wasn't seen is null. */
+export interface RegionCheck {
+  readonly region: RegionName
+  readonly state: Readiness
+  /** Whether every target accepted a login with what the Region serves. A cold Region has null. */
+  readonly works: boolean | null
+  /** It differs from `works` only if `--current-password` isn't what the Region serves. */
+  readonly accepted: boolean | null
+  readonly clusters: readonly ClusterId[]
+  /** How many HSMs AWS lists. A cold Region has 0. */
+  readonly hsms: number | null
+  /** How many keys the users see. */
+  readonly keys: number | null
+  /** When the newest backup of its first cluster, or of a Region without one, was made. */
+  readonly backupAt: string | null
+}
+
+const FAMILIES_AT_ONCE = 4
+
+/** A daily job gets this long to rotate a password that is due. */
+const GRACE_MS = 25 * 60 * 60 * 1000
+
+/**
+ * Checks several families. One that can't be opened is `unknown`, and doesn't stop the others.
+ * @throws {LockstepError} `INTERRUPTED`, `USAGE`, or the error of an only family
+ */
+export async function checkFamilies(
+  names: readonly string[],
+  open: (name: string) => Promise<OpenFamily>,
+  options: CheckOptions = {},
+): Promise<FamilyCheck[]> {
+  const [only, ...others] = names
+  if (only !== undefined && others.length === 0)
+    return [await checkFamily(await open(only), options)]
+  if (options.currentPasswords?.length)
+    throw new LockstepError('USAGE', '--current-password is for one family, so name it')
+
+  const refusedAdmins = new Set<ClusterId>()
+  async function checkOne(name: string): Promise<FamilyCheck> {
+    const family = await open(name)
+    const skip = options.skip?.filter(
+      (word) => !isRegionName(word) || family.settings.regions.includes(word),
+    )
+    return checkFamily(family, { ...options, skip, refusedAdmins })
+  }
+
+  // Families may share an admin, whom one failed login for each would lock.
+  const limit = pLimit(options.adminLogin ? 1 : FAMILIES_AT_ONCE)
+  return allSettled(
+    names.map(async (name) => {
+      const result = await orError(limit(checkOne, name))
+      if (!(result instanceof LockstepError)) return result
+      if (result.code === 'INTERRUPTED') throw result
+      return uncheckedFamily(name, result)
+    }),
+  )
+}
+
+/**
+ * Finds out for each Region whether it works now, and whether it's ready for the loss of all the others.
+ * It changes no HSM, and writes to a state only to remember or forget a refusal.
+ * @throws {LockstepError} `USAGE`, `PASSWORD_UNUSABLE` for `--current-password`, or `INTERRUPTED`
+ */
+export async function checkFamily(
+  family: OpenFamily,
+  options: CheckOptions = {},
+): Promise<FamilyCheck> {
+  const { settings, operator } = family
+  const { skip = [] } = options
+  throwIfInterrupted(operator.signal)
+  const names = includedRegions(settings, skip)
+  const given = await readGivenPasswords(family, options, names[0])
+  const probes = names.map((name) => new Probe(family, name, options, given))
+  const shared = new Findings(null)
+
+  await allSettled(probes.map((probe) => probe.listClusters()))
+  throwIfInterrupted(operator.signal)
+  const clusters = probes.flatMap((probe) => probe.clusters ?? [])
+  await shared.attempt(() => requireClones(clusters))
+  await shared.attempt(() => requireDistinctAddresses(clusters))
+  await allSettled(probes.map((probe) => probe.read().then(() => probe.logIn(clusters))))
+  throwIfInterrupted(operator.signal)
+
+  const regions = probes.flatMap(({ region }) => region ?? [])
+  const status = statusOf(family, new Map(regions.map((region) => [region.name, region])))
+  const keys = probes.flatMap((probe) => probe.keys)
+  const answering = probes.filter((probe) => probe.clusters !== null).map(({ name }) => name)
+  const [restorePoints, simulated] = await Promise.all([
+    allSettled(probes.map(checkBackups)),
+    answering[0] && orError(family.aws.isSimulated(family.placeOf(answering[0]))),
+    allSettled(probes.map((probe) => checkSecrets(probe, historyOf(regions)))),
+    shared.attempt(() => searchClones(family, answering, shared)),
+  ])
+  throwIfInterrupted(operator.signal)
+  for (const probe of probes) checkKeys(probe, keys)
+  checkAge(family, status, shared)
+  compareOtherUsers(family, probes, shared)
+  checkCoverage(family, probes, skip, shared)
+
+  const findings = worstFirst([...probes.flatMap((probe) => probe.findings.all), ...shared.all])
+  return {
+    family: settings.name,
+    state: readinessOf(findings),
+    regions: settings.regions.map((name) =>
+      summarizeRegion(name, probes, shared, restorePoints.flat()),
+    ),
+    findings,
+    users: settings.users.map(userKey),
+    password: status.wanted && { createdAt: status.wanted.createdAt, dueAt: status.dueAt },
+    notChecked: [
+      ...(keys.length > 0 ? [] : ['keys (--keys)']),
+      ...(options.adminLogin ? [] : ["the admin's password (--admin-login)"]),
+    ],
+    simulated: simulated === true,
+  }
+}
+
+async function readGivenPasswords(
+  family: OpenFamily,
+  { currentPasswords = [] }: CheckOptions,
+  region = family.settings.members[0].region,
+): Promise<Login[]> {
+  const { users, alternate } = family.settings
+  const logins: Login[] = []
+  // Only one of two users that alternate is served, so the flag has to name it.
+  for (const { user, source } of matchUsers(
+    '--current-password',
+    currentPasswords,
+    users,
+    alternate ? [] : users,
+  )) {
+    const label = `the current password of ${userKey(user)}`
+    logins.push({ user, password: await family.readPassword(source, { label, region }) })
+  }
+  return logins
+}
+
+/** A clone that isn't listed misses every rotation, and keeps accepting an old password. */
+async function searchClones(
+  family: OpenFamily,
+  answering: readonly RegionName[],
+  findings: Findings,
+): Promise<void> {
+  const { members, regions, searchRegions } = family.settings
+  const listed = new Set<string | null>(members.map(({ clusterId }) => clusterId))
+  const { groups, unseenOrigins, failures } = await discoverClusters(family.aws, {
+    from: [...members, ...answering.map((region) => family.placeOf(region))],
+    regions: searchRegions,
+    without: regions.filter((region) => !answering.includes(region)),
+  })
+  const related = groups.filter(({ clusters }) =>
+    clusters.some(({ clusterId }) => listed.has(clusterId)),
+  )
+  for (const clone of related.flatMap(({ clusters }) => clusters)) {
+    if (listed.has(clone.clusterId)) continue
+    findings.add(
+      'error',
+      'CLONE_NOT_LISTED',
+      `${showCluster(clone)} is a clone that rotations miss`,
+      ['Add it to "destinations" or "cold" in lockstep.yaml. Then:', family.commandLine('repair')],
+    )
+  }
+  for (const { clusterId, originId, message } of unseenOrigins) {
+    if (listed.has(clusterId) && !listed.has(originId)) findings.add('note', 'NOT_CHECKED', message)
+  }
+  for (const failure of formatFailures(failures)) {
+    findings.add('note', 'NOT_CHECKED', `the search for clones is incomplete: ${failure}`, [
+      'To search only some Regions, set "search-regions" in lockstep.yaml.',
+    ])
+  }
+}
+
+function checkAge(family: OpenFamily, { state, dueAt }: Status, findings: Findings): void {
+  const { everyMs = 0 } = family.settings
+  const next = ['To rotate:', family.commandLine('rotate start')]
+  if (state === 'empty')
+    findings.add(
+      'note',
+      'PASSWORD_UNKNOWN',
+      "the state has no password yet, so a failover couldn't set one",
+      next,
+    )
+  if (dueAt !== null && family.clock.now() > Date.parse(dueAt) + Math.min(GRACE_MS, everyMs / 2))
+    findings.add('error', 'OVERDUE', `a new password was due on ${formatDay(dueAt)}`, next)
+}
+
+/** A difference can be right: `kmsuser` belongs to the one cluster that backs a key store. */
+function compareOtherUsers(family: OpenFamily, probes: readonly Probe[], findings: Findings): void {
+  const listings = probes.flatMap((probe) => probe.listings)
+  const all = new Map(listings.flatMap(({ users }) => users).map((user) => [userKey(user), user]))
+  const differing = [...all.values()]
+    .filter((user) => !family.settings.users.some((own) => sameUser(own, user)))
+    .filter((user) =>
+      listings.some((listing) => lacksUser(listing.users, user) || isLocked(listing, user)),
+    )
+  if (differing.length === 0) return
+  findings.add(
+    'note',
+    'USERS_DIFFER',
+    `other users are missing or locked on some HSMs: ${cutShort(differing.map(userKey))}`,
+    [family.commandLine('users list')],
+  )
+}
+
+/** Says what "ready" doesn't cover. */
+function checkCoverage(
+  family: OpenFamily,
+  probes: readonly Probe[],
+  skip: readonly string[],
+  findings: Findings,
+): void {
+  if (skip.length > 0) findings.add('note', 'NOT_CHECKED', `you skipped ${formatList(skip)}`)
+  if (probes.every(({ hsmCount }) => hsmCount === 0))
+    findings.add('unknown', 'NOT_CHECKED', 'no login was tried, because only cold Regions are left')
+  if (family.settings.state.kind === 'file')
+    findings.add(
+      'note',
+      'NOT_IN_REGION',
+      'the state is in a folder, so a failover needs this host or a current copy',
+    )
+  if (!probes.some(({ works }) => works)) return
+  for (const { name, findings: own } of probes.filter((probe) => probe.clusters === null)) {
+    if (!own.has('AWS_UNREACHABLE')) continue
+    own.add('note', 'NOT_CHECKED', `if ${name} is lost, you can fail over`, [
+      family.commandLine('dr failover', '--lost', name),
+    ])
+  }
+}
+
+function summarizeRegion(
+  region: RegionName,
+  probes: readonly Probe[],
+  shared: Findings,
+  restorePoints: readonly RestorePoint[],
+): RegionCheck {
+  const probe = probes.find(({ name }) => name === region)
+  return {
+    region,
+    state: probe ? readinessOf([...probe.findings.all, ...shared.all]) : 'unknown',
+    works: probe?.works ?? null,
+    accepted: probe?.accepted ?? null,
+    clusters: probe?.clusters?.map(({ clusterId }) => clusterId) ?? [],
+    hsms: probe?.hsmCount ?? null,
+    keys: probe?.keys.length ? probe.keys.flatMap(({ keys }) => keys).length : null,
+    backupAt: restorePoints.find(({ place }) => place.region === region)?.backup.createdAt ?? null,
+  }
+}
+
+function uncheckedFamily(family: string, { code, message, hints }: LockstepError): FamilyCheck {
+  const finding: Finding = { code, severity: 'unknown', region: null, message, next: hints }
+  return {
+    family,
+    state: 'unknown',
+    regions: [],
+    findings: [finding],
+    users: [],
+    password: null,
+    notChecked: [],
+    simulated: false,
+  }
+}

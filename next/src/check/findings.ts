@@ -1,0 +1,91 @@
+import { type ErrorCode, LockstepError, orError } from '../common/errors.js'
+import type { RegionName } from '../common/ids.js'
+
+/** The codes that only findings have. What would stop another command keeps its error code. */
+export const FINDING_CODES = {
+  BEHIND: 'A Region serves another password than the wanted one, or may lack that.',
+  OVERDUE: 'The password is older than `every` allows.',
+  SECRET_CHANGED: "A secret has a password that lockstep didn't set.",
+  REPLICA_FAILED: 'AWS reports a replica of a secret as failed.',
+  NOT_IN_REGION: 'A Region depends on another one, or on something outside Secrets Manager.',
+  CLONE_NOT_LISTED: "AWS lists a clone that lockstep.yaml doesn't.",
+  NO_BACKUP: 'A cold Region has no backup to start from.',
+  OLD_BACKUP: "A cold Region's newest backup is over 90 days old.",
+  USERS_DIFFER: "A user that isn't the family's is missing or locked on some HSMs.",
+  NOT_CHECKED: "Something was skipped, or couldn't be searched or compared.",
+} as const
+
+/** Something that a check has seen, or couldn't see. It has no password. */
+export interface Finding {
+  readonly code: keyof typeof FINDING_CODES | ErrorCode
+  /** An `error` means not ready, and `unknown` that the check couldn't tell. A `note` changes nothing. */
+  readonly severity: 'error' | 'unknown' | 'note'
+  /** It's null if the finding concerns the whole family. */
+  readonly region: RegionName | null
+  /** It has the form of an error's message, and `next` that of its hints. */
+  readonly message: string
+  readonly next: readonly string[]
+}
+
+/** Whether a Region or a family is ready for the loss of other Regions. */
+export type Readiness = 'ready' | 'not-ready' | 'unknown'
+
+/** These errors are facts about the family. Any other only shows that this run couldn't look. */
+const FAULTS: readonly ErrorCode[] = [
+  'CLUSTER_NOT_FOUND',
+  'CLUSTER_UNUSABLE',
+  'NOT_A_CLONE',
+  'HSM_UNREACHABLE',
+  'USER_NOT_FOUND',
+  'ADMIN_REFUSED',
+  'LOGIN_REFUSED',
+  'SECRET_UNUSABLE',
+  'STATE_UNUSABLE',
+]
+
+/** Collects the findings of one Region, or those of the whole family. */
+export class Findings {
+  readonly all: Finding[] = []
+
+  constructor(private readonly region: RegionName | null) {}
+
+  /** Adds a finding. */
+  add(
+    severity: Finding['severity'],
+    code: Finding['code'],
+    message: string,
+    next: readonly string[] = [],
+  ): void {
+    this.all.push({ code, severity, region: this.region, message, next })
+  }
+
+  /** Adds an error as a finding. By default, its code decides the severity. */
+  addError({ code, message, hints }: LockstepError, severity?: Finding['severity']): void {
+    this.add(severity ?? (FAULTS.includes(code) ? 'error' : 'unknown'), code, message, hints)
+  }
+
+  /** Returns the result of `work`. If that throws a `LockstepError`, it adds that and returns null. */
+  async attempt<T>(work: () => T | Promise<T>, severity?: Finding['severity']): Promise<T | null> {
+    const result = await orError(Promise.resolve().then(work))
+    if (!(result instanceof LockstepError)) return result
+    this.addError(result, severity)
+    return null
+  }
+
+  /** Tells whether a finding has one of these codes. */
+  has(...codes: readonly Finding['code'][]): boolean {
+    return this.all.some(({ code }) => codes.includes(code))
+  }
+}
+
+/** Returns what the worst of these findings means. */
+export function readinessOf(findings: readonly Finding[]): Readiness {
+  if (findings.some(({ severity }) => severity === 'error')) return 'not-ready'
+  return findings.some(({ severity }) => severity === 'unknown') ? 'unknown' : 'ready'
+}
+
+/** Sorts errors first and notes last. */
+export function worstFirst(findings: readonly Finding[]): Finding[] {
+  const order = ['error', 'unknown', 'note']
+  return findings.toSorted((a, b) => order.indexOf(a.severity) - order.indexOf(b.severity))
+}

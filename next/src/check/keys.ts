@@ -1,0 +1,87 @@
+import { showCluster } from '../clusters/cluster.js'
+import { groupBy } from '../common/group-by.js'
+import { counted, cutShort, shellWord } from '../common/text.js'
+import type { Member } from '../family/family.js'
+import type { TokenKey } from '../hsm/hsm-client.js'
+import type { Probe } from './probe.js'
+
+/** The keys that a user, such as `CU:app_crypto`, sees on one cluster. */
+export interface KeyListing {
+  readonly user: string
+  readonly cluster: Member
+  readonly keys: readonly TokenKey[]
+}
+
+const SHOWN_COMMANDS = 10
+
+/** Adds a finding for the keys that a Region's users see on other clusters, but not on all of its HSMs. */
+export function checkKeys(probe: Probe, all: readonly KeyListing[]): void {
+  const { findings } = probe
+  for (const here of probe.keys) {
+    const { user, cluster, keys } = here
+    // A key that several other clusters have is named once.
+    const known = [...keys]
+    for (const there of all.filter((other) => other.user === user)) {
+      const missing = subtract(there.keys, known)
+      if (missing.length === 0) continue
+      known.push(...missing)
+      findings.add(
+        'error',
+        'KEYS_MISSING',
+        `${user} lacks ${counted(missing.length, 'key')} on ${showCluster(cluster)}\nOn ${showCluster(there.cluster)}, it sees ${formatKeys(missing)}.`,
+        replicationHints(probe, missing, there, here),
+      )
+    }
+    const partial = keys.filter(({ isOnEveryHsm }) => !isOnEveryHsm)
+    if (partial.length > 0) {
+      findings.add(
+        'error',
+        'KEYS_MISSING',
+        `only some HSMs of ${showCluster(cluster)} have ${formatKeys(partial)}`,
+        ['AWS synchronizes the keys of a cluster, so check again later.'],
+      )
+    }
+    const unproved = keys.filter(({ hasCheckValue }) => !hasCheckValue)
+    if (unproved.length > 0)
+      findings.add(
+        'note',
+        'NOT_CHECKED',
+        `keys without a check value were compared only by name: ${formatKeys(unproved)}`,
+      )
+  }
+}
+
+/** Keys are counted, because several can have one identity. A reference means nothing in another cluster. */
+function subtract(keys: readonly TokenKey[], others: readonly TokenKey[]): TokenKey[] {
+  const matches = groupBy(others, ({ identity }) => identity)
+  return [...groupBy(keys, ({ identity }) => identity)].flatMap(([identity, alike]) =>
+    alike.slice(matches.get(identity)?.length ?? 0),
+  )
+}
+
+/** `key replicate` refuses a reference that is taken, and under one label applications would find two keys. */
+function replicationHints(
+  probe: Probe,
+  missing: readonly TokenKey[],
+  from: KeyListing,
+  to: KeyListing,
+): string[] {
+  const taken = new Set(to.keys.flatMap(({ reference, label }) => [reference, label || reference]))
+  if (missing.some(({ reference, label }) => taken.has(reference) || taken.has(label)))
+    return [
+      'Another key there has the same label or reference. Compare them with key list --verbose before you copy any.',
+    ]
+  const commands = missing.map(
+    ({ reference }) =>
+      `cloudhsm-cli key replicate --filter key-reference=${shellWord(reference)} --source-cluster-id ${from.cluster.clusterId} --destination-cluster-id ${to.cluster.clusterId} --config clones.cfg`,
+  )
+  return [
+    "Unless a key was deleted on purpose, copy it. Export its owner's CLOUDHSM_ROLE and CLOUDHSM_PIN, also with the prefix DESTINATION_, and run:",
+    probe.commandLine('config generate', '--out', 'clones.cfg'),
+    ...commands.slice(0, SHOWN_COMMANDS),
+  ]
+}
+
+function formatKeys(keys: readonly TokenKey[]): string {
+  return cutShort(keys.map(({ label, reference }) => (label ? JSON.stringify(label) : reference)))
+}

@@ -1,0 +1,99 @@
+import type { Place } from '../aws/aws.js'
+import { AwsSecret, type SecretDescription } from '../aws/secret.js'
+import type { PasswordSource } from '../family/family.js'
+import { parseSecretSource } from '../family/password-source.js'
+import { regionStatus } from '../rotation/status.js'
+import { type History, wantedGeneration } from '../state/history.js'
+import type { Probe } from './probe.js'
+
+/** Adds the findings about a Region's state and secrets. `history` is what all Regions know together. */
+export async function checkSecrets(probe: Probe, history: History): Promise<void> {
+  const { family, name, findings } = probe
+  if (probe.clusters === null) return
+  checkWanted(probe, history)
+  for (const { secret, description } of probe.region?.secrets ?? []) {
+    checkReplicas(probe, secret, description)
+    if (description.primaryRegion === null) continue
+    findings.add(
+      'note',
+      'NOT_IN_REGION',
+      `${secret.label} is a replica\nIts password can't change without ${description.primaryRegion}.`,
+      ['To make it a secret of its own:', secret.commandLine('stop-replication-to-replica')],
+    )
+  }
+
+  // A cluster that is created from a copied backup has the source's admin.
+  const { members } = family.settings
+  const local = members.filter(({ region }) => region === name)
+  const future = { ...family.placeOf(name), adminPassword: members[0].adminPassword }
+  for (const place of local.length > 0 ? local : [future])
+    await findings.attempt(() => checkAdminSecret(probe, place, place.adminPassword))
+}
+
+function checkWanted(probe: Probe, history: History): void {
+  const { family, name, region, findings } = probe
+  const wanted = wantedGeneration(history)
+  if (region === null || wanted === undefined || findings.has('UNFINISHED_CHANGE', 'IN_USE')) return
+  const { state, serves } = regionStatus(family, region, history)
+  if (serves === 'other') {
+    findings.add(
+      'error',
+      'SECRET_CHANGED',
+      `${name} serves a password that lockstep didn't set\nAnother tool, such as CloudFormation, may have overwritten the secret.`,
+      [
+        "To publish lockstep's password again:",
+        probe.commandLine('repair'),
+        'If you have changed it on purpose, add --current-password prompt.',
+      ],
+    )
+    return
+  }
+  // A failover has only the Region's own state to repair it with.
+  const knowsWanted = wantedGeneration(region.state.document)?.id === wanted.id
+  if ((state === 'current' && knowsWanted) || findings.has('LOGIN_REFUSED')) return
+  findings.add('error', 'BEHIND', `${name} is behind: the current password wasn't set there`, [
+    'To set and publish it:',
+    probe.commandLine('repair'),
+  ])
+}
+
+/** It only describes the secret, so that the check's role needn't be able to read it. */
+async function checkAdminSecret(probe: Probe, place: Place, source: PasswordSource): Promise<void> {
+  const { family, name, findings } = probe
+  if (source.kind !== 'secretsmanager') {
+    findings.add(
+      'note',
+      'NOT_IN_REGION',
+      "the admin's password isn't in Secrets Manager, so keep it at hand for an outage",
+    )
+    return
+  }
+  const { id, region = name } = parseSecretSource(source.value)
+  if (region !== name) {
+    findings.add('error', 'NOT_IN_REGION', `${name} needs ${region} for the admin's password`, [
+      'Replicate that secret, and put its name into admin-password instead of its ARN.',
+    ])
+    return
+  }
+  const secret = new AwsSecret(family.aws, place, id)
+  const description = await secret.describe()
+  checkReplicas(probe, secret, description)
+  if (description.isEmpty)
+    findings.add('error', 'SECRET_UNUSABLE', `${secret.label} is empty`, [
+      "Put the admin's password into it. A repair needs that.",
+    ])
+}
+
+/** Only the primary knows of a failure, while the replica keeps serving what it has. */
+function checkReplicas(
+  { findings }: Probe,
+  secret: AwsSecret,
+  { replicas }: SecretDescription,
+): void {
+  for (const { region } of replicas.filter(({ status }) => status === 'Failed')) {
+    findings.add('error', 'REPLICA_FAILED', `AWS can't replicate ${secret.name} to ${region}`, [
+      "For AWS's reason:",
+      secret.commandLine('describe-secret'),
+    ])
+  }
+}

@@ -1,0 +1,59 @@
+import type { Place } from '../aws/aws.js'
+import type { RestorePoint } from '../check/backups.js'
+import { formatMinute, shellWord } from '../common/text.js'
+
+/**
+ * Returns hints with AWS's commands that start a cold Region. The second HSM waits for the first, as in
+ * AWS's own template. A cluster without HSMs is ACTIVE too, so only the HSMs' states show the progress.
+ */
+export function coldStartSteps({ place, cluster, backup }: RestorePoint): string[] {
+  function aws(command: string, ...words: string[]): string {
+    return ['aws cloudhsmv2', command, awsFlags(place), ...words.map(shellWord)].join(' ')
+  }
+
+  const { backupId, createdAt, hsmType, mode } = backup
+  const clusterId = cluster?.clusterId ?? 'CLUSTER'
+  const [firstZone = 'ZONE', secondZone = firstZone] = cluster?.zones ?? []
+  const steps = [
+    `${place.region} can start with the keys and users of ${createdAt ? formatMinute(createdAt) : backupId}.`,
+  ]
+  if (place.roleArn) steps.push(`Use credentials for the account of ${place.roleArn}.`)
+  if (cluster === undefined) {
+    const kind = ['--hsm-type', hsmType ?? 'TYPE', ...(mode ? ['--mode', mode] : [])]
+    steps.push(
+      'Create a cluster, with your subnets in two zones:',
+      aws(
+        'create-cluster',
+        '--source-backup-id',
+        backupId,
+        ...kind,
+        '--subnet-ids',
+        'SUBNET',
+        'SUBNET',
+      ),
+      `In lockstep.yaml, replace ${place.region} under "cold" by ${place.region}/CLUSTER, with its ID. In its security group, let this host and the applications in on TCP 2223-2225.`,
+    )
+  }
+  return [
+    ...steps,
+    'Create the first HSM. Each call adds one, so run it once:',
+    aws('create-hsm', '--cluster-id', clusterId, '--availability-zone', firstZone),
+    'Repeat this until it prints ACTIVE, which takes minutes:',
+    aws(
+      'describe-clusters',
+      '--filters',
+      `clusterIds=${clusterId}`,
+      '--query',
+      'Clusters[0].Hsms[].State',
+    ),
+    'Create a second HSM, and wait until both are ACTIVE:',
+    aws('create-hsm', '--cluster-id', clusterId, '--availability-zone', secondZone),
+  ]
+}
+
+/** Writes the flags of the AWS CLI for a place. A profile that only assumes a role is left out. */
+export function awsFlags({ region, profile, roleArn }: Place): string {
+  return profile && !roleArn
+    ? `--region ${region} --profile ${shellWord(profile)}`
+    : `--region ${region}`
+}

@@ -1,0 +1,137 @@
+import { checkBackups } from '../check/backups.js'
+import { type Finding, worstFirst } from '../check/findings.js'
+import { Probe } from '../check/probe.js'
+import { allSettled } from '../common/all-settled.js'
+import { LockstepError, orError, throwIfInterrupted } from '../common/errors.js'
+import type { RegionName } from '../common/ids.js'
+import type { OpenFamily } from '../family/family.js'
+import type { ChangeRequest, ChangeResult } from '../rotation/change.js'
+import { includedRegions } from '../rotation/region.js'
+import { runChange } from '../rotation/run-change.js'
+import { coldStartSteps } from './cold-start.js'
+
+/** What `dr failover` was asked to do. `retry`, `takeOver` and `confirm` matter only for a repair. */
+export interface FailoverRequest extends Omit<ChangeRequest, 'action'> {
+  /** These Regions are never called. */
+  readonly lost: readonly RegionName[]
+  /** It's called as soon as one Region has been looked at, and before anything is repaired. */
+  onRegion?(region: RemainingRegion): void
+}
+
+/** A Region that is neither lost nor skipped. */
+export interface RemainingRegion {
+  readonly region: RegionName
+  /** Whether every target accepted a login with what the Region serves. It's null without a verdict. */
+  readonly works: boolean | null
+  /** How many HSMs AWS lists: 0 in a cold Region, and null if it didn't answer. */
+  readonly hsms: number | null
+  /** The worst come first. */
+  readonly findings: readonly Finding[]
+  /** For a cold Region, these are hints with AWS's commands that start it. */
+  readonly start: readonly string[]
+}
+
+/** How a failover has ended. */
+export interface Failover {
+  readonly family: string
+  /** Whether all Regions with HSMs work, at least one has any, and no repair is left undone. */
+  readonly done: boolean
+  readonly lost: readonly RegionName[]
+  readonly regions: readonly RemainingRegion[]
+  /** It's null if no repair was needed, or if `error` stopped it before it began. */
+  readonly change: ChangeResult | null
+  /** Why the repair has stopped or paused. */
+  readonly error: LockstepError | null
+  /** What to do next, in the form of an error's hints. */
+  readonly next: readonly string[]
+}
+
+const NEEDS_REPAIR: readonly Finding['code'][] = ['UNFINISHED_CHANGE', 'IN_USE', 'LOGIN_REFUSED']
+
+/**
+ * Finds out which Regions work without the lost ones, and repairs those that are changing or refuse
+ * their password. Usually it changes nothing, and needs no admin. A repair's error is in the result,
+ * so that it can't hide a Region that works.
+ * @throws {LockstepError} `USAGE`, or `INTERRUPTED` before a repair
+ */
+export async function failOver(family: OpenFamily, request: FailoverRequest): Promise<Failover> {
+  const { lost, onRegion } = request
+  const { signal } = family.operator
+  const skip = [...lost, ...(request.skip ?? [])]
+  let regions = await allSettled(
+    includedRegions(family.settings, skip).map(async (name) => {
+      const region = await lookAt(new Probe(family, name, { skip }), 'before-repair')
+      throwIfInterrupted(signal)
+      onRegion?.(region)
+      return region
+    }),
+  )
+  if (!regions.some(needsRepair)) return conclude(family, request, regions, null)
+
+  const repair = await orError(runChange(family, { ...request, action: 'failover', skip }))
+  const isDeclined = !(repair instanceof LockstepError) && repair.outcome === 'declined'
+  if (!isDeclined && !signal.aborted) {
+    regions = await allSettled(
+      regions.map(async (before) => {
+        // A Region that was silent would cost its timeouts again.
+        if (!before.works && !needsRepair(before)) return before
+        const after = await lookAt(new Probe(family, before.region, { skip }), 'after-repair')
+        return signal.aborted ? before : after
+      }),
+    )
+  }
+  return conclude(family, request, regions, repair)
+}
+
+async function lookAt(
+  probe: Probe,
+  when: 'before-repair' | 'after-repair',
+): Promise<RemainingRegion> {
+  await probe.listClusters()
+  await probe.read()
+  // A change has probably replaced the served password, and the repair sets it anyway.
+  if (when === 'after-repair' || !probe.findings.has('UNFINISHED_CHANGE')) await probe.logIn()
+  const restorePoints = probe.hsmCount === 0 ? await checkBackups(probe) : []
+  return {
+    region: probe.name,
+    works: probe.works,
+    hsms: probe.hsmCount,
+    findings: worstFirst(probe.findings.all),
+    start: restorePoints.flatMap(coldStartSteps),
+  }
+}
+
+function needsRepair({ findings }: RemainingRegion): boolean {
+  return findings.some(({ code }) => NEEDS_REPAIR.includes(code))
+}
+
+function conclude(
+  family: OpenFamily,
+  { lost, skip = [] }: FailoverRequest,
+  regions: readonly RemainingRegion[],
+  repair: ChangeResult | LockstepError | null,
+): Failover {
+  const change = repair instanceof LockstepError ? null : repair
+  const error = repair instanceof LockstepError ? repair : (repair?.error ?? null)
+  const running = regions.filter(({ hsms }) => hsms !== 0)
+  const allWork = running.length > 0 && running.every(({ works }) => works)
+  const done = allWork && error === null && !regions.some(needsRepair)
+
+  const next: string[] = []
+  if (!done || running.length < regions.length) {
+    const flags = [
+      ...lost.map((region) => `--lost ${region}`),
+      ...skip.map((word) => `--skip ${word}`),
+    ]
+    next.push(
+      'After you have started or fixed a Region, and before its applications start:',
+      family.commandLine('dr failover', ...flags),
+    )
+  }
+  if (done)
+    next.push(
+      'When every Region answers again, and before applications start in a lost one:',
+      family.commandLine('dr failback'),
+    )
+  return { family: family.settings.name, done, lost, regions, change, error, next }
+}
