@@ -34,7 +34,8 @@ export interface StatusReport {
   readonly errors: readonly LockstepError[]
 }
 
-const SIGNS: Record<Tone, Sign> = {
+/** This has the sign of each tone. */
+export const SIGNS: Record<Tone, Sign> = {
   ok: 'good',
   warning: 'issues',
   failed: 'bad',

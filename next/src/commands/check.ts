@@ -1,0 +1,73 @@
+import { Flags } from '@oclif/core'
+import { checkFamilies } from '../check/check-family.js'
+import { readinessOf } from '../check/findings.js'
+import { EXIT } from '../common/errors.js'
+import { BaseCommand } from '../ui/base-command.js'
+import {
+  currentPasswordFlag,
+  familiesArg,
+  fileFlag,
+  formatFlag,
+  outFlag,
+  retryFlag,
+  skipFlag,
+  transcriptFlag,
+  verboseFlag,
+} from '../ui/flags.js'
+import { type CheckReport, renderCheck } from '../ui/views/check.js'
+import { renderCheckPage } from '../ui/views/check-page.js'
+
+const EXIT_CODES = {
+  ready: EXIT.done,
+  'not-ready': EXIT.doneWithIssues,
+  unknown: EXIT.nothingChanged,
+}
+
+export default class Check extends BaseCommand {
+  static override summary = 'Check that each Region works, and is ready for the loss of the others.'
+  static override description =
+    "It logs in with the password that each Region serves. It changes no HSM, and needs no admin's password. It exits with 0 if all is ready, with 6 if not, and with 3 if it couldn't tell."
+  static override examples = [
+    'lockstep check',
+    'lockstep check payments --keys --admin-login --out readiness.html',
+  ]
+  static override args = { family: familiesArg }
+  static override flags = {
+    keys: Flags.boolean({ summary: 'Compare the keys of the clusters; needs CloudHSM CLI' }),
+    'admin-login': Flags.boolean({ summary: "Try the admin's password too" }),
+    'current-password': currentPasswordFlag,
+    retry: retryFlag,
+    'role-name': Flags.string({
+      summary: 'Assume this role in the account of each role-arn',
+      helpValue: 'NAME',
+    }),
+    format: formatFlag,
+    out: outFlag,
+    skip: skipFlag,
+    file: fileFlag,
+    verbose: verboseFlag,
+    transcript: transcriptFlag,
+  }
+
+  async run(): Promise<CheckReport> {
+    const { args, flags } = await this.parse(Check)
+    const families = await checkFamilies(
+      await this.familyNames(args.family),
+      (name) => this.openFamily(name, { roleName: flags['role-name'] }),
+      {
+        skip: flags.skip,
+        retry: flags.retry,
+        keys: flags.keys,
+        adminLogin: flags['admin-login'],
+        currentPasswords: flags['current-password'],
+      },
+    )
+    const report = { checkedAt: new Date().toISOString(), families }
+    await this.writeReport(report, {
+      table: () => renderCheck(report, flags.verbose),
+      html: () => renderCheckPage(report),
+    })
+    process.exitCode = EXIT_CODES[readinessOf(families.flatMap(({ findings }) => findings))]
+    return report
+  }
+}

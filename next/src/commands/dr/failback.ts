@@ -1,0 +1,31 @@
+import { EXIT } from '../../common/errors.js'
+import { failBack } from '../../dr/failback.js'
+import { ChangeCommand, type ChangeOutput } from '../../ui/change-command.js'
+import { changeFlags, familyArg } from '../../ui/flags.js'
+import { renderFamilyCheck } from '../../ui/views/check.js'
+
+export default class FailBack extends ChangeCommand {
+  static override summary = 'Bring a Region back after an outage: repair the family, and check it.'
+  static override description =
+    'With CloudHSM CLI, the check names the keys that the returning Region lacks. Run it before applications start there.'
+  static override examples = ['lockstep dr failback payments']
+  static override args = { family: familyArg }
+  static override flags = changeFlags
+
+  async run(): Promise<ChangeOutput> {
+    const { args, flags } = await this.parse(FailBack)
+    const { family, request } = await this.prepareChange(args.family, flags)
+    const failback = await failBack(family, request)
+    const { outcome, check } = failback
+    if (outcome === 'paused' || outcome === 'declined') return this.finishChange(failback)
+
+    await this.operator.endProgress()
+    this.operator.note('')
+    this.log(
+      check ? renderFamilyCheck(check) : 'The repair is done, but the check was interrupted.',
+    )
+    process.exitCode =
+      outcome === 'done' && check?.state === 'ready' ? EXIT.done : EXIT.doneWithIssues
+    return failback
+  }
+}

@@ -1,0 +1,19 @@
+import { buildRunbook } from '../../dr/runbook.js'
+import { BaseCommand } from '../../ui/base-command.js'
+import { familyArg, fileFlag, outFlag } from '../../ui/flags.js'
+
+export default class Runbook extends BaseCommand {
+  static override summary = "Write a family's runbook for an outage, as Markdown."
+  static override description =
+    "It has your Regions, clusters and commands, and no password. Print it, or keep it where an outage can't reach it."
+  static override examples = ['lockstep dr runbook payments --out runbook.md']
+  static override args = { family: familyArg }
+  static override flags = { out: outFlag, file: fileFlag }
+
+  async run(): Promise<{ markdown: string }> {
+    const { args } = await this.parse(Runbook)
+    const markdown = await buildRunbook(await this.openFamily(args.family))
+    await this.writeDocument(markdown)
+    return { markdown }
+  }
+}

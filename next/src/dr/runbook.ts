@@ -1,0 +1,101 @@
+import { createRequire } from 'node:module'
+import { dirname, join } from 'node:path'
+import Mustache from 'mustache'
+import { chooseUtility } from '../clusters/choose-utility.js'
+import type { Cluster } from '../clusters/cluster.js'
+import { isoTime } from '../common/clock.js'
+import { LockstepError, orError, throwIfInterrupted } from '../common/errors.js'
+import { readText } from '../common/files.js'
+import { groupBy } from '../common/group-by.js'
+import { formatDay, formatList, shellWord } from '../common/text.js'
+import type { OpenFamily } from '../family/family.js'
+import { parseSecretSource } from '../family/password-source.js'
+import { secretsOf } from '../rotation/served-secret.js'
+import { awsFlags } from './cold-start.js'
+
+const PACKAGE_FILE = createRequire(import.meta.url).resolve('cloudhsm-lockstep/package.json')
+const TEMPLATE = join(dirname(PACKAGE_FILE), 'templates/runbook.md')
+
+/**
+ * Builds the page for an operator who has nothing else, as Markdown. It has no password. Its facts are
+ * those of lockstep.yaml: AWS only says which utility fits, so any one Region's answer is enough.
+ * @throws {LockstepError} the source's error, if no Region lists its clusters
+ */
+export async function buildRunbook(family: OpenFamily): Promise<string> {
+  const { settings } = family
+  const { members, regions, users, state } = settings
+  const clusters = await listReachableClusters(family)
+  const places = describePlaces(family)
+  const facts = {
+    family: settings.name,
+    day: formatDay(isoTime(family.clock.now())),
+    simulated: await family.aws.isSimulated(family.placeOf(clusters[0].region)),
+    cmu: chooseUtility(settings.utility, clusters) === 'cmu',
+    regions,
+    places,
+    hasOneRegion: regions.length === 1,
+    hasCold: places.some(({ kind }) => kind.startsWith('cold')),
+    hasHooks: settings.hooks['before-change'] !== undefined,
+    alternate: settings.alternate,
+    roles: [...new Set(members.flatMap(({ roleArn }) => roleArn ?? []))],
+    users: users.map((user) => ({ ...user, role: user.type === 'CU' ? 'crypto-user' : 'admin' })),
+    admin: members[0].admin.name,
+    adminSecrets: describeAdminSecrets(family),
+    secrets: secretsOf(family, members[0].region).map(({ secret }) => shellWord(secret.name)),
+    stateFolder: state.kind === 'file' && state.value,
+    // Mustache calls the returned function with the text between `{{#run}}` and `{{/run}}`.
+    run: () => (command: string) => family.commandLine(command),
+  }
+  return Mustache.render(await readText(TEMPLATE), facts, {}, { escape: String })
+}
+
+async function listReachableClusters(family: OpenFamily): Promise<[Cluster, ...Cluster[]]> {
+  const { settings, operator } = family
+  const answers = await Promise.all(
+    settings.regions.map((region) => orError(family.listClusters(region))),
+  )
+  throwIfInterrupted(operator.signal)
+  const errors = answers.filter((answer) => answer instanceof LockstepError)
+  const [first, ...others] = answers.flatMap((answer) =>
+    answer instanceof LockstepError ? [] : answer,
+  )
+  if (first === undefined) throw errors[0]
+  for (const { message } of errors) operator.report({ type: 'warning', message })
+  return [first, ...others]
+}
+
+/** Returns a row for each cluster, and for each Region that has only backups. */
+function describePlaces(family: OpenFamily) {
+  const { members, regions } = family.settings
+  const withOnlyBackups = regions
+    .filter((region) => !members.some((member) => member.region === region))
+    .map((region) => ({
+      ...family.placeOf(region),
+      clusterId: '',
+      role: 'cold, only backups',
+      admin: members[0].admin,
+    }))
+  return [...members, ...withOnlyBackups].map((place) => ({
+    region: place.region,
+    clusterId: place.clusterId,
+    kind: place.role,
+    admin: place.admin.name,
+    at: shellWord(awsFlags(place)),
+  }))
+}
+
+function describeAdminSecrets({ settings }: OpenFamily) {
+  const members = settings.members.filter(
+    ({ adminPassword }) => adminPassword.kind === 'secretsmanager',
+  )
+  return [...groupBy(members, ({ adminPassword }) => adminPassword.value)].map(
+    ([value, sharing]) => {
+      const { id, region } = parseSecretSource(value)
+      return {
+        id: shellWord(id),
+        region,
+        clusters: formatList(sharing.map(({ clusterId }) => clusterId)),
+      }
+    },
+  )
+}

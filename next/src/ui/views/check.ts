@@ -1,0 +1,149 @@
+import type { FamilyCheck, RegionCheck } from '../../check/check-family.js'
+import type { Finding, Readiness } from '../../check/findings.js'
+import { groupBy } from '../../common/group-by.js'
+import { firstLine, formatDay, formatList, formatMinute } from '../../common/text.js'
+import { renderHints } from '../errors.js'
+import { marks, paint } from '../style.js'
+import { renderTable } from '../table.js'
+import type { Tone, Verdict } from './status.js'
+
+/** What `check` prints as JSON. `checkedAt` is UTC, ISO 8601. */
+export interface CheckReport {
+  readonly checkedAt: string
+  readonly families: readonly FamilyCheck[]
+}
+
+/** This has the words for each state, from the best to the worst. */
+export const READINESS: Record<Readiness, Verdict> = {
+  ready: { tone: 'ok', text: 'ready' },
+  unknown: { tone: 'unknown', text: 'unknown' },
+  'not-ready': { tone: 'failed', text: 'not ready' },
+}
+
+/** This has the tone of each severity. */
+export const SEVERITIES: Record<Finding['severity'], Tone> = {
+  error: 'failed',
+  unknown: 'unknown',
+  note: 'warning',
+}
+
+/** Renders one family in detail, or a line for each of several. With `verbose`, all have their details. */
+export function renderCheck({ checkedAt, families }: CheckReport, verbose = false): string {
+  const when = `(checked ${formatMinute(checkedAt)})`
+  const details = families.map((family) => renderFamilyCheck(family, when))
+  if (families.length === 1) return details.join('')
+
+  // Of many rows, only the last stay on the screen.
+  const rows = worstLast(families).map((family) => [
+    family.family,
+    painted(READINESS[family.state]),
+    workingRegions(family) || '-',
+    reasonOf(family),
+  ])
+  const ready = families.filter(({ state }) => state === 'ready')
+  const advice = verbose
+    ? ''
+    : '\nFor all findings and what to do, name one family, or add --verbose.'
+  return [
+    ...(verbose ? details : []),
+    renderTable(['FAMILY', 'STATE', 'WORKS IN', 'WHY'], rows),
+    `${ready.length} of ${families.length} families ready ${when}${advice}`,
+  ].join('\n\n')
+}
+
+/** Renders the verdict, the table of Regions and the findings of one family. */
+export function renderFamilyCheck(check: FamilyCheck, when = ''): string {
+  const { state, regions, findings, password, notChecked } = check
+  const lines = [`${marks()[READINESS[state].tone]} ${headlineOf(check)} ${when}`.trimEnd()]
+  const working = workingRegions(check)
+  if (state !== 'ready' && working !== '') lines.push(`${marks().ok} It works now in ${working}`)
+
+  const rows = regions.map((region) => [
+    region.region,
+    painted(READINESS[region.state]),
+    ...cellsOf(region),
+  ])
+  if (rows.length > 0)
+    lines.push(renderTable(['REGION', 'STATE', 'HSMS', 'LOGIN', 'KEYS', 'BACKUP'], rows))
+  if (password !== null) lines.push(`The password is ${describePassword(password)}.`)
+  if (notChecked.length > 0) lines.push(`Not checked: ${notChecked.join(', ')}`)
+  if (findings.length > 0) lines.push('', ...renderFindings(findings))
+  return lines.join('\n')
+}
+
+/** Returns the lines of some findings. Those with the same details and advice share them. */
+export function renderFindings(findings: readonly Finding[]): string[] {
+  return groupFindings(findings).flatMap(({ severity, headlines, details, next }) => [
+    ...headlines.map((headline) => `${marks()[SEVERITIES[severity]]} ${headline}`),
+    ...[...details, ...renderHints(next)].map((line) => `  ${line}`),
+  ])
+}
+
+/** Joins the findings that differ only in their Region and their first line. */
+export function groupFindings(
+  findings: readonly Finding[],
+): (Finding & Record<'headlines' | 'details', string[]>)[] {
+  const split = findings.map((finding) => ({
+    ...finding,
+    details: finding.message.split('\n').slice(1),
+  }))
+  const groups = groupBy(split, ({ severity, code, details, next }) =>
+    JSON.stringify([severity, code, details, next]),
+  )
+  return [...groups.values()].map((alike) => ({
+    ...alike[0],
+    headlines: [...new Set(alike.map(({ message }) => firstLine(message)))],
+  }))
+}
+
+/** Says in one line whether a family is ready. It names Regions unless all are alike. */
+export function headlineOf({ family, state, regions }: FamilyCheck): string {
+  const alike = regions.filter((region) => region.state === state).map(({ region }) => region)
+  const where = alike.length === regions.length ? '' : ` in ${formatList(alike)}`
+  if (state === 'unknown') return `can't tell whether ${family} is ready${where}`
+  return state === 'ready' ? `${family} is ready${where}` : `${family} isn't ready${where}`
+}
+
+/** Returns a Region's HSMs, login, keys and backup. */
+export function cellsOf({ hsms, accepted, keys, backupAt }: RegionCheck): string[] {
+  const login = accepted ? 'accepted' : 'refused'
+  return [
+    hsms === 0 ? 'cold' : String(hsms ?? '-'),
+    accepted === null ? '-' : login,
+    String(keys ?? '-'),
+    backupAt === null ? '-' : formatDay(backupAt),
+  ]
+}
+
+/** Completes "The password is …". */
+export function describePassword({
+  createdAt,
+  dueAt,
+}: NonNullable<FamilyCheck['password']>): string {
+  return `from ${formatDay(createdAt)}${dueAt === null ? '' : `, and due on ${formatDay(dueAt)}`}`
+}
+
+/** Lists the Regions that work, which is what matters in an outage. It's empty if none is known to. */
+export function workingRegions({
+  regions,
+}: {
+  regions: readonly Pick<RegionCheck, 'region' | 'works'>[]
+}): string {
+  return formatList(regions.filter(({ works }) => works).map(({ region }) => region))
+}
+
+/** Returns the first line of the worst finding, unless the family is ready. */
+export function reasonOf({ state, findings }: FamilyCheck): string {
+  return state === 'ready' ? '' : firstLine(findings[0]?.message ?? '')
+}
+
+/** Sorts the ready families first, and those that aren't ready last. */
+export function worstLast(families: readonly FamilyCheck[]): FamilyCheck[] {
+  return Object.keys(READINESS).flatMap((state) =>
+    families.filter((family) => family.state === state),
+  )
+}
+
+function painted({ tone, text }: Verdict): string {
+  return paint(tone, text)
+}

@@ -1,0 +1,41 @@
+import { formatList } from '../../common/text.js'
+import type { Failover, RemainingRegion } from '../../dr/failover.js'
+import { renderHints } from '../errors.js'
+import { marks } from '../style.js'
+import { renderFindings, workingRegions } from './check.js'
+
+/** Says in one line whether applications can use a Region. */
+export function renderRemainingRegion({ region, works, hsms, findings }: RemainingRegion): string {
+  const { ok, failed, warning, unknown } = marks()
+  if (works) return `${ok} ${region} works: a login succeeded with the password that it serves`
+  if (works === false)
+    return `${failed} ${region} doesn't work: it refuses the password that it serves`
+  if (hsms === 0) return `${warning} ${region} is cold: it has no HSMs`
+  if (findings.some(({ code }) => code === 'UNFINISHED_CHANGE'))
+    return `${warning} ${region} is in the middle of a change`
+  return `${unknown} can't tell whether ${region} works`
+}
+
+/** Renders the last screen of a failover. The verdict comes last, so that it can't scroll away. */
+export function renderFailover(failover: Failover): string {
+  const { regions, next } = failover
+  const paragraphs = [
+    renderFindings(regions.flatMap(({ findings }) => findings)),
+    ...regions.map(({ start }) => renderHints(start)),
+    renderHints(next),
+    renderVerdict(failover),
+  ]
+  return paragraphs
+    .filter((lines) => lines.length > 0)
+    .map((lines) => lines.join('\n'))
+    .join('\n\n')
+}
+
+function renderVerdict(failover: Failover): string[] {
+  const { family, done, lost, regions } = failover
+  if (done)
+    return [
+      `${marks().ok} ${family} works without ${formatList(lost)}: you can use ${workingRegions(failover)}`,
+    ]
+  return [`The failover of ${family} isn't complete:`, ...regions.map(renderRemainingRegion)]
+}
