@@ -2,14 +2,14 @@ import { createConnection } from 'node:net'
 import { type Cluster, type HsmAddresses, hasAddress, shortAddress } from '../clusters/cluster.js'
 import type { EniIp } from '../common/ids.js'
 
-/** How to look for the address at which an HSM answers. */
+/** A probe says how to look for the address at which an HSM answers. */
 interface Probe {
   readonly port: number
-  /** What a client config lists for the cluster, or for a clone. That version of IP goes first. */
+  /** A client config lists these for the cluster, or for a clone. That version of IP goes first. */
   readonly hostnames?: readonly string[]
-  /** Every cluster that AWS has listed, in any family. */
+  /** These are all clusters that AWS has listed, in any family. */
   readonly listed?: readonly Pick<Cluster, 'hsms'>[]
-  /** How long the IPv4 address may be silent before the other is tried too. */
+  /** The IPv4 address may be silent this long before the other is tried too. */
   readonly headStartMs?: number
   readonly connect?: typeof tryConnection
 }
@@ -74,7 +74,7 @@ function inOrder(
   return model?.includes(':') ? [eniIpV6, eniIp] : [eniIp, eniIpV6]
 }
 
-/** An HSM with the address that a client config is to list. By default, that is `eniIp`. */
+/** This is an HSM with the address that a client config is to list. By default, that is `eniIp`. */
 export interface RoutedHsm extends HsmAddresses {
   readonly address?: EniIp
 }
@@ -91,17 +91,22 @@ export function chooseAddresses<Hsm extends HsmAddresses>(
   )
 }
 
-/** The address that a utility connects to. */
+/** Returns the address that a utility connects to. */
 export function hostnameOf({ address, eniIp }: RoutedHsm): EniIp {
   return address ?? eniIp
 }
 
-/** A new installation has `%%HSM_IP_ADDRESS%%` or the like instead. */
+/**
+ * Tells whether a text can be an address. A new installation has `%%HSM_IP_ADDRESS%%` or the like
+ * instead.
+ */
 export function isHostname(text: string): boolean {
   return /^[\w.:-]+$/.test(shortAddress(text))
 }
 
-/** Opens a TCP connection and closes it at once. It returns null, or words that follow the address. */
+/**
+ * Opens a TCP connection and closes it at once. It returns null, or words that follow the address.
+ */
 function tryConnection(host: string, port: number, signal: AbortSignal): Promise<string | null> {
   return new Promise((resolve) => {
     const socket = createConnection({ host, port, signal, timeout: CONNECT_MS })

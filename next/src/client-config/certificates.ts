@@ -9,7 +9,9 @@ export const DEFAULT_CA_FILE = '/opt/cloudhsm/etc/customerCA.crt'
 const PEM =
   /-----BEGIN (?:TRUSTED |X509 )?CERTIFICATE-----[^-]+-----END (?:TRUSTED |X509 )?CERTIFICATE-----/g
 
-/** Tells whether a CA file issued a cluster's certificate. It returns null if either can't be read. */
+/**
+ * Tells whether a CA file issued a cluster's certificate. It returns null if either can't be read.
+ */
 export function checkIssuer(path: string, cluster: Cluster | undefined): boolean | null {
   const certificate = cluster?.certificate
   if (certificate === undefined) return null
@@ -22,7 +24,7 @@ export function parseChain(text: string): readonly X509Certificate[] {
   return (text.match(PEM) ?? []).map((pem) => new X509Certificate(pem))
 }
 
-/** Whether a chain has the issuer of a cluster's certificate, or that certificate itself. */
+/** Tells whether a chain has the issuer of a cluster's certificate, or that certificate itself. */
 export function hasIssued(chain: readonly X509Certificate[], pem: string): boolean {
   const issued = new X509Certificate(pem)
   return chain.some(

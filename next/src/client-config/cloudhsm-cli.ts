@@ -8,11 +8,11 @@ type CliCluster = CliConfigDocument['clusters'][number]
 type CliSettings = CliCluster['cluster']
 type CliServer = CliSettings['servers'][number]
 
-/** Source: AWS CloudHSM User Guide, `choose-client-sdk`. */
+/** CloudHSM CLI connects to this port. Source: AWS CloudHSM User Guide, `choose-client-sdk`. */
 export const CLI_PORT = 2223
 
 /**
- * What AWS's configure tool writes on Linux. Users report `hsm1` as the type of hsm2m.medium
+ * AWS's configure tool writes this on Linux. Users report `hsm1` as the type of hsm2m.medium
  * clusters too. Source of the paths: AWS CloudHSM User Guide, `configure-tool-params5`.
  */
 const CLI_DEFAULTS = {
@@ -42,7 +42,7 @@ export function inheritFromCli(
 }
 
 /**
- * One element of `clusters`, with exactly these HSMs, all enabled.
+ * Returns one element of `clusters`, with exactly these HSMs, all enabled.
  * @param base supplies the settings
  */
 export function clusterElement(
@@ -66,8 +66,8 @@ export function clusterElement(
 }
 
 /**
- * Otherwise the program refuses to list or replicate the keys of a cluster with one HSM. Source: AWS
- * CloudHSM User Guide, `troubleshoot-key-availability-check`.
+ * Turns off the check with which the program refuses to list the keys of a cluster with one HSM.
+ * Source: AWS CloudHSM User Guide, `troubleshoot-key-availability-check`.
  */
 export function withoutKeyAvailabilityCheck(element: CliCluster): CliCluster {
   const options = { ...element.cluster.options, disable_key_availability_check: true }
@@ -75,8 +75,8 @@ export function withoutKeyAvailabilityCheck(element: CliCluster): CliCluster {
 }
 
 /**
- * The client config with the current HSMs of these clusters. Its other clusters stay, because other
- * programs may use them.
+ * Returns the client config with the current HSMs of these clusters. Its other clusters stay,
+ * because other programs may use them.
  * @param existing without it, AWS's defaults apply
  */
 export function updatedCliConfig(

@@ -6,10 +6,11 @@ import type { CmuConfigDocument } from './schemas.js'
 
 type CmuServer = CmuConfigDocument['servers'][number]
 
+/** CMU connects to this port. */
 export const CMU_PORT = 2225
 
 /**
- * What AWS's configure tool writes on Linux, for one server. The keys come from files that it
+ * AWS's configure tool writes this on Linux, for one server. The keys come from files that it
  * wrote. Source of the paths: AWS CloudHSM User Guide, `cloudhsm_mgmt_util-getting-started`.
  */
 export const CMU_DEFAULTS: CmuConfigDocument = {
@@ -50,7 +51,10 @@ export function inheritFromCmu(
   return { ...found, hostnames: [...own, ...found.hostnames] }
 }
 
-/** A session's client config. Addresses have one spelling, because CMU's output is searched for them. */
+/**
+ * Returns a session's client config. Addresses have one spelling, because CMU's output is searched
+ * for them.
+ */
 export function cmuSessionConfig(
   base: CmuConfigDocument,
   members: readonly RoutedCluster[],
@@ -66,7 +70,10 @@ export function cmuSessionConfig(
   }
 }
 
-/** The client config with the current HSMs of these clusters, and then the unrelated servers. */
+/**
+ * Returns the client config with the current HSMs of these clusters, and then the unrelated
+ * servers.
+ */
 export function updatedCmuConfig(
   members: readonly RoutedCluster[],
   known: KnownClusters,

@@ -10,7 +10,7 @@ import { CMU_PORT, inheritFromCmu } from './cmu.js'
 import type { Inheritance, KnownClusters, RoutedCluster } from './inheritance.js'
 import { type CliConfigDocument, type CmuConfigDocument, cliSchema, cmuSchema } from './schemas.js'
 
-/** A client config, in the format of its utility. */
+/** A client config has the format of its utility. */
 export type ClientConfig =
   | { readonly utility: 'cmu'; readonly document: CmuConfigDocument }
   | { readonly utility: 'cloudhsm-cli'; readonly document: CliConfigDocument }
@@ -29,13 +29,15 @@ export function inheritFrom(
     : inheritFromCli(config?.document, member, known)
 }
 
-/** The file that `config generate` writes. */
+/** This is the file that `config generate` writes. */
 interface ConfigFile {
-  /** Null if the file is missing or empty. */
+  /** It's null if the file is missing or empty. */
   readonly config: ClientConfig | null
-  /** What `write` would change, as a unified diff. Empty if at most the layout differs. */
+  /**
+   * Returns what `write` would change, as a unified diff. It's empty if at most the layout differs.
+   */
   diff(config: ClientConfig): string
-  /** Replaces the file atomically. Keeps its owner, mode and indentation. */
+  /** Replaces the file atomically, and keeps its owner, mode and indentation. */
   write(config: ClientConfig): Promise<void>
 }
 

@@ -7,17 +7,19 @@ import { checkIssuer, DEFAULT_CA_FILE } from './certificates.js'
 export interface KnownClusters {
   /** The source comes first. Clusters that are skipped, cold or lost count too. */
   readonly family: readonly ClusterId[]
-  /** Every cluster that AWS has listed, in any family. */
+  /** These are all clusters that AWS has listed, in any family. */
   readonly listed: readonly Cluster[]
 }
 
-/** A cluster, with the HSMs that a client config is to list. */
+/** This is a cluster, with the HSMs that a client config is to list. */
 export interface RoutedCluster {
   readonly clusterId: ClusterId
   readonly hsms: readonly RoutedHsm[]
 }
 
-/** A part of a client config with its own certificates: a cluster, or with CMU a server. */
+/**
+ * An entry is a part of a client config with its own certificates: a cluster, or with CMU a server.
+ */
 export interface Entry<Element> {
   readonly element: Element
   readonly clusterId?: string | undefined
@@ -26,19 +28,25 @@ export interface Entry<Element> {
   readonly keyFile: string | undefined
 }
 
-/** What a cluster takes from a client config. Without an `element`, AWS's defaults apply. */
+/**
+ * An inheritance is what a cluster takes from a client config. Without an `element`, AWS's defaults
+ * apply.
+ */
 export interface Inheritance<Element>
   extends Pick<Entry<Element>, 'clusterId' | 'hostnames' | 'caFile'> {
   readonly from: 'own' | 'clone' | 'unidentified' | 'defaults'
   readonly element?: Element
   readonly keyFile?: string | undefined
-  /** The CA file of an entry that could be the family's, except that it has the wrong CA. */
+  /**
+   * This is the CA file of an entry that could be the family's, except that it has the wrong CA.
+   */
   readonly wrongCaFile?: string | undefined
 }
 
 /**
- * Finds the settings of a cluster: its own, else a clone's, since clones share their certificate and
- * their trust anchors for mutual TLS. It never takes the key or the options of an unrelated cluster.
+ * Finds the settings of a cluster: its own, else a clone's, since clones share their certificate
+ * and their trust anchors for mutual TLS. It never takes the key or the options of an unrelated
+ * cluster.
  */
 export function inherit<Element>(
   entries: readonly Entry<Element>[],

@@ -26,7 +26,9 @@ interface GenerateOptions {
   readonly omitted?: readonly ClusterId[]
 }
 
-/** This is an HSM of a merged config. For CMU, `serverId` is its place in the file, counted from 0. */
+/**
+ * This is an HSM of a merged config. For CMU, `serverId` is its place in the file, counted from 0.
+ */
 interface Server extends HsmEndpoint, RoutedHsm, Pick<Cluster, 'clusterId' | 'region'> {
   readonly serverId: number
 }

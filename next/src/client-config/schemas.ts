@@ -30,7 +30,7 @@ const cmuServer = z.looseObject({
 /** This checks a client config of CMU. */
 export const cmuSchema = z.looseObject({ servers: z.array(cmuServer).min(1) })
 
-/** The content of `cloudhsm_mgmt_util.cfg`. A server's position is its server ID. */
+/** This is the content of `cloudhsm_mgmt_util.cfg`. A server's position is its server ID. */
 export type CmuConfigDocument = z.infer<typeof cmuSchema>
 
 /** A server without `enable` is enabled. */
@@ -73,5 +73,5 @@ export const cliSchema = z
     }
   })
 
-/** The content of `cloudhsm-cli.cfg`. */
+/** This is the content of `cloudhsm-cli.cfg`. */
 export type CliConfigDocument = z.infer<typeof cliSchema>

@@ -5,7 +5,8 @@ import { type Answer, HsmFailure } from './hsm-client.js'
 import { formatWhere, type Target, whereOf } from './target.js'
 
 /**
- * A busy HSM has done nothing, and hasn't counted a login. Both utilities show its code, 0xBB or 187.
+ * A busy HSM has done nothing, and hasn't counted a login. Both utilities show its code, 0xBB or
+ * 187.
  * Source: AWS CloudHSM User Guide, `troubleshoot-hsm-throttling`.
  */
 const BUSY =
@@ -48,7 +49,10 @@ export async function retryWhileBusy<T>(
   return attempt()
 }
 
-/** Reports a wait for HSMs, whose names follow `words`. It returns the function that reports its end. */
+/**
+ * Reports a wait for HSMs, whose names follow `words`. It returns the function that reports its
+ * end.
+ */
 export function announceWait({ operator, targets }: Wait, words: string, ms: number): () => void {
   const what = `${words} ${cutShort(targets.map(whereOf).map(formatWhere), ' or ', 2)}`
   operator.report({ type: 'wait-started', what, until: isoTime(Date.now() + ms) })

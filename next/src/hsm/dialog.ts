@@ -24,28 +24,32 @@ interface DialogOptions<Name extends string> {
   readonly responseMs: number
   readonly folder: SessionFolder
   readonly signal: AbortSignal
-  /** The prompt at which the utility understands `quit`. */
+  /** The utility understands `quit` at this prompt. */
   readonly mainPrompt: Name
-  /** Lines to show after the transcript of a failure. */
+  /** Returns the lines of the utility's log that a failure shows. */
   readonly logLines?: () => readonly string[]
 }
 
-/** A command that reaches the HSMs with its last input. */
+/** A command reaches the HSMs with its last input. */
 export interface Command<Name extends string> {
   readonly line: string
-  /** What the utility asks, in order. A function may wait for signatures. */
+  /** The utility asks these, in order. A function may wait for signatures. */
   readonly questions: readonly Question<Name>[]
-  /** The prompts that end the command. They come early if the utility rejects it. */
+  /** These prompts end the command. They come early if the utility rejects it. */
   readonly ends: readonly Name[]
   readonly beforeSend: () => Promise<void>
 }
 
+/** A question is answered at any of its prompts. A `Secret` is typed as a hidden line. */
 export interface Question<Name extends string> {
   readonly prompts: readonly Name[]
   readonly answer: Secret | string | (() => Promise<string>)
 }
 
-/** The targets that the utility is waiting for, by its output so far. Empty if that isn't known. */
+/**
+ * Returns the targets that the utility is waiting for, by its output so far. It's empty if that
+ * isn't known.
+ */
 export type WaitingFor = (output: string) => readonly Target[]
 
 /** After this long without an answer, the wait is reported, and a signal ends it. */
@@ -58,12 +62,12 @@ const QUIT_MS = 5_000
 const ECHO_OFF_MS = 2
 
 /**
- * What sessions of both utilities share: one command at a time, timeouts, retries, failures and the
- * end.
+ * A dialog has what sessions of both utilities share: one command at a time, timeouts, retries,
+ * failures and the end.
  */
 export class Dialog<Name extends string> {
   #queue: Promise<unknown> = Promise.resolve()
-  /** The targets of the running command. */
+  /** These are the targets of the running command. */
   #targets: readonly Target[] = []
   #promptAt = 0
   /**
@@ -175,7 +179,10 @@ export class Dialog<Name extends string> {
     return this.#listen(prompts, this.options.responseMs)
   }
 
-  /** @returns the last reply, and how many questions were answered before it */
+  /**
+   * Types a command and its answers. It returns the last reply, and how many questions were
+   * answered before it
+   */
   async send(
     command: Command<Name>,
   ): Promise<{ readonly reply: Reply<Name>; readonly answered: number }> {

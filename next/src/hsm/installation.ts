@@ -36,7 +36,8 @@ export function configPath(utility: UtilityName, setting?: string): string {
 }
 
 /**
- * Reads the host's client config. Sessions take their certificates from it, but their HSMs from AWS.
+ * Reads the host's client config. Sessions take their certificates from it, but their HSMs from
+ * AWS.
  * @returns null if the host has none, and none was named
  * @throws {LockstepError} `FILE_UNUSABLE`, `CLIENT_CONFIG_UNUSABLE`
  */

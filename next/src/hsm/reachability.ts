@@ -3,7 +3,9 @@ import type { Cluster } from '../clusters/cluster.js'
 import { HsmFailure } from './hsm-client.js'
 import { type Target, whereOf } from './target.js'
 
-/** Tries each HSM's port, and returns a failure for the first target that can't be reached, if any. */
+/**
+ * Tries each HSM's port, and returns a failure for the first target that can't be reached, if any.
+ */
 export async function findUnreachable(
   targets: readonly Target[],
   port: number,

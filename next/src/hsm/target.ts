@@ -2,17 +2,18 @@ import type { UtilityName } from '../clusters/choose-utility.js'
 import type { HsmEndpoint } from '../clusters/cluster.js'
 import type { ClusterId, HsmId, RegionName } from '../common/ids.js'
 
+/** A target has the ID of its cluster, or with CMU of its HSM. */
 export type TargetId = ClusterId | HsmId
 
-/** What one write reaches: a cluster with CloudHSM CLI, a single HSM with CMU. */
+/** A target is what one write reaches: a cluster with CloudHSM CLI, a single HSM with CMU. */
 export interface Target {
   readonly id: TargetId
   readonly clusterId: ClusterId
   readonly region: RegionName
-  /** A command counts only if it reached all of these. Never empty. */
+  /** A command counts only if it reached all of these. It's never empty. */
   readonly hsms: readonly HsmEndpoint[]
   /**
-   * Other HSMs that AWS lists in the cluster, skipped or not ACTIVE. CloudHSM CLI may find them by
+   * AWS also lists these HSMs in the cluster, skipped or not ACTIVE. CloudHSM CLI may find them by
    * itself.
    */
   readonly ignored: readonly HsmId[]
@@ -26,20 +27,21 @@ export function targetsOf(utility: UtilityName, cluster: Omit<Target, 'id'>): re
 }
 
 /**
- * Whether one command may reach several HSMs. Then the refusal that it shows may be that of only
- * one.
+ * Tells whether one command may reach several HSMs. Then the refusal that it shows may be that of
+ * only one.
  */
 export function hasSeveralHsms({ hsms, ignored }: Target): boolean {
   return hsms.length + ignored.length > 1
 }
 
-/** Some HSMs of one cluster, as messages and events name them. */
+/** Messages and events name some HSMs of one cluster in this way. */
 export interface Where {
   readonly region: RegionName
   readonly clusterId: ClusterId
   readonly hsmIds: readonly HsmId[]
 }
 
+/** Returns the place of all HSMs of a target. */
 export function whereOf({ region, clusterId, hsms }: Target): Where {
   return {
     region,
@@ -48,7 +50,7 @@ export function whereOf({ region, clusterId, hsms }: Target): Where {
   }
 }
 
-/** `hsm-a (eu-west-1)` for one HSM, otherwise the cluster. */
+/** Returns `hsm-a (eu-west-1)` for one HSM, otherwise the cluster. */
 export function formatWhere({ region, clusterId, hsmIds }: Where): string {
   return `${hsmIds.length === 1 ? hsmIds[0] : clusterId} (${region})`
 }

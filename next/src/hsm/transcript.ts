@@ -1,13 +1,15 @@
 import { printableLines } from '../common/printable.js'
 import { VERSION } from '../common/version.js'
 
-/** A program that was started. Its history has no passwords. */
+/** A program was started, and its history has no passwords. */
 interface Recorded {
   readonly exitCode: number | null
   history(): string
 }
 
-/** A transcript has the dialogs with AWS's utilities, for a bug report. It never gets a password. */
+/**
+ * A transcript has the dialogs with AWS's utilities, for a bug report. It never gets a password.
+ */
 export class Transcript {
   readonly #runs: { heading: string; program: Recorded }[] = []
 

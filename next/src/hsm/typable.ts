@@ -2,7 +2,9 @@ import { LockstepError } from '../common/errors.js'
 
 /** A terminal acts on these: they end the line, erase it, complete a word or send a signal. */
 const CONTROL = /[\p{Cc}\p{Zl}\p{Zp}]/u
-/** A word has no blank, quote or separator, and no `-` at its start, which would make it an option. */
+/**
+ * A word has no blank, quote or separator, and no `-` at its start, which would make it an option.
+ */
 const WORD = /^\w[\w.-]{0,63}$/
 
 /**
@@ -18,7 +20,8 @@ export function requireOneLine(line: string): void {
 }
 
 /**
- * Returns a name or an ID if it's safe as one word of a command, or of a file that the utility reads.
+ * Returns a name or an ID if it's safe as one word of a command, or of a file that the utility
+ * reads.
  * @throws {LockstepError} `USAGE`
  */
 export function oneWord(text: string): string {

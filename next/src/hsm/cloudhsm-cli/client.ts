@@ -136,9 +136,9 @@ export class CliClient implements HsmClient {
   }
 
   /**
-   * A program that ignored `--config` could send every cluster's commands to one, and nothing in its
-   * answers would say so. So it gets a config without clusters, and is asked for a cluster that it
-   * has just reached within `connectedMs`.
+   * A program that ignored `--config` could send every cluster's commands to one, and nothing in
+   * its answers would say so. So it gets a config without clusters, and is asked for a cluster that
+   * it has just reached within `connectedMs`.
    */
   async #connectsWithoutClusters(start: Start, connectedMs: number): Promise<boolean> {
     const dialog = this.#start(

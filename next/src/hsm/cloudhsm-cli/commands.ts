@@ -5,8 +5,9 @@ import type { Target } from '../target.js'
 import { type CliAnswer, failureText, parseAnswer } from './json-answer.js'
 
 /**
- * Every known prompt. Each is a whole line, so an incomplete JSON answer never ends in one. With
- * several clusters the command prompt shows who is logged in. How it joins two logins isn't known.
+ * These are all known prompts. Each is a whole line, so an incomplete JSON answer never ends in
+ * one. With several clusters the command prompt shows who is logged in. How it joins two logins
+ * isn't known.
  * Source: AWS CloudHSM User Guide, pages `cloudhsm_cli-*`. Their examples differ in the blank
  * before `>`.
  */
@@ -18,6 +19,7 @@ const PROMPTS = {
   publicKey: /^Enter public key [^\n]*: ?$/i,
 } as const
 
+/** This names a prompt of CloudHSM CLI. */
 export type CliPrompt = keyof typeof PROMPTS
 
 const NAMES = Object.keys(PROMPTS) as CliPrompt[]
@@ -30,10 +32,11 @@ export function findPrompt(line: string, isOwnLine: boolean): CliPrompt | null {
   return NAMES.find((name) => PROMPTS[name].test(line) && (name !== 'command' || isOwnLine)) ?? null
 }
 
+/** This is a dialog with CloudHSM CLI. */
 export type CliDialog = Dialog<CliPrompt>
 
 const QUORUMS = 'quorum token-sign list-quorum-values'
-/** With these words a new session is worth a try, even if the program has reconnected. */
+/** These words mean a lost connection, even if the program has reconnected. */
 const LOST = /disconnect|connection|communication|lost/i
 
 /** Runs a command that asks no questions. */
@@ -53,6 +56,7 @@ export async function runOn(
   return parseAnswer(escaped === verbatim ? text : plainText(escaped), escaped)
 }
 
+/** Tells whether an answer is JSON with the code 0. */
 export function isSuccess(answer: CliAnswer): answer is CliAnswer & { kind: 'answered' } {
   return answer.kind === 'answered' && answer.errorCode === 0
 }
@@ -72,7 +76,7 @@ export async function askEveryHsm(dialog: CliDialog, target: Target): Promise<un
 }
 
 /**
- * The data of a command that must succeed.
+ * Returns the data of a command that must succeed.
  * @param orElse the data if it fails, unless an HSM is busy or was lost
  * @throws {HsmFailure}
  */

@@ -9,12 +9,12 @@ import { failureText } from './json-answer.js'
 
 const HSM_INFO = 'cluster hsm-info'
 
-/** A start that failed because of the client config or an option. */
+/** This matches a start that failed because of the client config or an option. */
 const NOT_ABOUT_HSMS =
   /config|certificate|\bpath\b|cluster.id|argument|option|usage|permission|not found|no such file/i
 
 /**
- * What the program may say if mTLS is enforced. The first word is from a published measurement of
+ * The program may say this if mTLS is enforced. The first word is from a published measurement of
  * 5.18.0, and the others are usual for TLS.
  */
 const TURNED_AWAY =
@@ -68,7 +68,7 @@ export class HsmCheck {
     )
   }
 
-  /** How many HSMs of the cluster the session reaches. */
+  /** Returns how many HSMs of the cluster the session reaches. */
   count(target: Target): number {
     return this.#serials.get(target.id)?.length ?? 0
   }
@@ -84,7 +84,7 @@ export class HsmCheck {
   }
 }
 
-/** @param text the program's own message */
+/** Returns the failure of a start or a first command. `text` is the program's own message. */
 export async function connectFailure(
   dialog: CliDialog,
   text: string,
@@ -100,7 +100,7 @@ export async function connectFailure(
 const INFO = z.object({ hsms: z.array(z.object({ 'serial-number': anyText })) })
 
 /**
- * The sorted serial numbers of the HSMs that the program is connected to. It shows no other
+ * Returns the sorted serial numbers of the HSMs that the program is connected to. It shows no other
  * identifier. They may be equal, or all empty.
  * Source: AWS CloudHSM User Guide, `cloudhsm_cli-cluster-hsm-info`.
  * @throws {NotUnderstood}

@@ -3,11 +3,14 @@ import { parseJson } from '../../common/errors.js'
 import { NotUnderstood, understood } from '../hsm-client.js'
 import { matchLines } from '../process/output.js'
 
-/** What one command printed. */
+/** An answer is what one command printed. */
 export type CliAnswer =
-  /** One JSON document, `{"error_code": …, "data": …}`; only the codes 0 and 1 are known. */
+  /** It's one JSON document, `{"error_code": …, "data": …}`; only the codes 0 and 1 are known. */
   | { readonly kind: 'answered'; readonly errorCode: number; readonly data: unknown }
-  /** No JSON: `Error: "…"`, a usage text, or nothing. `text` is its error line, or all of it. */
+  /**
+   * It isn't JSON, but `Error: "…"`, a usage text, or nothing. `text` is its error line, or all of
+   * it.
+   */
   | { readonly kind: 'plain'; readonly text: string }
 
 const ANSWER = z.looseObject({ error_code: z.int(), data: z.unknown() })
@@ -15,11 +18,11 @@ const ANSWER = z.looseObject({ error_code: z.int(), data: z.unknown() })
 const MORE = /^[ \t]*[{[]|\berror\b|\bfailed\b/im
 /** The deepest answer that is known has four levels. */
 const MAX_DEPTH = 64
-/** Strings (and whether they are keys), brackets, and an unclosed quote. */
+/** This matches strings (and whether they are keys), brackets, and an unclosed quote. */
 const TOKENS = /"[^"\\\n]*(?:\\[^\n][^"\\\n]*)*"(\s*:)?|"|[{}[\]]/g
 
 /**
- * The JSON begins at the first `{` that begins a line.
+ * Reads one command's output. The JSON begins at the first `{` that begins a line.
  * @param printed without control characters
  * @param verbatim with them, because inside the JSON they would change a name
  * @throws {NotUnderstood} if it's incomplete, has an unknown form or a key twice, or more follows
@@ -42,7 +45,7 @@ export function parseAnswer(printed: string, verbatim = printed): CliAnswer {
   return { kind: 'answered', errorCode: answer.error_code, data: answer.data }
 }
 
-/** The message of a failed answer, on one line. */
+/** Returns the message of a failed answer, on one line. */
 export function failureText(answer: CliAnswer): string {
   if (answer.kind === 'plain') return answer.text
   return oneLine(
@@ -50,7 +53,7 @@ export function failureText(answer: CliAnswer): string {
   )
 }
 
-/** The line of an uncaught error without its quotes, or else all of the output. */
+/** Returns the line of an uncaught error without its quotes, or else all of the output. */
 export function errorLine(printed: string): string {
   const line = matchLines(printed, /^error:(.*)/i)[0]?.[1]?.trim()
   return oneLine(line === undefined || line === '' ? printed : line.replace(/^"(.*)"$/, '$1'))
@@ -61,15 +64,15 @@ function oneLine(text: string): string {
   return lines.filter((line) => line !== '').join(' | ')
 }
 
-/** Where the JSON begins in `verbatim`, which has the same lines as the text before it. */
+/** Returns where the JSON begins in `verbatim`, which has the same lines as the text before it. */
 function startIn(verbatim: string, before: string): number {
   const lines = verbatim.split('\n', before.split('\n').length - 1)
   return verbatim.indexOf('{', lines.join('\n').length)
 }
 
 /**
- * The length of the JSON object that `text` begins with. Null if it doesn't end or is nested too
- * deeply.
+ * Returns the length of the JSON object that `text` begins with, or null if it doesn't end or is
+ * nested too deeply.
  */
 function documentLength(text: string): number | null {
   let depth = 0

@@ -11,17 +11,13 @@ import { NotUnderstood, understood } from '../hsm-client.js'
 import { oneWord } from '../typable.js'
 import { entriesLike } from './fields.js'
 
-/** Roles that can be typed. Source: AWS CloudHSM User Guide, `cloudhsm_cli-login`. */
+/** Only these roles can be typed. Source: AWS CloudHSM User Guide, `cloudhsm_cli-login`. */
 type CliRole = 'admin' | 'crypto-user'
 
+/** Commands name a user in this way. */
 export interface TypedUser {
   readonly name: string
   readonly role: CliRole
-}
-
-/** One page prints `crypto_user` for `crypto-user`, so only the letters count. */
-function folded(role: string): string {
-  return role.toLowerCase().replace(/[^a-z]/g, '')
 }
 
 const TYPES: ReadonlyMap<string, HsmUserType> = new Map([
@@ -31,16 +27,14 @@ const TYPES: ReadonlyMap<string, HsmUserType> = new Map([
   ['internalapplianceuser', 'AU'],
 ])
 
-/** Null for an unknown role. */
-function typeOf(role: string): HsmUserType | null {
-  return TYPES.get(folded(role)) ?? null
-}
-
+/** Tells whether an answer names the role that was typed. */
 export function sameRole(printed: string, typed: CliRole): boolean {
   return folded(printed) === folded(typed)
 }
 
-/** Returns a user as commands name it. It throws `USAGE` for a name or a type that can't be typed. */
+/**
+ * Returns a user as commands name it. It throws `USAGE` for a name or a type that can't be typed.
+ */
 export function typedUser(user: HsmUserRef): TypedUser {
   const name = oneWord(user.name)
   if (user.type === 'CU') return { name, role: 'crypto-user' }
@@ -60,7 +54,9 @@ const strategies = z
   .nullish()
   .transform((listed) => listed ?? [])
 
-/** `quorum` is missing before 5.8. An unknown value becomes null, so that it stops no other user. */
+/**
+ * `quorum` is missing before 5.8. An unknown value becomes null, so that it stops no other user.
+ */
 export const LISTED_USER = z.looseObject({
   // No control characters and no invisible ones.
   username: z.string().regex(/^[^\p{Cc}\p{Cf}]{1,255}$/u),
@@ -78,12 +74,12 @@ type ListedUser = z.infer<typeof LISTED_USER>
 
 const LISTING = z.looseObject({ users: entriesLike(LISTED_USER) })
 
-/** For a name that is a crypto user on some HSMs of the cluster and an admin on others. */
+/** A name may be a crypto user on some HSMs of the cluster and an admin on others. */
 const EITHER: readonly HsmUserType[] = ['CO', 'CU']
 
 /**
- * A user whose role is inconsistent or unknown is listed under both, so that either finds it. A
- * user that is locked on some HSMs counts as locked.
+ * Reads `user list`. A user whose role is inconsistent or unknown is listed under both, so that
+ * either finds it. A user that is locked on some HSMs counts as locked.
  * Source: AWS CloudHSM User Guide, `cloudhsm_cli-user-list`,
  * `troubleshoot-sdk5-inconsistent-value`.
  * @throws {NotUnderstood}
@@ -96,7 +92,8 @@ export function parseUserList(data: unknown): readonly HsmUser[] {
 }
 
 /**
- * The keys of a row whose value differs between the HSMs of the cluster, as the program names them.
+ * Returns the keys of a row whose value differs between the HSMs of the cluster, as the program
+ * names them.
  */
 export function inconsistentKeys(user: ListedUser): readonly string[] {
   return [
@@ -130,4 +127,14 @@ function isReadable(row: ListedUser): boolean {
 function typesOf({ role }: ListedUser): readonly HsmUserType[] {
   const type = typeOf(role ?? '')
   return type === null ? EITHER : [type]
+}
+
+/** One page prints `crypto_user` for `crypto-user`, so only the letters count. */
+function folded(role: string): string {
+  return role.toLowerCase().replace(/[^a-z]/g, '')
+}
+
+/** Returns a role's type, or null if it's unknown. */
+function typeOf(role: string): HsmUserType | null {
+  return TYPES.get(folded(role)) ?? null
 }

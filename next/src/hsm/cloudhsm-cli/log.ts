@@ -23,11 +23,6 @@ const LOG_ENTRY = new RegExp(
 )
 const HAS_PANIC = new RegExp(PANIC)
 
-function endsInPanic(text: string): boolean {
-  const lastLine = text.slice(text.lastIndexOf('\n', text.length - 2) + 1)
-  return /:\r*\n$/.test(lastLine) && HAS_PANIC.test(lastLine)
-}
-
 /**
  * Removes the program's log from its output. If it can't write its log file, or `log_type` is
  * `term`, log lines come at any moment: after a prompt, or in the middle of a line, which continues
@@ -55,8 +50,8 @@ export function sessionLogging(folder: string): Record<string, string> {
 }
 
 /**
- * The last errors in the program's log. They may name a certificate or a route that its answer
- * doesn't.
+ * Returns the last errors in the program's log. They may name a certificate or a route that its
+ * answer doesn't.
  */
 export function loggedErrors(folder: string): readonly string[] {
   try {
@@ -70,4 +65,9 @@ export function loggedErrors(folder: string): readonly string[] {
   } catch {
     return []
   }
+}
+
+function endsInPanic(text: string): boolean {
+  const lastLine = text.slice(text.lastIndexOf('\n', text.length - 2) + 1)
+  return /:\r*\n$/.test(lastLine) && HAS_PANIC.test(lastLine)
 }

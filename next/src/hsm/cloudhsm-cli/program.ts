@@ -5,8 +5,12 @@ import { SessionFolder } from '../process/session-folder.js'
 import type { TerminalDriver } from '../process/terminal-driver.js'
 import { withoutLog } from './log.js'
 
+/** This is a CloudHSM CLI that was seen to start. */
 export interface CliProgram extends Program {
-  /** For example `5.17.1`. Null if the program doesn't print one; then every feature is tried. */
+  /**
+   * It's `5.17.1` or the like, or null if the program doesn't print one; then every feature is
+   * tried.
+   */
   readonly version: string | null
 }
 
@@ -78,7 +82,9 @@ const USAGE_ERROR = 2
 const UNKNOWN_CONFIG =
   /^(?=.*--config\b).*(?:argument|option|flag|unknown|invalid|expected|recogni|support)/im
 
-/** Whether a start with `--config` ended because the program doesn't take that option there. */
+/**
+ * Tells whether a start with `--config` ended because the program doesn't take that option there.
+ */
 export function rejectsConfig<Name extends string>(driver: TerminalDriver<Name>): boolean {
   return driver.exitCode === USAGE_ERROR || UNKNOWN_CONFIG.test(driver.lastOutput())
 }

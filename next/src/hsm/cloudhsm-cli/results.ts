@@ -8,8 +8,8 @@ import { inconsistentKeys, LISTED_USER, sameRole, type TypedUser } from './list-
 
 const PARTIAL = /failed on (\d+) of (\d+) connections?\b/i
 /**
- * Known reasons why an HSM refuses a write. The one about a logged-in user is CMU's; this program's
- * isn't known.
+ * These are known reasons why an HSM refuses a write. The one about a logged-in user is CMU's; this
+ * program's isn't known.
  * Source: AWS CloudHSM User Guide, `quorum-auth-chsm-cli-admin`,
  * `troubleshoot-sdk5-user-replicate-failures`; public measurements.
  */
@@ -27,7 +27,7 @@ const REFUSALS: readonly (readonly [RegExp, RefusalReason])[] = [
   ],
 ]
 /**
- * A wrong password or a locked user. This program's message isn't known.
+ * This matches a wrong password or a locked user. This program's message isn't known.
  * Source: the same SDK in Java says "Incorrect authentication credentials".
  */
 const LOGIN_REFUSAL = /credential|password|authenticat|login.?failure|\blocked\b/i
@@ -39,8 +39,8 @@ const ECHO = z.looseObject({ username: z.string(), role: z.string() })
 const REPLICATED = z.looseObject({ user: LISTED_USER })
 
 /**
- * The caller must see every HSM answer afterward, because a lost HSM may cause the same message as
- * a wrong password.
+ * Returns the result of `login`. The caller must see every HSM answer afterward, because a lost HSM
+ * may cause the same message as a wrong password.
  * @param asked whether the password was typed
  * @throws {NotUnderstood} if it succeeded for another user
  */
@@ -54,7 +54,7 @@ export function loginResult(answer: CliAnswer, user: TypedUser, asked: boolean):
 }
 
 /**
- * The result of `user change-password`, `user change-mfa` or `user create`.
+ * Returns the result of `user change-password`, `user change-mfa` or `user create`.
  * @throws {NotUnderstood} if it succeeded for another user
  */
 export function changeResult(answer: CliAnswer, user: TypedUser): Answer {
@@ -62,6 +62,7 @@ export function changeResult(answer: CliAnswer, user: TypedUser): Answer {
 }
 
 /**
+ * Returns the result of `user replicate`.
  * @param connections how many HSMs the destination has. If as many connections failed, all of them
  *   refused.
  * @throws {NotUnderstood} if it succeeded for another user

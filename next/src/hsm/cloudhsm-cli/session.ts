@@ -36,8 +36,8 @@ import {
 } from './tokens.js'
 
 /**
- * CloudHSM CLI in interactive mode. Every command names its cluster, and passwords are typed at
- * prompts.
+ * This session runs CloudHSM CLI in interactive mode. Every command names its cluster, and
+ * passwords are typed at prompts.
  */
 export class CliSession implements HsmSession {
   readonly #loggedIn = new Map<TargetId, Target>()
@@ -270,7 +270,7 @@ export class CliSession implements HsmSession {
   }
 }
 
-/** A command that sets a user's password. */
+/** A change is a command that sets a user's password. */
 interface Change {
   readonly command: string
   /** These words follow the command, and begin with a space. */

@@ -7,34 +7,20 @@ import { count, entriesLike } from './fields.js'
 const digest = z.string().regex(/^[A-Za-z0-9+/]{43}=$/, 'expected a SHA-256 digest in base64')
 
 /**
- * A quorum token: one digest for all HSMs. Source: AWS CloudHSM User Guide,
+ * A quorum token has one digest for all HSMs. Source: AWS CloudHSM User Guide,
  * `quorum-auth-chsm-cli-admin`.
  */
 const QUORUM = z.looseObject({ token: digest })
-/** MFA tokens: one for each HSM. Source: the same guide, `reference-mfa-cloudhsm-cli`. */
+/** An MFA file has one token for each HSM. Source: the same guide, `reference-mfa-cloudhsm-cli`. */
 const MFA = z.looseObject({ tokens: z.array(z.looseObject({ unsigned: digest })).min(1) })
 
-function documentOf<T>(file: Uint8Array, form: z.ZodType<T>): T {
-  return understood(
-    form,
-    parseJson(Buffer.from(file).toString('utf8')),
-    'the token file has an unknown form',
-  )
-}
-
-function bytesOf(text: string): Buffer {
-  return Buffer.from(text, 'base64')
-}
-function textOf(bytes: Uint8Array): string {
-  return Buffer.from(bytes).toString('base64')
-}
-
-/** @throws {NotUnderstood} */
+/** Reads the digests to sign from a token file. It throws `NotUnderstood`. */
 export function readQuorumToken(file: Uint8Array): UnsignedToken {
   const document = documentOf(file, QUORUM)
   return { file, digests: [{ hsmId: null, digest: bytesOf(document.token) }] }
 }
 
+/** Returns a token file with the approvers' signatures. */
 export function signedQuorumToken(
   file: Uint8Array,
   signatures: readonly ApproverSignature[],
@@ -47,7 +33,7 @@ export function signedQuorumToken(
   return JSON.stringify({ ...documentOf(file, QUORUM), signatures: signed }, null, 2)
 }
 
-/** @throws {NotUnderstood} */
+/** Reads the digests to sign from a token file. It throws `NotUnderstood`. */
 export function readMfaToken(file: Uint8Array): UnsignedToken {
   const document = documentOf(file, MFA)
   return {
@@ -56,6 +42,7 @@ export function readMfaToken(file: Uint8Array): UnsignedToken {
   }
 }
 
+/** Returns an MFA file with one signature for each of its tokens. */
 export function signedMfaToken(file: Uint8Array, signatures: readonly Uint8Array[]): string {
   const document = documentOf(file, MFA)
   const tokens = document.tokens.map((token, at) => ({
@@ -88,9 +75,25 @@ export function parseTokenList(data: unknown): readonly ListedToken[] | null {
 const VALUES = z.looseObject({ user: count.pipe(z.int().nonnegative()) })
 
 /**
- * How many admins must approve a change to users. 0 if the answer has no number.
+ * Returns how many admins must approve a change to users, or 0 if the answer has no number.
  * Source: AWS CloudHSM User Guide, `cloudhsm_cli-qm-token-list-qm`.
  */
 export function parseQuorumValues(data: unknown): number {
   return VALUES.safeParse(data).data?.user ?? 0
+}
+
+function documentOf<T>(file: Uint8Array, form: z.ZodType<T>): T {
+  return understood(
+    form,
+    parseJson(Buffer.from(file).toString('utf8')),
+    'the token file has an unknown form',
+  )
+}
+
+function bytesOf(text: string): Buffer {
+  return Buffer.from(text, 'base64')
+}
+
+function textOf(bytes: Uint8Array): string {
+  return Buffer.from(bytes).toString('base64')
 }

@@ -8,13 +8,15 @@ import { isUserRow, parseListUsers } from './list-users.js'
 import { lostIn, refusalIn, type ServerName } from './results.js'
 import { type CmuPrompt, parseBanner, parseInfoServer, serverOfPrompt } from './screens.js'
 
+/** This is a dialog with CMU. */
 export type CmuDialog = Dialog<CmuPrompt>
 
 /**
- * The HSMs of a session, and which of them the next command reaches. The n-th target is server n.
+ * This knows the HSMs of a session, and which of them the next command reaches. The n-th target is
+ * server n.
  */
 export class Servers {
-  /** Null in global mode. */
+  /** It's null in global mode. */
   #current: number | null = null
 
   constructor(
@@ -50,7 +52,7 @@ export class Servers {
     return { serverId, label: addressOf(own) }
   }
 
-  /** Makes the next commands reach only this target. @returns the prompt that ends them */
+  /** Makes the next commands reach only this target, and returns the prompt that ends them */
   async select(target: Target): Promise<'global' | 'server'> {
     if (this.targets.length === 1) return 'global'
     const { serverId } = this.nameOf(target)
@@ -77,7 +79,7 @@ export class Servers {
     this.#current = null
   }
 
-  /** The text of a reply that left the selection as it was. */
+  /** Returns the text of a reply that left the selection as it was. */
   textOf({ promptLine, text }: Reply<CmuPrompt>): string {
     if (serverOfPrompt(promptLine) !== this.#current)
       throw new NotUnderstood('the prompt is for another server')
@@ -115,7 +117,7 @@ export class Servers {
     throw await this.dialog.diagnose('disconnected', 'listUsers shows nothing for it.', [target])
   }
 
-  /** @throws {HsmFailure} if `text` says that an HSM is busy or was lost */
+  /** Throws an `HsmFailure` if `text` says that an HSM is busy or was lost */
   async #requireAnswers(text: string): Promise<void> {
     const refusal = refusalIn(text)
     if (refusal?.reason === 'busy') throw this.dialog.failure('busy', refusal.text)

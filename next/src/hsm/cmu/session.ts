@@ -29,11 +29,11 @@ import {
   validityOf,
 } from './tokens.js'
 
-/** The flag of `delToken` that deletes all tokens of a user. */
+/** This flag of `delToken` deletes all tokens of a user. */
 const DELETE_ALL = 4
 
 /**
- * `cloudhsm_mgmt_util`. Logins and writes go to one HSM at a time, and passwords are typed at
+ * In a session of CMU, logins and writes go to one HSM at a time, and passwords are typed at
  * prompts.
  */
 export class CmuSession implements HsmSession {
@@ -195,7 +195,7 @@ export class CmuSession implements HsmSession {
     )
   }
 
-  /** @param on the target that the command is typed for, if there are two */
+  /** Sends a login or a write. Of two targets, it's typed for `on`. */
   #send(
     targets: readonly [Target, ...Target[]],
     command: Omit<Command<CmuPrompt>, 'ends'>,
@@ -225,7 +225,7 @@ export class CmuSession implements HsmSession {
     return parseResult(text, command, this.servers.nameOf(target))
   }
 
-  /** @param publicKey to register it */
+  /** Returns the question for a signed MFA token. A public key is registered with it. */
   #signing(token: string, { sign }: Mfa, publicKey: string | null): Question<CmuPrompt> {
     const signed = async (file: Uint8Array) =>
       signedMfaToken(file, await sign(readMfaToken(file)), publicKey)

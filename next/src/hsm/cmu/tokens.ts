@@ -18,7 +18,7 @@ export function readQuorumToken(file: Uint8Array): UnsignedToken {
   }
 }
 
-/** The file that `approveToken` reads. Source: the same page. */
+/** Returns the file that `approveToken` reads. Source: the same page. */
 export function approvalFile(
   token: string,
   signatures: readonly (Pick<ApproverSignature, 'name'> & { readonly file: string })[],
@@ -51,7 +51,7 @@ function documentOf(file: Uint8Array): z.infer<typeof MFA> {
   )
 }
 
-/** @throws {NotUnderstood} */
+/** Reads the digests to sign from a token file. It throws `NotUnderstood`. */
 export function readMfaToken(file: Uint8Array): UnsignedToken {
   return {
     file,
@@ -62,7 +62,7 @@ export function readMfaToken(file: Uint8Array): UnsignedToken {
   }
 }
 
-/** @param publicKey PEM, to register it */
+/** Returns the MFA file with its signatures. A public key, in PEM, is registered with it. */
 export function signedMfaToken(
   file: Uint8Array,
   signatures: readonly Uint8Array[],
@@ -81,8 +81,8 @@ export function signedMfaToken(
 }
 
 /**
- * How many seconds the admin's token is still valid; of several, the shortest. Null if there is
- * none.
+ * Returns how many seconds the admin's token is still valid; of several, the shortest, or null if
+ * there is none.
  * Source: AWS CloudHSM User Guide, `listTokens`.
  */
 export function validityOf(text: string, admin: string, service: number): number | null {

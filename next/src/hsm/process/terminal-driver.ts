@@ -15,13 +15,13 @@ export class NoPrompt extends Error {
   }
 }
 
-/** How long one reply may take. */
+/** Limits say how long one reply may take. */
 interface Limits {
-  /** The longest pause in the output. */
+  /** The output may pause this long. */
   readonly silenceMs: number
-  /** From the input to the prompt, however much is printed. */
+  /** The prompt must come this soon after the input, however much is printed. */
   readonly replyMs: number
-  /** Called once, when the output has paused for `afterMs`. */
+  /** The driver calls it once, when the output has paused for `afterMs`. */
   readonly notice?: { readonly afterMs: number; readonly call: (leftMs: number) => void }
 }
 
@@ -33,7 +33,8 @@ const TICK_MS = 250
 const FROZEN_MS = 1_000
 
 /**
- * What `sudo`, `su` and `ssh` ask before they start a program. lockstep has no answer to any of it.
+ * This matches what `sudo`, `su` and `ssh` ask before they start a program. lockstep has no answer
+ * to any of it.
  */
 const WRAPPER_QUESTION = /(?:\bpass(?:word|phrase)(?: for .{0,200})?:|\(yes\/no.{0,40}\)\?) ?$/i
 
@@ -42,7 +43,7 @@ const WRAPPER_QUESTION = /(?:\bpass(?:word|phrase)(?: for .{0,200})?:|\(yes\/no.
  * a utility reads leftover input as the answer to its next question.
  */
 export class TerminalDriver<Name extends string> {
-  /** The exit code, once the program has ended. */
+  /** It resolves to the exit code once the program has ended. */
   readonly ended: Promise<number>
   readonly #redactor = new Redactor()
   #earlier = ''
@@ -74,22 +75,22 @@ export class TerminalDriver<Name extends string> {
     return this.#exitCode !== null
   }
 
-  /** Null while the program runs. */
+  /** It's null while the program runs. */
   get exitCode(): number | null {
     return this.#exitCode
   }
 
-  /** Whether a wrapper waits for an answer before it starts the program. */
+  /** Tells whether a wrapper waits for an answer before it starts the program. */
   get isAsking(): boolean {
     return !this.#hasInput && WRAPPER_QUESTION.test(this.#output.lastLine)
   }
 
-  /** The prompt that the program waits at. Null while it works. */
+  /** Returns the prompt that the program waits at, or null while it works. */
   prompt(): Name | null {
     return this.#output.reply()?.prompt ?? null
   }
 
-  /** The end of the output since the last input, without secrets. */
+  /** Returns the end of the output since the last input, without secrets. */
   lastOutput(): string {
     return this.redact(this.#output.tail())
   }
@@ -118,16 +119,16 @@ export class TerminalDriver<Name extends string> {
     this.#hasInput = true
     this.#earlier += this.lastOutput()
     if (input.hidden) {
-      this.#redactor.add(input.line)
+      this.#redactor.add(input.line, this.#earlier)
       // CloudHSM CLI answers in JSON, which escapes quotes and backslashes.
-      this.#redactor.add(JSON.stringify(input.line).slice(1, -1))
+      this.#redactor.add(JSON.stringify(input.line).slice(1, -1), this.#earlier)
     }
     this.#output = new Output(this.syntax, input)
     // Programs in raw mode read Enter as a carriage return.
     if (!this.hasEnded) this.terminal.type(`${input.line}\r`)
   }
 
-  /** @throws {NoPrompt} or the error of `interrupt` */
+  /** Waits for one of these prompts. It throws `NoPrompt`, or the error of `interrupt` */
   async expect(
     prompts: readonly Name[],
     { silenceMs, replyMs, notice }: Limits,
@@ -160,8 +161,8 @@ export class TerminalDriver<Name extends string> {
   }
 
   /**
-   * Types `quit` and waits for the program to end. Kills it after `timeoutMs`, or at once if `quit`
-   * is null.
+   * Types `quit` and waits for the program to end. It kills it after `timeoutMs`, or at once if
+   * `quit` is null.
    */
   async close(quit: string | null, timeoutMs: number): Promise<void> {
     if (this.hasEnded) return
@@ -210,11 +211,13 @@ const PIECE = 8
 class Redactor {
   readonly #pieces = new Set<string>()
 
-  add(secret: string): void {
-    const length = Math.min(PIECE, secret.length)
-    if (length === 0) return
-    for (let at = 0; at + length <= secret.length; at += 1)
-      this.#pieces.add(secret.slice(at, at + length))
+  /** A part that was `shown` before stays: to hide a prompt would tell that the password has it. */
+  add(secret: string, shown: string): void {
+    if (secret !== '') this.#pieces.add(secret)
+    for (let at = 0; at + PIECE <= secret.length; at += 1) {
+      const piece = secret.slice(at, at + PIECE)
+      if (!shown.includes(piece)) this.#pieces.add(piece)
+    }
   }
 
   redact(text: string): string {

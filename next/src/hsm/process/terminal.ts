@@ -4,15 +4,19 @@ import { spawn } from '@lydell/node-pty'
 import { LockstepError, tryOrNull } from '../../common/errors.js'
 import { terminalDescriptors } from '../../common/shell.js'
 
-/** A program in a pseudo-terminal. Its output arrives in arbitrary pieces. */
+/** A terminal runs one program, whose output arrives in arbitrary pieces. */
 export interface Terminal {
   type(text: string): void
   kill(): void
   onOutput(listener: (piece: string) => void): void
-  /** Called after all output was delivered. The code is 128 plus its number for a signal. */
+  /**
+   * The listener is called after all output was delivered. The code is 128 plus its number for a
+   * signal.
+   */
   onExit(listener: (exitCode: number) => void): void
 }
 
+/** These say how a program is started. */
 export interface TerminalOptions {
   readonly args: readonly string[]
   readonly cwd: string
@@ -23,7 +27,7 @@ export interface TerminalOptions {
   readonly ignoredSignals: readonly ('HUP' | 'INT' | 'TERM')[]
 }
 
-/** Wide enough that no table row and no echo is wrapped. */
+/** The terminal is so wide that no table row and no echo is wrapped. */
 const COLUMNS = 500
 
 /** A program gets enough variables to run, and none that could hold a password. */
@@ -131,21 +135,21 @@ function killGroup(pid: number): void {
   if (!wasKilled) tryOrNull(() => process.kill(pid, 'SIGKILL'))
 }
 
-/** Begins and ends a mark. No utility prints it. */
+/** This character begins and ends a mark. No utility prints it. */
 const EDGE = '\x1e'
 
 /**
- * Carries a program's exit code in its terminal's output. A random number keeps the program from
- * printing one.
+ * An end mark carries a program's exit code in its terminal's output. A random number keeps the
+ * program from printing one.
  */
 export class EndMark {
-  /** The shell command that prints the mark. */
+  /** This shell command prints the mark. */
   readonly command: string
   readonly #begin: string
-  /** The end of the last piece, if it may be the beginning of the mark. */
+  /** This is the end of the last piece, if it may be the beginning of the mark. */
   #held = ''
 
-  /** @param number in hexadecimal */
+  /** The number is hexadecimal. */
   constructor(number: string) {
     this.command = `printf '\\036%s %s\\036' ${number} "$?"`
     this.#begin = `${EDGE}${number} `
@@ -164,7 +168,7 @@ export class EndMark {
     return { text: output.slice(0, from), exitCode: end < 0 ? null : Number(code.slice(0, end)) }
   }
 
-  /** Where the mark may begin, or else the length. */
+  /** Returns where the mark may begin, or else the length. */
   #beginIn(output: string): number {
     for (let at = output.indexOf(EDGE); at >= 0; at = output.indexOf(EDGE, at + 1)) {
       if (this.#begin.startsWith(output.slice(at, at + this.#begin.length))) return at
