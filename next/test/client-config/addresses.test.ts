@@ -1,0 +1,55 @@
+import { expect, test } from '@jest/globals'
+import { chooseAddresses, hostnameOf, probeHsm } from '../../src/client-config/addresses.js'
+import type { Hsm } from '../../src/clusters/cluster.js'
+import type { EniIp } from '../../src/common/ids.js'
+
+const [V4, V6] = ['10.1.0.2', '2001:db8::2'] as [EniIp, EniIp]
+const hsm = { eniIp: V4, eniIpV6: V6 }
+const WAYS = {
+  open: async () => null,
+  refused: async () => 'refused' as const,
+  slow: () => new Promise<null>((resolve) => setTimeout(resolve, 5, null)),
+  silent: () => new Promise<never>(() => {}),
+}
+function network(v4: keyof typeof WAYS, v6: keyof typeof WAYS) {
+  return {
+    port: 2223,
+    headStartMs: 0,
+    connect: (host: string) => WAYS[host === V4 ? v4 : v6](),
+  }
+}
+
+test.each([
+  ['open', 'open', [], V4],
+  ['refused', 'open', [], V6],
+  ['silent', 'open', [V4], V6],
+  ['open', 'refused', [V6], V4],
+  ['open', 'slow', [V6], V6],
+  ['open', 'open', ['10.1.0.9', '[2001:0DB8:0::2]'], V6],
+  ['refused', 'refused', ['2001:db8::9'], V6],
+] as const)('with IPv4 %s, IPv6 %s and %j in the config, an HSM is used at %s', async (v4, v6, hostnames, address) => {
+  const chosen = await chooseAddresses([hsm], { ...network(v4, v6), hostnames })
+  expect(chosen.map(hostnameOf)).toEqual([address])
+})
+
+test('choosing the address of an HSM that has only one waits for no connection', async () => {
+  expect(await chooseAddresses([{ eniIp: V4 }], network('silent', 'silent'))).toEqual([
+    { eniIp: V4 },
+  ])
+})
+
+test('an unreachable HSM has a failure for each address', async () => {
+  const { failures } = await probeHsm(hsm, network('refused', 'refused'))
+  expect(failures).toEqual([`${V4} refused`, `${V6} refused`])
+})
+
+test.each([
+  [[], V6],
+  [[V6], V6],
+  [[V4], V4],
+])('if another HSM has its IPv4 address, and the config has %j, an HSM is used at %s', async (hostnames, address) => {
+  const listed = [{ hsms: [{ eniIp: V4, eniIpV6: null } as Hsm] }]
+  expect(await probeHsm(hsm, { ...network('open', 'slow'), hostnames, listed })).toMatchObject({
+    address,
+  })
+})

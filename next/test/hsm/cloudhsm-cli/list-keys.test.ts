@@ -1,0 +1,94 @@
+import { describe, expect, test } from '@jest/globals'
+import type { CliDialog } from '../../../src/hsm/cloudhsm-cli/commands.js'
+import { listKeys } from '../../../src/hsm/cloudhsm-cli/list-keys.js'
+import { NotUnderstood } from '../../../src/hsm/hsm-client.js'
+import type { Target } from '../../../src/hsm/target.js'
+
+const A = 'cluster-aaaaaaaaaaa'
+
+describe('with pages of three', () => {
+  const ATTRIBUTES = { class: 'secret-key', token: true }
+  const keyOf = (id: number, more = {}) => ({
+    'key-reference': `0x${id}`,
+    attributes: ATTRIBUTES,
+    ...more,
+  })
+
+  /**
+   * @param states the keys at each command; the last ones stay @param changes replace fields of
+   *   each page
+   */
+  const read = (states: readonly (readonly number[])[], changes: object = {}) => {
+    let commands = 0
+    const enter = async ({ line }: { line: string }) => {
+      const ids = states[commands++] ?? states.at(-1) ?? []
+      const start = Number(/--starting-token (\d+)/.exec(line)?.[1] ?? 0)
+      const keys = ids.slice(start, start + 3).map((id) => keyOf(id))
+      const data = {
+        matched_keys: keys,
+        total_key_count: ids.length,
+        returned_key_count: keys.length,
+        ...changes,
+      }
+      const text = JSON.stringify({ error_code: 0, data })
+      return { text, verbatim: text }
+    }
+    const dialog = { enter, failure: (kind: string) => new Error(kind) } as unknown as CliDialog
+    return listKeys(dialog, { clusterId: A } as Target)
+  }
+  const SIX = [1, 2, 3, 4, 5, 6]
+
+  test('listKeys continues without a next_token, and finds a key that is added meanwhile', async () => {
+    const keys = await read([SIX, [...SIX, 7]])
+    expect(keys).toMatchObject(
+      [...SIX, 7].map((id) => ({ reference: `0x${id}`, label: '', owner: null, users: [] })),
+    )
+  })
+
+  test.each([
+    ['a key is deleted', [2, 3, 4, 5, 6]],
+    ['a key is deleted and another created, so that the total stays', [2, 3, 4, 5, 6, 7]],
+    ['a key is inserted', [7, ...SIX]],
+    ['all keys are deleted', []],
+  ])('listKeys asks to be repeated if %s between two pages', async (_, later) => {
+    await expect(read([SIX, later])).rejects.toThrow('busy')
+  })
+
+  test.each([
+    ['fewer keys than its total', { total_key_count: 7 }],
+    ['more keys than its total', { total_key_count: 2 }],
+    ['a wrong count', { returned_key_count: 4 }],
+    ['a next_token after the last key', { next_token: '6' }],
+    ['no total', { total_key_count: undefined }],
+    ['one key twice', { matched_keys: [keyOf(1), keyOf(1), keyOf(2)], total_key_count: 3 }],
+    ['only labels', { matched_keys: [keyOf(1, { attributes: { label: 'a' } })] }],
+  ])("listKeys doesn't accept a list with %s", async (_, changes) => {
+    await expect(read([SIX], changes)).rejects.toThrow(NotUnderstood)
+  })
+
+  test("a key's identity has its class, type, check value, label and ID, but not its reference", async () => {
+    const changes = [
+      ...[{}, { id: '0x', 'check-value': '' }],
+      ...[{ class: 'private-key' }, { 'key-type': 'aes' }, { 'check-value': '0x01' }],
+      ...[{ label: 'a' }, { id: '0x01' }],
+    ]
+    const keys = await read([[1, 2, 3, 4, 5, 6, 7]], {
+      matched_keys: changes.map((more, id) =>
+        keyOf(id, { attributes: { ...ATTRIBUTES, ...more } }),
+      ),
+      returned_key_count: changes.length,
+    })
+    const identities = keys.map(({ identity }) => identity)
+    expect(identities.map((one) => identities.indexOf(one))).toEqual([0, 0, 2, 3, 4, 5, 6])
+    expect(keys.filter(({ hasCheckValue }) => hasCheckValue)).toMatchObject([{ reference: '0x4' }])
+  })
+
+  test('listKeys leaves out a session key, and reads the coverage of an answer without quorum values', async () => {
+    const owner = { username: 'app', 'key-coverage': 'inconsistent' }
+    const session = keyOf(2, { attributes: { ...ATTRIBUTES, token: false } })
+    const keys = await read([[1, 2]], {
+      matched_keys: [keyOf(1, { 'key-info': { 'key-owners': [owner] } }), session],
+    })
+    expect(keys).toMatchObject([{ owner: 'app', users: [{ name: 'app', isEverywhere: false }] }])
+  })
+})

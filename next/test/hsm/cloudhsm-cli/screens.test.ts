@@ -1,0 +1,192 @@
+import { expect, test } from '@jest/globals'
+import { findPrompt } from '../../../src/hsm/cloudhsm-cli/commands.js'
+import { failureText, parseAnswer } from '../../../src/hsm/cloudhsm-cli/json-answer.js'
+import { parseUserList } from '../../../src/hsm/cloudhsm-cli/list-users.js'
+import {
+  changeResult,
+  loginResult,
+  replicateResult,
+} from '../../../src/hsm/cloudhsm-cli/results.js'
+import { parseQuorumValues } from '../../../src/hsm/cloudhsm-cli/tokens.js'
+import { NotUnderstood } from '../../../src/hsm/hsm-client.js'
+
+function json(data: unknown, code = 0): string {
+  return JSON.stringify({ error_code: code, data }, null, 2)
+}
+function failed(data: unknown) {
+  return { kind: 'answered', errorCode: 1, data } as const
+}
+function done(data: unknown) {
+  return { kind: 'answered', errorCode: 0, data } as const
+}
+const APP = { name: 'App', role: 'crypto-user' } as const
+const ROW = {
+  username: 'app',
+  role: 'crypto-user',
+  locked: 'false',
+  mfa: [],
+  quorum: [],
+  'cluster-coverage': 'full',
+}
+const ENABLED = [{ strategy: 'token-sign', status: 'enabled' }]
+
+test('an answer is the JSON from the first brace that begins a line, whatever its strings contain', () => {
+  const data = { a: 'a "}" \\" { b', c: '"b": 1, "b": 2' }
+  expect(parseAnswer(`noise {"a"\n${json(data)}\n`)).toEqual(done(data))
+})
+
+test("an answer that is cut anywhere isn't understood", () => {
+  const text = json({ a: ['}{'] })
+  for (let end = 1; end < text.length; end += 1)
+    expect(() => parseAnswer(text.slice(0, end))).toThrow(NotUnderstood)
+})
+
+test.each([
+  ['a second document', `${json('a')}\n${json('b')}`],
+  ['an error after it', `${json('a')}\nError: "HSM is disconnected"`],
+  ['no code', '{"data":1}'],
+  ['no data', '{"error_code":0}'],
+  ['an inherited code', '{"__proto__":{"error_code":0,"data":1}}'],
+  ['a syntax error', '{"error_code":0,}'],
+  ['a key twice', '{"error_code":1,"error_\\u0063ode":0,"data":1}'],
+  ['an inner key twice', '{"error_code":0,"data":[{"a":1,"a":2}]}'],
+  ['endless nesting', `{"error_code":1,"data":${'['.repeat(100_000)}${']'.repeat(100_000)}}`],
+])("an answer with %s isn't understood", (_, text) => {
+  expect(() => parseAnswer(text)).toThrow(NotUnderstood)
+})
+
+test('control characters are allowed before the JSON, but not inside it', () => {
+  const text = json({ username: 'app' })
+  expect(() => parseAnswer(text, text.replace('app', 'a\u009bpp'))).toThrow(NotUnderstood)
+  expect(parseAnswer(text, `\u001b[?2004l${text}`).kind).toBe('answered')
+})
+
+test('the text of a failure is one line', () => {
+  expect(failureText(parseAnswer('Error: "HSM is disconnected"\n'))).toBe('HSM is disconnected')
+  expect(failureText(parseAnswer("error: no subcommand 'x'\n\nUsage: cloudhsm-cli\n"))).toBe(
+    "no subcommand 'x'",
+  )
+  expect(failureText(failed('one\n\u001b[2Jtwo'))).toBe('one | [2Jtwo')
+  expect(failureText(failed({ code: 187 }))).toBe('{"code":187}')
+})
+
+test.each<[object, object[]]>([
+  [
+    { quorum: undefined },
+    [{ type: 'CU', name: 'app', mofnPubKey: false, mfa: false, locked: false }],
+  ],
+  [{ role: 'admin', quorum: ENABLED }, [{ type: 'CO', mofnPubKey: true, inconsistent: [] }]],
+  [
+    { role: 'crypto_user', locked: 'true', mfa: ENABLED },
+    [{ type: 'CU', mfa: true, locked: true }],
+  ],
+  [{ role: 'unactivated-admin' }, [{ type: 'PRECO' }]],
+  [{ role: 'internal(APPLIANCE_USER)' }, [{ type: 'AU' }]],
+  [{ locked: 'inconsistent' }, [{ locked: true, inconsistent: ['locked'] }]],
+  [{ mfa: [{ status: 'inconsistent' }] }, [{ mfa: true, inconsistent: ['mfa'] }]],
+  [{ quorum: [{ status: 'inconsistent' }] }, [{ inconsistent: ['quorum'] }]],
+  [{ 'cluster-coverage': 'inconsistent' }, [{ inconsistent: ['cluster-coverage'] }]],
+  [{ locked: 'maybe' }, [{ inconsistent: ['unreadable'] }]],
+  [{ mfa: [{ status: 'pending' }] }, [{ inconsistent: ['unreadable'] }]],
+  [{ 'cluster-coverage': undefined }, [{ inconsistent: ['unreadable'] }]],
+  [{ role: 'inconsistent' }, [{ type: 'CO', inconsistent: ['role'] }, { type: 'CU' }]],
+])('a listed user with %j is %j', (more, expected) => {
+  expect(parseUserList({ users: [{ ...ROW, ...more }] })).toMatchObject(expected)
+})
+
+test.each<object>([
+  { username: 7 },
+  { username: 'a\u001b[2J' },
+])("a list whose only user has %j isn't understood", (more) => {
+  expect(() => parseUserList({ users: [{ ...ROW, ...more }] })).toThrow(NotUnderstood)
+})
+
+test.each<unknown>([
+  { ...ROW, username: 'other' },
+  { ...ROW, role: 'admin' },
+  'Success',
+  null,
+])("a success with %j doesn't name the user and isn't understood", (data) => {
+  expect(() => loginResult(done(data), APP, true)).toThrow(NotUnderstood)
+  expect(() => changeResult(done(data), APP)).toThrow(NotUnderstood)
+  expect(() => replicateResult(done({ user: data }), APP, 3)).toThrow(NotUnderstood)
+})
+
+test.each([
+  'Incorrect credentials are passed for this operation: Incorrect authentication credentials.',
+  'Authentication failed',
+  'HSM Error: RET_USER_LOGIN_FAILURE. Internal error code: 0x000000A3',
+  'Twas brillig',
+  'Login failed on 3 of 3 connections: Incorrect authentication credentials.; Response Code: 187',
+  'Communication with the device was lost during the execution of the function. Response Code: 187',
+])('"%s" refuses a login only after the password was typed', (text) => {
+  expect(loginResult(failed(text), APP, true)).toEqual({
+    kind: 'refused',
+    reason: 'login-refused',
+    text,
+  })
+  expect(loginResult(failed(text), APP, false).kind).toBe('failed')
+})
+
+test.each([
+  'The HSM could not queue the request for processing.',
+  'This operation is already in progress. Internal error code: 0x000000BB',
+  'Received error response code from Server. Response Code: 187',
+])('"%s" refuses a login or a change as busy', (text) => {
+  const busy = { kind: 'refused', reason: 'busy', text }
+  expect([
+    loginResult({ kind: 'plain', text }, APP, true),
+    changeResult(failed(text), APP),
+  ]).toEqual([busy, busy])
+})
+
+test.each([
+  ['Specified user does not exist', { kind: 'refused', reason: 'no-such-user' }],
+  [
+    'Specified user is inconsistent across the cluster',
+    { kind: 'refused', reason: 'inconsistent' },
+  ],
+  ['Failed on 1 of 2 connections: specified user does not exist', { kind: 'failed' }],
+  ['An Admin must be logged in to perform this operation', { kind: 'failed' }],
+  ['Failed on 1 of 2 connections: timed out', { kind: 'unknown' }],
+])('a change with "%s" is %j', (text, expected) => {
+  expect(changeResult(failed(text), APP)).toEqual({ ...expected, text })
+  expect(changeResult({ kind: 'plain', text }, APP)).toEqual({ ...expected, text })
+})
+
+test("a change with an unknown error code isn't done", () => {
+  expect(changeResult(parseAnswer(json(ROW, 2)), APP).kind).toBe('failed')
+})
+
+test('a replication is refused only if it failed on all HSMs, and done only if the user is on all', () => {
+  const kindOf = (count: string) =>
+    replicateResult(failed(`User replicate failed on ${count} connections`), APP, 3).kind
+  expect(['3 of 3', '1 of 3', '2 of 2'].map(kindOf)).toEqual(['refused', 'failed', 'failed'])
+  expect(
+    replicateResult(done({ user: { ...ROW, 'cluster-coverage': 'inconsistent' } }), APP, 3).kind,
+  ).toBe('failed')
+})
+
+test("names that look like prompts aren't prompts while their answer arrives", () => {
+  const users = ['aws-cloudhsm > ', 'Enter password:', 'a@b > '].map((username) => ({
+    ...ROW,
+    username,
+  }))
+  const starts = json({ users })
+    .split('\n')
+    .flatMap((line) => [...line].map((_, end) => line.slice(0, end + 1)))
+  expect(starts.filter((line) => findPrompt(line, true) !== null)).toEqual([])
+})
+
+test("a command prompt that is drawn again around the input isn't a new one", () => {
+  expect([true, false].map((isOwnLine) => findPrompt('aws-cloudhsm>', isOwnLine))).toEqual([
+    'command',
+    null,
+  ])
+})
+
+test('the quorum is a number, a string or an object, and otherwise 0', () => {
+  expect(
+    [{ user: 2 }, { user: '2' }, { user: { value: 3 } }, 'none'].map(parseQuorumValues),
+  ).toEqual([2, 2, 3, 0])
+})

@@ -1,0 +1,158 @@
+import { expect, test } from '@jest/globals'
+import { parseListUsers } from '../../../src/hsm/cmu/list-users.js'
+import { parseResult, parseSyncUser, refusalIn } from '../../../src/hsm/cmu/results.js'
+import {
+  findPrompt,
+  parseBanner,
+  parseInfoServer,
+  serverOfPrompt,
+} from '../../../src/hsm/cmu/screens.js'
+import { parseMValue } from '../../../src/hsm/cmu/tokens.js'
+import { NotUnderstood } from '../../../src/hsm/hsm-client.js'
+
+const SERVER = { serverId: 0, label: '10.0.2.9' }
+
+function read(text: string) {
+  return parseListUsers(text, SERVER)
+}
+function row(id: number, name: string) {
+  return `   ${id}   CU   ${name}   NO   0   NO`
+}
+function listing(rows: readonly string[], count = rows.length, serverId = 0) {
+  return [
+    `Users on server ${serverId}(10.0.2.9):`,
+    `Number of users found:${count}`,
+    '',
+    ...rows,
+    '',
+  ].join('\n')
+}
+
+test('the columns of listUsers are separated by blanks or tabs, and each server keeps its rows', () => {
+  const rows = [
+    '    User Id             User Type       User Name           MofnPubKey    LoginFailureCnt         2FA',
+    '         4\t\tCU              app_crypto               YES               3              YES',
+  ]
+  const user = {
+    userId: 4,
+    type: 'CU',
+    name: 'app_crypto',
+    mofnPubKey: true,
+    loginFailureCount: 3,
+    mfa: true,
+  }
+  const users = [{ ...user, locked: null, inconsistent: [] }]
+  expect(read(listing(rows, 1) + listing([row(1, 'other')], 1, 1))).toEqual(users)
+  expect(read(listing(rows, 1, 1))).toBeNull()
+})
+
+test('names that differ only in a control character, or look like messages, are just names', () => {
+  const names = ['app', 'a\u009bpp', 'x\u001b[2Jy', '0xbb', 'failed', 'aws-cloudhsm>']
+  const users = read(listing(names.map((name, id) => row(id, name))))
+  expect(users?.map(({ name }) => name)).toEqual(names)
+})
+
+test.each([
+  ['fewer rows than announced', listing([row(1, 'a')], 2)],
+  ['an ID twice', listing([row(1, 'a'), row(1, 'b')])],
+  ['a user twice', listing([row(1, 'a'), row(2, 'A')])],
+  ['a server twice', listing([]) + listing([])],
+  ['a seventh column', listing([row(1, 'a b')])],
+])("a listing with %s isn't understood", (_, text) => {
+  expect(() => read(text)).toThrow(NotUnderstood)
+})
+
+test('the banner names connected, failed and pending servers by address', () => {
+  const lines = [
+    "Connecting to server 'a': hostname '10.0.2.9', port 2225...",
+    "Connected to server 'a': hostname '10.0.2.9', port 2225.",
+    'Connection to server b(10.0.3.11) on port 2225 failed:Connection timed out',
+    "Connecting to server 'c': hostname '10.0.4.7', port 2225...",
+  ]
+  const banner = {
+    connected: ['10.0.2.9'],
+    failed: ['10.0.3.11'],
+    connecting: '10.0.4.7',
+    limited: false,
+  }
+  expect(parseBanner(lines.join('\n'))).toEqual(banner)
+})
+
+test('"info server" is understood only with an HSM ID', () => {
+  const heading =
+    'Id\tName            Hostname        Port   State       Partition        LoginState\n'
+  const server =
+    "0\t10.0.0.1        10.0.0.1        2225   Connected   hsm-udw2tkfg3ab  Logged in as 'testuser(CU)'"
+  expect(parseInfoServer(heading + server)).toEqual({
+    hostname: '10.0.0.1',
+    state: 'Connected',
+    hsmId: 'hsm-udw2tkfg3ab',
+  })
+  expect(() => parseInfoServer(heading)).toThrow(NotUnderstood)
+})
+
+test.each([
+  ['loginHSM success on server 0(10.0.2.9)', 'done'],
+  ['loginHSM on server 0(10.0.2.9) success', 'done'],
+  ['loginHSM success', 'done'],
+  ['', 'failed'],
+  ['Hello loginHSM success(CU)', 'failed'],
+  ['loginHSM success\nloginHSM failed: something new', 'failed'],
+  ['loginHSM failed: HSM Error: operation failed', 'failed'],
+  ['HSM Error: Communication with the device was lost', 'unknown'],
+  ['HSM Error: timeout', 'unknown'],
+])('the result %j is %s', (text, kind) => {
+  expect(parseResult(text, 'loginHSM', SERVER).kind).toBe(kind)
+})
+
+test.each([
+  '1(10.0.2.9)',
+  '0(10.0.3.11)',
+])("a result for the other server %s isn't understood", (server) => {
+  expect(() => parseResult(`loginHSM success on server ${server}`, 'loginHSM', SERVER)).toThrow(
+    NotUnderstood,
+  )
+})
+
+test('a change without a success line is done, also for a user named "failed"', () => {
+  expect(
+    parseResult('Changing password for failed(CU) on 1 nodes', 'changePswd', SERVER, false).kind,
+  ).toBe('done')
+})
+
+test.each([
+  ['HSM Error: Deletion or Changing password of a logged in User is denied', 'user-logged-in'],
+  ['loginHSM failed: HSM Error: RET_USER_LOGIN_FAILURE', 'login-refused'],
+  ["HSM Error: user isn't initialized or user with this name doesn't exist", 'no-such-user'],
+  ['createUser failed: RET_MXN_AUTH_FAILED', 'quorum'],
+  ['user already created, unable to insert object', 'user-exists'],
+  [
+    'HSM Error: HSM is already busy generating the keys(or random bytes) for another request.',
+    'busy',
+  ],
+  ['InsertMaskedObject: 0xbb !', 'busy'],
+])('"%s" is refused as %s', (text, reason) => {
+  expect(refusalIn(text)).toEqual({ kind: 'refused', reason, text })
+})
+
+test.each([
+  ['0x0', 'syncUser success', 'done'],
+  ['0x0', '', 'failed'],
+  ['0xa8', 'syncUser success', 'failed'],
+  ['0xa8', 'syncUser failed', 'failed'],
+])('syncUser with the code %s and %j is %s', (code, line, kind) => {
+  expect(
+    parseSyncUser(`ExtractMaskedObject: 0x0 !\nInsertMaskedObject: ${code} !\n${line}`).kind,
+  ).toBe(kind)
+})
+
+test('getMValue is read for one service', () => {
+  const text =
+    'MValue of service 3[USER_MGMT] on server 0 : [2]\nMValue of service 4[MISC_CO] on server 1 : [3]'
+  expect([...parseMValue(text, 3)]).toEqual([[0, 2]])
+})
+
+test('a prompt is a whole line, and may name a server', () => {
+  expect(['server 12> ', 'a user called aws-cloudhsm>'].map(findPrompt)).toEqual(['server', null])
+  expect(['server 12> ', 'aws-cloudhsm>'].map(serverOfPrompt)).toEqual([12, null])
+})

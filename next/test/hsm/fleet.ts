@@ -1,0 +1,133 @@
+import { afterEach } from '@jest/globals'
+import type { UtilityName } from '../../src/clusters/choose-utility.js'
+import type { ClusterId, EniIp, HsmId, RegionName } from '../../src/common/ids.js'
+import { Secret } from '../../src/common/secret.js'
+import {
+  type ClientOptions,
+  type CommandOptions,
+  HsmFailure,
+  type HsmSession,
+} from '../../src/hsm/hsm-client.js'
+import { LOCATIONS } from '../../src/hsm/installation.js'
+import { type Target, targetsOf } from '../../src/hsm/target.js'
+import { RecordingOperator } from '../helpers/operator.js'
+import { simulate } from '../helpers/simulator.js'
+
+export const A = 'cluster-aaaaaaaaaaa' as ClusterId
+export const B = 'cluster-bbbbbbbbbbb' as ClusterId
+export const ADMIN = { type: 'CO', name: 'admin' } as const
+export const APP = { type: 'CU', name: 'app' } as const
+export const ADMIN_PASSWORD = new Secret('TEST-admin-1')
+export const OLD = new Secret('TEST-old-1')
+export const NEW = new Secret('TEST-new-12')
+export const SEND: CommandOptions = { beforeSend: async () => undefined }
+export const DONE = { kind: 'done' }
+
+interface FleetOptions extends Partial<ClientOptions> {
+  readonly behaviour?: object
+  /** More keys for both clusters. */
+  readonly cluster?: object
+  readonly users?: readonly object[]
+}
+
+const cleanups: (() => Promise<void>)[] = []
+afterEach(async () => {
+  for (const cleanup of cleanups.splice(0).reverse()) await cleanup()
+})
+
+/**
+ * A simulator with cluster A of three HSMs and its clone B of two, and a client for it. Both end
+ * with the test.
+ */
+export async function startFleet(utility: UtilityName, options: FleetOptions = {}) {
+  const { behaviour = {}, cluster, users = [], ...clientOptions } = options
+  const shared = { hsmType: utility === 'cmu' ? 'hsm1.medium' : 'hsm2m.medium', ...cluster }
+  const family = {
+    name: 'payments',
+    users: [
+      { ...ADMIN, password: ADMIN_PASSWORD.reveal() },
+      { ...APP, password: OLD.reveal() },
+      ...users,
+    ],
+    clusters: [
+      { clusterId: A, region: 'us-east-1', hsms: 3, ...shared },
+      { clusterId: B, region: 'eu-west-1', hsms: 2, clonedFrom: A, ...shared },
+    ],
+  }
+  const sim = await simulate({ version: 1, behaviour, families: [family] })
+  cleanups.push(sim.stop)
+  const utilityPath = sim.env[LOCATIONS[utility].programVariable]
+  const operator = new RecordingOperator()
+  const client = await clientOf(utility, { utilityPath, operator, ...clientOptions })
+
+  /** The first target of a cluster, as AWS lists it now. */
+  const targetIn = async (clusterId: ClusterId): Promise<Target> =>
+    (await targetsIn(clusterId))[0] as Target
+  const targetsIn = async (clusterId: ClusterId): Promise<readonly Target[]> => {
+    const listed = (await sim.state()).hsms.filter((hsm) => hsm.clusterId === clusterId)
+    const hsms = listed.map(({ hsmId, eniIp }) => ({
+      hsmId: hsmId as HsmId,
+      eniIp: eniIp as EniIp,
+    }))
+    return targetsOf(utility, {
+      clusterId,
+      region: listed[0]?.region as RegionName,
+      hsms,
+      ignored: [],
+    })
+  }
+  const open = async (
+    targets: readonly Target[],
+    signal: AbortSignal = new AbortController().signal,
+  ): Promise<HsmSession> => {
+    const session = await client.open(targets, signal)
+    cleanups.push(() => session.close())
+    return session
+  }
+  const openAsAdmin = async (...targets: readonly Target[]): Promise<HsmSession> => {
+    const session = await open(targets)
+    for (const target of targets) await session.login(target, ADMIN, ADMIN_PASSWORD, SEND)
+    return session
+  }
+  /** The HSMs on which a user has the new password. */
+  const changed = async (user = 'CU:app'): Promise<string[]> =>
+    (await sim.check(user, NEW.reveal())).hsms
+      .filter(({ match }) => match)
+      .map(({ hsmId }) => hsmId)
+  return {
+    sim,
+    client,
+    utilityPath,
+    operator,
+    a: await targetIn(A),
+    b: await targetIn(B),
+    targetIn,
+    targetsIn,
+    open,
+    openAsAdmin,
+    changed,
+  }
+}
+
+/** Opens a client that knows no clusters. It's loaded late, so that a test can replace terminals. */
+export async function clientOf(utility: UtilityName, options: Partial<ClientOptions>) {
+  const { openClient } = await import('../../src/hsm/open-client.js')
+  return openClient({ utility, operator: new RecordingOperator(), listed: () => [], ...options })
+}
+
+export function idsOf(...targets: readonly Target[]): HsmId[] {
+  return targets.flatMap(({ hsms }) => hsms.map(({ hsmId }) => hsmId))
+}
+
+export function lastHsm(target: Target): HsmId {
+  return idsOf(target).at(-1) as HsmId
+}
+
+export async function failureOf(work: Promise<unknown>): Promise<HsmFailure> {
+  const error = await work.then(
+    (result) => new Error(`expected an HsmFailure, got ${JSON.stringify(result)}`),
+    (thrown: unknown) => thrown,
+  )
+  if (error instanceof HsmFailure) return error
+  throw error
+}

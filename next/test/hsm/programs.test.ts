@@ -1,0 +1,300 @@
+import { existsSync } from 'node:fs'
+import { readFile, writeFile } from 'node:fs/promises'
+import { join, relative } from 'node:path'
+import { afterEach, describe, expect, jest, test } from '@jest/globals'
+import { clusterElement } from '../../src/client-config/cloudhsm-cli.js'
+import type { UtilityName } from '../../src/clusters/choose-utility.js'
+import type { EniIp, HsmId, RegionName } from '../../src/common/ids.js'
+import { type Target, targetsOf } from '../../src/hsm/target.js'
+import { Transcript } from '../../src/hsm/transcript.js'
+import { errorOf } from '../helpers/errors.js'
+import { tempFolders } from '../helpers/temp-folder.js'
+import {
+  A,
+  ADMIN,
+  ADMIN_PASSWORD,
+  APP,
+  clientOf,
+  DONE,
+  failureOf,
+  idsOf,
+  NEW,
+  SEND,
+  startFleet,
+} from './fleet.js'
+
+const newFolder = tempFolders()
+afterEach(() => void jest.restoreAllMocks())
+
+const UNKNOWN = { family: [], listed: [] }
+/** No HSM listens there. */
+const CLUSTER: Omit<Target, 'id'> = {
+  clusterId: A,
+  region: 'us-east-1' as RegionName,
+  hsms: [{ hsmId: 'hsm-aaaaaaaaaa2' as HsmId, eniIp: '127.0.0.1' as EniIp }],
+  ignored: [],
+}
+
+function clientWith(utility: UtilityName, utilityPath: string, options = {}) {
+  return clientOf(utility, { utilityPath, ...options })
+}
+
+async function openWith(utility: UtilityName, path: string, options = {}) {
+  return (await clientWith(utility, path, options)).open(
+    targetsOf(utility, CLUSTER),
+    new AbortController().signal,
+  )
+}
+
+function setVariables(variables: NodeJS.ProcessEnv) {
+  return jest.replaceProperty(process, 'env', { ...process.env, ...variables })
+}
+
+async function script(lines: string, mode = 0o755): Promise<string> {
+  const path = join(await newFolder(), 'utility')
+  await writeFile(path, `#!/bin/sh\n${lines}\n`, { mode })
+  return path
+}
+
+describe.each(['cloudhsm-cli', 'cmu'] as const)('%s', (utility) => {
+  test.each([
+    [
+      'lacks a library',
+      "echo 'error while loading shared libraries: libssl.so.1.1' >&2; exit 127",
+      'libssl.so.1.1',
+    ],
+    ['needs a newer system', "echo 'version `GLIBC_2.34'\\'' not found' >&2; exit 1", 'GLIBC_2.34'],
+    ['crashes', 'kill -SEGV $$', 'exit code 139'],
+  ])('a program that %s is blamed, not an HSM', async (_, lines, reason) => {
+    const error = await errorOf(async () => openWith(utility, await script(lines)))
+    expect(error).toMatchObject({
+      code: 'UTILITY_FAILED',
+      message: expect.stringContaining(reason),
+    })
+  })
+
+  test.each([
+    [
+      'is denied by sudo',
+      "echo 'Sorry, user ops is not allowed to execute it'; exit 1",
+      'Sorry, user ops',
+    ],
+    [
+      "can't reach its host",
+      "echo 'ssh: connect to host b: Connection refused'; exit 255",
+      'ssh: connect',
+    ],
+    ['refuses with exit code 0', "echo 'Closed for maintenance'", 'Closed for maintenance'],
+    [
+      'asks for a password',
+      "printf '[sudo] password for ops: '; read -r _",
+      '[sudo] password for ops:',
+    ],
+    [
+      'asks about a host key',
+      "printf 'Continue connecting (yes/no/[fingerprint])? '; read -r _",
+      'Continue',
+    ],
+  ])('a wrapper that %s is quoted, and neither an HSM nor a client config is blamed', async (_, lines, words) => {
+    const error = await errorOf(async () => openWith(utility, await script(lines)))
+    expect(error).toMatchObject({
+      code: 'UTILITY_FAILED',
+      message: expect.stringContaining(`  | ${words}`),
+    })
+  })
+
+  test('a wrapper that needs a terminal and prints a banner works', async () => {
+    const { utilityPath, a } = await startFleet(utility)
+    const path = await script(`[ -t 0 ] && [ -t 1 ] || exit 1
+      echo 'Welcome to Ubuntu 22.04.3 (cloudhsm wrapper 1.2.3)'
+      '${utilityPath}' "$@"
+      echo 'Connection to 5.1.1.1 closed.'`)
+    const client = await clientWith(utility, relative('.', path))
+    const session = await client.open([a], new AbortController().signal)
+    expect(await session.listUsers(a).finally(() => session.close())).not.toHaveLength(0)
+    expect(await client.version()).toEqual(
+      utility === 'cmu' ? null : expect.stringMatching(/^5\.\d\d\./),
+    )
+  })
+
+  test("a program that is missing, a folder or isn't executable is refused", async () => {
+    const codeOf = async (path: string) => (await errorOf(() => openWith(utility, path))).code
+    expect(await codeOf('/no/such/program')).toBe('UTILITY_FAILED')
+    expect(await codeOf(await newFolder())).toBe('UTILITY_FAILED')
+    expect(await codeOf(await script('', 0o644))).toBe('UTILITY_FAILED')
+  })
+})
+
+describe('cloudhsm-cli', () => {
+  /** Takes `--config` only before the mode, keeps a copy of that file, and fails. */
+  const FAILING = `case "$*" in
+    --version) echo 'CloudHSM CLI, version 5.17.1-1.el9 (10.0.0.1)' ;;
+    interactive*) echo "error: unexpected argument '--config' found" ;;
+    --config*) cp "$2" "$0.cfg"
+      echo '2026-11-29T02:31:02.150Z ERROR unknown issuer' > session.log.2026-11-29
+      echo 'Error: "Could not read certificate"'; exit 1 ;;
+  esac`
+
+  test("a session's client config has the host's settings, the target's HSMs and its own log", async () => {
+    const path = await script(FAILING)
+    const servers = [{ hostname: '10.0.0.9', port: 2223 }]
+    const installed = {
+      clusters: [{ type: 'hsm1', cluster: { hsm_ca_file: '/own/ca.crt', servers } }],
+    }
+    await writeFile(
+      `${path}.installed`,
+      JSON.stringify({ ...installed, logging: { log_type: 'term' } }),
+    )
+    await failureOf(openWith('cloudhsm-cli', path, { clientConfig: `${path}.installed` }))
+    expect(JSON.parse(await readFile(`${path}.cfg`, 'utf8'))).toMatchObject({
+      clusters: [
+        {
+          cluster: {
+            cluster_id: A,
+            hsm_ca_file: '/own/ca.crt',
+            servers: [{ hostname: '127.0.0.1' }],
+          },
+        },
+      ],
+      logging: { log_type: 'file', log_file: expect.stringContaining('lockstep-session-') },
+    })
+  })
+
+  test("a start that fails because of a certificate shows the program's log and blames no HSM", async () => {
+    expect(await failureOf(openWith('cloudhsm-cli', await script(FAILING)))).toMatchObject({
+      kind: 'not-understood',
+      where: { hsmIds: [] },
+      message: expect.stringMatching(/Could not read certificate.*log: unknown issuer/s),
+    })
+  })
+
+  test('a program that rejects --version but shows its help has an unknown version', async () => {
+    const path = await script(
+      '[ "$1" = --version ] && { echo 5.1.1 rejects that; exit 2; }; echo --config',
+    )
+    expect(await (await clientWith('cloudhsm-cli', path)).version()).toBeNull()
+  })
+
+  test('a wrapper that shows the help but refuses the session is quoted, and no HSM is blamed', async () => {
+    const path = await script(
+      'case "$*" in *.cfg) echo Not allowed; exit 1 ;; *) echo --config ;; esac',
+    )
+    const { a } = await startFleet('cloudhsm-cli')
+    const client = await clientWith('cloudhsm-cli', path)
+    const error = await errorOf(() => client.open([a], new AbortController().signal))
+    expect(error).toMatchObject({
+      code: 'UTILITY_FAILED',
+      message: expect.stringContaining('  | Not allowed'),
+    })
+  })
+
+  test.each([
+    ['--config is not supported', 1, { code: 'CLIENT_CONFIG_UNUSABLE' }],
+    ['permission denied', 1, { kind: 'not-understood' }],
+    ['received fatal alert: CertificateRequired', 1, { kind: 'turned-away' }],
+  ])('a start that fails with "%s" and exit code %d is %j', async (words, exitCode, expected) => {
+    const { a } = await startFleet('cloudhsm-cli')
+    const path = await script(
+      `[ "$1" = --version ] && exec echo 5.17.1; echo "Error: ${words}"; exit ${exitCode}`,
+    )
+    const client = await clientWith('cloudhsm-cli', path)
+    await expect(client.open([a], new AbortController().signal)).rejects.toMatchObject(expected)
+  })
+
+  test('a program that ignores --config is found out, although nothing shows its own', async () => {
+    const { sim, a, b } = await startFleet('cloudhsm-cli')
+    const path = await script(`[ "$1" = --version ] && exec echo 5.17.1
+      exec '${sim.env['LOCKSTEP_CLOUDHSM_CLI']}' "$1" "$2" "$3" --config "$0.cfg"`)
+    const targets = [{ ...a, hsms: a.hsms.slice(1) }]
+    const clusters = targets.map(({ clusterId }) =>
+      clusterElement({ clusterId, hsms: b.hsms }, undefined, UNKNOWN),
+    )
+    await writeFile(`${path}.cfg`, JSON.stringify({ clusters }))
+    const client = await clientWith('cloudhsm-cli', path)
+    await expect(client.open(targets, new AbortController().signal)).rejects.toMatchObject({
+      code: 'CLIENT_CONFIG_UNUSABLE',
+    })
+  })
+
+  test('a CloudHSM CLI too old for --cluster-id is refused', async () => {
+    const error = await errorOf(async () =>
+      openWith('cloudhsm-cli', await script('echo cloudhsm-cli 5.9.0')),
+    )
+    expect(error.code).toBe('UTILITY_FAILED')
+  })
+
+  test('CloudHSM CLI 5.14 lists users but refuses "user replicate"', async () => {
+    const { a, b, open } = await startFleet('cloudhsm-cli', { behaviour: { cliVersion: '5.14.0' } })
+    const session = await open([a, b])
+    const [user] = await session.listUsers(a)
+    expect((await errorOf(() => user && session.replicate(a, b, user, SEND))).code).toBe(
+      'UTILITY_FAILED',
+    )
+  })
+})
+
+test("a CloudHSM CLI without --config works only if the host's config has AWS's addresses", async () => {
+  const { sim, a, b, utilityPath } = await startFleet('cloudhsm-cli', {
+    behaviour: { cliConfigOption: false },
+  })
+  const clientConfig = join(sim.dir, 'cloudhsm-cli.cfg')
+  await writeFile(
+    clientConfig,
+    JSON.stringify({ clusters: [clusterElement(a, undefined, UNKNOWN)] }),
+  )
+  const client = await clientOf('cloudhsm-cli', { utilityPath, clientConfig })
+  const { signal } = new AbortController()
+  await (await client.open([a], signal)).close()
+  for (const target of [
+    b,
+    { ...a, hsms: a.hsms.slice(1) },
+    { ...a, hsms: [...a.hsms, ...b.hsms] },
+  ]) {
+    expect(await errorOf(client.open([target], signal))).toMatchObject({
+      code: 'CLIENT_CONFIG_UNUSABLE',
+    })
+  }
+})
+
+test.each([
+  ['cloudhsm-cli', ['SIGTERM', 'SIGINT', 'SIGHUP']],
+  ['cmu', ['SIGTERM', 'SIGINT']],
+] as const)('%s finishes a write although all of its processes get %j', async (utility, signals) => {
+  const { a, utilityPath, changed } = await startFleet(utility)
+  // The wrapper's parent leads the process group. Only the real session's config has an address.
+  const path = await script(
+    `grep -qs hostname session.cfg && echo $PPID > "$0.pid"; exec '${utilityPath}' "$@"`,
+  )
+  const session = await (await clientWith(utility, path)).open([a], new AbortController().signal)
+  await session.login(a, ADMIN, ADMIN_PASSWORD, SEND)
+  const group = Number.parseInt(await readFile(`${path}.pid`, 'utf8'), 10)
+  const beforeSend = async () => {
+    for (const signal of signals) process.kill(-group, signal)
+  }
+  expect(
+    await session.setPassword(a, APP, NEW, { beforeSend }).finally(() => session.close()),
+  ).toEqual(DONE)
+  expect(await changed()).toEqual(idsOf(a))
+})
+
+test("a utility gets no password from lockstep's environment, and its folder is removed", async () => {
+  setVariables({ CLOUDHSM_PIN: 'admin:TEST-pin' })
+  const path = await script('env > "$0.env"; pwd > "$0.cwd"')
+  await errorOf(openWith('cmu', path))
+  expect(await readFile(`${path}.env`, 'utf8')).not.toContain('TEST-')
+  expect(existsSync((await readFile(`${path}.cwd`, 'utf8')).trim())).toBe(false)
+})
+
+test("the simulator's variable wins over utility-path", async () => {
+  setVariables({ LOCKSTEP_CLOUDHSM_CLI: await script('echo 5.16.0') })
+  const client = await clientWith('cloudhsm-cli', await script('echo 5.17.0'))
+  expect(await client.version()).toBe('5.16.0')
+})
+
+test('opening a client starts no program, and the version is read once', async () => {
+  const transcript = new Transcript()
+  const client = await clientWith('cloudhsm-cli', await script('echo 5.17.0'), { transcript })
+  expect(transcript.format('test')).not.toContain('--version')
+  await Promise.all([client.version(), client.version()])
+  expect(transcript.format('test').match(/--version/g)).toHaveLength(1)
+})
