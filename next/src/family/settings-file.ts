@@ -1,3 +1,4 @@
+import { existsSync } from 'node:fs'
 import { lstat, stat } from 'node:fs/promises'
 import { resolve } from 'node:path'
 import { fileURLToPath } from 'node:url'
@@ -51,6 +52,11 @@ export async function readSettingsFile(path?: string): Promise<SettingsFile> {
   })
   if (!named) await requireTrusted(file)
   return parseSettings(text, file)
+}
+
+/** Tells whether a file is named, or the current folder has a lockstep.yaml. */
+export function hasSettingsFile(path?: string): boolean {
+  return Boolean(path || process.env['LOCKSTEP_FILE']) || existsSync(SETTINGS_FILE)
 }
 
 /**

@@ -2,6 +2,7 @@ import { showCluster } from '../clusters/cluster.js'
 import { LockstepError, throwIfInterrupted } from '../common/errors.js'
 import { userKey } from '../common/hsm-user.js'
 import type { ClusterId } from '../common/ids.js'
+import type { Operator } from '../common/operator.js'
 import type { Login } from '../common/password.js'
 import type { OpenFamily } from '../family/family.js'
 import type { HsmSession, TokenKey } from '../hsm/hsm-client.js'
@@ -59,7 +60,7 @@ export class Logins {
   /** Logs in and out, even after a refusal. It's for a password that was just written or accepted. */
   async verify(cluster: RunningCluster, target: Target, login: Login): Promise<boolean> {
     const session = await this.sessions.get('user', cluster.targets)
-    const isAccepted = await this.#logIn(session, target, login)
+    const isAccepted = await logIn(this.family.operator, session, target, login)
     if (isAccepted) await session.logout()
     else await remember(cluster, login, true)
     return isAccepted
@@ -70,7 +71,7 @@ export class Logins {
     const [target] = cluster.targets
     const session = await this.sessions.get('user', cluster.targets)
     if (!session.listKeys) throw new LockstepError('USAGE', 'only CloudHSM CLI can list keys')
-    if (!(await this.#logIn(session, target, login))) {
+    if (!(await logIn(this.family.operator, session, target, login))) {
       await remember(cluster, login, true)
       throw refusedError(target, login)
     }
@@ -92,7 +93,7 @@ export class Logins {
     const login = { user: cluster.admin, password: await this.family.readAdminPassword(cluster) }
     const standIn = { user: cluster.admin, password: ADMIN_PASSWORD }
     for (const target of targets) {
-      if (await this.#logIn(session, target, login)) continue
+      if (await logIn(this.family.operator, session, target, login)) continue
       await remember(cluster, standIn, true)
       throw new LockstepError('ADMIN_REFUSED', refusedError(target, login).message, {
         hints: ADMIN_HINTS,
@@ -100,22 +101,27 @@ export class Logins {
     }
     if (targets.length === cluster.targets.length) await remember(cluster, standIn, false)
   }
+}
 
-  async #logIn(session: HsmSession, target: Target, { user, password }: Login): Promise<boolean> {
-    const { operator } = this.family
-    const where = whereOf(target)
-    const beforeSend = async () => throwIfInterrupted(operator.signal)
-    const answer = await session.login(target, user, password, { beforeSend })
-    if (answer.kind === 'done') return true
-    if (answer.kind !== 'refused' || answer.reason === 'busy') {
-      throw new LockstepError(
-        'HSM_UNREACHABLE',
-        `${formatWhere(where)} neither accepted nor refused a login\n${answer.text}`,
-      )
-    }
-    operator.report({ type: 'refused', user: userKey(user), ...where })
-    return false
+/** Sends one login, and returns whether it was accepted. If there is a state, `remember` a refusal. */
+export async function logIn(
+  operator: Operator,
+  session: HsmSession,
+  target: Target,
+  { user, password }: Login,
+): Promise<boolean> {
+  const where = whereOf(target)
+  const beforeSend = async () => throwIfInterrupted(operator.signal)
+  const answer = await session.login(target, user, password, { beforeSend })
+  if (answer.kind === 'done') return true
+  if (answer.kind !== 'refused' || answer.reason === 'busy') {
+    throw new LockstepError(
+      'HSM_UNREACHABLE',
+      `${formatWhere(where)} neither accepted nor refused a login\n${answer.text}`,
+    )
   }
+  operator.report({ type: 'refused', user: userKey(user), ...where })
+  return false
 }
 
 const ADMIN_HINTS = [
@@ -147,8 +153,9 @@ export function refusedError(target: Target, { user }: Login): LockstepError {
   )
 }
 
-async function remember(
-  { state, clusterId }: RunningCluster,
+/** Writes to the state whether a cluster refuses a password, unless it says so already. */
+export async function remember(
+  { state, clusterId }: Pick<RunningCluster, 'state' | 'clusterId'>,
   login: Login,
   isRefused: boolean,
 ): Promise<void> {

@@ -85,7 +85,8 @@ export function canSyncUser(row: HsmUser, destination: readonly HsmUser[]): bool
   return row.userId !== null && withSameId === findUser(destination, row)
 }
 
-function similarUsers(user: HsmUserRef, users: readonly HsmUser[]): string[] {
+/** Returns a hint with the listed users whose names are similar, if there are any. */
+export function similarUsers(user: HsmUserRef, users: readonly HsmUser[]): string[] {
   const similar = nearest(userKey(user), users.map(userKey))
   return similar.length === 0 ? [] : [`Did you mean ${formatList(similar, 'or')}?`]
 }

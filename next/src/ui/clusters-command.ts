@@ -1,4 +1,3 @@
-import { existsSync } from 'node:fs'
 import { Flags } from '@oclif/core'
 import { openAws } from '../aws/open-aws.js'
 import type { ClusterRef } from '../clusters/cluster.js'
@@ -6,7 +5,7 @@ import { LockstepError } from '../common/errors.js'
 import type { NamedClusters } from '../family/choose-clusters.js'
 import type { OpenFamily } from '../family/family.js'
 import type { OpenOptions } from '../family/open-family.js'
-import { SETTINGS_FILE } from '../family/settings-file.js'
+import { hasSettingsFile, SETTINGS_FILE } from '../family/settings-file.js'
 import { BaseCommand } from './base-command.js'
 import { clusterFlag, regionFlag } from './flags.js'
 
@@ -51,8 +50,7 @@ export abstract class ClustersCommand extends BaseCommand {
         hints: [`A family's clusters and profile are in ${SETTINGS_FILE}.`],
       })
     }
-    const hasFile = Boolean(process.env['LOCKSTEP_FILE']) || existsSync(SETTINGS_FILE)
-    if (namesFamily || (hasFile && !hasFlags)) return this.openFamily(name, options)
+    if (namesFamily || (hasSettingsFile() && !hasFlags)) return this.openFamily(name, options)
     const { operator } = this
     return { aws: openAws(operator), operator, refs: cluster ?? [], profiles: profile }
   }

@@ -1,0 +1,133 @@
+import { groupBy } from '../../common/group-by.js'
+import { findUser, type HsmUser, userKey } from '../../common/hsm-user.js'
+import { counted, cutShort } from '../../common/text.js'
+import type { Target } from '../../hsm/target.js'
+import { rowsByUser, type UserReport } from '../../users/list-users.js'
+import { type SyncPlan, type SyncResult, writtenTargets } from '../../users/sync-user.js'
+import { marks, paint } from '../style.js'
+import { columns, renderTable } from '../table.js'
+
+type Listings = UserReport['listings']
+
+/** Renders a row for each user and a column for each cluster. HSMs that disagree are named below. */
+export function renderUsers({ listings, differing }: UserReport): string {
+  const clusters = [...groupBy(listings, ({ clusterId }) => clusterId).values()]
+  const sharesRegions = new Set(listings.map(({ region }) => region)).size < clusters.length
+  const titles = clusters.map(([{ region, clusterId }]) => (sharesRegions ? clusterId : region))
+  const details: string[][] = []
+  const rows = rowsByUser(listings).map(([user]) => {
+    const name = userKey(user)
+    const cells = clusters.map((cluster) => {
+      const variants = groupBy(cluster, ({ users }) => describeUser(findUser(users, user)))
+      if (variants.size === 1) return [...variants.keys()].join()
+      for (const [text, alike] of variants)
+        details.push([name, cluster[0].region, text, cutShort(hsmIdsOf(alike))])
+      return paint('warning', 'HSMs differ')
+    })
+    return [`${differing.includes(name) ? marks().warning : ' '} ${name}`, ...cells]
+  })
+  const verdict =
+    differing.length === 0
+      ? `${marks().ok} These HSMs list the same users.`
+      : `${marks().warning} The HSMs differ in ${counted(differing.length, 'user')}.`
+  return [
+    paint(
+      'heading',
+      `${counted(rows.length, 'user')} on ${counted(hsmIdsOf(listings).length, 'HSM')}`,
+    ),
+    ...columns(
+      clusters.map((cluster) => [
+        cluster[0].region,
+        cluster[0].clusterId,
+        counted(hsmIdsOf(cluster).length, 'HSM'),
+      ]),
+    ),
+    '',
+    renderTable(['  USER', ...titles], rows),
+    '',
+    `${verdict} A listing doesn't show passwords.`,
+    ...columns(details),
+  ].join('\n')
+}
+
+/** Renders what a sync will do to each HSM. */
+export function renderSyncPlan({
+  command,
+  user,
+  from,
+  to,
+  account,
+  simulated,
+  notes,
+}: SyncPlan): string {
+  const actions = {
+    create: 'create',
+    overwrite: paint('warning', 'overwrite'),
+    keep: 'has the user already',
+  }
+  const hsms = writtenTargets(to).flatMap((target) => target.hsms)
+  const overwrites = to.some(({ action }) => action === 'overwrite')
+  const warnings = overwrites
+    ? ['An overwritten password is lost. There is no rollback.', ...notes]
+    : notes
+  return [
+    paint(
+      'heading',
+      `${userKey(user)} will be replicated, with its password, to ${counted(hsms.length, 'HSM')}`,
+    ),
+    ...columns([
+      ...hsmRows(from, 'source'),
+      ...to.flatMap(({ target, action }) => hsmRows(target, actions[action])),
+    ]),
+    '',
+    ...columns([
+      ['Command', command],
+      ['At the source', describeUser(user)],
+      ['Account', simulated ? `${paint('warning', 'SIMULATOR')} ${account}` : account],
+      ...warnings.map((note) => [paint('warning', 'Note'), note]),
+    ]),
+  ].join('\n')
+}
+
+/** Renders what a sync has seen. An existing user looks the same whether or not its password was copied. */
+export function renderSyncResult({ plan, sent, error }: SyncResult): string {
+  const rows = plan.to.flatMap(({ target, action }) => {
+    if (sent[target.id] === undefined) return hsmRows(target, 'not sent')
+    if (sent[target.id] === 'unknown')
+      return hsmRows(target, paint('unknown', 'password not known'))
+    return hsmRows(target, action === 'create' ? 'created' : 'success reported')
+  })
+  return [
+    error === null
+      ? `${marks().ok} ${plan.command} reported success for ${userKey(plan.user)}`
+      : `${marks().failed} The replication of ${userKey(plan.user)} is incomplete`,
+    ...columns(rows),
+    "lockstep doesn't have this password, so no login has verified it.",
+  ].join('\n')
+}
+
+/** CloudHSM CLI merges a cluster's HSMs into one row, and doesn't show which of them differ. */
+function describeUser(row: HsmUser | undefined): string {
+  if (row === undefined) return paint('failed', 'missing')
+  const words = row.inconsistent.map((attribute) =>
+    paint(
+      'failed',
+      attribute === 'cluster-coverage' ? 'missing on some HSMs' : `inconsistent: ${attribute}`,
+    ),
+  )
+  if (row.userId !== null) words.push(`ID ${row.userId}`)
+  if (row.loginFailureCount)
+    words.push(paint('warning', counted(row.loginFailureCount, 'failed login')))
+  if (row.locked && !row.inconsistent.includes('locked')) words.push(paint('failed', 'locked'))
+  if (row.mfa) words.push('MFA')
+  if (row.mofnPubKey) words.push('quorum key')
+  return words.join(', ') || 'exists'
+}
+
+function hsmIdsOf(listings: Listings): string[] {
+  return listings.flatMap(({ hsmIds }) => hsmIds)
+}
+
+function hsmRows({ region, clusterId, hsms }: Target, text: string): string[][] {
+  return hsms.map(({ hsmId }) => [region, clusterId, hsmId, text])
+}

@@ -1,0 +1,152 @@
+import { readClusterRef, showCluster } from '../clusters/cluster.js'
+import { LockstepError } from '../common/errors.js'
+import { findUser, type HsmUser, type HsmUserRef, sameUser, userKey } from '../common/hsm-user.js'
+import { looksLikePlace } from '../common/ids.js'
+import { cutShort } from '../common/text.js'
+import type { OpenFamily } from '../family/family.js'
+import { formatWhere, type Target, whereOf } from '../hsm/target.js'
+import {
+  canSyncUser,
+  type Listing,
+  lacksUser,
+  requireRotatable,
+  similarUsers,
+} from '../rotation/obstacles.js'
+import { damageError, readState } from '../rotation/region.js'
+import { readSecrets } from '../rotation/served-secret.js'
+import { stateKey } from '../state/document.js'
+import type { Clones } from './clones.js'
+
+/** What a sync would do to one target. */
+export interface Destination {
+  readonly target: Target
+  /** It's `keep` for a cluster that has the user: AWS doesn't say what `user replicate` does then. */
+  readonly action: 'create' | 'overwrite' | 'keep'
+}
+
+/**
+ * Returns the targets that a Region, a cluster, an HSM or one of CMU's server IDs stands for.
+ * @throws {LockstepError} `USAGE` if there is none, `CLUSTER_UNUSABLE` if a write could miss an HSM
+ */
+export function findTargets(
+  { client, clusters, targets, inactive }: Clones,
+  name: string,
+): Target[] {
+  const waitHint = "Wait until it's ACTIVE, or name only the other clusters with --cluster."
+  if (inactive[0]) throw inactive[0].withHints(waitHint)
+  const busy = clusters.find(({ state }) => state !== 'ACTIVE')
+  if (busy)
+    throw new LockstepError('CLUSTER_UNUSABLE', `${showCluster(busy)} is ${busy.state}`, {
+      hints: [waitHint],
+    })
+
+  const wanted = readClusterRef(name)?.clusterId ?? name
+  const found = targets.filter(({ id, clusterId, region }, serverId) => {
+    const names: string[] = client.utility === 'cmu' ? [id, String(serverId)] : []
+    return [region, clusterId, ...names].includes(wanted)
+  })
+  if (found.length > 0) return found
+  const shown = looksLikePlace(name) ? name : 'that place'
+  const hints = [`In --from and --to, name one of these: ${cutShort(targets.map(({ id }) => id))}`]
+  if (client.utility !== 'cmu') hints.unshift('CloudHSM CLI replicates between whole clusters.')
+  throw new LockstepError('USAGE', `can't replicate from or to ${shown}`, { hints })
+}
+
+/**
+ * Returns the first of these targets that has the user, with the user's row there.
+ * @throws {LockstepError} `USER_NOT_FOUND`, `USER_NOT_ROTATABLE`
+ */
+export function findOrigin(
+  listings: readonly Listing[],
+  user: HsmUserRef,
+): { from: Target; row: HsmUser } {
+  for (const { target, users } of listings) {
+    const row = findUser(users, user)
+    if (row === undefined) continue
+    if (row.inconsistent.length === 0) return { from: target, row }
+    throw new LockstepError(
+      'USER_NOT_ROTATABLE',
+      `${userKey(row)} differs between the HSMs of ${showCluster(target)}`,
+      {
+        hints: ['Replicate it from another cluster.'],
+      },
+    )
+  }
+  const searched = cutShort(listings.map(({ target }) => target.id))
+  throw new LockstepError('USER_NOT_FOUND', `found no user ${userKey(user)} on ${searched}`, {
+    hints: [
+      ...similarUsers(user, listings[0]?.users ?? []),
+      '--from must name a place that has the user.',
+    ],
+  })
+}
+
+/**
+ * Decides what happens to a target, given the user's row at the origin.
+ * @throws {LockstepError} `USER_NOT_ROTATABLE` if replicating could harm a user there
+ */
+export function planDestination({ client }: Clones, listing: Listing, row: HsmUser): Destination {
+  const { target, users } = listing
+  if (client.utility !== 'cmu' && !lacksUser(users, row)) return { target, action: 'keep' }
+  requireRotatable(listing, row)
+  const existing = findUser(users, row)
+  if (client.utility === 'cmu' && !canSyncUser(row, users)) {
+    const other = users.find(({ userId }) => userId === row.userId)
+    const reason = other
+      ? `Its ID ${row.userId} belongs to ${userKey(other)} there, which could be overwritten.`
+      : `Its ID is ${existing?.userId} there, and ${row.userId} at the source.`
+    throw new LockstepError(
+      'USER_NOT_ROTATABLE',
+      `syncUser can't copy ${userKey(row)} to ${formatWhere(whereOf(target))}\n${reason}`,
+      {
+        hints: [
+          'Name other HSMs with --to. Or list the user in lockstep.yaml and rotate it, which works by name.',
+        ],
+      },
+    )
+  }
+  return { target, action: existing ? 'overwrite' : 'create' }
+}
+
+/**
+ * Refuses to replace a password that a family looks after. A sync can't see which password it copies,
+ * so it could undo a rotation, or give a skipped Region a password that its applications don't have.
+ * @throws {LockstepError} `USER_NOT_ROTATABLE`, or the error of a state or secret that can't be read
+ */
+export async function requireUnmanaged(
+  family: OpenFamily,
+  user: HsmUserRef,
+  from: Target,
+  to: readonly Destination[],
+): Promise<void> {
+  const { name, users, members, regions } = family.settings
+  const own = to.filter(({ target }) =>
+    members.some(({ clusterId }) => clusterId === target.clusterId),
+  )
+  if (own.length === 0 || !users.some((listed) => sameUser(listed, user))) return
+
+  for (const region of regions) {
+    const actions = own.filter(({ target }) => target.region === region).map(({ action }) => action)
+    if (actions.length === 0 && region !== from.region) continue
+    const state = await readState(family, region)
+    const damage = damageError(family, state)
+    if (damage) throw damage
+    const isStored = state.document.generations.some(({ passwords }) => stateKey(user) in passwords)
+    // Before the first rotation, only a secret says which password applications use.
+    const secrets =
+      !isStored && actions.includes('overwrite') ? await readSecrets(family, region) : []
+    const serving = secrets.find(({ login }) => login && sameUser(login.user, user))
+    if (!isStored && !serving) continue
+    const holder = serving?.secret.label ?? `the state of ${name}`
+    throw new LockstepError(
+      'USER_NOT_ROTATABLE',
+      `${holder} has the password of ${userKey(user)}`,
+      {
+        hints: [
+          'A sync could copy another one. To set and verify the right one on every HSM:',
+          family.commandLine('repair'),
+        ],
+      },
+    )
+  }
+}

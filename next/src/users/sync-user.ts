@@ -1,0 +1,198 @@
+import { isDeepStrictEqual } from 'node:util'
+import { LockstepError, orError, throwIfInterrupted } from '../common/errors.js'
+import { type HsmUser, type HsmUserRef, isReserved, sameName, userKey } from '../common/hsm-user.js'
+import type { OpenFamily } from '../family/family.js'
+import type { HsmSession } from '../hsm/hsm-client.js'
+import { SessionPool } from '../hsm/session-pool.js'
+import { formatWhere, type Target, type TargetId, whereOf } from '../hsm/target.js'
+import { type Listing, lacksUser, requireAdmin } from '../rotation/obstacles.js'
+import type { Clones } from './clones.js'
+import { type AdminOptions, placeOf, SyncAdmins } from './sync-admins.js'
+import {
+  type Destination,
+  findOrigin,
+  findTargets,
+  planDestination,
+  requireUnmanaged,
+} from './sync-plan.js'
+
+/** What `users sync` was asked to do. A place is a Region, a cluster, or with CMU an HSM or a server ID. */
+export interface SyncRequest extends AdminOptions {
+  readonly user: HsmUserRef
+  readonly from: string
+  /** By default, these are all other targets. */
+  readonly to?: readonly string[] | undefined
+  /** These further families of lockstep.yaml may have the user's password too. */
+  readonly otherFamilies?: readonly OpenFamily[] | undefined
+  /** Shows the plan, and returns whether to carry it out. */
+  confirm(plan: SyncPlan): Promise<boolean>
+}
+
+/** What a person is shown before a sync. */
+export interface SyncPlan {
+  readonly command: 'syncUser' | 'user replicate'
+  /** This is the user's row on `from`. */
+  readonly user: HsmUser
+  readonly from: Target
+  readonly to: readonly Destination[]
+  /** This is the AWS account of `from`. */
+  readonly account: string
+  readonly simulated: boolean
+  readonly notes: readonly string[]
+}
+
+/** How a sync has ended. An error before the first write is thrown instead. */
+export interface SyncResult {
+  readonly outcome: 'done' | 'partial' | 'declined'
+  readonly plan: SyncPlan
+  /**
+   * This has the targets that the command was sent to. One is `confirmed` if the utility reported
+   * success and then listed the user. That doesn't prove that the password came along.
+   */
+  readonly sent: Record<TargetId, 'confirmed' | 'unknown'>
+  readonly error: LockstepError | null
+}
+
+/**
+ * Replicates a user with whatever password it has, one target after the other, until one fails.
+ * @throws {LockstepError} only if no HSM has changed
+ */
+export async function syncUser(clones: Clones, request: SyncRequest): Promise<SyncResult> {
+  const sessions = new SessionPool(clones.client, clones.operator.signal)
+  const admins = new SyncAdmins(clones, request)
+  try {
+    const { plan } = await planSync(clones, request, sessions, admins)
+    await sessions.close()
+    if (!(await request.confirm(plan))) return { outcome: 'declined', plan, sent: {}, error: null }
+    const targets = [plan.from, ...writtenTargets(plan.to)]
+    for (const target of targets) await admins.readPassword(target)
+
+    // The question and the prompts may have taken hours.
+    const { plan: current, session } = await planSync(clones, request, sessions, admins)
+    if (!isDeepStrictEqual([current.from, current.to], [plan.from, plan.to])) {
+      throw new LockstepError('IN_USE', 'the users have changed since the plan', {
+        hints: ['Try again.'],
+      })
+    }
+    await admins.logIn(session, targets)
+    const sent: SyncResult['sent'] = {}
+    const error = await orError(replicate(clones, session, current, sent))
+    if (!error) return { outcome: 'done', plan: current, sent, error: null }
+    if (Object.keys(sent).length === 0) throw error
+    return { outcome: 'partial', plan: current, sent, error }
+  } finally {
+    await sessions.close()
+  }
+}
+
+/** Returns the destinations that the command is sent to. */
+export function writtenTargets(to: readonly Destination[]): Target[] {
+  return to.filter(({ action }) => action !== 'keep').map(({ target }) => target)
+}
+
+/** Reads the users and the states without a login, and throws the first obstacle. */
+async function planSync(
+  clones: Clones,
+  request: SyncRequest,
+  sessions: SessionPool,
+  admins: SyncAdmins,
+): Promise<{ plan: SyncPlan; session: HsmSession }> {
+  const origins = findTargets(clones, request.from)
+  const destinations = request.to?.flatMap((name) => findTargets(clones, name)) ?? clones.targets
+  const targets = clones.targets.filter((target) => [...origins, ...destinations].includes(target))
+  const acting = targets.map((target) => admins.adminOf(target).user)
+  requireOrdinaryUser(request.user, acting)
+
+  const session = await sessions.get('admin', targets)
+  const listings: Listing[] = []
+  for (const target of targets) listings.push({ target, users: await session.listUsers(target) })
+  const { from, row } = findOrigin(
+    listings.filter(({ target }) => origins.includes(target)),
+    request.user,
+  )
+  const to = listings
+    .filter(({ target }) => target !== from && destinations.includes(target))
+    .map((listing) => planDestination(clones, listing, row))
+  for (const family of [clones.family, ...(request.otherFamilies ?? [])]) {
+    if (family) await requireUnmanaged(family, row, from, to)
+  }
+  requireWork(to, request)
+
+  const used = [from, ...writtenTargets(to)]
+  for (const listing of listings.filter(({ target }) => used.includes(target))) {
+    const quorum = listing.target === from ? 0 : (await session.quorum(listing.target)).replicate
+    requireAdmin(listing, admins.adminOf(listing.target).user, quorum)
+  }
+  const place = placeOf(clones, from)
+  const plan: SyncPlan = {
+    command: clones.client.utility === 'cmu' ? 'syncUser' : 'user replicate',
+    user: row,
+    from,
+    to,
+    account: (await clones.aws.callerArn(place)).split(':')[4] ?? '',
+    simulated: await clones.aws.isSimulated(place),
+    notes: await admins.checkStates(used),
+  }
+  return { plan, session }
+}
+
+function requireOrdinaryUser(user: HsmUserRef, admins: readonly HsmUserRef[]): void {
+  if (isReserved(user))
+    throw new LockstepError('USER_NOT_ROTATABLE', `AWS manages ${userKey(user)}`)
+  if (admins.some(({ name }) => sameName(name, user.name))) {
+    throw new LockstepError('USER_NOT_ROTATABLE', `the admin ${user.name} can't replicate itself`, {
+      hints: ['Name another admin with --admin.'],
+    })
+  }
+}
+
+/** A cluster that has the user is passed over only if it wasn't named, and another one needs the user. */
+function requireWork(to: readonly Destination[], request: SyncRequest): void {
+  if (to.length === 0) throw new LockstepError('USAGE', 'there is no destination other than --from')
+  const kept = to.find(({ action }) => action === 'keep')
+  if (kept === undefined || (request.to === undefined && writtenTargets(to).length > 0)) return
+  throw new LockstepError(
+    'USER_NOT_ROTATABLE',
+    `${kept.target.id} already has ${userKey(request.user)}`,
+    {
+      hints: [
+        "AWS doesn't say that user replicate changes an existing user's password.",
+        'To set the password everywhere, list the user in lockstep.yaml, and rotate or repair it.',
+      ],
+    },
+  )
+}
+
+/** Sends the plan's commands, and records in `sent` what is known of each. */
+async function replicate(
+  { operator }: Clones,
+  session: HsmSession,
+  { user, from, to }: SyncPlan,
+  sent: SyncResult['sent'],
+): Promise<void> {
+  for (const target of writtenTargets(to)) {
+    const where = whereOf(target)
+    const answer = await session.replicate(from, target, user, {
+      async beforeSend(command) {
+        throwIfInterrupted(operator.signal)
+        sent[target.id] = 'unknown'
+        operator.report({ type: 'write', command, user: userKey(user), ...where })
+      },
+    })
+    const failure = `${formatWhere(where)} didn't confirm ${userKey(user)}`
+    if (answer.kind === 'refused' && answer.reason === 'user-logged-in') {
+      throw new LockstepError('USER_LOGGED_IN', `${failure}\n${answer.text}`, {
+        hints: ['Stop the applications that are logged in as this user.'],
+      })
+    }
+    if (answer.kind !== 'done')
+      throw new LockstepError('WRITE_FAILED', `${failure}\n${answer.text}`)
+    if (lacksUser(await session.listUsers(target), user)) {
+      throw new LockstepError(
+        'WRITE_FAILED',
+        `${failure}\nThe utility reported success, but doesn't list the user.`,
+      )
+    }
+    sent[target.id] = 'confirmed'
+  }
+}
