@@ -1,0 +1,123 @@
+import { existsSync } from 'node:fs'
+import type { Aws, Place } from '../aws/aws.js'
+import { defaultPlace } from '../aws/regions.js'
+import { PORTS } from '../client-config/config-file.js'
+import { chooseUtility, UTILITIES, type UtilityName } from '../clusters/choose-utility.js'
+import { activeHsms, type Cluster } from '../clusters/cluster.js'
+import { hasCode, LockstepError, orError, throwIfInterrupted } from '../common/errors.js'
+import type { RegionName } from '../common/ids.js'
+import type { Operator } from '../common/operator.js'
+import { counted } from '../common/text.js'
+import type { OpenFamily } from '../family/family.js'
+import type { HsmClient } from '../hsm/hsm-client.js'
+import { programPath } from '../hsm/installation.js'
+import { openClient } from '../hsm/open-client.js'
+import { findUnreachable } from '../hsm/reachability.js'
+import { activeTargets } from '../users/clones.js'
+import { readUsers } from '../users/list-users.js'
+import { checkCertificate } from './certificates.js'
+import { type Probe, probe } from './probe.js'
+import { probeSecrets } from './secrets.js'
+
+/** What `doctor` has seen. It's about this host, and says nothing about the family's passwords. */
+export interface Diagnosis {
+  readonly checks: readonly Probe[]
+  /** What to do once nothing is wrong, in the form of an error's hints. */
+  readonly next: readonly string[]
+}
+
+/** Checks what this host needs for a family. It logs in to no HSM, and writes nothing. */
+export async function diagnoseFamily(family: OpenFamily): Promise<Diagnosis> {
+  const regions = await Promise.all(
+    family.settings.regions.map((name) => probeRegion(family, name)),
+  )
+  const clusters = regions.flatMap((region) => region.clusters)
+  // The clusters' type decides which utility is needed.
+  const ofHost = clusters.length === 0 ? [] : await probeClusters(family, clusters)
+  throwIfInterrupted(family.operator.signal)
+  // Clusters usually share their CA file and their admin's secret.
+  const all = [...regions.flatMap(({ checks }) => checks), ...ofHost]
+  const distinct = new Map(all.map((check) => [JSON.stringify(check), check]))
+  return {
+    checks: [...distinct.values()],
+    next: ['No login was tried. To see whether each Region works:', family.commandLine('check')],
+  }
+}
+
+/** Checks what can be checked without lockstep.yaml: the installed utilities and the AWS identity. */
+export async function diagnoseHost(aws: Aws, operator: Operator): Promise<Diagnosis> {
+  const utilities = UTILITIES.filter((utility) => existsSync(programPath(utility)))
+  if (utilities.length === 0) utilities.push('cloudhsm-cli')
+  const clients = utilities.map((utility) => openClient({ utility, operator, listed: () => [] }))
+  const checks = await Promise.all([
+    ...clients.map((client) => probe('utility', null, client.then(checkUtility))),
+    probe(
+      'identity',
+      null,
+      defaultPlace({}).then((place) => checkIdentity(aws, place)),
+    ),
+  ])
+  throwIfInterrupted(operator.signal)
+  return {
+    checks,
+    next: [
+      'To check certificates, routes and secrets too, describe a family first:',
+      'lockstep init NAME --user USER',
+    ],
+  }
+}
+
+async function probeRegion(
+  family: OpenFamily,
+  region: RegionName,
+): Promise<{ checks: Probe[]; clusters: readonly Cluster[] }> {
+  const [identity, clusters] = await Promise.all([
+    probe('identity', region, checkIdentity(family.aws, family.placeOf(region))),
+    orError(family.listClusters(region)),
+  ])
+  // Every further call would fail in the same way.
+  if (identity.code !== null && hasCode(clusters, identity.code))
+    return { checks: [identity], clusters: [] }
+  const checks = [identity, ...(await probeSecrets(family, region))]
+  if (!(clusters instanceof LockstepError)) return { checks, clusters }
+  return { checks: [...checks, { topic: 'route', region, ...clusters.toJSON() }], clusters: [] }
+}
+
+async function probeClusters(family: OpenFamily, clusters: readonly Cluster[]): Promise<Probe[]> {
+  const utility = chooseUtility(family.settings.utility, clusters)
+  const opening = family.openClient(clusters)
+  const installed = await probe('utility', null, opening.then(checkUtility))
+  const client = installed.code === null ? await opening : null
+  const others = clusters.flatMap((cluster) => [
+    probe('certificate', null, checkCertificate(family, utility, cluster, clusters)),
+    probe('route', cluster.region, checkRoute(family, utility, client, cluster)),
+  ])
+  return [installed, ...(await Promise.all(others))]
+}
+
+async function checkUtility(client: HsmClient): Promise<string> {
+  const version = await client.version()
+  return `${client.utility === 'cmu' ? 'CMU' : 'CloudHSM CLI'} ${version ?? 'is installed'}`
+}
+
+async function checkIdentity(aws: Aws, place: Place): Promise<string> {
+  const arn = await aws.callerArn(place)
+  return (await aws.isSimulated(place)) ? `SIMULATOR ${arn}` : arn
+}
+
+/** Without a working utility, it can try only the HSMs' port. */
+async function checkRoute(
+  { operator }: OpenFamily,
+  utility: UtilityName,
+  client: HsmClient | null,
+  cluster: Cluster,
+): Promise<string> {
+  const targets = activeTargets(utility, cluster)
+  if (targets.length === 0) return `${cluster.clusterId} has no active HSM to try`
+  const unreachable = await findUnreachable(targets, PORTS[utility], [cluster])
+  if (unreachable) throw unreachable
+  const hsms = counted(activeHsms(cluster).length, 'HSM')
+  if (client === null) return `${cluster.clusterId}: port ${PORTS[utility]} is open on ${hsms}`
+  for (const target of targets) await readUsers(client, target, operator.signal)
+  return `${cluster.clusterId}: the utility reached ${hsms}`
+}

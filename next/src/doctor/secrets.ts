@@ -1,0 +1,76 @@
+import type { Place } from '../aws/aws.js'
+import { AwsSecret } from '../aws/secret.js'
+import { LockstepError, orError } from '../common/errors.js'
+import type { RegionName } from '../common/ids.js'
+import type { OpenFamily, PasswordSource } from '../family/family.js'
+import { parseSecretSource, readPassword } from '../family/password-source.js'
+import { damageError, readState } from '../rotation/region.js'
+import { ServedSecret, secretsOf } from '../rotation/served-secret.js'
+import type { Slot } from '../rotation/slots.js'
+import { type Probe, probe } from './probe.js'
+
+/** Reads a Region's state and secrets. The hint for a missing one is AWS's command that creates it. */
+export function probeSecrets(family: OpenFamily, region: RegionName): Promise<Probe[]> {
+  const { members } = family.settings
+  const admins = members.filter((member) => member.region === region)
+  // A cluster that is started from a backup has the source's admin.
+  if (admins.length === 0) admins.push({ ...members[0], ...family.placeOf(region) })
+  return Promise.all([
+    probe('state', region, checkState(family, region)),
+    ...secretsOf(family, region).map(({ secret, slot }) =>
+      probe('secret', region, checkSecret(secret, slot)),
+    ),
+    ...admins
+      .filter(({ adminPassword }) => adminPassword.kind === 'secretsmanager')
+      .map((member) =>
+        probe('admin', region, checkAdminSecret(family, member, member.adminPassword)),
+      ),
+  ])
+}
+
+async function checkState(family: OpenFamily, region: RegionName): Promise<string> {
+  const { kind, value } = family.settings.state
+  if (kind === 'file') {
+    // Reading it would ask for its passphrase.
+    await family.stateOf(region).requireWritable({ id: '', text: null })
+    return `${value} can be written`
+  }
+  const damage = damageError(family, await readState(family, region))
+  if (damage) throw damage
+  return `${value} can be read`
+}
+
+async function checkSecret(secret: AwsSecret, slot: Slot): Promise<string> {
+  const served = new ServedSecret(secret, slot, await secret.describe())
+  await served.refresh()
+  return served.login
+    ? `${secret.name} can be read`
+    : `${secret.name} is empty until a rotation or a repair`
+}
+
+async function checkAdminSecret(
+  { aws, operator }: OpenFamily,
+  place: Place,
+  source: PasswordSource,
+): Promise<string> {
+  const { id, key, region } = parseSecretSource(source.value)
+  const secret = new AwsSecret(aws, place, id)
+  const isArn = region !== undefined
+  if (isArn || (await secret.read()) !== null) {
+    await readPassword(source, { label: "the admin's password", operator, aws, place })
+    return `${id} can be read`
+  }
+  const exists = !((await orError(secret.describe())) instanceof LockstepError)
+  const content =
+    key === undefined ? "the admin's password" : `JSON with the admin's password as "${key}"`
+  throw new LockstepError(
+    'SECRET_UNUSABLE',
+    exists ? `${secret.label} is empty` : `${place.region} has no secret named ${id}`,
+    {
+      hints: [
+        `Put ${content} into a private file admin-password.txt for the command below, and delete it afterward.`,
+        `${secret.commandLine(exists ? 'put-secret-value' : 'create-secret')} --secret-string file://admin-password.txt`,
+      ],
+    },
+  )
+}

@@ -1,0 +1,41 @@
+import { counted } from '../../common/text.js'
+import type { Diagnosis } from '../../doctor/diagnose.js'
+import type { Probe } from '../../doctor/probe.js'
+import { renderHints } from '../errors.js'
+import { marks, paint } from '../style.js'
+
+/** Renders a line for each check. The commands for secrets come last, so that they can be pasted at once. */
+export function renderDiagnosis({ checks, next }: Diagnosis): string {
+  const places = new Set([null, ...checks.map(({ region }) => region)])
+  const lines = [...places].flatMap((place) => {
+    const own = checks.filter(({ region }) => region === place)
+    return own.length === 0
+      ? []
+      : [paint('heading', place ?? 'This host'), ...own.flatMap(renderCheck)]
+  })
+  const problems = checks.filter(({ code }) => code !== null)
+  if (problems.length === 0)
+    return [...lines, '', 'Found no problem on this host.', ...renderHints(next)].join('\n')
+
+  const commands = new Set(problems.flatMap(({ hints }) => hints.filter(createsSecret)))
+  const hints = commands.size === 0 ? [] : ['To create the missing secrets:', ...commands]
+  return [
+    ...lines,
+    '',
+    `Found ${counted(problems.length, 'problem')}.`,
+    ...renderHints(hints),
+  ].join('\n')
+}
+
+function renderCheck({ topic, code, message, hints }: Probe): string[] {
+  const [headline, ...details] = message.split('\n')
+  const advice = renderHints(hints.filter((hint) => !createsSecret(hint)))
+  return [
+    `  ${code === null ? marks().ok : marks().failed} ${topic.padEnd('certificate'.length)}  ${headline}`,
+    ...[...details, ...advice].map((line) => `      ${line}`),
+  ]
+}
+
+function createsSecret(hint: string): boolean {
+  return hint.startsWith('aws secretsmanager create-secret ')
+}
