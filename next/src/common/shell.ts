@@ -53,12 +53,15 @@ export async function runShell(command: string, options: ShellOptions): Promise<
   // A command doesn't have to read its input.
   child.stdin?.on('error', () => undefined).end(input?.reveal())
   const chunks: Buffer[] = []
+  let isLineOpen = false
   child.stdout?.on('data', (chunk: Buffer) => {
+    isLineOpen = !chunk.toString().endsWith('\n')
     if (showOutput) process.stderr.write(chunk)
     else chunks.push(chunk)
   })
   const error = await waitForExit(child)
   if (child.stdout) await releasePipe(child.stdout)
+  if (showOutput && isLineOpen) process.stderr.write('\n')
   return { error, stdout: Buffer.concat(chunks) }
 }
 

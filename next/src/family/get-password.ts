@@ -66,7 +66,7 @@ export async function getPassword(
     'PASSWORD_UNKNOWN',
     `the state in ${region} ${which} for ${formatList(users.map(userKey), 'or')}`,
     {
-      hints: ['To see what it has:', family.commandLine('status', '--verbose')],
+      hints: ['To see what it has:', family.commandLine('status')],
     },
   )
 }

@@ -7,7 +7,7 @@ import { type Cluster, isDeleted, showCluster } from '../clusters/cluster.js'
 import { describeClusters } from '../clusters/describe.js'
 import { cached } from '../common/cached.js'
 import { type Clock, systemClock } from '../common/clock.js'
-import { LockstepError } from '../common/errors.js'
+import { hasCode, LockstepError } from '../common/errors.js'
 import { userKey } from '../common/hsm-user.js'
 import type { RegionName } from '../common/ids.js'
 import type { Operator } from '../common/operator.js'
@@ -225,7 +225,7 @@ class Family implements OpenFamily {
   }
 
   async #findFileKey(place: Place): Promise<FileKey> {
-    const { name, state, stateKey } = this.settings
+    const { state, stateKey } = this.settings
     // A rehearsal may use the real lockstep.yaml, so its state gets a folder of its own.
     const path = join(
       state.value,
@@ -234,15 +234,22 @@ class Family implements OpenFamily {
     )
     // All Regions share one prompt, but each reads its own secret, so that it needs no other.
     const sharedBy = stateKey.kind === 'secretsmanager' ? place.region : path
-    const label = `the passphrase for the state of ${name}`
     return cached(
       this.#fileKeys,
       sharedBy,
-      () =>
-        new FileKey(path, (isNew) =>
-          readSource(stateKey, { label, isNew, ...this.#readers, place }),
-        ),
+      () => new FileKey(path, (isNew) => this.#readStateKey(place, isNew)),
     )
+  }
+
+  #readStateKey(place: Place, isNew: boolean): Promise<Secret> {
+    const { name, stateKey } = this.settings
+    const label = `${isNew ? 'a new' : 'the'} passphrase for the state of ${name}`
+    return readSource(stateKey, { ...this.#readers, label, isNew, place }).catch((error) => {
+      if (!hasCode(error, 'USAGE')) throw error
+      throw new LockstepError('USAGE', `can't ask for ${label} in a job or a hook`, {
+        hints: ['In lockstep.yaml, set state-key to env:NAME, file:PATH or command:CMD.'],
+      })
+    })
   }
 }
 

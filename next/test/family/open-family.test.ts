@@ -187,7 +187,7 @@ describe('an open family', () => {
     Object.assign(process.env, passwords, { KUBECONFIG: '/kube' })
     const family = await open({
       'admin-password': 'env:ADMIN',
-      'before-change': 'env; echo problem >&2; false',
+      'before-change': 'env; printf problem >&2; false',
     })
     await family.readPassword(parsePasswordSource('env:OLD'), { label: 'it', region: US })
     const stderr = jest.spyOn(process.stderr, 'write').mockReturnValue(true)
@@ -196,6 +196,7 @@ describe('an open family', () => {
     )
     const printed = stderr.mock.calls.join('')
     expect(error.code).toBe('HOOK_FAILED')
+    expect(printed.at(-1)).toBe('\n')
     expect(printed).not.toContain('TEST')
     expect(printed.split('\n')).toEqual(
       expect.arrayContaining([

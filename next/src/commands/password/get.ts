@@ -27,7 +27,7 @@ export default class GetPassword extends BaseCommand {
     user: Flags.string({ summary: 'Choose this user, if there are several', helpValue: 'NAME' }),
     region: regionFlag({ summary: "Read this Region's state; by default the source's" }),
     generation: Flags.string({
-      summary: 'Deliver this password instead of the served one; see status --verbose',
+      summary: 'Deliver this password instead of the served one; status --json has the IDs',
       helpValue: 'ID',
     }),
     file: fileFlag,
