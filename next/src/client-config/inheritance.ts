@@ -20,7 +20,7 @@ export interface RoutedCluster {
 /**
  * An entry is a part of a client config with its own certificates: a cluster, or with CMU a server.
  */
-export interface Entry<Element> {
+interface Entry<Element> {
   readonly element: Element
   readonly clusterId?: string | undefined
   readonly hostnames: readonly string[]

@@ -29,7 +29,7 @@ interface GenerateOptions {
 /**
  * This is an HSM of a merged config. For CMU, `serverId` is its place in the file, counted from 0.
  */
-interface Server extends HsmEndpoint, RoutedHsm, Pick<Cluster, 'clusterId' | 'region'> {
+export interface Server extends HsmEndpoint, RoutedHsm, Pick<Cluster, 'clusterId' | 'region'> {
   readonly serverId: number
 }
 

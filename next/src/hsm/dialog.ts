@@ -206,7 +206,9 @@ export class Dialog<Name extends string> {
 
   /** Returns a failure without passwords. By default, it blames the running command's targets. */
   failure(kind: HsmFailureKind, detail: string, suspects = this.#targets): HsmFailure {
-    const printed = kind === 'not-understood' ? this.driver.lastLines() : []
+    const needsOutput =
+      kind === 'not-understood' || (kind === 'disconnected' && this.driver.hasEnded)
+    const printed = needsOutput ? this.driver.lastLines() : []
     const lines = [detail, ...printed, ...(this.options.logLines?.() ?? [])]
     const shown = this.driver.redact(lines.join('\n'))
     return new HsmFailure(kind, truncate(shown, MAX_DETAIL), whereAmong(suspects))
@@ -309,7 +311,7 @@ export class Dialog<Name extends string> {
   #requireOpen(): void {
     if (this.#failure !== null) throw this.#failure
     if (this.#closing !== null || this.driver.hasEnded)
-      throw this.failure('disconnected', 'the utility has ended')
+      throw this.failure('disconnected', 'The utility has ended.')
   }
 }
 

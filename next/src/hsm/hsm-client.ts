@@ -278,6 +278,7 @@ const FAILURES = {
 export type HsmFailureKind = keyof typeof FAILURES
 
 const HINTS: Partial<Record<HsmFailureKind, readonly string[]>> = {
+  'not-responding': ['If the HSMs are only slow, raise response-timeout in lockstep.yaml.'],
   'turned-away': [
     "If the cluster enforces mutual TLS, the host's client config needs a client certificate and its key.",
   ],

@@ -26,7 +26,7 @@ export async function findUnreachable(
   const cluster = listed.find(({ clusterId }) => clusterId === first.clusterId)
   return new HsmFailure(
     'unreachable',
-    `${own.flatMap(({ failures }) => failures).join(', and ')}.`,
+    own.map(({ hsm, failures }) => `${hsm.hsmId} at ${failures.join(', and at ')}.`).join('\n'),
     whereOf({ ...first, hsms: own.map(({ hsm }) => hsm) }),
     [
       hasRoute

@@ -35,7 +35,9 @@ export class Servers {
     await dialog.run(targets, async () => {
       const missing = targets.find((target) => !banner.connected.includes(addressOf(target)))
       if (banner.limited)
-        throw new NotUnderstood('CMU runs in limited commands mode: its secure channel failed')
+        throw new NotUnderstood(
+          'CMU runs in limited commands mode. Check owner_cert_path in its client config.',
+        )
       if (missing !== undefined)
         throw (
           (await dialog.probe(targets)) ??

@@ -140,9 +140,9 @@ export class TerminalDriver<Name extends string> {
       const reply = this.#replyAt(prompts)
       if (reply !== null) return reply
       if (silentMs >= silenceMs)
-        throw new NoPrompt('silent', `no response within ${silenceMs / 1000} s`)
+        throw new NoPrompt('silent', `The utility printed nothing for ${silenceMs / 1000} s.`)
       if (waitedMs >= replyMs)
-        throw new NoPrompt('endless', `the utility didn't finish within ${replyMs / 1000} s`)
+        throw new NoPrompt('endless', `The utility didn't finish within ${replyMs / 1000} s.`)
       if (pendingNotice !== undefined && silentMs >= pendingNotice.afterMs) {
         pendingNotice.call(silenceMs - silentMs)
         pendingNotice = undefined
@@ -175,16 +175,17 @@ export class TerminalDriver<Name extends string> {
 
   #replyAt(prompts: readonly Name[]): Reply<Name> | null {
     if (this.#interruption !== null) throw this.#interruption
-    if (this.#output.isTooLong) throw new NoPrompt('endless', 'the utility printed too much output')
+    if (this.#output.isTooLong)
+      throw new NoPrompt('endless', 'The utility printed too much output.')
     const reply = this.#output.reply()
     if (reply === null && this.hasEnded)
-      throw new NoPrompt('ended', `the utility ended (exit ${this.#exitCode})`)
+      throw new NoPrompt('ended', `The utility ended with exit code ${this.#exitCode}.`)
     if (this.isAsking)
-      throw new NoPrompt('unexpected-prompt', 'the utility asked a question before it started')
+      throw new NoPrompt('unexpected-prompt', 'The utility asked a question before it started.')
     if (reply === null || prompts.includes(reply.prompt)) return reply
     throw new NoPrompt(
       'unexpected-prompt',
-      `the utility asked for something unexpected (${reply.prompt})`,
+      `The utility asked for something unexpected (${reply.prompt}).`,
     )
   }
 
