@@ -25,7 +25,7 @@ export function parseChain(text: string): readonly X509Certificate[] {
 }
 
 /** Tells whether a chain has the issuer of a cluster's certificate, or that certificate itself. */
-export function hasIssued(chain: readonly X509Certificate[], pem: string): boolean {
+function hasIssued(chain: readonly X509Certificate[], pem: string): boolean {
   const issued = new X509Certificate(pem)
   return chain.some(
     (ca) =>

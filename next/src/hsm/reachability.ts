@@ -37,6 +37,6 @@ export async function findUnreachable(
 }
 
 /** Says what a host needs to reach the HSMs of a cluster. */
-export function networkHint(port: number, securityGroup = "the cluster's security group"): string {
+function networkHint(port: number, securityGroup = "the cluster's security group"): string {
   return `This host needs routes both ways, and a rule in ${securityGroup} for TCP ${port}. From another Region or VPC, it also needs peering or a transit gateway.`
 }
