@@ -30,8 +30,6 @@ export interface Cluster {
   readonly region: RegionName
   /** Null for the default credentials. */
   readonly profile: string | null
-  /** Further profiles that listed it. */
-  readonly otherProfiles?: readonly (string | null)[]
   readonly roleArn?: string
   readonly state: string
   /** `hsm1.medium`, `hsm2m.medium`, or a type that AWS adds. */
@@ -78,25 +76,16 @@ export interface ClusterRef {
   readonly profile?: string
 }
 
+/** Writes a cluster as the operator has named it. */
 export function showClusterRef({ clusterId, region, profile }: ClusterRef): string {
-  return `${profile === undefined ? '' : `${profile}:`}${region === undefined ? '' : `${region}/`}${clusterId}`
-}
-
-/** Returns the Region of each cluster that names one, with repetitions. */
-export function namedRegions(refs: readonly Pick<ClusterRef, 'region'>[]): RegionName[] {
-  return refs.map(({ region }) => region).filter((region) => region !== undefined)
-}
-
-/** What it takes to find a cluster again. */
-export type ClusterLocation = Pick<Cluster, 'clusterId' | 'region' | 'profile'>
-
-export function refOf({ clusterId, region, profile }: ClusterLocation): ClusterRef {
-  return profile === null ? { clusterId, region } : { clusterId, region, profile }
+  if (region === undefined) return clusterId
+  const cluster = showCluster({ clusterId, region })
+  return profile === undefined ? cluster : `${profile}:${cluster}`
 }
 
 const CLUSTER_REF = /^(?:(?:([^:/]+):)?([^:/]+)\/)?([^:/]+)$/
 
-/** Null if the text doesn't name a cluster. */
+/** Parses a `ClusterRef`, or returns null if the text doesn't name a cluster. */
 export function readClusterRef(text: string): ClusterRef | null {
   const [, profile, region, clusterId] = CLUSTER_REF.exec(text) ?? []
   if (clusterId === undefined || !isClusterId(clusterId)) return null
@@ -105,16 +94,7 @@ export function readClusterRef(text: string): ClusterRef | null {
   return profile === undefined ? { clusterId, region } : { clusterId, region, profile }
 }
 
-export function matchesRef(cluster: Cluster, ref: ClusterRef): boolean {
-  return (
-    cluster.clusterId === ref.clusterId &&
-    (ref.region === undefined || cluster.region === ref.region) &&
-    (ref.profile === undefined ||
-      cluster.profile === ref.profile ||
-      (cluster.otherProfiles ?? []).includes(ref.profile))
-  )
-}
-
+/** Writes `us-east-1/cluster-aaaaaaaaaaa`. */
 export function showCluster(cluster: Pick<Cluster, 'clusterId' | 'region'>): string {
   return `${cluster.region}/${cluster.clusterId}`
 }
@@ -149,7 +129,7 @@ export function addressOf({ eniIp, eniIpV6 }: Pick<Hsm, 'eniIp' | 'eniIpV6'>): E
 }
 
 /** The IPv6 address, if the HSM has two addresses. */
-export function secondAddress({ eniIp, eniIpV6 }: Pick<Hsm, 'eniIp' | 'eniIpV6'>): {
+function secondAddress({ eniIp, eniIpV6 }: Pick<Hsm, 'eniIp' | 'eniIpV6'>): {
   readonly eniIpV6?: EniIp
 } {
   return eniIp === null || eniIpV6 === null ? {} : { eniIpV6 }
@@ -164,6 +144,7 @@ export function shortAddress(text: string): string {
   return text.includes(':') && URL.canParse(url) ? new URL(url).hostname.slice(1, -1) : text
 }
 
+/** Where an HSM listens. */
 export interface HsmAddresses {
   readonly eniIp: EniIp
   /** Only if it has a second address. */
@@ -180,6 +161,7 @@ export interface HsmEndpoint extends HsmAddresses {
   readonly hsmId: HsmId
 }
 
+/** Returns the HSMs that are ACTIVE and have an address. */
 export function activeHsms(cluster: Cluster): readonly HsmEndpoint[] {
   return cluster.hsms.flatMap((hsm) => {
     const eniIp = addressOf(hsm)

@@ -1,4 +1,4 @@
-import type { Aws, Identity, Place } from '../aws/aws.js'
+import type { Aws, Place } from '../aws/aws.js'
 import { mayBeDisabled } from '../aws/errors.js'
 import { CLOUDHSM_REGIONS, defaultPlace, regionsInPartition } from '../aws/regions.js'
 import { LockstepError, orError } from '../common/errors.js'
@@ -104,6 +104,7 @@ export async function searchProfiles(
   for (const profile of profiles) {
     for (const ref of refs.length > 0 ? refs : [undefined]) {
       const place = await defaultPlace({ profile: ref?.profile ?? profile })
+      // The identity signs in at this Region, so it must not be a skipped one.
       const choices = [ref?.region, ...(regions ?? regionsInPartition(place.region))]
       const region = choices.find((choice) => choice !== undefined && !without?.includes(choice))
       from.push({ ...place, region: region ?? place.region })
@@ -111,22 +112,11 @@ export async function searchProfiles(
   }
   const discovery = await discoverClusters(aws, { from, regions, without })
   const [failure] = discovery.failures
-  if (failure !== undefined && discovery.searched.length === 0) throw failure.error
-  return discovery
-}
-
-/**
- * Finds the named clusters, in their order and each once. It searches all Regions only if a name has none.
- * @throws {LockstepError} `CLUSTER_NOT_FOUND`, or one of the `AWS_` codes
- */
-export async function findClusters(
-  aws: Aws,
-  refs: readonly ClusterRef[],
-  { profile }: Identity,
-): Promise<Cluster[]> {
-  const regions = refs.every(({ region }) => region !== undefined) ? [] : undefined
-  const discovery = await searchProfiles(aws, { profiles: [profile], refs, regions })
-  return [...new Set(refs.map((ref) => requireCluster(discovery, ref)))]
+  if (failure === undefined || discovery.searched.length > 0) return discovery
+  if (failure.error.code !== 'AWS_UNREACHABLE') throw failure.error
+  throw failure.error.withHints(
+    'Check that this host can reach AWS, and HTTPS_PROXY and AWS_ENDPOINT_URL.',
+  )
 }
 
 /** @throws {LockstepError} `CLUSTER_NOT_FOUND`, or the error of the cluster's Region */

@@ -8,7 +8,7 @@ import {
   searchProfiles,
 } from '../clusters/discover.js'
 import { allSettled } from '../common/all-settled.js'
-import { LockstepError } from '../common/errors.js'
+import { LockstepError, orError } from '../common/errors.js'
 import { type ClusterId, isHsmId, isRegionName, type RegionName } from '../common/ids.js'
 import type { Operator } from '../common/operator.js'
 import { counted } from '../common/text.js'
@@ -80,11 +80,18 @@ async function listFamily(family: OpenFamily, skip: readonly string[]): Promise<
   const wanted = new Set(
     members.map(({ region }) => region).filter((region) => !skip.includes(region)),
   )
-  const listed = (await allSettled([...wanted].map((region) => family.listClusters(region)))).flat()
+  const listed = (await allSettled([...wanted].map((region) => listRegion(family, region)))).flat()
   const clones = members.flatMap((member) =>
     listed.filter(({ clusterId }) => clusterId === member.clusterId),
   )
   return { clones, listed: family.seenClusters() }
+}
+
+async function listRegion(family: OpenFamily, region: RegionName): Promise<readonly Cluster[]> {
+  const clusters = await orError(family.listClusters(region))
+  if (!(clusters instanceof LockstepError)) return clusters
+  if (clusters.code !== 'AWS_UNREACHABLE') throw clusters
+  throw clusters.withHints(`To list users or generate a config without it, add --skip ${region}.`)
 }
 
 async function findNamed(named: NamedClusters, skip: readonly string[]): Promise<Found> {

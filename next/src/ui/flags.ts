@@ -43,8 +43,6 @@ export const dryRunFlag = Flags.boolean({ summary: 'Show the plan, and change no
 
 export const retryFlag = Flags.boolean({ summary: 'Try a refused password once more' })
 
-export const profileFlag = Flags.string({ summary: 'Use this AWS profile', helpValue: 'NAME' })
-
 export const outFlag = Flags.string({ summary: 'Write to this file', helpValue: 'FILE' })
 
 export const formatFlag = Flags.option({

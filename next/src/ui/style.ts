@@ -82,7 +82,7 @@ function hasColor(stream: Stream): boolean {
 function wrap(line: string, width: number): string[] {
   if (stringWidth(line) <= width) return [line]
   const [columns = ''] = /^.*\S {2,}/.exec(line) ?? []
-  if (columns === '' && /^ +[a-z].*[^.:]$/.test(line)) return [line]
+  if (columns === '' && /^ +[a-z/].*[^.:]$/.test(line)) return [line]
   const [indentAndMark = ''] = /^ *(\S*[*✔✖!?]\S* )?/.exec(line) ?? []
   const start = columns !== '' && width - stringWidth(columns) >= READABLE ? columns : indentAndMark
   const [first, ...words] = line.slice(start.length).split(' ')
