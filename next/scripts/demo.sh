@@ -1,0 +1,26 @@
+#!/usr/bin/env bash
+# npm start: the three jobs of lockstep, on the simulator. It stops if a command fails.
+set -euo pipefail
+source "$(dirname "$0")/sandbox.sh"
+
+say() { printf '\n# %s\n' "$1"; }
+run() { echo "\$ $1"; eval "$1"; }
+
+say '1. Find the clones. AWS and its HSMs are simulated.'
+run 'lockstep clusters list'
+
+say '2. Generate their merged client config. lockstep.yaml calls them "payments".'
+run 'lockstep config generate payments --out cloudhsm_mgmt_util.cfg'
+
+say '3. Rotate: changePswd on one HSM, then syncUser to a canary and to the rest.'
+run 'lockstep rotate start payments --yes'
+
+say "4. Lose the source's Region, and fail over."
+run 'lockstep-sim fault --dir sim region-lost --region us-east-1 > /dev/null'
+run 'lockstep dr failover payments --lost us-east-1 --yes'
+
+say '5. The Region is back. Fail back.'
+run 'lockstep-sim fault --dir sim region-lost --region us-east-1 --off > /dev/null'
+run 'lockstep dr failback payments --yes 2>&1 | tail -n 6'
+
+say 'To try it yourself, see docs/practice.md.'
