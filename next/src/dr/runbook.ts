@@ -1,3 +1,4 @@
+import { readFileSync } from 'node:fs'
 import { createRequire } from 'node:module'
 import { dirname, join } from 'node:path'
 import Mustache from 'mustache'
@@ -5,7 +6,6 @@ import { chooseUtility } from '../clusters/choose-utility.js'
 import type { Cluster } from '../clusters/cluster.js'
 import { isoTime } from '../common/clock.js'
 import { LockstepError, orError, throwIfInterrupted } from '../common/errors.js'
-import { readText } from '../common/files.js'
 import { groupBy } from '../common/group-by.js'
 import { formatDay, formatList, shellWord } from '../common/text.js'
 import type { OpenFamily } from '../family/family.js'
@@ -46,7 +46,7 @@ export async function buildRunbook(family: OpenFamily): Promise<string> {
     // Mustache calls the returned function with the text between `{{#run}}` and `{{/run}}`.
     run: () => (command: string) => family.commandLine(command),
   }
-  return Mustache.render(await readText(TEMPLATE), facts, {}, { escape: String })
+  return Mustache.render(readFileSync(TEMPLATE, 'utf8'), facts, {}, { escape: String })
 }
 
 async function listReachableClusters(family: OpenFamily): Promise<[Cluster, ...Cluster[]]> {

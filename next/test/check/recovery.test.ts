@@ -1,0 +1,162 @@
+import { writeFile } from 'node:fs/promises'
+import { join } from 'node:path'
+import { describe, expect, test } from '@jest/globals'
+import { Secret } from '../../src/common/secret.js'
+import { failBack } from '../../src/dr/failback.js'
+import { type Failover, type FailoverRequest, failOver } from '../../src/dr/failover.js'
+import { buildRunbook } from '../../src/dr/runbook.js'
+import { renderFailover } from '../../src/ui/views/failover.js'
+import { lockstep } from '../helpers/lockstep.js'
+import { expectScreen } from '../helpers/screens.js'
+import { simulate } from '../helpers/simulator.js'
+import { A, ADMIN, ADMIN_SECRET, AP, B, EU, type Layout, US, USER } from '../world/layout.js'
+import { World } from '../world/world.js'
+
+const OTHER = new Secret('another-password')
+const COLD: Layout = { clusters: [{ region: US, hsms: 1 }, { region: EU, hsms: 0 }], backupRegions: [AP] }
+
+async function rotated(layout?: Layout): Promise<World> {
+  const world = new World(layout)
+  await world.change('rotate')
+  return world
+}
+
+/** Loses the source's Region, and fails over. No call may go there. */
+async function loseSource(world: World, request: Partial<FailoverRequest> = {}): Promise<Failover> {
+  world.setLost(US)
+  world.calls.all.length = 0
+  const failover = await world.run((family) => failOver(family, { lost: [US], confirm: world.confirm, ...request }))
+  expect(world.calls.matching({ region: US })).toEqual([])
+  return failover
+}
+
+function works({ regions }: Failover): (boolean | null)[] {
+  return regions.map((region) => region.works)
+}
+
+describe('dr failover', () => {
+  test.each(['regional', 'replicated', 'none'] as const)(
+    "a failover to Regions that work changes nothing, and needs no admin's password (secrets: %s)",
+    async (secrets) => {
+      const world = await rotated({ secrets })
+      world.hsms.setPassword(ADMIN, OTHER)
+      const revision = world.state(EU)?.revision
+      expect(await loseSource(world)).toMatchObject({ done: true, change: null })
+      expect(world.state(EU)?.revision).toBe(revision)
+      expect(world.calls.matching({ secret: ADMIN_SECRET })).toEqual([])
+    },
+  )
+
+  test.each(['lock', 'deleteUser'] as const)('after %s in one Region, a failover repairs only that one', async (harm) => {
+    const world = await rotated()
+    world.hsms[harm](USER, AP)
+    expect((await loseSource(world)).done).toBe(true)
+    expect(world.works(AP)).toBe(true)
+    expect(world.calls.hsmWrites.filter(({ region }) => region !== AP)).toEqual([])
+  })
+
+  test('a failover takes over from a killed rotation, and costs no failed login', async () => {
+    const world = await rotated({ hooks: true })
+    world.calls.at({ name: 'setPassword', region: EU }, 'kill-late')
+    await world.startChange('rotate').stopped()
+    expect((await loseSource(world)).done).toBe(true)
+    expect([world.works(EU), world.applications.running.has(EU)]).toEqual([true, true])
+    expect(world.calls.matching({ outcome: 'login-refused' })).toEqual([])
+  })
+
+  test("if an outdated admin's password stops the repair, a failover still says which Regions work", async () => {
+    const world = await rotated()
+    await world.change('rotate', { pauseBefore: 'rollout' })
+    world.hsms.setPassword(ADMIN, OTHER)
+    const failover = await loseSource(world)
+    expect(failover).toMatchObject({ done: false, error: { code: 'ADMIN_REFUSED' } })
+    expect(works(failover)).toEqual([false, true])
+  })
+
+  test("a silent Region doesn't hold back the report on another", async () => {
+    const world = await rotated()
+    world.setLost(EU)
+    world.calls.latencyMs = ({ region }) => (region === EU ? 60_000 : 50)
+    const start = world.time.now()
+    const early: string[] = []
+    const failover = await loseSource(world, { onRegion: ({ region }) => world.time.now() - start < 60_000 && early.push(region) })
+    expect(early).toEqual([AP])
+    expect([failover.done, ...works(failover)]).toEqual([false, null, true])
+  })
+
+  test('a failover with --skip for a dead HSM verifies the others', async () => {
+    const world = await rotated()
+    const { hsmId } = world.hsms.add(B)
+    world.hsms.setReachable(hsmId, false)
+    expect((await loseSource(world)).done).toBe(false)
+    expect((await loseSource(world, { skip: [hsmId] })).done).toBe(true)
+  })
+
+  test('a failover with --retry tries a refused password once, and never sets an unknown one', async () => {
+    const world = await rotated()
+    world.overwriteSecret(EU, OTHER)
+    await loseSource(world)
+    expect(works(await loseSource(world, { retry: true }))).toEqual([false, true])
+    expect(world.calls.matching({ outcome: 'login-refused' })).toHaveLength(1)
+    expect(world.calls.hsmWrites).toEqual([])
+  })
+
+  test("cold Regions get AWS's commands, and a repair once one has started", async () => {
+    const world = await rotated(COLD)
+    const failover = await loseSource(world)
+    expect(failover.done).toBe(false)
+    expectScreen('failover-cold.txt', renderFailover(failover))
+    world.hsms.add(B)
+    expect((await loseSource(world)).done).toBe(true)
+    expect(world.works(EU)).toBe(true)
+  })
+})
+
+describe('dr failback', () => {
+  test.each([['cloudhsm-cli', ['KEYS_MISSING']], ['cmu', []]] as const)(
+    'a failback with %s brings the returning Region along, and compares keys if it can',
+    async (utility, codes) => {
+      const world = await rotated({ utility, keys: [{ label: 'new', owner: USER }] })
+      await world.change('rotate', { skip: [US] })
+      for (const { hsm } of world.hsms.in(US)) hsm.keys.clear()
+      const { check } = await world.run((family) => failBack(family, { confirm: world.confirm }))
+      expect(world.served(EU).map(({ password }) => world.hsms.accept(USER, password))).toEqual([true])
+      expect(check?.findings.map(({ code }) => code)).toEqual(codes)
+    },
+  )
+})
+
+describe('dr runbook', () => {
+  test('the runbook restores in a Region that has only backups, and can be written in an outage', async () => {
+    const world = new World(COLD)
+    world.setLost(US)
+    expectScreen('runbook.md', await world.run(buildRunbook))
+  })
+
+  test("the runbook of a family with CMU has that utility's commands", async () => {
+    const runbook = await new World({ utility: 'cmu' }).run(buildRunbook)
+    expect(runbook).toContain(`changePswd CU ${USER} -hpswd`)
+    expect(runbook).not.toMatch(/cloudhsm-cli|--keys/)
+  })
+})
+
+test('the real check lists the keys of a standby with one HSM, and exits with the worst result', async () => {
+  await using fleet = await simulate({
+    version: 1,
+    families: [
+      {
+        name: 'payments',
+        users: [{ type: 'CO', name: ADMIN, password: 'TEST-officer-1' }, { type: 'CU', name: USER, password: 'TEST-old-1' }],
+        keys: [{ label: 'signing', owner: USER }],
+        clusters: [{ clusterId: A, region: US, hsms: 1 }],
+      },
+    ],
+    secrets: [{ region: US, name: 'state' }, { region: US, name: 'app', value: { username: USER, password: 'TEST-old-1' } }],
+  })
+  const payments = { source: `${US}/${A}`, users: [USER], state: 'secretsmanager:state', secret: 'app', 'search-regions': [US] }
+  const file = join(fleet.dir, 'lockstep.yaml')
+  await writeFile(file, JSON.stringify({ version: 2, families: { broken: {}, payments } }))
+  const { exitCode, stdout } = await lockstep(['check', '--keys', '--json', '--file', file], fleet)
+  expect(JSON.parse(stdout).families).toMatchObject([{ state: 'unknown' }, { state: 'ready', regions: [{ works: true, keys: 1 }] }])
+  expect(exitCode).toBe(3)
+})
