@@ -1,5 +1,10 @@
 import { describe, expect, test } from '@jest/globals'
-import { type CheckOptions, checkFamilies, checkFamily, type FamilyCheck } from '../../src/check/check-family.js'
+import {
+  type CheckOptions,
+  checkFamilies,
+  checkFamily,
+  type FamilyCheck,
+} from '../../src/check/check-family.js'
 import { isoTime } from '../../src/common/clock.js'
 import { LockstepError } from '../../src/common/errors.js'
 import { Secret } from '../../src/common/secret.js'
@@ -7,7 +12,19 @@ import type { Member, PasswordSource } from '../../src/family/family.js'
 import { renderCheck } from '../../src/ui/views/check.js'
 import { renderCheckPage } from '../../src/ui/views/check-page.js'
 import { expectScreen } from '../helpers/screens.js'
-import { A, ADMIN, ADMIN_SECRET, AP, B, EU, FIRST_PASSWORD, type Layout, STATE, US, USER } from '../world/layout.js'
+import {
+  A,
+  ADMIN,
+  ADMIN_SECRET,
+  AP,
+  B,
+  EU,
+  FIRST_PASSWORD,
+  type Layout,
+  STATE,
+  US,
+  USER,
+} from '../world/layout.js'
 import { World } from '../world/world.js'
 
 const DAY_MS = 86_400_000
@@ -30,7 +47,10 @@ function check(world: World, options?: CheckOptions): Promise<FamilyCheck> {
 
 /** Returns the family's state, and then each finding as `severity CODE region`. */
 function summary({ state, findings }: FamilyCheck): string[] {
-  return [state, ...findings.map(({ severity, code, region }) => [severity, code, region].join(' ').trim())]
+  return [
+    state,
+    ...findings.map(({ severity, code, region }) => [severity, code, region].join(' ').trim()),
+  ]
 }
 
 function works({ regions }: FamilyCheck): (boolean | null)[] {
@@ -56,20 +76,20 @@ function setAdminSource(world: World, adminPassword: PasswordSource): void {
 }
 
 describe('logins', () => {
-  test.each([['cloudhsm-cli', 3], ['cmu', 4]] as const)(
-    "a healthy check with %s logs in once on each target, changes nothing, and doesn't read the admin's password",
-    async (utility, targets) => {
-      const world = await rotated({ utility })
-      const revision = world.state(EU)?.revision
-      const result = await check(world)
-      expect(summary(result)).toEqual(['ready'])
-      expect(works(result)).toEqual([true, true, true])
-      expect(world.calls.matching({ name: 'login' })).toHaveLength(targets)
-      expect(world.state(EU)?.revision).toBe(revision)
-      expect(world.calls.hsmWrites).toEqual([])
-      expect(world.calls.matching({ name: 'GetSecretValue', secret: ADMIN_SECRET })).toEqual([])
-    },
-  )
+  test.each([
+    ['cloudhsm-cli', 3],
+    ['cmu', 4],
+  ] as const)("a healthy check with %s logs in once on each target, changes nothing, and doesn't read the admin's password", async (utility, targets) => {
+    const world = await rotated({ utility })
+    const revision = world.state(EU)?.revision
+    const result = await check(world)
+    expect(summary(result)).toEqual(['ready'])
+    expect(works(result)).toEqual([true, true, true])
+    expect(world.calls.matching({ name: 'login' })).toHaveLength(targets)
+    expect(world.state(EU)?.revision).toBe(revision)
+    expect(world.calls.hsmWrites).toEqual([])
+    expect(world.calls.matching({ name: 'GetSecretValue', secret: ADMIN_SECRET })).toEqual([])
+  })
 
   test('a refused password is tried again only with --retry, and a success clears the refusal', async () => {
     const world = new World()
@@ -83,8 +103,11 @@ describe('logins', () => {
     expect(summary(await check(world))).toEqual(['ready'])
   })
 
-  test.each(['lock', 'deleteUser'] as const)("a Region doesn't work after %s on one of its HSMs", async (harm) => {
-    const world = await rotated({ switches: { cliLoginRefusedByOne: 'succeeds' } })
+  test.each([
+    'lock',
+    'deleteUser',
+  ] as const)("a Region doesn't work after %s on one of its HSMs", async (harm) => {
+    const world = await rotated({ switches: { cliLoginRefusedByOne: 'success' } })
     world.hsms[harm](USER, world.hsms.in(US)[1]?.hsmId)
     expect(works(await check(world))).toEqual([false, true, true])
   })
@@ -94,14 +117,21 @@ describe('logins', () => {
     world.calls.at({ name: 'login' }, 'kill-before')
     await world.startChange('rotate', { skip: [AP] }).stopped()
     world.calls.all.length = 0
-    expect(summary(await check(world))).toEqual(['unknown', `unknown IN_USE ${US}`, `unknown IN_USE ${EU}`])
+    expect(summary(await check(world))).toEqual([
+      'unknown',
+      `unknown IN_USE ${US}`,
+      `unknown IN_USE ${EU}`,
+    ])
     expect(world.calls.matching({ name: 'login' }).map(({ region }) => region)).toEqual([AP])
   })
 
   test("a check makes no login where it couldn't write a refusal", async () => {
     const world = await rotated()
     world.calls.at({ name: 'PutSecretValue', region: EU }, 'deny', 'always')
-    expect(summary(await check(world, { adminLogin: true }))).toEqual(['unknown', `unknown AWS_DENIED ${EU}`])
+    expect(summary(await check(world, { adminLogin: true }))).toEqual([
+      'unknown',
+      `unknown AWS_DENIED ${EU}`,
+    ])
     expect(world.calls.matching({ name: 'login', region: EU })).toEqual([])
   })
 
@@ -126,7 +156,9 @@ describe('logins', () => {
     const world = await rotated()
     world.hsms.setPassword(USER, OTHER)
     deleteSecret(world, STATE)
-    const result = await check(world, { currentPasswords: [{ user: null, source: world.sourceOf(OTHER) }] })
+    const result = await check(world, {
+      currentPasswords: [{ user: null, source: world.sourceOf(OTHER) }],
+    })
     expect(result.regions.map(({ accepted }) => accepted)).toEqual([true, true, true])
     expect(result.regions.map(({ state }) => state)).not.toContain('ready')
     expect(works(result)).toEqual([null, null, null])
@@ -135,23 +167,51 @@ describe('logins', () => {
   test("an outdated admin's password is an error with --admin-login, and a note afterward", async () => {
     const world = await rotated()
     world.hsms.setPassword(ADMIN, OTHER, EU)
-    expect(summary(await check(world, { adminLogin: true }))).toEqual(['not-ready', `error ADMIN_REFUSED ${EU}`])
+    expect(summary(await check(world, { adminLogin: true }))).toEqual([
+      'not-ready',
+      `error ADMIN_REFUSED ${EU}`,
+    ])
     expect(summary(await check(world))).toEqual(['ready', `note ADMIN_REFUSED ${EU}`])
   })
 })
 
 describe('readiness', () => {
   test.each<[string, string, boolean | null, (world: World) => unknown]>([
-    ["lacks the admin's secret", 'SECRET_UNUSABLE', true, (world) => deleteSecret(world, ADMIN_SECRET)],
-    ["has an empty admin's secret", 'SECRET_UNUSABLE', true, (world) => emptySecret(world, ADMIN_SECRET)],
-    ['has an empty secret', 'SECRET_UNUSABLE', null, (world) => emptySecret(world, world.secretOf())],
+    [
+      "lacks the admin's secret",
+      'SECRET_UNUSABLE',
+      true,
+      (world) => deleteSecret(world, ADMIN_SECRET),
+    ],
+    [
+      "has an empty admin's secret",
+      'SECRET_UNUSABLE',
+      true,
+      (world) => emptySecret(world, ADMIN_SECRET),
+    ],
+    [
+      'has an empty secret',
+      'SECRET_UNUSABLE',
+      null,
+      (world) => emptySecret(world, world.secretOf()),
+    ],
     ['lacks its state', 'SECRET_UNUSABLE', null, (world) => deleteSecret(world, STATE)],
     ['has a damaged state', 'STATE_UNUSABLE', null, (world) => world.cloud.write(EU, STATE, '[]')],
     ['was skipped', 'BEHIND', true, (world) => world.change('rotate', { skip: [EU] })],
     ['has a silent HSM', 'HSM_UNREACHABLE', null, (world) => world.hsms.setReachable(EU, false)],
-    ['has a joining HSM', 'CLUSTER_UNUSABLE', true, (world) => world.hsms.add(B, 'CREATE_IN_PROGRESS')],
+    [
+      'has a joining HSM',
+      'CLUSTER_UNUSABLE',
+      true,
+      (world) => world.hsms.add(B, 'CREATE_IN_PROGRESS'),
+    ],
     ['has lost its HSMs', 'CLUSTER_UNUSABLE', null, (world) => world.hsms.remove(EU)],
-    ['has a secret that CloudFormation overwrote', 'SECRET_CHANGED', false, (world) => world.overwriteSecret(EU, OTHER)],
+    [
+      'has a secret that CloudFormation overwrote',
+      'SECRET_CHANGED',
+      false,
+      (world) => world.overwriteSecret(EU, OTHER),
+    ],
   ])("a Region that %s isn't ready, and the others are", async (_, code, isWorking, harm) => {
     const world = await rotated()
     await harm(world)
@@ -171,7 +231,9 @@ describe('readiness', () => {
 
   test("an admin's secret in another Region is an error, and a prompt is a note", async () => {
     const world = await rotated({ clusters: [SOURCE, STANDBY] })
-    const { ARN } = world.cloud.send(US, 'DescribeSecret', { SecretId: ADMIN_SECRET }) as { ARN: string }
+    const { ARN } = world.cloud.send(US, 'DescribeSecret', { SecretId: ADMIN_SECRET }) as {
+      ARN: string
+    }
     setAdminSource(world, { kind: 'secretsmanager', value: ARN })
     expect(summary(await check(world))).toEqual(['not-ready', `error NOT_IN_REGION ${EU}`])
     setAdminSource(world, { kind: 'prompt', value: '' })
@@ -181,7 +243,10 @@ describe('readiness', () => {
   test('a replica is a note, and an error once it has been removed', async () => {
     const world = await rotated({ clusters: [SOURCE, STANDBY], secrets: 'replicated' })
     expect(summary(await check(world))).toEqual(['ready', `note NOT_IN_REGION ${EU}`])
-    world.cloud.send(US, 'RemoveRegionsFromReplication', { SecretId: world.secretOf(), RemoveReplicaRegions: [EU] })
+    world.cloud.send(US, 'RemoveRegionsFromReplication', {
+      SecretId: world.secretOf(),
+      RemoveReplicaRegions: [EU],
+    })
     await world.time.pass(DAY_MS)
     expect(summary(await check(world))).toEqual(['not-ready', `error SECRET_UNUSABLE ${EU}`])
   })
@@ -189,7 +254,10 @@ describe('readiness', () => {
   test('a replica that AWS reports as failed is an error', async () => {
     const world = await rotated()
     // It fails because that Region has a secret with this name.
-    world.cloud.send(US, 'ReplicateSecretToRegions', { SecretId: ADMIN_SECRET, AddReplicaRegions: [{ Region: EU }] })
+    world.cloud.send(US, 'ReplicateSecretToRegions', {
+      SecretId: ADMIN_SECRET,
+      AddReplicaRegions: [{ Region: EU }],
+    })
     await world.time.pass(DAY_MS)
     expect(summary(await check(world))).toEqual(['not-ready', `error REPLICA_FAILED ${US}`])
   })
@@ -202,7 +270,7 @@ describe('readiness', () => {
     expect(summary(await check(world))).toEqual(['not-ready', 'error OVERDUE'])
   })
 
-  test("a kmsuser that only the source has is a note", async () => {
+  test('a kmsuser that only the source has is a note', async () => {
     const users = [{ type: 'CU' as const, name: 'kmsuser', password: 'password-of-kms' }]
     const world = await rotated({ clusters: [{ ...SOURCE, users }, STANDBY] })
     expect(summary(await check(world))).toEqual(['ready', 'note USERS_DIFFER'])
@@ -216,13 +284,22 @@ describe('readiness', () => {
   })
 
   test('a check names an origin outside search-regions', async () => {
-    const world = await rotated({ clusters: [{ ...SOURCE, unlisted: true }, STANDBY], settings: { searchRegions: [EU] } })
-    expect((await check(world)).findings).toMatchObject([{ severity: 'note', message: expect.stringContaining(A) }])
+    const world = await rotated({
+      clusters: [{ ...SOURCE, unlisted: true }, STANDBY],
+      settings: { searchRegions: [EU] },
+    })
+    expect((await check(world)).findings).toMatchObject([
+      { severity: 'note', message: expect.stringContaining(A) },
+    ])
   })
 
   test('a skipped Region gets no call', async () => {
     const world = await rotated()
-    expect((await check(world, { skip: [US] })).regions.map(({ state }) => state)).toEqual(['unknown', 'ready', 'ready'])
+    expect((await check(world, { skip: [US] })).regions.map(({ state }) => state)).toEqual([
+      'unknown',
+      'ready',
+      'ready',
+    ])
     expect(world.calls.matching({ region: US })).toEqual([])
   })
 
@@ -230,7 +307,10 @@ describe('readiness', () => {
     const world = await rotated({ keys: [{ label: 'signing', owner: USER }] })
     expect(summary(await check(world, { keys: true }))).toEqual(['ready'])
     world.hsms.in(EU)[0]?.hsm.keys.clear()
-    expect(summary(await check(world, { keys: true }))).toEqual(['not-ready', `error KEYS_MISSING ${EU}`])
+    expect(summary(await check(world, { keys: true }))).toEqual([
+      'not-ready',
+      `error KEYS_MISSING ${EU}`,
+    ])
   })
 
   test("--keys with CMU couldn't tell", async () => {
@@ -238,7 +318,10 @@ describe('readiness', () => {
   })
 })
 
-describe.each([['a cold cluster', COLD_CLUSTER], ['a Region with only backups', ONLY_BACKUPS]])('%s', (_, layout) => {
+describe.each([
+  ['a cold cluster', COLD_CLUSTER],
+  ['a Region with only backups', ONLY_BACKUPS],
+])('%s', (_, layout) => {
   test('a cold Region is ready with a backup, even an old one', async () => {
     const world = await rotated(layout)
     await world.time.pass(100 * DAY_MS)
@@ -246,8 +329,11 @@ describe.each([['a cold cluster', COLD_CLUSTER], ['a Region with only backups', 
   })
 
   test.each([
-    ['pending deletion', { state: 'PENDING_DELETION' }],
-    ['of another cluster', { backupId: 'backup-zzzzzzzzzzz', clusterId: 'cluster-zzzzzzzzzzz', copy: null }],
+    ['pending deletion', { state: 'PENDING_DELETION' as const }],
+    [
+      'of another cluster',
+      { backupId: 'backup-zzzzzzzzzzz', clusterId: 'cluster-zzzzzzzzzzz', copy: null },
+    ],
   ])("a cold Region whose backups are %s isn't ready", async (_, change) => {
     const world = await rotated(layout)
     world.hsms.allBackups = world.hsms.allBackups.map((backup) => ({ ...backup, ...change }))
@@ -258,7 +344,11 @@ describe.each([['a cold cluster', COLD_CLUSTER], ['a Region with only backups', 
     const world = await rotated(layout)
     deleteSecret(world, ADMIN_SECRET)
     emptySecret(world, STATE)
-    expect(summary(await check(world))).toEqual(['not-ready', `error BEHIND ${EU}`, `error SECRET_UNUSABLE ${EU}`])
+    expect(summary(await check(world))).toEqual([
+      'not-ready',
+      `error BEHIND ${EU}`,
+      `error SECRET_UNUSABLE ${EU}`,
+    ])
   })
 
   test("a family isn't ready if only a cold Region was checked", async () => {
@@ -271,16 +361,23 @@ describe('several families', () => {
     const world = await rotated()
     const mistake = new LockstepError('SETTINGS_INVALID', 'lockstep.yaml:9: unknown key "usres"')
     const families = await world.run((family) =>
-      checkFamilies(['billing', 'payments'], async (name) => (name === 'billing' ? Promise.reject(mistake) : family)),
+      checkFamilies(['billing', 'payments'], async (name) =>
+        name === 'billing' ? Promise.reject(mistake) : family,
+      ),
     )
     expect(families.map(summary)).toEqual([['unknown', 'unknown SETTINGS_INVALID'], ['ready']])
-    expectScreen('check-families.txt', renderCheck({ checkedAt: isoTime(world.time.now()), families }))
+    expectScreen(
+      'check-families.txt',
+      renderCheck({ checkedAt: isoTime(world.time.now()), families }),
+    )
   })
 
   test('families that share a refused admin cost one failed login, even with --retry', async () => {
     const world = await rotated({ clusters: [SOURCE] })
     world.hsms.setPassword(ADMIN, OTHER)
-    await world.run((family) => checkFamilies(['a', 'b', 'c'], async () => family, { adminLogin: true, retry: true }))
+    await world.run((family) =>
+      checkFamilies(['a', 'b', 'c'], async () => family, { adminLogin: true, retry: true }),
+    )
     expect(failedLogins(world)).toBe(1)
   })
 })
@@ -291,5 +388,8 @@ test('in an outage, the screen and the page say first which Regions work', async
   world.hsms.lock(USER, AP)
   const report = { checkedAt: isoTime(world.time.now()), families: [await check(world)] }
   expectScreen('check.txt', renderCheck(report))
-  expectScreen('check.html', renderCheckPage(report).replace(/^.*<body>\n|<svg.*?<\/svg>|lockstep [\d.]+/gs, ''))
+  expectScreen(
+    'check.html',
+    renderCheckPage(report).replace(/^.*<body>\n|<svg.*?<\/svg>|lockstep [\d.]+/gs, ''),
+  )
 })

@@ -13,7 +13,13 @@ import { A, ADMIN, ADMIN_SECRET, AP, B, EU, type Layout, US, USER } from '../wor
 import { World } from '../world/world.js'
 
 const OTHER = new Secret('another-password')
-const COLD: Layout = { clusters: [{ region: US, hsms: 1 }, { region: EU, hsms: 0 }], backupRegions: [AP] }
+const COLD: Layout = {
+  clusters: [
+    { region: US, hsms: 1 },
+    { region: EU, hsms: 0 },
+  ],
+  backupRegions: [AP],
+}
 
 async function rotated(layout?: Layout): Promise<World> {
   const world = new World(layout)
@@ -25,7 +31,9 @@ async function rotated(layout?: Layout): Promise<World> {
 async function loseSource(world: World, request: Partial<FailoverRequest> = {}): Promise<Failover> {
   world.setLost(US)
   world.calls.all.length = 0
-  const failover = await world.run((family) => failOver(family, { lost: [US], confirm: world.confirm, ...request }))
+  const failover = await world.run((family) =>
+    failOver(family, { lost: [US], confirm: world.confirm, ...request }),
+  )
   expect(world.calls.matching({ region: US })).toEqual([])
   return failover
 }
@@ -35,19 +43,23 @@ function works({ regions }: Failover): (boolean | null)[] {
 }
 
 describe('dr failover', () => {
-  test.each(['regional', 'replicated', 'none'] as const)(
-    "a failover to Regions that work changes nothing, and needs no admin's password (secrets: %s)",
-    async (secrets) => {
-      const world = await rotated({ secrets })
-      world.hsms.setPassword(ADMIN, OTHER)
-      const revision = world.state(EU)?.revision
-      expect(await loseSource(world)).toMatchObject({ done: true, change: null })
-      expect(world.state(EU)?.revision).toBe(revision)
-      expect(world.calls.matching({ secret: ADMIN_SECRET })).toEqual([])
-    },
-  )
+  test.each([
+    'regional',
+    'replicated',
+    'none',
+  ] as const)("a failover to Regions that work changes nothing, and needs no admin's password (secrets: %s)", async (secrets) => {
+    const world = await rotated({ secrets })
+    world.hsms.setPassword(ADMIN, OTHER)
+    const revision = world.state(EU)?.revision
+    expect(await loseSource(world)).toMatchObject({ done: true, change: null })
+    expect(world.state(EU)?.revision).toBe(revision)
+    expect(world.calls.matching({ secret: ADMIN_SECRET })).toEqual([])
+  })
 
-  test.each(['lock', 'deleteUser'] as const)('after %s in one Region, a failover repairs only that one', async (harm) => {
+  test.each([
+    'lock',
+    'deleteUser',
+  ] as const)('after %s in one Region, a failover repairs only that one', async (harm) => {
     const world = await rotated()
     world.hsms[harm](USER, AP)
     expect((await loseSource(world)).done).toBe(true)
@@ -79,7 +91,9 @@ describe('dr failover', () => {
     world.calls.latencyMs = ({ region }) => (region === EU ? 60_000 : 50)
     const start = world.time.now()
     const early: string[] = []
-    const failover = await loseSource(world, { onRegion: ({ region }) => world.time.now() - start < 60_000 && early.push(region) })
+    const failover = await loseSource(world, {
+      onRegion: ({ region }) => world.time.now() - start < 60_000 && early.push(region),
+    })
     expect(early).toEqual([AP])
     expect([failover.done, ...works(failover)]).toEqual([false, null, true])
   })
@@ -113,17 +127,19 @@ describe('dr failover', () => {
 })
 
 describe('dr failback', () => {
-  test.each([['cloudhsm-cli', ['KEYS_MISSING']], ['cmu', []]] as const)(
-    'a failback with %s brings the returning Region along, and compares keys if it can',
-    async (utility, codes) => {
-      const world = await rotated({ utility, keys: [{ label: 'new', owner: USER }] })
-      await world.change('rotate', { skip: [US] })
-      for (const { hsm } of world.hsms.in(US)) hsm.keys.clear()
-      const { check } = await world.run((family) => failBack(family, { confirm: world.confirm }))
-      expect(world.served(EU).map(({ password }) => world.hsms.accept(USER, password))).toEqual([true])
-      expect(check?.findings.map(({ code }) => code)).toEqual(codes)
-    },
-  )
+  test.each([
+    ['cloudhsm-cli', ['KEYS_MISSING']],
+    ['cmu', []],
+  ] as const)('a failback with %s brings the returning Region along, and compares keys if it can', async (utility, codes) => {
+    const world = await rotated({ utility, keys: [{ label: 'new', owner: USER }] })
+    await world.change('rotate', { skip: [US] })
+    for (const { hsm } of world.hsms.in(US)) hsm.keys.clear()
+    const { check } = await world.run((family) => failBack(family, { confirm: world.confirm }))
+    expect(world.served(EU).map(({ password }) => world.hsms.accept(USER, password))).toEqual([
+      true,
+    ])
+    expect(check?.findings.map(({ code }) => code)).toEqual(codes)
+  })
 })
 
 describe('dr runbook', () => {
@@ -146,17 +162,32 @@ test('the real check lists the keys of a standby with one HSM, and exits with th
     families: [
       {
         name: 'payments',
-        users: [{ type: 'CO', name: ADMIN, password: 'TEST-officer-1' }, { type: 'CU', name: USER, password: 'TEST-old-1' }],
+        users: [
+          { type: 'CO', name: ADMIN, password: 'TEST-officer-1' },
+          { type: 'CU', name: USER, password: 'TEST-old-1' },
+        ],
         keys: [{ label: 'signing', owner: USER }],
         clusters: [{ clusterId: A, region: US, hsms: 1 }],
       },
     ],
-    secrets: [{ region: US, name: 'state' }, { region: US, name: 'app', value: { username: USER, password: 'TEST-old-1' } }],
+    secrets: [
+      { region: US, name: 'state' },
+      { region: US, name: 'app', value: { username: USER, password: 'TEST-old-1' } },
+    ],
   })
-  const payments = { source: `${US}/${A}`, users: [USER], state: 'secretsmanager:state', secret: 'app', 'search-regions': [US] }
+  const payments = {
+    source: `${US}/${A}`,
+    users: [USER],
+    state: 'secretsmanager:state',
+    secret: 'app',
+    'search-regions': [US],
+  }
   const file = join(fleet.dir, 'lockstep.yaml')
   await writeFile(file, JSON.stringify({ version: 2, families: { broken: {}, payments } }))
   const { exitCode, stdout } = await lockstep(['check', '--keys', '--json', '--file', file], fleet)
-  expect(JSON.parse(stdout).families).toMatchObject([{ state: 'unknown' }, { state: 'ready', regions: [{ works: true, keys: 1 }] }])
+  expect(JSON.parse(stdout).families).toMatchObject([
+    { state: 'unknown' },
+    { state: 'ready', regions: [{ works: true, keys: 1 }] },
+  ])
   expect(exitCode).toBe(3)
 })
