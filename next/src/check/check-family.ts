@@ -262,13 +262,6 @@ function checkCoverage(
       'NOT_IN_REGION',
       'the state is in a folder, so a failover needs this host or a current copy',
     )
-  if (!probes.some(({ works }) => works)) return
-  for (const { name, findings: own } of probes.filter((probe) => probe.clusters === null)) {
-    if (!own.has('AWS_UNREACHABLE')) continue
-    own.add('note', 'NOT_CHECKED', `if ${name} is lost, you can fail over`, [
-      family.commandLine('dr failover', '--lost', name),
-    ])
-  }
 }
 
 function summarizeRegion(

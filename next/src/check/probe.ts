@@ -1,5 +1,5 @@
 import { type Cluster, showCluster } from '../clusters/cluster.js'
-import { hasCode, LockstepError } from '../common/errors.js'
+import { hasCode, LockstepError, orError } from '../common/errors.js'
 import { findUser, type HsmUserRef, userKey } from '../common/hsm-user.js'
 import type { ClusterId, RegionName } from '../common/ids.js'
 import type { Login } from '../common/password.js'
@@ -81,7 +81,17 @@ export class Probe {
 
   /** Asks AWS for the clusters. If that fails, the other steps do nothing. */
   async listClusters(): Promise<void> {
-    this.clusters = await this.findings.attempt(() => this.family.listClusters(this.name))
+    const { family, name, findings } = this
+    const listed = await orError(family.listClusters(name))
+    if (!(listed instanceof LockstepError)) this.clusters = listed
+    else if (listed.code !== 'AWS_UNREACHABLE') findings.addError(listed)
+    else
+      findings.addError(
+        listed.withHints(
+          `If ${name} is lost, fail over:`,
+          this.commandLine('dr failover', '--lost', name),
+        ),
+      )
   }
 
   /** Reads the state and the secrets. */
@@ -250,7 +260,7 @@ export class Probe {
       if (fault === null) continue
       works = false
       this.findings.add('error', 'LOGIN_REFUSED', fault, [
-        'Stop the applications there, and set the current password, which also unlocks the user:',
+        'To set the current password, which also unlocks or creates the user:',
         this.commandLine('repair'),
       ])
     }

@@ -15,7 +15,7 @@ export function coldStartSteps({ place, cluster, backup }: RestorePoint): string
   const clusterId = cluster?.clusterId ?? 'CLUSTER'
   const [firstZone = 'ZONE', secondZone = firstZone] = cluster?.zones ?? []
   const steps = [
-    `${place.region} can start with the keys and users of ${createdAt ? formatMinute(createdAt) : backupId}.`,
+    `If you need ${place.region}, start it. It will have the keys and users of ${createdAt ? formatMinute(createdAt) : backupId}.`,
   ]
   if (place.roleArn) steps.push(`Use credentials for the account of ${place.roleArn}.`)
   if (cluster === undefined) {

@@ -313,6 +313,23 @@ describe('readiness', () => {
     ])
   })
 
+  test('--keys tells two keys with one label apart, and suggests no command that copies one', async () => {
+    const keys = [{ label: 'signing', owner: USER }]
+    const world = await rotated({
+      clusters: [
+        { ...SOURCE, keys },
+        { ...STANDBY, keys },
+      ],
+    })
+    const result = await check(world, { keys: true })
+    expect(summary(result)).toEqual([
+      'not-ready',
+      `error KEYS_MISSING ${US}`,
+      `error KEYS_MISSING ${EU}`,
+    ])
+    expect(result.findings.flatMap(({ next }) => next).join()).not.toContain('key replicate')
+  })
+
   test("--keys with CMU couldn't tell", async () => {
     expect((await check(await rotated({ utility: 'cmu' }), { keys: true })).state).toBe('unknown')
   })

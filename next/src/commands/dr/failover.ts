@@ -1,10 +1,9 @@
 import { EXIT } from '../../common/errors.js'
 import { type Failover, failOver } from '../../dr/failover.js'
 import { ChangeCommand, type ChangeOutput } from '../../ui/change-command.js'
-import { exitCodeOf, renderError } from '../../ui/errors.js'
+import { exitCodeOf } from '../../ui/errors.js'
 import { changeFlags, familyArg, regionFlag } from '../../ui/flags.js'
 import { renderFailover, renderRemainingRegion } from '../../ui/views/failover.js'
-import { renderPause } from '../../ui/views/status.js'
 
 export default class FailOver extends ChangeCommand {
   static override summary = 'Find out which Regions work without a lost one, and repair the others.'
@@ -30,13 +29,11 @@ export default class FailOver extends ChangeCommand {
       lost: flags.lost,
       onRegion: (region) => this.operator.note(renderRemainingRegion(region)),
     })
-    const { change, error } = failover
+    const { change } = failover
     if (change?.outcome === 'declined') return this.finishChange(change)
 
     await this.operator.endProgress()
     this.operator.note('')
-    if (error !== null)
-      this.operator.note(change === null ? renderError(error) : renderPause(error), '')
     this.log(renderFailover(failover))
     process.exitCode = exitCodeAfter(failover)
     return failover

@@ -23,9 +23,11 @@ import {
   READINESS,
   reasonOf,
   SEVERITIES,
+  verdictOnRegion,
   workingRegions,
   worstLast,
 } from './check.js'
+import type { Verdict } from './status.js'
 import { SIGNS } from './status-page.js'
 
 const TERMS: readonly Fact[] = [
@@ -69,7 +71,7 @@ function overviewArticle(families: readonly FamilyCheck[]): Content {
   const worst = readinessOf(families.flatMap(({ findings }) => findings))
   const rows = families.map((check) => [
     markup`<a href="#family-${check.family}"><b>${check.family}</b></a>`,
-    stateLabel(check.state),
+    stateLabel(READINESS[check.state]),
     workingRegions(check),
     reasonOf(check),
   ])
@@ -87,7 +89,7 @@ function familyArticle(check: FamilyCheck, checkedAt: string): Content {
   ])
   const rows = regions.map((region) => [
     markup`<b>${region.region}</b>${region.clusters.map((id) => markup`<code>${id}</code>`)}`,
-    stateLabel(region.state),
+    stateLabel(verdictOnRegion(region)),
     ...cellsOf(region),
   ])
   const head = ['Region', 'State', 'HSMs', 'Login', 'Keys', 'Newest backup']
@@ -122,7 +124,6 @@ function heading(state: Readiness, text: string): Content {
   return markup`<h1>${sign(SIGNS[READINESS[state].tone])}<span>${text}</span></h1>`
 }
 
-function stateLabel(state: Readiness): Content {
-  const { tone, text } = READINESS[state]
+function stateLabel({ tone, text }: Verdict): Content {
   return label(SIGNS[tone], text)
 }

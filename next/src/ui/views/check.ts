@@ -60,7 +60,7 @@ export function renderFamilyCheck(check: FamilyCheck, when = ''): string {
 
   const rows = regions.map((region) => [
     region.region,
-    painted(READINESS[region.state]),
+    painted(verdictOnRegion(region)),
     ...cellsOf(region),
   ])
   if (rows.length > 0)
@@ -102,6 +102,11 @@ export function headlineOf({ family, state, regions }: FamilyCheck): string {
   const where = alike.length === regions.length ? '' : ` in ${formatList(alike)}`
   if (state === 'unknown') return `can't tell whether ${family} is ready${where}`
   return state === 'ready' ? `${family} is ready${where}` : `${family} isn't ready${where}`
+}
+
+/** Returns the words for a Region's state. A cold one had no login, so it isn't simply "ready". */
+export function verdictOnRegion({ state, hsms }: RegionCheck): Verdict {
+  return state === 'ready' && hsms === 0 ? { tone: 'ok', text: 'can start' } : READINESS[state]
 }
 
 /** Returns a Region's HSMs, login, keys and backup. */

@@ -1,8 +1,9 @@
 import { formatList } from '../../common/text.js'
 import type { Failover, RemainingRegion } from '../../dr/failover.js'
-import { renderHints } from '../errors.js'
+import { renderError, renderHints } from '../errors.js'
 import { marks } from '../style.js'
 import { renderFindings, workingRegions } from './check.js'
+import { renderPause } from './status.js'
 
 /** Says in one line whether applications can use a Region. */
 export function renderRemainingRegion({ region, works, hsms, findings }: RemainingRegion): string {
@@ -18,10 +19,15 @@ export function renderRemainingRegion({ region, works, hsms, findings }: Remaini
 
 /** Renders the last screen of a failover. The verdict comes last, so that it can't scroll away. */
 export function renderFailover(failover: Failover): string {
-  const { regions, next } = failover
+  const { regions, change, error, next } = failover
+  const findings = regions
+    .flatMap((region) => region.findings)
+    .filter(({ code }) => code !== error?.code)
+  const renderStop = change === null ? renderError : renderPause
   const paragraphs = [
-    renderFindings(regions.flatMap(({ findings }) => findings)),
     ...regions.map(({ start }) => renderHints(start)),
+    renderFindings(findings),
+    error === null ? [] : [renderStop(error)],
     renderHints(next),
     renderVerdict(failover),
   ]
