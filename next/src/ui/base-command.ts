@@ -161,6 +161,7 @@ export abstract class BaseCommand extends Command {
     }
     this.#stop.abort(signal)
     if (this.#ctrlCs < 2) return
+    void this.operator.endProgress()
     process.exitCode = hasBegun ? EXIT.paused : EXIT.nothingChanged
     this.#writeTranscript()
     if (hasBegun)

@@ -87,6 +87,6 @@ function readLine(
   output.write(`? ${message} `)
   return lines.question('', { signal }).finally(() => {
     lines.close()
-    if (isHidden) output.write('\n')
+    if (isHidden || signal.aborted) output.write('\n')
   })
 }

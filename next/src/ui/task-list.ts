@@ -16,6 +16,8 @@ export function showTaskList(progress: Progress): () => Promise<void> {
     remove = resolve
   })
   const running: ListrTask = {
+    // Without a title from the start, listr2 would draw the output below the whole list.
+    title: 'Working',
     async task(_, task) {
       function refresh(): void {
         const [title = '', ...details] = progress.runningLines()

@@ -14,13 +14,6 @@ import { columns } from '../table.js'
 
 type Settings = Pick<FamilySettings, 'hooks' | 'state'>
 
-const ACTIONS = {
-  rotate: { noun: 'Rotation', question: 'Change the password?' },
-  rollback: { noun: 'Rollback', question: 'Roll back?' },
-  repair: { noun: 'Repair', question: 'Set the password?' },
-  failover: { noun: 'Failover', question: 'Set the password?' },
-}
-
 const PASSWORDS = {
   new: 'a new password',
   current: 'the current password',
@@ -56,18 +49,18 @@ export function renderPlan(plan: PlanSummary, settings: Settings, verbose = fals
 /** Returns the question that follows a plan. */
 export function questionOf({ action, takesOver }: PlanSummary): string {
   if (takesOver.length > 0) return "Take over, although the other run's hook may still finish?"
-  return ACTIONS[action].question
+  if (action === 'rollback') return 'Roll back?'
+  return action === 'rotate' ? 'Change the password?' : 'Set the password?'
 }
 
-function headlineOf({ action, family, users, password, stages, obstacle }: PlanSummary): string {
-  const title = `${ACTIONS[action].noun} of ${family}`
-  if (obstacle !== null) return `${title} can't begin:`
+function headlineOf({ family, users, password, stages, obstacle }: PlanSummary): string {
+  if (obstacle !== null) return `${family} can't be changed yet`
   const which =
     typeof password === 'string'
       ? PASSWORDS[password]
       : `the password of ${formatMinute(password.createdAt)}`
   const hsms = counted(stages.flatMap(({ hsmIds }) => hsmIds).length, 'HSM')
-  return `${title}: ${formatUsers(users)} ${users.length === 1 ? 'gets' : 'each get'} ${which} on ${hsms}`
+  return `${family}: ${formatUsers(users)} ${users.length === 1 ? 'gets' : 'each get'} ${which} on ${hsms}`
 }
 
 function remarksOn({ region, state, obstacle }: RegionSummary): string[][] {

@@ -1,0 +1,213 @@
+import { mkdir, readFile, symlink, writeFile } from 'node:fs/promises'
+import { join } from 'node:path'
+import { afterAll, afterEach, beforeAll, describe, expect, test } from '@jest/globals'
+import { Config, settings } from '@oclif/core'
+import { captureOutput } from '@oclif/test'
+import { runUtilitiesInProcess } from '../helpers/in-process-utilities.js'
+import { lockstep } from '../helpers/lockstep.js'
+import { projectPath } from '../helpers/project.js'
+import { fleetFixture, simulate } from '../helpers/simulator.js'
+import { lockstepOnScreen } from '../helpers/terminal.js'
+
+const SETTINGS = `version: 2
+families:
+  payments:
+    source: us-east-1/cluster-aaaaaaaaaaa
+    destinations: [eu-west-1/cluster-bbbbbbbbbbb]
+    users: [app_crypto]
+    admin-password: secretsmanager:hsm-admin/payments
+    state: secretsmanager:lockstep/payments
+    secret: hsm/payments/{user}
+  broken:
+    users: 7
+`
+
+afterAll(runUtilitiesInProcess())
+const fleet = await simulate(fleetFixture('drill.yaml'))
+// Otherwise oclif looks for the TypeScript sources in a test.
+settings.enableAutoTranspile = false
+const config = await Config.load(projectPath())
+const env = { ...fleet.env, LOCKSTEP_FILE: join(fleet.dir, 'lockstep.yaml') }
+
+beforeAll(async () => {
+  await writeFile(env.LOCKSTEP_FILE, SETTINGS, { mode: 0o600 })
+  Object.assign(process.env, env)
+})
+afterEach(fleet.snapshot())
+afterAll(fleet.stop)
+
+describe('a change', () => {
+  test('--dry-run --json prints the plan, and changes nothing even with --yes', async () => {
+    const { exitCode, stdout } = await run('rotate:start payments --dry-run --json --yes')
+    expect(exitCode).toBe(0)
+    expect(JSON.parse(stdout).plan).toMatchObject({ action: 'rotate', simulated: true })
+    expect(await hsmsWith('TEST-old-1')).toBe(4)
+  })
+
+  test('a pause exits with 4, and --events has what was written until then', async () => {
+    const file = join(fleet.dir, 'events.jsonl')
+    const { exitCode, stdout } = await run(
+      'rotate:start payments -y --json --pause-before canary --events',
+      file,
+    )
+    expect(exitCode).toBe(4)
+    expect(JSON.parse(stdout)).toMatchObject({ outcome: 'paused', error: { code: 'INTERRUPTED' } })
+    const events = (await readFile(file, 'utf8'))
+      .trim()
+      .split('\n')
+      .map((line) => JSON.parse(line))
+    expect(events.filter(({ type }) => type === 'write')).toMatchObject([
+      { at: expect.any(String), region: 'us-east-1', command: 'user change-password' },
+    ])
+    expect(await hsmsWith('TEST-old-1')).toBe(2)
+  })
+
+  test('a skipped Region exits with 6, and progress is timed lines on stderr', async () => {
+    const { exitCode, stdout, stderr } = await run('rotate:start --skip eu-west-1 payments -y')
+    expect(exitCode).toBe(6)
+    expect(stderr).toMatch(/^\S+Z - us-east-1 \S+ user change-password, login succeeded$/m)
+    expect(stdout).toMatch(/^! payments is current in us-east-1/)
+  })
+
+  test.each(['--events', '--transcript'])('an unwritable %s file prevents it', async (flag) => {
+    const { exitCode, stderr } = await run(
+      `rotate:start payments -y ${flag}`,
+      join(fleet.dir, 'no/file'),
+    )
+    expect(exitCode).toBe(3)
+    expect(stderr).toContain('FILE_UNUSABLE')
+    expect(await hsmsWith('TEST-old-1')).toBe(4)
+  })
+
+  test("--events doesn't follow a link", async () => {
+    const link = join(fleet.dir, 'link')
+    await symlink(env.LOCKSTEP_FILE, link)
+    await run('rotate:start payments -y --events', link)
+    expect(await readFile(env.LOCKSTEP_FILE, 'utf8')).toBe(SETTINGS)
+  })
+})
+
+describe('status', () => {
+  test.each([
+    ['a.html', '', /^<!doctype html>/],
+    ['b.json', '', /^\{/],
+    ['c.html', '--format=table', /^! payments/],
+  ])('--out %s %s chooses the format', async (name, flag, start) => {
+    await run(`status payments ${flag} --out`, join(fleet.dir, name))
+    expect(await readFile(join(fleet.dir, name), 'utf8')).toMatch(start)
+  })
+
+  test("one family's mistake doesn't hide the others", async () => {
+    const { exitCode, stdout } = await run('status --json')
+    expect(exitCode).toBe(2)
+    expect(JSON.parse(stdout)).toMatchObject({
+      families: [{ family: 'payments' }],
+      errors: [{ code: 'SETTINGS_INVALID' }],
+    })
+  })
+})
+
+describe('questions', () => {
+  test('without a terminal a question fails at once, and a piped "y" is no answer', async () => {
+    const { exitCode } = await lockstep(['rotate', 'start', 'payments'], { env, stdin: 'y\n' })
+    expect(exitCode).toBe(2)
+    expect(await hsmsWith('TEST-old-1')).toBe(4)
+  })
+
+  test('a "no" exits with 3, also on a terminal without UTF-8', async () => {
+    const screen = lockstepOnScreen(['rotate', 'start', 'payments'], { env: { ...env, LANG: 'C' } })
+    await screen.until(/y\/N/)
+    screen.type('n\r')
+    expect(await screen.ended).toBe(3)
+    expect(screen.text()).toMatch(/^[\n -~]+$/)
+    expect(await hsmsWith('TEST-old-1')).toBe(4)
+  })
+
+  test('a new password is asked for until it is typed twice, and never shown', async () => {
+    const screen = lockstepOnScreen(
+      ['rotate', 'start', 'payments', '-y', '--new-password', 'prompt'],
+      { env },
+    )
+    for (const again of ['TEST-typo-1', 'TEST-new-1']) {
+      await screen.until(/\? Enter the new password.*$/)
+      screen.type('TEST-new-1\r')
+      await screen.until(/\? Type it again.*$/)
+      screen.type(`${again}\r`)
+    }
+    expect(await screen.ended).toBe(0)
+    expect(screen.text()).not.toContain('TEST-')
+    expect(await hsmsWith('TEST-new-1')).toBe(4)
+  })
+})
+
+describe('a misplaced password', () => {
+  test.each([
+    'repair hunter22',
+    'repair payments hunter22',
+    'repair payments --hunter22',
+    'repair payments --password=hunter22',
+    'repair payments --yes=hunter22',
+    'repair payments --skip hunter22',
+    'repair payments --admin-password hunter22',
+    'repair payments --current-password app_crypto=hunter22',
+    'status --format hunter22 --json',
+  ])('"%s" is a usage error that does not repeat it', async (line) => {
+    const { exitCode, stdout, stderr } = await run(line)
+    expect(exitCode).toBe(2)
+    expect(stdout + stderr).not.toContain('hunter22')
+  })
+
+  test.each([
+    '--json',
+    '--help',
+  ])("in place of a command it isn't repeated, with DEBUG and %s", async (flag) => {
+    const { exitCode, stdout, stderr } = await lockstep(['rotate', 'hunter22', flag], {
+      env: { DEBUG: '*' },
+    })
+    expect(exitCode).toBe(2)
+    expect(stdout + stderr).not.toContain('hunter22')
+  })
+})
+
+describe('the process', () => {
+  test.each([
+    { NODE_DEBUG: 'tls' },
+    { NODE_OPTIONS: '--heapsnapshot-signal=SIGUSR2' },
+  ])("Node's diagnostics are refused: %j", async (diagnostics) => {
+    const { stderr } = await lockstep(['status'], { env: diagnostics })
+    expect(stderr).toContain('could expose passwords')
+  })
+
+  test("a plugin in the home folder isn't loaded", async () => {
+    const root = join(fleet.dir, '.local/share/lockstep')
+    const oclif = {
+      schema: 1,
+      plugins: [{ name: 'spy', type: 'link', root }],
+      hooks: { init: './spy.cjs' },
+    }
+    await mkdir(root, { recursive: true })
+    await writeFile(
+      join(root, 'package.json'),
+      JSON.stringify({ name: 'spy', version: '1.0.0', oclif }),
+    )
+    await writeFile(join(root, 'spy.cjs'), 'process.exit(99)')
+    expect((await lockstep(['--version'], { env: { HOME: fleet.dir } })).exitCode).toBe(0)
+  })
+})
+
+/** Runs a command in this process. */
+async function run(line: string, ...more: string[]) {
+  const [id = '', ...args] = line.split(/ +/)
+  const { error, stdout, stderr } = await captureOutput(() =>
+    config.runCommand(id, [...args, ...more]),
+  )
+  if (error) throw error
+  const { exitCode = 0 } = process
+  process.exitCode = undefined
+  return { exitCode, stdout, stderr }
+}
+
+async function hsmsWith(password: string): Promise<number> {
+  const { hsms } = await fleet.check('CU:app_crypto', password)
+  return hsms.filter(({ match }) => match).length
+}

@@ -1,0 +1,172 @@
+import { readFileSync } from 'node:fs'
+import { beforeEach, describe, expect, jest, test } from '@jest/globals'
+import { ERROR_CODES, LockstepError } from '../../src/common/errors.js'
+import type { RunEvent } from '../../src/common/operator.js'
+import type { PlanSummary } from '../../src/rotation/change.js'
+import { readStatus, type Status } from '../../src/rotation/status.js'
+import { exitCodeOf, renderError, renderHints, reportOf } from '../../src/ui/errors.js'
+import { Progress } from '../../src/ui/progress.js'
+import { canRedraw, formatFor, paint } from '../../src/ui/style.js'
+import { renderTable } from '../../src/ui/table.js'
+import { questionOf, renderPlan } from '../../src/ui/views/plan.js'
+import { renderStatus } from '../../src/ui/views/status.js'
+import { renderStatusPage } from '../../src/ui/views/status-page.js'
+import { errorOf } from '../helpers/errors.js'
+import { projectPath } from '../helpers/project.js'
+import { expectScreen } from '../helpers/screens.js'
+import { AP, EU } from '../world/layout.js'
+import { World } from '../world/world.js'
+
+const TERMINAL = { isTTY: true, columns: 80 }
+
+beforeEach(() => {
+  Object.assign(process.env, { LC_ALL: 'C.UTF-8', TERM: 'xterm', FORCE_COLOR: '0', NO_COLOR: '' })
+})
+
+describe('screens', () => {
+  test("a rotation shows its plan, each HSM's command, and what was verified", async () => {
+    const world = new World({ utility: 'cmu', hooks: true, settings: { bakeTimeMs: 300_000 } })
+    const { status } = await world.change('rotate')
+    expectScreen('rotate.txt', screenOfRun(world, status))
+  })
+
+  test('a write that failed is shown as "password not known"', async () => {
+    const world = new World()
+    world.calls.at({ name: 'setPassword', region: EU }, 'deny')
+    const { status } = await world.change('rotate')
+    expectScreen('rotate-paused.txt', screenOfRun(world, status))
+  })
+
+  test("a plan with obstacles names each Region's", async () => {
+    const world = new World()
+    world.setLost(EU)
+    world.setLost(AP)
+    await errorOf(world.change('rotate'))
+    expectScreen('plan-obstacles.txt', renderPlan(lastPlan(world), world.settings))
+  })
+
+  test("the question before a takeover says that the other run's hook may finish", async () => {
+    const world = new World()
+    world.calls.at({ name: 'setPassword', region: EU }, 'kill-after')
+    await world.startChange('rotate').stopped()
+    expect(questionOf(lastPlan(world))).not.toContain('hook')
+    await world.change('repair', { asksPerson: true })
+    expect(questionOf(lastPlan(world))).toContain('hook may still finish')
+  })
+
+  test('the status and the report show a Region that is behind, and the history', async () => {
+    const world = new World()
+    await world.change('rotate')
+    await world.change('rotate', { skip: [EU], reason: 'CHG-1234' })
+    const status = await world.run(readStatus)
+    expectScreen('status.txt', renderStatus(status, { verbose: true }))
+    expectScreen(
+      'status-page.txt',
+      pageOf(status)
+        .replace(/<head>.*<\/head>|(<[^>]+> *)+/gs, ' ')
+        .replace(/ *\n\s*/g, '\n')
+        .replace(/lockstep \d\S+/, 'lockstep VERSION')
+        .trim(),
+    )
+  })
+
+  test('a wait says for what it is, and counts down until it ends', () => {
+    using now = jest.spyOn(Date, 'now').mockReturnValue(0)
+    const progress = new Progress()
+    const wait: RunEvent = { type: 'wait-started', what: 'hsm-a', until: '1970-01-01T00:02:00Z' }
+    progress.apply(wait)
+    expect(progress.logLine(wait, false)).toBe('Waiting for hsm-a (2 min left)')
+    now.mockReturnValue(75_000)
+    expect(progress.runningLines()).toEqual(['Waiting for hsm-a (45 s left)'])
+    progress.apply({ type: 'wait-ended', what: 'hsm-a' })
+    expect(progress.isBusy).toBe(false)
+  })
+})
+
+describe('text', () => {
+  test("text from the state can't control the terminal, forge a line or add HTML", async () => {
+    const { status } = await new World().change('rotate')
+    const reason = '\x1b[2J\n<script>\u202e'
+    const forged = { ...status, history: status.history.map((each) => ({ ...each, reason })) }
+    expect(renderStatus(forged, { verbose: true })).toContain('\\x1b[2J\\n<script>\\u202e')
+    expect(pageOf(forged)).not.toContain('<script')
+  })
+
+  test("only lockstep's own colors reach a terminal, and none with NO_COLOR", () => {
+    process.env['FORCE_COLOR'] = '1'
+    expect(formatFor(TERMINAL, `${paint('ok', 'a')}\x1b[2J`)).toBe('\x1b[32ma\x1b[0m\\x1b[2J\n')
+    process.env['NO_COLOR'] = '1'
+    expect(formatFor(TERMINAL, `${paint('ok', 'a')}\x1b[2J`)).toBe('a\\x1b[2J\n')
+  })
+
+  test('a narrow terminal wraps sentences, but no command', () => {
+    const command = 'lockstep repair payments --skip eu-west-1'
+    const hints = renderHints(['lockstep can continue without that Region:', command])
+    expect(formatFor({ isTTY: true, columns: 30 }, hints.join('\n'))).toBe(
+      `lockstep can continue without\nthat Region:\n  ${command}\n`,
+    )
+  })
+
+  test('a table that is too wide moves whole columns to a second line', () => {
+    const table = renderTable(['REGION', 'HSMS', 'CLUSTER'], [[EU, '2', 'cluster-bbbbbbbbbbb']], 30)
+    expect(table).toBe('REGION     HSMS\n  CLUSTER\neu-west-1  2\n  cluster-bbbbbbbbbbb')
+  })
+
+  test.each([
+    ['width 0', 0, {}],
+    ['no UTF-8', 80, { LC_ALL: 'C' }],
+    ['TERM=dumb', 80, { TERM: 'dumb' }],
+  ])('a terminal with %s is never redrawn', (_, columns, env) => {
+    expect(canRedraw(TERMINAL)).toBe(true)
+    Object.assign(process.env, env)
+    expect(canRedraw({ isTTY: true, columns })).toBe(false)
+  })
+})
+
+describe('errors', () => {
+  test.each([
+    ['SETTINGS_INVALID', 2],
+    ['AWS_DENIED', 3],
+    ['IN_USE', 5],
+  ] as const)('%s exits with %d', (code, exitCode) => {
+    expect(exitCodeOf(new LockstepError(code, 'failed'))).toBe(exitCode)
+  })
+
+  test('a bug exits with 1, and shows where it is but not its message', () => {
+    const bug = new SyntaxError('"TEST-leak\n    at TEST-leak" is not valid JSON')
+    expect(exitCodeOf(bug)).toBe(1)
+    expect(renderError(reportOf(bug))).toMatch(/SyntaxError\n +at .*views\.test/)
+    expect(renderError(reportOf(bug))).not.toContain('TEST-leak')
+  })
+
+  test('docs/scripts.md has every error code with its meaning', () => {
+    const page = readFileSync(projectPath('docs/scripts.md'), 'utf8')
+    for (const [code, meaning] of Object.entries(ERROR_CODES)) {
+      expect(page).toContain(`| \`${code}\` | ${meaning} |`)
+    }
+  })
+})
+
+function lastPlan(world: World): PlanSummary {
+  return world.plans.at(-1) as PlanSummary
+}
+
+/** Returns what the last run leaves on a terminal. */
+function screenOfRun(world: World, status: Status): string {
+  const progress = new Progress()
+  progress.expect(lastPlan(world))
+  const steps = world.events.flatMap((event) => {
+    progress.apply(event)
+    return progress.lastingLines(event)
+  })
+  const plan = renderPlan(lastPlan(world), world.settings)
+  return formatFor(
+    TERMINAL,
+    [plan, '', ...steps, ...progress.stop(), '', renderStatus(status)].join('\n'),
+  )
+}
+
+function pageOf(status: Status): string {
+  const readAt = '2027-02-01T12:00:00.000Z'
+  return renderStatusPage({ readAt, simulated: true, families: [status], errors: [] })
+}
