@@ -30,7 +30,7 @@ h1 { display: flex; gap: 1rem; margin: .9rem 0 0; font-size: 1.72rem; line-heigh
 h1 .sign { width: 2.15rem; height: 2.15rem; margin: .02rem 0 0; }
 .good { color: var(--good); }
 .issues { color: var(--issues); }
-.open, .bad { color: var(--bad); }
+.bad { color: var(--bad); }
 .unsure { color: var(--unknown); }
 .remarks { margin: .5rem 0 1.5rem 3.15rem; font-size: 1.07rem; }
 .facts { display: flex; flex-wrap: wrap; gap: .9rem 2.25rem; }
@@ -41,7 +41,6 @@ section { margin-top: 2.5rem; }
 article + article { margin-top: 4rem; break-before: page; }
 section + p { margin-top: 1.25rem; }
 h2 { margin: 0 0 .9rem; font-size: 1.16rem; line-height: 1.3; font-weight: 600; letter-spacing: -.005em; }
-h3 { margin: 1.6rem 0 .5rem; font-size: 1rem; font-weight: 600; }
 .note { margin-top: .5rem; }
 .note, .legend { color: var(--soft); font-size: .8667rem; }
 
@@ -64,21 +63,15 @@ svg { overflow: visible; }
 
 a { color: inherit; text-underline-offset: .15em; }
 .glance { overflow-wrap: normal; }
-.glance tbody th, .glance .why { overflow-wrap: anywhere; }
+.glance tbody th { overflow-wrap: anywhere; }
 .glance tbody th { min-width: 9.5rem; }
 .glance small, .glance code { display: block; }
-.glance b:has(.sign), .glance time, .age, .chip { white-space: nowrap; }
-.chip { display: inline-block; margin-right: .8rem; font-size: .8667rem; }
-.chip .sign { width: .8rem; height: .8rem; margin: 0 .25rem -.1rem 0; }
-.said { position: absolute; width: 1px; height: 1px; overflow: hidden; clip-path: inset(50%); }
-.family { padding-top: 1.25rem; border-top: 2px solid var(--line); }
-.family .facts { margin-bottom: .6rem; }
+.glance b:has(.sign), .glance time { white-space: nowrap; }
 .findings li { display: grid; grid-template-columns: 9.5rem minmax(0, 1fr); gap: 1rem; padding: .7rem 0; }
 .findings li + li { border-top: 1px solid var(--line); }
 .findings small { display: block; margin-left: 1.45rem; }
 .findings pre { margin-bottom: .4rem; }
 .findings .note { margin-top: .1rem; }
-table + .findings { margin-top: .5rem; }
 
 @media screen and (max-width: 58rem) {
   .glance thead { display: none; }
@@ -108,8 +101,7 @@ table + .findings { margin-top: .5rem; }
   h1 { font-size: 16pt; }
   section { margin-top: 1.9rem; }
   a { text-decoration: none; }
-  .family:not(:has(.findings)) { break-inside: avoid; }
-  h2, h3, thead { break-after: avoid; }
+  h2, thead { break-after: avoid; }
   tr, li, dl div { break-inside: avoid; }
   .facts { gap: .6rem 1.6rem; }
 }
