@@ -45,7 +45,7 @@ export class AwsSecret {
   /** @throws {LockstepError} `SECRET_UNUSABLE` if it's missing, or scheduled for deletion */
   async describe(): Promise<SecretDescription> {
     const { region } = this.place
-    const found = await this.#call('DescribeSecret', 'ResourceNotFoundException', (client) =>
+    const found = await this.#call('DescribeSecret', /^ResourceNotFound/, (client) =>
       client.send(new DescribeSecretCommand({ SecretId: this.name })),
     )
     if (found === null) {
@@ -78,7 +78,7 @@ export class AwsSecret {
    * @returns null if the secret is empty or missing, which only `describe` tells apart
    */
   async read(): Promise<SecretVersion | null> {
-    const found = await this.#call('GetSecretValue', 'ResourceNotFoundException', (client) =>
+    const found = await this.#call('GetSecretValue', /^ResourceNotFound/, (client) =>
       client.send(new GetSecretValueCommand({ SecretId: this.name, VersionStage: 'AWSCURRENT' })),
     )
     if (found === null) return null
@@ -97,10 +97,24 @@ export class AwsSecret {
    */
   async put({ id, text }: SecretVersion): Promise<boolean> {
     const input = { SecretId: this.name, ClientRequestToken: id, SecretString: text.reveal() }
-    const answer = await this.#call('PutSecretValue', 'ResourceExistsException', (client) =>
+    const answer = await this.#call('PutSecretValue', /^ResourceExists/, (client) =>
       client.send(new PutSecretValueCommand(input)),
     )
     return answer !== null
+  }
+
+  /**
+   * Tests without a change that `put` is allowed, by repeating the current version. An empty secret
+   * gets a request without a value, which AWS must reject. It's assumed to check the permission first.
+   */
+  async requireWritable(current: SecretVersion | null): Promise<void> {
+    if (current !== null) {
+      await this.put(current)
+      return
+    }
+    await this.#call('PutSecretValue', /^Invalid(Parameter|Request)|^Validation/, (client) =>
+      client.send(new PutSecretValueCommand({ SecretId: this.name })),
+    )
   }
 
   /** Writes a command of the AWS CLI for this secret, such as `restore-secret`. */
@@ -114,13 +128,13 @@ export class AwsSecret {
   /** Returns null if AWS answers with the expected exception. */
   async #call<Output>(
     action: string,
-    expected: string,
+    expected: RegExp,
     send: (client: SecretsManagerClient) => Promise<Output>,
   ): Promise<Output | null> {
     try {
       return await send(await this.aws.secretsManager(this.place))
     } catch (error) {
-      if ((error as Error).name === expected) return null
+      if (expected.test((error as Error).name)) return null
       throw awsError(error, `${action} of ${this.name}`, this.place)
     }
   }

@@ -35,7 +35,7 @@ export interface UserOnHsms {
 
 /** Something that has happened. It's plain JSON without passwords. Times are UTC, ISO 8601. */
 export type RunEvent =
-  /** A step that fails has no `step-ended`. A failover may repeat a hook's step. */
+  /** A step that fails has no `step-ended`. `rollout` is repeated for HSMs that AWS has added. */
   | { readonly type: 'step-started' | 'step-ended'; readonly step: Step }
   /** The utility's command, such as `syncUser 6 1`, is being sent. */
   | ({ readonly type: 'write'; readonly command: string } & UserOnHsms)

@@ -163,7 +163,8 @@ async function bake(run: Run, done: readonly StagePart[]): Promise<void> {
 }
 
 /** AWS adds and replaces HSMs at any time, from a backup that may have the old password. */
-async function setNewHsms({ family, request, sessions, goals, writer }: Run): Promise<void> {
+async function setNewHsms(run: Run): Promise<void> {
+  const { family, request, sessions, goals, writer } = run
   for (;;) {
     await allSettled(
       goals.map(async (goal) => {
@@ -181,7 +182,7 @@ async function setNewHsms({ family, request, sessions, goals, writer }: Run): Pr
     const parts = partsWith(clusters, (target) => writer.verifiedAt([target]) === null)
     if (parts.length === 0) return
     requireDistinctAddresses(goals.flatMap(({ region }) => region.clusters))
-    await writer.setStage(parts)
+    await setStage(run, 'rollout', parts)
   }
 }
 

@@ -25,7 +25,7 @@ import {
 } from './intent.js'
 import type { Logins } from './logins.js'
 import type { Plan, RegionPlan } from './plan.js'
-import { historyOf, type Region, servedLogins } from './region.js'
+import { historyOf, type Region, refusesAny, servedLogins } from './region.js'
 import { emptySlots, includesLogin, loginFor, loginsOf, slotsOf } from './slots.js'
 import type { RunningCluster } from './targets.js'
 
@@ -195,16 +195,15 @@ async function chooseGoal(
     if (accepted.length > 0 && !isKnown(history, login))
       requireReplaceable(deciding, cluster, login)
   }
-  const isRefused = working.length < attempts.length
 
   const isFailover = request.action === 'failover'
-  if (isFailover && !isRefused && before.changing === null) return null
+  if (isFailover && before.changing === null && !refusesAny(region, served)) return null
   const generation = isFailover
     ? servedGeneration(deciding, history, served)
     : wantedGeneration(history)
   if (generation === undefined) return null
   const logins = loginsOf(settings, generation)
-  const stops = isRefused || mustStop(region, served, logins)
+  const stops = mustStop(region, served, logins)
   return { region, clusters, generation, logins, served, before, stops, working }
 }
 

@@ -6,7 +6,7 @@ import type { FamilySettings, OpenFamily, PasswordSource } from '../family/famil
 import type { Generation } from '../state/document.js'
 import { type History, hasLogin, rollbackTarget, wantedGeneration } from '../state/history.js'
 import type { ChangeRequest, UserPasswordSource } from './change.js'
-import { historyOf, type Region, servedLogins } from './region.js'
+import { historyOf, type Region, refusesAny, servedLogins } from './region.js'
 import { emptySlots, includesLogin, loginsOf, oneForEachSlot } from './slots.js'
 
 // These rules say which passwords a command wants. They do no I/O, so the plan shows by them what
@@ -131,16 +131,15 @@ export function failoverRollback(
   return isRotating && isStillServed ? previous : undefined
 }
 
-/** Tells whether a Region's applications must stop for these passwords, even if their own still works. */
+/** Tells whether a Region's applications must stop before these passwords are set. */
 export function mustStop(
   region: Region,
   served: readonly Login[],
   next: readonly Login[],
 ): boolean {
+  if (region.state.document.changing?.stopped) return true
   const isReplaced = served.some(
     (login) => next.some(({ user }) => sameUser(user, login.user)) && !includesLogin(next, login),
   )
-  return (
-    region.state.document.changing?.stopped === true || served.length < next.length || isReplaced
-  )
+  return isReplaced || served.length < next.length || refusesAny(region, served)
 }

@@ -7,7 +7,7 @@ import { generatePassword, type Login } from '../common/password.js'
 import { formatMinute } from '../common/text.js'
 import type { OpenFamily } from '../family/family.js'
 import type { SessionPool } from '../hsm/session-pool.js'
-import { ifRunning, stateKey, wasRefused } from '../state/document.js'
+import { ifRunning, stateKey } from '../state/document.js'
 import { rollbackTarget } from '../state/history.js'
 import type { ChangeRequest } from './change.js'
 import {
@@ -25,6 +25,7 @@ import {
   historyOf,
   type Region,
   readableRegions,
+  refusesAny,
   type Survey,
   servedLogins,
 } from './region.js'
@@ -129,7 +130,8 @@ async function planRegion(job: Job, region: Region, forecast: Forecast): Promise
   const expected = isFailover ? expectedInFailover(family, region) : forecast.expected
 
   const listings = allSettled(clusters.map((cluster) => inspectCluster(job, cluster, expected)))
-  const callerArn = family.aws.callerArn(family.placeOf(region.name))
+  // It's only for the record, and a private network may have no route to STS.
+  const callerArn = family.aws.callerArn(family.placeOf(region.name)).catch(() => 'unknown')
   await allSettled<unknown>([
     listings,
     callerArn,
@@ -168,12 +170,8 @@ function requireNoTakeover({ family, request }: Job, { name, state }: Region): v
 }
 
 function expectedInFailover({ settings }: OpenFamily, region: Region): Login[] {
-  const { document } = region.state
   const served = servedLogins(settings, region)
-  const refuses = region.clusters.some(({ clusterId }) =>
-    served.some((login) => wasRefused(document, clusterId, login)),
-  )
-  return document.changing || refuses ? served : []
+  return region.state.document.changing || refusesAny(region, served) ? served : []
 }
 
 async function inspectCluster(

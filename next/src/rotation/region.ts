@@ -4,6 +4,7 @@ import { isHsmId, looksLikePlace, type RegionName } from '../common/ids.js'
 import type { Login } from '../common/password.js'
 import { formatList } from '../common/text.js'
 import type { FamilySettings, OpenFamily } from '../family/family.js'
+import { wasRefused } from '../state/document.js'
 import { generationById, type History, mergeHistories } from '../state/history.js'
 import { StoredState } from '../state/stored-state.js'
 import { readSecrets, type ServedSecret } from './served-secret.js'
@@ -98,4 +99,11 @@ export function servedLogins(
   if (settings.secret !== undefined) return region.secrets.flatMap(({ login }) => login ?? [])
   const { document } = region.state
   return loginsOf(settings, generationById(document, document.serving))
+}
+
+/** Tells whether the state remembers that a running cluster of a Region has refused one of these logins. */
+export function refusesAny({ clusters, state }: Region, logins: readonly Login[]): boolean {
+  return clusters
+    .filter(({ hsms }) => hsms.length > 0)
+    .some(({ clusterId }) => logins.some((login) => wasRefused(state.document, clusterId, login)))
 }

@@ -87,7 +87,7 @@ export class ServedSecret {
       throw this.#replicatedError(primaryRegion, secret.place.region)
     const left = replicas.find(({ region }) => skipped.includes(region))
     if (left) throw this.#replicatedError(left.region, left.region)
-    if (primaryRegion === null && this.#version !== null) await secret.put(this.#version)
+    if (primaryRegion === null) await secret.requireWritable(this.#version)
   }
 
   #replicatedError(leftOut: string, replicaRegion: string): LockstepError {

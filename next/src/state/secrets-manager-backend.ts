@@ -36,7 +36,7 @@ export class SecretsManagerBackend implements StateBackend {
   }
 
   async requireWritable({ id, text }: Version): Promise<void> {
-    if (text !== null) await this.secret.put({ id, text })
+    await this.secret.requireWritable(text && { id, text })
   }
 
   #newest(version: Version): Version {

@@ -54,7 +54,7 @@ export class StoredState {
     this.#requireOwnLease(await this.backend.read())
   }
 
-  /** Tests without a change that `update` is allowed. An empty secret can't be tested. */
+  /** Tests without a change that `update` is allowed. */
   requireWritable(): Promise<void> {
     return this.backend.requireWritable(this.version)
   }

@@ -5,7 +5,7 @@ import type { PlanSummary } from '../rotation/change.js'
 import { marks } from './style.js'
 
 const TITLES: Record<Step, string> = {
-  prepare: 'Prepare: log in, and store the password',
+  prepare: 'Prepare: try the passwords',
   'before-change': 'Stop applications (before-change)',
   source: 'Source',
   canary: 'Canary',
@@ -122,6 +122,8 @@ export class Progress {
       const result = event.type === 'write' ? 'password not known' : RESULTS[event.type]
       return `  ${markOf[event.type]} ${this.#describe(event, result)}`
     })
+    // A failover, and most repairs, change no secret.
+    if (step === 'publish' && mark === ok && this.#published.length === 0) return []
     const secrets = this.#published.toSorted().map((secret) => `  ${ok} ${secret}`)
     return [`${mark} ${TITLES[step]}`, ...targets, ...secrets]
   }

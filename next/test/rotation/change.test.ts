@@ -336,6 +336,12 @@ describe('an obstacle comes before any hook or write', () => {
     expect(await obstacleOf(world)).toBe(code)
   })
 
+  test('an empty secret that may not be written', async () => {
+    const world = new World({ secrets: 'empty', hooks: true })
+    world.calls.at({ name: 'PutSecretValue', secret: SecretId }, 'deny')
+    expect(await obstacleOf(world)).toBe('AWS_DENIED')
+  })
+
   test("a wrong admin's password costs one failed login until a person adds --retry", async () => {
     const world = new World({ utility: 'cmu', hooks: true })
     for (const region of ALL) world.cloud.write(region, ADMIN_SECRET, OTHER.reveal())
