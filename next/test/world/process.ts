@@ -11,6 +11,8 @@ export class Process<Result = unknown> implements Clock, Operator {
   /** What the command has returned or thrown, once it has ended. */
   end: { readonly value: Result } | { readonly error: unknown } | null = null
   readonly events: RunEvent[] = []
+  /** It's called with each event, as the run reports it. */
+  onEvent = (_event: RunEvent): void => undefined
   /** The open sessions with HSMs, which a kill closes. */
   readonly sessions = new Set<{ close(): unknown }>()
   readonly #interrupt = new AbortController()
@@ -83,6 +85,7 @@ export class Process<Result = unknown> implements Clock, Operator {
 
   report(event: RunEvent): void {
     this.events.push(event)
+    this.onEvent(event)
   }
 
   async askSecret(question: string): Promise<never> {

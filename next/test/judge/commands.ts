@@ -1,0 +1,104 @@
+import { checkFamily, type FamilyCheck } from '../../src/check/check-family.js'
+import type { LockstepError } from '../../src/common/errors.js'
+import { isHsmId, isRegionName } from '../../src/common/ids.js'
+import type { Login } from '../../src/common/password.js'
+import { failBack } from '../../src/dr/failback.js'
+import { failOver } from '../../src/dr/failover.js'
+import type { OpenFamily } from '../../src/family/family.js'
+import type { ChangeRequest, ChangeResult } from '../../src/rotation/change.js'
+import { runChange } from '../../src/rotation/run-change.js'
+import type { Process } from '../world/process.js'
+import type { World } from '../world/world.js'
+import type { Log } from './log.js'
+
+/** A command with its flags. */
+export interface CommandLine extends Pick<ChangeRequest, 'retry' | 'takeOver' | 'pauseBefore'> {
+  readonly command: ChangeRequest['action'] | 'check' | 'failback'
+  /** For a failover, the Regions among these are the lost ones. */
+  readonly skip: readonly string[]
+  /** The passwords of `--current-password`. */
+  readonly current?: readonly Login[]
+  readonly wrongAdmin?: boolean
+  /** How long a person looks at the plan. Without it, the command is a job's. */
+  readonly answersAfterMs?: number | undefined
+}
+
+/** A command that has been started. */
+export interface Run extends CommandLine {
+  readonly process: Process<Claims | Error>
+  /** Milliseconds since 1970. */
+  readonly startedAt: number
+}
+
+/** What a command has said in the end. The lists have Regions. */
+export interface Claims {
+  readonly summary: string
+  readonly error: LockstepError | null
+  readonly repaired: readonly string[]
+  readonly working: readonly string[]
+  readonly ready: readonly string[]
+}
+
+/** Calls the function that the real command calls. */
+export async function runCommand(world: World, family: OpenFamily, line: CommandLine): Promise<Claims> {
+  const { command, skip, retry, current = [], answersAfterMs } = line
+  const request = {
+    ...line,
+    asksPerson: answersAfterMs !== undefined,
+    confirm: () => family.clock.wait(answersAfterMs ?? 0).then(() => true),
+    currentPasswords: current.map(({ user, password }) => {
+      return { user: user.name, source: world.sourceOf(password) }
+    }),
+  }
+  switch (command) {
+    case 'check':
+      return claimsOf(null, await checkFamily(family, { skip, retry }))
+    case 'failback': {
+      const result = await failBack(family, request)
+      return claimsOf(result, result.check)
+    }
+    case 'failover': {
+      const places = { lost: skip.filter(isRegionName), skip: skip.filter(isHsmId) }
+      const { done, error, regions } = await failOver(family, { ...request, ...places })
+      const working = regions.filter(({ works, hsms }) => works || (done && hsms !== 0)).map(nameOf)
+      return { summary: done ? 'done' : 'not done', error, working, repaired: [], ready: [] }
+    }
+    default:
+      return claimsOf(await runChange(family, { ...request, action: command }), null)
+  }
+}
+
+/** For example `rotate --skip eu-west-1 --yes`. */
+export function formatCommand(line: CommandLine, log: Log): string {
+  const { command, skip, current = [], pauseBefore } = line
+  const words = [
+    command,
+    ...skip.map((word) => `--skip ${word}`),
+    ...current.map(({ user, password }) => `--current-password ${user.name}=${log.nameOf(password)}`),
+    pauseBefore && `--pause-before ${pauseBefore}`,
+    line.retry && '--retry',
+    line.takeOver && '--take-over',
+    line.wrongAdmin && '--admin-password WRONG',
+    line.answersAfterMs === undefined && command !== 'check' && '--yes',
+  ]
+  return words.filter(Boolean).join(' ')
+}
+
+function claimsOf(change: ChangeResult | null, check: FamilyCheck | null): Claims {
+  const hasEnded = change?.outcome === 'done' || change?.outcome === 'partial'
+  const changed = hasEnded ? change.status.regions : []
+  const checked = check?.regions ?? []
+  const findings = check?.findings.filter(({ severity }) => severity !== 'note') ?? []
+  const words = [change?.outcome, check?.state, ...findings.map(({ code }) => code)]
+  return {
+    summary: words.filter(Boolean).join(', '),
+    error: change?.error ?? null,
+    repaired: changed.filter(({ state }) => state !== 'skipped').map(nameOf),
+    working: checked.filter(({ works }) => works).map(nameOf),
+    ready: checked.filter(({ state }) => state === 'ready').map(nameOf),
+  }
+}
+
+function nameOf({ region }: { readonly region: string }): string {
+  return region
+}

@@ -1,0 +1,15 @@
+import { expect, test } from '@jest/globals'
+import { playStory } from './story.js'
+
+const STORIES = 300
+
+test(`${STORIES} random stories keep promises 1 to 5`, async () => {
+  for (let seed = 1; seed <= STORIES; seed++) {
+    const { verdict, lines } = await playStory(seed)
+    if (verdict !== null) throw new Error([`Story ${seed}:`, ...lines].join('\n'))
+  }
+})
+
+test('a seed gives the same story each time', async () => {
+  for (const seed of [1, 2, 3]) expect(await playStory(seed)).toEqual(await playStory(seed))
+})

@@ -1,0 +1,224 @@
+import { LockstepError } from '../../src/common/errors.js'
+import type { RunEvent } from '../../src/common/operator.js'
+import type { Login } from '../../src/common/password.js'
+import type { Secret } from '../../src/common/secret.js'
+import { hasPassword } from '../../src/simulator/hsm/user.js'
+import { type Call, HSM_WRITES } from '../world/calls.js'
+import type { PlacedHsm } from '../world/hsms.js'
+import { FIRST_PASSWORD, type Layout, STATE, US } from '../world/layout.js'
+import type { World } from '../world/world.js'
+import type { Claims, Run } from './commands.js'
+import type { Log } from './log.js'
+import { MAX_READ_LAG_MS, Refusals } from './refusals.js'
+
+/** The first promise that a story has broken, by its number in docs/architecture.md. */
+export interface Verdict {
+  readonly promise: 1 | 2 | 3 | 4 | 5
+  readonly reason: string
+}
+
+/**
+ * Watches every call of a story, and compares what lockstep does and says with what the HSMs have.
+ * Each comment that begins with "Exempt" is a line of docs/limits.md.
+ */
+export class Judge {
+  verdict: Verdict | null = null
+  /** lockstep didn't choose these, so its state needn't have them. */
+  readonly handMade: Secret[] = [FIRST_PASSWORD]
+  /** When others last meddled with an HSM or its Region's secret, unless a repair has followed. */
+  readonly #meddledAt = new Map<PlacedHsm, number>()
+  /** The run that has written each Region's newest revision. */
+  readonly #writers = new Map<string, { pid: number; revision: number; at: number }>()
+  /** The Regions whose applications lockstep has stopped, and not started again. */
+  readonly #stopped = new Set<string>()
+  readonly #refusals: Refusals
+
+  constructor(
+    private readonly world: World,
+    private readonly layout: Layout,
+    private readonly log: Log,
+  ) {
+    this.#refusals = new Refusals(world, (reason) => this.fail(5, reason))
+  }
+
+  /** Records a broken promise. It doesn't throw, because lockstep might catch that. */
+  fail(promise: Verdict['promise'], reason: string): void {
+    if (this.verdict !== null) return
+    this.verdict = { promise, reason }
+    this.log.say(`PROMISE ${promise} IS BROKEN: ${reason}`)
+    for (const process of this.world.processes) process.kill()
+  }
+
+  /** Exempt: what others change, an HSM that is new, and one that is skipped, until the next repair. */
+  excuse(place?: string): void {
+    for (const hsm of this.world.hsms.in(place)) this.#meddledAt.set(hsm, this.world.time.now())
+  }
+
+  /** Judges a call right after its effect. */
+  arrived(call: Call, run: Run): void {
+    const { name, region = '', outcome } = call
+    if (run.skip.includes(region)) this.fail(1, `run ${call.pid} calls ${region}, which it skips`)
+    if (outcome === undefined) return
+    this.#refusals.arrived(call, run)
+    if (call.regions) this.#hookRan(call)
+    else if (HSM_WRITES.includes(name)) this.#hsmWritten(call, run)
+    else if (name === 'PutSecretValue') this.#secretWritten(call, run)
+  }
+
+  /** Promise 3: "verified" follows a login, with the password that the Region is changing to. */
+  reported(event: RunEvent, { process: { pid } }: Run): void {
+    if (event.type !== 'verified' && event.type !== 'accepted') return
+    for (const hsmId of event.hsmIds) {
+      const last = this.world.calls.all.findLast(
+        (call) => call.pid === pid && `CU:${call.user}` === event.user && call.hsmIds?.includes(hsmId),
+      )
+      if (last?.name === 'login' && last.outcome === 'done') this.#refusals.forget(last)
+      else this.fail(3, `run ${pid} calls ${hsmId} ${event.type} without a login`)
+    }
+  }
+
+  /** Judges what a run has returned or thrown. */
+  ended(run: Run, result: Claims | Error): void {
+    this.#refusals.ended(run)
+    if (result instanceof LockstepError) return
+    if (result instanceof Error) {
+      this.fail(4, `run ${run.process.pid} has crashed: ${result.stack}`)
+      return
+    }
+    for (const region of result.repaired) this.#requireRepaired(region, run)
+    for (const region of result.working) this.#requireWorking(region, run)
+    for (const region of result.ready) if (this.#isUntouched(region, run)) this.#requireCurrent(region)
+  }
+
+  /** Tells whether an HSM would accept these logins. */
+  accepts(hsm: PlacedHsm, logins: readonly Login[]): boolean {
+    const { hsms } = this.world
+    // Exempt: a login may succeed although one HSM of the cluster would refuse it.
+    const asked =
+      hsms.fleet.switches.cliLoginRefusedByOne === 'success' ? hsms.in(hsm.clusterId) : [hsm]
+    return logins.every(({ user, password }) =>
+      asked.some(({ hsmId }) => hsms.accept(user.name, password, hsmId)),
+    )
+  }
+
+  #hookRan({ name, pid, regions = [] }: Call): void {
+    for (const region of regions) {
+      if (name === 'after-change') this.#stopped.delete(region)
+      // Exempt: a hook of a run that was taken over can still finish.
+      if (this.#writers.get(region)?.pid !== pid) this.excuse(region)
+      else if (name === 'before-change') this.#stopped.add(region)
+      else this.#requireAccepted(1, region, this.world.applications.running.get(region) ?? [])
+    }
+  }
+
+  #hsmWritten({ region = '', hsmIds = [], user = '', pid }: Call, run: Run): void {
+    if (run.command === 'check') this.fail(1, `run ${pid} is a check, and changes an HSM`)
+    if (!this.world.settings.users.some(({ name }) => name === user))
+      this.fail(5, `run ${pid} changes ${user}`)
+    const written = hsmIds.flatMap((hsmId) => this.world.hsms.in(hsmId))
+    for (const hsm of written) this.#requireStored(hsm, user)
+    this.#inspect(region)
+  }
+
+  #secretWritten({ region = '', secret, pid }: Call, run: Run): void {
+    const revision = this.world.state(region)?.revision ?? 0
+    if (secret === STATE && revision !== this.#writers.get(region)?.revision)
+      this.#writers.set(region, { pid, revision, at: this.world.time.now() })
+    for (const word of run.skip) if (word.startsWith('hsm-')) this.excuse(word)
+    this.#inspect(region)
+  }
+
+  /** Checks what must be true of a Region at every moment. */
+  #inspect(region: string): void {
+    const { world } = this
+    const state = world.state(region)
+    const served = world.served(region)
+    // Exempt: a replica serves what its primary has, whatever its own Region's HSMs have.
+    if (!state?.changing && !this.#isReplica(region)) this.#requireAccepted(1, region, served)
+    if (!state?.changing && this.#stopped.has(region))
+      this.fail(1, `${region} isn't changing, and its applications are still stopped`)
+
+    // Exempt: with `alternate`, a standby password that was never verified may be dropped.
+    const users = world.settings.alternate ? served.map(({ user }) => user) : world.settings.users
+    for (const hsm of this.#unexcused(region)) {
+      for (const { name } of users) this.#requireStored(hsm, name)
+      const records = Object.entries(state?.clusters[hsm.clusterId]?.users ?? {})
+      const verified = records.flatMap(([key, { generation }]) =>
+        world.loginsOf(region, generation).filter(({ user }) => key === `CU:${user.name}`),
+      )
+      this.#requireAccepted(3, hsm.hsmId, verified)
+    }
+  }
+
+  /** Promise 2: a Region's state has each password that lockstep has given to one of its HSMs. */
+  #requireStored({ hsm, hsmId, region }: PlacedHsm, name: string): void {
+    const user = hsm.findByName(name)
+    const generations = this.world.state(region)?.generations ?? []
+    const stored = generations.flatMap(({ passwords }) => passwords[`CU:${name}`] ?? [])
+    const known = [...this.handMade.map((password) => password.reveal()), ...stored]
+    if (user !== undefined && !known.findLast((password) => hasPassword(user, password)))
+      this.fail(2, `the state in ${region} lacks the password of ${name} on ${hsmId}`)
+  }
+
+  /** Promise 3: after a change that says it's done, the Region is right, whatever had happened before. */
+  #requireRepaired(region: string, run: Run): void {
+    if (this.#writers.get(region)?.pid !== run.process.pid) return
+    for (const hsm of this.world.hsms.in(region))
+      if (!this.#wasMeddledIn(run, hsm)) this.#meddledAt.delete(hsm)
+    this.#requireAccepted(3, region, this.#wanted(region))
+    if (this.#isUntouched(region, run)) this.#requireCurrent(region)
+  }
+
+  /** Promise 3: "works" means that the run has logged in, and that applications could too. */
+  #requireWorking(region: string, run: Run): void {
+    const { pid } = run.process
+    const logins = this.world.calls.matching({ pid, name: 'login', region, outcome: 'done' })
+    if (logins.length === 0) this.fail(3, `run ${pid} says without a login that ${region} works`)
+    if (!this.#isUntouched(region, run) || this.#isReplica(region)) return
+    const hsms = this.world.hsms.in(region).filter(({ hsmId }) => !run.skip.includes(hsmId))
+    const refusing = hsms.find((hsm) => !this.accepts(hsm, this.world.served(region)))
+    if (refusing) this.fail(3, `run ${pid} says that ${region} works, but ${refusing.hsmId} refuses`)
+  }
+
+  #requireCurrent(region: string): void {
+    const served = this.world.served(region)
+    const servesWanted = this.#wanted(region).every(({ user, password }) =>
+      served.some((login) => login.user.name === user.name && login.password.equals(password)),
+    )
+    if (!servesWanted || this.world.state(region)?.changing)
+      this.fail(3, `${region} is said to be right, but is behind or changing`)
+  }
+
+  #requireAccepted(promise: Verdict['promise'], place: string, logins: readonly Login[]): void {
+    const refusing = this.#unexcused(place).find((hsm) => !this.accepts(hsm, logins))
+    if (refusing === undefined) return
+    const names = logins.map(({ password }) => this.log.nameOf(password))
+    const claim = promise === 1 ? 'its Region serves' : 'lockstep has verified'
+    this.fail(promise, `${refusing.hsmId} (${refusing.region}) refuses ${names}, which ${claim}`)
+  }
+
+  #wanted(region: string): Login[] {
+    return this.world.loginsOf(region, this.world.state(region)?.decisions.at(-1)?.generation)
+  }
+
+  #unexcused(place: string): PlacedHsm[] {
+    return this.world.hsms.in(place).filter((hsm) => !this.#meddledAt.has(hsm))
+  }
+
+  /** What a run says can be outdated if others have changed the Region since it could first read it. */
+  #isUntouched(region: string, run: Run): boolean {
+    const writer = this.#writers.get(region)
+    const isOvertaken =
+      writer && writer.pid !== run.process.pid && writer.at >= run.startedAt - MAX_READ_LAG_MS
+    const hsms = this.world.hsms.in(region)
+    return !isOvertaken && hsms.length > 0 && !hsms.some((hsm) => this.#wasMeddledIn(run, hsm))
+  }
+
+  #wasMeddledIn(run: Run, hsm: PlacedHsm): boolean {
+    return (this.#meddledAt.get(hsm) ?? 0) >= run.startedAt - MAX_READ_LAG_MS
+  }
+
+  #isReplica(region: string): boolean {
+    return this.layout.secrets === 'replicated' && region !== US
+  }
+}

@@ -1,0 +1,110 @@
+import { US } from '../world/layout.js'
+import type { Trial } from './trial.js'
+
+/** What people, applications and AWS do to a family, between commands or in the middle of one. */
+export const MISHAPS: readonly ((trial: Trial) => void)[] = [
+  changeHsmByHand,
+  changeRegionByHand,
+  overwriteSecret,
+  lockOrDeleteUser,
+  restartApplications,
+  restartApplications,
+  loseRegion,
+  loseRegion,
+  loseHsm,
+  restoreRoutes,
+  addHsm,
+  addHsm,
+]
+
+/** Brings back all Regions and HSMs. */
+export function restoreRoutes({ world, log }: Trial): void {
+  log.say('all Regions and HSMs answer')
+  for (const region of world.settings.regions) world.setLost(region, false)
+  for (const hsm of world.hsms.all) hsm.state = 'ACTIVE'
+}
+
+function changeHsmByHand(trial: Trial): void {
+  const { world, random, log, judge } = trial
+  const { name } = random.pick(world.settings.users)
+  const place = randomPlace(trial)
+  const password = trial.inventPassword()
+  log.say(`a person sets ${name} to ${log.nameOf(password)} on ${place}`)
+  world.hsms.setPassword(name, password, place)
+  judge.excuse(place)
+}
+
+/** After a leak, a person changes both the HSMs and the secret. */
+function changeRegionByHand(trial: Trial): void {
+  const region = overwriteSecret(trial)
+  if (region === null) return
+  trial.log.say(`a person sets what ${region} serves on its HSMs`)
+  for (const { user, password } of trial.world.served(region))
+    trial.world.hsms.setPassword(user.name, password, region)
+}
+
+/** Returns the secret's Region, or null if the family has no secret. */
+function overwriteSecret(trial: Trial): string | null {
+  const { world, layout, random, log, judge } = trial
+  if (layout.secrets === 'none') return null
+  const isReplicated = layout.secrets === 'replicated'
+  const region = isReplicated ? US : random.pick(world.settings.regions)
+  const { name } = random.pick(world.settings.users)
+  const password = random.chance(0.3) ? random.pick(judge.handMade) : trial.inventPassword()
+  log.say(`another tool puts ${name} with ${log.nameOf(password)} into the secret in ${region}`)
+  world.overwriteSecret(region, password, name)
+  judge.excuse(isReplicated ? undefined : region)
+  return region
+}
+
+/** The first HSM keeps its users, because lockstep takes a user that none has for a typo. */
+function lockOrDeleteUser(trial: Trial): void {
+  const { world, random, log, judge } = trial
+  const { name } = random.pick(world.settings.users)
+  const place = randomPlace(trial)
+  const deletes = random.chance(0.6) && world.hsms.in(place)[0] !== world.hsms.all[0]
+  log.say(`${name} is ${deletes ? 'deleted' : 'locked'} on ${place}`)
+  if (deletes) world.hsms.deleteUser(name, place)
+  else world.hsms.lock(name, place)
+  judge.excuse(place)
+}
+
+/** Applications also start in the middle of a change, and then block it or lock the user. */
+function restartApplications({ world, random, log, judge }: Trial): void {
+  const region = random.pick(world.settings.regions)
+  const served = world.served(region)
+  log.say(`applications start in ${region}`)
+  if (!world.works(region)) judge.excuse(region)
+  world.applications.start(region, served)
+}
+
+function loseRegion({ world, random, log }: Trial): void {
+  const region = random.pick(world.settings.regions)
+  log.say(`${region} is lost`)
+  world.setLost(region)
+}
+
+function loseHsm({ world, random, log }: Trial): void {
+  const { hsmId } = random.pick(world.hsms.all)
+  log.say(`${hsmId} is cut off`)
+  world.hsms.setReachable(hsmId, false)
+}
+
+/** It starts a cold cluster, or joins a running one. */
+function addHsm({ world, random, log, judge }: Trial): void {
+  const { members } = world.settings
+  const cold = members.find(({ clusterId }) => world.hsms.in(clusterId).length === 0)
+  const { clusterId } = cold ?? random.pick(members)
+  const added = world.hsms.add(clusterId, 'CREATE_IN_PROGRESS')
+  const readyMs = random.pick([0, 0, 5_000, 300_000])
+  log.say(`${added.hsmId} joins ${clusterId}, which takes ${readyMs / 1000} s`)
+  judge.excuse(added.hsmId)
+  world.time.after(readyMs, () => {
+    added.state = 'ACTIVE'
+  })
+}
+
+function randomPlace({ world, random }: Trial): string {
+  const { hsmId, clusterId } = random.pick(world.hsms.all)
+  return random.pick([hsmId, clusterId])
+}

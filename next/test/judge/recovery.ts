@@ -1,0 +1,105 @@
+import { LockstepError } from '../../src/common/errors.js'
+import type { Login } from '../../src/common/password.js'
+import { RESPONSE_TIMEOUT_MS } from '../world/world.js'
+import type { Claims, CommandLine } from './commands.js'
+import { restoreRoutes } from './mishaps.js'
+import { MAX_READ_LAG_MS } from './refusals.js'
+import type { Trial } from './trial.js'
+
+/** A command may name one more flag each time. */
+const MAX_ATTEMPTS = 5
+
+/** Ends a story. Promise 4: once the faults are gone, a repair makes every Region right. */
+export async function recover(trial: Trial): Promise<void> {
+  const { world, random, judge } = trial
+  await endFaults(trial)
+  if (random.chance(0.3)) await surviveAlone(trial, random.pick(world.hsms.all).region)
+  if (judge.verdict !== null) return
+
+  const repair = await insist(trial, { command: 'repair', skip: [] })
+  if (!repair?.repaired.length) return judge.fail(4, "the last repair doesn't succeed")
+  await world.time.pass(RESPONSE_TIMEOUT_MS)
+  const served = world.served(world.settings.members[0].region)
+  const refusing = world.hsms.all.find((hsm) => !judge.accepts(hsm, served))
+  if (refusing) return judge.fail(4, `${refusing.hsmId} is wrong after the last repair`)
+
+  const check = await insist(trial, { command: 'check', skip: [] })
+  if (check?.ready.length !== world.settings.regions.length)
+    judge.fail(4, "the family isn't ready after the last repair")
+}
+
+/** Late commands to HSMs and secrets are still on their way afterward, and killed runs keep their leases. */
+async function endFaults(trial: Trial): Promise<void> {
+  const { world, layout, random } = trial
+  await world.time.pass(0)
+  for (const process of world.processes) {
+    if (random.chance(0.3)) process.kill()
+    while (process.resume().state === 'running') await process.stopped()
+  }
+  restoreRoutes(trial)
+  const hasLateHook = world.calls.all.some(({ regions, fault }) => regions && fault === 'kill-late')
+  if (hasLateHook || layout.secrets === 'replicated') await world.time.pass(RESPONSE_TIMEOUT_MS)
+  // Exempt: without `before-change`, a person must stop the applications.
+  if (!layout.hooks) for (const region of world.settings.regions) world.applications.stop(region)
+}
+
+/** Promise 1: a Region that serves passwords of its state can be made to work without any other. */
+async function surviveAlone(trial: Trial, region: string): Promise<void> {
+  const { world, layout, random, judge } = trial
+  if (layout.secrets === 'replicated' || !servesStored(trial, region)) return
+  const skip = world.settings.regions.filter((other) => other !== region)
+  const command = random.pick(['failover', 'failover', 'repair'])
+  const claims = await insist(trial, { command, skip })
+  if (!claims?.working.includes(region) && !claims?.repaired.includes(region))
+    judge.fail(1, `a ${command} doesn't make ${region} work alone`)
+}
+
+function servesStored({ world }: Trial, region: string): boolean {
+  const { users, alternate } = world.settings
+  const generations = world.state(region)?.generations ?? []
+  const stored = world
+    .served(region)
+    .filter(({ user, password }) =>
+      generations.some(({ passwords }) => passwords[`CU:${user.name}`] === password.reveal()),
+    )
+  return stored.length === (alternate ? 1 : users.length)
+}
+
+/** Runs a command, and again with each flag that its error names. It returns null if that doesn't help. */
+async function insist(trial: Trial, first: CommandLine): Promise<Claims | null> {
+  let line: CommandLine | null = first
+  for (let attempt = 0; attempt < MAX_ATTEMPTS && line !== null; attempt++) {
+    await trial.world.time.pass(MAX_READ_LAG_MS + 1)
+    if (trial.judge.verdict !== null) return null
+    const { end } = await trial.start(line).process.stopped()
+    if (end === null || 'error' in end) return null
+    const result: Claims | Error = end.value
+    if (!(result instanceof Error) && result.error === null) return result
+    const error = result instanceof Error ? result : result.error
+    line = error instanceof LockstepError ? followHints(trial, line, error.hints.join(' ')) : null
+  }
+  return null
+}
+
+function followHints(trial: Trial, line: CommandLine, hints: string): CommandLine | null {
+  if (hints.includes('--take-over') && !line.takeOver) return { ...line, takeOver: true }
+  if (hints.includes('--retry') && !line.retry) return { ...line, retry: true }
+  if (hints.includes('--current-password') && !line.current)
+    return { ...line, current: currentLogins(trial) }
+  // Exempt: if no password logs in and none is stored, there is nothing to repair to.
+  if (hints.includes('rotate start') && line.command !== 'rotate' && !line.current?.length)
+    return { ...line, command: 'rotate', takeOver: true }
+  return hints.includes('Try again') ? line : null
+}
+
+/** A person knows the passwords that people have chosen, and gives those that a cluster accepts. */
+function currentLogins({ world, judge }: Trial): Login[] {
+  const { users, members, alternate } = world.settings
+  const logins = users.flatMap((user) => {
+    const password = judge.handMade.findLast((one) =>
+      members.some(({ clusterId }) => world.hsms.accept(user.name, one, clusterId)),
+    )
+    return password === undefined ? [] : { user, password }
+  })
+  return alternate ? logins.slice(0, 1) : logins
+}

@@ -1,0 +1,83 @@
+import type { Call } from '../world/calls.js'
+import { ADMIN, STATE } from '../world/layout.js'
+import type { World } from '../world/world.js'
+import type { Run } from './commands.js'
+
+/** The promises assume that no read lags by more. */
+export const MAX_READ_LAG_MS = 5_000
+
+interface Refusal {
+  readonly call: Call
+  /** Runs that begin after this time must know of it. */
+  knownAt: number
+}
+
+/** Promise 5: lockstep neither repeats a refused login, nor tries enough passwords to lock a user. */
+export class Refusals {
+  /** The refused logins since the user was last set on those HSMs. */
+  #open: Refusal[] = []
+
+  constructor(
+    private readonly world: World,
+    private readonly fail: (reason: string) => void,
+  ) {}
+
+  /** Judges a call right after its effect. */
+  arrived(call: Call, run: Run): void {
+    if (call.outcome === 'login-refused') this.#refused(call, run)
+    if (call.outcome !== 'done') return
+    if (call.name === 'setPassword') this.forget(call)
+    if (call.name === 'login') this.#open = this.#open.filter((one) => !isSameLogin(one.call, call))
+    if (call.name === 'PutSecretValue' && call.secret === STATE)
+      this.#markKnown((refused) => this.#isInState(refused))
+  }
+
+  /** Exempt: a run that is killed, suspended, taken over or cut off at a refused login forgets it. */
+  ended({ process: { pid } }: Run): void {
+    const wasHindered = this.world.calls.all.some(
+      (call) =>
+        call.pid === pid && (call.fault || (call.name === 'PutSecretValue' && call.outcome !== 'done')),
+    )
+    if (!wasHindered) this.#markKnown((refused) => refused.pid === pid)
+  }
+
+  /** Forgets a user's refusals on the HSMs where this call has set or verified it. */
+  forget(call: Call): void {
+    this.#open = this.#open.filter((one) => !isSameUser(one.call, call))
+  }
+
+  #refused(call: Call, run: Run): void {
+    // Exempt: runs at the same moment each cost a refused login.
+    const known = this.#open
+      .filter((one) => isSameUser(one.call, call))
+      .filter((one) => one.knownAt < run.startedAt || one.call.pid === call.pid)
+      .filter((one) => !run.retry || one.call.pid === call.pid)
+    const repeated = known.find((one) => isSameLogin(one.call, call))
+    if (repeated) this.fail(`run ${call.pid} repeats a login that run ${repeated.call.pid} saw refused`)
+    if (known.length + 1 >= this.world.hsms.fleet.lockoutLimit)
+      this.fail(`lockstep's own logins have locked ${call.user} on ${call.hsmIds}`)
+    this.#open.push({ call, knownAt: Infinity })
+  }
+
+  #markKnown(isKnown: (refused: Call) => boolean): void {
+    for (const refusal of this.#open) {
+      if (refusal.knownAt === Infinity && isKnown(refusal.call))
+        refusal.knownAt = this.world.time.now() + MAX_READ_LAG_MS
+    }
+  }
+
+  #isInState({ region = '', clusterId = '', user, password }: Call): boolean {
+    const users = this.world.state(region)?.clusters[clusterId]?.users ?? {}
+    if (user === ADMIN) return Boolean(users[`CO:${user}`]?.refused.length)
+    return users[`CU:${user}`]?.refused.some((text) => text === password?.reveal()) ?? false
+  }
+}
+
+function isSameUser(a: Call, b: Call): boolean {
+  return a.user === b.user && (a.hsmIds ?? []).some((hsmId) => b.hsmIds?.includes(hsmId))
+}
+
+/** The state never has an admin's password, so all of those count as one. */
+function isSameLogin(a: Call, b: Call): boolean {
+  return isSameUser(a, b) && (a.user === ADMIN || a.password?.reveal() === b.password?.reveal())
+}

@@ -1,0 +1,36 @@
+// Plays more stories than `npm test` does: npm run judge -- --stories 20000 --seed 1
+
+import { parseArgs } from 'node:util'
+import { playStory } from './story.js'
+
+const { values } = parseArgs({
+  options: {
+    stories: { type: 'string', default: '1000' },
+    seed: { type: 'string', default: '1' },
+    bail: { type: 'boolean', default: false },
+  },
+})
+const stories = Number(values.stories)
+const firstSeed = Number(values.seed)
+if (!Number.isInteger(firstSeed) || !Number.isInteger(stories) || stories < 1) {
+  console.error('Usage: npm run judge -- [--stories COUNT] [--seed FIRST] [--bail]')
+  process.exit(2)
+}
+
+const failed: number[] = []
+let played = 0
+while (played < stories && !(values.bail && failed.length > 0)) {
+  const seed = firstSeed + played
+  const { verdict, lines } = await playStory(seed)
+  played += 1
+  if (stories === 1) console.log(lines.join('\n'))
+  if (verdict === null) continue
+  failed.push(seed)
+  console.log(`Story ${seed} breaks promise ${verdict.promise}: ${verdict.reason}`)
+}
+
+console.log(`${played - failed.length} of ${played} stories have kept the promises.`)
+if (failed.length > 0) {
+  console.log(`To read the first that hasn't:\nnpm run judge -- --stories 1 --seed ${failed[0]}`)
+  process.exitCode = 1
+}

@@ -1,0 +1,84 @@
+import { LockstepError } from '../../src/common/errors.js'
+import { Secret } from '../../src/common/secret.js'
+import { firstLine } from '../../src/common/text.js'
+import type { Layout } from '../world/layout.js'
+import { World } from '../world/world.js'
+import { type Claims, formatCommand, type CommandLine, type Run, runCommand } from './commands.js'
+import { Judge } from './judge.js'
+import { Log } from './log.js'
+import { Random } from './random.js'
+import { randomLayout } from './random-layout.js'
+import { MAX_READ_LAG_MS } from './refusals.js'
+
+/** No story makes this many calls, unless a command never ends. */
+const MAX_CALLS = 20_000
+
+/** A random world, in which the judge and the log see every call. */
+export class Trial {
+  readonly random: Random
+  readonly layout: Layout
+  readonly world: World
+  readonly log: Log
+  readonly judge: Judge
+  readonly #runs: Run[] = []
+
+  constructor(seed: number) {
+    const random = new Random(seed)
+    this.random = random
+    this.layout = randomLayout(random)
+    this.world = new World(this.layout)
+    this.log = new Log(this.world)
+    this.judge = new Judge(this.world, this.layout, this.log)
+
+    const { calls, cloud } = this.world
+    const readLagMs = random.pick([0, 0, 1000, MAX_READ_LAG_MS])
+    const latencyMs = random.pick([50, 300, 1500])
+    cloud.secrets.setDelay('stale-reads', null, readLagMs)
+    cloud.secrets.setDelay('replica-lag', null, random.pick([0, 3000, 20_000]))
+    calls.latencyMs = () => random.upTo(latencyMs)
+    calls.onArrived = (call) => {
+      if (this.judge.verdict !== null) return
+      this.log.arrived(call)
+      this.judge.arrived(call, this.#runs[call.pid - 1] as Run)
+      if (calls.all.length > MAX_CALLS) this.judge.fail(4, `run ${call.pid} never ends`)
+    }
+    this.log.say(JSON.stringify({ ...this.layout, readLagMs }))
+  }
+
+  /** Starts a command on a host whose clock is up to 5 s off. */
+  start(line: CommandLine): Run {
+    const { world, judge, log } = this
+    const source = world.sourceOf(new Secret('not-the-admins'))
+    const process = world.start(
+      async (family) => {
+        const result = await runCommand(world, family, line).catch((error: Error) => error)
+        if (process.state === 'killed') return result
+        log.say(`run ${process.pid} ends: ${formatResult(result)}`)
+        judge.ended(run, result)
+        return result
+      },
+      {
+        skewMs: this.random.pick([-5000, 0, 5000]),
+        adminPasswords: line.wrongAdmin ? [{ clusterId: null, source }] : [],
+      },
+    )
+    const run: Run = { ...line, process, startedAt: world.time.now() }
+    process.onEvent = (event) => judge.reported(event, run)
+    this.#runs.push(run)
+    log.say(`run ${process.pid}: lockstep ${formatCommand(line, log)}`)
+    return run
+  }
+
+  /** Returns a new password that a person has chosen. */
+  inventPassword(): Secret {
+    const password = new Secret(`chosen-by-hand-${this.judge.handMade.length}`)
+    this.judge.handMade.push(password)
+    return password
+  }
+}
+
+function formatResult(result: Claims | Error): string {
+  if (result instanceof LockstepError) return `${result.code}: ${firstLine(result.message)}`
+  if (result instanceof Error) return result.message
+  return result.error ? `${result.summary}, ${formatResult(result.error)}` : result.summary
+}
