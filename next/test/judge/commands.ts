@@ -40,7 +40,11 @@ export interface Claims {
 }
 
 /** Calls the function that the real command calls. */
-export async function runCommand(world: World, family: OpenFamily, line: CommandLine): Promise<Claims> {
+export async function runCommand(
+  world: World,
+  family: OpenFamily,
+  line: CommandLine,
+): Promise<Claims> {
   const { command, skip, retry, current = [], answersAfterMs } = line
   const request = {
     ...line,
@@ -74,7 +78,9 @@ export function formatCommand(line: CommandLine, log: Log): string {
   const words = [
     command,
     ...skip.map((word) => `--skip ${word}`),
-    ...current.map(({ user, password }) => `--current-password ${user.name}=${log.nameOf(password)}`),
+    ...current.map(
+      ({ user, password }) => `--current-password ${user.name}=${log.nameOf(password)}`,
+    ),
     pauseBefore && `--pause-before ${pauseBefore}`,
     line.retry && '--retry',
     line.takeOver && '--take-over',

@@ -70,7 +70,8 @@ export class Judge {
     if (event.type !== 'verified' && event.type !== 'accepted') return
     for (const hsmId of event.hsmIds) {
       const last = this.world.calls.all.findLast(
-        (call) => call.pid === pid && `CU:${call.user}` === event.user && call.hsmIds?.includes(hsmId),
+        (call) =>
+          call.pid === pid && `CU:${call.user}` === event.user && call.hsmIds?.includes(hsmId),
       )
       if (last?.name === 'login' && last.outcome === 'done') this.#refusals.forget(last)
       else this.fail(3, `run ${pid} calls ${hsmId} ${event.type} without a login`)
@@ -87,7 +88,8 @@ export class Judge {
     }
     for (const region of result.repaired) this.#requireRepaired(region, run)
     for (const region of result.working) this.#requireWorking(region, run)
-    for (const region of result.ready) if (this.#isUntouched(region, run)) this.#requireCurrent(region)
+    for (const region of result.ready)
+      if (this.#isUntouched(region, run)) this.#requireCurrent(region)
   }
 
   /** Tells whether an HSM would accept these logins. */
@@ -177,7 +179,8 @@ export class Judge {
     if (!this.#isUntouched(region, run) || this.#isReplica(region)) return
     const hsms = this.world.hsms.in(region).filter(({ hsmId }) => !run.skip.includes(hsmId))
     const refusing = hsms.find((hsm) => !this.accepts(hsm, this.world.served(region)))
-    if (refusing) this.fail(3, `run ${pid} says that ${region} works, but ${refusing.hsmId} refuses`)
+    if (refusing)
+      this.fail(3, `run ${pid} says that ${region} works, but ${refusing.hsmId} refuses`)
   }
 
   #requireCurrent(region: string): void {

@@ -6,9 +6,6 @@ import { restoreRoutes } from './mishaps.js'
 import { MAX_READ_LAG_MS } from './refusals.js'
 import type { Trial } from './trial.js'
 
-/** A command may name one more flag each time. */
-const MAX_ATTEMPTS = 5
-
 /** Ends a story. Promise 4: once the faults are gone, a repair makes every Region right. */
 export async function recover(trial: Trial): Promise<void> {
   const { world, random, judge } = trial
@@ -66,19 +63,15 @@ function servesStored({ world }: Trial, region: string): boolean {
 }
 
 /** Runs a command, and again with each flag that its error names. It returns null if that doesn't help. */
-async function insist(trial: Trial, first: CommandLine): Promise<Claims | null> {
-  let line: CommandLine | null = first
-  for (let attempt = 0; attempt < MAX_ATTEMPTS && line !== null; attempt++) {
-    await trial.world.time.pass(MAX_READ_LAG_MS + 1)
-    if (trial.judge.verdict !== null) return null
-    const { end } = await trial.start(line).process.stopped()
-    if (end === null || 'error' in end) return null
-    const result: Claims | Error = end.value
-    if (!(result instanceof Error) && result.error === null) return result
-    const error = result instanceof Error ? result : result.error
-    line = error instanceof LockstepError ? followHints(trial, line, error.hints.join(' ')) : null
-  }
-  return null
+async function insist(trial: Trial, line: CommandLine): Promise<Claims | null> {
+  await trial.world.time.pass(MAX_READ_LAG_MS + 1)
+  if (trial.judge.verdict !== null) return null
+  const { end } = await trial.start(line).process.stopped()
+  if (end === null || 'error' in end) return null
+  const error = end.value instanceof Error ? end.value : end.value.error
+  if (error === null) return end.value as Claims
+  const next = error instanceof LockstepError && followHints(trial, line, error.hints.join(' '))
+  return next ? insist(trial, next) : null
 }
 
 function followHints(trial: Trial, line: CommandLine, hints: string): CommandLine | null {

@@ -1,3 +1,4 @@
+import type { ClusterId } from '../../src/common/ids.js'
 import type { Call } from '../world/calls.js'
 import { ADMIN, STATE } from '../world/layout.js'
 import type { World } from '../world/world.js'
@@ -36,7 +37,8 @@ export class Refusals {
   ended({ process: { pid } }: Run): void {
     const wasHindered = this.world.calls.all.some(
       (call) =>
-        call.pid === pid && (call.fault || (call.name === 'PutSecretValue' && call.outcome !== 'done')),
+        call.pid === pid &&
+        (call.fault || (call.name === 'PutSecretValue' && call.outcome !== 'done')),
     )
     if (!wasHindered) this.#markKnown((refused) => refused.pid === pid)
   }
@@ -53,7 +55,8 @@ export class Refusals {
       .filter((one) => one.knownAt < run.startedAt || one.call.pid === call.pid)
       .filter((one) => !run.retry || one.call.pid === call.pid)
     const repeated = known.find((one) => isSameLogin(one.call, call))
-    if (repeated) this.fail(`run ${call.pid} repeats a login that run ${repeated.call.pid} saw refused`)
+    if (repeated)
+      this.fail(`run ${call.pid} repeats a login that run ${repeated.call.pid} saw refused`)
     if (known.length + 1 >= this.world.hsms.fleet.lockoutLimit)
       this.fail(`lockstep's own logins have locked ${call.user} on ${call.hsmIds}`)
     this.#open.push({ call, knownAt: Infinity })
@@ -67,7 +70,7 @@ export class Refusals {
   }
 
   #isInState({ region = '', clusterId = '', user, password }: Call): boolean {
-    const users = this.world.state(region)?.clusters[clusterId]?.users ?? {}
+    const users = this.world.state(region)?.clusters[clusterId as ClusterId]?.users ?? {}
     if (user === ADMIN) return Boolean(users[`CO:${user}`]?.refused.length)
     return users[`CU:${user}`]?.refused.some((text) => text === password?.reveal()) ?? false
   }

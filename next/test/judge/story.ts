@@ -120,7 +120,11 @@ function randomSkips({ world, random }: Trial, command: CommandLine['command']):
   )
   if (command === 'failover' && skipped.length === 0) skipped.push(random.pick(regions))
   const hsms = world.hsms.all
-    .filter(({ region, clusterId }) => !skipped.includes(region) && world.hsms.in(clusterId).length > 1)
-    .filter(({ isReachable, state }) => random.chance(isReachable && state === 'ACTIVE' ? 0.02 : 0.8))
+    .filter(
+      ({ region, clusterId }) => !skipped.includes(region) && world.hsms.in(clusterId).length > 1,
+    )
+    .filter(({ isReachable, state }) =>
+      random.chance(isReachable && state === 'ACTIVE' ? 0.02 : 0.8),
+    )
   return [...skipped, ...hsms.map(({ hsmId }) => hsmId)]
 }

@@ -16,7 +16,7 @@ export class Process<Result = unknown> implements Clock, Operator {
   /** The open sessions with HSMs, which a kill closes. */
   readonly sessions = new Set<{ close(): unknown }>()
   readonly #interrupt = new AbortController()
-  readonly signal = this.#interrupt.signal
+  readonly signal: AbortSignal = this.#interrupt.signal
   readonly #frozen: (() => void)[] = []
 
   /** @param skewMs how far its host's clock is ahead */

@@ -145,6 +145,14 @@ export class MemorySession implements HsmSession {
     )
   }
 
+  async requestApproval(): Promise<never> {
+    throw new Error('the world has no approvers')
+  }
+
+  approve(): Promise<never> {
+    return this.requestApproval()
+  }
+
   async close(): Promise<void> {
     this.#isBroken = true
     this.process.sessions.delete(this)
