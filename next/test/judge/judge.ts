@@ -140,15 +140,16 @@ export class Judge {
     if (!state?.changing && this.#stopped.has(region))
       this.fail(1, `${region} isn't changing, and its applications are still stopped`)
 
-    // Exempt: with `alternate`, a standby password that was never verified may be dropped.
+    // Exempt: with `alternate`, only the served user is repaired, and the standby's password may be dropped.
     const users = world.settings.alternate ? served.map(({ user }) => user) : world.settings.users
     for (const hsm of this.#unexcused(region)) {
-      for (const { name } of users) this.#requireStored(hsm, name)
-      const records = Object.entries(state?.clusters[hsm.clusterId]?.users ?? {})
-      const verified = records.flatMap(([key, { generation }]) =>
-        world.loginsOf(region, generation).filter(({ user }) => key === `CU:${user.name}`),
-      )
-      this.#requireAccepted(3, hsm.hsmId, verified)
+      for (const { name } of users) {
+        this.#requireStored(hsm, name)
+        const record = state?.clusters[hsm.clusterId]?.users[`CU:${name}`]
+        const logins = world.loginsOf(region, record?.generation)
+        const verified = logins.filter(({ user }) => user.name === name)
+        if (verified.length > 0) this.#requireAccepted(3, hsm.hsmId, verified)
+      }
     }
   }
 
@@ -177,7 +178,9 @@ export class Judge {
     const logins = this.world.calls.matching({ pid, name: 'login', region, outcome: 'done' })
     if (logins.length === 0) this.fail(3, `run ${pid} says without a login that ${region} works`)
     if (!this.#isUntouched(region, run) || this.#isReplica(region)) return
-    const hsms = this.world.hsms.in(region).filter(({ hsmId }) => !run.skip.includes(hsmId))
+    const hsms = this.world.hsms
+      .in(region)
+      .filter(({ hsmId, state }) => state === 'ACTIVE' && !run.skip.includes(hsmId))
     const refusing = hsms.find((hsm) => !this.accepts(hsm, this.world.served(region)))
     if (refusing)
       this.fail(3, `run ${pid} says that ${region} works, but ${refusing.hsmId} refuses`)

@@ -1,3 +1,4 @@
+import type { PlacedHsm } from '../world/hsms.js'
 import { US } from '../world/layout.js'
 import type { Trial } from './trial.js'
 
@@ -18,10 +19,11 @@ export const MISHAPS: readonly ((trial: Trial) => void)[] = [
 ]
 
 /** Brings back all Regions and HSMs. */
-export function restoreRoutes({ world, log }: Trial): void {
+export function restoreRoutes(trial: Trial): void {
+  const { world, log } = trial
   log.say('all Regions and HSMs answer')
   for (const region of world.settings.regions) world.setLost(region, false)
-  for (const hsm of world.hsms.all) hsm.state = 'ACTIVE'
+  for (const hsm of world.hsms.all) activate(trial, hsm)
 }
 
 function changeHsmByHand(trial: Trial): void {
@@ -49,7 +51,7 @@ function overwriteSecret(trial: Trial): string | null {
   if (layout.secrets === 'none') return null
   const isReplicated = layout.secrets === 'replicated'
   const region = isReplicated ? US : random.pick(world.settings.regions)
-  const { name } = random.pick(world.settings.users)
+  const { name } = random.pick(trial.servedUsers(region))
   const password = random.chance(0.3) ? random.pick(judge.handMade) : trial.inventPassword()
   log.say(`another tool puts ${name} with ${log.nameOf(password)} into the secret in ${region}`)
   world.overwriteSecret(region, password, name)
@@ -91,7 +93,8 @@ function loseHsm({ world, random, log }: Trial): void {
 }
 
 /** It starts a cold cluster, or joins a running one. */
-function addHsm({ world, random, log, judge }: Trial): void {
+function addHsm(trial: Trial): void {
+  const { world, random, log, judge } = trial
   const { members } = world.settings
   const cold = members.find(({ clusterId }) => world.hsms.in(clusterId).length === 0)
   const { clusterId } = cold ?? random.pick(members)
@@ -99,9 +102,12 @@ function addHsm({ world, random, log, judge }: Trial): void {
   const readyMs = random.pick([0, 0, 5_000, 300_000])
   log.say(`${added.hsmId} joins ${clusterId}, which takes ${readyMs / 1000} s`)
   judge.excuse(added.hsmId)
-  world.time.after(readyMs, () => {
-    added.state = 'ACTIVE'
-  })
+  world.time.after(readyMs, () => activate(trial, added))
+}
+
+function activate({ judge }: Trial, hsm: PlacedHsm): void {
+  if (hsm.state !== 'ACTIVE') judge.excuse(hsm.hsmId)
+  hsm.state = 'ACTIVE'
 }
 
 function randomPlace({ world, random }: Trial): string {

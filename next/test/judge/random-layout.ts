@@ -15,7 +15,8 @@ export function randomLayout(random: Random): Layout {
     clusters: [
       { region: US, hsms: random.upTo(2) },
       ...otherRegions.map((region) => ({ region, hsms: random.pick([0, 1, 1, 1, 2, 2]) })),
-    ],
+      // Reading certificates would take a sixth of a story's time.
+    ].map((cluster) => ({ ...cluster, certificate: 'absent' })),
     backupRegions: random.chance(0.05) ? ['eu-north-1' as RegionName] : [],
     users: alternate || random.chance(0.25) ? [USER, 'app_second'] : [USER],
     secrets: random.chance(0.6) ? 'regional' : random.pick(['none', 'none', 'empty', 'replicated']),

@@ -78,21 +78,25 @@ function followHints(trial: Trial, line: CommandLine, hints: string): CommandLin
   if (hints.includes('--take-over') && !line.takeOver) return { ...line, takeOver: true }
   if (hints.includes('--retry') && !line.retry) return { ...line, retry: true }
   if (hints.includes('--current-password') && !line.current)
-    return { ...line, current: currentLogins(trial) }
-  // Exempt: if no password logs in and none is stored, there is nothing to repair to.
-  if (hints.includes('rotate start') && line.command !== 'rotate' && !line.current?.length)
+    return { ...line, current: currentLogins(trial, line) }
+  // Exempt: if a user's password is neither stored, served nor accepted, only a rotation helps.
+  const isUnknown = line.current && line.current.length < trial.servedUsers().length
+  if (hints.includes('rotate start') && line.command !== 'rotate' && isUnknown)
     return { ...line, command: 'rotate', takeOver: true }
   return hints.includes('Try again') ? line : null
 }
 
-/** A person knows the passwords that people have chosen, and gives those that a cluster accepts. */
-function currentLogins({ world, judge }: Trial): Login[] {
-  const { users, members, alternate } = world.settings
-  const logins = users.flatMap((user) => {
-    const password = judge.handMade.findLast((one) =>
-      members.some(({ clusterId }) => world.hsms.accept(user.name, one, clusterId)),
-    )
+/** A person gives what a Region serves, or else a password of their own that a cluster accepts. */
+function currentLogins(trial: Trial, { skip }: CommandLine): Login[] {
+  const { world, judge } = trial
+  const members = world.settings.members.filter(({ region }) => !skip.includes(region))
+  const served = members.flatMap(({ region }) => world.served(region))
+  return trial.servedUsers(members[0]?.region).flatMap((user) => {
+    const password =
+      served.find((login) => login.user.name === user.name)?.password ??
+      judge.handMade.findLast((one) =>
+        members.some(({ clusterId }) => world.hsms.accept(user.name, one, clusterId)),
+      )
     return password === undefined ? [] : { user, password }
   })
-  return alternate ? logins.slice(0, 1) : logins
 }

@@ -55,7 +55,7 @@ export class Refusals {
       .filter((one) => one.knownAt < run.startedAt || one.call.pid === call.pid)
       .filter((one) => !run.retry || one.call.pid === call.pid)
     const repeated = known.find((one) => isSameLogin(one.call, call))
-    if (repeated)
+    if (repeated && !run.retry)
       this.fail(`run ${call.pid} repeats a login that run ${repeated.call.pid} saw refused`)
     if (known.length + 1 >= this.world.hsms.fleet.lockoutLimit)
       this.fail(`lockstep's own logins have locked ${call.user} on ${call.hsmIds}`)

@@ -101,7 +101,11 @@ function randomCommand(trial: Trial): CommandLine {
   const line = { command, skip: randomSkips(trial, command), retry: random.chance(0.1) }
   if (command === 'check') return line
   const isStaged = command === 'rotate' || command === 'repair'
-  const current = { user: random.pick(world.settings.users), password: random.pick(judge.handMade) }
+  const source = world.settings.regions.find((region) => !line.skip.includes(region))
+  const current = {
+    user: random.pick(trial.servedUsers(source)),
+    password: random.pick(judge.handMade),
+  }
   return {
     ...line,
     takeOver: random.chance(0.65),

@@ -1,7 +1,8 @@
 import { LockstepError } from '../../src/common/errors.js'
+import type { HsmUserRef } from '../../src/common/hsm-user.js'
 import { Secret } from '../../src/common/secret.js'
 import { firstLine } from '../../src/common/text.js'
-import type { Layout } from '../world/layout.js'
+import { type Layout, US } from '../world/layout.js'
 import { World } from '../world/world.js'
 import { type Claims, type CommandLine, formatCommand, type Run, runCommand } from './commands.js'
 import { Judge } from './judge.js'
@@ -67,6 +68,12 @@ export class Trial {
     this.#runs.push(run)
     log.say(`run ${process.pid}: lockstep ${formatCommand(line, log)}`)
     return run
+  }
+
+  /** Exempt: with `alternate`, a secret or a person that names another user than applications have. */
+  servedUsers(region: string = US): readonly HsmUserRef[] {
+    const { users, alternate } = this.world.settings
+    return alternate ? [this.world.served(region)[0]?.user ?? users[0]] : users
   }
 
   /** Returns a new password that a person has chosen. */

@@ -113,5 +113,7 @@ export class Calls {
 }
 
 function matches(call: Call, pattern: CallPattern): boolean {
-  return Object.entries(pattern).every(([key, value]) => call[key as keyof Call] === value)
+  let key: keyof CallPattern
+  for (key in pattern) if (call[key] !== pattern[key]) return false
+  return true
 }

@@ -166,7 +166,8 @@ export class MemorySession implements HsmSession {
         const references = [...connection.to.hsm.keys.keys()]
         return send<{ keys: ListedKey[] }>(connection, { op: 'describe-keys', references })
       })
-      return replies.every((reply) => reply.ok) ? mergeKeys(replies.map(({ keys }) => keys)) : null
+      const lists = replies.flatMap((reply) => (reply.ok ? [reply.keys] : []))
+      return lists.length > 0 ? mergeKeys(lists) : null
     })
   }
 

@@ -62,6 +62,8 @@ export class World {
   readonly hooks: string[] = []
   /** What the commands of `sourceOf` print. */
   readonly #printed = new Map<string, Secret>()
+  /** The judge looks at the same state many times. */
+  #parsed = { text: '', state: null }
 
   constructor(layout: Layout = {}) {
     this.settings = settingsOf(layout)
@@ -128,7 +130,9 @@ export class World {
 
   /** Returns what a Region's state really has, with its passwords as plain text. */
   state(region: string): Stored<RegionState> | null {
-    return JSON.parse(this.cloud.read(region, STATE) ?? 'null')
+    const text = this.cloud.read(region, STATE) ?? 'null'
+    if (this.#parsed.text !== text) this.#parsed = { text, state: JSON.parse(text) }
+    return this.#parsed.state
   }
 
   /** Returns the name of a user's secret. */

@@ -119,11 +119,7 @@ function toCluster(
     cloningQuorum,
     tags,
   } = entry
-  const certificates = {
-    shown: clusterCertificate(family.name),
-    absent: null,
-    unreadable: 'not a certificate',
-  }
+  const withoutCertificate = { absent: null, unreadable: 'not a certificate' }
   const hsms = listHsms(entry)
   const users = hsms[0]?.users ?? mergeUsers(userListsOf(entry))
   const keyLists = [
@@ -142,7 +138,10 @@ function toCluster(
     state,
     sourceBackupId: source ? backupIdIn(region, source) : null,
     createdAt: FIRST_CREATED_AT + index * SECONDS_APART,
-    certificate: certificates[entry.certificate],
+    certificate:
+      entry.certificate === 'shown'
+        ? clusterCertificate(family.name)
+        : withoutCertificate[entry.certificate],
     quorum,
     cloningQuorum,
     tags,
