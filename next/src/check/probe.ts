@@ -32,14 +32,6 @@ export interface ProbeOptions {
   readonly refusedAdmins?: Set<ClusterId>
 }
 
-/** This stands in for a state that can't be used, so that a password from a person can still be tried. */
-const NO_VERSION = { id: '', text: null }
-const NO_BACKEND: StateBackend = {
-  read: async () => NO_VERSION,
-  write: async ({ id }, text) => ({ id, text }),
-  requireWritable: async () => undefined,
-}
-
 /**
  * Finds out whether one Region works now, and calls no other. Call `listClusters`, `read` and `logIn`
  * in that order. They turn every `LockstepError` into a finding, and write nothing but refusals.
@@ -114,7 +106,7 @@ export class Probe {
     const { family, findings, given, region } = this
     const { settings } = family
     if (this.clusters === null || findings.has('IN_USE')) return
-    const served = region ? servedLogins(settings, region) : []
+    const served = this.#served
     if (region) this.#reportUnserved(served)
     const state = await findings.attempt(() => this.#writableState())
     const logins = oneForEachSlot(settings, state ? [...given, ...served] : given)
@@ -133,6 +125,10 @@ export class Probe {
         this.commandLine('repair', '--current-password', 'prompt'),
       ])
     }
+  }
+
+  get #served(): Login[] {
+    return this.region ? servedLogins(this.family.settings, this.region) : []
   }
 
   #reportActivity({ document }: StoredState): void {
@@ -201,7 +197,7 @@ export class Probe {
   ): Promise<(boolean | null)[]> {
     const { family, findings, options } = this
     const sessions = new SessionPool(await family.openClient(peers), family.operator.signal)
-    const memory = state ?? new StoredState(this.name, NO_BACKEND, family.clock, NO_VERSION)
+    const memory = state ?? unsavedState(family, this.name)
     const verdicts: (boolean | null)[] = []
     try {
       for (const cluster of await this.#runningClusters(sessions, memory)) {
@@ -254,8 +250,7 @@ export class Probe {
       // A login without the second factor would count as failed.
       const withMfa = listings.find(({ users }) => findUser(users, user)?.mfa)
       if (withMfa) requireRotatable(withMfa, user)
-      const retry = this.options.retry || includesLogin(this.given, login)
-      const attempt = await new Logins(this.family, sessions, retry).tryPassword(cluster, login)
+      const attempt = await this.#tryPassword(sessions, cluster, login)
       const fault = listedFault(listings, user) ?? describeRefusal(cluster, user, attempt)
       if (fault === null) continue
       works = false
@@ -265,6 +260,14 @@ export class Probe {
       ])
     }
     return works
+  }
+
+  /** A password that the Region doesn't serve may be a typo, or an admin's, so the state never gets it. */
+  #tryPassword(sessions: SessionPool, cluster: RunningCluster, login: Login): Promise<Attempt> {
+    const { family, name, options, given } = this
+    const retry = options.retry || includesLogin(given, login)
+    const state = includesLogin(this.#served, login) ? cluster.state : unsavedState(family, name)
+    return new Logins(family, sessions, retry).tryPassword({ ...cluster, state }, login)
   }
 
   async #listKeys(
@@ -303,6 +306,17 @@ export class Probe {
 export function isLocked({ users }: Listing, user: HsmUserRef): boolean {
   const row = findUser(users, user)
   return row !== undefined && (row.locked === true || row.inconsistent.includes('locked'))
+}
+
+/** Returns a state that is kept nowhere, for a password that only a person asks to try. */
+function unsavedState({ clock }: OpenFamily, region: RegionName): StoredState {
+  const empty = { id: '', text: null }
+  const backend: StateBackend = {
+    read: async () => empty,
+    write: async ({ id }, text) => ({ id, text }),
+    requireWritable: async () => undefined,
+  }
+  return new StoredState(region, backend, clock, empty)
 }
 
 async function readValidState(family: OpenFamily, region: RegionName): Promise<StoredState> {

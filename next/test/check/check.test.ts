@@ -164,6 +164,13 @@ describe('logins', () => {
     expect(works(result)).toEqual([null, null, null])
   })
 
+  test('a mistyped --current-password is reported, and stays out of the state', async () => {
+    const world = new World()
+    const result = await check(world, { currentPasswords: [{ user: null, source: world.sourceOf(OTHER) }] })
+    expect(summary(result)).toContain(`error LOGIN_REFUSED ${EU}`)
+    expect(world.state(EU)).toBeNull()
+  })
+
   test("an outdated admin's password is an error with --admin-login, and a note afterward", async () => {
     const world = await rotated()
     world.hsms.setPassword(ADMIN, OTHER, EU)
@@ -315,17 +322,9 @@ describe('readiness', () => {
 
   test('--keys tells two keys with one label apart, and suggests no command that copies one', async () => {
     const keys = [{ label: 'signing', owner: USER }]
-    const world = await rotated({
-      clusters: [
-        { ...SOURCE, keys },
-        { ...STANDBY, keys },
-      ],
-    })
-    const result = await check(world, { keys: true })
-    expect(summary(result)).toEqual([
-      'not-ready',
-      `error KEYS_MISSING ${US}`,
-      `error KEYS_MISSING ${EU}`,
+    const world = await rotated({ clusters: [SOURCE, { ...STANDBY, keys }, { region: AP, hsms: 1, keys }] })
+    const result = await check(world, { keys: true, skip: [US] })
+    expect(summary(result)).toEqual(['not-ready', `error KEYS_MISSING ${EU}`, `error KEYS_MISSING ${AP}`, 'note NOT_CHECKED'
     ])
     expect(result.findings.flatMap(({ next }) => next).join()).not.toContain('key replicate')
   })
