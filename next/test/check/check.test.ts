@@ -166,7 +166,9 @@ describe('logins', () => {
 
   test('a mistyped --current-password is reported, and stays out of the state', async () => {
     const world = new World()
-    const result = await check(world, { currentPasswords: [{ user: null, source: world.sourceOf(OTHER) }] })
+    const result = await check(world, {
+      currentPasswords: [{ user: null, source: world.sourceOf(OTHER) }],
+    })
     expect(summary(result)).toContain(`error LOGIN_REFUSED ${EU}`)
     expect(world.state(EU)).toBeNull()
   })
@@ -322,9 +324,15 @@ describe('readiness', () => {
 
   test('--keys tells two keys with one label apart, and suggests no command that copies one', async () => {
     const keys = [{ label: 'signing', owner: USER }]
-    const world = await rotated({ clusters: [SOURCE, { ...STANDBY, keys }, { region: AP, hsms: 1, keys }] })
+    const world = await rotated({
+      clusters: [SOURCE, { ...STANDBY, keys }, { region: AP, hsms: 1, keys: [{ label: 'signing', owner: USER, type: 'aes' }] }],
+    })
     const result = await check(world, { keys: true, skip: [US] })
-    expect(summary(result)).toEqual(['not-ready', `error KEYS_MISSING ${EU}`, `error KEYS_MISSING ${AP}`, 'note NOT_CHECKED'
+    expect(summary(result)).toEqual([
+      'not-ready',
+      `error KEYS_MISSING ${EU}`,
+      `error KEYS_MISSING ${AP}`,
+      'note NOT_CHECKED',
     ])
     expect(result.findings.flatMap(({ next }) => next).join()).not.toContain('key replicate')
   })
