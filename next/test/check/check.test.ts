@@ -325,7 +325,11 @@ describe('readiness', () => {
   test('--keys tells two keys with one label apart, and suggests no command that copies one', async () => {
     const keys = [{ label: 'signing', owner: USER }]
     const world = await rotated({
-      clusters: [SOURCE, { ...STANDBY, keys }, { region: AP, hsms: 1, keys: [{ label: 'signing', owner: USER, type: 'aes' }] }],
+      clusters: [
+        SOURCE,
+        { ...STANDBY, keys },
+        { region: AP, hsms: 1, keys: [{ label: 'signing', owner: USER, type: 'aes' }] },
+      ],
     })
     const result = await check(world, { keys: true, skip: [US] })
     expect(summary(result)).toEqual([
