@@ -75,12 +75,15 @@ async function probeRegion(
     probe('identity', region, checkIdentity(family.aws, family.placeOf(region))),
     orError(family.listClusters(region)),
   ])
-  // Every further call would fail in the same way.
-  if (identity.code !== null && hasCode(clusters, identity.code))
-    return { checks: [identity], clusters: [] }
-  const checks = [identity, ...(await probeSecrets(family, region))]
-  if (!(clusters instanceof LockstepError)) return { checks, clusters }
-  return { checks: [...checks, { topic: 'route', region, ...clusters.toJSON() }], clusters: [] }
+  if (!(clusters instanceof LockstepError))
+    return { checks: [identity, ...(await probeSecrets(family, region))], clusters }
+
+  const checks = [identity]
+  if (clusters.code !== identity.code) checks.push({ topic: 'route', region, ...clusters.toJSON() })
+  // After one of these errors, each secret would only repeat it.
+  if (!hasCode(clusters, 'AWS_UNREACHABLE', 'AWS_SIGN_IN_FAILED'))
+    checks.push(...(await probeSecrets(family, region)))
+  return { checks, clusters: [] }
 }
 
 async function probeClusters(family: OpenFamily, clusters: readonly Cluster[]): Promise<Probe[]> {
@@ -114,7 +117,9 @@ async function checkRoute(
 ): Promise<string> {
   const targets = activeTargets(utility, cluster)
   if (targets.length === 0) return `${cluster.clusterId} has no active HSM to try`
-  const unreachable = await findUnreachable(targets, PORTS[utility], [cluster])
+  // With one target for the whole cluster, the error has every address that fails.
+  const whole = activeTargets('cloudhsm-cli', cluster)
+  const unreachable = await findUnreachable(whole, PORTS[utility], [cluster])
   if (unreachable) throw unreachable
   const hsms = counted(activeHsms(cluster).length, 'HSM')
   if (client === null) return `${cluster.clusterId}: port ${PORTS[utility]} is open on ${hsms}`

@@ -89,6 +89,13 @@ export function planDestination({ client }: Clones, listing: Listing, row: HsmUs
   const { target, users } = listing
   if (client.utility !== 'cmu' && !lacksUser(users, row)) return { target, action: 'keep' }
   requireRotatable(listing, row)
+  if (client.utility === 'cmu' && (row.mfa || row.mofnPubKey)) {
+    throw new LockstepError('USER_NOT_ROTATABLE', `${userKey(row)} has MFA or a quorum key`, {
+      hints: [
+        "AWS doesn't say whether syncUser copies those. Use CMU yourself, and check the result.",
+      ],
+    })
+  }
   const existing = findUser(users, row)
   if (client.utility === 'cmu' && !canSyncUser(row, users)) {
     const other = users.find(({ userId }) => userId === row.userId)
@@ -137,7 +144,7 @@ export async function requireUnmanaged(
       !isStored && actions.includes('overwrite') ? await readSecrets(family, region) : []
     const serving = secrets.find(({ login }) => login && sameUser(login.user, user))
     if (!isStored && !serving) continue
-    const holder = serving?.secret.label ?? `the state of ${name}`
+    const holder = serving?.secret.name ?? `the state of ${name}`
     throw new LockstepError(
       'USER_NOT_ROTATABLE',
       `${holder} has the password of ${userKey(user)}`,

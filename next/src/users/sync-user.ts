@@ -120,7 +120,9 @@ async function planSync(
 
   const used = [from, ...writtenTargets(to)]
   for (const listing of listings.filter(({ target }) => used.includes(target))) {
-    const quorum = listing.target === from ? 0 : (await session.quorum(listing.target)).replicate
+    // AWS doesn't say which of the two quorums guards a replication.
+    const quorums = await session.quorum(listing.target)
+    const quorum = Math.max(quorums.change, quorums.replicate)
     requireAdmin(listing, admins.adminOf(listing.target).user, quorum)
   }
   const place = placeOf(clones, from)
@@ -185,8 +187,11 @@ async function replicate(
         hints: ['Stop the applications that are logged in as this user.'],
       })
     }
-    if (answer.kind !== 'done')
-      throw new LockstepError('WRITE_FAILED', `${failure}\n${answer.text}`)
+    if (answer.kind !== 'done') {
+      throw new LockstepError('WRITE_FAILED', `${failure}\n${answer.text}`, {
+        hints: ['To go on without it, name the other places with --to.'],
+      })
+    }
     if (lacksUser(await session.listUsers(target), user)) {
       throw new LockstepError(
         'WRITE_FAILED',

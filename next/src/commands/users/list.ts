@@ -1,6 +1,5 @@
 import { EXIT } from '../../common/errors.js'
 import { ClustersCommand, clusterFlags } from '../../ui/clusters-command.js'
-import { renderError } from '../../ui/errors.js'
 import { familyArg, fileFlag, skipFlag, transcriptFlag } from '../../ui/flags.js'
 import { renderUsers } from '../../ui/views/users.js'
 import { openClones } from '../../users/clones.js'
@@ -28,7 +27,6 @@ export default class UsersList extends ClustersCommand {
       await openClones(from, { skip: flags.skip, transcript: this.transcript }),
     )
     this.log(renderUsers(report))
-    this.operator.note(...report.errors.map(renderError))
     if (report.errors.length > 0) process.exitCode = EXIT.doneWithIssues
     return report
   }

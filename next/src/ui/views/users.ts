@@ -4,13 +4,14 @@ import { counted, cutShort } from '../../common/text.js'
 import type { Target } from '../../hsm/target.js'
 import { rowsByUser, type UserReport } from '../../users/list-users.js'
 import { type SyncPlan, type SyncResult, writtenTargets } from '../../users/sync-user.js'
+import { renderHints } from '../errors.js'
 import { marks, paint } from '../style.js'
 import { columns, renderTable } from '../table.js'
 
 type Listings = UserReport['listings']
 
 /** Renders a row for each user and a column for each cluster. HSMs that disagree are named below. */
-export function renderUsers({ listings, differing }: UserReport): string {
+export function renderUsers({ listings, differing, errors }: UserReport): string {
   const clusters = [...groupBy(listings, ({ clusterId }) => clusterId).values()]
   const sharesRegions = new Set(listings.map(({ region }) => region)).size < clusters.length
   const titles = clusters.map(([{ region, clusterId }]) => (sharesRegions ? clusterId : region))
@@ -47,6 +48,10 @@ export function renderUsers({ listings, differing }: UserReport): string {
     '',
     `${verdict} A listing doesn't show passwords.`,
     ...columns(details),
+    ...errors.map(
+      ({ message }) => `${marks().failed} Not listed: ${message.replaceAll('\n', '\n  ')}`,
+    ),
+    ...renderHints([...new Set(errors.flatMap(({ hints }) => hints))]),
   ].join('\n')
 }
 
@@ -102,7 +107,7 @@ export function renderSyncResult({ plan, sent, error }: SyncResult): string {
       ? `${marks().ok} ${plan.command} reported success for ${userKey(plan.user)}`
       : `${marks().failed} The replication of ${userKey(plan.user)} is incomplete`,
     ...columns(rows),
-    "lockstep doesn't have this password, so no login has verified it.",
+    "No login has verified the user's password.",
   ].join('\n')
 }
 
