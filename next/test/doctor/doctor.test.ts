@@ -1,0 +1,107 @@
+import { writeFile } from 'node:fs/promises'
+import { join } from 'node:path'
+import { afterAll, afterEach, beforeEach, expect, test } from '@jest/globals'
+import type { Diagnosis } from '../../src/doctor/diagnose.js'
+import { clusterCertificate } from '../../src/simulator/fleet/cluster-certificate.js'
+import { runUtilitiesInProcess } from '../helpers/in-process-utilities.js'
+import { RecordingOperator } from '../helpers/operator.js'
+import { expectScreen } from '../helpers/screens.js'
+import { fleetFixture, type RunningFleet, simulate } from '../helpers/simulator.js'
+
+afterAll(runUtilitiesInProcess())
+const { openAws } = await import('../../src/aws/open-aws.js')
+const { systemClock } = await import('../../src/common/clock.js')
+const { diagnoseFamily, diagnoseHost } = await import('../../src/doctor/diagnose.js')
+const { openFamily } = await import('../../src/family/open-family.js')
+const { parseSettings } = await import('../../src/family/settings-file.js')
+const { renderDiagnosis } = await import('../../src/ui/views/doctor.js')
+
+const PAYMENTS = {
+  source: 'us-east-1/cluster-aaaaaaaaaaa',
+  destinations: ['eu-west-1/cluster-bbbbbbbbbbb'],
+  utility: 'cloudhsm-cli',
+  users: ['app_crypto'],
+  'admin-password': 'secretsmanager:hsm-admin/payments',
+  state: 'secretsmanager:lockstep/payments',
+  secret: 'hsm/payments/{user}',
+}
+
+let fleet: RunningFleet
+beforeEach(async () => {
+  fleet = await simulate(fleetFixture('cmu-two-regions.yaml'))
+  Object.assign(process.env, fleet.env)
+})
+afterEach(() => fleet.stop())
+
+test("a Region's missing secrets get the commands that create them", async () => {
+  expectScreen('doctor.txt', renderDiagnosis(await diagnose({ cold: ['eu-north-1'] })))
+})
+
+test('doctor needs no login and no write', async () => {
+  await fleet.fault('refuse-login', '--counted')
+  await fleet.fault('action-denied', '--action', 'PutSecretValue')
+  const before = await fleet.state()
+  expect(problemsOf(await diagnose())).toEqual([])
+  expect(await fleet.state()).toEqual(before)
+})
+
+test('doctor asks for no password or passphrase', async () => {
+  expect(problemsOf(await diagnose({ state: 'file:state', 'admin-password': 'prompt' }))).toEqual(
+    [],
+  )
+})
+
+test("a missing utility doesn't hide a missing route", async () => {
+  process.env['LOCKSTEP_CLOUDHSM_CLI'] = join(fleet.dir, 'missing')
+  await fleet.fault('unreachable', '--region', 'eu-west-1')
+  expect(problemsOf(await diagnose())).toEqual(['host utility', 'eu-west-1 route'])
+})
+
+test("an open port doesn't pass for a route if the HSM turns the utility away", async () => {
+  await fleet.fault('mtls', '--region', 'eu-west-1')
+  expect(problemsOf(await diagnose())).toEqual(['eu-west-1 route'])
+})
+
+test('credentials that a Region refuses are one problem', async () => {
+  await fleet.fault('expired-credentials', '--region', 'eu-west-1')
+  expect(problemsOf(await diagnose())).toHaveLength(1)
+})
+
+test.each([
+  ['expires on 2044-01-01', clusterCertificate('payments'), '2030'],
+  ['expired on 2044-01-01', clusterCertificate('payments'), '2045'],
+  ["didn't issue the certificate", clusterCertificate('other'), '2030'],
+  ['has no PEM certificate', 'text', '2030'],
+])('doctor sees that a CA file %s', async (seen, text, year) => {
+  const [caFile, config] = [join(fleet.dir, 'ca.crt'), join(fleet.dir, 'host.cfg')]
+  const cluster = {
+    cluster_id: 'cluster-aaaaaaaaaaa',
+    hsm_ca_file: caFile,
+    servers: [{ hostname: '10.0.0.1', port: 2223, enable: true }],
+  }
+  await writeFile(caFile, text)
+  await writeFile(config, JSON.stringify({ clusters: [{ type: 'hsm1', cluster }] }))
+  process.env['LOCKSTEP_CLOUDHSM_CLI_CONFIG'] = config
+  const { checks } = await diagnose({}, { ...systemClock, now: () => Date.parse(year) })
+  expect(checks.find(({ topic }) => topic === 'certificate')?.message).toContain(seen)
+})
+
+test('without lockstep.yaml, one utility is enough', async () => {
+  const operator = new RecordingOperator()
+  process.env['LOCKSTEP_CLOUDHSM_CLI'] = join(fleet.dir, 'missing')
+  expect(problemsOf(await diagnoseHost(openAws(operator), operator))).toEqual([])
+  process.env['LOCKSTEP_CMU'] = join(fleet.dir, 'missing')
+  expect(problemsOf(await diagnoseHost(openAws(operator), operator))).toEqual(['host utility'])
+})
+
+function diagnose(keys: object = {}, clock = systemClock): Promise<Diagnosis> {
+  const text = JSON.stringify({ version: 2, families: { payments: { ...PAYMENTS, ...keys } } })
+  const settings = parseSettings(text, join(fleet.dir, 'lockstep.yaml')).family()
+  return diagnoseFamily(openFamily(settings, new RecordingOperator(), { services: { clock } }))
+}
+
+function problemsOf({ checks }: Diagnosis): string[] {
+  return checks
+    .filter(({ code }) => code !== null)
+    .map(({ region, topic }) => `${region ?? 'host'} ${topic}`)
+}

@@ -1,0 +1,40 @@
+import { writeFile } from 'node:fs/promises'
+import { join } from 'node:path'
+import { expect, test } from '@jest/globals'
+import { lockstep } from '../helpers/lockstep.js'
+import { fleetFixture, type RunningFleet, simulate } from '../helpers/simulator.js'
+
+const SOURCE = 'us-east-1/cluster-aaaaaaaaaaa'
+const CLONE = 'eu-west-1/cluster-bbbbbbbbbbb'
+
+test('users sync works without lockstep.yaml, as the admin that --admin names', async () => {
+  await using fleet = await simulate(fleetFixture('two-regions.yaml'))
+  const before = await fleet.check('CU:app_crypto', 'TEST-old-1')
+  await fleet.fault('missing-user', '--user', 'CU:app_crypto', '--region', 'eu-west-1')
+  expect(await sync(fleet)).toMatchObject({ exitCode: 0 })
+  expect(await fleet.check('CU:app_crypto', 'TEST-old-1')).toEqual(before)
+})
+
+test("--cluster doesn't get around a family of lockstep.yaml that has the password", async () => {
+  await using fleet = await simulate(fleetFixture('cmu-two-regions.yaml'))
+  const payments = {
+    source: SOURCE,
+    destinations: [CLONE],
+    users: ['app_crypto'],
+    state: 'secretsmanager:lockstep/payments',
+    secret: 'hsm/payments/{user}',
+  }
+  await writeFile(
+    join(fleet.dir, 'lockstep.yaml'),
+    JSON.stringify({ version: 2, families: { payments } }),
+  )
+  expect(await sync(fleet)).toMatchObject({
+    exitCode: 3,
+    stderr: expect.stringContaining('lockstep repair payments'),
+  })
+})
+
+function sync({ env, dir }: RunningFleet) {
+  const line = `users sync --cluster ${SOURCE} --cluster ${CLONE} --user app_crypto --from ${SOURCE} --admin second_officer --admin-password env:ADMIN --yes`
+  return lockstep(line.split(' '), { cwd: dir, env: { ...env, ADMIN: 'TEST-officer-2' } })
+}

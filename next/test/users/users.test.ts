@@ -1,0 +1,281 @@
+import { describe, expect, test } from '@jest/globals'
+import { Secret } from '../../src/common/secret.js'
+import { renderSyncPlan, renderSyncResult, renderUsers } from '../../src/ui/views/users.js'
+import { openClones } from '../../src/users/clones.js'
+import { listUsers } from '../../src/users/list-users.js'
+import { type SyncRequest, syncUser } from '../../src/users/sync-user.js'
+import { errorOf } from '../helpers/errors.js'
+import { expectScreen } from '../helpers/screens.js'
+import {
+  ADMIN,
+  AP,
+  B,
+  EU,
+  FIRST_PASSWORD,
+  type Layout,
+  STANDBY,
+  STATE,
+  US,
+  USER,
+} from '../world/layout.js'
+import { World } from '../world/world.js'
+
+const BATCH = 'app_batch'
+const BY_HAND = new Secret('changed-by-hand')
+const OWN_USER = { type: 'CU', name: USER } as const
+
+describe('users list', () => {
+  test('users that differ are marked, and the HSMs are named, without a login', async () => {
+    const world = newWorld()
+    world.hsms.deleteUser(BATCH, 'hsm-aaaaaaaaaab')
+    world.hsms.lock(USER, EU)
+    expectScreen('users-list.txt', renderUsers(await list(world)))
+    expect(world.calls.matching({ name: 'login' })).toEqual([])
+  })
+
+  test("a difference within CloudHSM CLI's one row for a cluster is marked", async () => {
+    const world = newWorld({ utility: 'cloudhsm-cli' })
+    world.hsms.deleteUser(BATCH, 'hsm-aaaaaaaaaab')
+    expect((await list(world)).differing).toEqual(['CU:app_batch'])
+  })
+
+  test("an HSM that can't be listed hides no other, and is an error unless it's skipped", async () => {
+    const world = newWorld()
+    world.hsms.setReachable('hsm-aaaaaaaaaaa', false)
+    const joining = world.hsms.add(B, 'CREATE_IN_PROGRESS')
+    const { listings, differing, errors } = await list(world)
+    expect([listings.length, differing]).toEqual([3, []])
+    expect(errors.map(({ code }) => code)).toEqual(['HSM_UNREACHABLE', 'CLUSTER_UNUSABLE'])
+    expect((await list(world, ['hsm-aaaaaaaaaaa', joining.hsmId])).errors).toEqual([])
+  })
+})
+
+describe('users sync', () => {
+  test('syncUser creates or overwrites the user on all other HSMs', async () => {
+    const world = newWorld()
+    world.hsms.deleteUser(BATCH, EU)
+    const result = await sync(world)
+    expect(world.hsms.accept(BATCH, BY_HAND)).toBe(true)
+    expectScreen('users-sync.txt', `${renderSyncPlan(result.plan)}\n\n${renderSyncResult(result)}`)
+  })
+
+  test.each([
+    '2',
+    'hsm-bbbbbbbbbbc',
+    B,
+    `${EU}/${B}`,
+    EU,
+  ])('--to %s changes only that place', async (to) => {
+    const world = newWorld()
+    await sync(world, { to: [to] })
+    expect(world.calls.hsmWrites.map(({ region }) => region)).toEqual([EU])
+  })
+
+  test('user replicate creates a missing user, and never passes for changing an existing one', async () => {
+    const world = newWorld({ utility: 'cloudhsm-cli' })
+    world.hsms.deleteUser(BATCH, EU)
+    expect(await refusal(world, { to: [EU, AP] })).toBe('USER_NOT_ROTATABLE')
+    await sync(world)
+    expect(world.hsms.accept(BATCH, BY_HAND, EU)).toBe(true)
+    expect(world.hsms.accept(BATCH, FIRST_PASSWORD, AP)).toBe(true)
+    expect(await refusal(world)).toBe('USER_NOT_ROTATABLE')
+  })
+
+  test('a "no" costs no login', async () => {
+    const world = newWorld()
+    expect((await sync(world, { confirm: async () => false })).outcome).toBe('declined')
+    expect(world.calls.matching({ name: 'login' })).toEqual([])
+  })
+
+  test.each<[string, Partial<SyncRequest>, string]>([
+    ["AWS KMS's user", { user: { type: 'CU', name: 'KMSuser' } }, 'USER_NOT_ROTATABLE'],
+    ['the acting admin', { user: { type: 'CO', name: 'Admin' } }, 'USER_NOT_ROTATABLE'],
+    ['a mistyped user', { user: { type: 'CU', name: 'app_bach' } }, 'USER_NOT_FOUND'],
+    ['an unknown server ID', { to: ['4'] }, 'USAGE'],
+    ['the source as the only destination', { from: EU, to: [B] }, 'USAGE'],
+  ])('%s is refused', async (_, request, code) => {
+    expect(await refusal(newWorld(), request)).toBe(code)
+  })
+
+  test.each<[string, Partial<NonNullable<Layout['clusters']>[number]>, string]>([
+    [
+      'another user with the same ID',
+      {
+        users: [
+          { type: 'CU', name: BATCH, absent: true },
+          { type: 'CU', name: 'other', id: 4, password: 'TEST-other' },
+        ],
+      },
+      'USER_NOT_ROTATABLE',
+    ],
+    [
+      'the user under another ID',
+      { users: [{ type: 'CU', name: BATCH, id: 9 }] },
+      'USER_NOT_ROTATABLE',
+    ],
+    [
+      'an admin with MFA',
+      { users: [{ type: 'CO', name: ADMIN, twoFactor: true }] },
+      'APPROVAL_NEEDED',
+    ],
+    ['a quorum', { quorum: 2 }, 'APPROVAL_NEEDED'],
+    ['a joining HSM', { hsms: [{}, { state: 'CREATE_IN_PROGRESS' }] }, 'CLUSTER_UNUSABLE'],
+  ])('a destination that has %s stops the sync before any login', async (_, clone, code) => {
+    const world = newWorld({
+      clusters: [
+        { region: US, hsms: 2 },
+        { region: EU, hsms: 1, ...clone },
+      ],
+    })
+    expect(await refusal(world)).toBe(code)
+    expect(world.calls.matching({ name: 'login' })).toEqual([])
+  })
+
+  test("syncUser doesn't copy a user who has MFA", async () => {
+    const source = {
+      region: US,
+      hsms: 1,
+      users: [{ type: 'CU' as const, name: BATCH, twoFactor: true }],
+    }
+    const world = newWorld({ clusters: [source, { region: EU, hsms: 1 }] })
+    world.hsms.deleteUser(BATCH, EU)
+    expect(await refusal(world)).toBe('USER_NOT_ROTATABLE')
+  })
+
+  test("a user that appears during the question isn't overwritten", async () => {
+    const world = newWorld()
+    const hsm = world.hsms.in(EU)[0]?.hsm
+    const user = hsm?.findByName(BATCH)
+    world.hsms.deleteUser(BATCH, EU)
+    async function confirm() {
+      if (user) hsm?.put(user)
+      return true
+    }
+    expect(await refusal(world, { confirm })).toBe('IN_USE')
+  })
+
+  test("a wrong admin's password costs one failed login, until a person tries again", async () => {
+    const world = newWorld()
+    const adminPasswords = [
+      { clusterId: null, source: { kind: 'secretsmanager', value: world.secretOf() } },
+    ] as const
+    expect(await refusal(world, { adminPasswords })).toBe('ADMIN_REFUSED')
+    expect(await refusal(world, { adminPasswords })).toBe('ADMIN_REFUSED')
+    expect(world.calls.matching({ name: 'login' })).toHaveLength(1)
+    expect((await sync(world, { asksPerson: true })).plan.notes).toHaveLength(1)
+    expect((await sync(world)).outcome).toBe('done')
+  })
+
+  test.each([
+    'deny',
+    'drop-after',
+  ] as const)("after a write's fault %s, its password isn't known, and no more is sent", async (fault) => {
+    const world = newWorld()
+    world.calls.at({ name: 'replicate', region: EU }, fault)
+    const { outcome, sent } = await sync(world)
+    expect([outcome, ...Object.values(sent)]).toEqual(['partial', 'confirmed', 'unknown'])
+    expect(world.hsms.accept(BATCH, FIRST_PASSWORD, AP)).toBe(true)
+  })
+
+  test("a reported success doesn't count if the user isn't listed afterward", async () => {
+    const world = newWorld()
+    world.calls.onArrived = () => world.hsms.deleteUser(BATCH, EU)
+    expect((await sync(world)).error?.code).toBe('WRITE_FAILED')
+  })
+
+  test('Ctrl-C stops a sync after the current write', async () => {
+    const world = newWorld()
+    world.calls.at({ name: 'replicate' }, 'signal')
+    expect((await sync(world)).error?.code).toBe('INTERRUPTED')
+    expect(world.calls.hsmWrites).toHaveLength(1)
+  })
+})
+
+describe("users sync of a family's user", () => {
+  test.each([
+    [EU, US],
+    [US, EU],
+  ])('after a rotation that skipped eu-west-1, a sync from %s to %s names repair', async (from, to) => {
+    const world = newWorld({ secrets: 'none' })
+    await world.change('rotate', { skip: [EU] })
+    const error = await errorOf(
+      sync(world, { user: { type: 'CU', name: 'APP_crypto' }, from, to: [to] }),
+    )
+    expect(error.hints).toContain('lockstep repair payments')
+    expect(world.works(US)).toBe(true)
+    expect(world.hsms.accept(USER, FIRST_PASSWORD, EU)).toBe(true)
+  })
+
+  test("an alternating user that isn't served is refused too", async () => {
+    const world = new World({ alternate: true })
+    await world.change('rotate')
+    expect(world.served(US)[0]?.user.name).toBe(STANDBY)
+    world.hsms.deleteUser(USER, EU)
+    expect(await refusal(world, { user: OWN_USER })).toBe('USER_NOT_ROTATABLE')
+  })
+
+  test('before the first rotation, a user that a secret serves can be created but not overwritten', async () => {
+    const world = newWorld()
+    world.hsms.deleteUser(USER, EU)
+    expect(await refusal(world, { user: OWN_USER })).toBe('USER_NOT_ROTATABLE')
+    await sync(world, { user: OWN_USER, to: [EU] })
+    expect(world.works(EU)).toBe(true)
+  })
+
+  test("a first rotation during the question isn't undone", async () => {
+    const world = newWorld({ secrets: 'none' })
+    const error = await errorOf(
+      world.run(async (family) => {
+        async function confirm() {
+          world.startChange('rotate', { skip: [EU] })
+          await family.clock.wait(600_000)
+          return true
+        }
+        return syncUser(await openClones(family), { user: OWN_USER, from: EU, confirm })
+      }),
+    )
+    expect([error.code, world.works(US)]).toEqual(['USER_NOT_ROTATABLE', true])
+  })
+
+  test("a damaged state doesn't pass for an empty one", async () => {
+    const world = newWorld({ secrets: 'none' })
+    world.cloud.write(EU, STATE, 'damaged')
+    expect(await refusal(world, { user: OWN_USER })).toBe('STATE_UNUSABLE')
+  })
+
+  test('a first rotation that has only taken its leases stops a sync', async () => {
+    const world = newWorld({ secrets: 'none' })
+    world.calls.at({ name: 'login' }, 'kill-before')
+    await world.startChange('rotate').stopped()
+    expect(await refusal(world, { user: OWN_USER })).toBe('IN_USE')
+  })
+})
+
+/** The HSMs also have `BATCH`, which isn't the family's, and has another password on the source. */
+function newWorld(layout: Layout = {}): World {
+  const world = new World({
+    utility: 'cmu',
+    users: [USER, BATCH],
+    settings: { users: [OWN_USER] },
+    ...layout,
+  })
+  world.hsms.setPassword(BATCH, BY_HAND, US)
+  return world
+}
+
+function list(world: World, skip?: string[]) {
+  return world.run(async (family) => listUsers(await openClones(family, { skip })))
+}
+
+function sync(world: World, request: Partial<SyncRequest> = {}) {
+  const usual = { user: { type: 'CU', name: BATCH }, from: US, confirm: async () => true } as const
+  return world.run(async (family) => syncUser(await openClones(family), { ...usual, ...request }))
+}
+
+/** Returns the code with which a sync is refused, and checks that it has written to no HSM. */
+async function refusal(world: World, request?: Partial<SyncRequest>): Promise<string> {
+  const writes = world.calls.hsmWrites.length
+  const { code } = await errorOf(sync(world, request))
+  expect(world.calls.hsmWrites).toHaveLength(writes)
+  return code
+}
