@@ -146,7 +146,7 @@ async function setStage(run: Run, step: Step, parts: readonly StagePart[]): Prom
 
 function pauseIfAsked({ request }: Run, stage: Step): void {
   if (request.pauseBefore === stage)
-    throw new LockstepError('INTERRUPTED', `paused before the ${stage}, as you asked`)
+    throw new LockstepError('INTERRUPTED', `you asked to stop before the ${stage}`)
 }
 
 /** An application that wasn't stopped locks the user meanwhile, which then keeps the change from spreading. */

@@ -147,7 +147,7 @@ async function planRegion(job: Job, region: Region, forecast: Forecast): Promise
 }
 
 /** Throws if the Region has something that only `--take-over` may override. */
-function requireNoTakeover({ family, request }: Job, { name, state }: Region): void {
+function requireNoTakeover({ family, request }: Job, { state }: Region): void {
   const damage = damageError(family, state)
   if (damage) throw damage
   const lease = ifRunning(state.document.lease, family.clock.now())
@@ -159,7 +159,7 @@ function requireNoTakeover({ family, request }: Job, { name, state }: Region): v
     })
   }
   if (state.document.changing && request.action === 'rotate') {
-    throw new LockstepError('UNFINISHED_CHANGE', `an earlier change hasn't ended in ${name}`, {
+    throw new LockstepError('UNFINISHED_CHANGE', "an earlier change hasn't ended", {
       hints: [
         'To finish it:',
         family.commandLine('rotate resume'),

@@ -35,7 +35,7 @@ export function renderPlan(plan: PlanSummary, settings: Settings, verbose = fals
     ...columns([
       ...plan.regions.flatMap(remarksOn),
       ...facts,
-      ['Account', [...simulator, formatList([...accounts]) || 'not known'].join(' ')],
+      ['Account', [...simulator, ...accounts].join(' ') || 'not known'],
       ['State', `${settings.state.kind}:${settings.state.value}`],
       ...plan.notes.map((note) => [paint('warning', 'Note'), note]),
       ...plan.takesOver.map((holder) => [

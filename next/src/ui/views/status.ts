@@ -130,7 +130,8 @@ function remarksOnRegion(
   const remarks: string[] = []
   if (inUse !== null)
     remarks.push(`the state is in use by ${inUse.holder} until ${formatMinute(inUse.until)}`)
-  else if (pausedBy !== null) remarks.push(`the change has paused with ${pausedBy}`)
+  else if (pausedBy !== null && pausedBy !== 'INTERRUPTED')
+    remarks.push(`the change has paused with ${pausedBy}`)
   if (serves === 'other') remarks.push("applications get a password that the state doesn't have")
   else if (serves !== null && serves.id !== status.wanted?.id) {
     remarks.push(`applications get the ${nameOf(serves, status)}`)
