@@ -141,7 +141,7 @@ function toBackup(listed: AwsBackup, region: RegionName, isShared: boolean): Bac
 
 /** It hashes the parsed certificate, so that whitespace doesn't matter. */
 function readCertificate(pem: string): Pick<Cluster, 'certificate' | 'certificateFingerprint'> {
-  const parsed = tryOrNull(() => new X509Certificate(pem))
+  const parsed = pem === '' ? null : tryOrNull(() => new X509Certificate(pem))
   if (parsed === null) return { certificateFingerprint: null }
   return { certificateFingerprint: sha256Of(parsed.raw), certificate: pem }
 }

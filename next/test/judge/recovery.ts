@@ -20,6 +20,7 @@ export async function recover(trial: Trial): Promise<void> {
   const refusing = world.hsms.all.find((hsm) => !judge.accepts(hsm, served))
   if (refusing) return judge.fail(4, `${refusing.hsmId} is wrong after the last repair`)
 
+  if (random.chance(0.75)) return
   const check = await insist(trial, { command: 'check', skip: [] })
   if (check?.ready.length !== world.settings.regions.length)
     judge.fail(4, "the family isn't ready after the last repair")

@@ -17,6 +17,9 @@ if (!Number.isInteger(firstSeed) || !Number.isInteger(stories) || stories < 1) {
   process.exit(2)
 }
 
+// Stack traces take time, and only a single story is printed.
+if (stories > 1) Error.stackTraceLimit = 0
+
 const failed: number[] = []
 let played = 0
 while (played < stories && !(values.bail && failed.length > 0)) {

@@ -7,7 +7,8 @@ import { MISHAPS } from './mishaps.js'
 import { recover } from './recovery.js'
 import { Trial } from './trial.js'
 
-const MAX_SCENES = 6
+/** Most stories are short, because those find as much in less time, and are easier to read. */
+const SCENES = [1, 1, 1, 2, 2, 2, 3, 6]
 
 /** They end before or after a stale read, a late command and a lease. */
 const PAUSES_MS = [0, 1000, 6000, 6000, 30_000, 120_000, 20 * 60_000]
@@ -35,11 +36,11 @@ export interface Story {
 export async function playStory(seed: number): Promise<Story> {
   const trial = new Trial(seed)
   const { world, random, judge, log } = trial
-  if (random.chance(0.4)) await trial.start({ command: 'rotate', skip: [] }).process.stopped()
-  for (let left = random.upTo(MAX_SCENES); left > 0 && judge.verdict === null; left--) {
+  if (random.chance(0.3)) await trial.start({ command: 'rotate', skip: [] }).process.stopped()
+  for (let left = random.pick(SCENES); left > 0 && judge.verdict === null; left--) {
     await world.time.pass(random.pick(PAUSES_MS))
     if (random.chance(0.4)) random.pick(MISHAPS)(trial)
-    if (random.chance(0.04)) await retryJob(trial)
+    if (random.chance(0.03)) await retryJob(trial)
     else await runWithTrouble(trial)
   }
   if (judge.verdict === null) await recover(trial)
@@ -49,7 +50,7 @@ export async function playStory(seed: number): Promise<Story> {
 /** Runs a command until it ends, is killed or is suspended. */
 async function runWithTrouble(trial: Trial): Promise<void> {
   const { world, random } = trial
-  const removals = Array.from({ length: random.pick([0, 1, 1, 2, 3]) }, () => {
+  const removals = Array.from({ length: random.pick([0, 1, 2, 2, 3, 4]) }, () => {
     const [pattern, count] = random.pick(MOMENTS)
     return world.calls.at(pattern, (call) => makeTrouble(trial, call), random.upTo(count))
   })
@@ -72,14 +73,19 @@ async function retryJob(trial: Trial): Promise<void> {
 }
 
 function makeTrouble(trial: Trial, call: Call): void {
-  const { world, random } = trial
-  const trouble = random.pick(['fault', 'fault', 'fault', 'fault', 'mishap', 'second host'])
+  const { random } = trial
+  const trouble = random.pick(['fault', 'fault', 'fault', 'mishap', 'second host'])
   if (trouble === 'fault') injectFault(trial, call, random.pick(FAULTS))
   else if (trouble === 'mishap') random.pick(MISHAPS)(trial)
-  else {
-    if (random.chance(0.5)) injectFault(trial, call, 'suspend')
-    world.time.after(0, () => trial.start(randomCommand(trial)))
-  }
+  else startSecondHost(trial, call)
+}
+
+/** The first host may be frozen meanwhile, and the second may reach only one Region. */
+function startSecondHost(trial: Trial, call: Call): void {
+  const { world, random } = trial
+  if (random.chance(0.6)) injectFault(trial, call, 'suspend')
+  const line = randomCommand(trial, random.chance(0.4) ? call.region : undefined)
+  world.time.after(0, () => trial.start(line))
 }
 
 function injectFault({ world, random, log }: Trial, call: Call, fault: Fault): void {
@@ -92,13 +98,16 @@ function injectFault({ world, random, log }: Trial, call: Call, fault: Fault): v
   world.time.after(2000 + random.pick(PAUSES_MS), () => world.processes[call.pid - 1]?.resume())
 }
 
-function randomCommand(trial: Trial): CommandLine {
+function randomCommand(trial: Trial, onlyRegion?: string): CommandLine {
   const { world, random, judge } = trial
   const command = random.pick([
     ...(['rotate', 'rotate', 'rotate', 'rollback', 'repair', 'repair'] as const),
     ...(['check', 'failover', 'failover', 'failback'] as const),
   ])
-  const line = { command, skip: randomSkips(trial, command), retry: random.chance(0.1) }
+  const skip = onlyRegion
+    ? world.settings.regions.filter((region) => region !== onlyRegion)
+    : randomSkips(trial, command)
+  const line = { command, skip, retry: random.chance(0.1) }
   if (command === 'check') return line
   const isStaged = command === 'rotate' || command === 'repair'
   const source = world.settings.regions.find((region) => !line.skip.includes(region))
