@@ -1,0 +1,29 @@
+// The functions that the commands call. They print nothing, and report to an `Operator` instead.
+// Begin with `openFamily((await readSettingsFile()).family(name), operator)`.
+export { openAws } from './aws/open-aws.js'
+export {
+  type CheckOptions,
+  checkFamilies,
+  checkFamily,
+  type FamilyCheck,
+} from './check/check-family.js'
+export { type Discovery, searchProfiles } from './clusters/discover.js'
+export { type ErrorCode, LockstepError } from './common/errors.js'
+export type { Operator, RunEvent } from './common/operator.js'
+export { Secret } from './common/secret.js'
+export { type Diagnosis, diagnoseFamily, diagnoseHost } from './doctor/diagnose.js'
+export { type Failback, failBack } from './dr/failback.js'
+export { type Failover, type FailoverRequest, failOver } from './dr/failover.js'
+export { buildRunbook } from './dr/runbook.js'
+export { addFamily } from './family/add-family.js'
+export type { FamilySettings, OpenFamily } from './family/family.js'
+export { deliverPassword, getPassword } from './family/get-password.js'
+export { type OpenOptions, openFamily } from './family/open-family.js'
+export { parseSettings, readSettingsFile } from './family/settings-file.js'
+export { type ConfigRequest, writeConfig } from './family/write-config.js'
+export type { ChangeRequest, ChangeResult, PlanSummary } from './rotation/change.js'
+export { runChange } from './rotation/run-change.js'
+export { readStatus, type Status } from './rotation/status.js'
+export { openClones } from './users/clones.js'
+export { listUsers, type UserReport } from './users/list-users.js'
+export { type SyncRequest, type SyncResult, syncUser } from './users/sync-user.js'
