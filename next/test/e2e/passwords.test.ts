@@ -1,0 +1,75 @@
+import { readdirSync, readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { expect, test } from '@jest/globals'
+import { tryOrNull } from '../../src/common/errors.js'
+import { descendantsOf } from './descendants.js'
+import { secretFinder } from './secret-search.js'
+import { PASSWORDS, ROTATE, Site } from './site.js'
+
+const findPasswords = secretFinder(Object.values(PASSWORDS))
+const LOGS = '--verbose --events events.jsonl --transcript transcript.txt'
+
+test.each([
+  ['cloudhsm-cli', { state: 'file:state', 'state-key': 'file:../state-key.input' }],
+  ['cmu', {}],
+] as const)('a rotation by %s puts no password in output, files or processes', async (utility, state) => {
+  await using site = await Site.open(utility, { ...state, 'before-change': 'env > hook.env' })
+  /** This has all that other accounts and programs on the host could have seen. */
+  const seen: { place: string; text: string }[] = []
+  let pid = 0
+  site.onRequest(() => {
+    for (const { cmdline, environ } of descendantsOf(pid))
+      seen.push({ place: cmdline, text: cmdline + environ })
+    seen.push(...readFiles(site.folder))
+  })
+  async function run(line: string): Promise<number | null> {
+    const { child, ended } = site.start(line, { DEBUG: '*' })
+    pid = Number(child.pid)
+    const { exitCode, stdout, stderr } = await ended
+    seen.push({ place: line, text: stdout + stderr }, ...readFiles(site.folder))
+    return exitCode
+  }
+
+  // A refused password is in the state once more, and an error is about it.
+  await site.fleet.fault('refuse-login', '--user=CU:app_crypto', '--region=eu-west-1')
+  expect(await run(`${ROTATE} ${LOGS}`)).toBe(4)
+  await run('status --json --out status.html')
+  await site.fleet.fault('refuse-login', '--off')
+  expect(await run(`rotate resume --yes --json ${LOGS}`)).toBe(0)
+  expect(await run('check --admin-login --verbose --json --out check.html')).toBe(0)
+  expect(await site.passwords()).toEqual({ hsms: ['new', 'new'], secrets: ['new', 'new'] })
+
+  const leaks = seen.filter(({ text }) => findPasswords(text).length > 0)
+  expect(leaks.map(({ place }) => place)).toEqual([])
+  const places = seen.map(({ place }) => place).join()
+  const expected = [
+    `${utility}/main.js`,
+    '/hook.env',
+    '/events.jsonl',
+    '/transcript.txt',
+    '/status.html',
+    '/check.html',
+  ]
+  expect(expected.filter((name) => !places.includes(name))).toEqual([])
+})
+
+test('the search finds a password that is encoded, split or cut', () => {
+  const password = PASSWORDS.new
+  const forms = [
+    Buffer.from(`x${password}y`).toString('base64'),
+    Buffer.from(password).toString('hex').toUpperCase(),
+    encodeURIComponent(password),
+    [...password].join('\u001b[1m\r\n'),
+    password.slice(5, 13),
+  ]
+  for (const form of forms) expect(findPasswords(`before ${form} after`)).not.toEqual([])
+})
+
+/** Folders count as empty texts. The running program may delete anything during the search. */
+function readFiles(folder: string): { place: string; text: string }[] {
+  const names = tryOrNull(() => readdirSync(folder, { recursive: true, encoding: 'utf8' })) ?? []
+  return names.map((name) => {
+    const place = join(folder, name)
+    return { place, text: tryOrNull(() => readFileSync(place, 'latin1')) ?? '' }
+  })
+}

@@ -1,0 +1,159 @@
+import { mkdir, readFile, writeFile } from 'node:fs/promises'
+import { join } from 'node:path'
+import { GetSecretValueCommand, SecretsManagerClient } from '@aws-sdk/client-secrets-manager'
+import { jest } from '@jest/globals'
+import type { UtilityName } from '../../src/clusters/choose-utility.js'
+import type { RunEvent } from '../../src/common/operator.js'
+import type { Operation } from '../../src/simulator/hsm/protocol.js'
+import { ConnectionFaults } from '../../src/simulator/server/connection-faults.js'
+import { type Ended, type Started, startLockstep } from '../helpers/lockstep.js'
+import { accessTo, type RunningFleet, simulate } from '../helpers/simulator.js'
+
+/** Nothing else looks like any eight characters of these, and each needs escaping somewhere. */
+export const PASSWORDS = {
+  new: 'nQ7+w/Vx3"Kd&9zR%new1',
+  old: 'oT4=m?Jb8<Lc$2sY%old2',
+  admin: 'fH6~p;Gw5>Ue^1aX%adm3',
+  stateKey: 'bB3*h!Dt8(Rz)9wU*key4',
+}
+
+/** This command line rotates to `PASSWORDS.new`. */
+export const ROTATE = 'rotate start --yes --new-password file:../new.input'
+
+const REGIONS = ['us-east-1', 'eu-west-1']
+const SECRET = 'hsm/payments'
+
+/** A host with a lockstep.yaml, and a simulator of two clones with one HSM each. */
+export class Site implements AsyncDisposable {
+  /** This is the program's working, home and temporary folder, inside the simulator's. */
+  readonly folder: string
+  readonly #runs: Started[] = []
+
+  private constructor(readonly fleet: RunningFleet) {
+    this.folder = join(fleet.dir, 'host')
+  }
+
+  /** @param settings further keys of the family in lockstep.yaml */
+  static async open(utility: UtilityName, settings: object = {}): Promise<Site> {
+    const site = new Site(await simulate(fleetFor(utility)))
+    const payments = {
+      source: 'us-east-1/cluster-aaaaaaaaaaa',
+      destinations: ['eu-west-1/cluster-bbbbbbbbbbb'],
+      users: ['app_crypto'],
+      'admin-password': 'env:ADMIN',
+      state: 'secretsmanager:lockstep/payments',
+      secret: SECRET,
+      'response-timeout': '4m',
+      ...settings,
+    }
+    const files = {
+      'lockstep.yaml': JSON.stringify({ version: 2, families: { payments } }),
+      '../new.input': PASSWORDS.new,
+      '../state-key.input': PASSWORDS.stateKey,
+    }
+    await mkdir(site.folder, { mode: 0o700 })
+    for (const [name, text] of Object.entries(files))
+      await writeFile(join(site.folder, name), text, { mode: 0o600 })
+    return site
+  }
+
+  /** Starts the real program with the words of a line. */
+  start(line: string, env: Readonly<Record<string, string>> = {}): Started {
+    const { fleet, folder } = this
+    const run = startLockstep(line.split(' '), {
+      cwd: folder,
+      env: { ...fleet.env, HOME: folder, TMPDIR: folder, ADMIN: PASSWORDS.admin, ...env },
+    })
+    this.#runs.push(run)
+    return run
+  }
+
+  run(line: string, env: Readonly<Record<string, string>> = {}): Promise<Ended> {
+    return this.start(line, env).ended
+  }
+
+  /** Calls `listener` whenever an HSM has a request, before it carries that out or answers. */
+  onRequest(listener: (operation: Operation) => void): void {
+    const { trigger } = ConnectionFaults.prototype
+    jest.spyOn(ConnectionFaults.prototype, 'trigger').mockImplementation(function (
+      this: ConnectionFaults,
+      operation,
+      user,
+    ) {
+      listener(operation)
+      return trigger.call(this, operation, user)
+    })
+  }
+
+  /** Calls `listener` once, while lockstep waits for the answer to the source's password change. */
+  duringFirstWrite(listener: () => void): void {
+    let isFirst = true
+    this.onRequest((operation) => {
+      if (operation !== 'change' || !isFirst) return
+      isFirst = false
+      listener()
+    })
+  }
+
+  /** Asks the simulator which of `PASSWORDS` the HSMs and the secrets have, the source's first. */
+  async passwords(): Promise<{ hsms: string[]; secrets: string[] }> {
+    const found = { hsms: ['other', 'other'], secrets: ['other', 'other'] }
+    const served = await this.#readSecrets(SECRET)
+    for (const name of ['old', 'new'] as const) {
+      const { hsms } = await this.fleet.check('CU:app_crypto', PASSWORDS[name])
+      for (const [index, { match }] of hsms.entries()) {
+        if (match) found.hsms[index] = name
+        if (served[index]?.['password'] === PASSWORDS[name]) found.secrets[index] = name
+      }
+    }
+    return found
+  }
+
+  /** Reads each Region's state from Secrets Manager. */
+  states(): Promise<Record<string, unknown>[]> {
+    return this.#readSecrets('lockstep/payments')
+  }
+
+  /** Reads what `--events events.jsonl` has written. */
+  async events(): Promise<RunEvent[]> {
+    const text = await readFile(join(this.folder, 'events.jsonl'), 'utf8')
+    return text
+      .trimEnd()
+      .split('\n')
+      .map((line) => JSON.parse(line))
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    jest.restoreAllMocks()
+    for (const { child } of this.#runs) child.kill('SIGKILL')
+    await this.fleet.stop()
+  }
+
+  async #readSecrets(SecretId: string): Promise<Record<string, unknown>[]> {
+    const values = []
+    for (const region of REGIONS) {
+      const client = new SecretsManagerClient(accessTo(this.fleet, region))
+      const { SecretString = '' } = await client.send(new GetSecretValueCommand({ SecretId }))
+      values.push(JSON.parse(SecretString))
+    }
+    return values
+  }
+}
+
+function fleetFor(utility: UtilityName): object {
+  const size = { hsms: 1, hsmType: utility === 'cmu' ? 'hsm1.medium' : 'hsm2m.medium' }
+  const users = [
+    { type: 'CO', name: 'admin', password: PASSWORDS.admin },
+    { type: 'CU', name: 'app_crypto', password: PASSWORDS.old },
+  ]
+  const source = 'cluster-aaaaaaaaaaa'
+  const clusters = [
+    { clusterId: source, region: 'us-east-1', ...size },
+    { clusterId: 'cluster-bbbbbbbbbbb', region: 'eu-west-1', clonedFrom: source, ...size },
+  ]
+  const secrets = REGIONS.flatMap((region) => [
+    { region, name: 'lockstep/payments' },
+    { region, name: SECRET, value: { username: 'app_crypto', password: PASSWORDS.old } },
+  ])
+  return { version: 1, families: [{ name: 'payments', users, clusters }], secrets }
+}

@@ -1,0 +1,14 @@
+// With `node --import`, this moves the program's clock past each long wait instead of waiting.
+import { systemClock } from '../../src/common/clock.js'
+
+/** The loop that renews leases waits this long. It would never rest if its waits were skipped. */
+const LONGEST_REAL_WAIT_MS = 60_000
+
+const { now, wait } = systemClock
+let skippedMs = 0
+
+systemClock.now = () => now() + skippedMs
+systemClock.wait = async (ms, signal) => {
+  if (ms > LONGEST_REAL_WAIT_MS) skippedMs += ms
+  else await wait(ms, signal)
+}

@@ -1,0 +1,28 @@
+import { test } from '@jest/globals'
+import { Config } from '@oclif/core'
+import { FINDING_CODES } from '../../src/check/findings.js'
+import { ERROR_CODES } from '../../src/common/errors.js'
+import { clusterSchema, familySchema, fileSchema } from '../../src/family/schema.js'
+import * as library from '../../src/index.js'
+import { projectPath } from '../helpers/project.js'
+import { expectScreen } from '../helpers/screens.js'
+
+// People and scripts depend on each of these, so a new one should show in a review.
+test('the commands, flags, keys, codes and exports are those in surface.txt', async () => {
+  const { commands } = await Config.load({ root: projectPath(), userPlugins: false })
+  const sections = {
+    Commands: commands
+      .filter(({ hidden }) => !hidden)
+      .map(({ id, flags }) => [id.replace(':', ' '), ...Object.keys(flags).sort()].join(' --')),
+    'Keys of lockstep.yaml': Object.keys(fileSchema.shape),
+    'Keys of a family': Object.keys(familySchema.shape),
+    'Keys of a cluster': Object.keys(clusterSchema.shape),
+    'Error codes': Object.keys(ERROR_CODES),
+    'Further codes of findings': Object.keys(FINDING_CODES),
+    Exports: Object.keys(library),
+  }
+  const lists = Object.entries(sections).map(([title, names]) =>
+    [title, ...names.sort()].join('\n  '),
+  )
+  expectScreen('surface.txt', lists.join('\n\n'))
+})
