@@ -1,12 +1,11 @@
 import { spawnSync } from 'node:child_process'
 import { expect, test } from '@jest/globals'
 import { descendantsOf } from './descendants.js'
-import { ROTATE, Site } from './site.js'
+import { FILE_STATE, ROTATE, Site } from './site.js'
 
 const SKIP_LONG_WAITS = {
   NODE_OPTIONS: `--import=${new URL('skip-long-waits.js', import.meta.url)}`,
 }
-const FILE_STATE = { state: 'file:state', 'state-key': 'file:../state-key.input' }
 
 const ALL_OLD = { hsms: ['old', 'old'], secrets: ['old', 'old'] }
 const SOURCE_CHANGED = { hsms: ['new', 'old'], secrets: ['old', 'old'] }

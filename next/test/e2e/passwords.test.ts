@@ -4,13 +4,13 @@ import { expect, test } from '@jest/globals'
 import { tryOrNull } from '../../src/common/errors.js'
 import { descendantsOf } from './descendants.js'
 import { secretFinder } from './secret-search.js'
-import { PASSWORDS, ROTATE, Site } from './site.js'
+import { FILE_STATE, PASSWORDS, ROTATE, Site } from './site.js'
 
 const findPasswords = secretFinder(Object.values(PASSWORDS))
 const LOGS = '--verbose --events events.jsonl --transcript transcript.txt'
 
 test.each([
-  ['cloudhsm-cli', { state: 'file:state', 'state-key': 'file:../state-key.input' }],
+  ['cloudhsm-cli', FILE_STATE],
   ['cmu', {}],
 ] as const)('a rotation by %s puts no password in output, files or processes', async (utility, state) => {
   await using site = await Site.open(utility, { ...state, 'before-change': 'env > hook.env' })

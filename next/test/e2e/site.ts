@@ -2,6 +2,7 @@ import { mkdir, readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { GetSecretValueCommand, SecretsManagerClient } from '@aws-sdk/client-secrets-manager'
 import { jest } from '@jest/globals'
+import { generateX25519Identity } from 'age-encryption'
 import type { UtilityName } from '../../src/clusters/choose-utility.js'
 import type { RunEvent } from '../../src/common/operator.js'
 import type { Operation } from '../../src/simulator/hsm/protocol.js'
@@ -14,8 +15,10 @@ export const PASSWORDS = {
   new: 'nQ7+w/Vx3"Kd&9zR%new1',
   old: 'oT4=m?Jb8<Lc$2sY%old2',
   admin: 'fH6~p;Gw5>Ue^1aX%adm3',
-  stateKey: 'bB3*h!Dt8(Rz)9wU*key4',
 }
+
+/** These settings keep the state in files. An identity opens them faster than a passphrase. */
+export const FILE_STATE = { state: 'file:state', 'state-key': 'file:../state-key.input' }
 
 /** This command line rotates to `PASSWORDS.new`. */
 export const ROTATE = 'rotate start --yes --new-password file:../new.input'
@@ -49,7 +52,7 @@ export class Site implements AsyncDisposable {
     const files = {
       'lockstep.yaml': JSON.stringify({ version: 2, families: { payments } }),
       '../new.input': PASSWORDS.new,
-      '../state-key.input': PASSWORDS.stateKey,
+      '../state-key.input': await generateX25519Identity(),
     }
     await mkdir(site.folder, { mode: 0o700 })
     for (const [name, text] of Object.entries(files))
