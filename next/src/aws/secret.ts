@@ -117,6 +117,14 @@ export class AwsSecret {
     )
   }
 
+  /** @throws {LockstepError} `SECRET_UNUSABLE` if AWS's own rotation would overwrite what lockstep writes */
+  requireNoAwsRotation({ rotationEnabled }: SecretDescription): void {
+    if (!rotationEnabled) return
+    throw new LockstepError('SECRET_UNUSABLE', `${this.label} has AWS's rotation turned on`, {
+      hints: [this.commandLine('cancel-rotate-secret')],
+    })
+  }
+
   /** Writes a command of the AWS CLI for this secret, such as `restore-secret`. */
   commandLine(command: string, region: string = this.place.region): string {
     const nameFlag = command === 'create-secret' ? '--name' : '--secret-id'

@@ -7,7 +7,7 @@ import { formatMinute } from '../common/text.js'
 import type { OpenFamily } from '../family/family.js'
 import { SessionPool } from '../hsm/session-pool.js'
 import { formatWhere, whereOf } from '../hsm/target.js'
-import { type Attempt, Logins, requireNoAdminRefusal } from '../rotation/logins.js'
+import { type Attempt, LoginGuard, requireNoAdminRefusal } from '../rotation/login-guard.js'
 import { type Listing, lacksUser, requireAdmin, requireRotatable } from '../rotation/obstacles.js'
 import { damageError, type Region, readState, servedLogins } from '../rotation/region.js'
 import { readSecrets } from '../rotation/served-secret.js'
@@ -267,7 +267,7 @@ export class Probe {
     const { family, name, options, given } = this
     const retry = options.retry || includesLogin(given, login)
     const state = includesLogin(this.#served, login) ? cluster.state : unsavedState(family, name)
-    return new Logins(family, sessions, retry).tryPassword({ ...cluster, state }, login)
+    return new LoginGuard(family, sessions, retry).tryPassword({ ...cluster, state }, login)
   }
 
   async #listKeys(
@@ -277,7 +277,7 @@ export class Probe {
   ): Promise<void> {
     if (this.options.keys === 'if-possible' && sessions.client.utility === 'cmu') return
     for (const login of logins) {
-      const keys = await new Logins(this.family, sessions, false).listKeys(cluster, login)
+      const keys = await new LoginGuard(this.family, sessions, false).listKeys(cluster, login)
       this.keys.push({ user: userKey(login.user), cluster, keys })
     }
   }
@@ -294,7 +294,7 @@ export class Probe {
     for (const listing of listings) requireAdmin(listing, admin, 0)
     try {
       const session = await sessions.get('admin', targets)
-      await new Logins(this.family, sessions, retry).logInAdmin(session, cluster, targets)
+      await new LoginGuard(this.family, sessions, retry).logInAdmin(session, cluster, targets)
     } catch (error) {
       if (hasCode(error, 'ADMIN_REFUSED')) refusedAdmins?.add(clusterId)
       throw error

@@ -13,6 +13,7 @@ export async function checkSecrets(probe: Probe, history: History): Promise<void
   checkWanted(probe, history)
   for (const { secret, description } of probe.region?.secrets ?? []) {
     checkReplicas(probe, secret, description)
+    await findings.attempt(() => secret.requireNoAwsRotation(description))
     if (description.primaryRegion === null) continue
     findings.add(
       'note',

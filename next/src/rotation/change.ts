@@ -49,7 +49,7 @@ export interface PlanSummary {
   readonly notes: readonly string[]
   /** The runs whose leases would be taken. */
   readonly takesOver: readonly string[]
-  /** The family's own obstacle, or else the first Region's. */
+  /** The first Region's obstacle, or else one of the whole family. */
   readonly obstacle: LockstepError | null
 }
 
@@ -72,8 +72,8 @@ export interface StageSummary {
   readonly region: RegionName
   readonly clusterId: ClusterId
   readonly hsmIds: readonly HsmId[]
-  /** The utility's commands that are expected, such as `syncUser`. */
-  readonly commands: readonly string[]
+  /** The utility's usual command. `changePswd` takes the place of a `syncUser` that wouldn't do. */
+  readonly command: string
 }
 
 /** How a change has ended. An error before anything has changed is thrown instead. */

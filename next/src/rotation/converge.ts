@@ -7,12 +7,12 @@ import type { Step } from '../common/operator.js'
 import type { HookName } from '../family/family.js'
 import { whereOf } from '../hsm/target.js'
 import { type RegionState, setUserRecord } from '../state/document.js'
-import { generationWith, pruneHistory } from '../state/history.js'
+import { generationWith, pruneHistory, wantedGeneration } from '../state/history.js'
 import { type Change, decide, type GivenPasswords, type Goal } from './decide.js'
 import { HsmWriter } from './hsm-writer.js'
 import { requireSameKeys } from './keys.js'
 import { Leases } from './leases.js'
-import { Logins } from './logins.js'
+import { LoginGuard } from './login-guard.js'
 import type { Plan } from './plan.js'
 import { publish } from './publish.js'
 import { historyOf } from './region.js'
@@ -22,7 +22,7 @@ import { waitFor } from './waits.js'
 /** A change that is under way. */
 interface Run extends Plan, Change {
   readonly leases: Leases
-  readonly logins: Logins
+  readonly guard: LoginGuard
   readonly writer: HsmWriter
   /** The goals whose Regions serve their passwords, and have had their `after-change`. */
   readonly reached: Set<Goal>
@@ -58,12 +58,12 @@ async function prepare(plan: Plan, given: GivenPasswords, leases: Leases): Promi
   // The last holder may have published since the plan was made.
   await allSettled(regions.flatMap(({ secrets }) => secrets).map((secret) => secret.refresh()))
 
-  const logins = new Logins(family, sessions, request.retry ?? false)
-  const change = await decide({ plan, given, logins })
-  const writer = new HsmWriter(family, change.goals, sessions, logins, leases)
+  const guard = new LoginGuard(family, sessions, request.retry ?? false)
+  const change = await decide({ plan, given, guard })
+  const writer = new HsmWriter(family, change.goals, sessions, guard, leases)
   await writer.logInAdmins(change.goals.flatMap(({ clusters }) => clusters))
   throwIfInterrupted(family.operator.signal)
-  return { ...plan, ...change, leases, logins, writer, reached: new Set() }
+  return { ...plan, ...change, leases, guard, writer, reached: new Set() }
 }
 
 async function carryOut(run: Run): Promise<void> {
@@ -97,9 +97,10 @@ async function carryOut(run: Run): Promise<void> {
 }
 
 /** A write that arrives late would undo this run's, unless it has the same password. */
-async function awaitLateWrites({ family, request, regions, expected }: Plan): Promise<void> {
+async function awaitLateWrites({ family, request, regions }: Plan): Promise<void> {
   const history = historyOf(regions.map(({ region }) => region))
-  const own = request.action === 'repair' ? generationWith(history, expected) : undefined
+  const decidesNothing = request.action === 'repair' && !request.currentPasswords?.length
+  const own = decidesNothing ? wantedGeneration(history) : undefined
   const ends = regions
     .flatMap(({ region }) => region.state.document.inFlight ?? [])
     .filter(({ generation }) => generation !== own?.id)
@@ -187,9 +188,9 @@ async function setNewHsms(run: Run): Promise<void> {
 }
 
 async function publishAll(run: Run, published: Set<Goal>): Promise<void> {
-  const { family, request, goals, history, leases, logins } = run
+  const { family, request, goals, history, leases, guard } = run
   if (family.settings.alternate && history.decisions.at(-1)?.kind !== 'rollback')
-    await allSettled(goals.map((goal) => requireSameKeys(goal, logins)))
+    await allSettled(goals.map((goal) => requireSameKeys(goal, guard)))
   await allSettled(
     goals.map(async (goal) => {
       const secrets = request.action === 'failover' ? [] : goal.region.secrets

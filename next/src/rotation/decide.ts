@@ -23,7 +23,7 @@ import {
   requireRepairable,
   requireRollbackTarget,
 } from './intent.js'
-import type { Logins } from './logins.js'
+import type { LoginGuard } from './login-guard.js'
 import type { Plan, RegionPlan } from './plan.js'
 import { historyOf, type Region, refusesAny, servedLogins } from './region.js'
 import { emptySlots, includesLogin, loginFor, loginsOf, slotsOf } from './slots.js'
@@ -63,7 +63,7 @@ export interface Goal {
 interface Deciding {
   readonly plan: Plan
   readonly given: GivenPasswords
-  readonly logins: Logins
+  readonly guard: LoginGuard
 }
 
 /**
@@ -127,13 +127,13 @@ async function decideGeneration(deciding: Deciding, regions: readonly Region[]):
 
 /** A rotation goes on without a served password that is refused, but not without one that a person gave. */
 async function sourceAccepts(
-  { plan, given, logins }: Deciding,
+  { plan, given, guard }: Deciding,
   current: readonly Login[],
 ): Promise<boolean> {
   const [source] = plan.regions.flatMap(({ clusters }) => clusters)
   if (source === undefined) return false
   for (const login of current) {
-    const { accepted } = await logins.tryPassword(source, login)
+    const { accepted } = await guard.tryPassword(source, login)
     if (accepted.length > 0) continue
     const refusal = `${showCluster(source)} refused the current password of ${userKey(login.user)}`
     if (includesLogin(given.current, login)) {
@@ -156,12 +156,12 @@ async function sourceAccepts(
  * A repair adopts a password only if two of these agree on it: a person, a secret and an HSM. So
  * neither a typo nor a write to the secret chooses the HSMs' password.
  */
-async function requireAdoptable({ plan, given, logins }: Deciding, login: Login): Promise<void> {
+async function requireAdoptable({ plan, given, guard }: Deciding, login: Login): Promise<void> {
   const { family, regions } = plan
   const served = regions.flatMap(({ region }) => servedLogins(family.settings, region))
   if (includesLogin(given.current, login) && includesLogin(served, login)) return
   for (const cluster of regions.flatMap(({ clusters }) => clusters)) {
-    const { accepted } = await logins.tryPassword(cluster, login)
+    const { accepted } = await guard.tryPassword(cluster, login)
     if (accepted.length > 0) return
   }
   throw new LockstepError(
@@ -190,10 +190,10 @@ async function chooseGoal(
   const attempts = clusters.flatMap((cluster) => toTry.map((login) => ({ cluster, login })))
   const working = []
   for (const { cluster, login } of attempts) {
-    const { works, accepted } = await deciding.logins.tryPassword(cluster, login)
+    const { works, accepted } = await deciding.guard.tryPassword(cluster, login)
     if (works) working.push({ cluster, login })
     if (accepted.length > 0 && !isKnown(history, login))
-      requireReplaceable(deciding, cluster, login)
+      requireNotSetByHand(deciding, cluster, login)
   }
 
   const isFailover = request.action === 'failover'
@@ -221,7 +221,7 @@ function servedGeneration(
 }
 
 /** A repair doesn't undo a password that a person may have set after a leak, unless a person says so. */
-function requireReplaceable(
+function requireNotSetByHand(
   { plan, given }: Deciding,
   cluster: RunningCluster,
   login: Login,

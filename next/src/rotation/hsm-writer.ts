@@ -11,7 +11,7 @@ import { userRecord, wasRefused } from '../state/document.js'
 import { wasVerified } from '../state/history.js'
 import type { Goal } from './decide.js'
 import type { Leases } from './leases.js'
-import { type Logins, refusedError } from './logins.js'
+import { type LoginGuard, refusedError } from './login-guard.js'
 import { canSyncUser, lacksUser } from './obstacles.js'
 import { includesLogin } from './slots.js'
 import type { RunningCluster, StagePart } from './targets.js'
@@ -38,7 +38,7 @@ export class HsmWriter {
     private readonly family: OpenFamily,
     private readonly goals: readonly Goal[],
     private readonly sessions: SessionPool,
-    private readonly logins: Logins,
+    private readonly guard: LoginGuard,
     private readonly leases: Leases,
   ) {}
 
@@ -56,9 +56,9 @@ export class HsmWriter {
     for (const cluster of clusters) {
       const session = await this.#adminSession(cluster)
       if (this.#loggedIn.has(session)) continue
-      await this.logins.logInAdmin(session, cluster, cluster.targets)
+      await this.guard.logInAdmin(session, cluster, cluster.targets)
       const origin = this.#originOf(cluster)
-      if (origin !== cluster) await this.logins.logInAdmin(session, origin, [origin.targets[0]])
+      if (origin !== cluster) await this.guard.logInAdmin(session, origin, [origin.targets[0]])
       this.#loggedIn.add(session)
     }
   }
@@ -73,7 +73,7 @@ export class HsmWriter {
   async verifyAgain({ cluster, targets }: StagePart): Promise<void> {
     for (const target of targets) {
       for (const login of this.#goalOf(cluster).logins) {
-        if (await this.logins.verify(cluster, target, login)) continue
+        if (await this.guard.verify(cluster, target, login)) continue
         for (const { hsmId } of target.hsms) this.#verifiedAt.delete(hsmId)
         throw refusedError(target, login)
       }
@@ -178,7 +178,7 @@ export class HsmWriter {
     { cluster, target, login }: Write,
     type: 'verified' | 'accepted',
   ): Promise<boolean> {
-    const isAccepted = await this.logins.verify(cluster, target, login)
+    const isAccepted = await this.guard.verify(cluster, target, login)
     if (isAccepted)
       this.family.operator.report({ type, user: userKey(login.user), ...whereOf(target) })
     return isAccepted

@@ -4,7 +4,7 @@ import { sameName, sameUser, userKey } from '../common/hsm-user.js'
 import { counted, cutShort, shellWord } from '../common/text.js'
 import type { TokenKey } from '../hsm/hsm-client.js'
 import type { Goal } from './decide.js'
-import type { Logins } from './logins.js'
+import type { LoginGuard } from './login-guard.js'
 
 const SHOWN_COMMANDS = 10
 
@@ -13,15 +13,15 @@ const SHOWN_COMMANDS = 10
  * that refuses the served password is left out: applications have nothing to lose there.
  * @throws {LockstepError} `KEYS_MISSING`
  */
-export async function requireSameKeys(goal: Goal, logins: Logins): Promise<void> {
+export async function requireSameKeys(goal: Goal, guard: LoginGuard): Promise<void> {
   const [served] = goal.served
   const [next] = goal.logins
   if (served === undefined || next === undefined || sameUser(served.user, next.user)) return
   const { name } = next.user
   for (const cluster of goal.clusters) {
-    if (!(await logins.tryPassword(cluster, served)).works) continue
-    const needed = await logins.listKeys(cluster, served)
-    const usable = (await logins.listKeys(cluster, next)).filter((key) => isUsableBy(name, key))
+    if (!(await guard.tryPassword(cluster, served)).works) continue
+    const needed = await guard.listKeys(cluster, served)
+    const usable = (await guard.listKeys(cluster, next)).filter((key) => isUsableBy(name, key))
     const references = new Set(usable.map(({ reference }) => reference))
     const missing = needed.filter(({ reference }) => !references.has(reference))
     if (missing.length === 0) continue

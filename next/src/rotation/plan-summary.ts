@@ -1,16 +1,16 @@
-import { findUser, type HsmUserRef, userKey } from '../common/hsm-user.js'
+import { userKey } from '../common/hsm-user.js'
 import type { RegionName } from '../common/ids.js'
 import { cutShort } from '../common/text.js'
-import { formatWhere, type Target, whereOf } from '../hsm/target.js'
-import { ifRunning, userRecord } from '../state/document.js'
+import { formatWhere, whereOf } from '../hsm/target.js'
+import { ifRunning } from '../state/document.js'
 import { generationWith, isKnown } from '../state/history.js'
 import type { PlanSummary, RegionSummary, StageSummary } from './change.js'
 import { failoverRollback, mustStop } from './intent.js'
-import { canSyncUser, type Listing, lacksUser } from './obstacles.js'
+import { lacksUser } from './obstacles.js'
 import type { Plan } from './plan.js'
 import { historyOf, readableRegions, servedLogins } from './region.js'
 import { emptySlots } from './slots.js'
-import { type RunningCluster, stagesOf } from './targets.js'
+import { stagesOf } from './targets.js'
 
 /** Says what a plan would do, without its passwords. */
 export async function summarizePlan(plan: Plan): Promise<PlanSummary> {
@@ -65,37 +65,23 @@ function summarizeRegion(plan: Plan, name: RegionName): RegionSummary {
   }
 }
 
-function summarizeStages(plan: Plan): StageSummary[] {
-  const changed = plan.regions.filter(({ expected }) => expected.length > 0)
+function summarizeStages({ regions, sessions }: Plan): StageSummary[] {
+  const changed = regions.filter(({ expected }) => expected.length > 0)
   const stages = stagesOf(changed.flatMap(({ clusters }) => clusters))
-  const listings = changed.flatMap((region) => region.listings)
-  const users = changed[0]?.expected.map(({ user }) => user) ?? []
   return (['source', 'canary', 'rollout'] as const).flatMap((stage) =>
-    stages[stage].map(({ cluster, targets }) => {
-      const commands = targets.flatMap((target) =>
-        users.map((user) => expectedCommand(listings, cluster, target, user)),
-      )
-      const hsmIds = targets.flatMap((target) => whereOf(target).hsmIds)
-      const { region, clusterId } = cluster
-      return { stage, region, clusterId, hsmIds, commands: [...new Set(commands)] }
-    }),
+    stages[stage].map(({ cluster: { region, clusterId }, targets }) => ({
+      stage,
+      region,
+      clusterId,
+      hsmIds: targets.flatMap((target) => whereOf(target).hsmIds),
+      command: usualCommand(sessions.client.utility, stage),
+    })),
   )
 }
 
-function expectedCommand(
-  listings: readonly Listing[],
-  cluster: RunningCluster,
-  target: Target,
-  user: HsmUserRef,
-): string {
-  const users = listings.find((listing) => listing.target === target)?.users ?? []
-  const isMissing = lacksUser(users, user)
-  if (target.id === cluster.clusterId) return isMissing ? 'user create' : 'user change-password'
-  const [source] = listings
-  const row = source && source.target !== target && findUser(source.users, user)
-  const { refused } = userRecord(cluster.state.document, cluster.clusterId, user)
-  if (row && refused.length === 0 && canSyncUser(row, users)) return 'syncUser'
-  return isMissing ? 'createUser' : 'changePswd'
+function usualCommand(utility: PlanSummary['utility'], stage: StageSummary['stage']): string {
+  if (utility === 'cloudhsm-cli') return 'user change-password'
+  return stage === 'source' ? 'changePswd' : 'syncUser'
 }
 
 function notesOnRollback({ family: { settings }, request, survey, current }: Plan): string[] {

@@ -18,7 +18,7 @@ import {
   requireRollbackTarget,
   type UserSource,
 } from './intent.js'
-import { requireNoAdminRefusal } from './logins.js'
+import { requireNoAdminRefusal } from './login-guard.js'
 import { type Listing, requireAdmin, requireListed, requireRotatable } from './obstacles.js'
 import {
   damageError,
@@ -33,7 +33,7 @@ import { loginsOf } from './slots.js'
 import { type RunningCluster, runningClusters } from './targets.js'
 
 /** What a command asks for, and what it has to work with. */
-export interface Job {
+interface Job {
   readonly family: OpenFamily
   readonly request: ChangeRequest
   readonly survey: Survey
@@ -211,7 +211,7 @@ async function requireFamilyReady(
   plans: readonly RegionPlan[],
   { current }: Forecast,
 ): Promise<void> {
-  const { family, request, sessions } = job
+  const { family, request } = job
   const { settings } = family
   const regions = plans.map(({ region }) => region)
   const history = historyOf(regions)
@@ -227,11 +227,6 @@ async function requireFamilyReady(
       'CLUSTER_UNUSABLE',
       'only cold Regions are left, so no login could verify a password',
     )
-  if (settings.alternate && sessions.client.utility === 'cmu') {
-    throw new LockstepError('SETTINGS_INVALID', '"alternate" needs CloudHSM CLI, to compare keys', {
-      hints: ['Set "utility: cloudhsm-cli" in lockstep.yaml.'],
-    })
-  }
   if (request.action === 'rollback') requireRollbackTarget(family, history)
   if (request.action === 'repair') requireRepairable(family, current)
 

@@ -53,7 +53,7 @@ export function includedRegions(
 }
 
 /** Reads a Region's clusters, state and secrets. It throws the first `LockstepError` in that order. */
-export async function readRegion(family: OpenFamily, name: RegionName): Promise<Region> {
+async function readRegion(family: OpenFamily, name: RegionName): Promise<Region> {
   const clusters = family.listClusters(name)
   const state = readState(family, name)
   const secrets = readSecrets(family, name)

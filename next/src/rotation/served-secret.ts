@@ -77,12 +77,8 @@ export class ServedSecret {
    */
   async requirePublishable(included: readonly string[], skipped: readonly string[]): Promise<void> {
     const { secret } = this
-    const { primaryRegion, replicas, rotationEnabled } = this.description
-    if (rotationEnabled) {
-      throw new LockstepError('SECRET_UNUSABLE', `${secret.label} has AWS's rotation turned on`, {
-        hints: [secret.commandLine('cancel-rotate-secret')],
-      })
-    }
+    const { primaryRegion, replicas } = this.description
+    secret.requireNoAwsRotation(this.description)
     if (primaryRegion !== null && !included.includes(primaryRegion))
       throw this.#replicatedError(primaryRegion, secret.place.region)
     const left = replicas.find(({ region }) => skipped.includes(region))

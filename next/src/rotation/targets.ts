@@ -21,7 +21,7 @@ export interface StagePart {
 }
 
 /** The stages of a change. Each may be empty, and its parts are set at once. */
-export type Stages = Readonly<Record<'source' | 'canary' | 'rollout', readonly StagePart[]>>
+type Stages = Readonly<Record<'source' | 'canary' | 'rollout', readonly StagePart[]>>
 
 /**
  * Returns a Region's clusters that have HSMs, without the HSMs that `--skip` names.

@@ -10,7 +10,8 @@ export interface Version {
 
 /**
  * Where one Region's state is kept. Each version has at most one successor, which is all the locking
- * that lockstep needs. The methods throw `LockstepError`: `STATE_UNUSABLE` or one of the `AWS_` codes.
+ * that lockstep needs. The methods throw `LockstepError`: `STATE_UNUSABLE`, `SECRET_UNUSABLE` or
+ * one of the `AWS_` codes.
  */
 export interface StateBackend {
   /** Returns the newest version. It may lag by 5 s, but never behind what `write` has returned. */

@@ -3,7 +3,6 @@ import type { Clock } from '../common/clock.js'
 import { LockstepError } from '../common/errors.js'
 import type { Secret } from '../common/secret.js'
 import { sha256Of } from '../common/sha256.js'
-import { shellWord } from '../common/text.js'
 import type { StateBackend, Version } from './backend.js'
 
 /** Reads are assumed to lag by 5 s at most. */
@@ -50,15 +49,11 @@ export class SecretsManagerBackend implements StateBackend {
       if (current.id !== after.id) return current
       await this.clock.wait(1000)
     }
-    const move = this.secret.commandLine('update-secret-version-stage')
     throw new LockstepError(
       'STATE_UNUSABLE',
       `${this.secret.label} has a newer version than AWSCURRENT`,
       {
-        hints: [
-          'If that label was moved by hand, move it back:',
-          `${move} --version-stage AWSCURRENT --remove-from-version-id ${shellWord(after.id)} --move-to-version-id ${sha256Of(after.id)}`,
-        ],
+        hints: ['If that label was moved by hand, move it back to the newest version.'],
       },
     )
   }
@@ -66,12 +61,9 @@ export class SecretsManagerBackend implements StateBackend {
   /** Checks that only lockstep writes the secret, and only for this Region. It returns the ARN. */
   async #describe(): Promise<string> {
     const { secret } = this
-    const { arn, primaryRegion, replicas, rotationEnabled } = await secret.describe()
-    if (rotationEnabled) {
-      throw new LockstepError('STATE_UNUSABLE', `${secret.label} has AWS's rotation turned on`, {
-        hints: [secret.commandLine('cancel-rotate-secret')],
-      })
-    }
+    const description = await secret.describe()
+    secret.requireNoAwsRotation(description)
+    const { arn, primaryRegion, replicas } = description
     const copies = primaryRegion === null ? replicas : [secret.place]
     if (copies.length > 0) {
       throw new LockstepError('STATE_UNUSABLE', `${secret.label} is replicated`, {

@@ -22,8 +22,8 @@ const PASSWORDS = {
 
 /** Renders a plan on one screen. With `verbose`, it names every HSM. */
 export function renderPlan(plan: PlanSummary, settings: Settings, verbose = false): string {
-  const stages = plan.stages.flatMap(({ stage, region, clusterId, hsmIds, commands }) => [
-    [stage, region, clusterId, counted(hsmIds.length, 'HSM'), commands.join(', ')],
+  const stages = plan.stages.flatMap(({ stage, region, clusterId, hsmIds, command }) => [
+    [stage, region, clusterId, counted(hsmIds.length, 'HSM'), command],
     ...(verbose ? hsmIds.map((hsmId) => ['', '', paint('detail', hsmId)]) : []),
   ])
   const facts = plan.obstacle === null ? consequencesOf(plan, settings) : []

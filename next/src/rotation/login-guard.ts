@@ -25,7 +25,7 @@ export interface Attempt {
  * once, and that password isn't tried on that cluster again. Use it for one thing at a time on each
  * cluster. The methods throw `LockstepError` if an HSM gives no verdict, or the state can't be written.
  */
-export class Logins {
+export class LoginGuard {
   readonly #attempts: { clusterId: ClusterId; login: Login; attempt: Attempt }[] = []
 
   /** @param retry whether a person allows one more try of the passwords that earlier runs saw refused */
