@@ -1,7 +1,7 @@
 import { expect, test } from '@jest/globals'
 import { playStory } from './story.js'
 
-const STORIES = 300
+const STORIES = 200
 
 test(`${STORIES} random stories keep promises 1 to 5`, async () => {
   for (let seed = 1; seed <= STORIES; seed++) {

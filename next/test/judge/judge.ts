@@ -65,7 +65,7 @@ export class Judge {
     else if (name === 'PutSecretValue') this.#secretWritten(call, run)
   }
 
-  /** Promise 3: "verified" follows a login, with the password that the Region is changing to. */
+  /** Promise 3: "verified" follows a login that has come after the run's last write there. */
   reported(event: RunEvent, { process: { pid } }: Run): void {
     if (event.type !== 'verified' && event.type !== 'accepted') return
     for (const hsmId of event.hsmIds) {

@@ -92,7 +92,7 @@ function loseHsm({ world, random, log }: Trial): void {
   world.hsms.setReachable(hsmId, false)
 }
 
-/** It starts a cold cluster, or joins a running one. */
+/** It starts a cold cluster, joins a running one, or replaces an HSM. */
 function addHsm(trial: Trial): void {
   const { world, random, log, judge } = trial
   const { members } = world.settings
@@ -103,6 +103,10 @@ function addHsm(trial: Trial): void {
   log.say(`${added.hsmId} joins ${clusterId}, which takes ${readyMs / 1000} s`)
   judge.excuse(added.hsmId)
   world.time.after(readyMs, () => activate(trial, added))
+  const replaced = random.pick(world.hsms.in(clusterId))
+  if (replaced === added || replaced === world.hsms.all[0] || random.chance(0.5)) return
+  log.say(`${replaced.hsmId} is deleted`)
+  world.hsms.remove(replaced.hsmId)
 }
 
 function activate({ judge }: Trial, hsm: PlacedHsm): void {

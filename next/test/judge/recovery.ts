@@ -46,7 +46,9 @@ async function surviveAlone(trial: Trial, region: string): Promise<void> {
   const { world, layout, random, judge } = trial
   if (layout.secrets === 'replicated' || !servesStored(trial, region)) return
   const skip = world.settings.regions.filter((other) => other !== region)
-  const command = random.pick(['failover', 'failover', 'repair'])
+  // Exempt: if a login hides that one HSM has locked or lacks the user, only a repair fixes that.
+  const canFailOver = layout.switches?.cliLoginRefusedByOne !== 'success'
+  const command = canFailOver && random.chance(0.7) ? 'failover' : 'repair'
   const claims = await insist(trial, { command, skip })
   if (!claims?.working.includes(region) && !claims?.repaired.includes(region))
     judge.fail(1, `a ${command} doesn't make ${region} work alone`)

@@ -49,17 +49,19 @@ export class Refusals {
   }
 
   #refused(call: Call, run: Run): void {
+    this.#open.push({ call, knownAt: Infinity })
+    if (run.retry) return
     // Exempt: runs at the same moment each cost a refused login.
     const known = this.#open
       .filter((one) => isSameUser(one.call, call))
-      .filter((one) => one.knownAt < run.startedAt || one.call.pid === call.pid)
-      .filter((one) => !run.retry || one.call.pid === call.pid)
+      .filter(
+        ({ knownAt, call: { pid } }) => knownAt < (pid === call.pid ? Infinity : run.startedAt),
+      )
     const repeated = known.find((one) => isSameLogin(one.call, call))
-    if (repeated && !run.retry)
+    if (repeated)
       this.fail(`run ${call.pid} repeats a login that run ${repeated.call.pid} saw refused`)
     if (known.length + 1 >= this.world.hsms.fleet.lockoutLimit)
       this.fail(`lockstep's own logins have locked ${call.user} on ${call.hsmIds}`)
-    this.#open.push({ call, knownAt: Infinity })
   }
 
   #markKnown(isKnown: (refused: Call) => boolean): void {

@@ -41,6 +41,7 @@ export async function playStory(seed: number): Promise<Story> {
     await world.time.pass(random.pick(PAUSES_MS))
     if (random.chance(0.4)) random.pick(MISHAPS)(trial)
     if (random.chance(0.03)) await retryJob(trial)
+    else if (random.chance(0.12)) await overtake(trial)
     else await runWithTrouble(trial)
   }
   if (judge.verdict === null) await recover(trial)
@@ -48,14 +49,31 @@ export async function playStory(seed: number): Promise<Story> {
 }
 
 /** Runs a command until it ends, is killed or is suspended. */
-async function runWithTrouble(trial: Trial): Promise<void> {
+async function runWithTrouble(trial: Trial, line = randomCommand(trial)): Promise<void> {
   const { world, random } = trial
   const removals = Array.from({ length: random.pick([0, 1, 2, 2, 3, 4]) }, () => {
     const [pattern, count] = random.pick(MOMENTS)
     return world.calls.at(pattern, (call) => makeTrouble(trial, call), random.upTo(count))
   })
-  await trial.start(randomCommand(trial)).process.stopped()
+  await trial.start(line).process.stopped()
   for (const remove of removals) remove()
+}
+
+/** A rotation is frozen after its first write, and wakes up when another host has taken one Region. */
+async function overtake(trial: Trial): Promise<void> {
+  const { world, random, log } = trial
+  const { process } = trial.start({ command: 'rotate', skip: [], takeOver: true })
+  const { pid } = process
+  const nth = random.upTo(random.pick([4, 30]))
+  world.calls.at({ pid, name: 'setPassword' }, () => world.calls.at({ pid }, 'suspend', nth))
+  await process.stopped()
+  if (process.state !== 'suspended') return
+  log.say(`run ${pid} is frozen`)
+  await world.time.pass(random.pick(PAUSES_MS))
+  const line = randomCommand(trial, random.pick(world.hsms.all).region)
+  await runWithTrouble(trial, { ...line, takeOver: true })
+  log.say(`run ${pid} wakes up`)
+  await process.resume().stopped()
 }
 
 /** A scheduler repeats a job more often than it takes to lock a user, while a cluster may refuse writes. */
@@ -90,7 +108,7 @@ function startSecondHost(trial: Trial, call: Call): void {
 
 function injectFault({ world, random, log }: Trial, call: Call, fault: Fault): void {
   // A hook has no connection that could break while it goes on.
-  if (call.regions && fault === 'drop-late') return
+  if (call.regions && (fault === 'drop-late' || fault === 'unsure-late')) return
   call.fault = fault
   log.say(`    run ${call.pid}: ${fault} at ${log.formatCall(call)}`)
   world.calls.lateMs = random.pick([random.upTo(RESPONSE_TIMEOUT_MS), RESPONSE_TIMEOUT_MS - 1])

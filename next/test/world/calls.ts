@@ -48,6 +48,8 @@ export const FAULTS = [
   'drop-after',
   /** The connection breaks, and the call takes effect after `lateMs`. */
   'drop-late',
+  /** It's the same, but a write to an HSM gets the answer `unknown`, and the session goes on. */
+  'unsure-late',
 ] as const
 
 /** One of `FAULTS`. */

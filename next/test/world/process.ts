@@ -95,9 +95,14 @@ export class Process<Result = unknown> implements Clock, Operator {
   /**
    * Makes a call.
    * @param effect runs when the call arrives, and returns the answer, or null if there is none
+   * @param unsure is the answer at the fault `unsure-late`
    * @returns null if the connection broke
    */
-  async call<Answer>(subject: Subject, effect: (call: Call) => Answer): Promise<Answer | null> {
+  async call<Answer>(
+    subject: Subject,
+    effect: (call: Call) => Answer,
+    unsure: Answer | null = null,
+  ): Promise<Answer | null> {
     if (this.state !== 'running') await this.#whileStopped()
     const { calls, time } = this
     const call: Call = { ...subject, pid: this.pid, sentAt: time.now() }
@@ -117,6 +122,7 @@ export class Process<Result = unknown> implements Clock, Operator {
     const answer = /before|late/.test(fault) ? null : arrive()
     if (fault === 'suspend' && this.state === 'running') this.state = 'suspended'
     if (this.state !== 'running') await this.#whileStopped()
+    if (fault === 'unsure-late') return unsure
     return fault.startsWith('drop') ? null : answer
   }
 

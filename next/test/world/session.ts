@@ -196,8 +196,11 @@ export class MemorySession implements HsmSession {
   }
 
   #write(target: Target, request: HsmRequest, subject: Subject & CommandOptions): Promise<Answer> {
-    return this.#run(target, subject, (connections, call) =>
-      this.#deliver(connections, request, call),
+    return this.#run(
+      target,
+      subject,
+      (connections, call) => this.#deliver(connections, request, call),
+      { kind: 'unknown', text: 'timed out' },
     )
   }
 
@@ -215,6 +218,7 @@ export class MemorySession implements HsmSession {
     target: Target,
     { beforeSend, ...subject }: Subject & Partial<CommandOptions>,
     effect: (connections: readonly Connection[], call: Call) => T | null,
+    unsure: T | null = null,
   ): Promise<T> {
     const result = this.#queue.then(async () => {
       if (this.#isBroken) throw failure('disconnected', target)
@@ -222,13 +226,17 @@ export class MemorySession implements HsmSession {
       const connections = this.#connectionsOf(target)
       const where = { ...whereOf(target), hsmIds: connections.map(({ to }) => to.hsmId) }
       await beforeSend?.()
-      const answer = await this.process.call({ ...subject, ...where }, (call) => {
-        const reached = connections.filter(({ to }) => to.isReachable)
-        const answered = reached.length > 0 ? effect(reached, call) : null
-        if (reached.length === connections.length) return answered
-        call.fault ??= 'drop-after'
-        return null
-      })
+      const answer = await this.process.call(
+        { ...subject, ...where },
+        (call) => {
+          const reached = connections.filter(({ to }) => to.isReachable)
+          const answered = reached.length > 0 ? effect(reached, call) : null
+          if (reached.length === connections.length) return answered
+          call.fault ??= 'drop-after'
+          return null
+        },
+        unsure,
+      )
       if (answer === null) throw failure('disconnected', target)
       return answer
     })
