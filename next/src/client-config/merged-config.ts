@@ -1,3 +1,4 @@
+import { requireActive } from '../clusters/active.js'
 import { chooseUtility, type UtilityName } from '../clusters/choose-utility.js'
 import {
   activeHsms,
@@ -24,6 +25,8 @@ interface GenerateOptions {
   readonly listed?: readonly Cluster[]
   /** These members of the family are cold or skipped. The new config doesn't have them. */
   readonly omitted?: readonly ClusterId[]
+  /** The new config doesn't have these HSMs either. Each cluster must keep one. */
+  readonly skip?: readonly string[]
 }
 
 /**
@@ -45,10 +48,14 @@ export interface GeneratedConfig {
  * @throws {LockstepError} `CLUSTER_UNUSABLE`, `CLIENT_CONFIG_UNUSABLE`
  */
 export async function generateConfig(
-  clusters: readonly Cluster[],
-  { base, utility: choice, listed = clusters, omitted = [] }: GenerateOptions,
+  clones: readonly Cluster[],
+  { base, utility: choice, listed = clones, omitted = [], skip = [] }: GenerateOptions,
 ): Promise<GeneratedConfig> {
-  clusters.forEach(requireActive)
+  for (const cluster of clones) requireActive(cluster, skip)
+  const clusters = clones.map((cluster) => ({
+    ...cluster,
+    hsms: cluster.hsms.filter(({ hsmId }) => !skip.includes(hsmId)),
+  }))
   requireDistinctAddresses(clusters)
   const utility = chooseUtility(choice ?? base?.utility, clusters)
   if (base !== null) requireUsable(base, utility)
@@ -90,29 +97,6 @@ export async function generateConfig(
     ...leftoverWarnings(config, servers),
   ]
   return { config, servers, warnings }
-}
-
-function requireActive(cluster: Cluster): void {
-  const name = showCluster(cluster)
-  const active = activeHsms(cluster).map(({ hsmId }) => hsmId)
-  if (cluster.state !== 'ACTIVE' || active.length === 0) {
-    const message =
-      cluster.state === 'ACTIVE' ? `${name} has no ACTIVE HSM` : `${name} is ${cluster.state}`
-    throw new LockstepError('CLUSTER_UNUSABLE', message, {
-      hints: [`To leave its Region out, add --skip ${cluster.region}.`],
-    })
-  }
-  const waiting = cluster.hsms.find(({ hsmId }) => !active.includes(hsmId))
-  if (waiting === undefined) return
-  throw new LockstepError(
-    'CLUSTER_UNUSABLE',
-    `${waiting.hsmId} of ${name} isn't ready (${waiting.state})`,
-    {
-      hints: [
-        `Wait for AWS, or add --skip ${waiting.hsmId}. Changes made with that file may miss the HSM.`,
-      ],
-    },
-  )
 }
 
 function requireUsable(base: ClientConfig, utility: UtilityName): void {

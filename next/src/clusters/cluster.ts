@@ -161,11 +161,11 @@ export interface HsmEndpoint extends HsmAddresses {
   readonly hsmId: HsmId
 }
 
-/** Returns the HSMs that are ACTIVE and have an address. */
-export function activeHsms(cluster: Cluster): readonly HsmEndpoint[] {
+/** Returns the HSMs that are ACTIVE, have an address, and aren't skipped. */
+export function activeHsms(cluster: Cluster, skip: readonly string[] = []): readonly HsmEndpoint[] {
   return cluster.hsms.flatMap((hsm) => {
     const eniIp = addressOf(hsm)
-    return hsm.state === 'ACTIVE' && eniIp !== null
+    return hsm.state === 'ACTIVE' && eniIp !== null && !skip.includes(hsm.hsmId)
       ? [{ hsmId: hsm.hsmId, eniIp, ...secondAddress(hsm) }]
       : []
   })

@@ -5,8 +5,8 @@ import { allSettled } from '../common/all-settled.js'
 import { LockstepError, orError, throwIfInterrupted } from '../common/errors.js'
 import type { RegionName } from '../common/ids.js'
 import type { OpenFamily } from '../family/family.js'
+import { includedRegions, skipFlags } from '../family/skip.js'
 import type { ChangeRequest, ChangeResult } from '../rotation/change.js'
-import { includedRegions } from '../rotation/region.js'
 import { runChange } from '../rotation/run-change.js'
 import { coldStartSteps } from './cold-start.js'
 
@@ -119,10 +119,7 @@ function conclude(
 
   const next: string[] = []
   if (!done || running.length < regions.length) {
-    const flags = [
-      ...lost.map((region) => `--lost ${region}`),
-      ...skip.map((word) => `--skip ${word}`),
-    ]
+    const flags = [...lost.map((region) => `--lost ${region}`), ...skipFlags(skip)]
     next.push(
       'After you have started or fixed a Region, and before its applications start:',
       family.commandLine('dr failover', ...flags),

@@ -9,10 +9,11 @@ import {
 } from '../clusters/discover.js'
 import { allSettled } from '../common/all-settled.js'
 import { LockstepError, orError } from '../common/errors.js'
-import { type ClusterId, isHsmId, isRegionName, type RegionName } from '../common/ids.js'
+import { type ClusterId, isRegionName, type RegionName } from '../common/ids.js'
 import type { Operator } from '../common/operator.js'
 import { counted } from '../common/text.js'
 import type { OpenFamily } from './family.js'
+import { includedRegions, requireSkippableHsms } from './skip.js'
 
 /** The flags that name clusters without lockstep.yaml, and what it takes to find them. */
 export interface NamedClusters {
@@ -54,7 +55,7 @@ export async function chooseClusters(
   const isFamily = 'settings' in from
   const { clones, listed } = isFamily ? await listFamily(from, skip) : await findNamed(from, skip)
   requireClones(clones)
-  checkSkippedHsms(clones, skip)
+  requireSkippableHsms(clones, skip, { isComplete: !skip.some(isRegionName) })
 
   const [source, ...others] = clones.filter((cluster) => !isEmpty(cluster))
   if (source === undefined) {
@@ -70,17 +71,9 @@ export async function chooseClusters(
 }
 
 async function listFamily(family: OpenFamily, skip: readonly string[]): Promise<Found> {
-  const { name, members, regions } = family.settings
-  const unknown = skip.filter(isRegionName).find((region) => !regions.includes(region))
-  if (unknown !== undefined) {
-    throw new LockstepError('USAGE', `can't skip ${unknown}, which isn't a Region of ${name}`, {
-      hints: [`Its Regions are ${regions.join(', ')}.`],
-    })
-  }
-  const wanted = new Set(
-    members.map(({ region }) => region).filter((region) => !skip.includes(region)),
-  )
-  const listed = (await allSettled([...wanted].map((region) => listRegion(family, region)))).flat()
+  const { members } = family.settings
+  const regions = includedRegions(family.settings, skip)
+  const listed = (await allSettled(regions.map((region) => listRegion(family, region)))).flat()
   const clones = members.flatMap((member) =>
     listed.filter(({ clusterId }) => clusterId === member.clusterId),
   )
@@ -150,20 +143,4 @@ function requireOnlySource({ groups, searched }: Discovery): Cluster {
 
 function hasHsms({ hsms }: Cluster): boolean {
   return hsms.length > 0
-}
-
-function checkSkippedHsms(clusters: readonly Cluster[], skip: readonly string[]): void {
-  for (const hsmId of skip.filter(isHsmId)) {
-    const cluster = clusters.find(({ hsms }) => hsms.some((hsm) => hsm.hsmId === hsmId))
-    if (cluster === undefined) {
-      throw new LockstepError('USAGE', `can't skip ${hsmId}, which none of the clusters has`, {
-        hints: ['To see the HSMs:', 'lockstep clusters list --verbose'],
-      })
-    }
-    if (cluster.hsms.every((hsm) => skip.includes(hsm.hsmId))) {
-      throw new LockstepError('USAGE', `can't skip all HSMs of ${showCluster(cluster)}`, {
-        hints: [`Use --skip ${cluster.region} instead.`],
-      })
-    }
-  }
 }

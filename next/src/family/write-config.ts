@@ -43,11 +43,7 @@ export async function writeConfig(
   const utility = request.utility ?? (before ?? base)?.utility ?? usual
 
   const { clusters, cold, omitted, listed } = await chooseClusters(from, skip)
-  const included = clusters.map((cluster) => ({
-    ...cluster,
-    hsms: cluster.hsms.filter(({ hsmId }) => !skip.includes(hsmId)),
-  }))
-  const generated = await generateConfig(included, { base, utility, listed, omitted })
+  const generated = await generateConfig(clusters, { base, utility, listed, omitted, skip })
   const warnings = [
     ...cold.map((cluster) => `${showCluster(cluster)} has no HSMs, and isn't included.`),
     ...skip.map((name) => `${name} is skipped, so changes made with this config may miss it.`),

@@ -1,5 +1,5 @@
 import type { UtilityName } from '../clusters/choose-utility.js'
-import type { HsmEndpoint } from '../clusters/cluster.js'
+import { activeHsms, type Cluster, type HsmEndpoint } from '../clusters/cluster.js'
 import type { ClusterId, HsmId, RegionName } from '../common/ids.js'
 
 /** A target has the ID of its cluster, or with CMU of its HSM. */
@@ -17,6 +17,20 @@ export interface Target {
    * itself.
    */
   readonly ignored: readonly HsmId[]
+}
+
+/** Returns the targets for the HSMs of a cluster that are ACTIVE and not skipped. */
+export function activeTargets(
+  utility: UtilityName,
+  cluster: Cluster,
+  skip: readonly string[] = [],
+): readonly Target[] {
+  const { clusterId, region, leavingHsmIds = [] } = cluster
+  const hsms = activeHsms(cluster, skip)
+  const others = cluster.hsms
+    .map(({ hsmId }) => hsmId)
+    .filter((id) => !hsms.some(({ hsmId }) => hsmId === id))
+  return targetsOf(utility, { clusterId, region, hsms, ignored: [...others, ...leavingHsmIds] })
 }
 
 /** Splits the HSMs of one cluster into the targets of a utility. */

@@ -2,10 +2,11 @@ import { requireClones } from '../clusters/clones.js'
 import { requireDistinctAddresses } from '../clusters/cluster.js'
 import { allSettled } from '../common/all-settled.js'
 import { hasCode, LockstepError, orError } from '../common/errors.js'
-import { isHsmId, type RegionName } from '../common/ids.js'
+import type { RegionName } from '../common/ids.js'
 import { generatePassword, type Login } from '../common/password.js'
 import { formatMinute } from '../common/text.js'
 import type { OpenFamily } from '../family/family.js'
+import { requireSkippableHsms } from '../family/skip.js'
 import type { SessionPool } from '../hsm/session-pool.js'
 import { ifRunning, stateKey } from '../state/document.js'
 import { rollbackTarget } from '../state/history.js'
@@ -73,7 +74,10 @@ interface Forecast {
  * @throws {LockstepError} `USAGE`, or `CLUSTER_UNUSABLE` and `NOT_A_CLONE` for clusters that don't fit together
  */
 export async function planChange(job: Job): Promise<Plan> {
-  const clusters = readableRegions(job.survey).flatMap((region) => region.clusters)
+  const readable = readableRegions(job.survey)
+  const clusters = readable.flatMap((region) => region.clusters)
+  const isComplete = readable.length === job.family.settings.regions.length
+  requireSkippableHsms(clusters, job.request.skip ?? [], { isComplete })
   requireClones(clusters)
   requireDistinctAddresses(clusters)
 
@@ -216,10 +220,6 @@ async function requireFamilyReady(
   const regions = plans.map(({ region }) => region)
   const history = historyOf(regions)
   const hsms = regions.flatMap(({ clusters }) => clusters).flatMap((cluster) => cluster.hsms)
-  const stray = request.skip?.find(
-    (word) => isHsmId(word) && !hsms.some(({ hsmId }) => hsmId === word),
-  )
-  if (stray) throw new LockstepError('USAGE', `${stray} isn't an HSM of the Regions to be changed`)
   if (request.action === 'failover') return
 
   if (hsms.length === 0)

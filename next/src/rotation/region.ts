@@ -1,9 +1,9 @@
 import type { Cluster } from '../clusters/cluster.js'
 import { LockstepError, orError } from '../common/errors.js'
-import { isHsmId, looksLikePlace, type RegionName } from '../common/ids.js'
+import type { RegionName } from '../common/ids.js'
 import type { Login } from '../common/password.js'
-import { formatList } from '../common/text.js'
 import type { FamilySettings, OpenFamily } from '../family/family.js'
+import { includedRegions } from '../family/skip.js'
 import { wasRefused } from '../state/document.js'
 import { generationById, type History, mergeHistories } from '../state/history.js'
 import { StoredState } from '../state/stored-state.js'
@@ -30,26 +30,6 @@ export async function surveyRegions(family: OpenFamily, skip: readonly string[])
     async (name) => [name, await orError(readRegion(family, name))] as const,
   )
   return new Map(await Promise.all(entries))
-}
-
-/**
- * Returns the family's Regions without those that `--skip` names.
- * @throws {LockstepError} `USAGE` if none is left, or a word is neither one of them nor an HSM's ID
- */
-export function includedRegions(
-  { name, regions }: FamilySettings,
-  skip: readonly string[],
-): RegionName[] {
-  const stray = skip.find((word) => !isHsmId(word) && !regions.includes(word as RegionName))
-  if (stray !== undefined) {
-    const shown = looksLikePlace(stray) ? stray : 'what you want to leave out'
-    throw new LockstepError('USAGE', `${shown} isn't a Region or an HSM of ${name}`, {
-      hints: [`Its Regions are ${formatList(regions)}.`],
-    })
-  }
-  const included = regions.filter((region) => !skip.includes(region))
-  if (included.length === 0) throw new LockstepError('USAGE', `no Region of ${name} is left`)
-  return included
 }
 
 /** Reads a Region's clusters, state and secrets. It throws the first `LockstepError` in that order. */

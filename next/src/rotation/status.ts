@@ -4,6 +4,7 @@ import { type ErrorCode, LockstepError } from '../common/errors.js'
 import { userKey } from '../common/hsm-user.js'
 import type { ClusterId, HsmId, RegionName } from '../common/ids.js'
 import type { FamilySettings, Member, OpenFamily } from '../family/family.js'
+import { skipFlags } from '../family/skip.js'
 import { type Generation, ifRunning, type RegionState, userRecord } from '../state/document.js'
 import {
   BEFORE_ALL,
@@ -233,7 +234,7 @@ function nextSteps(
   const away = regions.filter(
     (region) => region.state === 'skipped' || region.error?.code === 'AWS_UNREACHABLE',
   )
-  const skips = away.flatMap(({ region }) => ['--skip', region])
+  const skips = skipFlags(away.map(({ region }) => region))
   switch (state) {
     case 'changing': {
       const isHeld = regions.some(({ inUse }) => inUse)

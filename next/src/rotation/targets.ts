@@ -1,17 +1,22 @@
+import { requireActive } from '../clusters/active.js'
 import type { UtilityName } from '../clusters/choose-utility.js'
 import { activeHsms, type Cluster, showCluster } from '../clusters/cluster.js'
 import { LockstepError } from '../common/errors.js'
 import type { FamilySettings, Member } from '../family/family.js'
-import { type Target, targetsOf } from '../hsm/target.js'
+import { activeTargets, type Target } from '../hsm/target.js'
 import type { StoredState } from '../state/stored-state.js'
 import type { Region } from './region.js'
 
-/** A cluster of the family that has HSMs, with the state that speaks for it. */
-export interface RunningCluster extends Member {
-  readonly state: StoredState
+/** A cluster with the targets that a command can work on. */
+export interface ActiveCluster extends Member {
   readonly targets: readonly [Target, ...Target[]]
-  /** It's false if one of its HSMs is skipped. */
+  /** It's false if one of its HSMs is left out. */
   readonly isWhole: boolean
+}
+
+/** A cluster of the family that has HSMs, with the state that speaks for it. */
+export interface RunningCluster extends ActiveCluster {
+  readonly state: StoredState
 }
 
 /** Some targets of one cluster, which are set in turn. */
@@ -33,30 +38,42 @@ export function runningClusters(
   utility: UtilityName,
   skip: readonly string[],
 ): RunningCluster[] {
-  return members.flatMap((member): RunningCluster[] => {
-    const { clusterId, region, role } = member
-    const cluster = clusters.find((listed) => listed.clusterId === clusterId)
-    if (cluster === undefined || (role === 'cold' && cluster.hsms.length === 0)) return []
-    const skipped = cluster.hsms.map(({ hsmId }) => hsmId).filter((hsmId) => skip.includes(hsmId))
-    requireActive(cluster, skipped)
+  requireChangeable(members, clusters, skip)
+  return activeClusters(members, clusters, utility, skip).map((cluster) => ({ ...cluster, state }))
+}
 
-    const hsms = activeHsms(cluster).filter(({ hsmId }) => !skipped.includes(hsmId))
-    const ignored = [...skipped, ...(cluster.leavingHsmIds ?? [])]
-    const [first, ...others] = targetsOf(utility, { clusterId, region, hsms, ignored })
-    if (first === undefined) {
-      throw new LockstepError(
-        'CLUSTER_UNUSABLE',
-        `${showCluster(cluster)} has no HSM to work with`,
-        {
-          hints: [
-            skipped.length > 0
-              ? `You can't skip a cluster's last HSM. Use --skip ${region} instead.`
-              : 'If it is a cold standby, list it under "cold" in lockstep.yaml.',
-          ],
-        },
-      )
-    }
-    return [{ ...member, state, targets: [first, ...others], isWhole: skipped.length === 0 }]
+/** @throws {LockstepError} `CLUSTER_UNUSABLE` unless each of these clusters is cold, or active with an HSM */
+export function requireChangeable(
+  members: readonly Member[],
+  clusters: readonly Cluster[],
+  skip: readonly string[],
+): void {
+  for (const cluster of clusters) {
+    const member = members.find(({ clusterId }) => clusterId === cluster.clusterId)
+    if (member?.role === 'cold' && cluster.hsms.length === 0) continue
+    requireActive(cluster, skip)
+    if (activeHsms(cluster, skip).length > 0) continue
+    throw new LockstepError('CLUSTER_UNUSABLE', `${showCluster(cluster)} has no HSM to work with`, {
+      hints: [
+        `If it is a cold standby, list it under "cold" in lockstep.yaml. Otherwise add --skip ${cluster.region}.`,
+      ],
+    })
+  }
+}
+
+/** Returns those of the clusters that have an HSM that is active and not skipped, whatever the others are. */
+export function activeClusters(
+  members: readonly Member[],
+  clusters: readonly Cluster[],
+  utility: UtilityName,
+  skip: readonly string[],
+): ActiveCluster[] {
+  return clusters.flatMap((cluster): ActiveCluster[] => {
+    const member = members.find(({ clusterId }) => clusterId === cluster.clusterId)
+    const [first, ...others] = activeTargets(utility, cluster, skip)
+    if (member === undefined || first === undefined) return []
+    const isWhole = activeHsms(cluster, skip).length === cluster.hsms.length
+    return [{ ...member, targets: [first, ...others], isWhole }]
   })
 }
 
@@ -79,23 +96,4 @@ export function partsWith(
   return clusters
     .map((cluster) => ({ cluster, targets: cluster.targets.filter(pick) }))
     .filter(({ targets }) => targets.length > 0)
-}
-
-/** An HSM that is joining misses a change to users, and never catches up. */
-function requireActive(cluster: Cluster, skipped: readonly string[]): void {
-  const usable = [...activeHsms(cluster).map(({ hsmId }) => hsmId), ...skipped]
-  const hsm = cluster.hsms.find(({ hsmId }) => !usable.includes(hsmId))
-  if (hsm !== undefined) {
-    throw new LockstepError(
-      'CLUSTER_UNUSABLE',
-      `${hsm.hsmId} (${cluster.region}) is ${hsm.state}`,
-      {
-        hints: [`Wait until it's ACTIVE, or leave it out with --skip ${hsm.hsmId}.`],
-      },
-    )
-  }
-  if (cluster.state === 'ACTIVE' || (cluster.state === 'DEGRADED' && skipped.length > 0)) return
-  throw new LockstepError('CLUSTER_UNUSABLE', `${showCluster(cluster)} is ${cluster.state}`, {
-    hints: [`Wait until it's ACTIVE, or leave its Region out with --skip ${cluster.region}.`],
-  })
 }

@@ -1,12 +1,13 @@
-import { chooseUtility, type UtilityName } from '../clusters/choose-utility.js'
-import { activeHsms, type Cluster } from '../clusters/cluster.js'
-import { LockstepError } from '../common/errors.js'
+import { inactiveError, inactiveHsms } from '../clusters/active.js'
+import { chooseUtility } from '../clusters/choose-utility.js'
+import type { Cluster } from '../clusters/cluster.js'
+import type { LockstepError } from '../common/errors.js'
 import type { Operator } from '../common/operator.js'
 import { chooseClusters, type NamedClusters } from '../family/choose-clusters.js'
 import type { OpenFamily } from '../family/family.js'
 import type { HsmClient } from '../hsm/hsm-client.js'
 import { openClient } from '../hsm/open-client.js'
-import { type Target, targetsOf } from '../hsm/target.js'
+import { activeTargets, type Target } from '../hsm/target.js'
 import type { Transcript } from '../hsm/transcript.js'
 
 /** The clusters that a `users` command works on, with the utility that reaches them. */
@@ -18,7 +19,6 @@ export interface Clones {
   readonly client: HsmClient
   /** These have HSMs, and the source comes first. */
   readonly clusters: readonly [Cluster, ...Cluster[]]
-  /** They are in the order of the merged config, so with CMU an index is a server ID. */
   readonly targets: readonly Target[]
   /** There is an error for each HSM that is neither ACTIVE nor skipped. No target has it. */
   readonly inactive: readonly LockstepError[]
@@ -47,27 +47,8 @@ export async function openClones(
         transcript,
       })
   const targets = clusters.flatMap((cluster) => activeTargets(client.utility, cluster, skip))
-  const inactive = clusters.flatMap(({ region, hsms }) =>
-    hsms
-      .filter(({ hsmId, state }) => state !== 'ACTIVE' && !skip.includes(hsmId))
-      .map(
-        ({ hsmId, state }) =>
-          new LockstepError('CLUSTER_UNUSABLE', `${hsmId} (${region}) is ${state}`),
-      ),
+  const inactive = clusters.flatMap((cluster) =>
+    inactiveHsms(cluster, skip).map((hsm) => inactiveError(cluster, hsm)),
   )
   return { family, aws, operator, client, clusters, targets, inactive }
-}
-
-/** Returns the targets for the HSMs of a cluster that are ACTIVE and not skipped. */
-export function activeTargets(
-  utility: UtilityName,
-  cluster: Cluster,
-  skip: readonly string[] = [],
-): readonly Target[] {
-  const { clusterId, region, leavingHsmIds = [] } = cluster
-  const hsms = activeHsms(cluster).filter(({ hsmId }) => !skip.includes(hsmId))
-  const others = cluster.hsms
-    .map(({ hsmId }) => hsmId)
-    .filter((id) => !hsms.some(({ hsmId }) => hsmId === id))
-  return targetsOf(utility, { clusterId, region, hsms, ignored: [...others, ...leavingHsmIds] })
 }

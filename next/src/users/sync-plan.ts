@@ -1,3 +1,4 @@
+import { requireActive } from '../clusters/active.js'
 import { readClusterRef, showCluster } from '../clusters/cluster.js'
 import { LockstepError } from '../common/errors.js'
 import { findUser, type HsmUser, type HsmUserRef, sameUser, userKey } from '../common/hsm-user.js'
@@ -28,17 +29,9 @@ export interface Destination {
  * Returns the targets that a Region, a cluster, an HSM or one of CMU's server IDs stands for.
  * @throws {LockstepError} `USAGE` if there is none, `CLUSTER_UNUSABLE` if a write could miss an HSM
  */
-export function findTargets(
-  { client, clusters, targets, inactive }: Clones,
-  name: string,
-): Target[] {
+export function findTargets({ client, clusters, targets }: Clones, name: string): Target[] {
   const waitHint = "Wait until it's ACTIVE, or name only the other clusters with --cluster."
-  if (inactive[0]) throw inactive[0].withHints(waitHint)
-  const busy = clusters.find(({ state }) => state !== 'ACTIVE')
-  if (busy)
-    throw new LockstepError('CLUSTER_UNUSABLE', `${showCluster(busy)} is ${busy.state}`, {
-      hints: [waitHint],
-    })
+  for (const cluster of clusters) requireActive(cluster, [], waitHint)
 
   const wanted = readClusterRef(name)?.clusterId ?? name
   const found = targets.filter(({ id, clusterId, region }, serverId) => {

@@ -106,6 +106,13 @@ describe('dr failover', () => {
     expect((await loseSource(world, { skip: [hsmId] })).done).toBe(true)
   })
 
+  test("--skip for an HSM of the lost Region doesn't stop a failover's repair", async () => {
+    const world = await rotated()
+    world.hsms.lock(USER, EU)
+    await loseSource(world, { skip: world.hsms.in(US).map(({ hsmId }) => hsmId) })
+    expect(world.works(EU)).toBe(true)
+  })
+
   test('a failover with --retry tries a refused password once, and never sets an unknown one', async () => {
     const world = await rotated()
     world.overwriteSecret(EU, OTHER)

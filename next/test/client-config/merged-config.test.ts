@@ -23,6 +23,13 @@ test.each([
   expect(error.code).toBe('CLUSTER_UNUSABLE')
 })
 
+test('a DEGRADED clone gets a config once its failed HSM is skipped', async () => {
+  const failed = hsmOf('b', 4, { state: 'DEGRADED' })
+  const degraded = { ...b, state: 'DEGRADED', hsms: [...b.hsms, failed] }
+  const { servers } = await generateConfig([degraded], { base: null, skip: [failed.hsmId] })
+  expect(servers).toMatchObject(b.hsms.map(({ hsmId }) => ({ hsmId })))
+})
+
 test('an update drops an omitted member, and keeps an unrelated cluster with a warning', async () => {
   const d = clusterOf('d', 'us-east-1', [hsmOf('d', 2)])
   const { config: base } = await generateConfig([d, a, b], { base: null })

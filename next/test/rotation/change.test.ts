@@ -251,7 +251,7 @@ describe('skipping', () => {
     [['eu-west-2'], 'USAGE'],
     [['hsm-zzzzzzzzzzz'], 'USAGE'],
     [ALL, 'USAGE'],
-    [['hsm-bbbbbbbbbbc'], 'CLUSTER_UNUSABLE'],
+    [['hsm-bbbbbbbbbbc'], 'USAGE'],
   ])('--skip %s is refused with %s', async (skip, code) => {
     expect((await errorOf(new World().change('rotate', { skip }))).code).toBe(code)
   })

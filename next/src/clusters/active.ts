@@ -1,0 +1,34 @@
+import { LockstepError } from '../common/errors.js'
+import { activeHsms, type Cluster, type Hsm, showCluster } from './cluster.js'
+
+/**
+ * Checks that a change to users would reach all HSMs of a cluster, except the skipped ones. An HSM
+ * that is joining misses the change, and never catches up.
+ * @param hint replaces the advice to skip, for a command without `--skip`
+ * @throws {LockstepError} `CLUSTER_UNUSABLE`
+ */
+export function requireActive(cluster: Cluster, skip: readonly string[], hint?: string): void {
+  const { state, region, hsms } = cluster
+  const [hsm] = inactiveHsms(cluster, skip)
+  if (hsm !== undefined) {
+    throw inactiveError(cluster, hsm).withHints(
+      hint ?? `Wait until it's ACTIVE, or leave it out with --skip ${hsm.hsmId}.`,
+    )
+  }
+  const skipsHsm = hsms.some(({ hsmId }) => skip.includes(hsmId))
+  if (state === 'ACTIVE' || (state === 'DEGRADED' && skipsHsm)) return
+  throw new LockstepError('CLUSTER_UNUSABLE', `${showCluster(cluster)} is ${state}`, {
+    hints: [hint ?? `Wait until it's ACTIVE, or leave its Region out with --skip ${region}.`],
+  })
+}
+
+/** Returns the HSMs of a cluster that are neither active nor skipped. */
+export function inactiveHsms(cluster: Cluster, skip: readonly string[]): Hsm[] {
+  const active = activeHsms(cluster).map(({ hsmId }) => hsmId)
+  return cluster.hsms.filter(({ hsmId }) => !active.includes(hsmId) && !skip.includes(hsmId))
+}
+
+/** Returns the error for one of `inactiveHsms`. */
+export function inactiveError({ region }: Cluster, { hsmId, state }: Hsm): LockstepError {
+  return new LockstepError('CLUSTER_UNUSABLE', `${hsmId} (${region}) is ${state}`)
+}
