@@ -9,7 +9,7 @@ import { SessionPool } from '../hsm/session-pool.js'
 import { formatWhere, whereOf } from '../hsm/target.js'
 import { type Attempt, LoginGuard, requireNoAdminRefusal } from '../rotation/login-guard.js'
 import { type Listing, lacksUser, requireAdmin, requireRotatable } from '../rotation/obstacles.js'
-import { damageError, type Region, readState, servedLogins } from '../rotation/region.js'
+import { type Region, readValidState, servedLogins } from '../rotation/region.js'
 import { readSecrets } from '../rotation/served-secret.js'
 import { emptySlots, includesLogin, oneForEachSlot } from '../rotation/slots.js'
 import { type RunningCluster, runningClusters } from '../rotation/targets.js'
@@ -317,13 +317,6 @@ function unsavedState({ clock }: OpenFamily, region: RegionName): StoredState {
     requireWritable: async () => undefined,
   }
   return new StoredState(region, backend, clock, empty)
-}
-
-async function readValidState(family: OpenFamily, region: RegionName): Promise<StoredState> {
-  const state = await readState(family, region)
-  const damage = damageError(family, state)
-  if (damage) throw damage
-  return state
 }
 
 /** A login may succeed although one HSM of the cluster would refuse it, so the listing counts too. */

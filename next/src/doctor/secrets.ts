@@ -4,7 +4,7 @@ import { LockstepError, orError } from '../common/errors.js'
 import type { RegionName } from '../common/ids.js'
 import type { OpenFamily, PasswordSource } from '../family/family.js'
 import { parseSecretSource, readPassword } from '../family/password-source.js'
-import { damageError, readState } from '../rotation/region.js'
+import { readValidState } from '../rotation/region.js'
 import { ServedSecret, secretsOf } from '../rotation/served-secret.js'
 import type { Slot } from '../rotation/slots.js'
 import { type Probe, probe } from './probe.js'
@@ -35,8 +35,7 @@ async function checkState(family: OpenFamily, region: RegionName): Promise<strin
     await family.stateOf(region).requireWritable({ id: '', text: null })
     return `${value} can be written`
   }
-  const damage = damageError(family, await readState(family, region))
-  if (damage) throw damage
+  await readValidState(family, region)
   return `${value} can be read`
 }
 

@@ -5,7 +5,7 @@ import type { RegionName } from '../common/ids.js'
 import type { Login } from '../common/password.js'
 import { runShell } from '../common/shell.js'
 import { cutShort, formatList } from '../common/text.js'
-import { damageError, readState } from '../rotation/region.js'
+import { readValidState } from '../rotation/region.js'
 import { loginsOf } from '../rotation/slots.js'
 import type { Generation } from '../state/document.js'
 import { generationById } from '../state/history.js'
@@ -136,9 +136,7 @@ async function readGeneration(
   region: RegionName,
   id: string | undefined,
 ): Promise<Generation | undefined> {
-  const state = await readState(family, region)
-  const damage = damageError(family, state)
-  if (damage) throw damage
+  const state = await readValidState(family, region)
   if (id === undefined && state.document.changing) {
     const message = `${region} is changing, so its HSMs may refuse the password that it serves.`
     family.operator.report({ type: 'warning', message })

@@ -3,7 +3,7 @@ import type { Aws, Identity, Place } from '../aws/aws.js'
 import { openAws } from '../aws/open-aws.js'
 import { AwsSecret } from '../aws/secret.js'
 import { chooseUtility } from '../clusters/choose-utility.js'
-import { type Cluster, isDeleted, showCluster } from '../clusters/cluster.js'
+import { type Cluster, showCluster } from '../clusters/cluster.js'
 import { describeClusters } from '../clusters/describe.js'
 import { cached } from '../common/cached.js'
 import { type Clock, systemClock } from '../common/clock.js'
@@ -13,7 +13,7 @@ import type { RegionName } from '../common/ids.js'
 import type { Operator } from '../common/operator.js'
 import type { Secret } from '../common/secret.js'
 import { runShell } from '../common/shell.js'
-import { cutShort, shellWord } from '../common/text.js'
+import { shellWord } from '../common/text.js'
 import type { HsmClient } from '../hsm/hsm-client.js'
 import { openClient } from '../hsm/open-client.js'
 import type { Transcript } from '../hsm/transcript.js'
@@ -21,6 +21,7 @@ import type { StateBackend } from '../state/backend.js'
 import { FileBackend } from '../state/file-backend.js'
 import { FileKey } from '../state/file-key.js'
 import { SecretsManagerBackend } from '../state/secrets-manager-backend.js'
+import { AdminPasswords } from './admin-passwords.js'
 import type {
   FamilySettings,
   HookName,
@@ -35,7 +36,7 @@ import {
   readPassword,
   readSource,
 } from './password-source.js'
-import { placeOf } from './settings.js'
+import { placeKey, placeOf } from './settings.js'
 
 /** The ways in which a family reaches the world. Tests replace them. */
 export interface Services {
@@ -80,7 +81,7 @@ class Family implements OpenFamily {
   readonly clock: Clock
   readonly #states = new Map<RegionName, StateBackend>()
   readonly #fileKeys = new Map<string, FileKey>()
-  readonly #adminPasswords = new Map<string, Promise<Secret>>()
+  readonly #adminPasswords: AdminPasswords
   /** These are AWS's last answers by `placeKey`, with the clusters of other families too. */
   readonly #listings = new Map<string, readonly Cluster[]>()
   /** Hooks don't get the variables of these. */
@@ -93,10 +94,13 @@ class Family implements OpenFamily {
   ) {
     this.aws = options.services?.aws ?? openAws(operator)
     this.clock = options.services?.clock ?? systemClock
-    this.#passwordSources = settings.members.flatMap((member) => [
-      member.adminPassword,
-      this.#adminSourceOf(member),
-    ])
+    const { name, members } = settings
+    const flags = options.adminPasswords ?? []
+    this.#adminPasswords = new AdminPasswords(name, members, flags, this.#readers)
+    this.#passwordSources = [
+      ...members.map(({ adminPassword }) => adminPassword),
+      ...flags.map(({ source }) => source),
+    ]
   }
 
   placeOf(region: RegionName): Place {
@@ -122,10 +126,9 @@ class Family implements OpenFamily {
     return members.map((member) => {
       const listed = this.#listings.get(placeKey(member))
       const cluster = listed?.find(({ clusterId }) => clusterId === member.clusterId)
-      if (cluster !== undefined && !isDeleted(cluster)) return cluster
-      const fault = cluster === undefined ? "doesn't list" : 'has deleted'
+      if (cluster !== undefined) return cluster
       const profile = member.profile ? ` --profile ${shellWord(member.profile)}` : ''
-      throw new LockstepError('CLUSTER_NOT_FOUND', `AWS ${fault} ${showCluster(member)}`, {
+      throw new LockstepError('CLUSTER_NOT_FOUND', `AWS doesn't list ${showCluster(member)}`, {
         hints: [
           'Check the AWS account, and the cluster in lockstep.yaml:',
           `lockstep clusters list --region ${region}${profile}`,
@@ -166,19 +169,7 @@ class Family implements OpenFamily {
   }
 
   readAdminPassword(member: Member): Promise<Secret> {
-    const { settings } = this
-    const source = this.#adminSourceOf(member)
-    // Sources are compared as objects, so that a cluster with a `prompt` of its own gets one.
-    const sharing = settings.members
-      .filter((other) => this.#adminSourceOf(other) === source)
-      .filter((other) => other.admin.name === member.admin.name)
-      .filter((other) => source.kind !== 'secretsmanager' || placeKey(other) === placeKey(member))
-      .map(({ clusterId }) => clusterId)
-    const scope = sharing.length === settings.members.length ? settings.name : cutShort(sharing)
-    const label = `the password of ${member.admin.name} (${scope})`
-    return cached(this.#adminPasswords, label, () =>
-      readPassword(source, { label, ...this.#readers, place: member }),
-    )
+    return this.#adminPasswords.read(member)
   }
 
   async runHook(name: HookName, { regions, users, generation }: HookScope): Promise<void> {
@@ -216,14 +207,6 @@ class Family implements OpenFamily {
     return { operator: this.operator, aws: this.aws, runShell: this.options.services?.runShell }
   }
 
-  #adminSourceOf(member: Member): PasswordSource {
-    const flags = this.options.adminPasswords ?? []
-    const flag =
-      flags.findLast(({ clusterId }) => clusterId === member.clusterId) ??
-      flags.findLast(({ clusterId }) => clusterId === null)
-    return flag?.source ?? member.adminPassword
-  }
-
   async #findFileKey(place: Place): Promise<FileKey> {
     const { state, stateKey } = this.settings
     // A rehearsal may use the real lockstep.yaml, so its state gets a folder of its own.
@@ -251,10 +234,6 @@ class Family implements OpenFamily {
       })
     })
   }
-}
-
-function placeKey({ region, profile, roleArn }: Place): string {
-  return JSON.stringify([region, profile, roleArn])
 }
 
 function withRoleName(settings: FamilySettings, roleName: string | undefined): FamilySettings {

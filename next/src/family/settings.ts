@@ -65,3 +65,8 @@ export function placeOf(settings: FamilySettings, region: RegionName): Place {
   const identity = settings.members.find((member) => member.region === region) ?? settings.identity
   return { region, profile: identity?.profile, roleArn: identity?.roleArn }
 }
+
+/** Returns a text that is the same for places with the same Region and identity. */
+export function placeKey({ region, profile, roleArn }: Place): string {
+  return JSON.stringify([region, profile, roleArn])
+}

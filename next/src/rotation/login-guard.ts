@@ -4,13 +4,25 @@ import { userKey } from '../common/hsm-user.js'
 import type { ClusterId } from '../common/ids.js'
 import type { Operator } from '../common/operator.js'
 import type { Login } from '../common/password.js'
+import type { Secret } from '../common/secret.js'
 import type { OpenFamily } from '../family/family.js'
 import type { HsmSession, TokenKey } from '../hsm/hsm-client.js'
 import type { SessionPool } from '../hsm/session-pool.js'
 import { formatWhere, type Target, whereOf } from '../hsm/target.js'
 import { ADMIN_PASSWORD, setRefused, wasRefused } from '../state/document.js'
+import type { StoredState } from '../state/stored-state.js'
 import { includesLogin } from './slots.js'
-import type { RunningCluster } from './targets.js'
+import type { ActiveCluster } from './targets.js'
+
+/** A cluster with the state that remembers its refusals. Only a person may ask for a login without one. */
+export interface GuardedCluster extends ActiveCluster {
+  readonly state: StoredState | null
+}
+
+/** What an admin's login needs to know of a cluster, which needn't belong to a family. */
+interface AdminScope extends Pick<GuardedCluster, 'clusterId' | 'region' | 'admin' | 'state'> {
+  readonly targets: readonly Target[]
+}
 
 /** What the targets of a cluster said to a password. Both lists are empty if it wasn't tried again. */
 export interface Attempt {
@@ -36,13 +48,13 @@ export class LoginGuard {
   ) {}
 
   /** Tries a password once on each target of a cluster. A second call returns the first one's result. */
-  async tryPassword(cluster: RunningCluster, login: Login): Promise<Attempt> {
+  async tryPassword(cluster: GuardedCluster, login: Login): Promise<Attempt> {
     const { clusterId, state } = cluster
     const earlier = this.#attempts.find(
       (made) => made.clusterId === clusterId && includesLogin([made.login], login),
     )
     if (earlier) return earlier.attempt
-    if (wasRefused(state.document, clusterId, login) && !this.retry)
+    if (state && wasRefused(state.document, clusterId, login) && !this.retry)
       return { works: false, accepted: [], refused: [] }
 
     const accepted: Target[] = []
@@ -58,7 +70,7 @@ export class LoginGuard {
   }
 
   /** Logs in and out, even after a refusal. It's for a password that was just written or accepted. */
-  async verify(cluster: RunningCluster, target: Target, login: Login): Promise<boolean> {
+  async verify(cluster: GuardedCluster, target: Target, login: Login): Promise<boolean> {
     const session = await this.sessions.get('user', cluster.targets)
     const isAccepted = await logIn(this.family.operator, session, target, login)
     if (isAccepted) await session.logout()
@@ -67,7 +79,7 @@ export class LoginGuard {
   }
 
   /** Lists the keys that a user sees, whose password was just accepted. It needs CloudHSM CLI. */
-  async listKeys(cluster: RunningCluster, login: Login): Promise<readonly TokenKey[]> {
+  async listKeys(cluster: GuardedCluster, login: Login): Promise<readonly TokenKey[]> {
     const [target] = cluster.targets
     const session = await this.sessions.get('user', cluster.targets)
     if (!session.listKeys) throw new LockstepError('USAGE', 'only CloudHSM CLI can list keys')
@@ -81,30 +93,44 @@ export class LoginGuard {
   }
 
   /**
-   * Logs a cluster's admin in on these targets in turn, so that a wrong password costs one failed login.
+   * Logs a cluster's admin in on these targets, unless an earlier refusal forbids that.
    * @throws {LockstepError} `ADMIN_REFUSED`
    */
   async logInAdmin(
     session: HsmSession,
-    cluster: RunningCluster,
+    cluster: GuardedCluster,
     targets: readonly Target[],
   ): Promise<void> {
     if (!this.retry) requireNoAdminRefusal(cluster)
-    const login = { user: cluster.admin, password: await this.family.readAdminPassword(cluster) }
-    const standIn = { user: cluster.admin, password: ADMIN_PASSWORD }
-    for (const target of targets) {
-      if (await logIn(this.family.operator, session, target, login)) continue
-      await remember(cluster, standIn, true)
-      throw new LockstepError('ADMIN_REFUSED', refusedError(target, login).message, {
-        hints: ADMIN_HINTS,
-      })
-    }
-    if (targets.length === cluster.targets.length) await remember(cluster, standIn, false)
+    const password = await this.family.readAdminPassword(cluster)
+    await sendAdminLogins(this.family.operator, session, cluster, { targets, password })
   }
 }
 
+/**
+ * Logs a cluster's admin in on these targets in turn, so that a wrong password costs one failed login.
+ * The state remembers a refusal until all targets of the cluster accept the admin.
+ * @throws {LockstepError} `ADMIN_REFUSED`, with `hints`
+ */
+export async function sendAdminLogins(
+  operator: Operator,
+  session: HsmSession,
+  cluster: AdminScope,
+  { targets, password }: { targets: readonly Target[]; password: Secret },
+  hints = ADMIN_HINTS,
+): Promise<void> {
+  const login = { user: cluster.admin, password }
+  const standIn = { user: cluster.admin, password: ADMIN_PASSWORD }
+  for (const target of targets) {
+    if (await logIn(operator, session, target, login)) continue
+    await remember(cluster, standIn, true)
+    throw new LockstepError('ADMIN_REFUSED', refusedError(target, login).message, { hints })
+  }
+  if (targets.length === cluster.targets.length) await remember(cluster, standIn, false)
+}
+
 /** Sends one login, and returns whether it was accepted. If there is a state, `remember` a refusal. */
-export async function logIn(
+async function logIn(
   operator: Operator,
   session: HsmSession,
   target: Target,
@@ -130,16 +156,17 @@ const ADMIN_HINTS = [
 ]
 
 /** @throws {LockstepError} `ADMIN_REFUSED` if the state remembers that the cluster has refused its admin */
-export function requireNoAdminRefusal(cluster: RunningCluster): void {
+export function requireNoAdminRefusal(cluster: AdminScope, hints = ADMIN_HINTS): void {
+  const refusal = describeAdminRefusal(cluster)
+  if (refusal) throw new LockstepError('ADMIN_REFUSED', refusal, { hints })
+}
+
+/** Says that a cluster has refused its admin, or returns null if no state remembers that. */
+export function describeAdminRefusal(cluster: AdminScope): string | null {
   const { state, clusterId, admin } = cluster
-  if (!wasRefused(state.document, clusterId, { user: admin, password: ADMIN_PASSWORD })) return
-  throw new LockstepError(
-    'ADMIN_REFUSED',
-    `${showCluster(cluster)} refused the last login of ${userKey(admin)}`,
-    {
-      hints: ADMIN_HINTS,
-    },
-  )
+  const standIn = { user: admin, password: ADMIN_PASSWORD }
+  if (state === null || !wasRefused(state.document, clusterId, standIn)) return null
+  return `${showCluster(cluster)} refused the last login of ${userKey(admin)}`
 }
 
 /** Returns the error for a password that a target should have accepted. */
@@ -154,11 +181,11 @@ export function refusedError(target: Target, { user }: Login): LockstepError {
 }
 
 /** Writes to the state whether a cluster refuses a password, unless it says so already. */
-export async function remember(
-  { state, clusterId }: Pick<RunningCluster, 'state' | 'clusterId'>,
+async function remember(
+  { state, clusterId }: Pick<GuardedCluster, 'state' | 'clusterId'>,
   login: Login,
   isRefused: boolean,
 ): Promise<void> {
-  if (wasRefused(state.document, clusterId, login) === isRefused) return
+  if (state === null || wasRefused(state.document, clusterId, login) === isRefused) return
   await state.update((draft) => setRefused(draft, clusterId, login, isRefused))
 }

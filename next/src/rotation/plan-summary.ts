@@ -1,3 +1,4 @@
+import { accountOf } from '../aws/caller.js'
 import { userKey } from '../common/hsm-user.js'
 import type { RegionName } from '../common/ids.js'
 import { cutShort } from '../common/text.js'
@@ -58,7 +59,7 @@ function summarizeRegion(plan: Plan, name: RegionName): RegionSummary {
   return {
     region: name,
     state: clusters.length > 0 ? 'running' : 'cold',
-    account: callerArn.split(':')[4] ?? null,
+    account: accountOf(callerArn),
     stops: mustStop(region, servedLogins(plan.family.settings, region), expected),
     publishes: plan.expected.length > 0 ? outdated.map(({ secret }) => secret.name) : [],
     obstacle: null,

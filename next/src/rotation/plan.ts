@@ -1,3 +1,4 @@
+import { findCaller } from '../aws/caller.js'
 import { requireClones } from '../clusters/clones.js'
 import { requireDistinctAddresses } from '../clusters/cluster.js'
 import { allSettled } from '../common/all-settled.js'
@@ -134,8 +135,7 @@ async function planRegion(job: Job, region: Region, forecast: Forecast): Promise
   const expected = isFailover ? expectedInFailover(family, region) : forecast.expected
 
   const listings = allSettled(clusters.map((cluster) => inspectCluster(job, cluster, expected)))
-  // It's only for the record, and a private network may have no route to STS.
-  const callerArn = family.aws.callerArn(family.placeOf(region.name)).catch(() => 'unknown')
+  const callerArn = findCaller(family.aws, family.placeOf(region.name))
   await allSettled<unknown>([
     listings,
     callerArn,

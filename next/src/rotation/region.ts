@@ -47,6 +47,14 @@ export async function readState(family: OpenFamily, region: RegionName): Promise
   return new StoredState(region, backend, family.clock, await backend.read())
 }
 
+/** Reads a Region's state, and throws `STATE_UNUSABLE` if it's damaged. */
+export async function readValidState(family: OpenFamily, region: RegionName): Promise<StoredState> {
+  const state = await readState(family, region)
+  const damage = damageError(family, state)
+  if (damage) throw damage
+  return state
+}
+
 /** Returns the error for a damaged state, and null for a valid one. */
 export function damageError(
   family: OpenFamily,

@@ -1,18 +1,21 @@
-import type { Place } from '../aws/aws.js'
-import { showCluster } from '../clusters/cluster.js'
-import { cached } from '../common/cached.js'
-import { LockstepError, orError } from '../common/errors.js'
-import { type HsmUserRef, userKey } from '../common/hsm-user.js'
+import { LockstepError } from '../common/errors.js'
+import { groupBy } from '../common/group-by.js'
+import type { HsmUserRef } from '../common/hsm-user.js'
 import type { RegionName } from '../common/ids.js'
 import type { Secret } from '../common/secret.js'
 import { cutShort } from '../common/text.js'
+import { type AdminCluster, AdminPasswords } from '../family/admin-passwords.js'
 import type { PasswordSource } from '../family/family.js'
-import { type AdminPassword, readPassword } from '../family/password-source.js'
+import type { AdminPassword } from '../family/password-source.js'
 import type { HsmSession } from '../hsm/hsm-client.js'
 import type { Target } from '../hsm/target.js'
-import { logIn, refusedError, remember } from '../rotation/login-guard.js'
-import { damageError, readState } from '../rotation/region.js'
-import { ADMIN_PASSWORD, ifRunning, wasRefused } from '../state/document.js'
+import {
+  describeAdminRefusal,
+  requireNoAdminRefusal,
+  sendAdminLogins,
+} from '../rotation/login-guard.js'
+import { readValidState } from '../rotation/region.js'
+import { ifRunning } from '../state/document.js'
 import type { StoredState } from '../state/stored-state.js'
 import type { Clones } from './clones.js'
 
@@ -32,26 +35,37 @@ export interface AdminOptions {
 
 /** Logs in the admins of one sync. A family's state remembers a refusal. The methods throw `LockstepError`. */
 export class SyncAdmins {
-  readonly #passwords = new Map<string, Promise<Secret>>()
+  readonly #passwords: AdminPasswords
   readonly #states = new Map<RegionName, StoredState>()
 
   constructor(
     private readonly clones: Clones,
     private readonly options: AdminOptions,
-  ) {}
+  ) {
+    const { family, operator, aws } = clones
+    const clusters = clones.clusters.map((cluster) => this.clusterOf(cluster))
+    const name =
+      family?.settings.name ??
+      cutShort(
+        clusters.map(({ clusterId }) => clusterId),
+        ', ',
+        1,
+      )
+    this.#passwords = new AdminPasswords(name, clusters, options.adminPasswords ?? [], {
+      operator,
+      aws,
+    })
+  }
 
-  /** Returns who acts on a target, and where its password comes from. */
-  adminOf(target: Target): { user: HsmUserRef; source: PasswordSource } {
-    const { admin, adminPasswords = [] } = this.options
-    const member = this.clones.family?.settings.members.find(
-      ({ clusterId }) => clusterId === target.clusterId,
-    )
-    const user = admin ?? member?.admin ?? { type: 'CO', name: 'admin' }
-    const flag =
-      adminPasswords.findLast(({ clusterId }) => clusterId === target.clusterId) ??
-      adminPasswords.findLast(({ clusterId }) => clusterId === null)
-    const usual = member?.admin.name === user.name ? member.adminPassword : PROMPT
-    return { user, source: flag?.source ?? usual }
+  /** Returns a target's cluster, with the identity that has listed it and the admin who acts there. */
+  clusterOf({ clusterId, region }: Pick<Target, 'clusterId' | 'region'>): AdminCluster {
+    const { clusters, family } = this.clones
+    const listed = clusters.find((cluster) => cluster.clusterId === clusterId)
+    const member = family?.settings.members.find((cluster) => cluster.clusterId === clusterId)
+    const admin = this.options.admin ?? member?.admin ?? { type: 'CO', name: 'admin' }
+    const adminPassword = member?.admin.name === admin.name ? member.adminPassword : PROMPT
+    const identity = { profile: listed?.profile ?? undefined, roleArn: listed?.roleArn }
+    return { clusterId, region, ...identity, admin, adminPassword }
   }
 
   /**
@@ -61,79 +75,45 @@ export class SyncAdmins {
   async checkStates(targets: readonly Target[]): Promise<string[]> {
     const { family } = this.clones
     if (family === null) return []
-    const refusals = new Set<string>()
-    this.#states.clear()
-    for (const target of targets) {
-      const state = this.#states.get(target.region) ?? (await readState(family, target.region))
-      this.#states.set(target.region, state)
-      const damage = damageError(family, state)
-      if (damage) throw damage
+    for (const region of new Set(targets.map((target) => target.region))) {
+      const state = await readValidState(family, region)
       const lease = ifRunning(state.document.lease, family.clock.now())
       if (lease) {
         throw new LockstepError('IN_USE', `${family.settings.name} is in use by ${lease.holder}`, {
           hints: [family.commandLine('status')],
         })
       }
-      const { user } = this.adminOf(target)
-      if (!wasRefused(state.document, target.clusterId, { user, password: ADMIN_PASSWORD }))
-        continue
-      const refusal = `${showCluster(target)} refused the last login of ${userKey(user)}`
-      if (!this.options.asksPerson)
-        throw new LockstepError('ADMIN_REFUSED', refusal, { hints: [LOCK_HINT, RETRY_HINT] })
-      refusals.add(`${refusal}. ${LOCK_HINT}`)
+      await state.requireWritable()
+      this.#states.set(region, state)
     }
-    for (const state of this.#states.values()) await state.requireWritable()
-    return [...refusals]
+    const clusters = targets.map((target) => this.#withState(target))
+    if (!this.options.asksPerson)
+      for (const cluster of clusters) requireNoAdminRefusal(cluster, [LOCK_HINT, RETRY_HINT])
+    const refusals = new Set(clusters.flatMap((cluster) => describeAdminRefusal(cluster) ?? []))
+    return [...refusals].map((refusal) => `${refusal}. ${LOCK_HINT}`)
   }
 
-  /** Targets with the same admin and source share one read. The name of a secret means one in each Region. */
+  /** Reads the password of a target's admin, unless it has been read already. */
   readPassword(target: Target): Promise<Secret> {
-    const { operator, aws, targets } = this.clones
-    const { user, source } = this.adminOf(target)
-    const sharing = targets
-      .filter(
-        (other) =>
-          this.adminOf(other).source === source && this.adminOf(other).user.name === user.name,
-      )
-      .filter((other) => source.kind !== 'secretsmanager' || other.clusterId === target.clusterId)
-    const clusterIds = new Set(sharing.map(({ clusterId }) => clusterId))
-    const label = `the password of ${user.name} (${cutShort([...clusterIds], ', ', 1)})`
-    return cached(this.#passwords, label, () =>
-      readPassword(source, { label, operator, aws, place: placeOf(this.clones, target) }),
-    )
+    return this.#passwords.read(this.clusterOf(target))
   }
 
-  /** Logs in on one target after the other, so that a wrong password costs one failed login. */
-  async logIn(session: HsmSession, targets: readonly Target[]): Promise<void> {
+  /** Logs in on targets that `checkStates` has allowed, and stops at the first refusal. */
+  async logIn(session: HsmSession, allowed: readonly Target[]): Promise<void> {
     const { operator, family } = this.clones
-    for (const target of targets) {
-      const login = { user: this.adminOf(target).user, password: await this.readPassword(target) }
-      if (await logIn(operator, session, target, login)) continue
-      await this.#remember(target, true)
-      const hints = family ? [LOCK_HINT, RETRY_HINT] : [LOCK_HINT]
-      throw new LockstepError('ADMIN_REFUSED', refusedError(target, login).message, { hints })
+    const hints = family ? [LOCK_HINT, RETRY_HINT] : [LOCK_HINT]
+    for (const targets of groupBy(allowed, ({ clusterId }) => clusterId).values()) {
+      const cluster = this.#withState(targets[0])
+      const password = await this.#passwords.read(cluster)
+      await sendAdminLogins(operator, session, cluster, { targets, password }, hints)
     }
-    for (const target of targets) await this.#remember(target, false)
   }
 
-  /** A state that can't be written mustn't hide what the login has shown. */
-  async #remember(target: Target, isRefused: boolean): Promise<void> {
-    const state = this.#states.get(target.region)
-    if (state === undefined) return
-    const standIn = { user: this.adminOf(target).user, password: ADMIN_PASSWORD }
-    const error = await orError(
-      remember({ state, clusterId: target.clusterId }, standIn, isRefused),
-    )
-    if (error)
-      this.clones.operator.report({
-        type: 'warning',
-        message: `The state doesn't record this login: ${error.message}`,
-      })
+  #withState(target: Target) {
+    return {
+      ...this.clusterOf(target),
+      state: this.#states.get(target.region) ?? null,
+      targets: this.clones.targets.filter(({ clusterId }) => clusterId === target.clusterId),
+    }
   }
-}
-
-/** Returns a target's Region, with the identity that has listed its cluster. */
-export function placeOf({ clusters }: Clones, { clusterId, region }: Target): Place {
-  const cluster = clusters.find((listed) => listed.clusterId === clusterId)
-  return { region, profile: cluster?.profile ?? undefined, roleArn: cluster?.roleArn }
 }

@@ -13,7 +13,7 @@ import {
   requireRotatable,
   similarUsers,
 } from '../rotation/obstacles.js'
-import { damageError, readState } from '../rotation/region.js'
+import { readValidState } from '../rotation/region.js'
 import { readSecrets } from '../rotation/served-secret.js'
 import { stateKey } from '../state/document.js'
 import type { Clones } from './clones.js'
@@ -26,7 +26,7 @@ export interface Destination {
 }
 
 /**
- * Returns the targets that a Region, a cluster, an HSM or one of CMU's server IDs stands for.
+ * Returns the targets that a Region, a cluster, or with CMU an HSM stands for.
  * @throws {LockstepError} `USAGE` if there is none, `CLUSTER_UNUSABLE` if a write could miss an HSM
  */
 export function findTargets({ client, clusters, targets }: Clones, name: string): Target[] {
@@ -34,14 +34,16 @@ export function findTargets({ client, clusters, targets }: Clones, name: string)
   for (const cluster of clusters) requireActive(cluster, [], waitHint)
 
   const wanted = readClusterRef(name)?.clusterId ?? name
-  const found = targets.filter(({ id, clusterId, region }, serverId) => {
-    const names: string[] = client.utility === 'cmu' ? [id, String(serverId)] : []
-    return [region, clusterId, ...names].includes(wanted)
-  })
+  const found = targets.filter(({ id, clusterId, region }) =>
+    [region, clusterId, id].some((place) => place === wanted),
+  )
   if (found.length > 0) return found
   const shown = looksLikePlace(name) ? name : 'that place'
   const hints = [`In --from and --to, name one of these: ${cutShort(targets.map(({ id }) => id))}`]
   if (client.utility !== 'cmu') hints.unshift('CloudHSM CLI replicates between whole clusters.')
+  else if (/^\d+$/.test(name))
+    hints.unshift("Server IDs differ between config files, so use the HSM's ID.")
+  hints.push("To see each HSM's ID and address:", 'lockstep clusters list --verbose')
   throw new LockstepError('USAGE', `can't replicate from or to ${shown}`, { hints })
 }
 
@@ -128,9 +130,7 @@ export async function requireUnmanaged(
   for (const region of regions) {
     const actions = own.filter(({ target }) => target.region === region).map(({ action }) => action)
     if (actions.length === 0 && region !== from.region) continue
-    const state = await readState(family, region)
-    const damage = damageError(family, state)
-    if (damage) throw damage
+    const state = await readValidState(family, region)
     const isStored = state.document.generations.some(({ passwords }) => stateKey(user) in passwords)
     // Before the first rotation, only a secret says which password applications use.
     const secrets =

@@ -1,4 +1,5 @@
 import { isDeepStrictEqual } from 'node:util'
+import { accountOf, findCaller } from '../aws/caller.js'
 import { LockstepError, orError, throwIfInterrupted } from '../common/errors.js'
 import { type HsmUser, type HsmUserRef, isReserved, sameName, userKey } from '../common/hsm-user.js'
 import type { OpenFamily } from '../family/family.js'
@@ -7,7 +8,7 @@ import { SessionPool } from '../hsm/session-pool.js'
 import { formatWhere, type Target, type TargetId, whereOf } from '../hsm/target.js'
 import { type Listing, lacksUser, requireAdmin } from '../rotation/obstacles.js'
 import type { Clones } from './clones.js'
-import { type AdminOptions, placeOf, SyncAdmins } from './sync-admins.js'
+import { type AdminOptions, SyncAdmins } from './sync-admins.js'
 import {
   type Destination,
   findOrigin,
@@ -16,7 +17,7 @@ import {
   requireUnmanaged,
 } from './sync-plan.js'
 
-/** What `users sync` was asked to do. A place is a Region, a cluster, or with CMU an HSM or a server ID. */
+/** What `users sync` was asked to do. A place is a Region, a cluster, or with CMU an HSM. */
 export interface SyncRequest extends AdminOptions {
   readonly user: HsmUserRef
   readonly from: string
@@ -35,8 +36,8 @@ export interface SyncPlan {
   readonly user: HsmUser
   readonly from: Target
   readonly to: readonly Destination[]
-  /** This is the AWS account of `from`. */
-  readonly account: string
+  /** This is the AWS account of `from`, or null if STS didn't say. */
+  readonly account: string | null
   readonly simulated: boolean
   readonly notes: readonly string[]
 }
@@ -100,7 +101,7 @@ async function planSync(
   const origins = findTargets(clones, request.from)
   const destinations = request.to?.flatMap((name) => findTargets(clones, name)) ?? clones.targets
   const targets = clones.targets.filter((target) => [...origins, ...destinations].includes(target))
-  const acting = targets.map((target) => admins.adminOf(target).user)
+  const acting = targets.map((target) => admins.clusterOf(target).admin)
   requireOrdinaryUser(request.user, acting)
 
   const session = await sessions.get('admin', targets)
@@ -123,15 +124,15 @@ async function planSync(
     // AWS doesn't say which of the two quorums guards a replication.
     const quorums = await session.quorum(listing.target)
     const quorum = Math.max(quorums.change, quorums.replicate)
-    requireAdmin(listing, admins.adminOf(listing.target).user, quorum)
+    requireAdmin(listing, admins.clusterOf(listing.target).admin, quorum)
   }
-  const place = placeOf(clones, from)
+  const place = admins.clusterOf(from)
   const plan: SyncPlan = {
     command: clones.client.utility === 'cmu' ? 'syncUser' : 'user replicate',
     user: row,
     from,
     to,
-    account: (await clones.aws.callerArn(place)).split(':')[4] ?? '',
+    account: accountOf(await findCaller(clones.aws, place)),
     simulated: await clones.aws.isSimulated(place),
     notes: await admins.checkStates(used),
   }

@@ -60,7 +60,6 @@ describe('users sync', () => {
   })
 
   test.each([
-    '2',
     'hsm-bbbbbbbbbbc',
     B,
     `${EU}/${B}`,
@@ -81,6 +80,16 @@ describe('users sync', () => {
     expect(await refusal(world)).toBe('USER_NOT_ROTATABLE')
   })
 
+  test('a sync needs no answer from STS', async () => {
+    const world = newWorld()
+    const { plan } = await world.run(async (family) => {
+      family.aws.callerArn = () => Promise.reject(new Error('no route'))
+      const user = { type: 'CU', name: BATCH } as const
+      return syncUser(await openClones(family), { user, from: US, confirm: async () => true })
+    })
+    expect([plan.account, world.hsms.accept(BATCH, BY_HAND)]).toEqual([null, true])
+  })
+
   test('a "no" costs no login', async () => {
     const world = newWorld()
     expect((await sync(world, { confirm: async () => false })).outcome).toBe('declined')
@@ -91,7 +100,7 @@ describe('users sync', () => {
     ["AWS KMS's user", { user: { type: 'CU', name: 'KMSuser' } }, 'USER_NOT_ROTATABLE'],
     ['the acting admin', { user: { type: 'CO', name: 'Admin' } }, 'USER_NOT_ROTATABLE'],
     ['a mistyped user', { user: { type: 'CU', name: 'app_bach' } }, 'USER_NOT_FOUND'],
-    ['an unknown server ID', { to: ['4'] }, 'USAGE'],
+    ['a server ID', { to: ['2'] }, 'USAGE'],
     ['the source as the only destination', { from: EU, to: [B] }, 'USAGE'],
   ])('%s is refused', async (_, request, code) => {
     expect(await refusal(newWorld(), request)).toBe(code)

@@ -88,7 +88,10 @@ export function renderSyncPlan({
     ...columns([
       ['Command', command],
       ['At the source', describeUser(user)],
-      ['Account', simulated ? `${paint('warning', 'SIMULATOR')} ${account}` : account],
+      [
+        'Account',
+        [...(simulated ? [paint('warning', 'SIMULATOR')] : []), account ?? 'not known'].join(' '),
+      ],
       ...warnings.map((note) => [paint('warning', 'Note'), note]),
     ]),
   ].join('\n')
