@@ -6,19 +6,20 @@ import { allSettled } from '../common/all-settled.js'
 import { LockstepError, orError, throwIfInterrupted } from '../common/errors.js'
 import { sameUser, userKey } from '../common/hsm-user.js'
 import { type ClusterId, isRegionName, type RegionName } from '../common/ids.js'
-import type { Login } from '../common/password.js'
 import { cutShort, formatDay, formatList } from '../common/text.js'
 import type { OpenFamily } from '../family/family.js'
 import { includedRegions } from '../family/skip.js'
 import type { UserPasswordSource } from '../rotation/change.js'
 import { matchUsers } from '../rotation/intent.js'
 import { lacksUser } from '../rotation/obstacles.js'
+import { readLogins } from '../rotation/read-logins.js'
 import { historyOf } from '../rotation/region.js'
 import { type Status, statusOf } from '../rotation/status.js'
 import { checkBackups, type RestorePoint } from './backups.js'
 import { type Finding, Findings, type Readiness, readinessOf, worstFirst } from './findings.js'
 import { checkKeys } from './keys.js'
-import { isLocked, Probe, type ProbeOptions } from './probe.js'
+import { isLocked } from './logins.js'
+import { type Probe, type ProbeOptions, probeRegion } from './probe.js'
 import { checkSecrets } from './secrets.js'
 
 /** What `check` was asked to do. */
@@ -111,19 +112,27 @@ export async function checkFamily(
   options: CheckOptions = {},
 ): Promise<FamilyCheck> {
   const { settings, operator } = family
-  const { skip = [] } = options
+  const { skip = [], currentPasswords = [] } = options
   throwIfInterrupted(operator.signal)
   const names = includedRegions(settings, skip)
-  const given = await readGivenPasswords(family, options, names[0])
-  const probes = names.map((name) => new Probe(family, name, options, given))
+  // Only one of two users that alternate is served, so the flag has to name it.
+  const implied = settings.alternate ? [] : settings.users
+  const sources = matchUsers('--current-password', currentPasswords, settings.users, implied)
+  const given = await readLogins(family, sources, 'current', names[0])
   const shared = new Findings(null)
 
-  await allSettled(probes.map((probe) => probe.listClusters()))
+  const answers = await allSettled(
+    names.map(async (name) => ({ name, listed: await orError(family.listClusters(name)) })),
+  )
   throwIfInterrupted(operator.signal)
-  const clusters = probes.flatMap((probe) => probe.clusters ?? [])
+  const clusters = answers.flatMap(({ listed }) => (listed instanceof LockstepError ? [] : listed))
   await shared.attempt(() => requireClones(clusters))
   await shared.attempt(() => requireDistinctAddresses(clusters))
-  await allSettled(probes.map((probe) => probe.read().then(() => probe.logIn(clusters))))
+  const probes = await allSettled(
+    answers.map(({ name, listed }) =>
+      probeRegion(family, name, { ...options, listed, given, peers: clusters }),
+    ),
+  )
   throwIfInterrupted(operator.signal)
 
   const regions = probes.flatMap(({ region }) => region ?? [])
@@ -158,26 +167,6 @@ export async function checkFamily(
     ],
     simulated: simulated === true,
   }
-}
-
-async function readGivenPasswords(
-  family: OpenFamily,
-  { currentPasswords = [] }: CheckOptions,
-  region = family.settings.members[0].region,
-): Promise<Login[]> {
-  const { users, alternate } = family.settings
-  const logins: Login[] = []
-  // Only one of two users that alternate is served, so the flag has to name it.
-  for (const { user, source } of matchUsers(
-    '--current-password',
-    currentPasswords,
-    users,
-    alternate ? [] : users,
-  )) {
-    const label = `the current password of ${userKey(user)}`
-    logins.push({ user, password: await family.readPassword(source, { label, region }) })
-  }
-  return logins
 }
 
 /** A clone that isn't listed misses every rotation, and keeps accepting an old password. */

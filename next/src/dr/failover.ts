@@ -1,6 +1,6 @@
 import { checkBackups } from '../check/backups.js'
 import { type Finding, worstFirst } from '../check/findings.js'
-import { Probe } from '../check/probe.js'
+import { probeRegion } from '../check/probe.js'
 import { allSettled } from '../common/all-settled.js'
 import { LockstepError, orError, throwIfInterrupted } from '../common/errors.js'
 import type { RegionName } from '../common/ids.js'
@@ -60,7 +60,7 @@ export async function failOver(family: OpenFamily, request: FailoverRequest): Pr
   const skip = [...lost, ...(request.skip ?? [])]
   let regions = await allSettled(
     includedRegions(family.settings, skip).map(async (name) => {
-      const region = await lookAt(new Probe(family, name, { skip }), 'before-repair')
+      const region = await lookAt(family, name, skip, 'before-repair')
       throwIfInterrupted(signal)
       onRegion?.(region)
       return region
@@ -75,7 +75,7 @@ export async function failOver(family: OpenFamily, request: FailoverRequest): Pr
       regions.map(async (before) => {
         // A Region that was silent would cost its timeouts again.
         if (!before.works && !needsRepair(before)) return before
-        const after = await lookAt(new Probe(family, before.region, { skip }), 'after-repair')
+        const after = await lookAt(family, before.region, skip, 'after-repair')
         return signal.aborted ? before : after
       }),
     )
@@ -84,13 +84,15 @@ export async function failOver(family: OpenFamily, request: FailoverRequest): Pr
 }
 
 async function lookAt(
-  probe: Probe,
+  family: OpenFamily,
+  name: RegionName,
+  skip: readonly string[],
   when: 'before-repair' | 'after-repair',
 ): Promise<RemainingRegion> {
-  await probe.listClusters()
-  await probe.read()
+  const listed = await orError(family.listClusters(name))
   // A change has probably replaced the served password, and the repair sets it anyway.
-  if (when === 'after-repair' || !probe.findings.has('UNFINISHED_CHANGE')) await probe.logIn()
+  const unlessChanging = when === 'before-repair'
+  const probe = await probeRegion(family, name, { listed, skip, unlessChanging })
   const restorePoints = probe.hsmCount === 0 ? await checkBackups(probe) : []
   return {
     region: probe.name,

@@ -1,15 +1,13 @@
 import { LockstepError, throwIfInterrupted } from '../common/errors.js'
-import { userKey } from '../common/hsm-user.js'
-import type { Login } from '../common/password.js'
 import type { OpenFamily } from '../family/family.js'
 import { SessionPool } from '../hsm/session-pool.js'
 import { MAX_REASON_LENGTH } from '../state/document.js'
 import type { ChangeRequest, ChangeResult } from './change.js'
 import { converge } from './converge.js'
 import type { GivenPasswords } from './decide.js'
-import type { UserSource } from './intent.js'
 import { type Plan, planChange } from './plan.js'
 import { summarizePlan } from './plan-summary.js'
+import { readLogins } from './read-logins.js'
 import { readableRegions, surveyRegions } from './region.js'
 import { statusOf } from './status.js'
 
@@ -48,23 +46,12 @@ export async function runChange(family: OpenFamily, request: ChangeRequest): Pro
 /** Prompts come before the leases, so that a person who walks away blocks no other run. */
 async function readPasswords(plan: Plan): Promise<GivenPasswords> {
   const { family, regions } = plan
-  const region = regions[0]?.region.name ?? family.settings.members[0].region
-
-  async function read(sources: readonly UserSource[], which: 'current' | 'new'): Promise<Login[]> {
-    const logins: Login[] = []
-    for (const { user, source } of sources) {
-      const label = `the ${which} password of ${userKey(user)}`
-      const password = await family.readPassword(source, { label, region, isNew: which === 'new' })
-      logins.push({ user, password })
-    }
-    return logins
-  }
-
+  const region = regions[0]?.region.name
   const changed = regions.filter(({ expected }) => expected.length > 0)
   for (const cluster of changed.flatMap(({ clusters }) => clusters))
     await family.readAdminPassword(cluster)
   return {
-    current: await read(plan.currentSources, 'current'),
-    next: await read(plan.newSources, 'new'),
+    current: await readLogins(family, plan.currentSources, 'current', region),
+    next: await readLogins(family, plan.newSources, 'new', region),
   }
 }

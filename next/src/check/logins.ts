@@ -1,0 +1,186 @@
+import { showCluster } from '../clusters/cluster.js'
+import { hasCode, LockstepError } from '../common/errors.js'
+import { findUser, type HsmUserRef, userKey } from '../common/hsm-user.js'
+import type { Login } from '../common/password.js'
+import type { HsmClient } from '../hsm/hsm-client.js'
+import { SessionPool } from '../hsm/session-pool.js'
+import { formatWhere, whereOf } from '../hsm/target.js'
+import {
+  type Attempt,
+  type GuardedCluster,
+  LoginGuard,
+  requireNoAdminRefusal,
+} from '../rotation/login-guard.js'
+import { type Listing, lacksUser, requireAdmin, requireRotatable } from '../rotation/obstacles.js'
+import { emptySlots, includesLogin, oneForEachSlot } from '../rotation/slots.js'
+import { type ActiveCluster, activeClusters, requireChangeable } from '../rotation/targets.js'
+import type { StoredState } from '../state/stored-state.js'
+import type { Probe, ProbeOptions } from './probe.js'
+
+/** The passwords that a probe may try in a Region. */
+interface Passwords {
+  /** It's null if no refusal could be written. Then only the `given` passwords are tried. */
+  readonly state: StoredState | null
+  readonly served: readonly Login[]
+  readonly given: readonly Login[]
+}
+
+/** What the logins in one Region share. */
+interface Visit extends Passwords {
+  readonly probe: Probe
+  readonly options: ProbeOptions
+  readonly sessions: SessionPool
+  /** These are tried on each cluster. */
+  readonly logins: readonly Login[]
+}
+
+/**
+ * Logs in on a Region's clusters in turn, and adds their findings, users and keys to the probe.
+ * @returns whether they accepted a password for every user, or null without a verdict
+ */
+export async function tryRegion(
+  probe: Probe,
+  client: HsmClient,
+  passwords: Passwords,
+  options: ProbeOptions,
+): Promise<boolean | null> {
+  const { settings, operator } = probe.family
+  const { state, served, given } = passwords
+  const logins = oneForEachSlot(settings, state ? [...given, ...served] : given)
+  const sessions = new SessionPool(client, operator.signal)
+  const visit = { ...passwords, probe, options, sessions, logins }
+  const verdicts: (boolean | null)[] = []
+  try {
+    for (const cluster of await clustersToTry(visit)) {
+      const verdict = await tryCluster(visit, { ...cluster, state })
+      verdicts.push(verdict)
+      // The state may have become unwritable, and then a further refusal would be forgotten.
+      if (verdict === null) break
+    }
+  } finally {
+    await sessions.close()
+  }
+  if (verdicts.includes(false)) return false
+  const isComplete = emptySlots(settings, logins).length === 0 && !verdicts.includes(null)
+  return isComplete && verdicts.length > 0 ? true : null
+}
+
+/** Tells whether a listing shows that a user is locked on any of its HSMs. */
+export function isLocked({ users }: Listing, user: HsmUserRef): boolean {
+  const row = findUser(users, user)
+  return row !== undefined && (row.locked === true || row.inconsistent.includes('locked'))
+}
+
+/** A cluster that AWS is working on can't be changed, which is a finding, but its active HSMs may work. */
+async function clustersToTry({ probe, sessions, options }: Visit): Promise<ActiveCluster[]> {
+  const { members } = probe.family.settings
+  const { skip = [] } = options
+  const clusters = probe.clusters ?? []
+  const active = activeClusters(members, clusters, sessions.client.utility, skip)
+  const isChangeable =
+    (await probe.findings.attempt(() => requireChangeable(members, clusters, skip))) !== null
+  // The other clusters can't speak for one that has no HSM to try.
+  return isChangeable || active.length === clusters.length ? active : []
+}
+
+/** Returns whether a cluster accepted all logins, or null if it gave no verdict. */
+async function tryCluster(visit: Visit, cluster: GuardedCluster): Promise<boolean | null> {
+  const { findings } = visit.probe
+  const { keys, adminLogin } = visit.options
+  const verdict = await findings.attempt(() => tryLogins(visit, cluster))
+  if (verdict === null) return null
+  if (verdict && keys) await findings.attempt(() => listKeys(visit, cluster))
+  if (cluster.state && adminLogin) await findings.attempt(() => tryAdmin(visit, cluster))
+  else await findings.attempt(() => requireNoAdminRefusal(cluster), 'note')
+  return verdict
+}
+
+async function tryLogins(visit: Visit, cluster: GuardedCluster): Promise<boolean> {
+  const { probe, sessions, logins } = visit
+  const session = await sessions.get('user', cluster.targets)
+  const listings: Listing[] = []
+  for (const target of cluster.targets)
+    listings.push({ target, users: await session.listUsers(target) })
+  probe.listings.push(...listings)
+
+  let works = true
+  for (const login of logins) {
+    const { user } = login
+    // A login without the second factor would count as failed.
+    const withMfa = listings.find(({ users }) => findUser(users, user)?.mfa)
+    if (withMfa) requireRotatable(withMfa, user)
+    const attempt = await tryPassword(visit, cluster, login)
+    const fault = listedFault(listings, user) ?? describeRefusal(cluster, user, attempt)
+    if (fault === null) continue
+    works = false
+    probe.findings.add('error', 'LOGIN_REFUSED', fault, [
+      'To set the current password, which also unlocks or creates the user:',
+      probe.commandLine('repair'),
+    ])
+  }
+  return works
+}
+
+/** A password that the Region doesn't serve may be a typo, or an admin's, so the state never gets it. */
+function tryPassword(visit: Visit, cluster: GuardedCluster, login: Login): Promise<Attempt> {
+  const { probe, sessions, options, given, served } = visit
+  const retry = options.retry || includesLogin(given, login)
+  const state = includesLogin(served, login) ? cluster.state : null
+  return new LoginGuard(probe.family, sessions, retry).tryPassword({ ...cluster, state }, login)
+}
+
+async function listKeys(
+  { probe, sessions, options, logins }: Visit,
+  cluster: GuardedCluster,
+): Promise<void> {
+  if (options.keys === 'if-possible' && sessions.client.utility === 'cmu') return
+  for (const login of logins) {
+    const keys = await new LoginGuard(probe.family, sessions, false).listKeys(cluster, login)
+    probe.keys.push({ user: userKey(login.user), cluster, keys })
+  }
+}
+
+async function tryAdmin(
+  { probe, sessions, options }: Visit,
+  cluster: GuardedCluster,
+): Promise<void> {
+  const { retry = false, refusedAdmins } = options
+  const { clusterId, admin, targets } = cluster
+  if (refusedAdmins?.has(clusterId))
+    throw new LockstepError(
+      'ADMIN_REFUSED',
+      `${showCluster(cluster)} refused the admin of another family`,
+    )
+  const listings = probe.listings.filter(({ target }) => target.clusterId === clusterId)
+  for (const listing of listings) requireAdmin(listing, admin, 0)
+  try {
+    const session = await sessions.get('admin', targets)
+    await new LoginGuard(probe.family, sessions, retry).logInAdmin(session, cluster, targets)
+  } catch (error) {
+    if (hasCode(error, 'ADMIN_REFUSED')) refusedAdmins?.add(clusterId)
+    throw error
+  }
+}
+
+/** A login may succeed although one HSM of the cluster would refuse it, so the listing counts too. */
+function listedFault(listings: readonly Listing[], user: HsmUserRef): string | null {
+  for (const listing of listings) {
+    const where = formatWhere(whereOf(listing.target))
+    if (lacksUser(listing.users, user)) return `${userKey(user)} is missing on ${where}`
+    if (isLocked(listing, user)) return `${userKey(user)} is locked on ${where}`
+  }
+  return null
+}
+
+function describeRefusal(
+  cluster: GuardedCluster,
+  user: HsmUserRef,
+  { works, accepted, refused }: Attempt,
+): string | null {
+  if (works) return null
+  const where =
+    accepted.length === 0 ? showCluster(cluster) : refused.map(whereOf).map(formatWhere).join(', ')
+  const refusal = `${where} refused the password of ${userKey(user)}`
+  if (refused.length > 0) return refusal
+  return `${refusal}\nThat was an earlier login. Failed logins lock a user, so only --retry makes another.`
+}
