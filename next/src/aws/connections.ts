@@ -1,4 +1,5 @@
 import type { Pluggable } from '@smithy/types'
+import { cached } from '../common/cached.js'
 import { isoTime } from '../common/clock.js'
 import type { Operator } from '../common/operator.js'
 import type { Place } from './aws.js'
@@ -19,8 +20,9 @@ export class Connections {
   async optionsFor(service: Service, place: Place) {
     const profile = profileName(place)
     const endpoint = await findEndpoint(service, place)
-    const handler = this.#handlers.get(profile) ?? HttpHandler.open(place, this.operator.signal)
-    this.#handlers.set(profile, handler)
+    const handler = cached(this.#handlers, profile, () =>
+      HttpHandler.open(place, this.operator.signal),
+    )
     return {
       profile,
       region: place.region,

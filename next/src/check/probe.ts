@@ -72,7 +72,7 @@ export async function probeRegion(
   name: RegionName,
   request: ProbeRequest,
 ): Promise<Probe> {
-  const { listed, given = [] } = request
+  const { listed } = request
   const probe = emptyProbe(family, name, request)
   const { findings } = probe
   if (listed instanceof LockstepError) {
@@ -100,12 +100,25 @@ export async function probeRegion(
   if (otherRun) findings.add('unknown', 'IN_USE', `no login was tried in ${name}\n${otherRun}`)
   if (otherRun || (changing && request.unlessChanging)) return probe
 
+  await logIn(probe, state, request.peers ?? listed, request)
+  return probe
+}
+
+/** Tries the served or given passwords, and sets the probe's `accepted` and `works`. */
+async function logIn(
+  probe: Probe,
+  state: StoredState | null,
+  peers: readonly Cluster[],
+  request: ProbeRequest,
+): Promise<void> {
+  const { family, name, findings } = probe
+  const { given = [] } = request
   const served = probe.region ? servedLogins(family.settings, probe.region) : []
   if (probe.region) reportUnserved(probe, served, given)
   const writable =
     state && (await findings.attempt(() => state.requireWritable().then(() => state)))
   probe.accepted = await findings.attempt(async () => {
-    const client = await family.openClient(request.peers ?? listed)
+    const client = await family.openClient(peers)
     return tryRegion(probe, client, { state: writable, served, given }, request)
   })
 
@@ -118,7 +131,6 @@ export async function probeRegion(
       probe.commandLine('repair', '--current-password', 'prompt'),
     ])
   }
-  return probe
 }
 
 function emptyProbe(

@@ -2,8 +2,8 @@ import { createConnection } from 'node:net'
 import { type Cluster, type HsmAddresses, hasAddress, shortAddress } from '../clusters/cluster.js'
 import type { EniIp } from '../common/ids.js'
 
-/** A probe says how to look for the address at which an HSM answers. */
-interface Probe {
+/** These say how to look for the address at which an HSM answers. */
+interface AddressOptions {
   readonly port: number
   /** A client config lists these for the cluster, or for a clone. That version of IP goes first. */
   readonly hostnames?: readonly string[]
@@ -32,7 +32,7 @@ export async function probeHsm(
     listed = [],
     headStartMs = HEAD_START_MS,
     connect = tryConnection,
-  }: Probe,
+  }: AddressOptions,
 ): Promise<{ readonly address: EniIp; readonly failures: readonly string[] }> {
   const [first, second] = inOrder(hsm, hostnames, listed)
   const ended = new AbortController()
@@ -82,11 +82,11 @@ export interface RoutedHsm extends HsmAddresses {
 /** Chooses the address of each dual-stack HSM. It doesn't connect to an HSM that has only one. */
 export function chooseAddresses<Hsm extends HsmAddresses>(
   hsms: readonly Hsm[],
-  probe: Probe,
+  options: AddressOptions,
 ): Promise<(Hsm & RoutedHsm)[]> {
   return Promise.all(
     hsms.map(async (hsm) =>
-      hsm.eniIpV6 === undefined ? hsm : { ...hsm, address: (await probeHsm(hsm, probe)).address },
+      hsm.eniIpV6 === undefined ? hsm : { ...hsm, address: (await probeHsm(hsm, options)).address },
     ),
   )
 }

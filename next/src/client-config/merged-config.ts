@@ -65,8 +65,8 @@ export async function generateConfig(
     clusters.map(async (cluster) => {
       const { hostnames } = inheritFrom(base, cluster, known)
       // A file must not change only because an address was slow once.
-      const probe = { port: PORTS[utility], hostnames, listed, headStartMs: CONNECT_MS }
-      return { ...cluster, hsms: await chooseAddresses(activeHsms(cluster), probe) }
+      const options = { port: PORTS[utility], hostnames, listed, headStartMs: CONNECT_MS }
+      return { ...cluster, hsms: await chooseAddresses(activeHsms(cluster), options) }
     }),
   )
   const config: ClientConfig =

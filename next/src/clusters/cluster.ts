@@ -49,8 +49,6 @@ export interface Cluster {
   readonly securityGroup?: string
   /** Its tag `Name`, if that is one word that begins with a letter. Others may have written it. */
   readonly nameTag?: string
-  /** `IPV4` or `DUALSTACK`. Older clusters have none. */
-  readonly networkType?: string
   /** Sorted by ID. It has none that AWS has deleted, or is deleting. */
   readonly hsms: readonly Hsm[]
   /** The HSMs that AWS is deleting. Nothing needs them, but CloudHSM CLI may still find them. */

@@ -23,9 +23,8 @@ export interface Backup {
   readonly account: string | null
   /** The cluster that was backed up, also if this is a copy. */
   readonly clusterId: string | null
-  /** The two `source` fields are set only on a copy from another Region. */
+  /** It is set only on a copy from another Region. */
   readonly sourceRegion: string | null
-  readonly sourceBackup: string | null
   /** A cluster can be created only from a backup that is `READY`. */
   readonly state: string
   /** The time is UTC, ISO 8601. A copy has the time of its original. */
@@ -106,7 +105,6 @@ function toCluster(listed: AwsCluster, place: Place): Cluster {
     ...(listed.SubnetMapping && { zones: Object.keys(listed.SubnetMapping).sort() }),
     ...(listed.SecurityGroup && { securityGroup: listed.SecurityGroup }),
     ...(/^[a-z][\w-]{0,63}$/i.test(name) && { nameTag: name }),
-    ...(listed.NetworkType && { networkType: listed.NetworkType }),
     ...withoutDeleted(hsms),
   }
 }
@@ -131,7 +129,6 @@ function toBackup(listed: AwsBackup, region: RegionName, isShared: boolean): Bac
     // A copy may name the cluster in either field.
     clusterId: listed.SourceCluster || listed.ClusterId || null,
     sourceRegion: listed.SourceRegion || null,
-    sourceBackup: listed.SourceBackup || null,
     state: listed.BackupState ?? 'UNKNOWN',
     createdAt: listed.CreateTimestamp?.toJSON() ?? null,
     hsmType: listed.HsmType,

@@ -1,4 +1,3 @@
-import { groupBy } from './group-by.js'
 import type { Branded } from './ids.js'
 import { counted } from './text.js'
 
@@ -54,15 +53,6 @@ export function sameUser(a: HsmUserRef, b: HsmUserRef): boolean {
 
 export function findUser(users: readonly HsmUser[], ref: HsmUserRef): HsmUser | undefined {
   return users.find((user) => sameUser(user, ref))
-}
-
-/**
- * Indexes a listing that is searched for many users, since it has up to 1,024 rows.
- * @returns a function that gives the rows of a name, which can be listed with two types
- */
-export function indexByName(users: readonly HsmUser[]): (name: string) => readonly HsmUser[] {
-  const index = groupBy(users, (user) => user.name.toLowerCase())
-  return (name) => index.get(name.toLowerCase()) ?? []
 }
 
 /** Treats a PCO as a CO. */

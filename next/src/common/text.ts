@@ -57,21 +57,6 @@ export function formatList(items: readonly string[], conjunction: 'and' | 'or' =
     : `${items.slice(0, -1).join(', ')} ${conjunction} ${items.at(-1)}`
 }
 
-/** Ends a text where the command of a `command:` value begins, because that may contain a token. */
-export function hideCommand(text: string): string {
-  return text.replace(/command:(?!CMD\b).*/s, 'command:CMD')
-}
-
-/**
- * The name of an account or a host in at most 64 characters, none of which a shell or a terminal
- * acts on. Its only spaces are those of `alice as root`, so it can't pass for a sentence.
- */
-export function plainName(name: string): string {
-  return (
-    name.slice(0, 64).replace(/ as |[^\w.@-]/g, (found) => (found === ' as ' ? found : '_')) || '_'
-  )
-}
-
 /** An ISO 8601 time without its milliseconds. */
 export function formatTime(at: string): string {
   return at.replace(/\.\d+/, '')

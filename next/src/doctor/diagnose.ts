@@ -16,12 +16,12 @@ import { findUnreachable } from '../hsm/reachability.js'
 import { activeTargets } from '../hsm/target.js'
 import { readUsers } from '../users/list-users.js'
 import { checkCertificate } from './certificates.js'
-import { type Probe, probe } from './probe.js'
-import { probeSecrets } from './secrets.js'
+import { type Observation, observe } from './observation.js'
+import { observeSecrets } from './secrets.js'
 
 /** What `doctor` has seen. It's about this host, and says nothing about the family's passwords. */
 export interface Diagnosis {
-  readonly checks: readonly Probe[]
+  readonly checks: readonly Observation[]
   /** What to do once nothing is wrong, in the form of an error's hints. */
   readonly next: readonly string[]
 }
@@ -29,11 +29,11 @@ export interface Diagnosis {
 /** Checks what this host needs for a family. It logs in to no HSM, and writes nothing. */
 export async function diagnoseFamily(family: OpenFamily): Promise<Diagnosis> {
   const regions = await Promise.all(
-    family.settings.regions.map((name) => probeRegion(family, name)),
+    family.settings.regions.map((name) => observeRegion(family, name)),
   )
   const clusters = regions.flatMap((region) => region.clusters)
   // The clusters' type decides which utility is needed.
-  const ofHost = clusters.length === 0 ? [] : await probeClusters(family, clusters)
+  const ofHost = clusters.length === 0 ? [] : await observeClusters(family, clusters)
   throwIfInterrupted(family.operator.signal)
   // Clusters usually share their CA file and their admin's secret.
   const all = [...regions.flatMap(({ checks }) => checks), ...ofHost]
@@ -50,8 +50,8 @@ export async function diagnoseHost(aws: Aws, operator: Operator): Promise<Diagno
   if (utilities.length === 0) utilities.push('cloudhsm-cli')
   const clients = utilities.map((utility) => openClient({ utility, operator, listed: () => [] }))
   const checks = await Promise.all([
-    ...clients.map((client) => probe('utility', null, client.then(checkUtility))),
-    probe(
+    ...clients.map((client) => observe('utility', null, client.then(checkUtility))),
+    observe(
       'identity',
       null,
       defaultPlace({}).then((place) => checkIdentity(aws, place)),
@@ -67,33 +67,36 @@ export async function diagnoseHost(aws: Aws, operator: Operator): Promise<Diagno
   }
 }
 
-async function probeRegion(
+async function observeRegion(
   family: OpenFamily,
   region: RegionName,
-): Promise<{ checks: Probe[]; clusters: readonly Cluster[] }> {
+): Promise<{ checks: Observation[]; clusters: readonly Cluster[] }> {
   const [identity, clusters] = await Promise.all([
-    probe('identity', region, checkIdentity(family.aws, family.placeOf(region))),
+    observe('identity', region, checkIdentity(family.aws, family.placeOf(region))),
     orError(family.listClusters(region)),
   ])
   if (!(clusters instanceof LockstepError))
-    return { checks: [identity, ...(await probeSecrets(family, region))], clusters }
+    return { checks: [identity, ...(await observeSecrets(family, region))], clusters }
 
   const checks = [identity]
   if (clusters.code !== identity.code) checks.push({ topic: 'route', region, ...clusters.toJSON() })
   // After one of these errors, each secret would only repeat it.
   if (!hasCode(clusters, 'AWS_UNREACHABLE', 'AWS_SIGN_IN_FAILED'))
-    checks.push(...(await probeSecrets(family, region)))
+    checks.push(...(await observeSecrets(family, region)))
   return { checks, clusters: [] }
 }
 
-async function probeClusters(family: OpenFamily, clusters: readonly Cluster[]): Promise<Probe[]> {
+async function observeClusters(
+  family: OpenFamily,
+  clusters: readonly Cluster[],
+): Promise<Observation[]> {
   const utility = chooseUtility(family.settings.utility, clusters)
   const opening = family.openClient(clusters)
-  const installed = await probe('utility', null, opening.then(checkUtility))
+  const installed = await observe('utility', null, opening.then(checkUtility))
   const client = installed.code === null ? await opening : null
   const others = clusters.flatMap((cluster) => [
-    probe('certificate', null, checkCertificate(family, utility, cluster, clusters)),
-    probe('route', cluster.region, checkRoute(family, utility, client, cluster)),
+    observe('certificate', null, checkCertificate(family, utility, cluster, clusters)),
+    observe('route', cluster.region, checkRoute(family, utility, client, cluster)),
   ])
   return [installed, ...(await Promise.all(others))]
 }

@@ -7,23 +7,23 @@ import { parseSecretSource, readPassword } from '../family/password-source.js'
 import { readValidState } from '../rotation/region.js'
 import { ServedSecret, secretsOf } from '../rotation/served-secret.js'
 import type { Slot } from '../rotation/slots.js'
-import { type Probe, probe } from './probe.js'
+import { type Observation, observe } from './observation.js'
 
 /** Reads a Region's state and secrets. The hint for a missing one is AWS's command that creates it. */
-export function probeSecrets(family: OpenFamily, region: RegionName): Promise<Probe[]> {
+export function observeSecrets(family: OpenFamily, region: RegionName): Promise<Observation[]> {
   const { members } = family.settings
   const admins = members.filter((member) => member.region === region)
   // A cluster that is started from a backup has the source's admin.
   if (admins.length === 0) admins.push({ ...members[0], ...family.placeOf(region) })
   return Promise.all([
-    probe('state', region, checkState(family, region)),
+    observe('state', region, checkState(family, region)),
     ...secretsOf(family, region).map(({ secret, slot }) =>
-      probe('secret', region, checkSecret(secret, slot)),
+      observe('secret', region, checkSecret(secret, slot)),
     ),
     ...admins
       .filter(({ adminPassword }) => adminPassword.kind === 'secretsmanager')
       .map((member) =>
-        probe('admin', region, checkAdminSecret(family, member, member.adminPassword)),
+        observe('admin', region, checkAdminSecret(family, member, member.adminPassword)),
       ),
   ])
 }

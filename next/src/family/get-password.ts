@@ -29,7 +29,7 @@ export interface StoredLogin extends Login {
 }
 
 /** Where a password goes. It's never the screen, because scrollback and logs would keep it. */
-export interface Destination {
+export interface PasswordSink {
   readonly kind: 'file' | 'command'
   readonly value: string
 }
@@ -75,7 +75,7 @@ export async function getPassword(
  * Parses `file:PATH` or `command:CMD`.
  * @throws {LockstepError} `USAGE`
  */
-export function parseDestination(text: string): Destination {
+export function parsePasswordSink(text: string): PasswordSink {
   const [, kind, value = ''] = /^(\w+):(.*\S.*)$/s.exec(text) ?? []
   if (kind === 'command') return { kind, value }
   if (kind === 'file' && value !== '-') return { kind, value: resolvePath(value) }
@@ -91,7 +91,7 @@ export function parseDestination(text: string): Destination {
  */
 export async function deliverPassword(
   { user, password }: Login,
-  to: Destination,
+  to: PasswordSink,
   signal: AbortSignal,
 ): Promise<void> {
   if (to.kind === 'file') return writeFileAtomically(to.value, password.reveal(), { mode: 0o600 })

@@ -1,4 +1,5 @@
 import { addAbortListener, setMaxListeners } from 'node:events'
+import pLimit from 'p-limit'
 import { PORTS } from '../client-config/config-file.js'
 import { Secret } from '../common/secret.js'
 import { truncate } from '../common/text.js'
@@ -66,7 +67,7 @@ const ECHO_OFF_MS = 2
  * failures and the end.
  */
 export class Dialog<Name extends string> {
-  #queue: Promise<unknown> = Promise.resolve()
+  readonly #inTurn = pLimit(1)
   /** These are the targets of the running command. */
   #targets: readonly Target[] = []
   #promptAt = 0
@@ -129,7 +130,7 @@ export class Dialog<Name extends string> {
 
   /** Runs `work` after all earlier work. If it throws, the session is broken. */
   run<T>(targets: readonly Target[], work: () => Promise<T>): Promise<T> {
-    const result = this.#queue.then(async () => {
+    return this.#inTurn(async () => {
       this.#targets = targets
       try {
         if (this.#failure !== null) throw this.#failure
@@ -142,8 +143,6 @@ export class Dialog<Name extends string> {
         throw error
       }
     })
-    this.#queue = result.catch(() => undefined)
-    return result
   }
 
   /** Repeats a part of the running command while an HSM is busy. See `retryWhileBusy`. */

@@ -165,8 +165,6 @@ export interface TokenKey {
   readonly hasCheckValue: boolean
   /** It's false if the listing shows that only some HSMs of the cluster have it. */
   readonly isOnEveryHsm: boolean
-  /** It's null if the listing doesn't show it. */
-  readonly owner: string | null
   /**
    * These are the owner and the shared users that the listing shows. `isEverywhere` means that
    * their `key-coverage` is full.
@@ -193,9 +191,9 @@ export interface Quorum {
 export type Answer =
   /** The utility reported success, and was still connected to every HSM of the target. */
   | { readonly kind: 'done' }
-  /** It didn't succeed, and the message is a known one. For a write, the reason is only a hint. */
+  /** It didn't succeed, for a reason that callers act on. For a write, the reason is only a hint. */
   | { readonly kind: 'refused'; readonly reason: RefusalReason; readonly text: string }
-  /** It didn't succeed, for a reason that isn't known. */
+  /** It didn't succeed, for any other reason. */
   | { readonly kind: 'failed'; readonly text: string }
   /** The command may have taken effect, and still may. */
   | { readonly kind: 'unknown'; readonly text: string }
@@ -205,12 +203,6 @@ export type RefusalReason =
   /** Most likely the password is wrong or the user is locked. It counts as a failed login. */
   | 'login-refused'
   | 'user-logged-in'
-  | 'no-such-user'
-  | 'user-exists'
-  /** The HSM gives no reason: the user is a different one there, or the clusters aren't clones. */
-  | 'replication-refused'
-  /** The HSMs of one cluster disagree about the user. */
-  | 'inconsistent'
   /** The operation needs approvals, or other ones than it got. */
   | 'quorum'
   /** An HSM was busy. That one has done nothing, and hasn't counted a login. */

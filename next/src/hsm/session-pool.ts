@@ -1,4 +1,5 @@
 import { setMaxListeners } from 'node:events'
+import { cached } from '../common/cached.js'
 import type { HsmClient, HsmSession } from './hsm-client.js'
 import type { Target } from './target.js'
 
@@ -20,9 +21,7 @@ export class SessionPool {
    */
   get(role: 'user' | 'admin', targets: readonly Target[]): Promise<HsmSession> {
     const key = JSON.stringify([role, targets])
-    const session = this.#sessions.get(key) ?? this.client.open(targets, this.signal)
-    this.#sessions.set(key, session)
-    return session
+    return cached(this.#sessions, key, () => this.client.open(targets, this.signal))
   }
 
   /** Ends all sessions. It never throws, and `get` opens new ones afterward. */

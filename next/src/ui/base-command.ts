@@ -8,9 +8,9 @@ import { openFamily } from '../family/open-family.js'
 import { readSettingsFile, type SettingsFile } from '../family/settings-file.js'
 import { Transcript } from '../hsm/transcript.js'
 import { exitCodeOf, renderError, reportOf, usageError } from './errors.js'
-import { type LogFile, openLogFile, requireWritable } from './output-files.js'
+import { type LogFile, openLogFile, requireOutputPath } from './output-files.js'
 import { formatFor } from './style.js'
-import { Terminal } from './terminal.js'
+import { TerminalOperator } from './terminal-operator.js'
 
 type Values = Record<string, unknown>
 type FamilyOptions = Parameters<typeof openFamily>[2]
@@ -34,7 +34,7 @@ export abstract class BaseCommand extends Command {
   static override enableJsonFlag = true
 
   readonly #stop = new AbortController()
-  protected readonly operator = new Terminal(this.#stop.signal)
+  protected readonly operator = new TerminalOperator(this.#stop.signal)
   /** It's there after `parse`, if `--transcript` was given. */
   protected transcript: Transcript | undefined
   #flags: SharedFlags = {}
@@ -129,7 +129,7 @@ export abstract class BaseCommand extends Command {
 
   async #openFiles({ events, transcript, out }: SharedFlags): Promise<void> {
     const warn = (message: string) => this.operator.report({ type: 'warning', message })
-    if (out !== undefined && 'format' in this.ctor.flags) await requireWritable(out)
+    if (out !== undefined && 'format' in this.ctor.flags) await requireOutputPath(out)
     if (events !== undefined) {
       this.#eventsFile = await openLogFile(events, warn)
       this.operator.on('event', (event) => {

@@ -11,7 +11,7 @@ interface ErrorReport {
   readonly hints: readonly string[]
 }
 
-/** Returns the exit code for an error that was thrown, which means that nothing has changed. */
+/** Returns the exit code for a thrown error. Only `IN_USE` and a bug can come after a change has begun. */
 export function exitCodeOf(error: unknown): number {
   if (hasCode(error, 'USAGE', 'SETTINGS_INVALID')) return EXIT.usage
   if (hasCode(error, 'IN_USE')) return EXIT.inUse
@@ -78,8 +78,6 @@ function describeMistake(error: Error, { flags = {}, args }: Command.Class): str
   }
   const missing = message.match(/(?<=Missing required flag )[\w-]+/g)
   if (missing !== null) return `missing ${formatList(missing.map((each) => `--${each}`))}`
-  const other = /cannot also be provided when using (--[\w-]+)/.exec(message)?.[1]
-  if (other !== undefined) return `--${name} can't be used with ${other}`
   const needed = /must be provided when using (--[\w-]+): ([\w, -]+)/.exec(message)
   return needed === null ? 'a flag is missing or wrong' : `${needed[1]} needs ${needed[2]}`
 }

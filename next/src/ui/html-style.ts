@@ -3,12 +3,12 @@ export const STYLE = `
 :root {
   color-scheme: light dark;
   --paper: #fff; --ink: #1a1f25; --soft: #586271; --line: #d9dee4; --faint: #f4f6f8;
-  --good: #0b6b4e; --issues: #8f5400; --bad: #b3261e; --unknown: #9a2b9e; --work: #2563a8;
+  --ok: #0b6b4e; --warning: #8f5400; --failed: #b3261e; --unknown: #9a2b9e; --work: #2563a8;
 }
 @media screen and (prefers-color-scheme: dark) {
   :root {
     --paper: #14181d; --ink: #e7eaee; --soft: #a2adb9; --line: #323a44; --faint: #1c2229;
-    --good: #5fcaa2; --issues: #e8b15c; --bad: #ff9d92; --unknown: #e5a1ea; --work: #78b0ee;
+    --ok: #5fcaa2; --warning: #e8b15c; --failed: #ff9d92; --unknown: #e5a1ea; --work: #78b0ee;
   }
 }
 * { box-sizing: border-box; }
@@ -19,7 +19,6 @@ body {
 }
 main { max-width: 61rem; margin: 0 auto; padding: 2.5rem 1.5rem 5rem; }
 code { font-family: ui-monospace, "SF Mono", "Cascadia Mono", Menlo, Consolas, "Liberation Mono", monospace; font-size: .9em; }
-small { font-size: .8667rem; color: var(--soft); font-weight: 400; }
 p, ul, ol, dl, dd { margin: 0; padding: 0; }
 ul, ol { list-style: none; }
 
@@ -28,10 +27,10 @@ ul, ol { list-style: none; }
 h1 { display: flex; gap: 1rem; margin: .9rem 0 0; font-size: 1.72rem; line-height: 1.27; font-weight: 600; letter-spacing: -.014em; text-wrap: pretty; }
 .sign { flex: none; width: 1rem; height: 1rem; margin: 0 .45rem -.16rem 0; }
 h1 .sign { width: 2.15rem; height: 2.15rem; margin: .02rem 0 0; }
-.good { color: var(--good); }
-.issues { color: var(--issues); }
-.bad { color: var(--bad); }
-.unsure { color: var(--unknown); }
+.ok { color: var(--ok); }
+.warning { color: var(--warning); }
+.failed { color: var(--failed); }
+.unknown { color: var(--unknown); }
 .remarks { margin: .5rem 0 1.5rem 3.15rem; font-size: 1.07rem; }
 .facts { display: flex; flex-wrap: wrap; gap: .9rem 2.25rem; }
 header .facts { padding: .8rem 0; border-top: 1px solid var(--line); }
@@ -65,11 +64,10 @@ a { color: inherit; text-underline-offset: .15em; }
 .glance { overflow-wrap: normal; }
 .glance tbody th { overflow-wrap: anywhere; }
 .glance tbody th { min-width: 9.5rem; }
-.glance small, .glance code { display: block; }
+.glance code { display: block; }
 .glance b:has(.sign), .glance time { white-space: nowrap; }
 .findings li { display: grid; grid-template-columns: 9.5rem minmax(0, 1fr); gap: 1rem; padding: .7rem 0; }
 .findings li + li { border-top: 1px solid var(--line); }
-.findings small { display: block; margin-left: 1.45rem; }
 .findings pre { margin-bottom: .4rem; }
 .findings .note { margin-top: .1rem; }
 
@@ -90,7 +88,6 @@ a { color: inherit; text-underline-offset: .15em; }
   section { margin-top: 2.25rem; }
   .legend div { grid-template-columns: 1fr; gap: 0; margin-top: .4rem; }
   .findings li { grid-template-columns: minmax(0, 1fr); gap: 0; }
-  .findings small { display: inline; margin-left: .6rem; }
 }
 
 @media print {

@@ -2,6 +2,7 @@ import { printable } from '../common/printable.js'
 import { sha256 } from '../common/sha256.js'
 import { isCommand } from './errors.js'
 import { STYLE } from './html-style.js'
+import type { Tone } from './style.js'
 
 /** Text that is already HTML. */
 export class Markup {
@@ -77,24 +78,21 @@ export function hintList(hints: readonly string[]): Content {
   )
 }
 
-/** Each has its own shape, so that color isn't needed to tell them apart. */
+/** Each has its own shape, so that color isn't needed to tell them apart. Its name is its CSS class. */
 const SIGNS = {
-  good: markup`<circle cx="16" cy="16" r="15" class="fill"/><path d="M9 16.6l4.8 4.8L23.4 11" class="cut"/>`,
-  issues: markup`<path d="M16 2L31 29H1z" class="fill"/><path d="M16 11v9m0 3.6v.4" class="cut"/>`,
-  bad: markup`<rect x="1" y="1" width="30" height="30" rx="5" class="fill"/><path d="M10 10l12 12m0-12L10 22" class="cut"/>`,
+  ok: markup`<circle cx="16" cy="16" r="15" class="fill"/><path d="M9 16.6l4.8 4.8L23.4 11" class="cut"/>`,
+  warning: markup`<path d="M16 2L31 29H1z" class="fill"/><path d="M16 11v9m0 3.6v.4" class="cut"/>`,
+  failed: markup`<rect x="1" y="1" width="30" height="30" rx="5" class="fill"/><path d="M10 10l12 12m0-12L10 22" class="cut"/>`,
   cold: markup`<circle cx="16" cy="16" r="14" class="line"/><path d="M10 16h12" class="line"/>`,
-  unsure: markup`<circle cx="16" cy="16" r="14" class="line"/><path d="M11.5 12.5a4.5 4.5 0 116 4.2c-1 .4-1.5 1.1-1.5 2.1m0 4.6v.2" class="line"/>`,
+  unknown: markup`<circle cx="16" cy="16" r="14" class="line"/><path d="M11.5 12.5a4.5 4.5 0 116 4.2c-1 .4-1.5 1.1-1.5 2.1m0 4.6v.2" class="line"/>`,
 } as const
 
-/** The name of a sign, which is also the class that gives it its color. */
-export type Sign = keyof typeof SIGNS
-
 /** Draws a sign for the eye. The words next to it must say the same. */
-export function sign(name: Sign): Markup {
+export function sign(name: Tone | 'cold'): Markup {
   return markup`<svg class="sign ${name}" viewBox="0 0 32 32" aria-hidden="true">${SIGNS[name]}</svg>`
 }
 
 /** Makes bold words with their sign and its color. */
-export function label(name: Sign, text: string): Markup {
+export function label(name: Tone | 'cold', text: string): Markup {
   return markup`<b class="${name}">${sign(name)}${text}</b>`
 }

@@ -41,7 +41,7 @@ export async function openLogFile(path: string, warn: (message: string) => void)
  * Checks, before the work, that the file of `--out` can be written after it.
  * @throws {LockstepError} `FILE_UNUSABLE`
  */
-export async function requireWritable(path: string): Promise<void> {
+export async function requireOutputPath(path: string): Promise<void> {
   try {
     await requireReplaceable(path)
     accessSync(dirname(path), constants.W_OK)

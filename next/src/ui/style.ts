@@ -8,6 +8,9 @@ interface Stream {
   readonly columns?: number
 }
 
+/** How good something is. It chooses the mark and the color, on the screen and in HTML. */
+export type Tone = 'ok' | 'warning' | 'failed' | 'unknown'
+
 /** These are ANSI SGR parameters. A color only repeats what the words say. */
 const STYLES = { ok: 32, warning: 33, failed: 31, unknown: 35, heading: 1, detail: 2 } as const
 
@@ -32,7 +35,7 @@ export function paint(style: keyof typeof STYLES, text: string): string {
 }
 
 /** Returns the marks that begin a verdict. They're words if the locale isn't UTF-8. */
-export function marks(): Record<'ok' | 'failed' | 'warning' | 'unknown', string> {
+export function marks(): Record<Tone, string> {
   return {
     ok: paint('ok', isUtf8() ? '✔' : 'ok'),
     failed: paint('failed', isUtf8() ? '✖' : 'FAILED'),

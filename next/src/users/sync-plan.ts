@@ -19,7 +19,7 @@ import { stateKey } from '../state/document.js'
 import type { Clones } from './clones.js'
 
 /** What a sync would do to one target. */
-export interface Destination {
+export interface SyncDestination {
   readonly target: Target
   /** It's `keep` for a cluster that has the user: AWS doesn't say what `user replicate` does then. */
   readonly action: 'create' | 'overwrite' | 'keep'
@@ -80,7 +80,11 @@ export function findOrigin(
  * Decides what happens to a target, given the user's row at the origin.
  * @throws {LockstepError} `USER_NOT_ROTATABLE` if replicating could harm a user there
  */
-export function planDestination({ client }: Clones, listing: Listing, row: HsmUser): Destination {
+export function planDestination(
+  { client }: Clones,
+  listing: Listing,
+  row: HsmUser,
+): SyncDestination {
   const { target, users } = listing
   if (client.utility !== 'cmu' && !lacksUser(users, row)) return { target, action: 'keep' }
   requireRotatable(listing, row)
@@ -119,7 +123,7 @@ export async function requireUnmanaged(
   family: OpenFamily,
   user: HsmUserRef,
   from: Target,
-  to: readonly Destination[],
+  to: readonly SyncDestination[],
 ): Promise<void> {
   const { name, users, members, regions } = family.settings
   const own = to.filter(({ target }) =>

@@ -10,11 +10,11 @@ import { type Listing, lacksUser, requireAdmin } from '../rotation/obstacles.js'
 import type { Clones } from './clones.js'
 import { type AdminOptions, SyncAdmins } from './sync-admins.js'
 import {
-  type Destination,
   findOrigin,
   findTargets,
   planDestination,
   requireUnmanaged,
+  type SyncDestination,
 } from './sync-plan.js'
 
 /** What `users sync` was asked to do. A place is a Region, a cluster, or with CMU an HSM. */
@@ -35,7 +35,7 @@ export interface SyncPlan {
   /** This is the user's row on `from`. */
   readonly user: HsmUser
   readonly from: Target
-  readonly to: readonly Destination[]
+  readonly to: readonly SyncDestination[]
   /** This is the AWS account of `from`, or null if STS didn't say. */
   readonly account: string | null
   readonly simulated: boolean
@@ -87,7 +87,7 @@ export async function syncUser(clones: Clones, request: SyncRequest): Promise<Sy
 }
 
 /** Returns the destinations that the command is sent to. */
-export function writtenTargets(to: readonly Destination[]): Target[] {
+export function writtenTargets(to: readonly SyncDestination[]): Target[] {
   return to.filter(({ action }) => action !== 'keep').map(({ target }) => target)
 }
 
@@ -150,7 +150,7 @@ function requireOrdinaryUser(user: HsmUserRef, admins: readonly HsmUserRef[]): v
 }
 
 /** A cluster that has the user is passed over only if it wasn't named, and another one needs the user. */
-function requireWork(to: readonly Destination[], request: SyncRequest): void {
+function requireWork(to: readonly SyncDestination[], request: SyncRequest): void {
   if (to.length === 0) throw new LockstepError('USAGE', 'there is no destination other than --from')
   const kept = to.find(({ action }) => action === 'keep')
   if (kept === undefined || (request.to === undefined && writtenTargets(to).length > 0)) return

@@ -9,7 +9,7 @@ import {
   deliverPassword,
   getPassword,
   type PasswordRequest,
-  parseDestination,
+  parsePasswordSink,
 } from '../../src/family/get-password.js'
 import { type OpenOptions, openFamily } from '../../src/family/open-family.js'
 import { parseAdminPassword, parsePasswordSource } from '../../src/family/password-source.js'
@@ -225,7 +225,7 @@ describe('password get', () => {
   })
 
   test("a command gets the password on stdin, and the user's name", async () => {
-    const to = parseDestination('command:(echo $LOCKSTEP_USERNAME; cat) > ~/out')
+    const to = parsePasswordSink('command:(echo $LOCKSTEP_USERNAME; cat) > ~/out')
     await deliverPassword(LOGIN, to, operator.signal)
     expect(await readFile(join(folder, 'out'), 'utf8')).toBe(`${USER}\nTEST-one`)
   })
@@ -235,7 +235,9 @@ describe('password get', () => {
     ['file:/dev/fd/1', 'FILE_UNUSABLE'],
     ['command:false', 'HOOK_FAILED'],
   ])('a delivery to %s fails with %s', async (to, code) => {
-    const error = await errorOf(() => deliverPassword(LOGIN, parseDestination(to), operator.signal))
+    const error = await errorOf(() =>
+      deliverPassword(LOGIN, parsePasswordSink(to), operator.signal),
+    )
     expect(error.code).toBe(code)
   })
 

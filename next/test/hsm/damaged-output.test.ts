@@ -12,7 +12,7 @@ import { recording, replaying, type Turn } from './replaying.js'
 const start = jest.fn<typeof startInTerminal>()
 jest.unstable_mockModule('../../src/hsm/process/terminal.js', () => ({ startInTerminal: start }))
 
-const ANSWERS = ['refused', 'done', 'refused', 'done']
+const ANSWERS = ['refused', 'done', 'failed', 'done']
 const LOG_LINE =
   '2026-11-29T02:31:02.150Z INFO  [793] ThreadId(5) [cloudhsm_provider::hsm1] Retrying > \r\n'
 

@@ -84,10 +84,7 @@ describe.each(['cloudhsm-cli', 'cmu'] as const)('%s', (utility) => {
 
     const added = { type: 'CU', name: 'added' } as const
     expect(await admin.createUser(a, added, NEW, SEND)).toEqual(DONE)
-    expect(await admin.createUser(a, added, OLD, SEND)).toMatchObject({
-      kind: 'refused',
-      reason: 'user-exists',
-    })
+    expect(await admin.createUser(a, added, OLD, SEND)).toMatchObject({ kind: 'failed' })
     expect(findUser(await admin.listUsers(b), added)).toBeUndefined()
     expect(
       await admin.replicate(a, b, findUser(await admin.listUsers(a), added) as HsmUser, SEND),
@@ -576,8 +573,8 @@ describe('keys', () => {
     const [app, other] = ['app', 'other'].map((name) => ({ name, isEverywhere: true }))
     const reference = expect.stringMatching(/^0x[\da-f]{16}$/)
     expect(await list()).toMatchObject([
-      { reference, label: 'a "b" \\ {?}?[2J??? é', owner: 'app', users: [app] },
-      { reference, label: 'shared', owner: 'other', users: [other, app] },
+      { reference, label: 'a "b" \\ {?}?[2J??? é', users: [app] },
+      { reference, label: 'shared', users: [other, app] },
     ])
   })
 

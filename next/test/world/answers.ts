@@ -11,11 +11,6 @@ import type { Switches } from '../../src/simulator/switches.js'
 
 const REASONS = new Map<HsmStatus, RefusalReason>([
   [STATUS.loggedInElsewhere, 'user-logged-in'],
-  [STATUS.noSuchUser, 'no-such-user'],
-  [STATUS.nameTaken, 'user-exists'],
-  [STATUS.alreadyCreated, 'replication-refused'],
-  [STATUS.attributesDiffer, 'replication-refused'],
-  [STATUS.cannotUnmask, 'replication-refused'],
   [STATUS.quorumRequired, 'quorum'],
   [STATUS.busy, 'busy'],
 ])
@@ -59,11 +54,10 @@ export function mergeUsers(lists: readonly (readonly ListedUser[])[], isCmu: boo
 export function mergeKeys(lists: readonly (readonly ListedKey[])[]): TokenKey[] {
   const keys = lists.flat().filter(({ attributes }) => attributes['class'] !== 'public-key')
   return [...groupBy(keys, ({ reference }) => reference).values()].map((copies) => {
-    const [{ reference, owner, attributes }] = copies
+    const [{ reference, attributes }] = copies
     const names = copies.flatMap((key) => (key.owner ? [key.owner, ...key.sharedWith] : []))
     return {
       reference,
-      owner,
       label: String(attributes['label']),
       identity: JSON.stringify([attributes['label'], attributes['check-value']]),
       hasCheckValue: true,

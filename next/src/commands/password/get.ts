@@ -1,10 +1,10 @@
 import { Flags } from '@oclif/core'
 import { userKey } from '../../common/hsm-user.js'
 import {
-  type Destination,
   deliverPassword,
   getPassword,
-  parseDestination,
+  type PasswordSink,
+  parsePasswordSink,
 } from '../../family/get-password.js'
 import { BaseCommand } from '../../ui/base-command.js'
 import { familyArg, fileFlag, regionFlag } from '../../ui/flags.js'
@@ -19,7 +19,7 @@ export default class GetPassword extends BaseCommand {
   ]
   static override args = { family: familyArg }
   static override flags = {
-    to: Flags.custom<Destination>({ parse: async (text) => parseDestination(text) })({
+    to: Flags.custom<PasswordSink>({ parse: async (text) => parsePasswordSink(text) })({
       summary: 'Deliver it here; a command also gets LOCKSTEP_USERNAME',
       helpValue: 'file:PATH|command:CMD',
       required: true,

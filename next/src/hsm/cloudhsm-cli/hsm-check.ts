@@ -68,11 +68,6 @@ export class HsmCheck {
     )
   }
 
-  /** Returns how many HSMs of the cluster the session reaches. */
-  count(target: Target): number {
-    return this.#serials.get(target.id)?.length ?? 0
-  }
-
   #requireKnown(target: Target, serials: readonly string[]): void {
     const listed = target.hsms.length + target.ignored.length
     if (serials.length > listed)

@@ -104,7 +104,6 @@ function tokenKey({
     identity: JSON.stringify(IDENTITY.map((name) => attributes[name])),
     hasCheckValue: /^0*[1-9a-f][\da-f]*$/.test(attributes['check-value']),
     isOnEveryHsm: info['cluster-coverage'] === 'full',
-    owner: info['key-owners'][0]?.username ?? null,
     users: [...info['key-owners'], ...info['shared-users']].map((user) => ({
       name: user.username,
       isEverywhere: user['key-coverage'] === 'full',

@@ -6,21 +6,18 @@ import { isSuccess } from './commands.js'
 import { type CliAnswer, failureText } from './json-answer.js'
 import { inconsistentKeys, LISTED_USER, sameRole, type TypedUser } from './list-users.js'
 
-const PARTIAL = /failed on (\d+) of (\d+) connections?\b/i
+/** Source: AWS CloudHSM User Guide, `troubleshoot-sdk5-user-replicate-failures`. */
+const PARTIAL = /failed on \d+ of \d+ connections?\b/i
 /**
  * These are known reasons why an HSM refuses a write. The one about a logged-in user is CMU's; this
  * program's isn't known.
- * Source: AWS CloudHSM User Guide, `quorum-auth-chsm-cli-admin`,
- * `troubleshoot-sdk5-user-replicate-failures`; public measurements.
+ * Source: AWS CloudHSM User Guide, `quorum-auth-chsm-cli-admin`; public measurements.
  */
 const REFUSALS: readonly (readonly [RegExp, RefusalReason])[] = [
   [
     /quorum approval|quorum failed|quorum authorization|invalid ?quorum ?signature|no token signatures/i,
     'quorum',
   ],
-  [/inconsistent across/i, 'inconsistent'],
-  [/user does not exist/i, 'no-such-user'],
-  [/user already exists/i, 'user-exists'],
   [
     /logged.?in user is denied|user is (?:(?:still|already|currently) )?logged.?in\b/i,
     'user-logged-in',
@@ -63,19 +60,10 @@ export function changeResult(answer: CliAnswer, user: TypedUser): Answer {
 
 /**
  * Returns the result of `user replicate`.
- * @param connections how many HSMs the destination has. If as many connections failed, all of them
- *   refused.
  * @throws {NotUnderstood} if it succeeded for another user
  */
-export function replicateResult(answer: CliAnswer, user: TypedUser, connections: number): Answer {
-  if (!isSuccess(answer)) {
-    const text = failureText(answer)
-    const [, failed, all] = (answer.kind === 'answered' ? PARTIAL.exec(text) : null) ?? []
-    const everywhere = failed === all && Number(all) === connections
-    return everywhere
-      ? { kind: 'refused', reason: 'replication-refused', text }
-      : writeFailure(answer)
-  }
+export function replicateResult(answer: CliAnswer, user: TypedUser): Answer {
+  if (!isSuccess(answer)) return writeFailure(answer)
   const { user: row } = understood(
     REPLICATED,
     answer.data,

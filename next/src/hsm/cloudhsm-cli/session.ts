@@ -152,7 +152,7 @@ export class CliSession implements HsmSession {
     return this.#send(
       [to, from],
       { line, questions: [], beforeSend: () => beforeSend('user replicate') },
-      (printed) => replicateResult(printed, typedUser(user), this.check.count(to)),
+      (printed) => replicateResult(printed, typedUser(user)),
     )
   }
 

@@ -12,14 +12,9 @@ export interface ServerName {
 const REASONS: readonly (readonly [RegExp, RefusalReason])[] = [
   [/logged in User is denied/i, 'user-logged-in'],
   [/RET_MXN_AUTH_FAILED/, 'quorum'],
-  [
-    /user isn't initialized or user with this name doesn't exist|user doesn't exist/i,
-    'no-such-user',
-  ],
   [/RET_USER_LOGIN_FAILURE/, 'login-refused'],
-  [/already (?:created|exists)/i, 'user-exists'],
 ]
-const FAILURE = /\bfailed\b|HSM Error|\bError:/i
+const FAILURE = /\bfailed\b|HSM Error|\bError:|doesn't exist|already (?:created|exists)/i
 const LOST = /connection|communication|disconnect|\blost\b/i
 /** The HSM may still be working. */
 const UNFINISHED = /time.?out|timed out|in progress/i

@@ -180,10 +180,7 @@ const SEQUENCE = new RegExp(
 
 /** Removes terminal sequences and control characters, except tab and line feed. */
 export function plainText(text: string): string {
-  return (
-    // biome-ignore lint/suspicious/noControlCharactersInRegex: removing them is the point
-    text.replace(SEQUENCE, '').replace(/[\u0000-\u0008\u000b-\u001f\u007f-\u009f]+/g, '')
-  )
+  return text.replace(SEQUENCE, '').replace(/(?![\t\n])\p{Cc}/gu, '')
 }
 
 /** These move the cursor to the first column. */

@@ -28,7 +28,6 @@ import {
   worstLast,
 } from './check.js'
 import type { Verdict } from './status.js'
-import { SIGNS } from './status-page.js'
 
 const TERMS: readonly Fact[] = [
   [
@@ -114,16 +113,16 @@ function findingList(findings: readonly Finding[]): Content {
       headlines,
       details,
       next,
-    }) => markup`<li><div>${label(SIGNS[SEVERITIES[severity]], severity)}</div>
+    }) => markup`<li><div>${label(SEVERITIES[severity], severity)}</div>
 <div>${headlines.map((line) => markup`<p><b>${line}</b></p>`)}${details.map((line) => markup`<p>${line}</p>`)}${hintList(next)}<p class="note">${code}</p></div></li>\n`,
   )
   return markup`<ul class="findings">${items}</ul>`
 }
 
 function heading(state: Readiness, text: string): Content {
-  return markup`<h1>${sign(SIGNS[READINESS[state].tone])}<span>${text}</span></h1>`
+  return markup`<h1>${sign(READINESS[state].tone)}<span>${text}</span></h1>`
 }
 
 function stateLabel({ tone, text }: Verdict): Content {
-  return label(SIGNS[tone], text)
+  return label(tone, text)
 }

@@ -1,6 +1,6 @@
 import { counted } from '../../common/text.js'
 import type { Diagnosis } from '../../doctor/diagnose.js'
-import type { Probe } from '../../doctor/probe.js'
+import type { Observation } from '../../doctor/observation.js'
 import { renderHints } from '../errors.js'
 import { marks, paint } from '../style.js'
 
@@ -27,7 +27,7 @@ export function renderDiagnosis({ checks, next }: Diagnosis): string {
   ].join('\n')
 }
 
-function renderCheck({ topic, code, message, hints }: Probe): string[] {
+function renderCheck({ topic, code, message, hints }: Observation): string[] {
   const [headline, ...details] = message.split('\n')
   const advice = renderHints(hints.filter((hint) => !createsSecret(hint)))
   return [

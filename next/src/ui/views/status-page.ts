@@ -10,7 +10,6 @@ import {
   label,
   markup,
   renderPage,
-  type Sign,
   section,
   sign,
   table,
@@ -20,7 +19,6 @@ import {
   nextSteps,
   remarksOn,
   TONES,
-  type Tone,
   verdictOn,
   verdictOnCluster,
 } from './status.js'
@@ -32,14 +30,6 @@ export interface StatusReport {
   readonly families: readonly Status[]
   /** There is one for each family that couldn't be opened. */
   readonly errors: readonly LockstepError[]
-}
-
-/** This has the sign of each tone. */
-export const SIGNS: Record<Tone, Sign> = {
-  ok: 'good',
-  warning: 'issues',
-  failed: 'bad',
-  unknown: 'unsure',
 }
 
 const TERMS: readonly Fact[] = [
@@ -68,7 +58,8 @@ export function renderStatusPage({ readAt, simulated, families, errors }: Status
       markup`<p class="simulator">SIMULATOR: this report used a local endpoint instead of AWS.</p>`,
     markup`<p class="over">AWS CloudHSM password report</p>`,
     errors.map(
-      ({ message }) => markup`<p>${label('bad', 'Left out:')} ${message.replaceAll('\n', ' ')}</p>`,
+      ({ message }) =>
+        markup`<p>${label('failed', 'Left out:')} ${message.replaceAll('\n', ' ')}</p>`,
     ),
     families.map((status) => familyArticle(status, readAt)),
     section('terms', 'How to read this page', factList(TERMS, 'legend')),
@@ -94,7 +85,7 @@ function familyArticle(status: Status, readAt: string): Content {
     history.toReversed().map(describeDecision),
   )
   return markup`<article><header>
-<h1>${sign(SIGNS[tone])}<span>${text}</span></h1>
+<h1>${sign(tone)}<span>${text}</span></h1>
 <ul class="remarks">${remarksOn(status).map((remark) => markup`<li>${remark}</li>`)}</ul>
 ${facts}</header>
 ${section(`${family}-clusters`, 'Which password each cluster accepted', clusters)}
@@ -104,7 +95,7 @@ ${history.length > 0 && section(`${family}-history`, 'Who decided what, and when
 }
 
 function clusterRows({ region, state, clusters }: RegionStatus, status: Status): Content[][] {
-  const regionState = label(SIGNS[TONES[state]], state)
+  const regionState = label(TONES[state], state)
   if (clusters.length === 0) return [[markup`<b>${region}</b>`, regionState, '', '', '']]
   return clusters.map((cluster) => {
     const { clusterId, hsms, verified } = cluster
@@ -113,7 +104,7 @@ function clusterRows({ region, state, clusters }: RegionStatus, status: Status):
       markup`<b>${region}</b><code>${clusterId}</code>`,
       regionState,
       (verified?.hsms ?? hsms).map((hsmId) => markup`<code>${hsmId}</code>`),
-      label(hsms.length === 0 ? 'cold' : SIGNS[tone], text),
+      label(hsms.length === 0 ? 'cold' : tone, text),
       verified !== null && markup`<time>${formatSecond(verified.at)}</time>`,
     ]
   })

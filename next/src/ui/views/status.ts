@@ -10,11 +10,8 @@ import type {
   Status,
 } from '../../rotation/status.js'
 import { renderHints } from '../errors.js'
-import { marks, paint } from '../style.js'
+import { marks, paint, type Tone } from '../style.js'
 import { columns, renderTable } from '../table.js'
-
-/** How good something is. It chooses the mark and the color. */
-export type Tone = keyof ReturnType<typeof marks>
 
 /** Words that both the screen and the page show. */
 export interface Verdict {

@@ -85,7 +85,7 @@ test.each<[string, (any: Noise) => unknown, unknown]>([
   [
     'user replicate',
     (any) =>
-      replicateResult(answer({ user: { ...ROW, ...any('mfa') }, ...any('message') }, any), APP, 2),
+      replicateResult(answer({ user: { ...ROW, ...any('mfa') }, ...any('message') }, any), APP),
     DONE,
   ],
   [

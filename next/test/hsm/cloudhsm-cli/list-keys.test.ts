@@ -41,7 +41,7 @@ describe('with pages of three', () => {
   test('listKeys continues without a next_token, and finds a key that is added meanwhile', async () => {
     const keys = await read([SIX, [...SIX, 7]])
     expect(keys).toMatchObject(
-      [...SIX, 7].map((id) => ({ reference: `0x${id}`, label: '', owner: null, users: [] })),
+      [...SIX, 7].map((id) => ({ reference: `0x${id}`, label: '', users: [] })),
     )
   })
 
@@ -89,6 +89,6 @@ describe('with pages of three', () => {
     const keys = await read([[1, 2]], {
       matched_keys: [keyOf(1, { 'key-info': { 'key-owners': [owner] } }), session],
     })
-    expect(keys).toMatchObject([{ owner: 'app', users: [{ name: 'app', isEverywhere: false }] }])
+    expect(keys).toMatchObject([{ users: [{ name: 'app', isEverywhere: false }] }])
   })
 })

@@ -50,7 +50,7 @@ describe('whole answers', () => {
     { 'key-type': 'ec', class: 'private-key', curve: 'secp384r1' },
   ])('key list --verbose has the reference, label and owner of %j (cloudhsm-101)', async (more) => {
     expect(await readKeys(pageOf(verboseKey(more)))).toMatchObject([
-      { reference: REFERENCE, label: 'invoices', owner: 'billing' },
+      { reference: REFERENCE, label: 'invoices', users: [{ name: 'billing' }] },
     ])
   })
 
@@ -145,7 +145,7 @@ describe('fields and options', () => {
 describe('what could stop a first run', () => {
   test('user replicate counts the failed connections (troubleshoot-sdk5-user-replicate-failures)', () => {
     expect(
-      replicateResult(failed('User replicate failed on 2 of 5 connections'), BILLING, 5).kind,
+      replicateResult(failed('User replicate failed on 2 of 5 connections'), BILLING).kind,
     ).toBe('failed')
   })
 

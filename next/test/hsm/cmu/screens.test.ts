@@ -123,9 +123,7 @@ test('a change without a success line is done, also for a user named "failed"', 
 test.each([
   ['HSM Error: Deletion or Changing password of a logged in User is denied', 'user-logged-in'],
   ['loginHSM failed: HSM Error: RET_USER_LOGIN_FAILURE', 'login-refused'],
-  ["HSM Error: user isn't initialized or user with this name doesn't exist", 'no-such-user'],
   ['createUser failed: RET_MXN_AUTH_FAILED', 'quorum'],
-  ['user already created, unable to insert object', 'user-exists'],
   [
     'HSM Error: HSM is already busy generating the keys(or random bytes) for another request.',
     'busy',
@@ -138,6 +136,8 @@ test.each([
 test.each([
   ['0x0', 'syncUser success', 'done'],
   ['0x0', '', 'failed'],
+  ['0x0', 'user already created, unable to insert object\nsyncUser success', 'failed'],
+  ['0x0', "user with this name doesn't exist\nsyncUser success", 'failed'],
   ['0xa8', 'syncUser success', 'failed'],
   ['0xa8', 'syncUser failed', 'failed'],
 ])('syncUser with the code %s and %j is %s', (code, line, kind) => {

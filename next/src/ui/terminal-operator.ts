@@ -7,7 +7,7 @@ import { askSecret, askYesNo } from './prompts.js'
 import { canRedraw, formatFor } from './style.js'
 
 /** The operator of the command line. Text, questions and the task list take turns on the screen. */
-export class Terminal extends EventEmitter<{ event: [RunEvent] }> implements Operator {
+export class TerminalOperator extends EventEmitter<{ event: [RunEvent] }> implements Operator {
   readonly progress = new Progress()
   /** Whether every event gets a line with its time, also in a terminal. */
   verbose = false

@@ -2,7 +2,7 @@ import { type ErrorCode, LockstepError, orError } from '../common/errors.js'
 import type { RegionName } from '../common/ids.js'
 
 /** One thing that `doctor` has looked at. */
-export interface Probe {
+export interface Observation {
   readonly topic: 'utility' | 'certificate' | 'identity' | 'route' | 'state' | 'secret' | 'admin'
   /** It's null for what is on this host. */
   readonly region: RegionName | null
@@ -12,12 +12,12 @@ export interface Probe {
   readonly hints: readonly string[]
 }
 
-/** Turns what a look has seen, or its error, into a probe, so that one problem hides no other. */
-export async function probe(
-  topic: Probe['topic'],
+/** Turns what a look has seen, or its error, into an observation, so that one problem hides no other. */
+export async function observe(
+  topic: Observation['topic'],
   region: RegionName | null,
   look: Promise<string>,
-): Promise<Probe> {
+): Promise<Observation> {
   const seen = await orError(look)
   if (seen instanceof LockstepError) return { topic, region, ...seen.toJSON() }
   return { topic, region, code: null, message: seen, hints: [] }
