@@ -11,14 +11,14 @@ import type { OpenFamily } from '../family/family.js'
 import { includedRegions } from '../family/skip.js'
 import type { UserPasswordSource } from '../rotation/change.js'
 import { matchUsers } from '../rotation/intent.js'
-import { lacksUser } from '../rotation/obstacles.js'
+import { isLocked, lacksUser } from '../rotation/obstacles.js'
 import { readLogins } from '../rotation/read-logins.js'
 import { historyOf } from '../rotation/region.js'
 import { type Status, statusOf } from '../rotation/status.js'
 import { checkBackups, type RestorePoint } from './backups.js'
 import { type Finding, Findings, type Readiness, readinessOf, worstFirst } from './findings.js'
 import { checkKeys } from './keys.js'
-import { isLocked } from './logins.js'
+
 import { type Probe, type ProbeOptions, probeRegion } from './probe.js'
 import { checkSecrets } from './secrets.js'
 
@@ -212,7 +212,7 @@ function checkAge(family: OpenFamily, { state, dueAt }: Status, findings: Findin
       'note',
       'PASSWORD_UNKNOWN',
       "the state has no password yet, so a failover couldn't set one",
-      next,
+      ['To store the current one:', family.commandLine('repair')],
     )
   if (dueAt !== null && family.clock.now() > Date.parse(dueAt) + Math.min(GRACE_MS, everyMs / 2))
     findings.add('error', 'OVERDUE', `a new password was due on ${formatDay(dueAt)}`, next)

@@ -1,5 +1,5 @@
 import { showCluster } from '../clusters/cluster.js'
-import { hasCode, LockstepError } from '../common/errors.js'
+import { hasCode, LockstepError, orError } from '../common/errors.js'
 import { findUser, type HsmUserRef, userKey } from '../common/hsm-user.js'
 import type { Login } from '../common/password.js'
 import type { HsmClient } from '../hsm/hsm-client.js'
@@ -11,7 +11,7 @@ import {
   LoginGuard,
   requireNoAdminRefusal,
 } from '../rotation/login-guard.js'
-import { type Listing, lacksUser, requireAdmin, requireRotatable } from '../rotation/obstacles.js'
+import { type Listing, listedFault, requireAdmin, requireRotatable } from '../rotation/obstacles.js'
 import { emptySlots, includesLogin, oneForEachSlot } from '../rotation/slots.js'
 import { type ActiveCluster, activeClusters, requireChangeable } from '../rotation/targets.js'
 import type { StoredState } from '../state/stored-state.js'
@@ -65,12 +65,6 @@ export async function tryRegion(
   return isComplete && verdicts.length > 0 ? true : null
 }
 
-/** Tells whether a listing shows that a user is locked on any of its HSMs. */
-export function isLocked({ users }: Listing, user: HsmUserRef): boolean {
-  const row = findUser(users, user)
-  return row !== undefined && (row.locked === true || row.inconsistent.includes('locked'))
-}
-
 /** A cluster that AWS is working on can't be changed, which is a finding, but its active HSMs may work. */
 async function clustersToTry({ probe, sessions, options }: Visit): Promise<ActiveCluster[]> {
   const { members } = probe.family.settings
@@ -90,8 +84,10 @@ async function tryCluster(visit: Visit, cluster: GuardedCluster): Promise<boolea
   const verdict = await findings.attempt(() => tryLogins(visit, cluster))
   if (verdict === null) return null
   if (verdict && keys) await findings.attempt(() => listKeys(visit, cluster))
-  if (cluster.state && adminLogin) await findings.attempt(() => tryAdmin(visit, cluster))
-  else await findings.attempt(() => requireNoAdminRefusal(cluster), 'note')
+  const obstacle = await orError(checkAdmin(visit, cluster))
+  // Signatures are no fault of the family, but they leave --admin-login without a verdict.
+  if (obstacle?.code === 'APPROVAL_NEEDED' && !adminLogin) findings.addError(obstacle, 'note')
+  else if (obstacle) findings.addError(obstacle)
   return verdict
 }
 
@@ -140,19 +136,32 @@ async function listKeys(
   }
 }
 
+/** Throws what would keep a repair from working as the admin. It logs in only with `--admin-login`. */
+async function checkAdmin(visit: Visit, cluster: GuardedCluster): Promise<void> {
+  const { probe, sessions, options } = visit
+  const session = await sessions.get('user', cluster.targets)
+  const quorum = await session.quorum(cluster.targets[0])
+  const listings = probe.listings.filter(({ target }) => target.clusterId === cluster.clusterId)
+  for (const listing of listings) requireAdmin(listing, cluster.admin, quorum.change)
+  if (cluster.state && options.adminLogin) return tryAdmin(visit, cluster)
+  requireNoAdminRefusal(cluster, [
+    'Correct admin-password, and try it:',
+    probe.commandLine('check', '--admin-login', '--retry'),
+  ])
+}
+
 async function tryAdmin(
   { probe, sessions, options }: Visit,
   cluster: GuardedCluster,
 ): Promise<void> {
   const { retry = false, refusedAdmins } = options
-  const { clusterId, admin, targets } = cluster
+  const { clusterId, targets } = cluster
   if (refusedAdmins?.has(clusterId))
     throw new LockstepError(
       'ADMIN_REFUSED',
       `${showCluster(cluster)} refused the admin of another family`,
     )
-  const listings = probe.listings.filter(({ target }) => target.clusterId === clusterId)
-  for (const listing of listings) requireAdmin(listing, admin, 0)
+
   try {
     const session = await sessions.get('admin', targets)
     await new LoginGuard(probe.family, sessions, retry).logInAdmin(session, cluster, targets)
@@ -160,16 +169,6 @@ async function tryAdmin(
     if (hasCode(error, 'ADMIN_REFUSED')) refusedAdmins?.add(clusterId)
     throw error
   }
-}
-
-/** A login may succeed although one HSM of the cluster would refuse it, so the listing counts too. */
-function listedFault(listings: readonly Listing[], user: HsmUserRef): string | null {
-  for (const listing of listings) {
-    const where = formatWhere(whereOf(listing.target))
-    if (lacksUser(listing.users, user)) return `${userKey(user)} is missing on ${where}`
-    if (isLocked(listing, user)) return `${userKey(user)} is locked on ${where}`
-  }
-  return null
 }
 
 function describeRefusal(

@@ -11,7 +11,13 @@ export async function checkSecrets(probe: Probe, history: History): Promise<void
   const { family, name, findings } = probe
   if (probe.clusters === null) return
   checkWanted(probe, history)
-  for (const { secret, description } of probe.region?.secrets ?? []) {
+  for (const { secret, description, isInconsistent } of probe.region?.secrets ?? []) {
+    if (isInconsistent) {
+      findings.add('error', 'SECRET_CHANGED', `${secret.label} has two passwords for one user`, [
+        'To bring its PIN and its other keys up to date:',
+        probe.commandLine('repair'),
+      ])
+    }
     checkReplicas(probe, secret, description)
     await findings.attempt(() => secret.requireNoAwsRotation(description))
     if (description.primaryRegion === null) continue

@@ -120,6 +120,12 @@ function conclude(
   const done = allWork && error === null && !regions.some(needsRepair)
 
   const next: string[] = []
+  if (change?.outcome === 'partial' && regions.some(needsRepair)) {
+    next.push(
+      'If the state lacks the password that a Region serves, set the wanted one instead:',
+      family.commandLine('repair', ...skipFlags([...lost, ...skip])),
+    )
+  }
   if (!done || running.length < regions.length) {
     const flags = [...lost.map((region) => `--lost ${region}`), ...skipFlags(skip)]
     next.push(

@@ -6,7 +6,7 @@ import { groupBy } from '../common/group-by.js'
 import type { Step } from '../common/operator.js'
 import type { HookName } from '../family/family.js'
 import { whereOf } from '../hsm/target.js'
-import { type RegionState, setUserRecord } from '../state/document.js'
+import { type RegionState, setRefused, setUserRecord } from '../state/document.js'
 import { generationWith, pruneHistory, wantedGeneration } from '../state/history.js'
 import { type Change, decide, type GivenPasswords, type Goal } from './decide.js'
 import { HsmWriter } from './hsm-writer.js'
@@ -203,7 +203,9 @@ async function publishAll(run: Run, published: Set<Goal>): Promise<void> {
 function recordEnd(draft: RegionState, run: Run, goal: Goal, error: LockstepError | null): void {
   for (const { clusterId, targets, isWhole } of goal.clusters) {
     const verifiedAt = run.writer.verifiedAt(targets)
-    if (verifiedAt === null || !isWhole) continue
+    if (verifiedAt === null) continue
+    for (const login of goal.logins) setRefused(draft, clusterId, login, false)
+    if (!isWhole) continue
     for (const { user } of goal.logins) {
       const record = setUserRecord(draft, clusterId, user, {
         generation: goal.generation.id,

@@ -176,11 +176,12 @@ async function requireAdoptable({ plan, given, guard }: Deciding, login: Login):
 /** Returns null if a failover has nothing to do in the Region, or no password to do it with. */
 async function chooseGoal(
   deciding: Deciding,
-  { region, clusters }: RegionPlan,
+  planned: RegionPlan,
   { history, firstAdopted }: Omit<Change, 'goals'>,
 ): Promise<Goal | null> {
   const { family, request } = deciding.plan
   const { settings } = family
+  const { region, clusters } = planned
   const before = region.state.document
   const servesAdopted = firstAdopted !== undefined && settings.secret === undefined
   const served = servesAdopted ? loginsOf(settings, firstAdopted) : servedLogins(settings, region)
@@ -203,7 +204,7 @@ async function chooseGoal(
     : wantedGeneration(history)
   if (generation === undefined) return null
   const logins = loginsOf(settings, generation)
-  const stops = mustStop(region, served, logins)
+  const stops = mustStop(planned, served, logins)
   return { region, clusters, generation, logins, served, before, stops, working }
 }
 

@@ -6,6 +6,7 @@ import type { FamilySettings, OpenFamily, PasswordSource } from '../family/famil
 import type { Generation } from '../state/document.js'
 import { type History, hasLogin, rollbackTarget, wantedGeneration } from '../state/history.js'
 import type { ChangeRequest, UserPasswordSource } from './change.js'
+import { type Listing, listedFault } from './obstacles.js'
 import { historyOf, type Region, refusesAny, servedLogins } from './region.js'
 import { emptySlots, includesLogin, loginsOf, oneForEachSlot } from './slots.js'
 
@@ -133,7 +134,7 @@ export function failoverRollback(
 
 /** Tells whether a Region's applications must stop before these passwords are set. */
 export function mustStop(
-  region: Region,
+  { region, listings }: { region: Region; listings: readonly Listing[] },
   served: readonly Login[],
   next: readonly Login[],
 ): boolean {
@@ -141,5 +142,7 @@ export function mustStop(
   const isReplaced = served.some(
     (login) => next.some(({ user }) => sameUser(user, login.user)) && !includesLogin(next, login),
   )
-  return isReplaced || served.length < next.length || refusesAny(region, served)
+  const isRefused =
+    refusesAny(region, served) || served.some(({ user }) => listedFault(listings, user))
+  return isReplaced || isRefused || served.length < next.length
 }

@@ -15,7 +15,7 @@ export interface Listing {
 /**
  * Checks that an admin exists, and can change users with its password alone.
  * @param quorum how many admins must approve
- * @throws {LockstepError} `USER_NOT_FOUND`, `APPROVAL_NEEDED`
+ * @throws {LockstepError} `USER_NOT_FOUND`, `ADMIN_REFUSED`, `APPROVAL_NEEDED`
  */
 export function requireAdmin({ target, users }: Listing, admin: HsmUserRef, quorum: number): void {
   const where = formatWhere(whereOf(target))
@@ -23,6 +23,11 @@ export function requireAdmin({ target, users }: Listing, admin: HsmUserRef, quor
   if (row === undefined) {
     throw new LockstepError('USER_NOT_FOUND', `${where} has no admin named ${admin.name}`, {
       hints: similarUsers(admin, users),
+    })
+  }
+  if (isLocked({ target, users }, admin)) {
+    throw new LockstepError('ADMIN_REFUSED', `${userKey(admin)} is locked on ${where}`, {
+      hints: ["Another admin can unlock it by setting its password with AWS's utility."],
     })
   }
   const hints = ["lockstep can't collect signatures. Make this change with AWS's utility."]
@@ -69,6 +74,25 @@ export function requireListed(listings: readonly Listing[], user: HsmUserRef): v
   throw new LockstepError('USER_NOT_FOUND', `no cluster has the user ${userKey(user)}`, {
     hints: [...similarUsers(user, first.users), 'Check "users" in lockstep.yaml.'],
   })
+}
+
+/**
+ * Says where a user is missing or locked, or returns null. A login may succeed although one HSM of the
+ * cluster would refuse it, so this counts as a refusal too.
+ */
+export function listedFault(listings: readonly Listing[], user: HsmUserRef): string | null {
+  for (const listing of listings) {
+    const where = formatWhere(whereOf(listing.target))
+    if (lacksUser(listing.users, user)) return `${userKey(user)} is missing on ${where}`
+    if (isLocked(listing, user)) return `${userKey(user)} is locked on ${where}`
+  }
+  return null
+}
+
+/** Tells whether a listing shows that a user is locked on any of its HSMs. */
+export function isLocked({ users }: Listing, user: HsmUserRef): boolean {
+  const row = findUser(users, user)
+  return row !== undefined && (row.locked === true || row.inconsistent.includes('locked'))
 }
 
 /** Tells whether an HSM of the listed target lacks a user. */

@@ -60,7 +60,7 @@ function summarizeRegion(plan: Plan, name: RegionName): RegionSummary {
     region: name,
     state: clusters.length > 0 ? 'running' : 'cold',
     account: accountOf(callerArn),
-    stops: mustStop(region, servedLogins(plan.family.settings, region), expected),
+    stops: mustStop(planned, servedLogins(plan.family.settings, region), expected),
     publishes: plan.expected.length > 0 ? outdated.map(({ secret }) => secret.name) : [],
     obstacle: null,
   }

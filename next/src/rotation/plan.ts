@@ -124,6 +124,10 @@ function forecastPasswords({ family: { settings }, request, survey }: Job): Fore
 /** It throws the Region's first obstacle. */
 async function planRegion(job: Job, region: Region, forecast: Forecast): Promise<RegionPlan> {
   const { family, request, sessions } = job
+  const isFailover = request.action === 'failover'
+  const damage = damageError(family, region.state)
+  // A failover would leave the state empty, since it writes only where something is to be set.
+  if (damage && (isFailover || !request.takeOver)) throw damage
   if (!request.takeOver) requireNoTakeover(job, region)
   const clusters = runningClusters(
     family.settings,
@@ -131,7 +135,7 @@ async function planRegion(job: Job, region: Region, forecast: Forecast): Promise
     sessions.client.utility,
     request.skip ?? [],
   )
-  const isFailover = request.action === 'failover'
+
   const expected = isFailover ? expectedInFailover(family, region) : forecast.expected
 
   const listings = allSettled(clusters.map((cluster) => inspectCluster(job, cluster, expected)))
@@ -152,8 +156,6 @@ async function planRegion(job: Job, region: Region, forecast: Forecast): Promise
 
 /** Throws if the Region has something that only `--take-over` may override. */
 function requireNoTakeover({ family, request }: Job, { state }: Region): void {
-  const damage = damageError(family, state)
-  if (damage) throw damage
   const lease = ifRunning(state.document.lease, family.clock.now())
   if (lease && !request.asksPerson && request.action !== 'failover') {
     throw new LockstepError('IN_USE', `${family.settings.name} is in use by ${lease.holder}`, {

@@ -1,4 +1,6 @@
 import { LockstepError, throwIfInterrupted } from '../common/errors.js'
+import { userKey } from '../common/hsm-user.js'
+import type { Secret } from '../common/secret.js'
 import type { OpenFamily } from '../family/family.js'
 import { SessionPool } from '../hsm/session-pool.js'
 import { MAX_REASON_LENGTH } from '../state/document.js'
@@ -48,10 +50,26 @@ async function readPasswords(plan: Plan): Promise<GivenPasswords> {
   const { family, regions } = plan
   const region = regions[0]?.region.name
   const changed = regions.filter(({ expected }) => expected.length > 0)
+  const ofAdmins: Secret[] = []
   for (const cluster of changed.flatMap(({ clusters }) => clusters))
-    await family.readAdminPassword(cluster)
-  return {
-    current: await readLogins(family, plan.currentSources, 'current', region),
-    next: await readLogins(family, plan.newSources, 'new', region),
+    ofAdmins.push(await family.readAdminPassword(cluster))
+  const current = await readLogins(family, plan.currentSources, 'current', region)
+  const next = await readLogins(family, plan.newSources, 'new', region)
+
+  // The prompts follow each other, and the state keeps what is given here, even if it's refused.
+  const mistaken = [...current, ...next].find(({ password }) =>
+    ofAdmins.some((admin) => admin.equals(password)),
+  )
+  if (mistaken) {
+    throw new LockstepError(
+      'PASSWORD_UNUSABLE',
+      `you gave the admin's password for ${userKey(mistaken.user)}`,
+      {
+        hints: [
+          'The state must not have it. If the two really share it, rotate without that flag.',
+        ],
+      },
+    )
   }
+  return { current, next }
 }

@@ -48,9 +48,16 @@ export class ServedSecret {
     readonly description: SecretDescription,
   ) {}
 
-  /** Tells whether it has one of these logins. */
+  /** Whether a value such as `pin` has another password than `login`, as after an edit by hand. */
+  get isInconsistent(): boolean {
+    if (this.#version === null || this.login === null) return false
+    const { text } = this.#version
+    return !updateSecretText(text, this.login, this.login).text.equals(text)
+  }
+
+  /** Tells whether it has one of these logins, in all its values. */
   servesOneOf(logins: readonly Login[]): boolean {
-    return this.login !== null && includesLogin(logins, this.login)
+    return this.login !== null && includesLogin(logins, this.login) && !this.isInconsistent
   }
 
   /** Reads it again. */
@@ -83,6 +90,18 @@ export class ServedSecret {
       throw this.#replicatedError(primaryRegion, secret.place.region)
     const left = replicas.find(({ region }) => skipped.includes(region))
     if (left) throw this.#replicatedError(left.region, left.region)
+    const failed = replicas.find(
+      ({ region, status }) => status === 'Failed' && included.includes(region),
+    )
+    if (failed) {
+      throw new LockstepError(
+        'SECRET_UNUSABLE',
+        `AWS can't replicate ${secret.name} to ${failed.region}`,
+        {
+          hints: ["For AWS's reason:", secret.commandLine('describe-secret')],
+        },
+      )
+    }
     if (primaryRegion === null) await secret.requireWritable(this.#version)
   }
 

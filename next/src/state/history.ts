@@ -29,7 +29,7 @@ export function mergeHistories(histories: readonly History[]): History {
     ),
     decisions: sortedSet(
       histories.flatMap(({ decisions }) => decisions),
-      ({ at, generation }) => `${at} ${generation}`,
+      ({ at, generation }) => `${isoTime(Date.parse(at))} ${generation}`,
     ),
   }
 }

@@ -55,13 +55,16 @@ export function updateSecretText(
   if (text === null || old === null) {
     return { text: new Secret(JSON.stringify({ username, password, pin })), leftovers: [] }
   }
+  // A name keeps the case that it has in the secret.
+  const isSameUser = sameName(old.user.name, username)
   const oldPassword = old.password.reveal()
   const oldPinStart = `${old.user.name}:`.toLowerCase()
   const json = parseObject(text.reveal()) ?? {}
   const ownKeys = new Map<string, string>()
   for (const [nameKey, passwordKey] of LOGIN_KEYS) {
     if (!sameName(String(json[nameKey]), old.user.name)) continue
-    ownKeys.set(nameKey, username).set(passwordKey, password)
+    ownKeys.set(passwordKey, password)
+    if (!isSameUser) ownKeys.set(nameKey, username)
   }
 
   function follow(path: string, value: string): string | undefined {
@@ -70,7 +73,8 @@ export function updateSecretText(
     if (!value.toLowerCase().startsWith(oldPinStart)) return undefined
     // A PIN is outdated already if another tool has changed only the password.
     const isPin = /^(\w+_)?pin$/i.test(path) || value.slice(oldPinStart.length) === oldPassword
-    return isPin ? pin : undefined
+    if (!isPin) return undefined
+    return isSameUser ? value.slice(0, oldPinStart.length) + password : pin
   }
 
   const edits: Edit[] = []
@@ -79,6 +83,7 @@ export function updateSecretText(
     onLiteralValue(value, offset, length, _line, _column, path) {
       if (typeof value !== 'string') return
       const followed = follow(path().join('.'), value)
+      if (followed === value) return
       if (followed) edits.push({ offset, length, content: JSON.stringify(followed) })
       else if (value.includes(oldPassword)) leftovers.add(String(path()[0]))
     },

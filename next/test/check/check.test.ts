@@ -173,14 +173,37 @@ describe('logins', () => {
     expect(world.state(EU)).toBeNull()
   })
 
-  test("an outdated admin's password is an error with --admin-login, and a note afterward", async () => {
+  test("a Region whose admin is locked or missing works, but isn't ready", async () => {
+    const world = await rotated()
+    world.hsms.lock(ADMIN, EU)
+    world.hsms.deleteUser(ADMIN, AP)
+    const result = await check(world)
+    expect(works(result)).toEqual([true, true, true])
+    expect(result.regions.map(({ state }) => state)).toEqual(['ready', 'not-ready', 'not-ready'])
+  })
+
+  test('a quorum is a note', async () => {
+    const world = new World({ clusters: [SOURCE, { ...STANDBY, quorum: 2 }] })
+    expect(summary(await check(world))).toContain(`note APPROVAL_NEEDED ${EU}`)
+  })
+
+  test('a PIN with another password is an error, until a repair has published it', async () => {
+    const world = new World()
+    const text = { username: USER, password: FIRST_PASSWORD.reveal(), pin: `${USER}:outdated` }
+    world.cloud.write(EU, world.secretOf(), JSON.stringify(text))
+    expect(summary(await check(world))).toContain(`error SECRET_CHANGED ${EU}`)
+    await world.change('repair')
+    expect(world.cloud.read(EU, world.secretOf())?.includes('outdated')).toBe(false)
+  })
+
+  test("an outdated admin's password is an error with --admin-login, and stays one", async () => {
     const world = await rotated()
     world.hsms.setPassword(ADMIN, OTHER, EU)
     expect(summary(await check(world, { adminLogin: true }))).toEqual([
       'not-ready',
       `error ADMIN_REFUSED ${EU}`,
     ])
-    expect(summary(await check(world))).toEqual(['ready', `note ADMIN_REFUSED ${EU}`])
+    expect(summary(await check(world))).toEqual(['not-ready', `error ADMIN_REFUSED ${EU}`])
   })
 })
 

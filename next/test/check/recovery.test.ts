@@ -9,7 +9,7 @@ import { renderFailover } from '../../src/ui/views/failover.js'
 import { lockstep } from '../helpers/lockstep.js'
 import { expectScreen } from '../helpers/screens.js'
 import { simulate } from '../helpers/simulator.js'
-import { A, ADMIN, ADMIN_SECRET, AP, B, EU, type Layout, US, USER } from '../world/layout.js'
+import { A, ADMIN, ADMIN_SECRET, AP, B, EU, type Layout, STATE, US, USER } from '../world/layout.js'
 import { World } from '../world/world.js'
 
 const OTHER = new Secret('another-password')
@@ -98,12 +98,21 @@ describe('dr failover', () => {
     expect([failover.done, ...works(failover)]).toEqual([false, null, true])
   })
 
-  test('a failover with --skip for a dead HSM verifies the others', async () => {
+  test('a failover with --skip for a dead HSM repairs and verifies the others', async () => {
     const world = await rotated()
+    world.hsms.lock(USER, EU)
     const { hsmId } = world.hsms.add(B)
     world.hsms.setReachable(hsmId, false)
     expect((await loseSource(world)).done).toBe(false)
     expect((await loseSource(world, { skip: [hsmId] })).done).toBe(true)
+  })
+
+  test("a failover doesn't replace a damaged state, even with --take-over", async () => {
+    const world = await rotated()
+    world.hsms.lock(USER, AP)
+    world.cloud.write(EU, STATE, 'damaged')
+    expect((await loseSource(world, { takeOver: true })).error?.code).toBe('STATE_UNUSABLE')
+    expect(world.cloud.read(EU, STATE) === 'damaged').toBe(true)
   })
 
   test("--skip for an HSM of the lost Region doesn't stop a failover's repair", async () => {

@@ -336,6 +336,12 @@ describe('an obstacle comes before any hook or write', () => {
     expect(await obstacleOf(world)).toBe(code)
   })
 
+  test('a replica that AWS reports as failed', async () => {
+    const world = new World({ secrets: 'replicated', hooks: true })
+    world.cloud.secrets.stopReplicas(EU, 'Failed')
+    expect(await obstacleOf(world)).toBe('SECRET_UNUSABLE')
+  })
+
   test('an empty secret that may not be written', async () => {
     const world = new World({ secrets: 'empty', hooks: true })
     world.calls.at({ name: 'PutSecretValue', secret: SecretId }, 'deny')
@@ -440,6 +446,20 @@ describe('a repair', () => {
     world.cloud.write(EU, STATE, 'not JSON')
     await world.change('repair', { takeOver: true })
     expect(world.state(EU)?.decisions).toEqual(world.state(US)?.decisions)
+  })
+
+  test("keeps the admin's password out of the state if it's given as the user's", async () => {
+    const world = new World()
+    const error = await errorOf(world.change('repair', withCurrent(world, ADMIN_PASSWORD)))
+    expect(error.code).toBe('PASSWORD_UNUSABLE')
+    expect(world.state(US)).toBeNull()
+  })
+
+  test('unlocks the user on one HSM, although logins succeed and applications are running', async () => {
+    const world = await rotated({ hooks: true, switches: { cliLoginRefusedByOne: 'success' } })
+    world.hsms.lock(USER, world.hsms.in(US)[1]?.hsmId)
+    await world.change('repair')
+    expect(working(world)).toEqual(ALL)
   })
 
   test('ignores a user that only the state names', async () => {

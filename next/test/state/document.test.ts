@@ -48,6 +48,7 @@ test.each<[string, string | RegExp, string]>([
 
 test('a decision on a slow clock wins over the ones that it has read', () => {
   const first = rotate(emptyState())
+  for (const decision of first.decisions) decision.at = '2026-12-02T03:15:00Z'
   const second = rotate(first, NOW - 10_000)
   const { decisions } = mergeHistories([second, first])
   expect(decisions.map(({ previous }) => previous)).toEqual([undefined, first.generations[0]?.id])

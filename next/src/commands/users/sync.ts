@@ -1,5 +1,5 @@
 import { Flags } from '@oclif/core'
-import { EXIT, LockstepError, orError } from '../../common/errors.js'
+import { EXIT, LockstepError } from '../../common/errors.js'
 import { type HsmUserRef, readUserRef } from '../../common/hsm-user.js'
 import type { OpenFamily } from '../../family/family.js'
 import { hasSettingsFile } from '../../family/settings-file.js'
@@ -89,10 +89,9 @@ export default class UsersSync extends ClustersCommand {
     return result
   }
 
-  /** A mistake in another family doesn't stop the command. */
+  /** A family with a mistake stops the command, because its state may have the user's password. */
   async #openOthers(own: OpenFamily | null): Promise<OpenFamily[]> {
     const names = (await this.familyNames()).filter((name) => name !== own?.settings.name)
-    const families = await Promise.all(names.map((name) => orError(this.openFamily(name))))
-    return families.filter((family) => 'settings' in family)
+    return Promise.all(names.map((name) => this.openFamily(name)))
   }
 }
