@@ -9,6 +9,6 @@ export function timeoutSignal(ms: number): AbortSignal {
 
 /** Returns the error of a request that got no answer. The SDK knows it by its name. */
 export function timeoutError(ms: number): Error {
-  const error = new Error(`No answer came within ${formatDuration(ms)}.`)
+  const error = new Error(`A request got no answer within ${formatDuration(ms)}.`)
   return Object.assign(error, { name: 'TimeoutError' })
 }

@@ -204,15 +204,16 @@ async function searchClones(
   }
 }
 
-function checkAge(family: OpenFamily, { state, dueAt }: Status, findings: Findings): void {
+function checkAge(family: OpenFamily, { state, dueAt, regions }: Status, findings: Findings): void {
   const { everyMs = 0 } = family.settings
   const next = ['To rotate:', family.commandLine('rotate start')]
+  const flags = regions.some(({ serves }) => serves) ? [] : ['--current-password', 'prompt']
   if (state === 'empty')
     findings.add(
       'note',
       'PASSWORD_UNKNOWN',
       "the state has no password yet, so a failover couldn't set one",
-      ['To store the current one:', family.commandLine('repair')],
+      ['To store the current one:', family.commandLine('repair', ...flags)],
     )
   if (dueAt !== null && family.clock.now() > Date.parse(dueAt) + Math.min(GRACE_MS, everyMs / 2))
     findings.add('error', 'OVERDUE', `a new password was due on ${formatDay(dueAt)}`, next)

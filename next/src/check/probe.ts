@@ -166,6 +166,7 @@ function describeOtherRun({ document }: StoredState, now: number): string | null
 function reportUnserved(probe: Probe, served: readonly Login[], given: readonly Login[]): void {
   const { name, findings } = probe
   const { settings } = probe.family
+  const adoption = probe.region?.state.document.serving ? [] : ['--current-password', 'prompt']
   const known = settings.secret === undefined ? [...served, ...given] : served
   for (const [user] of emptySlots(settings, known)) {
     if (settings.secret === undefined) {
@@ -183,7 +184,7 @@ function reportUnserved(probe: Probe, served: readonly Login[], given: readonly 
         'error',
         'SECRET_UNUSABLE',
         `the secret of ${userKey(user)} in ${name} is empty`,
-        ['To publish the current password:', probe.commandLine('repair')],
+        ['To publish the current password:', probe.commandLine('repair', ...adoption)],
       )
     }
   }

@@ -5,6 +5,7 @@ import { PORTS } from '../client-config/config-file.js'
 import { chooseUtility, UTILITIES, type UtilityName } from '../clusters/choose-utility.js'
 import { activeHsms, type Cluster } from '../clusters/cluster.js'
 import { hasCode, LockstepError, orError, throwIfInterrupted } from '../common/errors.js'
+import { formatUsers, userKey } from '../common/hsm-user.js'
 import type { RegionName } from '../common/ids.js'
 import type { Operator } from '../common/operator.js'
 import { counted } from '../common/text.js'
@@ -14,6 +15,7 @@ import { programPath } from '../hsm/installation.js'
 import { openClient } from '../hsm/open-client.js'
 import { findUnreachable } from '../hsm/reachability.js'
 import { activeTargets } from '../hsm/target.js'
+import { type Listing, requireListed } from '../rotation/obstacles.js'
 import { readUsers } from '../users/list-users.js'
 import { checkCertificate } from './certificates.js'
 import { type Observation, observe } from './observation.js'
@@ -94,11 +96,21 @@ async function observeClusters(
   const opening = family.openClient(clusters)
   const installed = await observe('utility', null, opening.then(checkUtility))
   const client = installed.code === null ? await opening : null
+  const listings: Listing[] = []
   const others = clusters.flatMap((cluster) => [
     observe('certificate', null, checkCertificate(family, utility, cluster, clusters)),
-    observe('route', cluster.region, checkRoute(family, utility, client, cluster)),
+    observe('route', cluster.region, checkRoute(family, utility, client, cluster, listings)),
   ])
-  return [installed, ...(await Promise.all(others))]
+  const checks = [installed, ...(await Promise.all(others))]
+  if (listings.length > 0) checks.push(await observe('users', null, checkUsers(family, listings)))
+  return checks
+}
+
+/** Finds a typo in lockstep.yaml. The standby of `alternate` needn't exist yet. */
+async function checkUsers({ settings }: OpenFamily, listings: readonly Listing[]): Promise<string> {
+  const users = settings.alternate ? [settings.users[0]] : settings.users
+  for (const user of users) requireListed(listings, user)
+  return `the utility lists ${formatUsers(users.map(userKey))}`
 }
 
 async function checkUtility(client: HsmClient): Promise<string> {
@@ -111,12 +123,13 @@ async function checkIdentity(aws: Aws, place: Place): Promise<string> {
   return (await aws.isSimulated(place)) ? `SIMULATOR ${arn}` : arn
 }
 
-/** Without a working utility, it can try only the HSMs' port. */
+/** It adds the cluster's users to `listings`. Without a working utility, it can try only the HSMs' port. */
 async function checkRoute(
   { operator }: OpenFamily,
   utility: UtilityName,
   client: HsmClient | null,
   cluster: Cluster,
+  listings: Listing[],
 ): Promise<string> {
   const targets = activeTargets(utility, cluster)
   if (targets.length === 0) return `${cluster.clusterId} has no active HSM to try`
@@ -126,6 +139,7 @@ async function checkRoute(
   if (unreachable) throw unreachable
   const hsms = counted(activeHsms(cluster).length, 'HSM')
   if (client === null) return `${cluster.clusterId}: port ${PORTS[utility]} is open on ${hsms}`
-  for (const target of targets) await readUsers(client, target, operator.signal)
+  for (const target of targets)
+    listings.push({ target, users: await readUsers(client, target, operator.signal) })
   return `${cluster.clusterId}: the utility reached ${hsms}`
 }

@@ -3,7 +3,15 @@ import type { RegionName } from '../common/ids.js'
 
 /** One thing that `doctor` has looked at. */
 export interface Observation {
-  readonly topic: 'utility' | 'certificate' | 'identity' | 'route' | 'state' | 'secret' | 'admin'
+  readonly topic:
+    | 'utility'
+    | 'certificate'
+    | 'identity'
+    | 'route'
+    | 'users'
+    | 'state'
+    | 'secret'
+    | 'admin'
   /** It's null for what is on this host. */
   readonly region: RegionName | null
   /** It's null if nothing is wrong. */

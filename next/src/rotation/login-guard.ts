@@ -152,7 +152,7 @@ async function logIn(
 
 const ADMIN_HINTS = [
   "A few more failed logins would lock the admin, so lockstep doesn't try again by itself.",
-  'Correct admin-password, or add --admin-password prompt. Then add --retry.',
+  'Correct admin-password, and add --retry. A change also takes --admin-password prompt.',
 ]
 
 /** @throws {LockstepError} `ADMIN_REFUSED` if the state remembers that the cluster has refused its admin */

@@ -128,7 +128,7 @@ export function statusOf(family: OpenFamily, survey: Survey): Status {
       const adoptedAt = generationById(history, generation)?.createdAt ?? null
       return { at: at === BEFORE_ALL ? adoptedAt : at, kind, generation, by, reason }
     }),
-    next: nextSteps(family, state, regions, history),
+    next: [...failoverSteps(family, regions), ...nextSteps(family, state, regions, history)],
   }
 }
 
@@ -223,6 +223,13 @@ function clusterStatus(
 function generationStatus(settings: FamilySettings, generation: Generation): GenerationStatus {
   const { id, createdAt } = generation
   return { id, createdAt, users: loginsOf(settings, generation).map(({ user }) => userKey(user)) }
+}
+
+function failoverSteps(family: OpenFamily, regions: readonly RegionStatus[]): string[] {
+  const silent = regions.filter(({ error }) => error?.code === 'AWS_UNREACHABLE')
+  if (silent.length === 0 || silent.length === regions.length) return []
+  const flags = silent.map(({ region }) => `--lost ${region}`)
+  return ["If what doesn't answer is lost, fail over:", family.commandLine('dr failover', ...flags)]
 }
 
 function nextSteps(

@@ -82,9 +82,15 @@ function describeMistake(error: Error, { flags = {}, args }: Command.Class): str
   return needed === null ? 'a flag is missing or wrong' : `${needed[1]} needs ${needed[2]}`
 }
 
-/** Returns the error for words that name no command. It repeats none of them. */
+/** Returns the error for words that name no command. It repeats only a topic's name. */
 export function unknownCommand([first = '', second]: string[], config: Config): LockstepError {
   const names = config.commandIDs.map((id) => id.replace(':', ' '))
+  const inTopic = names.filter((name) => name.startsWith(`${first} `))
+  if (inTopic.length > 0 && !inTopic.includes(`${first} ${second}`)) {
+    return new LockstepError('USAGE', `"${first}" needs one of its commands`, {
+      hints: inTopic.map((name) => `lockstep ${name} --help`),
+    })
+  }
   const [similar] = [
     ...nearest(`${first} ${second}`, names),
     ...nearest(first, names),

@@ -37,6 +37,11 @@ test("a Region's missing secrets get the commands that create them", async () =>
   expectScreen('doctor.txt', renderDiagnosis(await diagnose({ cold: ['eu-north-1'] })))
 })
 
+test('doctor finds a mistyped user', async () => {
+  const { checks } = await diagnose({ users: ['app_cryto'] })
+  expect(checks.map(({ code }) => code)).toContain('USER_NOT_FOUND')
+})
+
 test('doctor needs no login and no write', async () => {
   await fleet.fault('refuse-login', '--counted')
   await fleet.fault('action-denied', '--action', 'PutSecretValue')

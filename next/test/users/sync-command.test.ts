@@ -32,6 +32,10 @@ test("--cluster doesn't get around a family of lockstep.yaml that has the passwo
     exitCode: 3,
     stderr: expect.stringContaining('lockstep repair payments'),
   })
+
+  const mistyped = { version: 2, families: { payments: { ...payments, evry: '90d' } } }
+  await writeFile(join(fleet.dir, 'lockstep.yaml'), JSON.stringify(mistyped))
+  expect((await sync(fleet)).exitCode).toBe(2)
 })
 
 function sync({ env, dir }: RunningFleet) {

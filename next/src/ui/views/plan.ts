@@ -12,7 +12,7 @@ import type { PlanSummary, RegionSummary } from '../../rotation/change.js'
 import { paint } from '../style.js'
 import { columns } from '../table.js'
 
-type Settings = Pick<FamilySettings, 'hooks' | 'state'>
+type Settings = Pick<FamilySettings, 'hooks' | 'state' | 'stateKey' | 'secret'>
 
 const PASSWORDS = {
   new: 'a new password',
@@ -71,7 +71,10 @@ function remarksOn({ region, state, obstacle }: RegionSummary): string[][] {
   return []
 }
 
-function consequencesOf(plan: PlanSummary, { hooks }: Settings): string[][] {
+function consequencesOf(
+  plan: PlanSummary,
+  { hooks, state, stateKey, secret }: Settings,
+): string[][] {
   const rows = [['Downtime', describeDowntime(plan, hooks)]]
   if (plan.users.length > 2) rows.unshift(['Users', plan.users.join(', ')])
   if (plan.bakeTimeMs > 0)
@@ -80,6 +83,13 @@ function consequencesOf(plan: PlanSummary, { hooks }: Settings): string[][] {
   const publishing = plan.regions.filter(({ publishes }) => publishes.length > 0)
   const secrets = [...new Set(publishing.flatMap(({ publishes }) => publishes))]
   if (secrets.length > 0) rows.push(['Publish', `${cutShort(secrets)} in ${namesOf(publishing)}`])
+  const needsPrompt = state.kind === 'file' && stateKey.kind === 'prompt'
+  if (needsPrompt && hooks['after-change'] && secret === undefined) {
+    rows.push([
+      paint('warning', 'Note'),
+      'If after-change runs "password get", set state-key first: a hook can\'t answer a prompt.',
+    ])
+  }
   return rows
 }
 

@@ -133,7 +133,7 @@ function remarksOnRegion(
   else if (serves !== null && serves.id !== status.wanted?.id) {
     remarks.push(`applications get the ${nameOf(serves, status)}`)
   }
-  if (stopped) remarks.push('applications may be stopped until the change has ended')
+  if (stopped) remarks.push("don't start applications until the change has ended")
   return remarks
 }
 
