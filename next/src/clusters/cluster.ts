@@ -122,7 +122,7 @@ export function originalFirst(a: Cluster, b: Cluster): number {
 }
 
 /** The address that lockstep knows an HSM by. A utility may connect to the other one. */
-export function addressOf({ eniIp, eniIpV6 }: Pick<Hsm, 'eniIp' | 'eniIpV6'>): EniIp | null {
+function addressOf({ eniIp, eniIpV6 }: Pick<Hsm, 'eniIp' | 'eniIpV6'>): EniIp | null {
   return eniIp ?? eniIpV6
 }
 

@@ -10,7 +10,7 @@ import { type Backup, describeBackups, describeClusters } from './describe.js'
 import { type CloneGroup, findOrigin, groupClones } from './lineage.js'
 
 /** Where to look for clusters. */
-export interface Search {
+interface Search {
   /** Each identity signs in at the first of its places here. Their Regions are always searched. */
   readonly from: readonly Place[]
   /** These are searched in place of all enabled Regions. */

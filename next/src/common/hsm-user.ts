@@ -11,7 +11,7 @@ export interface HsmUserRef {
 }
 
 /** `CU:app_crypto`: how a user is written in every output. */
-export type UserKey = Branded<string, 'UserKey'>
+type UserKey = Branded<string, 'UserKey'>
 
 /** One row of a user listing. */
 export interface HsmUser extends HsmUserRef {

@@ -23,7 +23,7 @@ export interface PasswordRequest {
 }
 
 /** A password, with the Region and the ID of the generation that have it. */
-export interface StoredLogin extends Login {
+interface StoredLogin extends Login {
   readonly region: RegionName
   readonly generation: string
 }

@@ -42,7 +42,7 @@ async function readRegion(family: OpenFamily, name: RegionName): Promise<Region>
 }
 
 /** Reads a Region's state. A damaged one isn't thrown: see `damageError`. */
-export async function readState(family: OpenFamily, region: RegionName): Promise<StoredState> {
+async function readState(family: OpenFamily, region: RegionName): Promise<StoredState> {
   const backend = family.stateOf(region)
   return new StoredState(region, backend, family.clock, await backend.read())
 }

@@ -25,7 +25,7 @@ export interface Ready {
   readonly control: string
 }
 
-export interface RunningSimulator {
+interface RunningSimulator {
   readonly ready: Ready
   readonly simulator: Simulator
   /** Closes every port, and removes the wrappers and the control file. */

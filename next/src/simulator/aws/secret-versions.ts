@@ -28,7 +28,7 @@ function overLimit(what: string): AwsError {
 /** A binary value is in base64. */
 export type Value = { readonly SecretString: string } | { readonly SecretBinary: string }
 
-export interface Version {
+interface Version {
   readonly versionId: string
   /** Null until the function of AWS's own rotation has written it. */
   readonly value: Value | null

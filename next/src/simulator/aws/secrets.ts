@@ -42,7 +42,7 @@ export interface Replica {
 }
 
 /** The faults that make something take time. */
-export type SecretDelay = 'replica-lag' | 'stale-reads'
+type SecretDelay = 'replica-lag' | 'stale-reads'
 
 /** The secrets of all accounts and Regions, in memory. */
 export class Secrets {

@@ -1,5 +1,5 @@
 /** A Region's HSMs and APIs either never answer, or reset each connection. */
-export type OutageKind = 'silent' | 'reset'
+type OutageKind = 'silent' | 'reset'
 
 /** The Regions that are lost, or cut off from a host. A caller is the address of a host. */
 export class Outages {
