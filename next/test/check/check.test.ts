@@ -227,6 +227,12 @@ describe('readiness', () => {
       null,
       (world) => emptySecret(world, world.secretOf()),
     ],
+    [
+      'has a secret that AWS rotates',
+      'SECRET_UNUSABLE',
+      true,
+      (world) => world.cloud.send(EU, 'RotateSecret', { SecretId: world.secretOf() }),
+    ],
     ['lacks its state', 'SECRET_UNUSABLE', null, (world) => deleteSecret(world, STATE)],
     ['has a damaged state', 'STATE_UNUSABLE', null, (world) => world.cloud.write(EU, STATE, '[]')],
     ['was skipped', 'BEHIND', true, (world) => world.change('rotate', { skip: [EU] })],
@@ -313,6 +319,12 @@ describe('readiness', () => {
     expect(summary(await check(world))).toEqual(['not-ready', 'error CLONE_NOT_LISTED'])
     world.setLost(EU)
     expect(summary(await check(world))).toEqual(['ready', 'note NOT_CHECKED'])
+  })
+
+  test("a family whose clusters aren't clones isn't ready", async () => {
+    const world = await rotated()
+    Object.assign(world.hsms.fleet.clusters[1] ?? {}, { mode: 'NON_FIPS' })
+    expect(summary(await check(world))).toEqual(['not-ready', 'error NOT_A_CLONE'])
   })
 
   test('a check names an origin outside search-regions', async () => {

@@ -143,6 +143,18 @@ describe('dr failover', () => {
 })
 
 describe('dr failback', () => {
+  test('a failover rolls an interrupted rotation back, so the failback stops only the returning Region', async () => {
+    const world = await rotated({ hooks: true })
+    const before = world.served(EU)
+    await world.change('rotate', { pauseBefore: 'rollout' })
+    await loseSource(world)
+    world.setLost(US, false)
+    world.hooks.length = 0
+    await world.run((family) => failBack(family, { confirm: world.confirm }))
+    expect(world.hooks).toEqual([`before-change ${US}`, `after-change ${US}`])
+    expect(before.map(({ password }) => world.hsms.accept(USER, password))).toEqual([true])
+  })
+
   test.each([
     ['cloudhsm-cli', ['KEYS_MISSING']],
     ['cmu', []],

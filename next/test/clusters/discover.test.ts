@@ -1,6 +1,3 @@
-import { readdirSync, readFileSync } from 'node:fs'
-import { readFile, writeFile } from 'node:fs/promises'
-import type { Backup, Cluster } from '@aws-sdk/client-cloudhsm-v2'
 import { afterAll, afterEach, beforeEach, describe, expect, test } from '@jest/globals'
 import nock from 'nock'
 import type { Aws } from '../../src/aws/aws.js'
@@ -8,32 +5,18 @@ import { openAws } from '../../src/aws/open-aws.js'
 import { readClusterRef } from '../../src/clusters/cluster.js'
 import { describeClusters } from '../../src/clusters/describe.js'
 import { discoverClusters, searchProfiles } from '../../src/clusters/discover.js'
-import { addFamily } from '../../src/family/add-family.js'
 import { chooseClusters, type NamedClusters } from '../../src/family/choose-clusters.js'
-import { openFamily } from '../../src/family/open-family.js'
-import { parseSettings, readSettingsFile } from '../../src/family/settings-file.js'
-import { writeConfig } from '../../src/family/write-config.js'
 import { formatFor } from '../../src/ui/style.js'
-import { renderAddedFamily, renderClusters } from '../../src/ui/views/clusters.js'
-import { renderConfig } from '../../src/ui/views/config.js'
+import { renderClusters } from '../../src/ui/views/clusters.js'
 import { at, useAwsEnvironment } from '../aws/stand-ins.js'
 import { errorOf } from '../helpers/errors.js'
 import { RecordingOperator } from '../helpers/operator.js'
-import { projectPath } from '../helpers/project.js'
 import { expectScreen } from '../helpers/screens.js'
-
-/** What one Region answers. `error` is the name of its error for all calls. */
-interface Answers {
-  Clusters?: Cluster[]
-  Backups?: Backup[]
-  shared?: Backup[]
-  error?: string
-  backupsError?: string
-}
+import { cloudHsm, coldClone, fixture, serve } from './fixture-regions.js'
 
 const [US, EU] = [at('us-east-1'), at('eu-west-1')]
 const [A, B] = ['us-east-1/cluster-aaaaaaaaaaa', 'eu-west-1/cluster-bbbbbbbbbbb']
-const home = useAwsEnvironment()
+useAwsEnvironment()
 let operator: RecordingOperator
 let aws: Aws
 
@@ -43,64 +26,6 @@ beforeEach(() => {
 })
 afterEach(() => nock.cleanAll())
 afterAll(() => nock.restore())
-
-/** Serves a case of fixtures/aws with changes, as the enabled Regions. It returns the Regions that were called. */
-function serve(
-  name = 'two-regions-one-family',
-  changes: Record<string, Answers> = {},
-): Set<string> {
-  const regions = fixture(name)
-  const names = Object.keys({ ...regions, ...changes })
-  const called = new Set<string>()
-  nock(/account/)
-    .persist()
-    .post('/listRegions')
-    .reply(200, { Regions: names.map((RegionName) => ({ RegionName })) })
-  for (const region of names) {
-    const {
-      Clusters = [],
-      Backups = [],
-      shared = [],
-      error,
-      backupsError,
-    } = { ...regions[region], ...changes[region] }
-    cloudHsm(region)
-      .persist()
-      .post('/')
-      .reply(function (_, body) {
-        called.add(region)
-        const isBackups = this.req.headers['x-amz-target']?.endsWith('Backups')
-        const __type = error ?? (isBackups && backupsError)
-        if (__type)
-          return [__type === 'InternalFailure' ? 500 : 400, { __type, Message: 'No\u001b[2J' }]
-        return [
-          200,
-          { Clusters, Backups: JSON.stringify(body).includes('Shared') ? shared : Backups },
-        ]
-      })
-  }
-  return called
-}
-
-function fixture(name = 'two-regions-one-family'): Record<string, Answers> {
-  const folder = projectPath('fixtures/aws', name)
-  return Object.fromEntries(
-    readdirSync(folder).map((file) => [
-      file.replace('.json', ''),
-      JSON.parse(readFileSync(`${folder}/${file}`, 'utf8')),
-    ]),
-  )
-}
-
-/** Returns a further clone of the usual family, without HSMs. */
-function coldClone(changes: Cluster = {}): Answers {
-  const [clone] = fixture()['eu-west-1']?.Clusters ?? []
-  return { Clusters: [{ ...clone, ClusterId: 'cluster-ddddddddddd', Hsms: [], ...changes }] }
-}
-
-function cloudHsm(region = 'us-east-1'): nock.Scope {
-  return nock(`https://cloudhsmv2.${region}.amazonaws.com`)
-}
 
 function named(...refs: string[]): NamedClusters {
   return { aws, operator, refs: refs.flatMap((ref) => readClusterRef(ref) ?? []) }
@@ -282,112 +207,5 @@ describe('--cluster', () => {
     await chooseClusters(named(B), ['us-east-1'])
     expect(called).toEqual(new Set(['eu-west-1', 'us-west-2']))
     expect(operator.warnings).toEqual([expect.stringContaining('us-west-2')])
-  })
-})
-
-describe('init', () => {
-  const FAMILIES = `# Ours\nversion: 2\nfamilies:\n    old:   # kept\n        source: ${A}\n# between\n        users: [old]\n`
-  const DEFAULTS = '\n# For all\ndefaults:\n    state: secretsmanager:lockstep/{family}\n'
-  let file: string
-  beforeEach(() => {
-    file = home.path('lockstep.yaml')
-    serve(undefined, { 'eu-north-1': coldClone() })
-  })
-
-  test('a new file has the source, its clones and a state in a folder', async () => {
-    const added = await addFamily(named(), { name: 'payments', users: ['app_crypto'], file })
-    expectScreen('init.txt', renderAddedFamily(added).replaceAll(file, 'lockstep.yaml'))
-    expectScreen('init.yaml', await readFile(file, 'utf8'))
-  })
-
-  test('an existing file keeps its text, and its defaults apply to the new family', async () => {
-    await writeFile(file, FAMILIES + DEFAULTS)
-    await addFamily(named(), { name: 'added', users: ['app'], file })
-    const text = await readFile(file, 'utf8')
-    expect(text.replace(/ {4}added:\n( .*\n)+/, '')).toBe(FAMILIES + DEFAULTS)
-    expect((await readSettingsFile(file)).family('added').state.value).toBe('lockstep/added')
-  })
-
-  test('each cluster keeps the profile that found it', async () => {
-    await home.configure(
-      ...['one', 'two'].map(
-        (name) => `[profile ${name}]\naws_access_key_id = A\naws_secret_access_key = B`,
-      ),
-    )
-    await addFamily({ ...named(), profiles: ['two', 'one'] }, { name: 'same', users: ['a'], file })
-    await addFamily(named(`one:${A}`, B), { name: 'mixed', users: ['b'], file })
-    const settings = await readSettingsFile(file)
-    const profiles = settings.names.map((name) =>
-      settings.family(name).members.map(({ profile }) => profile),
-    )
-    expect(profiles).toEqual([
-      ['two', 'two', 'two'],
-      ['one', undefined],
-    ])
-  })
-
-  test.each([
-    ['a name that is taken', 'old', 'app', 'USAGE'],
-    ['a path as the name', '../new', 'app', 'USAGE'],
-    ["AWS's own user", 'new', 'kmsuser', 'USAGE'],
-    ["another family's user", 'new', 'old', 'SETTINGS_INVALID'],
-  ])('%s leaves the file unchanged', async (_, name, user, code) => {
-    await writeFile(file, FAMILIES + DEFAULTS)
-    expect((await errorOf(addFamily(named(), { name, users: [user], file }))).code).toBe(code)
-    expect(await readFile(file, 'utf8')).toBe(FAMILIES + DEFAULTS)
-  })
-})
-
-describe('config generate', () => {
-  function family() {
-    const keys = { source: A, destinations: [B], users: ['app'], state: 'file:state' }
-    const file = parseSettings(
-      JSON.stringify({ version: 2, families: { main: keys } }),
-      'lockstep.yaml',
-    )
-    return openFamily(file.family(), operator)
-  }
-
-  test("a new file has the family's HSMs, and is then up to date", async () => {
-    serve()
-    const out = home.path('merged.cfg')
-    const result = await writeConfig(family(), { out })
-    expectScreen('config-generate.txt', renderConfig(result, { out: 'my merged.cfg' }))
-    expect((await readFile(out, 'utf8')).match(/"10\.[\d.]+"/g)).toHaveLength(5)
-    expect(await writeConfig(family(), { out })).toMatchObject({ diff: '', changed: false })
-  })
-
-  test("--check shows the difference and CMU's new server IDs, and writes nothing", async () => {
-    serve(undefined, JSON.parse(JSON.stringify(fixture()).replaceAll('hsm2m', 'hsm1')))
-    const out = home.path('merged.cfg')
-    await writeConfig(named(), { out, skip: ['hsm-aaaaaaaaaa3'] })
-    const text = await readFile(out, 'utf8')
-    const result = await writeConfig(named(), {
-      out,
-      skip: ['hsm-aaaaaaaaaa4', 'hsm-bbbbbbbbbb2'],
-      check: true,
-    })
-    expectScreen('config-check.txt', renderConfig(result, { out }).replaceAll(out, 'merged.cfg'))
-    expect(await readFile(out, 'utf8')).toBe(text)
-  })
-
-  test("a clone gets the CA file of --base while the source's Region is skipped", async () => {
-    const called = serve()
-    const base = home.path('base.cfg')
-    const { config } = await writeConfig(family(), { skip: ['eu-west-1'] })
-    await writeFile(base, JSON.stringify(config.document).replace('customerCA', 'ourCA'))
-    called.clear()
-    const result = await writeConfig(family(), { base, skip: ['us-east-1'] })
-    expect(result.config.document).toMatchObject({
-      clusters: [
-        {
-          cluster: {
-            cluster_id: 'cluster-bbbbbbbbbbb',
-            hsm_ca_file: expect.stringContaining('ourCA'),
-          },
-        },
-      ],
-    })
-    expect([...called]).toEqual(['eu-west-1'])
   })
 })

@@ -1,7 +1,7 @@
 import { readdirSync, readFileSync } from 'node:fs'
 
 /** What other processes on this host can see of a process. */
-export interface VisibleProcess {
+interface VisibleProcess {
   readonly pid: number
   readonly cmdline: string
   readonly environ: string

@@ -14,6 +14,7 @@ import {
 import { type OpenOptions, openFamily } from '../../src/family/open-family.js'
 import { parseAdminPassword, parsePasswordSource } from '../../src/family/password-source.js'
 import { parseSettings } from '../../src/family/settings-file.js'
+import { runChange } from '../../src/rotation/run-change.js'
 import { emptyState, formatState } from '../../src/state/document.js'
 import { newGeneration } from '../../src/state/history.js'
 import { errorOf } from '../helpers/errors.js'
@@ -151,6 +152,21 @@ describe('an open family', () => {
     expect(new Set(used)).toEqual(
       new Set([`${US} own ${role}/check`, `${EU} shared ${role}/check`]),
     )
+  })
+
+  test("a rotation uses the family's role for every secret, and its plan names that account", async () => {
+    const world = new World({ clusters: [{ region: US, hsms: 1 }] })
+    const roleArn = 'arn:aws:iam::444455556666:role/rotate'
+    world.settings = { ...world.settings, members: [{ ...world.settings.members[0], roleArn }] }
+    const roles = await world.run(async (family) => {
+      const connect = jest.spyOn(family.aws, 'secretsManager')
+      family.aws.callerArn = async (place) => place.roleArn ?? 'no role'
+      await runChange(family, { action: 'rotate', confirm: world.confirm })
+      return new Set(connect.mock.calls.map(([place]) => place.roleArn))
+    })
+    expect(world.served(US)[0]?.password.equals(FIRST_PASSWORD)).toBe(false)
+    expect(roles).toEqual(new Set([roleArn]))
+    expect(world.plans).toMatchObject([{ regions: [{ account: '444455556666' }] }])
   })
 
   test("a cluster that AWS doesn't list is an error", async () => {

@@ -1,7 +1,7 @@
-import { chmod, readFile, writeFile } from 'node:fs/promises'
+import { chmod, chown, readFile, writeFile } from 'node:fs/promises'
 import { homedir } from 'node:os'
 import { join } from 'node:path'
-import { describe, expect, test } from '@jest/globals'
+import { describe, expect, jest, test } from '@jest/globals'
 import * as z from 'zod'
 import { familySchema, fileSchema } from '../../src/family/schema.js'
 import { parseSettings, readSettingsFile } from '../../src/family/settings-file.js'
@@ -127,17 +127,21 @@ describe('mistakes', () => {
     expect((await errorOf(() => parseSettings(text, 'a.yaml'))).code).toBe('SETTINGS_INVALID')
   })
 
-  test('a file that others can write is read only if it is named', async () => {
+  test.each([
+    ['can write', (path: string) => chmod(path, 0o666)],
+    ['owns', disown],
+  ])('a file that another account %s is read only if it is named', async (_, expose) => {
     const before = process.cwd()
     process.chdir(await newFolder())
     try {
       await writeFile('lockstep.yaml', BASE, { mode: 0o644 })
       await readSettingsFile()
-      await chmod('lockstep.yaml', 0o666)
+      await expose('lockstep.yaml')
       expect((await errorOf(readSettingsFile())).code).toBe('SETTINGS_INVALID')
       await readSettingsFile('lockstep.yaml')
     } finally {
       process.chdir(before)
+      jest.restoreAllMocks()
     }
   })
 })
@@ -218,4 +222,11 @@ async function expectCurrent(file: string, update: (text: string) => string): Pr
   const current = update(await readFile(path, 'utf8'))
   if (process.env['UPDATE_SCREENS']) await writeFile(path, current)
   expect(await readFile(path, 'utf8')).toBe(current)
+}
+
+/** Only root can give a file away. Any other account poses as a different one. */
+async function disown(path: string): Promise<void> {
+  const uid = process.getuid?.() ?? 0
+  if (uid === 0) await chown(path, 1, 1)
+  else jest.spyOn(process as { getuid(): number }, 'getuid').mockReturnValue(uid + 1)
 }

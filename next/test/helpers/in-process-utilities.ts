@@ -147,7 +147,7 @@ export function inTerminal(file: string, args: readonly string[], env: Environme
   )
 }
 
-export interface FakeProcess {
+interface FakeProcess {
   readonly pid: number
   readonly stdin: PassThrough
   readonly stdout: PassThrough
@@ -209,6 +209,6 @@ export function runUtilitiesInProcess(): () => void {
 }
 
 /** Kills all of them, as closing their terminals would. */
-export function killSimulatedUtilities(): void {
+function killSimulatedUtilities(): void {
   for (const end of running.values()) end()
 }

@@ -6,7 +6,7 @@ import type { ProgramOptions } from './lockstep.js'
 import { projectPath } from './project.js'
 
 /** A terminal with the real program on it. */
-export interface Screen {
+interface Screen {
   /** Returns what a person sees, including the lines that have scrolled away. */
   text(): string
   /** Waits until the text matches, and returns it. It throws if the program ends first. */

@@ -14,7 +14,7 @@ import { RecordingOperator } from '../helpers/operator.js'
 import { simulate } from '../helpers/simulator.js'
 
 export const A = 'cluster-aaaaaaaaaaa' as ClusterId
-export const B = 'cluster-bbbbbbbbbbb' as ClusterId
+const B = 'cluster-bbbbbbbbbbb' as ClusterId
 export const ADMIN = { type: 'CO', name: 'admin' } as const
 export const APP = { type: 'CU', name: 'app' } as const
 export const ADMIN_PASSWORD = new Secret('TEST-admin-1')

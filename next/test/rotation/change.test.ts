@@ -302,6 +302,16 @@ describe('an obstacle comes before any hook or write', () => {
       'SECRET_UNUSABLE',
     ],
     [
+      'a state that AWS rotates',
+      (world) => world.cloud.send(EU, 'RotateSecret', { SecretId: STATE }),
+      'SECRET_UNUSABLE',
+    ],
+    [
+      "a cluster that isn't a clone",
+      (world) => Object.assign(world.hsms.fleet.clusters[1] ?? {}, { mode: 'NON_FIPS' }),
+      'NOT_A_CLONE',
+    ],
+    [
       'a binary secret',
       (world) => world.cloud.send(EU, 'PutSecretValue', { SecretId, SecretBinary: 'AAAA' }),
       'SECRET_UNUSABLE',

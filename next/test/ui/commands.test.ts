@@ -87,6 +87,48 @@ describe('a change', () => {
   })
 })
 
+describe('disaster recovery', () => {
+  const failover = 'dr:failover payments -y --lost us-east-1'
+
+  test('a failover exits with 3 if its repair never began, and with 4 if that paused', async () => {
+    await run('rotate:start payments -y --pause-before canary')
+    expect((await run(failover, '--admin-password', 'env:UNSET')).exitCode).toBe(3)
+    expect(
+      (await run(failover, '--file', await settingsWith('after-change: exit 1'))).exitCode,
+    ).toBe(4)
+  })
+
+  test('a failover exits with 6 if no Region is known to work', async () => {
+    const file = await settingsWith('cold: [ap-southeast-2/cluster-ccccccccccc]')
+    expect((await run(`${failover},eu-west-1 --file`, file)).exitCode).toBe(6)
+  })
+
+  test('a failback exits with 4 if its repair pauses, and with 6 if its check finds a fault', async () => {
+    await run('rotate:start payments -y --skip eu-west-1')
+    const failback = 'dr:failback payments -y --file'
+    expect((await run(failback, await settingsWith('after-change: exit 1'))).exitCode).toBe(4)
+    expect(
+      await run(failback, await settingsWith('search-regions: [ap-southeast-2]')),
+    ).toMatchObject({ exitCode: 6, stdout: expect.stringContaining('cluster-ccccccccccc') })
+  })
+})
+
+test('config generate --check exits with 6 until the file is up to date', async () => {
+  const generate = 'config:generate payments --out'
+  const out = join(fleet.dir, 'merged.cfg')
+  await run(generate, out, '--skip', 'eu-west-1')
+  expect((await run(generate, out, '--check')).exitCode).toBe(6)
+  await run(generate, out)
+  expect((await run(generate, out, '--check')).exitCode).toBe(0)
+})
+
+test('check --role-name asks STS for that role in the account of role-arn', async () => {
+  // The fleet lacks this account, and STS's denial names the role.
+  const file = await settingsWith('role-arn: arn:aws:iam::999999999999:role/rotate')
+  const { stdout } = await run('check payments --json --role-name audit --file', file)
+  expect(stdout).toContain('on resource: arn:aws:iam::999999999999:role/audit')
+})
+
 describe('status', () => {
   test.each([
     ['a.html', '', /^<!doctype html>/],
@@ -210,4 +252,11 @@ async function run(line: string, ...more: string[]) {
 async function hsmsWith(password: string): Promise<number> {
   const { hsms } = await fleet.check('CU:app_crypto', password)
   return hsms.filter(({ match }) => match).length
+}
+
+/** Writes settings in which `payments` has a further key, and returns their path. */
+async function settingsWith(line: string): Promise<string> {
+  const file = join(fleet.dir, 'changed.yaml')
+  await writeFile(file, SETTINGS.replace('  broken:', `    ${line}\n  broken:`))
+  return file
 }

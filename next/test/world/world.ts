@@ -31,7 +31,7 @@ import { VirtualTime } from './virtual-time.js'
 export const RESPONSE_TIMEOUT_MS = 60_000
 
 /** What a run does with its family. */
-export type Command<Result> = (family: OpenFamily) => Promise<Result>
+type Command<Result> = (family: OpenFamily) => Promise<Result>
 
 /** How a run is started. `skewMs` is how far its host's clock is ahead. */
 type RunOptions = Parameters<typeof openFamily>[2] & { readonly skewMs?: number }

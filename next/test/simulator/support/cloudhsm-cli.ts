@@ -70,7 +70,7 @@ export async function writeCliConfig(
   return path
 }
 
-export interface ProgramResult {
+interface ProgramResult {
   readonly code: number | null
   readonly stdout: string
   readonly stderr: string

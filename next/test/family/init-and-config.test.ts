@@ -1,0 +1,141 @@
+import { readFile, writeFile } from 'node:fs/promises'
+import { afterAll, afterEach, beforeEach, describe, expect, test } from '@jest/globals'
+import nock from 'nock'
+import type { Aws } from '../../src/aws/aws.js'
+import { openAws } from '../../src/aws/open-aws.js'
+import { readClusterRef } from '../../src/clusters/cluster.js'
+import { addFamily } from '../../src/family/add-family.js'
+import type { NamedClusters } from '../../src/family/choose-clusters.js'
+import { openFamily } from '../../src/family/open-family.js'
+import { parseSettings, readSettingsFile } from '../../src/family/settings-file.js'
+import { writeConfig } from '../../src/family/write-config.js'
+import { renderAddedFamily } from '../../src/ui/views/clusters.js'
+import { renderConfig } from '../../src/ui/views/config.js'
+import { useAwsEnvironment } from '../aws/stand-ins.js'
+import { coldClone, fixture, serve } from '../clusters/fixture-regions.js'
+import { errorOf } from '../helpers/errors.js'
+import { RecordingOperator } from '../helpers/operator.js'
+import { expectScreen } from '../helpers/screens.js'
+
+const [A, B] = ['us-east-1/cluster-aaaaaaaaaaa', 'eu-west-1/cluster-bbbbbbbbbbb']
+const home = useAwsEnvironment()
+let operator: RecordingOperator
+let aws: Aws
+
+beforeEach(() => {
+  operator = new RecordingOperator()
+  aws = openAws(operator)
+})
+afterEach(() => nock.cleanAll())
+afterAll(() => nock.restore())
+
+function named(...refs: string[]): NamedClusters {
+  return { aws, operator, refs: refs.flatMap((ref) => readClusterRef(ref) ?? []) }
+}
+
+describe('init', () => {
+  const FAMILIES = `# Ours\nversion: 2\nfamilies:\n    old:   # kept\n        source: ${A}\n# between\n        users: [old]\n`
+  const DEFAULTS = '\n# For all\ndefaults:\n    state: secretsmanager:lockstep/{family}\n'
+  let file: string
+  beforeEach(() => {
+    file = home.path('lockstep.yaml')
+    serve(undefined, { 'eu-north-1': coldClone() })
+  })
+
+  test('a new file has the source, its clones and a state in a folder', async () => {
+    const added = await addFamily(named(), { name: 'payments', users: ['app_crypto'], file })
+    expectScreen('init.txt', renderAddedFamily(added).replaceAll(file, 'lockstep.yaml'))
+    expectScreen('init.yaml', await readFile(file, 'utf8'))
+  })
+
+  test('an existing file keeps its text, and its defaults apply to the new family', async () => {
+    await writeFile(file, FAMILIES + DEFAULTS)
+    await addFamily(named(), { name: 'added', users: ['app'], file })
+    const text = await readFile(file, 'utf8')
+    expect(text.replace(/ {4}added:\n( .*\n)+/, '')).toBe(FAMILIES + DEFAULTS)
+    expect((await readSettingsFile(file)).family('added').state.value).toBe('lockstep/added')
+  })
+
+  test('each cluster keeps the profile that found it', async () => {
+    await home.configure(
+      ...['one', 'two'].map(
+        (name) => `[profile ${name}]\naws_access_key_id = A\naws_secret_access_key = B`,
+      ),
+    )
+    await addFamily({ ...named(), profiles: ['two', 'one'] }, { name: 'same', users: ['a'], file })
+    await addFamily(named(`one:${A}`, B), { name: 'mixed', users: ['b'], file })
+    const settings = await readSettingsFile(file)
+    const profiles = settings.names.map((name) =>
+      settings.family(name).members.map(({ profile }) => profile),
+    )
+    expect(profiles).toEqual([
+      ['two', 'two', 'two'],
+      ['one', undefined],
+    ])
+  })
+
+  test.each([
+    ['a name that is taken', 'old', 'app', 'USAGE'],
+    ['a path as the name', '../new', 'app', 'USAGE'],
+    ["AWS's own user", 'new', 'kmsuser', 'USAGE'],
+    ["another family's user", 'new', 'old', 'SETTINGS_INVALID'],
+  ])('%s leaves the file unchanged', async (_, name, user, code) => {
+    await writeFile(file, FAMILIES + DEFAULTS)
+    expect((await errorOf(addFamily(named(), { name, users: [user], file }))).code).toBe(code)
+    expect(await readFile(file, 'utf8')).toBe(FAMILIES + DEFAULTS)
+  })
+})
+
+describe('config generate', () => {
+  function family() {
+    const keys = { source: A, destinations: [B], users: ['app'], state: 'file:state' }
+    const file = parseSettings(
+      JSON.stringify({ version: 2, families: { main: keys } }),
+      'lockstep.yaml',
+    )
+    return openFamily(file.family(), operator)
+  }
+
+  test("a new file has the family's HSMs, and is then up to date", async () => {
+    serve()
+    const out = home.path('merged.cfg')
+    const result = await writeConfig(family(), { out })
+    expectScreen('config-generate.txt', renderConfig(result, { out: 'my merged.cfg' }))
+    expect((await readFile(out, 'utf8')).match(/"10\.[\d.]+"/g)).toHaveLength(5)
+    expect(await writeConfig(family(), { out })).toMatchObject({ diff: '', changed: false })
+  })
+
+  test("--check shows the difference and CMU's new server IDs, and writes nothing", async () => {
+    serve(undefined, JSON.parse(JSON.stringify(fixture()).replaceAll('hsm2m', 'hsm1')))
+    const out = home.path('merged.cfg')
+    await writeConfig(named(), { out, skip: ['hsm-aaaaaaaaaa3'] })
+    const text = await readFile(out, 'utf8')
+    const result = await writeConfig(named(), {
+      out,
+      skip: ['hsm-aaaaaaaaaa4', 'hsm-bbbbbbbbbb2'],
+      check: true,
+    })
+    expectScreen('config-check.txt', renderConfig(result, { out }).replaceAll(out, 'merged.cfg'))
+    expect(await readFile(out, 'utf8')).toBe(text)
+  })
+
+  test("a clone gets the CA file of --base while the source's Region is skipped", async () => {
+    const called = serve()
+    const base = home.path('base.cfg')
+    const { config } = await writeConfig(family(), { skip: ['eu-west-1'] })
+    await writeFile(base, JSON.stringify(config.document).replace('customerCA', 'ourCA'))
+    called.clear()
+    const result = await writeConfig(family(), { base, skip: ['us-east-1'] })
+    expect(result.config.document).toMatchObject({
+      clusters: [
+        {
+          cluster: {
+            cluster_id: 'cluster-bbbbbbbbbbb',
+            hsm_ca_file: expect.stringContaining('ourCA'),
+          },
+        },
+      ],
+    })
+    expect([...called]).toEqual(['eu-west-1'])
+  })
+})
