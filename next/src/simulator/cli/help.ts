@@ -8,7 +8,8 @@ export const HELP = `Simulate AWS and the HSMs of CloudHSM clusters, for tests a
 
 COMMANDS
   start                 Run a fleet and print a line of JSON when it's ready
-    --fleet FILE|NAME   Or two-regions (default), cmu-two-regions, drill, alternate
+    --fleet FILE|NAME   Or two-regions (default), cmu-two-regions, drill,
+                        alternate, quorum
     --ends-with-stdin   Stop when standard input closes
   env                   Print the variables that point a shell at the simulator
     --wait              Wait up to 30 s for the simulator to start
