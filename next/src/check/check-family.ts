@@ -19,7 +19,8 @@ import { checkBackups, type RestorePoint } from './backups.js'
 import { type Finding, Findings, type Readiness, readinessOf, worstFirst } from './findings.js'
 import { checkKeys } from './keys.js'
 
-import { type Probe, type ProbeOptions, probeRegion } from './probe.js'
+import type { Probe, ProbeOptions } from './probe.js'
+import { probeRegion } from './probe-region.js'
 import { checkSecrets } from './secrets.js'
 
 /** What `check` was asked to do. */

@@ -1,16 +1,8 @@
 import { showCluster } from '../clusters/cluster.js'
 import { groupBy } from '../common/group-by.js'
 import { counted, cutShort, shellWord } from '../common/text.js'
-import type { Member } from '../family/family.js'
 import type { TokenKey } from '../hsm/hsm-client.js'
-import type { Probe } from './probe.js'
-
-/** The keys that a user, such as `CU:app_crypto`, sees on one cluster. */
-export interface KeyListing {
-  readonly user: string
-  readonly cluster: Member
-  readonly keys: readonly TokenKey[]
-}
+import type { KeyListing, Probe } from './probe.js'
 
 const SHOWN_COMMANDS = 10
 

@@ -1,6 +1,6 @@
 import { checkBackups } from '../check/backups.js'
 import { type Finding, worstFirst } from '../check/findings.js'
-import { probeRegion } from '../check/probe.js'
+import { probeRegion } from '../check/probe-region.js'
 import { allSettled } from '../common/all-settled.js'
 import { LockstepError, orError, throwIfInterrupted } from '../common/errors.js'
 import type { RegionName } from '../common/ids.js'

@@ -5,18 +5,18 @@ import { generateIdentity } from 'age-encryption'
 import type { Aws, Place } from '../../src/aws/aws.js'
 import { Secret } from '../../src/common/secret.js'
 import type { OpenFamily } from '../../src/family/family.js'
-import {
-  deliverPassword,
-  getPassword,
-  type PasswordRequest,
-  parsePasswordSink,
-} from '../../src/family/get-password.js'
 import { type OpenOptions, openFamily } from '../../src/family/open-family.js'
 import { parseAdminPassword, parsePasswordSource } from '../../src/family/password-source.js'
 import { parseSettings } from '../../src/family/settings-file.js'
 import { runChange } from '../../src/rotation/run-change.js'
 import { emptyState, formatState } from '../../src/state/document.js'
 import { newGeneration } from '../../src/state/history.js'
+import {
+  deliverPassword,
+  getPassword,
+  type PasswordRequest,
+  parsePasswordSink,
+} from '../../src/users/get-password.js'
 import { errorOf } from '../helpers/errors.js'
 import { RecordingOperator } from '../helpers/operator.js'
 import { projectPath } from '../helpers/project.js'

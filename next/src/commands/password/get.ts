@@ -1,13 +1,13 @@
 import { Flags } from '@oclif/core'
 import { userKey } from '../../common/hsm-user.js'
+import { BaseCommand } from '../../ui/base-command.js'
+import { familyArg, fileFlag, regionFlag } from '../../ui/flags.js'
 import {
   deliverPassword,
   getPassword,
   type PasswordSink,
   parsePasswordSink,
-} from '../../family/get-password.js'
-import { BaseCommand } from '../../ui/base-command.js'
-import { familyArg, fileFlag, regionFlag } from '../../ui/flags.js'
+} from '../../users/get-password.js'
 
 export default class GetPassword extends BaseCommand {
   static override summary = "Write a user's password to a file, or to a command's stdin."

@@ -5,11 +5,11 @@ import type { RegionName } from '../common/ids.js'
 import type { Login } from '../common/password.js'
 import { runShell } from '../common/shell.js'
 import { cutShort, formatList } from '../common/text.js'
+import type { FamilySettings, OpenFamily } from '../family/family.js'
 import { readValidState } from '../rotation/region.js'
 import { loginsOf } from '../rotation/slots.js'
 import type { Generation } from '../state/document.js'
 import { generationById } from '../state/history.js'
-import type { FamilySettings, OpenFamily } from './family.js'
 
 /** A read of the state lags at most this far behind a write. */
 const READ_LAG_MS = 5000

@@ -1,0 +1,156 @@
+import type { Cluster } from '../clusters/cluster.js'
+import { LockstepError } from '../common/errors.js'
+import { userKey } from '../common/hsm-user.js'
+import type { RegionName } from '../common/ids.js'
+import type { Login } from '../common/password.js'
+import { formatMinute } from '../common/text.js'
+import type { OpenFamily } from '../family/family.js'
+import { skipFlags } from '../family/skip.js'
+import { readValidState, servedLogins } from '../rotation/region.js'
+import { readSecrets } from '../rotation/served-secret.js'
+import { emptySlots, includesLogin } from '../rotation/slots.js'
+import { ifRunning } from '../state/document.js'
+import type { StoredState } from '../state/stored-state.js'
+import { Findings } from './findings.js'
+import { tryRegion } from './logins.js'
+import type { Probe, ProbeOptions } from './probe.js'
+
+/** What a command gives a probe. */
+interface ProbeRequest extends ProbeOptions {
+  /** This is AWS's answer to `listClusters`. After an error, nothing else is looked at. */
+  readonly listed: readonly Cluster[] | LockstepError
+  /** These clusters decide which utility is used. By default they are the Region's own. */
+  readonly peers?: readonly Cluster[]
+  /** These passwords of `--current-password` replace the served ones. */
+  readonly given?: readonly Login[]
+  /** Whether to make no login in a Region that is changing. */
+  readonly unlessChanging?: boolean
+}
+
+/**
+ * Finds out whether one Region works now, and calls no other. It logs in on each target, unless another
+ * run is at work or a refusal couldn't be remembered. It turns every `LockstepError` into a finding,
+ * and writes nothing but refusals.
+ */
+export async function probeRegion(
+  family: OpenFamily,
+  name: RegionName,
+  request: ProbeRequest,
+): Promise<Probe> {
+  const { listed } = request
+  const probe = emptyProbe(family, name, request)
+  const { findings } = probe
+  if (listed instanceof LockstepError) {
+    const hints = [
+      `If ${name} is lost, fail over:`,
+      probe.commandLine('dr failover', '--lost', name),
+    ]
+    findings.addError(listed.code === 'AWS_UNREACHABLE' ? listed.withHints(...hints) : listed)
+    return probe
+  }
+
+  // The state comes first. If a rotation outdates the secret, a refusal then can't be written.
+  const state = await findings.attempt(() => readValidState(family, name))
+  const secrets = await findings.attempt(() => readSecrets(family, name))
+  if (state && secrets) probe.region = { name, clusters: listed, state, secrets }
+
+  const changing = state?.document.changing
+  if (changing) {
+    findings.add('error', 'UNFINISHED_CHANGE', `a change hasn't ended in ${name}`, [
+      'To see where it is, and how to continue:',
+      probe.commandLine('status'),
+    ])
+  }
+  const otherRun = state && describeOtherRun(state, family.clock.now())
+  if (otherRun) findings.add('unknown', 'IN_USE', `no login was tried in ${name}\n${otherRun}`)
+  if (otherRun || (changing && request.unlessChanging)) return probe
+
+  await logIn(probe, state, request.peers ?? listed, request)
+  return probe
+}
+
+/** Tries the served or given passwords, and sets the probe's `accepted` and `works`. */
+async function logIn(
+  probe: Probe,
+  state: StoredState | null,
+  peers: readonly Cluster[],
+  request: ProbeRequest,
+): Promise<void> {
+  const { family, name, findings } = probe
+  const { given = [] } = request
+  const served = probe.region ? servedLogins(family.settings, probe.region) : []
+  if (probe.region) reportUnserved(probe, served, given)
+  const writable =
+    state && (await findings.attempt(() => state.requireWritable().then(() => state)))
+  probe.accepted = await findings.attempt(async () => {
+    const client = await family.openClient(peers)
+    return tryRegion(probe, client, { state: writable, served, given }, request)
+  })
+
+  const servesAny = served.length > 0 || family.settings.secret !== undefined
+  if (!servesAny || given.every((login) => includesLogin(served, login)))
+    probe.works = probe.accepted
+  else if (served.length > 0) {
+    findings.add('unknown', 'NOT_CHECKED', `${name} serves another password than you gave`, [
+      'To make yours the one that every Region has and serves:',
+      probe.commandLine('repair', '--current-password', 'prompt'),
+    ])
+  }
+}
+
+function emptyProbe(
+  family: OpenFamily,
+  name: RegionName,
+  { listed, skip = [] }: ProbeRequest,
+): Probe {
+  const clusters = listed instanceof LockstepError ? null : listed
+  return {
+    family,
+    name,
+    findings: new Findings(name),
+    clusters,
+    hsmCount: clusters?.flatMap(({ hsms }) => hsms).length ?? null,
+    region: null,
+    accepted: null,
+    works: null,
+    listings: [],
+    keys: [],
+    commandLine: (command, ...flags) => family.commandLine(command, ...flags, ...skipFlags(skip)),
+  }
+}
+
+/** Says why another run may change a password at any moment, or returns null. */
+function describeOtherRun({ document }: StoredState, now: number): string | null {
+  const lease = ifRunning(document.lease, now)
+  if (lease) return `It's in use by ${lease.holder} until ${formatMinute(lease.until)}.`
+  const inFlight = document.changing && ifRunning(document.inFlight, now)
+  return inFlight && `A late command may arrive until ${formatMinute(inFlight.until)}.`
+}
+
+/** An empty secret is a fault. Without `secret`, applications may have a password that lockstep lacks. */
+function reportUnserved(probe: Probe, served: readonly Login[], given: readonly Login[]): void {
+  const { name, findings } = probe
+  const { settings } = probe.family
+  const adoption = probe.region?.state.document.serving ? [] : ['--current-password', 'prompt']
+  const known = settings.secret === undefined ? [...served, ...given] : served
+  for (const [user] of emptySlots(settings, known)) {
+    if (settings.secret === undefined) {
+      findings.add(
+        'unknown',
+        'PASSWORD_UNKNOWN',
+        `the state in ${name} has no password of ${userKey(user)} to try`,
+        [
+          'To try the one that your applications have:',
+          probe.commandLine('check', '--current-password', 'prompt'),
+        ],
+      )
+    } else {
+      findings.add(
+        'error',
+        'SECRET_UNUSABLE',
+        `the secret of ${userKey(user)} in ${name} is empty`,
+        ['To publish the current password:', probe.commandLine('repair', ...adoption)],
+      )
+    }
+  }
+}
