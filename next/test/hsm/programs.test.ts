@@ -1,13 +1,17 @@
+import { execFileSync } from 'node:child_process'
 import { existsSync } from 'node:fs'
 import { readFile, writeFile } from 'node:fs/promises'
 import { join, relative } from 'node:path'
+import { setImmediate } from 'node:timers/promises'
 import { afterEach, describe, expect, jest, test } from '@jest/globals'
 import { clusterElement } from '../../src/client-config/cloudhsm-cli.js'
 import type { UtilityName } from '../../src/clusters/choose-utility.js'
 import type { EniIp, HsmId, RegionName } from '../../src/common/ids.js'
 import { type Target, targetsOf } from '../../src/hsm/target.js'
 import { Transcript } from '../../src/hsm/transcript.js'
+import { ConnectionFaults } from '../../src/simulator/server/connection-faults.js'
 import { errorOf } from '../helpers/errors.js'
+import { startProgram } from '../helpers/lockstep.js'
 import { tempFolders } from '../helpers/temp-folder.js'
 import {
   A,
@@ -24,7 +28,7 @@ import {
 } from './fleet.js'
 
 const newFolder = tempFolders()
-afterEach(() => void jest.restoreAllMocks())
+afterEach(() => void jest.restoreAllMocks().useRealTimers())
 
 const UNKNOWN = { family: [], listed: [] }
 /** No HSM listens there. */
@@ -122,6 +126,26 @@ describe.each(['cloudhsm-cli', 'cmu'] as const)('%s', (utility) => {
     expect(await codeOf('/no/such/program')).toBe('UTILITY_FAILED')
     expect(await codeOf(await newFolder())).toBe('UTILITY_FAILED')
     expect(await codeOf(await script('', 0o644))).toBe('UTILITY_FAILED')
+  })
+})
+
+test.each([
+  ['cmu', 'before the banner', ''],
+  ['cloudhsm-cli', 'on --version', ''],
+  ['cloudhsm-cli', 'on --help', '[ "$1" = --version ] && exit 2'],
+] as const)('a wrapper of %s that hangs %s is quoted, and no HSM is blamed', async (utility, _, firstLine) => {
+  const { a } = await startFleet(utility)
+  const transcript = new Transcript()
+  const path = await script(`${firstLine}\necho Pulling; read -r _`)
+  const client = await clientWith(utility, path, { transcript, responseTimeoutMs: 1_000 })
+  jest.useFakeTimers({ doNotFake: ['nextTick', 'setImmediate', 'queueMicrotask'] })
+  const error = errorOf(client.open([a], new AbortController().signal))
+  while (!transcript.format('test').includes('Pulling')) await setImmediate()
+  await jest.advanceTimersByTimeAsync(1_000)
+  jest.useRealTimers()
+  expect(await error).toMatchObject({
+    code: 'UTILITY_FAILED',
+    message: expect.stringContaining('  | Pulling'),
   })
 })
 
@@ -274,6 +298,38 @@ test.each([
   expect(
     await session.setPassword(a, APP, NEW, { beforeSend }).finally(() => session.close()),
   ).toEqual(DONE)
+  expect(await changed()).toEqual(idsOf(a))
+})
+
+test('cloudhsm-cli finishes a write after lockstep was killed, and then ends by itself', async () => {
+  const { sim, a, utilityPath, changed } = await startFleet('cloudhsm-cli')
+  // The pipe closes when the session's wrapper and utility are gone. A hangup would leave it empty.
+  const path = await script(`grep -qs hostname session.cfg || exec '${utilityPath}' "$@"
+    exec 3> "$0.pipe"; '${utilityPath}' "$@"; echo ended >&3`)
+  execFileSync('mkfifo', [`${path}.pipe`])
+  const source = new URL('../../src', import.meta.url)
+  const stdin = `
+    import { Secret } from '${source}/common/secret.js'
+    import { openClient } from '${source}/hsm/open-client.js'
+    const [target, admin, user, utilityPath] = ${JSON.stringify([a, ADMIN, APP, path])}
+    const options = { utility: 'cloudhsm-cli', utilityPath, operator: { report() {} } }
+    const client = await openClient({ ...options, listed: () => [] })
+    const session = await client.open([target], new AbortController().signal)
+    const send = { async beforeSend() {} }
+    await session.login(target, admin, new Secret('${ADMIN_PASSWORD.reveal()}'), send)
+    await session.setPassword(target, user, new Secret('${NEW.reveal()}'), send)`
+  const { child, ended } = startProgram(process.execPath, ['--input-type=module'], {
+    stdin,
+    env: { TMPDIR: sim.dir },
+  })
+  // An HSM looks for a fault before it carries out a request.
+  jest.spyOn(ConnectionFaults.prototype, 'trigger').mockImplementation((operation) => {
+    if (operation === 'change') child.kill('SIGKILL')
+    return undefined
+  })
+  const lastWords = readFile(`${path}.pipe`, 'utf8')
+  expect(await ended).toMatchObject({ exitCode: null, stderr: '' })
+  expect(await lastWords).toBe('ended\n')
   expect(await changed()).toEqual(idsOf(a))
 })
 

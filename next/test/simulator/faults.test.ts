@@ -198,6 +198,16 @@ describe('refusals', () => {
     await sim.fault('quorum', '--off')
     expect(await session.run('getMValue 3')).toContain('on server 0 : [0]\n')
   })
+
+  test('full makes createUser fail', async () => {
+    await sim.fault('full')
+    const session = await adminSession(source.address)
+    await session.run('createUser CU joe TEST-joe-1', /\(y\/n\)\?$/)
+    expect(await session.run('y', MENU)).toContain(
+      'createUser failed: HSM Error: no room for another user\n',
+    )
+    await sim.fault('full', '--off')
+  })
 })
 
 describe('faults of users and syncUser', () => {

@@ -6,6 +6,7 @@ import {
   type DescribeBackupsCommandInput,
   DescribeClustersCommand,
   type DescribeClustersCommandInput,
+  ListTagsCommand,
   paginateDescribeBackups,
   paginateDescribeClusters,
 } from '@aws-sdk/client-cloudhsm-v2'
@@ -158,6 +159,21 @@ describe('DescribeClusters', () => {
     expect(backups).toEqual([20, 10])
   })
 
+  test('DescribeClusters rejects the NextToken of another query', async () => {
+    const first = await client('us-west-2').send(new DescribeClustersCommand({ MaxResults: 5 }))
+    const NextToken = first.NextToken ?? ''
+    expect(NextToken).not.toBe('')
+    expect(NextToken.length).toBeLessThanOrEqual(256)
+    const elsewhere = client('us-east-1').send(new DescribeClustersCommand({ NextToken }))
+    expect(await refusal(elsewhere)).toBe('CloudHsmInvalidRequestException: Invalid NextToken')
+    const filtered = client('us-west-2').send(
+      new DescribeClustersCommand({ NextToken, Filters: { states: ['ACTIVE'] } }),
+    )
+    expect(await refusal(filtered)).toBe('CloudHsmInvalidRequestException: Invalid NextToken')
+    const made = client('us-west-2').send(new DescribeClustersCommand({ NextToken: 'NQ' }))
+    expect(await refusal(made)).toBe('CloudHsmInvalidRequestException: Invalid NextToken')
+  })
+
   test('DescribeClusters applies filters, and rejects invalid filters and page sizes', async () => {
     const wanted = `cluster-many${'c'.repeat(7)}`
     const ask = (input: DescribeClustersCommandInput) =>
@@ -178,6 +194,11 @@ describe('DescribeClusters', () => {
     expect(await refusal(ask({ MaxResults: 26 }))).toBe(
       `${invalid}MaxResults must be between 1 and 25`,
     )
+  })
+
+  test('DescribeClusters returns an empty list for a Region without clusters', async () => {
+    const { Clusters, NextToken } = await client('sa-east-1').send(new DescribeClustersCommand({}))
+    expect([Clusters, NextToken]).toEqual([[], undefined])
   })
 })
 
@@ -225,6 +246,16 @@ describe('DescribeBackups', () => {
   })
 })
 
+test("ListTags returns tags only for a cluster of the caller's account", async () => {
+  const ask = (ResourceId: string) => client('us-east-1').send(new ListTagsCommand({ ResourceId }))
+  expect((await ask('cluster-aaaaaaaaaaa')).TagList).toEqual([
+    { Key: 'stage', Value: 'production' },
+  ])
+  expect(await refusal(ask('cluster-bbbbbbbbbbb'))).toBe(
+    'CloudHsmResourceNotFoundException: Resource cluster-bbbbbbbbbbb was not found',
+  )
+})
+
 describe('credentials', () => {
   test("AssumeRole is denied for an account that isn't in the fleet", async () => {
     const credentials = fromTemporaryCredentials({
@@ -253,6 +284,20 @@ describe('credentials', () => {
     ['signed for another service', { authorization: signature('s3') }, 'InvalidSignatureException'],
   ])('a request %s is rejected', async (_, headers, code) => {
     expect(await post(headers, '{}')).toEqual({ status: 400, code })
+  })
+
+  test('a request with an unknown operation or invalid JSON is rejected', async () => {
+    const authorization = signature('cloudhsm')
+    expect(
+      await post({ authorization, 'x-amz-target': 'BaldrApiService.DeleteCluster' }, '{}'),
+    ).toEqual({
+      status: 400,
+      code: 'UnknownOperationException',
+    })
+    expect(await post({ authorization }, '{')).toEqual({
+      status: 400,
+      code: 'SerializationException',
+    })
   })
 })
 
@@ -315,6 +360,15 @@ describe('AWS faults', () => {
     expect(await refusal(ask())).toBe('answered')
   })
 
+  test('aws-delay holds back the calls to one Region until --off', async () => {
+    await sim.fault('aws-delay', '--ms', '3600000', '--region', 'eu-west-1')
+    const held = refusal(ask('eu-west-1'))
+    await ask('us-east-1')
+    await sim.fault('aws-delay', '--off')
+    const later = ask('eu-west-1').then(() => 'the later call')
+    expect(await Promise.race([held, later])).toBe('the later call')
+  })
+
   test('DescribeClusters reflects the faults cluster-state and added', async () => {
     const cluster = ['--cluster', 'cluster-bbbbbbbbbbb']
     await sim.fault('cluster-state', ...cluster, '--state', 'UPDATE_IN_PROGRESS')
@@ -329,5 +383,23 @@ describe('AWS faults', () => {
     ])
     await sim.fault('added', ...cluster, '--off')
     expect((await ask('eu-west-1')).Clusters?.[0]?.Hsms).toHaveLength(2)
+  })
+
+  test("DescribeClusters reflects degraded, and shows a replaced HSM's new ID only with --aws-too", async () => {
+    const [hsm] = (await sim.state()).hsms.filter(
+      ({ clusterId }) => clusterId === 'cluster-bbbbbbbbbbb',
+    )
+    const chosen = ['--hsm', hsm?.hsmId ?? '']
+    const reported = async () => (await ask('eu-west-1')).Clusters?.[0]?.Hsms?.[0]
+    await sim.fault('degraded', ...chosen)
+    expect((await reported())?.State).toBe('DEGRADED')
+    await sim.fault('degraded', ...chosen, '--off')
+    await sim.fault('replaced', ...chosen)
+    expect(await reported()).toMatchObject({ State: 'ACTIVE', HsmId: hsm?.hsmId })
+    await sim.fault('replaced', ...chosen, '--off')
+    const { hsms } = await sim.fault('replaced', ...chosen, '--aws-too')
+    expect((await reported())?.HsmId).toBe(hsms[0])
+    await sim.fault('replaced', ...chosen, '--aws-too', '--off')
+    expect((await reported())?.HsmId).toBe(hsm?.hsmId)
   })
 })

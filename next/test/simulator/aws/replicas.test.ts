@@ -49,6 +49,18 @@ test('a promoted replica is listed for a while, and only the others follow the o
   expect(status('us', 'eu')).toBe('unlisted')
 })
 
+test.each([
+  [{}, 'InSync'],
+  [{ promotedListedAfterOutage: false }, 'unlisted'],
+])('with %j, a replica that was promoted during an outage is then %s', (switches, result) => {
+  const { secrets, promote, status, wait } = open(switches)
+  secrets.setLost('us', true)
+  promote('eu')
+  secrets.setLost('us', false)
+  wait()
+  expect(status('us', 'eu')).toBe(result)
+})
+
 test('a replica in a lost Region catches up when that is back', () => {
   const { secrets, put, read, status } = open()
   secrets.setLost('eu', true)
@@ -56,6 +68,24 @@ test('a replica in a lost Region catches up when that is back', () => {
   expect([read('eu'), status('us', 'eu')]).toEqual(['one', 'InProgress'])
   secrets.setLost('eu', false)
   expect([read('eu'), status('us', 'eu')]).toEqual(['two', 'InSync'])
+})
+
+test.each([
+  [{}, 'missing'],
+  [{ overwriteLeavesGap: false }, 'own'],
+])('with %j, a secret is "%s" during an overwrite, and keeps its ARN but not its key', (switches, result) => {
+  const { at, promote, put, overwrite, read, wait } = open({
+    ...switches,
+    addListedRegion: 'accept',
+  })
+  const { arn } = at('eu')
+  promote('eu')
+  put('eu', 'own')
+  overwrite('us', 'eu')
+  expect(read('eu')).toBe(result)
+  wait()
+  expect(read('eu')).toBe('one')
+  expect(at('eu')).toMatchObject({ arn, kmsKeyId: 'alias/aws/secretsmanager' })
 })
 
 test.each([
@@ -72,4 +102,37 @@ test.each([
   wait()
   expect(status('eu', region)).toBe(result)
   expect(read(region)).toBe('one')
+})
+
+test.each([
+  [{}, 'missing'],
+  [{ removalDeletesPromoted: false }, 'one'],
+])('with %j, removing a promoted copy that is still listed leaves it "%s"', (switches, result) => {
+  const { promote, remove, read, wait } = open(switches)
+  promote('eu')
+  remove('us', 'eu')
+  wait()
+  expect(read('eu')).toBe(result)
+})
+
+test('a removed replica is deleted later, and adding its Region meanwhile fails', () => {
+  const { remove, overwrite, read, status, wait } = open()
+  remove('us', 'eu')
+  expect(() => remove('us', 'eu')).toThrow("isn't replicated")
+  overwrite('us', 'eu')
+  expect(read('eu')).toBe('one')
+  wait()
+  expect([read('eu'), status('us', 'eu')]).toEqual(['missing', 'Failed'])
+})
+
+test('restoring a snapshot undoes a promotion and an overwrite', () => {
+  const { secrets, promote, overwrite, put, read, wait } = open()
+  const restore = secrets.snapshot()
+  promote('eu')
+  promote('ap')
+  overwrite('eu', 'ap')
+  restore()
+  wait()
+  put('us', 'two')
+  expect([read('eu'), read('ap')]).toEqual(['two', 'two'])
 })

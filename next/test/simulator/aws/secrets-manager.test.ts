@@ -125,6 +125,27 @@ describe('the simulated Secrets Manager', () => {
     await expect(client.send(both)).rejects.toMatchObject({ name: 'InvalidRequestException' })
   })
 
+  test('a new AWSCURRENT removes AWSPENDING only if that was on the current version', async () => {
+    const client = fresh()
+    await client.send(new CreateSecretCommand({ Name: ID }))
+    await put(client, T1, 'one', 'AWSPENDING')
+    await put(client, T2, 'two', 'AWSCURRENT')
+    expect(await labels(client)).toEqual({ [T1]: ['AWSPREVIOUS'], [T2]: ['AWSCURRENT'] })
+    await move(client, 'AWSPENDING', undefined, T1)
+    await put(client, T3, 'three', 'AWSCURRENT')
+    expect((await labels(client))[T1]).toEqual(['AWSPENDING'])
+  })
+
+  test('a secret has room for 20 labels over all its versions', async () => {
+    const client = fresh()
+    await client.send(new CreateSecretCommand({ Name: ID }))
+    await put(client, T1, 'one', ...Array.from({ length: 19 }, (_, index) => `L${index}`))
+    await expect(put(client, T2, 'two', 'ANOTHER')).rejects.toMatchObject({
+      name: 'LimitExceededException',
+    })
+    await put(client, T2, 'two', 'L0')
+  })
+
   test("a replica refuses writes, and its primary can't be deleted", async () => {
     const [primary, replica] = [fresh(), fresh()]
     await primary.send(
@@ -182,6 +203,19 @@ describe('a secret with a replica', () => {
     expect(replica()).toBe('one InProgress')
     clock.now = 500
     expect(replica()).toBe('two InSync')
+  })
+
+  test.each([
+    [{}, 'one InProgress'],
+    [{ quickLabelMoveMs: 0 }, 'two InSync'],
+  ])('with the switches %j, two quick moves leave a replica at "%s"', (switches, result) => {
+    const { clock, secrets, put, move, replica } = open(switches)
+    put('two', 'NEW')
+    secrets.setDelay('replica-lag', null, 500)
+    move('AWSPENDING', null, 'two')
+    move('AWSCURRENT', 'one', 'two')
+    clock.now = 3_600_000
+    expect(replica()).toBe(result)
   })
 
   test('a replica lacks the versions without a label', () => {

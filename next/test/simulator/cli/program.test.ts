@@ -100,6 +100,24 @@ describe('start', () => {
     })
   })
 
+  test("start fails if an HSM's address is in use", async () => {
+    const [hsm] = (await sim.state()).hsms
+    const fleet = join(home, 'taken.json')
+    const clusters = [
+      { clusterId: 'cluster-aaaaaaaaaaa', region: 'us-east-1', hsms: [{ eniIp: hsm?.eniIp }] },
+    ]
+    await writeFile(fleet, JSON.stringify({ version: 1, families: [{ name: 'x', clusters }] }))
+    const { exitCode, stderr } = await run([
+      'start',
+      '--fleet',
+      fleet,
+      '--dir',
+      join(home, 'taken'),
+    ])
+    expect(exitCode).toBe(3)
+    expect(stderr).toContain('Code: ADDRESS_IN_USE\n')
+  })
+
   test.each([
     'SIGTERM',
     'SIGINT',
@@ -141,6 +159,25 @@ describe('start', () => {
 })
 
 describe('state and check', () => {
+  test("state --json lists the users of every HSM, and doesn't change between calls", async () => {
+    const [first, second] = [
+      await run(['state', '--dir', sim.dir, '--json']),
+      await run(['state', '--dir', sim.dir, '--json']),
+    ]
+    expect(first).toEqual(second)
+    expect(first.exitCode).toBe(0)
+    expect(JSON.parse(first.stdout)).toEqual(await sim.state())
+    expect(JSON.parse(first.stdout).hsms[0]).toEqual({
+      hsmId: expect.any(String),
+      clusterId: 'cluster-aaaaaaaaaaa',
+      region: 'us-east-1',
+      eniIp: expect.any(String),
+      users: expect.arrayContaining([
+        { id: 4, type: 'CU', name: 'app_crypto', failures: 0, locked: false, sessions: 0 },
+      ]),
+    })
+  })
+
   test('check exits with 0 if every HSM has the password, and with 6 otherwise', async () => {
     const check = (user: string, value: string) =>
       run(['check', '--dir', sim.dir, '--user', user, '--password', 'env:VALUE', '--json'], {
@@ -170,6 +207,22 @@ describe('state and check', () => {
     expect(exitCode).toBe(2)
     expect(stderr).toContain("Error: --password doesn't accept the password itself\n")
     expect(stderr + stdout).not.toContain('TEST-literal-1')
+  })
+
+  test('state without --json shows a table of users for each HSM', async () => {
+    const sections = (await run(['state', '--dir', sim.dir])).stdout.split('\n\n')
+    expect(sections).toHaveLength(5)
+    expect(sections[0]?.split('\n').slice(0, 3)).toEqual([
+      expect.stringMatching(/^us-east-1 {2}cluster-aaaaaaaaaaa {2}hsm-\w+ {2}127\./),
+      expect.stringMatching(/^ {2}ID +USER +FAILED LOGINS +SESSIONS$/),
+      expect.stringMatching(/^ {2}1 +CO:admin +0 +0$/),
+    ])
+  })
+
+  test('check without --json prints one line for each HSM', async () => {
+    const args = ['check', '--dir', sim.dir, '--user', 'CU:app_crypto', '--password', 'env:VALUE']
+    const lines = (await run(args, { VALUE: 'TEST-wrong-1' })).stdout.split('\n')
+    expect(lines[1]).toMatch(/^cluster-aaaaaaaaaaa +hsm-\w+ +no$/)
   })
 })
 
@@ -204,6 +257,14 @@ describe('env', () => {
       `set -gx PATH '${sim.dir}' $PATH`,
       '',
     ])
+  })
+
+  test('env without a running simulator prints only an error', async () => {
+    const { exitCode, stderr, stdout } = await run(['env', '--dir', home])
+    expect([exitCode, stdout]).toEqual([3, ''])
+    expect(stderr).toBe(
+      `Error: no simulator is running in ${home}\nStart one:\n  lockstep-sim start --dir ${home}\nCode: NOT_RUNNING\n`,
+    )
   })
 })
 
@@ -246,6 +307,48 @@ describe('invalid input', () => {
     expect(JSON.parse(ended.stdout)).toEqual({
       error: { code: expect.any(String), message, suggestions: expect.any(Array) },
     })
+  })
+
+  test.each<[string, readonly string[], string]>([
+    [
+      'an unknown HSM',
+      ['silent', '--hsm', 'hsm-nowhere2222'],
+      'no HSM hsm-nowhere2222 in this fleet',
+    ],
+    [
+      'an unknown user',
+      ['logged-in', '--user', 'CU:unknown'],
+      'none of the HSMs has the user CU:unknown',
+    ],
+    [
+      'an unknown cluster',
+      ['added', '--cluster', 'cluster-x'],
+      'no cluster cluster-x in this fleet',
+    ],
+    ['an unknown operation', ['refuse', '--operation', 'dance'], 'unknown operation "dance"'],
+    [
+      'a bad number',
+      ['slow', '--ms', 'long'],
+      '--ms must be a whole number of at least 0, not "long"',
+    ],
+    ['a bad user', ['logged-in', '--user', 'joe'], 'invalid user "joe"'],
+  ])('a fault with %s fails and changes nothing', async (_, args, message) => {
+    const before = await sim.state()
+    await expect(sim.fault(...args)).rejects.toThrow(message)
+    expect(await sim.state()).toEqual(before)
+  })
+
+  test.each<[readonly string[], string]>([
+    [['unreachabel'], 'Did you mean unreachable?'],
+    [['silent', '--region', 'eu-wset-1'], 'Did you mean eu-west-1?'],
+    [['throttle', '--region', 'us-east1'], 'Did you mean us-east-1?'],
+    [['added', '--cluster', 'cluster-bbbbbbbbbb'], 'Did you mean cluster-bbbbbbbbbbb?'],
+  ])('the typo in the fault %j gets a suggestion', async (args, suggestion) => {
+    await expect(sim.fault(...args)).rejects.toHaveProperty('suggestions.0', suggestion)
+  })
+
+  test('a typo in a command gets a suggestion', async () => {
+    expect((await run(['fualt'])).stderr).toContain('Did you mean fault?')
   })
 
   test.each([['--help'], ['fault --help']])('%s fits 80 columns', async (args) => {

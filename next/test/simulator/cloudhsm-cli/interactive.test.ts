@@ -9,7 +9,7 @@ import {
   runProgram,
   writeCliConfig,
 } from '../support/cloudhsm-cli.js'
-import type { TypedSession } from '../support/typed-session.js'
+import { TypedSession } from '../support/typed-session.js'
 
 let cli: CliRunner
 beforeAll(async () => {
@@ -25,6 +25,30 @@ async function logIn(session: TypedSession, more = ''): Promise<string> {
 }
 
 describe('interactive mode', () => {
+  test('CloudHSM CLI logs in, changes a password and logs out without echoing a password', async () => {
+    const session = await cli.open('--cluster-id', A)
+    expect(session.transcript).toBe('aws-cloudhsm > ')
+    expect(await logIn(session)).toBe(
+      `\n${JSON.stringify({ error_code: 0, data: { username: 'admin', role: 'admin' } }, null, 2)}\nadmin@${A} > `,
+    )
+    await session.run('user change-password --username app_crypto \\', /\n> $/)
+    await session.run('--role crypto-user', /\nEnter password:$/)
+    await session.run('TEST-typed-1', /\nConfirm password:$/)
+    expect(await session.run('TEST-typed-1', CLI_PROMPT)).toContain('"username": "app_crypto"')
+    expect(await session.run('logout', CLI_PROMPT)).toMatch(
+      /"Logout successful"\n\}\naws-cloudhsm > $/,
+    )
+    expect(await session.quit()).toBe(0)
+    expect(session.transcript).not.toMatch(/TEST-/)
+    expect(await cli.matches('CU:app_crypto', 'TEST-typed-1')).toEqual([
+      true,
+      true,
+      true,
+      false,
+      false,
+    ])
+  })
+
   test('user change-password changes nothing if the two entries differ', async () => {
     const session = await cli.open('--cluster-id', B)
     await logIn(session)
@@ -37,6 +61,18 @@ describe('interactive mode', () => {
     for (const attempt of ['TEST-one-12', 'TEST-two-12']) {
       expect(await cli.matches('CU:app_batch', attempt)).not.toContain(true)
     }
+  })
+
+  test('user replicate works after a login to both clusters, and the prompt shows both', async () => {
+    const session = await cli.open('--cluster-id', A)
+    await session.run(`${LOGIN} --cluster-id ${B}`, /Enter password:$/)
+    expect(await session.run('TEST-officer-1', CLI_PROMPT)).toContain(`\nadmin@${B} > `)
+    expect(await logIn(session)).toContain(`\nadmin@${A}, admin@${B} > `)
+    const output = await session.run(
+      `user replicate --username app_crypto --role crypto-user --source-cluster-id ${A} --destination-cluster-id ${B}`,
+      CLI_PROMPT,
+    )
+    expect(output).toContain('"message": "Successfully replicated user"')
   })
 
   test('interactive mode continues after a usage error, a failed command and a second login', async () => {
@@ -87,6 +123,17 @@ describe('interactive mode without a terminal', () => {
     const { code, stdout } = await runProgram(cli.sim.ready.cloudhsmCli, args, {}, lines)
     expect(code).toBe(0)
     expect(stdout).toContain('"data": "Specified user does not exist"')
+  })
+
+  test('CloudHSM CLI asks for a password on the terminal while commands come from a pipe', async () => {
+    const { cloudhsmCli } = cli.sim.ready
+    const script = `printf '${LOGIN}\\nlogout\\n' | '${cloudhsmCli}' interactive --config '${cli.config}' --cluster-id ${A}`
+    const session = new TypedSession('/bin/sh', ['-c', script])
+    await session.expect(/Enter password:$/)
+    session.write('TEST-officer-1\r')
+    expect(await session.ended).toBe(0)
+    expect(session.transcript).toContain('"data": "Logout successful"')
+    expect(session.transcript).not.toContain('TEST-')
   })
 
   test('a password prompt fails without a terminal', async () => {

@@ -101,6 +101,52 @@ test('with one HSM and the key availability check, key list is refused', async (
   expect(await as('app_crypto', `key list --config ${config}`)).toMatch(/at least 2 HSMs/)
 })
 
+test('key list has pages of ten', async () => {
+  sim = await simulate(fleetWith([{ ...SIGNING, type: 'aes', count: 12 }]))
+  const first = await as('app_crypto', 'key list')
+  expect(first).toMatchObject({ total_key_count: 12, returned_key_count: 10, next_token: '10' })
+  expect(await as('app_crypto', 'key list --starting-token 10')).toEqual({
+    matched_keys: [11, 12].map((n) => ({
+      'key-reference': expect.any(String),
+      attributes: { label: `signing-${n}` },
+    })),
+    total_key_count: 12,
+    returned_key_count: 2,
+  })
+})
+
+test('generated keys belong to their creator and their cluster, and sign only with sign=true', async () => {
+  sim = await simulate(fleetWith([]))
+  const pair = (type: string, label: string) =>
+    `key generate-asymmetric-pair ${type} --public-label ${label}-public --private-label ${label}`
+  await as(
+    'app_batch',
+    'key generate-symmetric aes --label data --key-length-bytes 32 --share-crypto-users app_crypto',
+  )
+  await as('app_batch', `${pair('ec', 'signing')} --curve secp384r1`)
+  const size = '--modulus-size-bits 2048 --public-exponent 65537'
+  await as('app_batch', `${pair('rsa', 'tls')} --private-attributes id=0x01 sign=true ${size}`)
+  expect(await labelsOf('app_crypto')).toEqual(['data', 'signing-public', 'tls-public'])
+  expect(await labelsOf('app_batch', B)).toEqual([])
+  expect(await as('app_batch', SIGN)).toMatch(/cannot sign/)
+  const signRsa = SIGN.replace('ecdsa', 'rsa-pkcs').replace('signing', 'tls')
+  expect(await as('app_batch', signRsa)).toHaveProperty('signature')
+})
+
+test('a share that fails on one HSM is inconsistent until it is repeated, and an added HSM gets it', async () => {
+  sim = await simulate(fleetWith([SIGNING]))
+  const coverage = async () => (await infoOf('app_crypto'))['shared-users'][0]['key-coverage']
+  await sim.fault('partial', '--cluster', A, '--operation', 'share', '--count', '1')
+  expect(await as('app_crypto', `key share ${TO_BATCH}`)).toBe(
+    'Key share failed on 1 of 3 connections',
+  )
+  expect(await coverage()).toBe('inconsistent')
+  await sim.fault('partial', '--off', '--cluster', A)
+  await as('app_crypto', `key share ${TO_BATCH}`)
+  await sim.fault('added', '--cluster', A)
+  expect(await coverage()).toBe('full')
+})
+
 test.each([
   [true, 1],
   [false, 0],

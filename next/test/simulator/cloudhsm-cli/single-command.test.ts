@@ -8,6 +8,7 @@ import {
   changeTo,
   cliFleet,
   replicate,
+  runProgram,
   writeCliConfig,
 } from '../support/cloudhsm-cli.js'
 
@@ -37,6 +38,27 @@ async function list(cluster = A) {
 }
 
 describe('reading', () => {
+  test('user list shows one row per user for the whole cluster, without a login', async () => {
+    const { answer, code, stdout } = await cli.run(`user list --cluster-id ${A}`, {})
+    expect(code).toBe(0)
+    expect(stdout).toMatch(/^\{\n {2}"error_code": 0,\n {2}"data": \{\n/)
+    const row = { locked: 'false', mfa: [], quorum: [], 'cluster-coverage': 'full' }
+    expect(answer?.data).toEqual({
+      users: [
+        { username: 'admin', role: 'admin', ...row },
+        { username: 'app_user', role: 'internal(APPLIANCE_USER)', ...row },
+        { username: 'app_crypto', role: 'crypto-user', ...row },
+        { username: 'app_batch', role: 'crypto-user', ...row },
+        {
+          username: 'with_key',
+          role: 'crypto-user',
+          ...row,
+          quorum: [{ strategy: 'token-sign', status: 'enabled' }],
+        },
+      ],
+    })
+  })
+
   test("user list shows a user as inconsistent if it's missing or locked on one HSM", async () => {
     const [hsm = ''] = firstAddresses
     await cli.sim.fault('missing-user', '--hsm', hsm, '--user', 'CU:app_batch')
@@ -145,6 +167,14 @@ describe('user replicate', () => {
     expect((await cli.run(replicate('unknown'))).answer?.data).toBe('Specified user does not exist')
   })
 
+  test("user replicate fails on all connections of a cluster that isn't a clone", async () => {
+    for (const id of firstAddresses.slice(3)) await cli.sim.fault('wrong-masking-key', '--hsm', id)
+    const { answer } = await cli.run(replicate())
+    for (const id of firstAddresses.slice(3))
+      await cli.sim.fault('wrong-masking-key', '--hsm', id, '--off')
+    expect(answer).toEqual(failedOn(2, 2))
+  })
+
   test('user replicate fails if the destination has a quorum or no login', async () => {
     for (const id of firstAddresses.slice(3)) await cli.sim.fault('quorum', '--hsm', id)
     expect((await cli.run(replicate())).answer?.data).toBe(
@@ -181,6 +211,21 @@ describe('errors', () => {
       code: 1,
       stdout: '',
     })
+  })
+
+  test('the packaged config is an error, and an environment variable selects another file', async () => {
+    const { cloudhsmCli, env } = cli.sim.ready
+    const plain = await runProgram(cloudhsmCli, ['user', 'list'], env)
+    expect(plain).toMatchObject({
+      code: 1,
+      stdout: '',
+      stderr: 'Error: "Config key hostname has invalid value"\n',
+    })
+    const moved = { LOCKSTEP_SIM_CLOUDHSM_CLI_CONFIG: cli.config }
+    expect(
+      (await runProgram(cloudhsmCli, ['user', 'list', '--cluster-id', A], moved)).answer
+        ?.error_code,
+    ).toBe(0)
   })
 
   test.each([

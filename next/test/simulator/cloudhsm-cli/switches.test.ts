@@ -2,12 +2,14 @@ import { afterEach, describe, expect, test } from '@jest/globals'
 import { simulate } from '../../helpers/simulator.js'
 import {
   A,
+  ADMIN,
   B,
   CLI_PROMPT,
   CliRunner,
   changeTo,
   cliFleet,
   replicate,
+  runProgram,
   writeCliConfig,
 } from '../support/cloudhsm-cli.js'
 import { TypedSession, writeConfig } from '../support/typed-session.js'
@@ -106,6 +108,28 @@ describe('switches of CloudHSM CLI', () => {
   })
 
   test.each([
+    ['left-out', 2],
+    ['listed', 3],
+  ])('cliLostInHsmInfo %s decides whether cluster hsm-info lists a lost HSM', async (cliLostInHsmInfo, shown) => {
+    const { sim, open } = bound(await start({ cliLostInHsmInfo }))
+    const [lost] = (await sim.state()).hsms
+    await sim.fault('drop', '--operation', 'login', '--hsm', lost?.hsmId ?? '')
+    const session = await open('--cluster-id', A)
+    await session.run('login --username admin --role admin', /Enter password:$/)
+    await session.run('TEST-officer-1', CLI_PROMPT)
+    const info = await session.run('cluster hsm-info', CLI_PROMPT)
+    expect(info.match(/"serial-number"/g)).toHaveLength(shown)
+  })
+
+  test('with cliReadingLogsIn off, user list ignores a wrong PIN', async () => {
+    const { run } = bound(await start({ cliReadingLogsIn: false }))
+    expect(
+      (await run(`user list --cluster-id ${A}`, { ...ADMIN, CLOUDHSM_PIN: 'admin:TEST-wrong-1' }))
+        .code,
+    ).toBe(0)
+  })
+
+  test.each([
     [true, 1],
     [false, 0],
   ])('quorumGatesOwnPassword %s decides whether changing your own password needs approvals', async (quorumGatesOwnPassword, code) => {
@@ -116,6 +140,33 @@ describe('switches of CloudHSM CLI', () => {
     expect((await run(changeTo('TEST-own-12'))).answer?.data).toBe(
       'Quorum approval is required for this operation',
     )
+  })
+
+  test.each([
+    'stdout',
+    'stderr',
+  ] as const)('cliPromptStream %s asks for a password without a terminal', async (cliPromptStream) => {
+    const { config, sim } = await start({ cliPromptStream })
+    const args = [
+      'login',
+      '--username',
+      'admin',
+      '--role',
+      'admin',
+      '--cluster-id',
+      A,
+      '--config',
+      config,
+    ]
+    const ran = await runProgram(sim.ready.cloudhsmCli, args, {}, 'TEST-officer-1\n')
+    expect(ran.code).toBe(0)
+    expect(ran[cliPromptStream]).toMatch(/^Enter password:\n/)
+  })
+
+  test('with cliSerialNumbers equal, hsm-info shows one number for each HSM', async () => {
+    const { run } = bound(await start({ cliSerialNumbers: 'equal' }))
+    const serials = (await run(`cluster hsm-info --cluster-id ${A}`)).stdout.match(/SIM-\w+/g)
+    expect(serials).toEqual(Array(3).fill(serials?.[0]))
   })
 
   test('a command to a silent HSM fails after cliTimeoutMs', async () => {
@@ -183,6 +234,19 @@ describe('HSM types and MFA', () => {
       expect(await session.ended).toBe(1)
       expect(session.transcript).toMatch(/failed:Connection re/)
     }
+  })
+
+  test("a user with MFA is listed with it, and can't log in with only its password", async () => {
+    const mfa = { type: 'CU', name: 'with_factor', password: 'TEST-factor-1', twoFactor: true }
+    const { sim, run } = bound(await start({}, { more: [mfa] }))
+    const own = { CLOUDHSM_ROLE: 'crypto-user', CLOUDHSM_PIN: 'with_factor:TEST-factor-1' }
+    expect((await run(changeTo('TEST-own-12', 'with_factor'), own)).answer?.error_code).toBe(1)
+    const users = (await sim.state()).hsms.flatMap((hsm) =>
+      hsm.users.filter(({ name }) => name === 'with_factor'),
+    )
+    expect(users.map(({ failures }) => failures)).toEqual([0, 0, 0, 0, 0])
+    const { answer } = await run(`user list --cluster-id ${A}`, {})
+    expect(JSON.stringify(answer)).toContain('"mfa":[{"strategy":"token-sign","status":"enabled"}]')
   })
 })
 

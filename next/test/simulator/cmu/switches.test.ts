@@ -1,4 +1,5 @@
-import { afterEach, describe, expect, test } from '@jest/globals'
+import { setImmediate } from 'node:timers/promises'
+import { afterEach, describe, expect, jest, test } from '@jest/globals'
 import { type RunningFleet, simulate } from '../../helpers/simulator.js'
 import { PROMPT, TypedSession, writeConfig } from '../support/typed-session.js'
 
@@ -44,6 +45,7 @@ const TWO_ADMINS = [
 let sim: RunningFleet | null = null
 const sessions: TypedSession[] = []
 afterEach(async () => {
+  jest.useRealTimers()
   await Promise.all(sessions.splice(0).map((session) => session.kill()))
   await sim?.stop()
   sim = null
@@ -90,6 +92,33 @@ describe('switches of CMU', () => {
       'y\nChanging password for app_crypto(CU) on 2 nodes\naws-cloudhsm>',
     )
     expect(await session.run('server 1')).toBe("server 1\n\nServer is in 'E2E' mode...\nserver1>")
+  })
+
+  test('switches change the wording of the caution, createUser and syncUser', async () => {
+    const session = await opened({
+      cautionWording: 'cav',
+      cautionBlankLine: true,
+      createUserWording: 'sentence',
+      syncUserWording: 'sibling',
+    })
+    await session.login('CO', 'admin', 'TEST-officer-1')
+    expect(await session.run('createUser CU joe TEST-joe-1', /\(y\/n\)\?$/)).toMatch(
+      /^createUser CU joe TEST-joe-1\n\n\*+CAUTION\*+\n.*\ncluster\. Cav server does NOT synchronize these changes with the \n/,
+    )
+    expect(await session.run('y')).toMatch(/\ncreating user on server 0\([\d.]+\) success\n/)
+    await session.run('server 0')
+    expect(await session.run('syncUser 3 1')).toContain(
+      'InsertMaskedObject: 0x0 !\nUser sync Success\n',
+    )
+  })
+
+  test('with syncRefusalLine off, syncUser fails without a reason', async () => {
+    const session = await opened({ syncUserExisting: 'refuse', syncRefusalLine: false })
+    await session.login('CO', 'admin', 'TEST-officer-1')
+    await session.run('server 0')
+    expect(await session.run('syncUser 3 1')).toBe(
+      'syncUser 3 1\nExtractMaskedObject: 0x0 !\nInsertMaskedObject: 0xd3 !\nsyncUser failed\nserver0>',
+    )
   })
 
   test.each([
@@ -151,5 +180,36 @@ describe('switches of CMU', () => {
     const login = await session.login('CO', 'admin', 'TEST-officer-1')
     expect(login).toContain('loginHSM failed: HSM Error: not available in limited commands mode\n')
     expect(login).toContain(`loginHSM success on server 1(${addresses[1]})\n`)
+  })
+})
+
+describe('latency', () => {
+  test("an HSM runs one operation at a time, each after the fleet's latency", async () => {
+    const { addresses, sim } = await start({}, { latencyMs: { default: 0, list: 1_000 } })
+    const first = await TypedSession.open(sim, addresses.slice(0, 1))
+    const second = await TypedSession.open(sim, addresses.slice(0, 1))
+    sessions.push(first, second)
+    jest.useFakeTimers({ doNotFake: ['nextTick', 'setImmediate', 'queueMicrotask'] })
+    const answers = Promise.all([first.run('listUsers'), second.run('listUsers')])
+    for (const finished of [0, 1]) {
+      while (jest.getTimerCount() === 0) await setImmediate()
+      const [hsm] = (await sim.state({ counters: true })).hsms
+      expect(hsm?.operations?.list ?? 0).toBe(finished)
+      jest.advanceTimersByTime(1_000)
+    }
+    await answers
+  })
+
+  test("a slow HSM doesn't delay another one", async () => {
+    const { addresses, sim } = await start({})
+    const [busy, free] = await Promise.all(
+      addresses.map((address) => TypedSession.open(sim, [address])),
+    )
+    if (!busy || !free) throw new Error('no sessions')
+    sessions.push(busy, free)
+    await sim.fault('slow', '--hsm', (await sim.state()).hsms[0]?.hsmId ?? '', '--ms', '3600000')
+    await busy.run('listUsers', /listUsers\n$/)
+    expect(await free.run('listUsers')).toContain('Number of users found:3\n')
+    expect(busy.transcript).not.toContain('Number of users')
   })
 })

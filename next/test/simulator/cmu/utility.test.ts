@@ -105,6 +105,27 @@ aws-cloudhsm>`)
     expect(await session.quit()).toBe(0)
   })
 
+  test('CMU uses input that was typed ahead as answers', async () => {
+    const session = await TypedSession.open(sim, pair())
+    await session.login('CO', 'admin', 'TEST-officer-1')
+    const text = await session.run(
+      'changePswd CU app_crypto TEST-new-1\rlistUsers\ry',
+      /changePswd success on server 1[^>]*>$/,
+    )
+    expect(text).toContain(
+      "Invalid option, please type 'y' or 'n'\n\nDo you want to continue(y/n)?",
+    )
+    expect(await session.quit()).toBe(0)
+  })
+
+  test('CMU erases a character at Backspace and the line at Ctrl-U', async () => {
+    const session = await TypedSession.open(sim, pair())
+    expect(await session.run('server 9\u007f0', /server0>$/)).toContain("Server is in 'E2' mode...")
+    session.write('rubbish\u0015exit\r')
+    await session.expect(/aws-cloudhsm>$/)
+    expect(await session.quit()).toBe(0)
+  })
+
   test('CMU exits at Ctrl-D and at Ctrl-C', async () => {
     const addresses = pair()
     const [first, second] = await Promise.all([
@@ -115,9 +136,92 @@ aws-cloudhsm>`)
     second.write('list\u0003')
     expect(await Promise.all([first.ended, second.ended])).toEqual([0, 130])
   })
+
+  test('state with counters shows the operations that CMU sent', async () => {
+    const [a, b] = pair()
+    const session = await TypedSession.open(sim, [a])
+    await session.run('listUsers')
+    await session.login('CU', 'app_crypto', 'TEST-wrong-1')
+    const { hsms } = await sim.state({ counters: true })
+    const counts = [a, b].map((address) => hsms.find(({ eniIp }) => eniIp === address)?.operations)
+    // A port scan by another process on this host also counts as a connection.
+    expect(counts[0]).toEqual({ connect: expect.any(Number), list: 1, login: 1 })
+    expect(counts[1]).not.toHaveProperty('list')
+  })
 })
 
 describe('CMU commands', () => {
+  test('listUsers shows a table per server without a login', async () => {
+    const [a, b] = pair()
+    const session = await TypedSession.open(sim, [a, b])
+    const text = await session.run('listU')
+    const rows = text.split('\n').map((line) => line.trim().split(/\s+/).join(' '))
+    expect(rows).toEqual([
+      'listU',
+      ...[a, b].flatMap((address, id) => [
+        `Users on server ${id}(${address}):`,
+        'Number of users found:5',
+        '',
+        'User Id User Type User Name MofnPubKey LoginFailureCnt 2FA',
+        '1 CO admin NO 0 NO',
+        '2 AU app_user NO 0 NO',
+        '3 CO second_officer NO 0 NO',
+        '4 CU app_crypto NO 0 NO',
+        '5 CU app_batch NO 0 NO',
+        '',
+      ]),
+      'aws-cloudhsm>',
+    ])
+    await session.quit()
+  })
+
+  test('info shows the HSM ID and the logged-in user', async () => {
+    const [a, b] = pair()
+    const { hsmId } = (await sim.state()).hsms.find(({ eniIp }) => eniIp === b) ?? {}
+    const session = await TypedSession.open(sim, [a, b])
+    const before = await session.run('info server 1')
+    expect(before.split('\n')[2]?.split(/\t+| \t/)).toEqual([
+      '1',
+      b,
+      b,
+      '2225',
+      'Connected',
+      hsmId,
+      'Not logged in',
+    ])
+    await session.login('CO', 'admin', 'TEST-officer-1')
+    expect(await session.run('info server 1')).toContain(`${hsmId} \tLogged in as 'admin(CO)'\n`)
+    expect((await usersAt(b)).find(({ name }) => name === 'admin')?.sessions).toBe(1)
+    await session.run('logoutHSM')
+    expect((await usersAt(b)).find(({ name }) => name === 'admin')?.sessions).toBe(0)
+    await session.quit()
+  })
+
+  test('changePswd changes every server in global mode and one in server mode', async () => {
+    const [a, b] = pair()
+    const session = await TypedSession.open(sim, [a, b])
+    await session.login('CO', 'admin', 'TEST-officer-1')
+    const all = await session.change('CU', 'app_crypto', 'TEST-new-1')
+    expect(all).toBe(
+      `y\nChanging password for app_crypto(CU) on 2 nodes\nchangePswd success on server 0(${a})\nchangePswd success on server 1(${b})\naws-cloudhsm>`,
+    )
+    await session.run('server 1', /server1>$/)
+    const serverModeOutput = await session.change('CU', 'app_crypto', 'TEST-new-2', /server1>$/)
+    expect(serverModeOutput).toBe(
+      'y\nChanging password for app_crypto(CU) on 1 nodes\nchangePswd success\nserver1>',
+    )
+    expect(session.transcript).not.toContain('TEST-new')
+    expect(session.transcript).toContain(
+      'cluster. AWS does NOT synchronize these changes automatically with the \r\n',
+    )
+    expect([
+      await hasPassword(a, 'CU:app_crypto', 'TEST-new-1'),
+      await hasPassword(b, 'CU:app_crypto', 'TEST-new-2'),
+    ]).toEqual([true, true])
+    await session.run('exit', /aws-cloudhsm>$/)
+    await session.quit()
+  })
+
   test('changePswd changes nothing after n, or if the passwords differ', async () => {
     const [a, b] = pair()
     const session = await TypedSession.open(sim, [a, b])
@@ -180,6 +284,22 @@ describe('CMU commands', () => {
     await session.quit()
   })
 
+  test('createUser creates a user, and fails if the name is taken', async () => {
+    const [a, b] = pair()
+    const session = await TypedSession.open(sim, [a, b])
+    await session.login('CO', 'admin', 'TEST-officer-1')
+    await session.run('createUser CU joe TEST-joe-1', /\(y\/n\)\?$/)
+    expect(await session.run('y')).toContain(
+      `Creating User joe(CU) on 2 nodes\ncreateUser success on server 0(${a})\n`,
+    )
+    await session.run('createUser CU JOE TEST-joe-1', /\(y\/n\)\?$/)
+    expect(await session.run('y', /\(R\/I\/A\):$/)).toContain(
+      `creating user on server 0(${a}) failed\n`,
+    )
+    await session.run('A')
+    await session.quit()
+  })
+
   test('CMU accepts an unambiguous abbreviation, and rejects a command in the wrong mode', async () => {
     const session = await TypedSession.open(sim, pair())
     expect(await session.run('li')).toContain(
@@ -216,6 +336,17 @@ describe('CMU without a terminal', () => {
       child.stdin.end(input)
     })
 
+  test('CMU reads commands from a pipe', async () => {
+    const [a, b] = pair()
+    const { code, output } = await piped(
+      await writeConfig(sim.dir, [a, b]),
+      'loginHSM CO admin TEST-officer-1\nlogoutHSM\nquit\n',
+    )
+    expect(code).toBe(0)
+    expect(output).toContain(`aws-cloudhsm>loginHSM success on server 0(${a})\n`)
+    expect(output).toMatch(/aws-cloudhsm>\ndisconnecting from servers, please wait\.\.\.\n$/)
+  })
+
   test('CMU exits before the first prompt if its config is missing or invalid', async () => {
     expect(await piped('/nonexistent.cfg', '')).toEqual({
       code: 1,
@@ -229,5 +360,18 @@ describe('CMU without a terminal', () => {
       code: 1,
       output: `Failed to parse the configuration file ${config}: servers[0]: no port\n`,
     })
+  })
+
+  test('CMU skips disabled servers in its config', async () => {
+    const [a, b] = [addresses[0] ?? '', addresses[1] ?? '']
+    const config = await writeConfig(sim.dir, [a, b], (entry, index) => ({
+      ...entry,
+      name: `server${index}`,
+      enable: index === 0 ? 'no' : 'yes',
+    }))
+    const { output } = await piped(config, 'quit\n')
+    expect(output).toContain(`Connecting to server 'server1': hostname '${b}', port 2225...\n`)
+    expect(output).toContain('E2E enabled on server 0(server1)\n')
+    expect(output).not.toContain("'server0'")
   })
 })

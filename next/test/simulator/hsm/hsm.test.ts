@@ -2,7 +2,8 @@ import { randomBytes } from 'node:crypto'
 import { describe, expect, test } from '@jest/globals'
 import * as z from 'zod'
 import { Hsm, type HsmRules } from '../../../src/simulator/hsm/hsm.js'
-import { extract, insert } from '../../../src/simulator/hsm/replication.js'
+import { requiredApprovals } from '../../../src/simulator/hsm/quorum.js'
+import { extract, insert, restore } from '../../../src/simulator/hsm/replication.js'
 import type { HsmReply } from '../../../src/simulator/hsm/status.js'
 import {
   hashPassword,
@@ -153,6 +154,17 @@ describe('logins', () => {
     expect(find(hsm, 'app_crypto').failures).toBe(0)
     expect(hsm.logins.size).toBe(0)
   })
+
+  test('a session counts until it logs out or closes', () => {
+    const hsm = hsmWith()
+    const [first, second] = [hsm.openSession(), hsm.openSession()]
+    hsm.login(first, withPassword('CU:app_crypto', 'TEST-old-1'))
+    hsm.login(second, withPassword('CU:app_crypto', 'TEST-old-1'))
+    expect(hsm.sessionCount(find(hsm, 'app_crypto'))).toBe(2)
+    hsm.logout(first)
+    hsm.closeSession(second)
+    expect(hsm.sessionCount(find(hsm, 'app_crypto'))).toBe(0)
+  })
 })
 
 describe('password changes', () => {
@@ -169,6 +181,22 @@ describe('password changes', () => {
     expect(reason(changePassword(hsm, session, withPassword('CU:app_crypto', 'TEST-new-1')))).toBe(
       'done',
     )
+  })
+
+  test('an HSM refuses to change or delete a user that has any open session', () => {
+    const hsm = hsmWith()
+    const session = adminSession(hsm)
+    const refusal = 'HSM Error: Deletion or Changing password of a logged in User is denied'
+    hsm.conditions.applicationSessions.set('CU:app_batch', 1)
+    hsm.login(hsm.openSession(), withPassword('CU:app_crypto', 'TEST-old-1'))
+    expect(reason(changePassword(hsm, session, withPassword('CU:app_batch', 'TEST-new-1')))).toBe(
+      refusal,
+    )
+    expect(reason(changePassword(hsm, session, withPassword('CU:app_crypto', 'TEST-new-1')))).toBe(
+      refusal,
+    )
+    expect(reason(deleteUser(hsm, session, parseUser('CU:app_crypto')))).toBe(refusal)
+    expect(hsm.matches(parseUser('CU:app_crypto'), 'TEST-old-1')).toBe(true)
   })
 
   test.each([
@@ -205,9 +233,39 @@ describe('password changes', () => {
     expect(reason(hsm.login(hsm.openSession(), withPassword('CO:admin', 'password')))).toBe(answer)
     expect(find(hsm, 'admin')?.failures).toBe(failures)
   })
+
+  test('with a quorum, user management needs approvals, except for your own password', () => {
+    const hsm = hsmWith()
+    const session = adminSession(hsm)
+    hsm.conditions.quorum = 2
+    expect(reason(changePassword(hsm, session, withPassword('CU:app_crypto', 'TEST-new-1')))).toBe(
+      'RET_MXN_AUTH_FAILED',
+    )
+    expect(reason(createUser(hsm, session, withPassword('CU:joe', 'TEST-joe-1')))).toBe(
+      'RET_MXN_AUTH_FAILED',
+    )
+    expect(reason(deleteUser(hsm, session, parseUser('CU:app_crypto')))).toBe('RET_MXN_AUTH_FAILED')
+    expect(reason(changePassword(hsm, session, withPassword('CO:admin', 'TEST-officer-9')))).toBe(
+      'done',
+    )
+    expect([requiredApprovals(hsm, 3), requiredApprovals(hsm, 4)]).toEqual([2, 0])
+  })
 })
 
 describe('creating and deleting users', () => {
+  test('a new user gets the next ID, and a restored user keeps its own', () => {
+    const hsm = hsmWith()
+    const session = adminSession(hsm)
+    expect(reason(createUser(hsm, session, withPassword('CU:joe', 'TEST-joe-1')))).toBe('done')
+    expect(find(hsm, 'joe').id).toBe(5)
+    const deleted = deleteUser(hsm, session, parseUser('CU:app_crypto'))
+    if (!deleted.ok) throw new Error('not deleted')
+    expect(hsm.find(parseUser('CU:app_crypto'))).toBeUndefined()
+    expect(reason(restore(hsm, session, deleted.undo))).toBe('done')
+    expect(find(hsm, 'app_crypto').id).toBe(3)
+    expect(hsm.matches(parseUser('CU:app_crypto'), 'TEST-old-1')).toBe(true)
+  })
+
   test("AWS's appliance user can't be changed or deleted", () => {
     const hsm = hsmWith()
     const session = adminSession(hsm)
@@ -339,6 +397,17 @@ describe('syncUser', () => {
     ).toContain('cannot be opened')
     expect(reason(insert(destination, adminSession(destination), 'nonsense'))).toContain(
       'cannot be opened',
+    )
+  })
+
+  test('syncUser needs an admin at the source and at the destination', () => {
+    const source = changedSource()
+    expect(reason(extract(source, source.openSession(), 3))).toContain('not permitted')
+    const extracted = extract(source, adminSession(source), 3)
+    if (!extracted.ok) throw new Error('not extracted')
+    const destination = hsmWith()
+    expect(reason(insert(destination, destination.openSession(), extracted.object))).toContain(
+      'not permitted',
     )
   })
 })
