@@ -2,11 +2,11 @@ version: 2
 
 updates:
   - package-ecosystem: npm
-    directories: [/, /scripts/validators]
+    directory: /
     schedule:
       interval: weekly
     groups:
-      # The bundle should have one copy of what these share.
+      # The package should have one copy of what these share.
       aws-sdk:
         patterns: ['@aws-sdk/*', '@smithy/*']
     ignore:

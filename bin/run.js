@@ -1,8 +1,14 @@
 #!/usr/bin/env node
-import { importBuilt } from './built.js'
+import { existsSync } from 'node:fs'
 
-const { prepareOclif } = await importBuilt('cli/prepare-oclif.js')
-const loadOptions = await prepareOclif(import.meta.dirname)
-const { execute } = await import('@oclif/core')
+const built = new URL('../dist/src/ui/main.js', import.meta.url)
+if (!existsSync(built)) {
+  process.stderr.write("lockstep isn't built yet. In its folder, run:\n  npm start\n")
+  process.exit(1)
+}
 
-await execute({ loadOptions })
+// Otherwise oclif looks this up as it loads, which fails in a container whose user has no name.
+process.env.SHELL ??= '/bin/sh'
+
+const { main } = await import(built.href)
+await main(process.argv.slice(2))

@@ -18,8 +18,8 @@ body:
       label: Transcript
       description: >-
         If the command talks to HSMs, add `--transcript transcript.txt` to it, or to the command that its error advises.
-        The file has the dialog with AWS's utility, with placeholders for passwords, names, addresses and IDs.
-        Read it, and drop it here.
+        The file has the dialog with AWS's utility, without passwords.
+        Replace your names, addresses and IDs in it, and drop it here.
   - type: input
     id: versions
     attributes:

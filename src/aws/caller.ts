@@ -1,64 +1,11 @@
-import { GetCallerIdentityCommand, STSClient } from '@aws-sdk/client-sts'
-import type { AwsAccess } from './access.js'
-import { clientOptions } from './client-options.js'
-import { toFailure } from './failure.js'
-import { readProfiles, selectedProfile, usesEnvironmentKeys } from './profiles.js'
-import type { SignIn } from './sign-in/credentials.js'
-import { within } from './timeout.js'
+import type { Aws, Place } from './aws.js'
 
-interface Session {
-  /** Null if the credentials don't expire, or don't say when. */
-  readonly endsAt: Date | null
-  /** Whether new ones are fetched without a prompt. */
-  readonly isRenewed: boolean
+/** Returns the caller's ARN for the record, or `unknown`: a private network may have no route to STS. */
+export function findCaller(aws: Aws, place: Place): Promise<string> {
+  return aws.callerArn(place).catch(() => 'unknown')
 }
 
-/** A network may have a route to CloudHSM, and none to STS. */
-const CALLER_MS = 10_000
-
-/**
- * The caller's ARN. `GetCallerIdentity` needs no permission.
- * @throws {ApiFailure}
- */
-export const callerOf = async (signIn: SignIn, access: AwsAccess): Promise<string> => {
-  const client = new STSClient(await clientOptions(signIn, 'sts', access, { maxAttempts: 2 }))
-  const command = new GetCallerIdentityCommand({})
-  try {
-    return (
-      (await within(CALLER_MS, (abortSignal) => client.send(command, { abortSignal }))).Arn ??
-      'unknown'
-    )
-  } catch (error) {
-    throw toFailure(error)
-  } finally {
-    client.destroy()
-  }
-}
-
-/**
- * When the profile's credentials expire. Until then, a role that is assumed with them can be
- * renewed.
- * @throws {ApiFailure}
- */
-export const sessionOf = async (
-  signIn: SignIn,
-  { profile, region, endpointUrl }: AwsAccess,
-): Promise<Session> => {
-  try {
-    const { expiration } = await signIn.credentialsFor({ profile, region, endpointUrl })()
-    return {
-      endsAt: expiration ?? null,
-      isRenewed: !usesEnvironmentKeys(profile) && !(await needsMfa(profile)),
-    }
-  } catch (error) {
-    throw toFailure(error)
-  }
-}
-
-const needsMfa = async (profile: string | null): Promise<boolean> => {
-  const profiles = await readProfiles()
-  // The loop also visits the names that it adds, each once.
-  const chain = new Set([selectedProfile(profile) ?? 'default'])
-  for (const name of chain) chain.add(profiles[name]?.['source_profile'] ?? name)
-  return [...chain].some((name) => profiles[name]?.['mfa_serial'])
+/** Returns the account in an ARN, or null if the text has none. */
+export function accountOf(arn: string): string | null {
+  return arn.split(':')[4] ?? null
 }

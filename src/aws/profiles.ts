@@ -1,37 +1,52 @@
-import { parseKnownFiles } from '@smithy/core/config'
-import { nearest } from '../common/text.js'
-import { NoAccess } from './failure.js'
+import { LockstepError } from '../common/errors.js'
+import type { Identity } from './aws.js'
 
-export type Profile = Readonly<Record<string, string | undefined>>
+/** One section of the AWS config and credentials files. */
+type Section = Readonly<Record<string, string | undefined>>
 
-/** The sections of the AWS config and credentials files, by name. */
-type Profiles = Readonly<Record<string, Profile>>
+/** A service, as a `services` section of the AWS config file names it. */
+export type Service = 'cloudhsm_v2' | 'secrets_manager' | 'sts' | 'account'
 
-/** Reads both files. The SDK caches them. */
-export const readProfiles = (): Promise<Profiles> => parseKnownFiles({})
+/** Reads the sections of both files by name. The SDK caches the files. */
+export async function readProfiles(): Promise<Readonly<Record<string, Section>>> {
+  const { parseKnownFiles } = await import('@smithy/core/config')
+  return parseKnownFiles({})
+}
 
-/** Null if neither a flag nor a variable names a profile. */
-export const selectedProfile = (named: string | null, env = process.env): string | null =>
-  named ?? (env['AWS_DEFAULT_PROFILE'] || env['AWS_PROFILE'] || null)
+/** Returns the name of the profile that the AWS CLI would use. */
+export function profileName({ profile }: Identity): string {
+  return profile ?? (process.env['AWS_DEFAULT_PROFILE'] || process.env['AWS_PROFILE'] || 'default')
+}
 
-/** As in the AWS CLI, keys in the environment override `AWS_PROFILE`, but not a named profile. */
-export const usesEnvironmentKeys = (named: string | null): boolean =>
-  named === null &&
-  Boolean(process.env['AWS_ACCESS_KEY_ID'] && process.env['AWS_SECRET_ACCESS_KEY'])
+/** Reads a profile's settings, which apply even if the keys come from the environment. */
+export async function readProfile(identity: Identity): Promise<Section> {
+  return (await readProfiles())[profileName(identity)] ?? {}
+}
 
-/** The profile that the credentials come from, if it has a name. */
-export const signInProfile = (named: string | null): string | null =>
-  usesEnvironmentKeys(named) ? null : selectedProfile(named)
+/**
+ * Finds the custom endpoint of a service, in the AWS CLI's order. The SDK would ignore a named
+ * profile here. Source: AWS SDKs and Tools Reference Guide, "Service-specific endpoints".
+ * @throws {LockstepError} `USAGE`
+ */
+export async function findEndpoint(
+  service: Service,
+  identity: Identity,
+): Promise<string | undefined> {
+  const { env } = process
+  const profile = await readProfile(identity)
+  const ignore =
+    env['AWS_IGNORE_CONFIGURED_ENDPOINT_URLS'] || profile['ignore_configured_endpoint_urls']
+  if (ignore?.toLowerCase() === 'true') return undefined
 
-/** The profile's settings apply even if the keys come from the environment. */
-export const settingsOf = async (named: string | null, env = process.env): Promise<Profile> =>
-  (await readProfiles())[selectedProfile(named, env) ?? 'default'] ?? {}
-
-/** @param usedBy the profile that has it as `source_profile` */
-export const unknownProfile = (name: string, profiles: Profiles, usedBy?: string): NoAccess => {
-  const names = Object.keys(profiles).filter(
-    (section) => !/^(sso-session|services)\./.test(section),
-  )
-  const similar = nearest(name, names)
-  return new NoAccess({ reason: 'unknown-profile', profile: name, usedBy: usedBy ?? null, similar })
+  const services = (await readProfiles())[`services.${profile['services']}`]
+  const endpoint =
+    env[`AWS_ENDPOINT_URL_${service.toUpperCase()}`] ||
+    env['AWS_ENDPOINT_URL'] ||
+    services?.[`${service}.endpoint_url`] ||
+    profile['endpoint_url']
+  if (!endpoint) return undefined
+  if (/^https?:\/\//.test(endpoint) && URL.canParse(endpoint)) return endpoint
+  throw new LockstepError('USAGE', "the AWS endpoint isn't an http or https URL", {
+    hints: ["Check the AWS_ENDPOINT_URL variables, and the profile's endpoint_url."],
+  })
 }

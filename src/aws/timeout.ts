@@ -1,32 +1,14 @@
-import { setAwakeTimeout } from '../host/awake-time.js'
+import { formatDuration } from '../common/text.js'
 
-export class TimedOut extends Error {
-  override readonly name = 'TimedOut'
-
-  constructor(readonly ms: number) {
-    super(`no answer within ${Math.round(ms / 100) / 10} s`)
-  }
+/** Returns a signal that ends a call with its retries and pages, as a Region that doesn't answer. */
+export function timeoutSignal(ms: number): AbortSignal {
+  const controller = new AbortController()
+  setTimeout(() => controller.abort(timeoutError(ms)), ms).unref()
+  return controller.signal
 }
 
-/**
- * Aborts `send` after `ms`, and doesn't wait for it to stop.
- * @throws {TimedOut}
- */
-export const within = async <T>(
-  ms: number,
-  send: (signal: AbortSignal) => Promise<T>,
-): Promise<T> => {
-  const controller = new AbortController()
-  let cancel = () => {}
-  const timeout = new Promise<never>((_, reject) => {
-    cancel = setAwakeTimeout(() => {
-      reject(new TimedOut(ms))
-      controller.abort()
-    }, ms)
-  })
-  try {
-    return await Promise.race([send(controller.signal), timeout])
-  } finally {
-    cancel()
-  }
+/** Returns the error of a request that got no answer. The SDK knows it by its name. */
+export function timeoutError(ms: number): Error {
+  const error = new Error(`A request got no answer within ${formatDuration(ms)}.`)
+  return Object.assign(error, { name: 'TimeoutError' })
 }

@@ -1,414 +1,290 @@
-import { type ClusterRef, isEmpty, namedRegions } from '../clusters/cluster.js'
-import type { Clock } from '../common/clock.js'
-import { hasCode, LockstepError } from '../common/errors.js'
-import { findUser, type HsmUserRef, type UserKey, userKey, userOfKey } from '../common/hsm-user.js'
-import type { ClusterId, RegionName, RotationId } from '../common/ids.js'
-import type { Secret } from '../common/secret.js'
-import { plainName } from '../common/text.js'
-import type { HsmClient } from '../hsm/hsm-client.js'
-import { type Target, whereOf } from '../hsm/target.js'
-import type { HeldLock } from '../locks/cluster-lock.js'
-import { type LoginGate, labelOf } from '../locks/failed-logins/login-gate.js'
-import type { StoredAdmins } from '../rotation/admins/stored-admins.js'
-import type { Schedule } from '../rotation/due.js'
-import type { PendingRecord } from '../rotation/record/pending-record.js'
-import { requireFit, type Scope } from '../rotation/record/scope.js'
-import { lastSetAt } from '../rotation/record/skips.js'
-import { hasMfa } from '../rotation/steps/eligibility.js'
-import type { Store } from '../store/store.js'
-import { type Connection, connect } from '../users/list.js'
-import { adminAgeOf, adminFindings } from './admins.js'
-import { coldClustersIn, type ListedCluster, type Survey, targetsIn } from './clusters.js'
-import { coldBackupFindings } from './cold-backups.js'
-import { error, type Finding, Findings, findingOf, unknown, warning } from './findings.js'
-import { keyFindings } from './keys.js'
-import { logInOn, type Outcome, type Trial } from './logins.js'
-import type { OpenRotation } from './result.js'
-import { readStore, type StoreReading, servesCurrent, storeFindings } from './store.js'
-import { userFindings } from './users.js'
-import { type FamilyCheck, judge, type Seen } from './verdict.js'
+import pLimit from 'p-limit'
+import { requireClones } from '../clusters/clones.js'
+import { requireDistinctAddresses, showCluster } from '../clusters/cluster.js'
+import { discoverClusters, formatFailures } from '../clusters/discover.js'
+import { allSettled } from '../common/all-settled.js'
+import { LockstepError, orError, throwIfInterrupted } from '../common/errors.js'
+import { sameUser, userKey } from '../common/hsm-user.js'
+import { type ClusterId, isRegionName, type RegionName } from '../common/ids.js'
+import { cutShort, formatDay, formatList } from '../common/text.js'
+import type { OpenFamily } from '../family/family.js'
+import { includedRegions } from '../family/skip.js'
+import type { UserPasswordSource } from '../rotation/change.js'
+import { matchUsers } from '../rotation/intent.js'
+import { isLocked, lacksUser } from '../rotation/obstacles.js'
+import { readLogins } from '../rotation/read-logins.js'
+import { historyOf } from '../rotation/region.js'
+import { type Status, statusOf } from '../rotation/status.js'
+import { checkBackups, type RestorePoint } from './backups.js'
+import { type Finding, Findings, type Readiness, readinessOf, worstFirst } from './findings.js'
+import { checkKeys } from './keys.js'
 
-/** What to check. */
-export interface CheckRequest {
-  readonly scope: Scope
-  readonly schedule: Schedule
-  /** The source comes first. */
-  readonly clusters: readonly ClusterRef[]
-  /** Those that the settings list as cold. */
-  readonly cold: readonly ClusterId[]
-  readonly lockoutLimit: number
-  readonly hasStore: boolean
-  readonly login: boolean
-  readonly adminLogin: boolean
-  readonly keys: boolean
-  readonly secondAdmin?: HsmUserRef | undefined
-  /** The open rotation is the caller's own. It has set the current password, and only waits. */
-  readonly isInRun?: boolean
-  /** Whether a Region is lost, so that `clusters` may lack some. */
-  readonly needsFailback: boolean
-  adminOf(clusterId: ClusterId): HsmUserRef | undefined
+import type { Probe, ProbeOptions } from './probe.js'
+import { probeRegion } from './probe-region.js'
+import { checkSecrets } from './secrets.js'
+
+/** What `check` was asked to do. */
+export interface CheckOptions extends ProbeOptions {
+  /** These are tried in place of the served passwords, also after a refusal or without a state. */
+  readonly currentPasswords?: readonly UserPasswordSource[] | undefined
 }
 
-/** The passwords that don't come from the store. */
-export interface GivenPasswords {
-  readonly users: ReadonlyMap<UserKey, Secret>
-  /** It's null if the admins aren't to log in, or their passwords couldn't be fetched. */
-  readonly adminOf: ((clusterId: ClusterId) => Pick<Trial, 'user' | 'password'> | null) | null
-  /** The admins' store, if it can be read. Taking the lock reads it again. */
-  readonly adminStore?: { readonly admins: StoredAdmins } | null
+/** What a check has found out about a family. It has no password. Times are UTC, ISO 8601. */
+export interface FamilyCheck {
+  readonly family: string
+  readonly state: Readiness
+  readonly regions: readonly RegionCheck[]
+  /** The worst come first. */
+  readonly findings: readonly Finding[]
+  /** For example `CU:app_crypto`. */
+  readonly users: readonly string[]
+  /** It's null while no state has a password. `dueAt` is null without `every`. */
+  readonly password: { readonly createdAt: string; readonly dueAt: string | null } | null
+  /** These are phrases for what wasn't asked for or couldn't be compared, such as the keys. */
+  readonly notChecked: readonly string[]
+  readonly simulated: boolean
 }
 
-/** Everything outside that a check uses. What a method throws becomes a finding. */
-export interface CheckPorts {
-  readonly clock: Clock
-  readonly signal: AbortSignal
-  /** This host's name, or null if a lock table shows the processes of all hosts. */
-  readonly host: string | null
-  survey(): Promise<Survey>
-  openClient(utility: Survey['utility']): Promise<HsmClient>
-  /** Returns null if the family has no store. */
-  openStore(): Promise<Store | null>
-  /** It may prompt, so it's called before anything is locked. */
-  fetchPasswords(store: Store | null, findings: Findings): Promise<GivenPasswords>
-  /** Locks the clusters for their logins. It throws unless failed logins will be remembered. */
-  lock(utility: Survey['utility']): Promise<{ lock: HeldLock; gate: LoginGate }>
-  /** Returns null if the locks can't be read. */
-  isRunning(rotationId: RotationId): Promise<boolean | null>
+/** One Region of a check. A skipped one is `unknown`. What wasn't seen is null. */
+export interface RegionCheck {
+  readonly region: RegionName
+  readonly state: Readiness
+  /** Whether every target accepted a login with what the Region serves. A cold Region has null. */
+  readonly works: boolean | null
+  /** It differs from `works` only if `--current-password` isn't what the Region serves. */
+  readonly accepted: boolean | null
+  readonly clusters: readonly ClusterId[]
+  /** How many HSMs AWS lists. A cold Region has 0. */
+  readonly hsms: number | null
+  /** How many keys the users see. */
+  readonly keys: number | null
+  /** When the newest backup of its first cluster, or of a Region without one, was made. */
+  readonly backupAt: string | null
 }
 
-/** One check while it runs. */
-interface Run {
-  readonly request: CheckRequest
-  readonly ports: CheckPorts
-  readonly findings: Findings
-  readonly survey: Survey | null
-  readonly cold: readonly ListedCluster[]
-  readonly regions: readonly RegionName[]
-  readonly store: Store | null
-  readonly given: GivenPasswords
-}
+const FAMILIES_AT_ONCE = 4
+
+/** A daily job gets this long to rotate a password that is due. */
+const GRACE_MS = 25 * 60 * 60 * 1000
 
 /**
- * Finds out whether the applications of each Region would work. It changes nothing, and costs a
- * user at most one failed login for each password that a cluster refuses.
+ * Checks several families. One that can't be opened is `unknown`, and doesn't stop the others.
+ * @throws {LockstepError} `INTERRUPTED`, `USAGE`, or the error of an only family
  */
-export const checkFamily = async (
-  request: CheckRequest,
-  ports: CheckPorts,
-): Promise<FamilyCheck> => {
-  const checkedAt = ports.clock.now().toISOString()
-  const findings = new Findings()
-  const [survey, { store, given }] = await Promise.all([
-    findings.from(() => ports.survey()),
-    openSecrets(ports, findings),
-  ])
-  findings.add(survey?.findings ?? [])
-  const clusters = survey?.clusters ?? request.clusters
-  const regions = [...new Set(namedRegions(clusters))]
-  const cold = coldClustersIn(survey, request.cold)
-  findings.add(cold.flatMap((cluster) => coldBackupFindings(cluster, ports.clock.now())))
-  const run = { request, ports, findings, survey, cold, regions, store, given }
+export async function checkFamilies(
+  names: readonly string[],
+  open: (name: string) => Promise<OpenFamily>,
+  options: CheckOptions = {},
+): Promise<FamilyCheck[]> {
+  const [only, ...others] = names
+  if (only !== undefined && others.length === 0)
+    return [await checkFamily(await open(only), options)]
+  if (options.currentPasswords?.length)
+    throw new LockstepError('USAGE', '--current-password is for one family, so name it')
 
-  const connections = await connectToClusters(run)
-  const seen = await logInAndRead(run, connections).finally(() =>
-    Promise.all(connections.map(({ session }) => session?.close())),
-  )
-  compareUsers(run, seen.lists, seen.reading)
-  if (request.keys) compareKeys(run, seen.outcomes)
-  const checked = judge({ ...seen, checkedAt, request, survey, cold, regions }, findings.all)
-  const adminPassword =
-    request.adminLogin && adminAgeOf(given.adminStore?.admins, ports.clock.now())
-  return adminPassword ? { ...checked, adminPassword } : checked
-}
-
-const openSecrets = async (ports: CheckPorts, findings: Findings) => {
-  const store = await findings.from(() => ports.openStore())
-  return { store, given: await ports.fetchPasswords(store, findings) }
-}
-
-const connectToClusters = async ({ survey, cold, ports, findings }: Run): Promise<Connection[]> => {
-  if (survey === null) return []
-  const listed = survey.clusters
-    .filter((cluster) => !cold.includes(cluster))
-    .map((cluster) => targetsIn(cluster, survey.utility))
-  findings.add(listed.flatMap(({ problems }) => problems.map((problem) => findingOf(problem))))
-  const client = await findings.from(() => ports.openClient(survey.utility))
-  if (client === null) return []
-  const opened = await Promise.all(
-    listed.map(({ targets }) => findings.from(() => connect(client, targets, ports.signal))),
-  )
-  const connections = opened.filter((connection) => connection !== null)
-  findings.add(connections.flatMap(({ problems }) => problems.map((one) => findingOf(one))))
-  return connections
-}
-
-/**
- * The store is read under the lock. Otherwise a rotation could come between, and the login would
- * be with the password that it has just replaced.
- */
-const logInAndRead = async (
-  run: Run,
-  connections: readonly Connection[],
-): Promise<Pick<Seen, 'reading' | 'rotation' | 'lists' | 'outcomes'>> => {
-  const locked = await lockForLogins(run, connections)
-  const held = locked === 'in-use' ? null : locked
-  try {
-    const reading = await readAndReport(run)
-    const rotation = reading && (await reportOpenRotation(run, reading))
-    if (locked === 'in-use' && !reading?.open)
-      run.findings.add(unknown(null, { code: 'ROTATION_RUNNING', rotationId: null }))
-    await reportAdmins(run, connections)
-    if (held === null || reading?.open)
-      return { reading, rotation, lists: listsOf(connections), outcomes: [] }
-
-    if (!run.request.adminLogin) await reportBlockedAdmin(run, connections, held.gate)
-    const adminOf = await findAdminsToTry(run, connections, held.gate)
-    const trialsOn = (target: Target): readonly Trial[] => [
-      ...(run.request.login ? userTrialsFor(run, reading, target) : []),
-      ...adminTrialsFor(adminOf, target),
-    ]
-    const { lockoutLimit, keys: listsKeys } = run.request
-    const parts = { ...held, findings: run.findings, lockoutLimit, listsKeys, trialsOn }
-    const all = await Promise.all(connections.map((connection) => logInOn(connection, parts)))
-    const tried = all.flatMap(({ outcomes }) => outcomes)
-    const outcomes = await reportLogins(run, reading, tried)
-    return { reading, rotation, lists: listsOf(all), outcomes }
-  } finally {
-    await held?.lock.release()
+  const refusedAdmins = new Set<ClusterId>()
+  async function checkOne(name: string): Promise<FamilyCheck> {
+    const family = await open(name)
+    const skip = options.skip?.filter(
+      (word) => !isRegionName(word) || family.settings.regions.includes(word),
+    )
+    return checkFamily(family, { ...options, skip, refusedAdmins })
   }
-}
 
-const listsOf = (all: readonly Pick<Connection, 'lists'>[]) => all.flatMap(({ lists }) => lists)
-
-/** Returns null if no login is wanted, or none may be made. */
-const lockForLogins = async (
-  { request, ports, survey, findings }: Run,
-  connections: readonly Connection[],
-) => {
-  const isWanted = request.login || request.adminLogin
-  if (!isWanted || survey === null || connections.every(({ session }) => session === null))
-    return null
-  return findings.from(() =>
-    ports.lock(survey.utility).catch((thrown: unknown) => {
-      if (hasCode(thrown, 'LOCKED')) return 'in-use' as const
-      throw thrown
+  // Families may share an admin, whom one failed login for each would lock.
+  const limit = pLimit(options.adminLogin ? 1 : FAMILIES_AT_ONCE)
+  return allSettled(
+    names.map(async (name) => {
+      const result = await orError(limit(checkOne, name))
+      if (!(result instanceof LockstepError)) return result
+      if (result.code === 'INTERRUPTED') throw result
+      return uncheckedFamily(name, result)
     }),
   )
 }
 
-const readAndReport = async (run: Run): Promise<StoreReading | null> => {
-  const { store, request, regions, ports, findings, survey } = run
-  if (store === null) return null
-  const read = () => readStore(store, request.schedule, regions, ports.clock.now())
-  const found = await findings.from(read)
-  const reading = found && request.isInRun ? { ...found, open: null } : found
-  const regionOf = (id: ClusterId) =>
-    (survey?.clusters ?? request.clusters).find(({ clusterId }) => clusterId === id)?.region ?? null
-  if (reading === null) return null
-  const isChecked = (id: ClusterId) => request.clusters.some(({ clusterId }) => clusterId === id)
-  const behind = reading.behind.filter(
-    ({ clusterId }) => isChecked(clusterId) && !mayBeCold(run, clusterId),
-  )
-  findings.add(storeFindings({ ...reading, behind }, regionOf))
-  return reading
-}
-
-/** If AWS didn't list such a cluster, another finding says that. */
-const mayBeCold = ({ request, survey }: Run, id: ClusterId): boolean => {
-  const listing = survey?.clusters.find(({ clusterId }) => clusterId === id)?.listing
-  return request.cold.includes(id) && (listing?.kind !== 'listed' || isEmpty(listing))
-}
-
-const reportOpenRotation = async (
-  run: Run,
-  reading: StoreReading,
-): Promise<OpenRotation | null> => {
-  const { request, ports, findings } = run
-  const record = reading.open
-  if (record === null) return null
-  const { rotationId, owner, held } = record
-  const { since } = owner
-  const holdsLocks = await ports.isRunning(rotationId)
-  // It may have ended or paused since its record was read.
-  if (holdsLocks || (await hasMoved(run, reading))) {
-    findings.add(unknown(null, { code: 'ROTATION_RUNNING', rotationId }))
-    return { rotationId, state: 'running', since }
-  }
-  // The advice to resume is only for a record that may be resumed.
-  await findings.from(() => {
-    requireFit(record, request.scope, ports.clock.now())
-    const isElsewhere = ports.host !== null && plainName(ports.host) !== owner.host
-    findings.add(findingOfStop(record, holdsLocks === null || isElsewhere))
-  })
-  return { rotationId, state: held === null ? 'stopped' : 'paused', since }
-}
-
-const findingOfStop = ({ rotationId, owner, held }: PendingRecord, mayRun: boolean): Finding => {
-  if (held !== null) {
-    const problem = held.problems[0] ?? null
-    return error(null, { code: 'ROTATION_PAUSED', rotationId, since: owner.since, problem })
-  }
-  return (mayRun ? unknown : error)(null, { code: 'ROTATION_STOPPED', rotationId, owner, mayRun })
-}
-
-/** Whether a rotation has written to the store since an earlier reading. */
-const hasMoved = async (
-  { store, request, ports, findings }: Run,
-  before: StoreReading,
-): Promise<boolean> => {
-  if (store === null || request.isInRun) return false
-  const now = await findings.from(() => readStore(store, request.schedule, [], ports.clock.now()))
-  if (now === null) return false
-  if (JSON.stringify(now.open) !== JSON.stringify(before.open)) return true
-  return now.lastEnding?.endedAt !== before.lastEnding?.endedAt
-}
-
 /**
- * Applications work, but the next rotation or repair would stop. A check can't end that with MFA.
+ * Finds out for each Region whether it works now, and whether it's ready for the loss of all the others.
+ * It changes no HSM, and writes to a state only to remember or forget a refusal.
+ * @throws {LockstepError} `USAGE`, `PASSWORD_UNUSABLE` for `--current-password`, or `INTERRUPTED`
  */
-const reportBlockedAdmin = async (
-  { request, findings }: Run,
-  connections: readonly Connection[],
-  gate: LoginGate,
-): Promise<void> => {
-  try {
-    for (const { target, users } of connections.flatMap(({ lists }) => lists)) {
-      const admin = request.adminOf(target.clusterId)
-      const row = admin && findUser(users, admin)
-      if (row && !hasMfa(row)) await gate.checkAdmin(row, target)
-    }
-  } catch (thrown) {
-    if (!(thrown instanceof LockstepError)) throw thrown
-    // The admin wasn't asked about, so a count that can't be read is no finding.
-    if (thrown.problem.code !== 'ADMIN_LOGIN_FAILED') return
-    const { admin, where } = thrown.problem
-    findings.add(warning(where.region, { code: 'ADMIN_LOGIN_BLOCKED', admin, where }))
-  }
-}
+export async function checkFamily(
+  family: OpenFamily,
+  options: CheckOptions = {},
+): Promise<FamilyCheck> {
+  const { settings, operator } = family
+  const { skip = [], currentPasswords = [] } = options
+  throwIfInterrupted(operator.signal)
+  const names = includedRegions(settings, skip)
+  // Only one of two users that alternate is served, so the flag has to name it.
+  const implied = settings.alternate ? [] : settings.users
+  const sources = matchUsers('--current-password', currentPasswords, settings.users, implied)
+  const given = await readLogins(family, sources, 'current', names[0])
+  const shared = new Findings(null)
 
-const reportAdmins = async (
-  { request, given, ports, findings }: Run,
-  connections: readonly Connection[],
-) => {
-  if (!given.adminStore) return
-  const { admins } = given.adminStore
-  for (const { open } of admins) {
-    if (open !== null && open !== 'damaged' && (await ports.isRunning(open.rotationId)))
-      return findings.add(unknown(null, { code: 'ROTATION_RUNNING', rotationId: null }))
-  }
-  findings.add(
-    adminFindings(
-      admins,
-      listsOf(connections).map(({ target }) => target),
-      request.needsFailback,
+  const answers = await allSettled(
+    names.map(async (name) => ({ name, listed: await orError(family.listClusters(name)) })),
+  )
+  throwIfInterrupted(operator.signal)
+  const clusters = answers.flatMap(({ listed }) => (listed instanceof LockstepError ? [] : listed))
+  await shared.attempt(() => requireClones(clusters))
+  await shared.attempt(() => requireDistinctAddresses(clusters))
+  const probes = await allSettled(
+    answers.map(({ name, listed }) =>
+      probeRegion(family, name, { ...options, listed, given, peers: clusters }),
     ),
   )
-}
+  throwIfInterrupted(operator.signal)
 
-/** There is none if the passwords of both admins are in doubt there. */
-const adminTrialsFor = (adminOf: GivenPasswords['adminOf'], { clusterId }: Target): Trial[] => {
-  const login = adminOf?.(clusterId)
-  return login ? [{ ...login, isAdmin: true }] : []
-}
+  const regions = probes.flatMap(({ region }) => region ?? [])
+  const status = statusOf(family, new Map(regions.map((region) => [region.name, region])))
+  const keys = probes.flatMap((probe) => probe.keys)
+  const answering = probes.filter((probe) => probe.clusters !== null).map(({ name }) => name)
+  const [restorePoints, simulated] = await Promise.all([
+    allSettled(probes.map(checkBackups)),
+    answering[0] && orError(family.aws.isSimulated(family.placeOf(answering[0]))),
+    allSettled(probes.map((probe) => checkSecrets(probe, historyOf(regions)))),
+    shared.attempt(() => searchClones(family, answering, shared)),
+  ])
+  throwIfInterrupted(operator.signal)
+  for (const probe of probes) checkKeys(probe, keys)
+  checkAge(family, status, shared)
+  compareOtherUsers(family, probes, shared)
+  checkCoverage(family, probes, skip, shared)
 
-/** As for a rotation, a password that one cluster has refused isn't tried on the others. */
-const findAdminsToTry = async (
-  { given: { adminOf }, findings }: Run,
-  connections: readonly Connection[],
-  gate: LoginGate,
-): Promise<GivenPasswords['adminOf']> => {
-  if (adminOf === null) return null
-  return findings.from(async () => {
-    for (const { target } of listsOf(connections)) {
-      for (const { user } of adminTrialsFor(adminOf, target)) await gate.checkAdmin(user, target)
-    }
-    return adminOf
-  })
-}
-
-/** No login is made whose result the store already gives, or that wouldn't answer the question. */
-const userTrialsFor = (
-  { given }: Run,
-  reading: StoreReading | null,
-  { clusterId, region }: Target,
-): readonly Trial[] => {
-  const setAt = lastSetAt(reading?.lastEnding ?? null, clusterId)
-  const trial = (user: UserKey, password: Secret, label: string): Trial[] => [
-    { user: userOfKey(user), password, label, setAt, isAdmin: false },
-  ]
-  if (reading === null)
-    return [...given.users].flatMap(([user, password]) => trial(user, password, labelOf(null)))
-  return reading.secrets.flatMap((secret) => {
-    const { user, labels } = secret
-    const stored = labels.current?.password
-    const typed = given.users.get(user)
-    if (typed !== undefined && !stored?.equals(typed)) return trial(user, typed, labelOf(null))
-    const isBehind = reading.behind.some((row) => row.clusterId === clusterId && row.user === user)
-    if (!stored || isBehind || !servesCurrent(secret, region)) return []
-    return trial(user, stored, labelOf(labels.current))
-  })
-}
-
-const reportLogins = async (
-  run: Run,
-  reading: StoreReading | null,
-  outcomes: readonly Outcome[],
-): Promise<readonly Outcome[]> => {
-  const isNewRefusal = (outcome: Outcome) => !outcome.isAccepted && outcome.at === null
-  // Without a lock table, nothing keeps another host from rotating meanwhile.
-  if (reading !== null && outcomes.some(isNewRefusal) && (await hasMoved(run, reading))) {
-    run.findings.add(unknown(null, { code: 'ROTATION_RUNNING', rotationId: null }))
-    return []
+  const findings = worstFirst([...probes.flatMap((probe) => probe.findings.all), ...shared.all])
+  return {
+    family: settings.name,
+    state: readinessOf(findings),
+    regions: settings.regions.map((name) =>
+      summarizeRegion(name, probes, shared, restorePoints.flat()),
+    ),
+    findings,
+    users: settings.users.map(userKey),
+    password: status.wanted && { createdAt: status.wanted.createdAt, dueAt: status.dueAt },
+    notChecked: [
+      ...(keys.length > 0 ? [] : ['keys (--keys)']),
+      ...(options.adminLogin ? [] : ["the admin's password (--admin-login)"]),
+    ],
+    simulated: simulated === true,
   }
-  run.findings.add(outcomes.flatMap((outcome) => findingOfLogin(outcome, outcomes, reading) ?? []))
-  return outcomes
 }
 
-const findingOfLogin = (
-  outcome: Outcome,
-  all: readonly Outcome[],
-  reading: StoreReading | null,
-): Finding | null => {
-  const { target, trial } = outcome
-  const user = userKey(trial.user)
-  const current = reading?.secrets.find((secret) => secret.user === user)?.labels.current
-  const isStored = current?.password?.equals(trial.password) ?? false
-  if (outcome.isAccepted) {
-    const hasOther = current?.password && !isStored && !trial.isAdmin
-    return hasOther ? error(null, { code: 'STORE_HAS_OTHER_PASSWORD', user }) : null
-  }
-  const { at } = outcome
-  const where = whereOf(target)
-  if (trial.isAdmin)
-    return findingOf({ code: 'ADMIN_LOGIN_FAILED', where, admin: trial.user.name, at })
-  const isInDoubt = !all.some((other) => other.isAccepted && userKey(other.trial.user) === user)
-  return error(target.region, { code: 'LOGIN_REFUSED', user, where, at, isStored, isInDoubt })
-}
-
-const compareKeys = ({ survey, findings }: Run, outcomes: readonly Outcome[]): void => {
-  if (survey?.utility === 'cmu') findings.add(unknown(null, { code: 'KEYS_NEED_CLI' }))
-  const listings = outcomes.flatMap(({ target, trial, keys }) =>
-    keys === undefined ? [] : { user: userKey(trial.user), target, keys },
+/** A clone that isn't listed misses every rotation, and keeps accepting an old password. */
+async function searchClones(
+  family: OpenFamily,
+  answering: readonly RegionName[],
+  findings: Findings,
+): Promise<void> {
+  const { members, regions, searchRegions } = family.settings
+  const listed = new Set<string | null>(members.map(({ clusterId }) => clusterId))
+  const { groups, unseenOrigins, failures } = await discoverClusters(family.aws, {
+    from: [...members, ...answering.map((region) => family.placeOf(region))],
+    regions: searchRegions,
+    without: regions.filter((region) => !answering.includes(region)),
+  })
+  const related = groups.filter(({ clusters }) =>
+    clusters.some(({ clusterId }) => listed.has(clusterId)),
   )
-  findings.add(keyFindings(listings))
+  for (const clone of related.flatMap(({ clusters }) => clusters)) {
+    if (listed.has(clone.clusterId)) continue
+    findings.add(
+      'error',
+      'CLONE_NOT_LISTED',
+      `${showCluster(clone)} is a clone that rotations miss`,
+      ['Add it to "destinations" or "cold" in lockstep.yaml. Then:', family.commandLine('repair')],
+    )
+  }
+  for (const { clusterId, originId, message } of unseenOrigins) {
+    if (listed.has(clusterId) && !listed.has(originId)) findings.add('note', 'NOT_CHECKED', message)
+  }
+  for (const failure of formatFailures(failures)) {
+    findings.add('note', 'NOT_CHECKED', `the search for clones is incomplete: ${failure}`, [
+      'To search only some Regions, set "search-regions" in lockstep.yaml.',
+    ])
+  }
 }
 
-const compareUsers = (
-  { request, survey, findings }: Run,
-  lists: Seen['lists'],
-  reading: StoreReading | null,
-): void => {
-  if (survey === null) return
-  const { users, alternate } = request.schedule
-  // Only the store says which of two alternating users is in use.
-  const inUse = reading?.secrets.map(({ user }) => user) ?? (alternate ? [] : users)
-  const listings = {
-    ...request,
-    utility: survey.utility,
-    sourceId: request.clusters[0]?.clusterId as ClusterId,
-    lists,
-    inUse: inUse.map(userOfKey),
-    standby: users.filter((user) => !inUse.includes(user)).map(userOfKey),
+function checkAge(family: OpenFamily, { state, dueAt, regions }: Status, findings: Findings): void {
+  const { everyMs = 0 } = family.settings
+  const next = ['To rotate:', family.commandLine('rotate start')]
+  const flags = regions.some(({ serves }) => serves) ? [] : ['--current-password', 'prompt']
+  if (state === 'empty')
+    findings.add(
+      'note',
+      'PASSWORD_UNKNOWN',
+      "the state has no password yet, so a failover couldn't set one",
+      ['To store the current one:', family.commandLine('repair', ...flags)],
+    )
+  if (dueAt !== null && family.clock.now() > Date.parse(dueAt) + Math.min(GRACE_MS, everyMs / 2))
+    findings.add('error', 'OVERDUE', `a new password was due on ${formatDay(dueAt)}`, next)
+}
+
+/** A difference can be right: `kmsuser` belongs to the one cluster that backs a key store. */
+function compareOtherUsers(family: OpenFamily, probes: readonly Probe[], findings: Findings): void {
+  const listings = probes.flatMap((probe) => probe.listings)
+  const all = new Map(listings.flatMap(({ users }) => users).map((user) => [userKey(user), user]))
+  const differing = [...all.values()]
+    .filter((user) => !family.settings.users.some((own) => sameUser(own, user)))
+    .filter((user) =>
+      listings.some((listing) => lacksUser(listing.users, user) || isLocked(listing, user)),
+    )
+  if (differing.length === 0) return
+  findings.add(
+    'note',
+    'USERS_DIFFER',
+    `other users are missing or locked on some HSMs: ${cutShort(differing.map(userKey))}`,
+    [family.commandLine('users list')],
+  )
+}
+
+/** Says what "ready" doesn't cover. */
+function checkCoverage(
+  family: OpenFamily,
+  probes: readonly Probe[],
+  skip: readonly string[],
+  findings: Findings,
+): void {
+  if (skip.length > 0) findings.add('note', 'NOT_CHECKED', `you skipped ${formatList(skip)}`)
+  if (probes.every(({ hsmCount }) => hsmCount === 0))
+    findings.add('unknown', 'NOT_CHECKED', 'no login was tried, because only cold Regions are left')
+  if (family.settings.state.kind === 'file')
+    findings.add(
+      'note',
+      'NOT_IN_REGION',
+      'the state is in a folder, so a failover needs this host or a current copy',
+    )
+}
+
+function summarizeRegion(
+  region: RegionName,
+  probes: readonly Probe[],
+  shared: Findings,
+  restorePoints: readonly RestorePoint[],
+): RegionCheck {
+  const probe = probes.find(({ name }) => name === region)
+  return {
+    region,
+    state: probe ? readinessOf([...probe.findings.all, ...shared.all]) : 'unknown',
+    works: probe?.works ?? null,
+    accepted: probe?.accepted ?? null,
+    clusters: probe?.clusters?.map(({ clusterId }) => clusterId) ?? [],
+    hsms: probe?.hsmCount ?? null,
+    keys: probe?.keys.length ? probe.keys.flatMap(({ keys }) => keys).length : null,
+    backupAt: restorePoints.find(({ place }) => place.region === region)?.backup.createdAt ?? null,
   }
-  findings.add(userFindings(listings))
+}
+
+function uncheckedFamily(family: string, { code, message, hints }: LockstepError): FamilyCheck {
+  const finding: Finding = { code, severity: 'unknown', region: null, message, next: hints }
+  return {
+    family,
+    state: 'unknown',
+    regions: [],
+    findings: [finding],
+    users: [],
+    password: null,
+    notChecked: [],
+    simulated: false,
+  }
 }

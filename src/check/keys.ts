@@ -1,83 +1,79 @@
+import { showCluster } from '../clusters/cluster.js'
 import { groupBy } from '../common/group-by.js'
-import type { UserKey } from '../common/hsm-user.js'
+import { counted, cutShort, shellWord } from '../common/text.js'
 import type { TokenKey } from '../hsm/hsm-client.js'
-import type { Target } from '../hsm/target.js'
-import { error, type Finding, type MissingKey, type NamedKey, warning } from './findings.js'
+import type { KeyListing, Probe } from './probe.js'
 
-/** The keys that a user sees in one cluster. */
-export interface KeyListing {
-  readonly user: UserKey
-  readonly target: Target
-  readonly keys: readonly TokenKey[]
-}
+const SHOWN_COMMANDS = 10
 
-/**
- * Compares what each user sees in the clusters. Keys are matched by their identity and counted,
- * since a cluster may have several with the same one, and a reference means nothing in another.
- * @param listings the source's come first, and it's the origin of a key that several have
- */
-export const keyFindings = (listings: readonly KeyListing[]): readonly Finding[] =>
-  [...groupBy(listings, ({ user }) => user).values()].flatMap((ofUser) => [
-    ...ofUser.flatMap((listing) => findingsOfCluster(listing, ofUser)),
-    ...findingsOfUnproved(ofUser),
-  ])
-
-const findingsOfCluster = (here: KeyListing, all: readonly KeyListing[]): Finding[] => {
-  const { region, clusterId } = here.target
-  const facts = { user: here.user, clusterId }
-  const lacking = findLacking(here, all)
-  const missing = lacking.filter(({ isInConflict }) => !isInConflict).map(({ key }) => key)
-  const others = lacking.filter(({ isInConflict }) => isInConflict).map(({ key }) => key)
-  const partial = here.keys.filter(({ isOnEveryHsm }) => !isOnEveryHsm).map(nameOf)
-  const hasOneHsm = all.some(({ target }) => target.hsms.length === 1)
-  return [
-    missing.length > 0 &&
-      error(region, { code: 'KEYS_MISSING', ...facts, keys: missing, hasOneHsm }),
-    others.length > 0 && error(region, { code: 'KEYS_CONFLICT', ...facts, keys: others }),
-    partial.length > 0 && error(region, { code: 'KEYS_ON_SOME_HSMS', ...facts, keys: partial }),
-  ].filter((finding) => finding !== false)
-}
-
-/**
- * The keys that other clusters have and this one hasn't, each once. A key is in conflict if this
- * cluster has another under its reference, which `key replicate` refuses, or under its label, so
- * that applications would find two.
- */
-const findLacking = (here: KeyListing, all: readonly KeyListing[]) => {
-  const references = new Set(here.keys.map(({ reference }) => reference))
-  const known = [...here.keys]
-  const lacking: { key: MissingKey; isInConflict: boolean }[] = []
-  for (const there of all) {
-    const ownLabels = new Set(surplusOf(here.keys, there.keys).map(({ label }) => label))
-    for (const key of surplusOf(there.keys, known)) {
-      const isNameTaken = key.label !== '' && ownLabels.has(key.label)
-      const { owner, isOnEveryHsm } = key
-      known.push(key)
-      lacking.push({
-        key: { ...nameOf(key), owner, isOnEveryHsm, from: there.target.clusterId },
-        isInConflict: references.has(key.reference) || isNameTaken,
-      })
+/** Adds a finding for the keys that a Region's users see on other clusters, but not on all of its HSMs. */
+export function checkKeys(probe: Probe, all: readonly KeyListing[]): void {
+  const { findings } = probe
+  for (const here of probe.keys) {
+    const { user, cluster, keys } = here
+    // A key that several other clusters have is named once.
+    const known = [...keys]
+    for (const there of all.filter((other) => other.user === user)) {
+      const missing = subtract(there.keys, known)
+      if (missing.length === 0) continue
+      known.push(...missing)
+      findings.add(
+        'error',
+        'KEYS_MISSING',
+        `${user} lacks ${counted(missing.length, 'key')} on ${showCluster(cluster)}\nOn ${showCluster(there.cluster)}, it sees ${formatKeys(missing)}.`,
+        replicationHints(probe, missing, there, here),
+      )
     }
+    const partial = keys.filter(({ isOnEveryHsm }) => !isOnEveryHsm)
+    if (partial.length > 0) {
+      findings.add(
+        'error',
+        'KEYS_MISSING',
+        `only some HSMs of ${showCluster(cluster)} have ${formatKeys(partial)}`,
+        ['AWS synchronizes the keys of a cluster, so check again later.'],
+      )
+    }
+    const unproved = keys.filter(({ hasCheckValue }) => !hasCheckValue)
+    if (unproved.length > 0)
+      findings.add(
+        'note',
+        'NOT_CHECKED',
+        `keys without a check value were compared only by name: ${formatKeys(unproved)}`,
+      )
   }
-  return lacking
 }
 
-/** Subtracts one multiset from another. Of equal keys, those with the same reference go first. */
-const surplusOf = (keys: readonly TokenKey[], others: readonly TokenKey[]): TokenKey[] => {
-  const othersByIdentity = groupBy(others, ({ identity }) => identity)
-  return [...groupBy(keys, ({ identity }) => identity)].flatMap(([identity, same]) => {
-    const matches = othersByIdentity.get(identity) ?? []
-    const references = new Set(matches.map(({ reference }) => reference))
-    const unmatched = same.filter(({ reference }) => !references.has(reference))
-    return unmatched.slice(0, Math.max(0, same.length - matches.length))
-  })
+/** Keys are counted, because several can have one identity. A reference means nothing in another cluster. */
+function subtract(keys: readonly TokenKey[], others: readonly TokenKey[]): TokenKey[] {
+  const matches = groupBy(others, ({ identity }) => identity)
+  return [...groupBy(keys, ({ identity }) => identity)].flatMap(([identity, alike]) =>
+    alike.slice(matches.get(identity)?.length ?? 0),
+  )
 }
 
-const findingsOfUnproved = (all: readonly [KeyListing, ...KeyListing[]]): Finding[] => {
-  const [{ user, keys: listed }] = all
-  const keys = listed.filter(({ hasCheckValue }) => !hasCheckValue).map(nameOf)
-  if (all.length < 2 || keys.length === 0) return []
-  return [warning(null, { code: 'KEYS_MATCHED_BY_NAME', user, keys })]
+/** `key replicate` refuses a reference that is taken, and under one label applications would find two keys. */
+function replicationHints(
+  probe: Probe,
+  missing: readonly TokenKey[],
+  from: KeyListing,
+  to: KeyListing,
+): string[] {
+  const taken = new Set(to.keys.flatMap(({ reference, label }) => [reference, label || reference]))
+  if (missing.some(({ reference, label }) => taken.has(reference) || taken.has(label)))
+    return [
+      'Another key there has the same label or reference. Compare them with key list --verbose before you copy any.',
+    ]
+  const commands = missing.map(
+    ({ reference }) =>
+      `cloudhsm-cli key replicate --filter key-reference=${shellWord(reference)} --source-cluster-id ${from.cluster.clusterId} --destination-cluster-id ${to.cluster.clusterId} --config clones.cfg`,
+  )
+  return [
+    "Unless a key was deleted on purpose, copy it. Export its owner's CLOUDHSM_ROLE and CLOUDHSM_PIN, also with the prefix DESTINATION_, and run:",
+    probe.commandLine('config generate', '--out', 'clones.cfg'),
+    ...commands.slice(0, SHOWN_COMMANDS),
+  ]
 }
 
-const nameOf = ({ reference, label }: TokenKey): NamedKey => ({ reference, label })
+function formatKeys(keys: readonly TokenKey[]): string {
+  return cutShort(keys.map(({ label, reference }) => (label ? JSON.stringify(label) : reference)))
+}

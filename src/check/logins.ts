@@ -1,150 +1,185 @@
-import { LockstepError } from '../common/errors.js'
-import { findUser, type HsmUser, type HsmUserRef, userKey } from '../common/hsm-user.js'
-import type { Problem } from '../common/problems/problem.js'
-import type { Secret } from '../common/secret.js'
-import { HsmFailure, type HsmSession, type TokenKey } from '../hsm/hsm-client.js'
-import { problemOfFailure } from '../hsm/session-pool.js'
-import { type Target, whereOf } from '../hsm/target.js'
-import type { HeldLock } from '../locks/cluster-lock.js'
-import { isLocked, type LoginGate } from '../locks/failed-logins/login-gate.js'
-import { loginResult, requireClear } from '../rotation/steps/admin-login.js'
-import { hasMfa } from '../rotation/steps/eligibility.js'
-import { isMissing } from '../rotation/steps/inspect.js'
-import { type Connection, readUserLists, type UserList } from '../users/list.js'
-import { type Finding, type Findings, findingOf, unknown } from './findings.js'
+import { showCluster } from '../clusters/cluster.js'
+import { hasCode, LockstepError, orError } from '../common/errors.js'
+import { findUser, type HsmUserRef, userKey } from '../common/hsm-user.js'
+import type { Login } from '../common/password.js'
+import type { HsmClient } from '../hsm/hsm-client.js'
+import { SessionPool } from '../hsm/session-pool.js'
+import { formatWhere, whereOf } from '../hsm/target.js'
+import {
+  type Attempt,
+  type GuardedCluster,
+  LoginGuard,
+  requireNoAdminRefusal,
+} from '../rotation/login-guard.js'
+import { type Listing, listedFault, requireAdmin, requireRotatable } from '../rotation/obstacles.js'
+import { emptySlots, includesLogin, oneForEachSlot } from '../rotation/slots.js'
+import { type ActiveCluster, activeClusters, requireChangeable } from '../rotation/targets.js'
+import type { StoredState } from '../state/stored-state.js'
+import type { Probe, ProbeOptions } from './probe.js'
 
-/** One login that a check wants to make. */
-export interface Trial {
-  readonly user: HsmUserRef
-  readonly password: Secret
-  readonly isAdmin: boolean
-  /** Names the password in the memory of failed logins. */
-  readonly label?: string
-  /** When lockstep last set a password on that cluster. An earlier refusal no longer counts. */
-  readonly setAt?: string | undefined
+/** The passwords that a probe may try in a Region. */
+interface Passwords {
+  /** It's null if no refusal could be written. Then only the `given` passwords are tried. */
+  readonly state: StoredState | null
+  readonly served: readonly Login[]
+  readonly given: readonly Login[]
 }
 
-/** What a target answered to a trial, now or in an earlier check. */
-export interface Outcome {
-  readonly target: Target
-  readonly trial: Trial
-  readonly isAccepted: boolean
-  /** The time of an earlier failed login, or null if this check made the login. */
-  readonly at: string | null
-  /** What the user saw, if that was asked for and the utility lists keys. */
-  readonly keys?: readonly TokenKey[] | undefined
+/** What the logins in one Region share. */
+interface Visit extends Passwords {
+  readonly probe: Probe
+  readonly options: ProbeOptions
+  readonly sessions: SessionPool
+  /** These are tried on each cluster. */
+  readonly logins: readonly Login[]
 }
-
-interface Parts {
-  readonly gate: LoginGate
-  readonly lock: HeldLock
-  readonly listsKeys: boolean
-  readonly findings: Findings
-  readonly lockoutLimit: number
-  readonly trialsOn: (target: Target) => readonly Trial[]
-}
-
-/** With these, the gate has kept one login from being made. */
-const DENIALS: readonly Problem['code'][] = ['ADMIN_LOGIN_FAILED', 'LOCKOUT_RISK', 'USER_LOCKED']
 
 /**
- * Makes the logins on one cluster, one after the other. None is repeated.
- * @returns also the listings that decided which logins were made, since they say why one wasn't
+ * Logs in on a Region's clusters in turn, and adds their findings, users and keys to the probe.
+ * @returns whether they accepted a password for every user, or null without a verdict
  */
-export const logInOn = async (
-  { session, lists: earlier }: Connection,
-  parts: Parts,
-): Promise<{ readonly lists: readonly UserList[]; readonly outcomes: readonly Outcome[] }> => {
-  let lists = earlier
-  if (session === null) return { lists, outcomes: [] }
-  const outcomes: (Outcome | null)[] = []
+export async function tryRegion(
+  probe: Probe,
+  client: HsmClient,
+  passwords: Passwords,
+  options: ProbeOptions,
+): Promise<boolean | null> {
+  const { settings, operator } = probe.family
+  const { state, served, given } = passwords
+  const logins = oneForEachSlot(settings, state ? [...given, ...served] : given)
+  const sessions = new SessionPool(client, operator.signal)
+  const visit = { ...passwords, probe, options, sessions, logins }
+  const verdicts: (boolean | null)[] = []
   try {
-    lists = await withCurrentCounts(session, earlier)
-    for (const list of lists) {
-      for (const trial of parts.trialsOn(list.target))
-        outcomes.push(await tryIfSafe(session, list, trial, parts))
+    for (const cluster of await clustersToTry(visit)) {
+      const verdict = await tryCluster(visit, { ...cluster, state })
+      verdicts.push(verdict)
+      // The state may have become unwritable, and then a further refusal would be forgotten.
+      if (verdict === null) break
     }
-  } catch (thrown) {
-    if (thrown instanceof HsmFailure) parts.findings.add(findingOf(problemOfFailure(thrown)))
-    else if (thrown instanceof LockstepError) parts.findings.add(findingOfGate(thrown.problem))
-    else throw thrown
+  } finally {
+    await sessions.close()
   }
-  return { lists, outcomes: outcomes.filter((outcome) => outcome !== null) }
+  if (verdicts.includes(false)) return false
+  const isComplete = emptySlots(settings, logins).length === 0 && !verdicts.includes(null)
+  return isComplete && verdicts.length > 0 ? true : null
 }
 
-/**
- * The users were listed before the lock was taken, and each check that had it meanwhile may have
- * added a failed login. Only CMU lists those.
- * @throws {HsmFailure}
- */
-const withCurrentCounts = async (
-  session: HsmSession,
-  lists: readonly UserList[],
-): Promise<readonly UserList[]> => {
-  const hasCounts = lists.some(({ users }) => users.some((user) => user.loginFailureCount !== null))
-  if (!hasCounts) return lists
-  const targets = lists.map(({ target }) => target)
-  return readUserLists(session, targets)
+/** A cluster that AWS is working on can't be changed, which is a finding, but its active HSMs may work. */
+async function clustersToTry({ probe, sessions, options }: Visit): Promise<ActiveCluster[]> {
+  const { members } = probe.family.settings
+  const { skip = [] } = options
+  const clusters = probe.clusters ?? []
+  const active = activeClusters(members, clusters, sessions.client.utility, skip)
+  const isChangeable =
+    (await probe.findings.attempt(() => requireChangeable(members, clusters, skip))) !== null
+  // The other clusters can't speak for one that has no HSM to try.
+  return isChangeable || active.length === clusters.length ? active : []
 }
 
-/**
- * Returns null if no login is made. Then the listing or a finding says why.
- * @throws {HsmFailure} or `LockstepError` if the session can't be used any more
- */
-const tryIfSafe = async (
-  session: HsmSession,
-  { target, users }: UserList,
-  trial: Trial,
-  parts: Parts,
-): Promise<Outcome | null> => {
-  const { lockoutLimit, findings } = parts
-  const row = findUser(users, trial.user) ?? null
-  if (row === null || isMissing(row) || isLocked(row, lockoutLimit)) return null
-  if (hasMfa(row)) {
-    const facts = { user: userKey(row), where: whereOf(target) }
-    findings.add(unknown(target.region, { code: 'LOGIN_NEEDS_MFA', ...facts }))
-    return null
+/** Returns whether a cluster accepted all logins, or null if it gave no verdict. */
+async function tryCluster(visit: Visit, cluster: GuardedCluster): Promise<boolean | null> {
+  const { findings } = visit.probe
+  const { keys, adminLogin } = visit.options
+  const verdict = await findings.attempt(() => tryLogins(visit, cluster))
+  if (verdict === null) return null
+  if (verdict && keys) await findings.attempt(() => listKeys(visit, cluster))
+  const obstacle = await orError(checkAdmin(visit, cluster))
+  // Signatures are no fault of the family, but they leave --admin-login without a verdict.
+  if (obstacle?.code === 'APPROVAL_NEEDED' && !adminLogin) findings.addError(obstacle, 'note')
+  else if (obstacle) findings.addError(obstacle)
+  return verdict
+}
+
+async function tryLogins(visit: Visit, cluster: GuardedCluster): Promise<boolean> {
+  const { probe, sessions, logins } = visit
+  const session = await sessions.get('user', cluster.targets)
+  const listings: Listing[] = []
+  for (const target of cluster.targets)
+    listings.push({ target, users: await session.listUsers(target) })
+  probe.listings.push(...listings)
+
+  let works = true
+  for (const login of logins) {
+    const { user } = login
+    // A login without the second factor would count as failed.
+    const withMfa = listings.find(({ users }) => findUser(users, user)?.mfa)
+    if (withMfa) requireRotatable(withMfa, user)
+    const attempt = await tryPassword(visit, cluster, login)
+    const fault = listedFault(listings, user) ?? describeRefusal(cluster, user, attempt)
+    if (fault === null) continue
+    works = false
+    probe.findings.add('error', 'LOGIN_REFUSED', fault, [
+      'To set the current password, which also unlocks or creates the user:',
+      probe.commandLine('repair'),
+    ])
   }
-  return tryOnce(session, target, row, trial, parts).catch((thrown: unknown) => {
-    // Another error may come from the middle of a login, where it leaves the utility at a prompt.
-    if (!(thrown instanceof LockstepError && DENIALS.includes(thrown.problem.code))) throw thrown
-    findings.add(findingOfGate(thrown.problem))
-    return null
-  })
+  return works
 }
 
-/** @throws {HsmFailure} and what the gate throws */
-const tryOnce = async (
-  session: HsmSession,
-  target: Target,
-  user: HsmUser,
-  trial: Trial,
-  { gate, lock, listsKeys }: Parts,
-): Promise<Outcome | null> => {
-  const { password, label, isAdmin, setAt } = trial
-  const at = label === undefined ? null : await gate.refusedAt(user, target, label, setAt)
-  if (at !== null) return { target, trial, isAccepted: false, at }
-
-  // A rotation that has waited long enough may have changed the password by now.
-  await lock.assertHeld()
-  const login = { target, user, password, label, isAdmin }
-  // A user's password is tried in every Region, because that is the question. A wrong password of
-  // the admin would block the rotations of each cluster that it's tried on.
-  const answer = await (isAdmin ? gate.loginOneFirst(session, login) : gate.login(session, login))
-  if (answer.kind === 'refused-by') return null
-  const isAccepted = loginResult(answer, target) === 'accepted'
-  requireClear(answer, target)
-  if (!isAccepted) return { target, trial, isAccepted, at: null }
-  const keys = listsKeys && !isAdmin ? await session.listKeys?.(target) : undefined
-  // An HSM refuses to change a user that is logged in.
-  await session.logout()
-  return { target, trial, isAccepted, at: null, keys }
+/** A password that the Region doesn't serve may be a typo, or an admin's, so the state never gets it. */
+function tryPassword(visit: Visit, cluster: GuardedCluster, login: Login): Promise<Attempt> {
+  const { probe, sessions, options, given, served } = visit
+  const retry = options.retry || includesLogin(given, login)
+  const state = includesLogin(served, login) ? cluster.state : null
+  return new LoginGuard(probe.family, sessions, retry).tryPassword({ ...cluster, state }, login)
 }
 
-const findingOfGate = (problem: Problem): Finding => {
-  if (problem.code === 'LOCK_LOST' && problem.reason !== 'not-renewed')
-    return unknown(null, { code: 'ROTATION_RUNNING', rotationId: null })
-  if (problem.code !== 'LOCKOUT_RISK' || problem.isAdmin) return findingOf(problem)
-  const { user, where, failures, unanswered } = problem
-  return unknown(where.region, { code: 'LOGIN_TOO_RISKY', user, where, failures, unanswered })
+async function listKeys(
+  { probe, sessions, options, logins }: Visit,
+  cluster: GuardedCluster,
+): Promise<void> {
+  if (options.keys === 'if-possible' && sessions.client.utility === 'cmu') return
+  for (const login of logins) {
+    const keys = await new LoginGuard(probe.family, sessions, false).listKeys(cluster, login)
+    probe.keys.push({ user: userKey(login.user), cluster, keys })
+  }
+}
+
+/** Throws what would keep a repair from working as the admin. It logs in only with `--admin-login`. */
+async function checkAdmin(visit: Visit, cluster: GuardedCluster): Promise<void> {
+  const { probe, sessions, options } = visit
+  const session = await sessions.get('user', cluster.targets)
+  const quorum = await session.quorum(cluster.targets[0])
+  const listings = probe.listings.filter(({ target }) => target.clusterId === cluster.clusterId)
+  for (const listing of listings) requireAdmin(listing, cluster.admin, quorum.change)
+  if (cluster.state && options.adminLogin) return tryAdmin(visit, cluster)
+  requireNoAdminRefusal(cluster, [
+    'Correct admin-password, and try it:',
+    probe.commandLine('check', '--admin-login', '--retry'),
+  ])
+}
+
+async function tryAdmin(
+  { probe, sessions, options }: Visit,
+  cluster: GuardedCluster,
+): Promise<void> {
+  const { retry = false, refusedAdmins } = options
+  const { clusterId, targets } = cluster
+  if (refusedAdmins?.has(clusterId))
+    throw new LockstepError(
+      'ADMIN_REFUSED',
+      `${showCluster(cluster)} refused the admin of another family`,
+    )
+
+  try {
+    const session = await sessions.get('admin', targets)
+    await new LoginGuard(probe.family, sessions, retry).logInAdmin(session, cluster, targets)
+  } catch (error) {
+    if (hasCode(error, 'ADMIN_REFUSED')) refusedAdmins?.add(clusterId)
+    throw error
+  }
+}
+
+function describeRefusal(
+  cluster: GuardedCluster,
+  user: HsmUserRef,
+  { works, accepted, refused }: Attempt,
+): string | null {
+  if (works) return null
+  const where =
+    accepted.length === 0 ? showCluster(cluster) : refused.map(whereOf).map(formatWhere).join(', ')
+  const refusal = `${where} refused the password of ${userKey(user)}`
+  if (refused.length > 0) return refusal
+  return `${refusal}\nThat was an earlier login. Failed logins lock a user, so only --retry makes another.`
 }

@@ -1,28 +1,30 @@
+import { createConnection } from 'node:net'
 import { type Cluster, type HsmAddresses, hasAddress, shortAddress } from '../clusters/cluster.js'
 import type { EniIp } from '../common/ids.js'
-import type { FailedConnection } from '../common/problems/host.js'
-import { tryConnection } from '../host/connection.js'
 
-/** How to look for the address at which an HSM answers. */
-export interface Probe {
+/** These say how to look for the address at which an HSM answers. */
+interface AddressOptions {
   readonly port: number
-  /** What a client config lists for the cluster, or for a clone. That version of IP goes first. */
+  /** A client config lists these for the cluster, or for a clone. That version of IP goes first. */
   readonly hostnames?: readonly string[]
-  /** Every cluster that AWS has listed, in any family. */
+  /** These are all clusters that AWS has listed, in any family. */
   readonly listed?: readonly Pick<Cluster, 'hsms'>[]
-  /** How long the IPv4 address may be silent before the other is tried too. */
+  /** The IPv4 address may be silent this long before the other is tried too. */
   readonly headStartMs?: number
   readonly connect?: typeof tryConnection
 }
 
-/** Source: RFC 8305, "Connection Attempt Delay". */
+/** A connection that takes longer counts as timed out. */
+export const CONNECT_MS = 3_000
+
+/** RFC 8305 calls this the "Connection Attempt Delay". */
 const HEAD_START_MS = 250
 
 /**
  * Connects to an HSM at either of its addresses.
  * @returns the address that answered, without `failures`; otherwise the one that was tried first
  */
-export const probeHsm = async (
+export async function probeHsm(
   hsm: HsmAddresses,
   {
     port,
@@ -30,13 +32,13 @@ export const probeHsm = async (
     listed = [],
     headStartMs = HEAD_START_MS,
     connect = tryConnection,
-  }: Probe,
-): Promise<{ readonly address: EniIp; readonly failures: readonly FailedConnection[] }> => {
+  }: AddressOptions,
+): Promise<{ readonly address: EniIp; readonly failures: readonly string[] }> {
   const [first, second] = inOrder(hsm, hostnames, listed)
   const ended = new AbortController()
   const attempt = async (address: EniIp) => {
     const fault = await connect(address, port, ended.signal)
-    return fault === null ? address : Promise.reject({ address, fault })
+    return fault === null ? address : Promise.reject(`${address} ${fault}`)
   }
   const leading = attempt(first)
   let timer: NodeJS.Timeout | undefined
@@ -56,11 +58,11 @@ export const probeHsm = async (
   }
 }
 
-const inOrder = (
+function inOrder(
   hsm: HsmAddresses,
   hostnames: readonly string[],
   listed: readonly Pick<Cluster, 'hsms'>[],
-): readonly [EniIp, EniIp?] => {
+): readonly [EniIp, EniIp?] {
   const { eniIp, eniIpV6 } = hsm
   if (eniIpV6 === undefined) return [eniIp]
   // Networks may overlap, and a utility doesn't say which cluster it has reached.
@@ -72,24 +74,51 @@ const inOrder = (
   return model?.includes(':') ? [eniIpV6, eniIp] : [eniIp, eniIpV6]
 }
 
-/** An HSM with the address that a client config is to list. By default, that is `eniIp`. */
+/** This is an HSM with the address that a client config is to list. By default, that is `eniIp`. */
 export interface RoutedHsm extends HsmAddresses {
   readonly address?: EniIp
 }
 
 /** Chooses the address of each dual-stack HSM. It doesn't connect to an HSM that has only one. */
-export const chooseAddresses = <Hsm extends HsmAddresses>(
+export function chooseAddresses<Hsm extends HsmAddresses>(
   hsms: readonly Hsm[],
-  probe: Probe,
-): Promise<(Hsm & RoutedHsm)[]> =>
-  Promise.all(
+  options: AddressOptions,
+): Promise<(Hsm & RoutedHsm)[]> {
+  return Promise.all(
     hsms.map(async (hsm) =>
-      hsm.eniIpV6 === undefined ? hsm : { ...hsm, address: (await probeHsm(hsm, probe)).address },
+      hsm.eniIpV6 === undefined ? hsm : { ...hsm, address: (await probeHsm(hsm, options)).address },
     ),
   )
+}
 
-/** The address that a utility connects to. */
-export const hostnameOf = ({ address, eniIp }: RoutedHsm): EniIp => address ?? eniIp
+/** Returns the address that a utility connects to. */
+export function hostnameOf({ address, eniIp }: RoutedHsm): EniIp {
+  return address ?? eniIp
+}
 
-/** A new installation has `%%HSM_IP_ADDRESS%%` or the like instead. */
-export const isHostname = (text: string): boolean => /^[\w.:-]+$/.test(shortAddress(text))
+/**
+ * Tells whether a text can be an address. A new installation has `%%HSM_IP_ADDRESS%%` or the like
+ * instead.
+ */
+export function isHostname(text: string): boolean {
+  return /^[\w.:-]+$/.test(shortAddress(text))
+}
+
+/**
+ * Opens a TCP connection and closes it at once. It returns null, or words that follow the address.
+ */
+function tryConnection(host: string, port: number, signal: AbortSignal): Promise<string | null> {
+  return new Promise((resolve) => {
+    const socket = createConnection({ host, port, signal, timeout: CONNECT_MS })
+    const end = (fault: string | null) => {
+      socket.destroy()
+      resolve(fault)
+    }
+    socket.once('connect', () => end(null))
+    // If this process was frozen, the timer fires before a connection that is ready is seen.
+    socket.once('timeout', () => setImmediate(end, `doesn't answer within ${CONNECT_MS / 1000} s`))
+    socket.on('error', ({ code }: NodeJS.ErrnoException) =>
+      end(code === 'ECONNREFUSED' ? 'refuses connections' : `can't be reached (${code})`),
+    )
+  })
+}

@@ -1,23 +1,16 @@
-import { hasAddress, shortAddress } from '../clusters/cluster.js'
-import type { ClusterId } from '../common/ids.js'
-import { hostnameOf, isHostname, type RoutedHsm } from './addresses.js'
-import { DEFAULT_CA_FILE } from './certificates.js'
-import {
-  checkIssuer,
-  type Inheritance,
-  inherit,
-  type Member,
-  NO_SURROUNDINGS,
-  type Surroundings,
-} from './inheritance.js'
+import { type Cluster, hasAddress, shortAddress } from '../clusters/cluster.js'
+import { hostnameOf, isHostname } from './addresses.js'
+import { checkIssuer, DEFAULT_CA_FILE } from './certificates.js'
+import { type Inheritance, inherit, type KnownClusters, type RoutedCluster } from './inheritance.js'
 import type { CmuConfigDocument } from './schemas.js'
 
 type CmuServer = CmuConfigDocument['servers'][number]
 
+/** CMU connects to this port. */
 export const CMU_PORT = 2225
 
 /**
- * What AWS's configure tool writes on Linux, for one server. The keys come from files that it
+ * AWS's configure tool writes this on Linux, for one server. The keys come from files that it
  * wrote. Source of the paths: AWS CloudHSM User Guide, `cloudhsm_mgmt_util-getting-started`.
  */
 export const CMU_DEFAULTS: CmuConfigDocument = {
@@ -40,48 +33,54 @@ export const CMU_DEFAULTS: CmuConfigDocument = {
 }
 
 /** Finds the server whose settings a cluster's unlisted HSMs get. */
-export const inheritFromCmu = (
+export function inheritFromCmu(
   base: CmuConfigDocument,
-  member: Member,
-  surroundings: Surroundings,
-): Inheritance<CmuServer> => {
+  member: RoutedCluster | Cluster,
+  known: KnownClusters,
+): Inheritance<CmuServer> {
   const entries = base.servers.map((element) => ({
     element,
     hostnames: [element.hostname],
     caFile: caFileOf(element),
     keyFile: element.pkey,
   }))
-  const found = inherit(entries, member, surroundings)
+  const found = inherit(entries, member, known)
   const own = base.servers
     .map(({ hostname }) => hostname)
     .filter((hostname) => member.hsms.some((hsm) => hasAddress(hsm, hostname)))
   return { ...found, hostnames: [...own, ...found.hostnames] }
 }
 
-/** A session's client config. Addresses have one spelling, because CMU's output is searched for them. */
-export const cmuSessionConfig = (
+/**
+ * Returns a session's client config. Addresses have one spelling, because CMU's output is searched
+ * for them.
+ */
+export function cmuSessionConfig(
   base: CmuConfigDocument,
-  members: readonly Member[],
-  surroundings = NO_SURROUNDINGS,
-): CmuConfigDocument => ({
-  ...base,
-  servers: members
-    .flatMap((member) => serversOf(base, member, surroundings))
-    // A session needs each of its HSMs, at the server ID of its position.
-    .map((server) => (server.enable === 'no' ? { ...server, enable: 'yes' } : server))
-    .map((server) => atAddress(server, shortAddress(server.hostname))),
-})
+  members: readonly RoutedCluster[],
+  known: KnownClusters,
+): CmuConfigDocument {
+  return {
+    ...base,
+    servers: members
+      .flatMap((member) => serversOf(base, member, known))
+      // A session needs each of its HSMs, at the server ID of its position.
+      .map((server) => (server.enable === 'no' ? { ...server, enable: 'yes' as const } : server))
+      .map((server) => atAddress(server, shortAddress(server.hostname))),
+  }
+}
 
-/** The client config with the current HSMs of these clusters, and then the unrelated servers. */
-export const updatedCmuConfig = (
-  hsmsByCluster: ReadonlyMap<ClusterId, readonly RoutedHsm[]>,
+/**
+ * Returns the client config with the current HSMs of these clusters, and then the unrelated
+ * servers.
+ */
+export function updatedCmuConfig(
+  members: readonly RoutedCluster[],
+  known: KnownClusters,
   existing = CMU_DEFAULTS,
-  surroundings = NO_SURROUNDINGS,
-): CmuConfigDocument => {
-  const own = [...hsmsByCluster].flatMap(([clusterId, hsms]) =>
-    serversOf(existing, { clusterId, hsms }, surroundings),
-  )
-  const others = existing.servers.filter((server) => isUnrelated(server, own, surroundings))
+): CmuConfigDocument {
+  const own = members.flatMap((member) => serversOf(existing, member, known))
+  const others = existing.servers.filter((server) => isUnrelated(server, own, known))
   return { ...existing, servers: [...own, ...others] }
 }
 
@@ -89,11 +88,11 @@ export const updatedCmuConfig = (
  * CMU's file names no clusters. If AWS doesn't list an address, only another CA tells an unrelated
  * server from an HSM that the family once had.
  */
-const isUnrelated = (
+function isUnrelated(
   server: CmuServer,
   own: readonly CmuServer[],
-  { family, listed }: Surroundings,
-): boolean => {
+  { family, listed }: KnownClusters,
+): boolean {
   const member = listed.find(({ clusterId }) => family.includes(clusterId))
   const owners = listed.filter(({ hsms }) => hsms.some((hsm) => hasAddress(hsm, server.hostname)))
   if (owners.length > 0) {
@@ -107,12 +106,13 @@ const isUnrelated = (
   return checkIssuer(caFile, member) !== true
 }
 
-const caFileOf = (server: CmuServer): string =>
-  server.e2e_encryption?.owner_cert_path ?? DEFAULT_CA_FILE
+function caFileOf(server: CmuServer): string {
+  return server.e2e_encryption?.owner_cert_path ?? DEFAULT_CA_FILE
+}
 
-const serversOf = (base: CmuConfigDocument, member: Member, surroundings: Surroundings) => {
-  const { element, caFile } = inheritFromCmu(base, member, surroundings)
-  const e2e_encryption = { enable: 'yes', owner_cert_path: caFile }
+function serversOf(base: CmuConfigDocument, member: RoutedCluster, known: KnownClusters) {
+  const { element, caFile } = inheritFromCmu(base, member, known)
+  const e2e_encryption = { enable: 'yes' as const, owner_cert_path: caFile }
   const template = element ?? { ...CMU_DEFAULTS.servers[0], e2e_encryption, port: CMU_PORT }
   return member.hsms.map((hsm): CmuServer => {
     const hostname = hostnameOf(hsm)
@@ -122,8 +122,10 @@ const serversOf = (base: CmuConfigDocument, member: Member, surroundings: Surrou
   })
 }
 
-const atAddress = (server: CmuServer, hostname: string): CmuServer => ({
-  ...server,
-  hostname,
-  name: server.name === server.hostname ? hostname : server.name,
-})
+function atAddress(server: CmuServer, hostname: string): CmuServer {
+  return {
+    ...server,
+    hostname,
+    name: server.name === server.hostname ? hostname : server.name,
+  }
+}

@@ -1,18 +1,16 @@
+import { existsSync } from 'node:fs'
 import { isDeepStrictEqual } from 'node:util'
 import { createPatch, FILE_HEADERS_ONLY } from 'diff'
-import { activeHsms, type Cluster } from '../clusters/cluster.js'
-import { LockstepError } from '../common/errors.js'
-import { decodeText, readText } from '../host/files/decode-text.js'
-import { faultOf } from '../host/files/file-error.js'
-import { readWholeFile } from '../host/files/open-file.js'
-import { requireOwnKind, writeOut } from '../host/files/out-file.js'
-import { parseDocument } from '../host/files/parse-document.js'
+import { toDotPath } from 'zod/v4/core'
+import type { Cluster } from '../clusters/cluster.js'
+import { LockstepError, parseJson } from '../common/errors.js'
+import { readText, writeFileAtomically } from '../common/files.js'
 import { CLI_PORT, inheritFromCli } from './cloudhsm-cli.js'
 import { CMU_PORT, inheritFromCmu } from './cmu.js'
-import type { Inheritance, Surroundings } from './inheritance.js'
+import type { Inheritance, KnownClusters, RoutedCluster } from './inheritance.js'
 import { type CliConfigDocument, type CmuConfigDocument, cliSchema, cmuSchema } from './schemas.js'
 
-/** A client config, in the format of its utility. */
+/** A client config has the format of its utility. */
 export type ClientConfig =
   | { readonly utility: 'cmu'; readonly document: CmuConfigDocument }
   | { readonly utility: 'cloudhsm-cli'; readonly document: CliConfigDocument }
@@ -21,81 +19,74 @@ export type ClientConfig =
 export const PORTS = { 'cloudhsm-cli': CLI_PORT, cmu: CMU_PORT } as const
 
 /** Finds what a cluster takes from a client config of either utility. */
-export const inheritFrom = (
+export function inheritFrom(
   config: ClientConfig | null,
-  cluster: Cluster,
-  surroundings: Surroundings,
-): Inheritance<unknown> => {
-  const member = { clusterId: cluster.clusterId, hsms: activeHsms(cluster) }
+  member: Cluster | RoutedCluster,
+  known: KnownClusters,
+): Inheritance<unknown> {
   return config?.utility === 'cmu'
-    ? inheritFromCmu(config.document, member, surroundings)
-    : inheritFromCli(config?.document, member, surroundings)
+    ? inheritFromCmu(config.document, member, known)
+    : inheritFromCli(config?.document, member, known)
 }
 
-const MAX_BYTES = 4 * 1024 * 1024
-
-/** The file that `config generate` writes. */
+/** This is the file that `config generate` writes. */
 interface ConfigFile {
-  /** Null if the file is missing or empty. */
+  /** It's null if the file is missing or empty. */
   readonly config: ClientConfig | null
-  /** What `write` would change, as a unified diff. Empty if at most the layout differs. */
+  /**
+   * Returns what `write` would change, as a unified diff. It's empty if at most the layout differs.
+   */
   diff(config: ClientConfig): string
-  /** Replaces the file atomically. Keeps its owner, mode and indentation. */
+  /** Replaces the file atomically, and keeps its owner, mode and indentation. */
   write(config: ClientConfig): Promise<void>
 }
 
-/** @throws {LockstepError} `CONFIG_UNREADABLE`, `CONFIG_MALFORMED` */
-export const readConfig = async (path: string): Promise<ClientConfig> =>
-  parseConfig(path, await readText(path).catch((error) => Promise.reject(unreadable(path, error))))
-
 /**
- * @throws {LockstepError} those of `readConfig`; `OUT_UNWRITABLE` if the file isn't a
- *   client config
+ * Reads a client config of either utility.
+ * @throws {LockstepError} `FILE_UNUSABLE`, `CLIENT_CONFIG_UNUSABLE`
  */
-export const openConfigFile = async (path: string): Promise<ConfigFile> => {
-  const exists = (await requireOwnKind(path, 'configuration')) !== null
-  const { stats, text } = exists ? readExisting(path) : { stats: null, text: '' }
+export async function readConfig(path: string): Promise<ClientConfig> {
+  return parseConfig(path, await readText(path))
+}
+
+/** Reads a client config that is to be updated or created. It throws like `readConfig`. */
+export async function openConfigFile(path: string): Promise<ConfigFile> {
+  const text = existsSync(path) ? await readText(path) : ''
   const config = text === '' ? null : parseConfig(path, text)
   const indent = /^[ \t]+(?=\S)/m.exec(text)?.[0] ?? 4
-  const render = ({ document }: ClientConfig) => {
+  function render({ document }: ClientConfig): string {
     const rendered = `${JSON.stringify(document, null, indent)}\n`
     // Another cluster in the file may already have the address of a new HSM.
-    parseConfig(path, rendered, { isUpdate: true })
+    parseConfig(`the update of ${path}`, rendered)
     return rendered
   }
-  const access = stats === null ? { mode: 0o600 } : { mode: stats.mode & 0o7777, owner: stats }
   return {
     config,
-    diff: (next) =>
-      isDeepStrictEqual(config, next)
-        ? ''
-        : createPatch(path, text, render(next), undefined, undefined, {
-            context: 3,
-            headerOptions: FILE_HEADERS_ONLY,
-          }),
-    write: (next) => writeOut(path, render(next), { ...access, written: 'configuration' }),
+    diff(next) {
+      if (isDeepStrictEqual(config, next)) return ''
+      return createPatch(path, text, render(next), undefined, undefined, {
+        context: 3,
+        headerOptions: FILE_HEADERS_ONLY,
+      })
+    },
+    write: (next) => writeFileAtomically(path, render(next)),
   }
 }
 
-/**
- * The new file gets the content, owner and mode of this one, so they must not come from another
- * account's link.
- */
-const readExisting = (path: string) => {
-  try {
-    const { bytes, stats } = readWholeFile(path, MAX_BYTES)
-    return { stats, text: decodeText(bytes) }
-  } catch (error) {
-    throw unreadable(path, error)
-  }
-}
-
-const unreadable = (path: string, error: unknown) =>
-  new LockstepError({ code: 'CONFIG_UNREADABLE', path, fault: faultOf(error) })
-
-const parseConfig = (path: string, text: string, { isUpdate = false } = {}): ClientConfig => {
+/** Its error shows no value, because the path may name a file with a password. */
+function parseConfig(name: string, text: string): ClientConfig {
   const utility = /"clusters"\s*:/.test(text) ? 'cloudhsm-cli' : 'cmu'
-  const result = parseDocument(text, utility === 'cmu' ? cmuSchema : cliSchema)
-  if ('value' in result) return { utility, document: result.value } as ClientConfig
-  throw new LockstepError({ code: 'CONFIG_MALFORMED', path, isUpdate, fault: result.fault })
+  const document = parseJson(text)
+  const issue = (utility === 'cmu' ? cmuSchema : cliSchema).safeParse(document).error?.issues[0]
+  // The schema's copy would have its keys in another order.
+  if (issue === undefined) return { utility, document } as ClientConfig
+  const reason =
+    issue.path.length === 0
+      ? "It isn't a JSON object."
+      : `${toDotPath(issue.path)}: ${issue.message}`
+  throw new LockstepError(
+    'CLIENT_CONFIG_UNUSABLE',
+    `${name} isn't a valid client config\n${reason}`,
+    { hints: ['Correct the file, or name another one.'] },
+  )
 }

@@ -1,32 +1,26 @@
 import { type Cluster, hasAddress } from '../clusters/cluster.js'
-import { tryOrNull } from '../common/errors.js'
 import type { ClusterId } from '../common/ids.js'
-import { decodeText } from '../host/files/decode-text.js'
-import { readWholeFile } from '../host/files/open-file.js'
 import { isHostname, type RoutedHsm } from './addresses.js'
-import { DEFAULT_CA_FILE, hasIssued, parseChain } from './certificates.js'
+import { checkIssuer, DEFAULT_CA_FILE } from './certificates.js'
 
 /** This tells a family's entries in a client config from those of unrelated clusters. */
-export interface Surroundings {
+export interface KnownClusters {
   /** The source comes first. Clusters that are skipped, cold or lost count too. */
   readonly family: readonly ClusterId[]
-  /** Every cluster that AWS has listed, in any family. */
+  /** These are all clusters that AWS has listed, in any family. */
   readonly listed: readonly Cluster[]
-  /** The open rotation has paused because another cluster had an address of these. */
-  readonly doubted?: readonly ClusterId[]
 }
 
-/** With these, a cluster is known only by its own ID and addresses. */
-export const NO_SURROUNDINGS: Surroundings = { family: [], listed: [] }
-
-/** A cluster, with the HSMs that a client config is to list. */
-export interface Member {
+/** This is a cluster, with the HSMs that a client config is to list. */
+export interface RoutedCluster {
   readonly clusterId: ClusterId
   readonly hsms: readonly RoutedHsm[]
 }
 
-/** A part of a client config with its own certificates: a cluster, or with CMU a server. */
-export interface Entry<Element> {
+/**
+ * An entry is a part of a client config with its own certificates: a cluster, or with CMU a server.
+ */
+interface Entry<Element> {
   readonly element: Element
   readonly clusterId?: string | undefined
   readonly hostnames: readonly string[]
@@ -34,25 +28,31 @@ export interface Entry<Element> {
   readonly keyFile: string | undefined
 }
 
-/** What a cluster takes from a client config. Without an `element`, AWS's defaults apply. */
+/**
+ * An inheritance is what a cluster takes from a client config. Without an `element`, AWS's defaults
+ * apply.
+ */
 export interface Inheritance<Element>
   extends Pick<Entry<Element>, 'clusterId' | 'hostnames' | 'caFile'> {
   readonly from: 'own' | 'clone' | 'unidentified' | 'defaults'
   readonly element?: Element
   readonly keyFile?: string | undefined
-  /** The CA file of an entry that could be the family's, except that it has the wrong CA. */
+  /**
+   * This is the CA file of an entry that could be the family's, except that it has the wrong CA.
+   */
   readonly wrongCaFile?: string | undefined
 }
 
 /**
- * Finds the settings of a cluster: its own, else a clone's, since clones share their certificate and
- * their trust anchors for mutual TLS. It never takes the key or the options of an unrelated cluster.
+ * Finds the settings of a cluster: its own, else a clone's, since clones share their certificate
+ * and their trust anchors for mutual TLS. It never takes the key or the options of an unrelated
+ * cluster.
  */
-export const inherit = <Element>(
+export function inherit<Element>(
   entries: readonly Entry<Element>[],
-  member: Member,
-  { family, listed }: Surroundings,
-): Inheritance<Element> => {
+  member: RoutedCluster | Cluster,
+  { family, listed }: KnownClusters,
+): Inheritance<Element> {
   const ownerOf = ({ clusterId, hostnames }: Entry<Element>) =>
     clusterId ??
     [member, ...listed].find(({ hsms }) =>
@@ -90,14 +90,4 @@ export const inherit = <Element>(
   const caFile = caFiles.find((path) => checkIssuer(path, cluster))
   if (caFile !== undefined) return { from: 'defaults', hostnames: [], caFile }
   return { from: 'defaults', hostnames: [], caFile: DEFAULT_CA_FILE, wrongCaFile: wrong[0]?.caFile }
-}
-
-const MAX_CA_BYTES = 1024 * 1024
-
-/** Whether a CA file issued the cluster's certificate. It's null if either can't be read. */
-export const checkIssuer = (path: string, cluster: Cluster | undefined): boolean | null => {
-  const certificate = cluster?.certificate
-  if (certificate === undefined) return null
-  const chain = tryOrNull(() => parseChain(decodeText(readWholeFile(path, MAX_CA_BYTES).bytes)))
-  return chain?.length ? hasIssued(chain, certificate) : null
 }

@@ -3,18 +3,12 @@
 import * as z from 'zod'
 import { isClusterId } from '../common/ids.js'
 
-const text = z.string({ error: 'expected text' })
-const filledText = text.min(1, { error: "expected text that isn't empty" })
-const port = z.int({ error: 'expected a port number' }).min(1).max(65_535)
+const text = z.string()
+const filledText = text.min(1)
+const port = z.int().min(1).max(65_535)
+const yesOrNo = z.enum(['yes', 'no'])
 
-const oneOf = (...words: [string, ...string[]]) =>
-  z.enum(words, { error: `expected ${words.map((word) => `"${word}"`).join(' or ')}` })
-const object = <Shape extends z.ZodRawShape>(shape: Shape) =>
-  z.looseObject(shape, { error: 'expected an object' })
-const listOf = <Item extends z.ZodType>(item: Item, name: string) =>
-  z.array(item, { error: 'expected a list' }).min(1, { error: `expected at least one ${name}` })
-
-const cmuServer = object({
+const cmuServer = z.looseObject({
   hostname: text,
   name: filledText,
   port,
@@ -22,56 +16,62 @@ const cmuServer = object({
   pkey: text.optional(),
   CAfile: text.optional(),
   CApath: text.optional(),
-  server_ssl: oneOf('yes', 'no').optional(),
+  server_ssl: yesOrNo.optional(),
   ssl_ciphers: text.optional(),
-  enable: oneOf('yes', 'no').optional(),
-  e2e_encryption: object({
-    enable: oneOf('yes', 'no').optional(),
-    owner_cert_path: text.optional(),
-  }).optional(),
+  enable: yesOrNo.optional(),
+  e2e_encryption: z
+    .looseObject({
+      enable: yesOrNo.optional(),
+      owner_cert_path: text.optional(),
+    })
+    .optional(),
 })
 
-export const cmuSchema = object({ servers: listOf(cmuServer, 'server') })
+/** This checks a client config of CMU. */
+export const cmuSchema = z.looseObject({ servers: z.array(cmuServer).min(1) })
 
-/** The content of `cloudhsm_mgmt_util.cfg`. A server's position is its server ID. */
+/** This is the content of `cloudhsm_mgmt_util.cfg`. A server's position is its server ID. */
 export type CmuConfigDocument = z.infer<typeof cmuSchema>
 
 /** A server without `enable` is enabled. */
-const cliServer = object({
+const cliServer = z.looseObject({
   hostname: text,
   port,
-  enable: z.boolean({ error: 'expected true or false' }).optional(),
+  enable: z.boolean().optional(),
 })
 
-const cliCluster = object({
+const cliCluster = z.looseObject({
   // Missing if AWS's configure tool was given only addresses.
   cluster_id: text.refine(isClusterId, { error: 'expected a cluster ID' }).optional(),
   hsm_ca_file: filledText.optional(),
   // CloudHSM CLI rejects an empty path. Without mutual TLS, these keys are omitted.
   client_cert_hsm_tls_path: filledText.optional(),
   client_key_hsm_tls_path: filledText.optional(),
-  options: object({}).optional(),
-  servers: listOf(cliServer, 'server'),
+  options: z.looseObject({}).optional(),
+  servers: z.array(cliServer).min(1),
 })
 
-export const cliSchema = object({
-  clusters: listOf(object({ type: filledText, cluster: cliCluster }), 'cluster'),
-}).check(({ value: { clusters }, issues }) => {
-  const seen = new Set<string>()
-  const requireUnique = (input: string, name: string, path: PropertyKey[]) => {
-    if (seen.has(input))
-      issues.push({ code: 'custom', message: `expected each ${name} once`, path, input })
-    seen.add(input)
-  }
-  for (const [index, { cluster }] of clusters.entries()) {
-    const path = ['clusters', index, 'cluster']
-    if (cluster.cluster_id !== undefined)
-      requireUnique(cluster.cluster_id, 'cluster', [...path, 'cluster_id'])
-    for (const [position, { hostname }] of cluster.servers.entries()) {
-      requireUnique(hostname, 'address', [...path, 'servers', position, 'hostname'])
+/** This checks a client config of CloudHSM CLI, which has each cluster and address once. */
+export const cliSchema = z
+  .looseObject({
+    clusters: z.array(z.looseObject({ type: filledText, cluster: cliCluster })).min(1),
+  })
+  .check(({ value: { clusters }, issues }) => {
+    const seen = new Set<string>()
+    const requireUnique = (input: string, name: string, path: PropertyKey[]) => {
+      if (seen.has(input))
+        issues.push({ code: 'custom', message: `expected each ${name} once`, path, input })
+      seen.add(input)
     }
-  }
-})
+    for (const [index, { cluster }] of clusters.entries()) {
+      const path = ['clusters', index, 'cluster']
+      if (cluster.cluster_id !== undefined)
+        requireUnique(cluster.cluster_id, 'cluster', [...path, 'cluster_id'])
+      for (const [position, { hostname }] of cluster.servers.entries()) {
+        requireUnique(hostname, 'address', [...path, 'servers', position, 'hostname'])
+      }
+    }
+  })
 
-/** The content of `cloudhsm-cli.cfg`. */
+/** This is the content of `cloudhsm-cli.cfg`. */
 export type CliConfigDocument = z.infer<typeof cliSchema>

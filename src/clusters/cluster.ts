@@ -9,8 +9,7 @@ import {
   type RegionName,
   type Sha256,
 } from '../common/ids.js'
-import type { AwsFailure } from '../common/problems/aws-failure.js'
-import type { ClusterInRegion } from '../common/problems/clusters.js'
+import { shellWord } from '../common/text.js'
 
 /** An HSM as `DescribeClusters` reports it. */
 export interface Hsm {
@@ -31,8 +30,6 @@ export interface Cluster {
   readonly region: RegionName
   /** Null for the default credentials. */
   readonly profile: string | null
-  /** Further profiles that listed it. */
-  readonly otherProfiles?: readonly (string | null)[]
   readonly roleArn?: string
   readonly state: string
   /** `hsm1.medium`, `hsm2m.medium`, or a type that AWS adds. */
@@ -52,8 +49,6 @@ export interface Cluster {
   readonly securityGroup?: string
   /** Its tag `Name`, if that is one word that begins with a letter. Others may have written it. */
   readonly nameTag?: string
-  /** `IPV4` or `DUALSTACK`. Older clusters have none. */
-  readonly networkType?: string
   /** Sorted by ID. It has none that AWS has deleted, or is deleting. */
   readonly hsms: readonly Hsm[]
   /** The HSMs that AWS is deleting. Nothing needs them, but CloudHSM CLI may still find them. */
@@ -61,7 +56,7 @@ export interface Cluster {
 }
 
 /** The one rule for the deleted HSMs that AWS still lists: they aren't HSMs of the cluster. */
-export const withoutDeleted = (listed: readonly Hsm[]): Pick<Cluster, 'hsms' | 'leavingHsmIds'> => {
+export function withoutDeleted(listed: readonly Hsm[]): Pick<Cluster, 'hsms' | 'leavingHsmIds'> {
   const leaving = listed.filter(({ state }) => state === 'DELETE_IN_PROGRESS')
   return {
     hsms: listed.filter((hsm) => !isDeleted(hsm)),
@@ -79,23 +74,17 @@ export interface ClusterRef {
   readonly profile?: string
 }
 
-export const showClusterRef = ({ clusterId, region, profile }: ClusterRef): string =>
-  `${profile === undefined ? '' : `${profile}:`}${region === undefined ? '' : `${region}/`}${clusterId}`
-
-/** Returns the Region of each cluster that names one, with repetitions. */
-export const namedRegions = (refs: readonly Pick<ClusterRef, 'region'>[]): RegionName[] =>
-  refs.map(({ region }) => region).filter((region) => region !== undefined)
-
-/** What it takes to find a cluster again. */
-export type ClusterLocation = Pick<Cluster, 'clusterId' | 'region' | 'profile'>
-
-export const refOf = ({ clusterId, region, profile }: ClusterLocation): ClusterRef =>
-  profile === null ? { clusterId, region } : { clusterId, region, profile }
+/** Writes a cluster as the operator has named it. */
+export function showClusterRef({ clusterId, region, profile }: ClusterRef): string {
+  if (region === undefined) return clusterId
+  const cluster = showCluster({ clusterId, region })
+  return profile === undefined ? cluster : `${profile}:${cluster}`
+}
 
 const CLUSTER_REF = /^(?:(?:([^:/]+):)?([^:/]+)\/)?([^:/]+)$/
 
-/** Null if the text doesn't name a cluster. */
-export const readClusterRef = (text: string): ClusterRef | null => {
+/** Parses a `ClusterRef`, or returns null if the text doesn't name a cluster. */
+export function readClusterRef(text: string): ClusterRef | null {
   const [, profile, region, clusterId] = CLUSTER_REF.exec(text) ?? []
   if (clusterId === undefined || !isClusterId(clusterId)) return null
   if (region === undefined) return { clusterId }
@@ -103,54 +92,57 @@ export const readClusterRef = (text: string): ClusterRef | null => {
   return profile === undefined ? { clusterId, region } : { clusterId, region, profile }
 }
 
-export const matchesRef = (cluster: Cluster, ref: ClusterRef): boolean =>
-  cluster.clusterId === ref.clusterId &&
-  (ref.region === undefined || cluster.region === ref.region) &&
-  (ref.profile === undefined ||
-    cluster.profile === ref.profile ||
-    (cluster.otherProfiles ?? []).includes(ref.profile))
+/** Writes `us-east-1/cluster-aaaaaaaaaaa`. */
+export function showCluster(cluster: Pick<Cluster, 'clusterId' | 'region'>): string {
+  return `${cluster.region}/${cluster.clusterId}`
+}
 
-/** Returns what a problem keeps of a cluster. */
-export const inRegion = ({ clusterId, region }: Pick<Cluster, 'clusterId' | 'region'>) => ({
-  clusterId,
-  region,
-})
-
-export const showCluster = (cluster: ClusterInRegion): string =>
-  `${cluster.region}/${cluster.clusterId}`
+/** Returns the flags with which a command finds the first of these clusters, and its clones. */
+export function clusterArguments(clones: readonly Cluster[]): string {
+  const profiles = new Set(clones.flatMap(({ profile }) => profile ?? []))
+  return [
+    ...clones.slice(0, 1).map((source) => `--cluster ${showCluster(source)}`),
+    ...[...profiles].map((profile) => `--profile ${shellWord(profile)}`),
+  ].join(' ')
+}
 
 /** A cluster or an HSM that is being deleted counts too, because it can't come back. */
-export const isDeleted = ({ state }: Pick<Cluster, 'state'>): boolean =>
-  state === 'DELETED' || state === 'DELETE_IN_PROGRESS'
+export function isDeleted({ state }: Pick<Cluster, 'state'>): boolean {
+  return state === 'DELETED' || state === 'DELETE_IN_PROGRESS'
+}
 
 /** Whether a cluster only lacks HSMs. AWS leaves it ACTIVE, and restores its next HSM from a backup. */
-export const isEmpty = ({ state, hsms }: Pick<Cluster, 'state' | 'hsms'>): boolean =>
-  state === 'ACTIVE' && hsms.length === 0
+export function isEmpty({ state, hsms }: Pick<Cluster, 'state' | 'hsms'>): boolean {
+  return state === 'ACTIVE' && hsms.length === 0
+}
 
 /** Sorts the cluster that wasn't created from a backup before its clones. */
-export const originalFirst = (a: Cluster, b: Cluster): number =>
-  Number(a.sourceBackupId !== null) - Number(b.sourceBackupId !== null)
+export function originalFirst(a: Cluster, b: Cluster): number {
+  return Number(a.sourceBackupId !== null) - Number(b.sourceBackupId !== null)
+}
 
 /** The address that lockstep knows an HSM by. A utility may connect to the other one. */
-export const addressOf = ({ eniIp, eniIpV6 }: Pick<Hsm, 'eniIp' | 'eniIpV6'>): EniIp | null =>
-  eniIp ?? eniIpV6
+function addressOf({ eniIp, eniIpV6 }: Pick<Hsm, 'eniIp' | 'eniIpV6'>): EniIp | null {
+  return eniIp ?? eniIpV6
+}
 
 /** The IPv6 address, if the HSM has two addresses. */
-export const secondAddress = ({
-  eniIp,
-  eniIpV6,
-}: Pick<Hsm, 'eniIp' | 'eniIpV6'>): { readonly eniIpV6?: EniIp } =>
-  eniIp === null || eniIpV6 === null ? {} : { eniIpV6 }
+function secondAddress({ eniIp, eniIpV6 }: Pick<Hsm, 'eniIp' | 'eniIpV6'>): {
+  readonly eniIpV6?: EniIp
+} {
+  return eniIp === null || eniIpV6 === null ? {} : { eniIpV6 }
+}
 
 /**
  * IPv6 addresses have many spellings, so they're compared in the shortest. Other text is returned
  * as it is.
  */
-export const shortAddress = (text: string): string => {
+export function shortAddress(text: string): string {
   const url = text.startsWith('[') ? `http://${text}` : `http://[${text}]`
   return text.includes(':') && URL.canParse(url) ? new URL(url).hostname.slice(1, -1) : text
 }
 
+/** Where an HSM listens. */
 export interface HsmAddresses {
   readonly eniIp: EniIp
   /** Only if it has a second address. */
@@ -158,84 +150,55 @@ export interface HsmAddresses {
 }
 
 /** A client config may list an HSM by either of its addresses. */
-export const hasAddress = ({ eniIp, eniIpV6 }: HsmAddresses | Hsm, hostname: string): boolean =>
-  [eniIp, eniIpV6].includes(shortAddress(hostname) as EniIp)
+export function hasAddress({ eniIp, eniIpV6 }: HsmAddresses | Hsm, hostname: string): boolean {
+  return [eniIp, eniIpV6].includes(shortAddress(hostname) as EniIp)
+}
 
 /** An HSM that a utility can connect to. */
 export interface HsmEndpoint extends HsmAddresses {
   readonly hsmId: HsmId
 }
 
-export const activeHsms = (cluster: Cluster): readonly HsmEndpoint[] =>
-  cluster.hsms.flatMap((hsm) => {
+/** Returns the HSMs that are ACTIVE, have an address, and aren't skipped. */
+export function activeHsms(cluster: Cluster, skip: readonly string[] = []): readonly HsmEndpoint[] {
+  return cluster.hsms.flatMap((hsm) => {
     const eniIp = addressOf(hsm)
-    return hsm.state === 'ACTIVE' && eniIp !== null
+    return hsm.state === 'ACTIVE' && eniIp !== null && !skip.includes(hsm.hsmId)
       ? [{ hsmId: hsm.hsmId, eniIp, ...secondAddress(hsm) }]
       : []
   })
+}
 
 /**
- * @throws {LockstepError} `DUPLICATE_ADDRESS`, which happens if the clusters' networks
+ * @throws {LockstepError} `CLUSTER_UNUSABLE`, which happens if the clusters' networks
  *   overlap
  */
-export const requireDistinctAddresses = (clusters: readonly Cluster[]): void => {
+export function requireDistinctAddresses(clusters: readonly Cluster[]): void {
   const hsms = clusters.flatMap((cluster) =>
     activeHsms(cluster).map((hsm) => ({ ...hsm, cluster })),
   )
   for (const [address, sharing] of groupBy(hsms, (hsm) => hsm.eniIp)) {
     if (sharing.length === 1) continue
-    throw new LockstepError({
-      code: 'DUPLICATE_ADDRESS',
-      address,
-      hsms: sharing.map(({ hsmId, cluster }) => ({ hsmId, ...inRegion(cluster) })),
-    })
+    const names = sharing.map(({ hsmId, cluster }) => `${hsmId} (${cluster.region})`)
+    throw new LockstepError(
+      'CLUSTER_UNUSABLE',
+      `${names.join(' and ')} share the address ${address}`,
+      {
+        hints: [
+          'One host can reach only one of them. Replace one HSM, so that it gets another address.',
+        ],
+      },
+    )
   }
 }
 
 /** Returns the clusters other than this one that have an HSM at the address. */
-export const othersAt = (
+export function othersAt(
   address: string,
   clusterId: ClusterId,
   all: readonly Cluster[],
-): Cluster[] =>
-  all.filter(
+): Cluster[] {
+  return all.filter(
     (other) => other.clusterId !== clusterId && other.hsms.some((hsm) => hasAddress(hsm, address)),
   )
-
-/** A cluster of a rotation, and how to find it again on any host. */
-export interface KnownCluster {
-  readonly clusterId: ClusterId
-  readonly region: RegionName
-  /** The profile that lists it; null for the default credentials. */
-  readonly profile: string | null
-  /** Twelve digits; null if AWS didn't say. */
-  readonly account: string | null
-  /** The HSMs that AWS listed last; empty if it didn't answer. */
-  readonly hsmIds: readonly HsmId[]
-}
-
-/** What AWS says about one cluster now. */
-export type Listing =
-  /** A deleted cluster has the state `DELETED` and no HSMs. */
-  | ({ readonly kind: 'listed' } & Pick<Cluster, 'state' | 'hsms' | 'leavingHsmIds'>)
-  /** The Region answered without it, but the credentials may belong to another account. */
-  | { readonly kind: 'not-found' }
-  /** The Region didn't answer, or answered with an error. */
-  | { readonly kind: 'no-answer'; readonly failure: AwsFailure }
-
-/** Returns the listing of a cluster that AWS has described. */
-export const toListing = ({ state, hsms, leavingHsmIds }: Cluster): Listing => ({
-  kind: 'listed',
-  state,
-  hsms,
-  ...(leavingHsmIds && { leavingHsmIds }),
-})
-
-/** Reads AWS's list of HSMs. */
-export interface Inventory {
-  /**
-   * Asks only the Regions of these clusters, all at once.
-   * @throws {LockstepError} `DUPLICATE_ADDRESS` if two HSMs have the same address
-   */
-  list(clusters: readonly KnownCluster[]): Promise<ReadonlyMap<ClusterId, Listing>>
 }

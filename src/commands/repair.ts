@@ -1,32 +1,22 @@
-import { RUN_EXIT_CODES } from '../cli/exit-codes.js'
-import { FamilyCommand } from '../cli/family-command.js'
-import * as shared from '../cli/flags.js'
-import { RunFollower } from '../cli/progress/follow-run.js'
+import { ChangeCommand, type ChangeOutput } from '../ui/change-command.js'
+import { changeFlags, currentPasswordFlag, familyArg } from '../ui/flags.js'
 
-export default class Repair extends FamilyCommand {
-  static override summary = "Make every running cluster accept the store's current passwords."
+export default class Repair extends ChangeCommand {
+  static override summary = 'Set the wanted password on every cluster, and publish it.'
   static override description =
-    'Creates a missing user, unlocks it, sets its password and verifies it. Asks first.'
-  static exitCodes = RUN_EXIT_CODES
-  static override examples = ['lockstep repair payments', 'lockstep repair payments --dry-run']
-  static override args = shared.familyArg
-  static override flags = {
-    ...shared.clusterFlags,
-    ...shared.utilityFlag,
-    ...shared.userFlag,
-    ...shared.alternateFlag,
-    ...shared.adminFlags,
-    'current-password': shared.recoveryFlags['current-password'],
-    ...shared.storeFlags,
-    ...shared.runFlags,
-    ...shared.discardFlag,
-  }
+    'Use it for a Region that was skipped, a cluster that was restored, or a user who is locked. With --current-password, it adopts a password that was changed by hand.'
+  static override examples = [
+    'lockstep repair payments',
+    'lockstep repair payments --current-password prompt',
+  ]
+  static override args = { family: familyArg }
+  static override flags = { ...changeFlags, 'current-password': currentPasswordFlag }
 
-  async run() {
+  async run(): Promise<ChangeOutput> {
     const { args, flags } = await this.parse(Repair)
-    const settings = await this.readSettings(args.family)
-    const options = shared.repairOptions(flags, this.overrides)
-    const follower = new RunFollower(this.output, settings, flags)
-    return follower.runNew((family) => family.repair(options))
+    return this.change(args.family, flags, {
+      action: 'repair',
+      currentPasswords: flags['current-password'],
+    })
   }
 }

@@ -1,7 +1,5 @@
-/**
- * Like `Promise.all`, but waits for all before it throws, so that nothing is still running then.
- */
-export const allSettled = async (work: readonly Promise<unknown>[]): Promise<void> => {
-  for (const result of await Promise.allSettled(work))
-    if (result.status === 'rejected') throw result.reason
+/** Works like `Promise.all`, but waits for all before it throws, so that nothing is still running then. */
+export async function allSettled<T>(work: readonly Promise<T>[]): Promise<T[]> {
+  await Promise.allSettled(work)
+  return Promise.all(work)
 }

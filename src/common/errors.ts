@@ -1,67 +1,108 @@
-import { codeOf, type Problem } from './problems/problem.js'
-import { hideCommand } from './text.js'
+/** The program's exit codes. */
+export const EXIT = {
+  done: 0,
+  bug: 1,
+  usage: 2,
+  nothingChanged: 3,
+  paused: 4,
+  inUse: 5,
+  doneWithIssues: 6,
+} as const
+
+/** Every error code with its meaning. There is one for each thing that a script would treat differently. */
+export const ERROR_CODES = {
+  USAGE: 'The command line is wrong, or a question needs a terminal.',
+  SETTINGS_INVALID: 'lockstep.yaml is missing, wrong or not trusted.',
+  PASSWORD_UNUSABLE: "A password can't be read from its source, or no HSM could have it.",
+  FILE_UNUSABLE: "A file or folder of this host can't be read or written.",
+  CLIENT_CONFIG_UNUSABLE: "A client config can't be parsed, or doesn't fit the clusters.",
+  AWS_SIGN_IN_FAILED: "There are no valid AWS credentials, or a role can't be assumed.",
+  AWS_DENIED: 'A permission is missing.',
+  AWS_UNREACHABLE: "A Region doesn't answer.",
+  AWS_FAILED: 'AWS answered with another error.',
+  CLUSTER_NOT_FOUND: "AWS doesn't list a cluster.",
+  CLUSTER_UNUSABLE: "A cluster or one of its HSMs isn't active, or two HSMs share an address.",
+  NOT_A_CLONE: "The clusters aren't clones of each other.",
+  UTILITY_FAILED: "AWS's utility is missing, too old, or printed something unknown.",
+  HSM_UNREACHABLE: "An HSM doesn't answer, or is busy.",
+  USER_NOT_FOUND: 'No cluster has the user.',
+  USER_NOT_ROTATABLE: "lockstep won't change, replicate or log in as this user.",
+  USER_LOGGED_IN: 'An application is logged in as the user to be changed.',
+  APPROVAL_NEEDED: "A cluster needs a quorum or the admin's MFA.",
+  ADMIN_REFUSED: "A cluster refused the admin's password.",
+  LOGIN_REFUSED: "A cluster refused a user's password.",
+  WRITE_FAILED: "An HSM didn't confirm a change, so its password isn't known.",
+  KEYS_MISSING: "A user doesn't see keys that the served user, or another HSM, has.",
+  SECRET_UNUSABLE: "A secret is missing, or can't be parsed or published to.",
+  STATE_UNUSABLE: "A Region's state is missing, damaged or can't be opened.",
+  PASSWORD_UNKNOWN: "The state doesn't have the password that the command needs.",
+  UNFINISHED_CHANGE: "An earlier change hasn't ended.",
+  IN_USE: 'Another run is working on the family.',
+  HOOK_FAILED: 'One of your shell commands failed.',
+  INTERRUPTED: 'A signal, a "no" or --pause-before stopped the command.',
+} as const
+
+/** Upper-case words that scripts can test, such as `CLUSTER_NOT_FOUND`. */
+export type ErrorCode = keyof typeof ERROR_CODES
+
+interface ErrorOptions {
+  readonly hints?: readonly string[]
+  readonly cause?: unknown
+}
 
 /**
- * Every error that isn't a bug. It has a code with facts, and never a secret. Its `message` only
- * lists them: the sentences and next commands are in `cli/catalog`.
+ * Every error that isn't a bug. Neither its message nor its hints may contain a password. The
+ * message's first line is a fragment without a full stop; sentences may follow on further lines.
  */
 export class LockstepError extends Error {
-  override readonly name = 'LockstepError'
-  /** Further problems that were found at the same time. */
-  readonly others: readonly Problem[]
+  override readonly name: string = 'LockstepError'
+  /** Each is one line: a sentence, or a whole command that begins with a lower-case letter. */
+  readonly hints: readonly string[]
 
   constructor(
-    readonly problem: Problem,
-    { others = [], cause }: { others?: readonly Problem[]; cause?: unknown } = {},
+    readonly code: ErrorCode,
+    message: string,
+    { hints = [], cause }: ErrorOptions = {},
   ) {
-    super(listFacts(problem), cause === undefined ? undefined : { cause })
-    this.others = others
+    super(message, { cause })
+    this.hints = hints
   }
 
-  /** Upper-case words that scripts can test, such as `CLUSTER_NOT_FOUND`. */
-  get code(): string {
-    return codeOf(this.problem)
+  /** Returns the same error with further hints. */
+  withHints(...hints: string[]): LockstepError {
+    return new LockstepError(this.code, this.message, {
+      hints: [...this.hints, ...hints],
+      cause: this.cause,
+    })
+  }
+
+  toJSON(): Pick<LockstepError, 'code' | 'message' | 'hints'> {
+    return { code: this.code, message: this.message, hints: this.hints }
   }
 }
 
-const listFacts = ({ code, ...facts }: Problem): string => {
-  const json = JSON.stringify(facts, (fact, value) => {
-    if (typeof value !== 'string') return value
-    return fact === 'command' ? 'CMD' : hideCommand(value)
-  })
-  return json === '{}' ? code : `${code} ${json}`
+/** Tells whether a value is a `LockstepError` with one of these codes. */
+export function hasCode(error: unknown, ...codes: readonly ErrorCode[]): boolean {
+  return error instanceof LockstepError && codes.includes(error.code)
 }
 
-/** Whether something that was thrown is a `LockstepError` with one of these codes. */
-export const hasCode = (error: unknown, ...codes: readonly Problem['code'][]): boolean =>
-  error instanceof LockstepError && codes.some((code) => code === error.code)
-
-/** Whether an action may continue after this error: it's neither a bug nor an interrupt. */
-export const isSurvivable = (error: unknown): error is LockstepError =>
-  error instanceof LockstepError && error.code !== 'INTERRUPTED'
-
-/** Handles the error of something that an action can do without. It throws any that isn't survivable. */
-export const nullIfSurvivable = (error: unknown): null => {
-  if (isSurvivable(error)) return null
-  throw error
+/** Returns the result, or the `LockstepError` in its place. It throws a bug again. */
+export async function orError<T>(work: Promise<T>): Promise<T | LockstepError> {
+  try {
+    return await work
+  } catch (error) {
+    if (error instanceof LockstepError) return error
+    throw error
+  }
 }
 
-/** The problem of something that was thrown. A bug is thrown again. */
-export const problemOfError = (error: unknown): Problem => {
-  if (error instanceof LockstepError) return error.problem
-  throw error
-}
-
-/** Throws if there is any problem. */
-export const stopAt = (problems: readonly Problem[]): void => {
-  const [first, ...others] = new Map(
-    problems.map((problem) => [JSON.stringify(problem), problem]),
-  ).values()
-  if (first !== undefined) throw new LockstepError(first, { others })
+/** @throws {LockstepError} `INTERRUPTED` if the signal has aborted */
+export function throwIfInterrupted(signal: AbortSignal): void {
+  if (signal.aborted) throw new LockstepError('INTERRUPTED', 'interrupted by a signal')
 }
 
 /** For a call whose error doesn't matter, or must not be shown. */
-export const tryOrNull = <T>(call: () => T): T | null => {
+export function tryOrNull<T>(call: () => T): T | null {
   try {
     return call()
   } catch {
@@ -75,16 +116,19 @@ export const tryOrNull = <T>(call: () => T): T | null => {
  */
 const MAX_JSON_DEPTH = 64
 
-const isWithinDepth = (json: unknown, depth: number): boolean =>
-  typeof json !== 'object' ||
-  json === null ||
-  (depth > 0 && Object.values(json).every((value) => isWithinDepth(value, depth - 1)))
+function isWithinDepth(json: unknown, depth: number): boolean {
+  return (
+    typeof json !== 'object' ||
+    json === null ||
+    (depth > 0 && Object.values(json).every((value) => isWithinDepth(value, depth - 1)))
+  )
+}
 
 /**
  * Null if the text isn't JSON, or is nested too deeply. The parser's error is dropped because it
  * quotes the text.
  */
-export const parseJson = (text: string): unknown => {
+export function parseJson(text: string): unknown {
   const json: unknown = tryOrNull(() => JSON.parse(text))
   return isWithinDepth(json, MAX_JSON_DEPTH) ? json : null
 }

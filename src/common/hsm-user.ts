@@ -1,4 +1,3 @@
-import { groupBy } from './group-by.js'
 import type { Branded } from './ids.js'
 import { counted } from './text.js'
 
@@ -11,8 +10,8 @@ export interface HsmUserRef {
   readonly name: string
 }
 
-/** `CU:app_crypto`: how a user is written in every output, journal and store. */
-export type UserKey = Branded<string, 'UserKey'>
+/** `CU:app_crypto`: how a user is written in every output. */
+type UserKey = Branded<string, 'UserKey'>
 
 /** One row of a user listing. */
 export interface HsmUser extends HsmUserRef {
@@ -34,35 +33,37 @@ export interface HsmUser extends HsmUserRef {
 /** This is among a user's `inconsistent` attributes if one of them has an unknown value. */
 export const UNREADABLE = 'unreadable'
 
-export const userKey = (user: HsmUserRef): UserKey => `${user.type}:${user.name}` as UserKey
+export function userKey(user: HsmUserRef): UserKey {
+  return `${user.type}:${user.name}` as UserKey
+}
 
 /** `app_crypto` for `CU:app_crypto`. */
-export const userName = (user: string): string => user.slice(user.indexOf(':') + 1)
+export function userName(user: string): string {
+  return user.slice(user.indexOf(':') + 1)
+}
 
 /** HSM user names aren't case-sensitive. */
-export const sameName = (a: string, b: string): boolean => a.toLowerCase() === b.toLowerCase()
+export function sameName(a: string, b: string): boolean {
+  return a.toLowerCase() === b.toLowerCase()
+}
 
-export const sameUser = (a: HsmUserRef, b: HsmUserRef): boolean =>
-  adminType(a.type) === adminType(b.type) && sameName(a.name, b.name)
+export function sameUser(a: HsmUserRef, b: HsmUserRef): boolean {
+  return adminType(a.type) === adminType(b.type) && sameName(a.name, b.name)
+}
 
-export const findUser = (users: readonly HsmUser[], ref: HsmUserRef): HsmUser | undefined =>
-  users.find((user) => sameUser(user, ref))
-
-/**
- * Indexes a listing that is searched for many users, since it has up to 1,024 rows.
- * @returns a function that gives the rows of a name, which can be listed with two types
- */
-export const indexByName = (users: readonly HsmUser[]): ((name: string) => readonly HsmUser[]) => {
-  const index = groupBy(users, (user) => user.name.toLowerCase())
-  return (name) => index.get(name.toLowerCase()) ?? []
+export function findUser(users: readonly HsmUser[], ref: HsmUserRef): HsmUser | undefined {
+  return users.find((user) => sameUser(user, ref))
 }
 
 /** Treats a PCO as a CO. */
-export const adminType = (type: HsmUserType): HsmUserType => (type === 'PCO' ? 'CO' : type)
+export function adminType(type: HsmUserType): HsmUserType {
+  return type === 'PCO' ? 'CO' : type
+}
 
 /** One or two users by name, and more by their number. */
-export const formatUsers = (users: readonly string[]): string =>
-  users.length > 2 ? counted(users.length, 'user') : users.join(' and ')
+export function formatUsers(users: readonly string[]): string {
+  return users.length > 2 ? counted(users.length, 'user') : users.join(' and ')
+}
 
 /**
  * CMU's types, and CloudHSM CLI's role of a crypto user. Its role `admin` isn't among them, because
@@ -81,17 +82,18 @@ const TYPES: Readonly<Record<string, HsmUserType>> = {
  * Whether a text can name a user: at most 31 characters, `_` the only special one.
  * Source: AWS CloudHSM User Guide, `createUser`.
  */
-export const isUserName = (text: string): boolean => /^\w{1,31}$/.test(text)
+export function isUserName(text: string): boolean {
+  return /^\w{1,31}$/.test(text)
+}
 
-/** Reads `CU:name` or `crypto-user:name`. It returns null for any other text. */
-export const readUserRef = (text: string): HsmUserRef | null => {
-  const [, prefix = '', name = ''] = /^([^:]*):(.*)$/s.exec(text) ?? []
+/** Reads `name`, which is a crypto user, `CU:name` or `crypto-user:name`. It returns null for any other text. */
+export function readUserRef(text: string): HsmUserRef | null {
+  const [, prefix = 'CU', name = text] = /^([^:]*):(.*)$/s.exec(text) ?? []
   const type = Object.hasOwn(TYPES, prefix) ? TYPES[prefix] : undefined
   return type !== undefined && isUserName(name) ? { type, name } : null
 }
 
-/** The inverse of `userKey`. */
-export const userOfKey = (key: UserKey): HsmUserRef => ({
-  type: key.slice(0, key.indexOf(':')) as HsmUserType,
-  name: userName(key),
-})
+/** Tells whether AWS manages a user's password, so that lockstep must not change it. */
+export function isReserved({ type, name }: HsmUserRef): boolean {
+  return type === 'AU' || sameName(name, 'app_user') || sameName(name, 'kmsuser')
+}

@@ -16,29 +16,30 @@ export type EniIp = Branded<string, 'EniIp'>
 /** AWS Region name, e.g. `eu-west-1`. */
 export type RegionName = Branded<string, 'RegionName'>
 
-/** For example `r-20260301-031500-k7q2`, with the time in UTC. */
-export type RotationId = Branded<string, 'RotationId'>
-
 /** SHA-256 in lower-case hexadecimal. */
 export type Sha256 = Branded<string, 'Sha256'>
 
 const CLUSTER_ID = /^cluster-([2-7a-zA-Z]{11,16}|[0-9a-zA-Z]{17,40})$/
 const HSM_ID = /^hsm-([2-7a-zA-Z]{11,16}|[0-9a-zA-Z]{17,40})$/
 const REGION = /^[a-z]{2,4}(-[a-z]+)+-\d+$/
-const ROTATION_ID = /^r-\d{8}-\d{6}-[a-z0-9]{4}$/
 
-export const isClusterId = (text: string): text is ClusterId => CLUSTER_ID.test(text)
+export function isClusterId(text: string): text is ClusterId {
+  return CLUSTER_ID.test(text)
+}
 
-export const isHsmId = (text: string): text is HsmId => HSM_ID.test(text)
+export function isHsmId(text: string): text is HsmId {
+  return HSM_ID.test(text)
+}
 
 /** Checks the form only: the Region may not exist. */
-export const isRegionName = (text: string): text is RegionName => REGION.test(text)
+export function isRegionName(text: string): text is RegionName {
+  return REGION.test(text)
+}
 
 /**
  * Whether a text is meant as a Region, a cluster, an HSM or a server ID, even if it's mistyped. Any
  * other text isn't repeated, since it may be a misplaced password.
  */
-export const looksLikePlace = (text: string): boolean =>
-  isRegionName(text) || /^\d{1,3}$|(^|\/)(cluster|hsm)-\w*$/.test(text)
-
-export const isRotationId = (text: string): text is RotationId => ROTATION_ID.test(text)
+export function looksLikePlace(text: string): boolean {
+  return isRegionName(text) || /^\d{1,3}$|(^|\/)(cluster|hsm)-\w*$/.test(text)
+}

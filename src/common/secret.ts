@@ -12,7 +12,7 @@ export class Secret {
     this.#value = value
   }
 
-  /** Call this only to write the password to a prompt, one child's environment, or a store. */
+  /** Returns the plain text, which must never reach argv, the screen, a log or an error. */
   reveal(): string {
     return this.#value
   }

@@ -1,20 +1,23 @@
 import { distance } from 'fastest-levenshtein'
 
 /** `1 HSM`, `5 HSMs`. */
-export const counted = (count: number, noun: string): string =>
-  `${count.toLocaleString('en-US')} ${noun}${count === 1 ? '' : 's'}`
+export function counted(count: number, noun: string): string {
+  return `${count.toLocaleString('en-US')} ${noun}${count === 1 ? '' : 's'}`
+}
 
 /** `a, b, c, d, e and 7 more`. */
-export const cutShort = (items: readonly string[], between = ', ', shown = 5): string =>
-  items.length <= shown + 1
+export function cutShort(items: readonly string[], between = ', ', shown = 5): string {
+  return items.length <= shown + 1
     ? items.join(between)
     : `${items.slice(0, shown).join(between)} and ${items.length - shown} more`
+}
 
-export const truncate = (text: string, length: number): string =>
-  text.length > length ? `${text.slice(0, length)}...` : text
+export function truncate(text: string, length: number): string {
+  return text.length > length ? `${text.slice(0, length)}...` : text
+}
 
 /** Shows the two largest units: `45 s`, `2 min 14 s`, `1 h 5 min`. */
-export const formatDuration = (ms: number): string => {
+export function formatDuration(ms: number): string {
   const seconds = Math.round(ms / 1000)
   if (seconds < 60) return `${seconds} s`
   const parts = [
@@ -32,7 +35,7 @@ export const formatDuration = (ms: number): string => {
  * Candidates for "Did you mean", nearest first. Ignores case, and allows two wrong characters or a
  * third of them.
  */
-export const nearest = (typed: string, known: readonly string[], count = 3): string[] => {
+export function nearest(typed: string, known: readonly string[], count = 3): string[] {
   const tolerance = Math.max(2, typed.length / 3)
   return [...new Set(known)]
     .map((name) => ({ name, wrong: distance(typed.toLowerCase(), name.toLowerCase()) }))
@@ -43,37 +46,38 @@ export const nearest = (typed: string, known: readonly string[], count = 3): str
 }
 
 /** Quotes `text` for a shell if it has to be quoted. */
-export const shellWord = (text: string): string =>
-  /^[\w@%+=:,./-]+$/.test(text) ? text : `'${text.replaceAll("'", "'\\''")}'`
+export function shellWord(text: string): string {
+  return /^[\w@%+=:,./-]+$/.test(text) ? text : `'${text.replaceAll("'", "'\\''")}'`
+}
 
 /** `a, b and c`. */
-export const formatList = (items: readonly string[], conjunction: 'and' | 'or' = 'and'): string =>
-  items.length < 2
+export function formatList(items: readonly string[], conjunction: 'and' | 'or' = 'and'): string {
+  return items.length < 2
     ? items.join('')
     : `${items.slice(0, -1).join(', ')} ${conjunction} ${items.at(-1)}`
-
-/** Ends a text where the command of a `command:` value begins, because that may contain a token. */
-export const hideCommand = (text: string): string =>
-  text.replace(/command:(?!CMD\b).*/s, 'command:CMD')
-
-/**
- * The name of an account or a host in at most 64 characters, none of which a shell or a terminal
- * acts on. Its only spaces are those of `alice as root`, so it can't pass for a sentence.
- */
-export const plainName = (name: string): string =>
-  name.slice(0, 64).replace(/ as |[^\w.@-]/g, (found) => (found === ' as ' ? found : '_')) || '_'
+}
 
 /** An ISO 8601 time without its milliseconds. */
-export const formatTime = (at: string): string => at.replace(/\.\d+/, '')
+export function formatTime(at: string): string {
+  return at.replace(/\.\d+/, '')
+}
 
 /** The first line of a text. */
-export const firstLine = (text: string): string => text.split('\n')[0] as string
+export function firstLine(text: string): string {
+  return text.split('\n')[0] as string
+}
 
 /** `2026-12-02`, from a time in UTC, ISO 8601. */
-export const formatDay = (at: string): string => at.slice(0, 10)
+export function formatDay(at: string): string {
+  return at.slice(0, 10)
+}
 
 /** `2026-12-02 03:15 UTC`, from a time in UTC, ISO 8601. */
-export const formatMinute = (at: string): string => `${formatDay(at)} ${at.slice(11, 16)} UTC`
+export function formatMinute(at: string): string {
+  return `${formatDay(at)} ${at.slice(11, 16)} UTC`
+}
 
 /** `2026-12-02 03:15:00`, from a time in UTC, ISO 8601. */
-export const formatSecond = (at: string): string => `${formatDay(at)} ${at.slice(11, 19)}`
+export function formatSecond(at: string): string {
+  return `${formatDay(at)} ${at.slice(11, 19)}`
+}

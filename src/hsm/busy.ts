@@ -1,8 +1,11 @@
-import { systemClock } from '../common/clock.js'
+import { isoTime, systemClock } from '../common/clock.js'
+import type { Operator } from '../common/operator.js'
+import { cutShort } from '../common/text.js'
 import { type Answer, HsmFailure } from './hsm-client.js'
+import { formatWhere, type Target, whereOf } from './target.js'
 
 /**
- * A busy HSM has done nothing and hasn't counted a login. Both utilities show its code, 0xBB or
+ * A busy HSM has done nothing, and hasn't counted a login. Both utilities show its code, 0xBB or
  * 187.
  * Source: AWS CloudHSM User Guide, `troubleshoot-hsm-throttling`.
  */
@@ -11,46 +14,57 @@ const BUSY =
 /** A command whose connection was lost may have been carried out. */
 const LOST = /\blost\b|disconnect/i
 
-const RETRY_FOR_MS = 30_000
-const FIRST_WAIT_MS = 500
+/** These pauses between attempts add up to 30 s. */
+const PAUSES_MS = [500, 1_000, 2_000, 4_000, 8_000, 14_500]
 
-export const isBusy = (text: string): boolean => BUSY.test(text) && !LOST.test(text)
-
-export const isBusyAnswer = (answer: Answer): boolean =>
-  answer.kind === 'refused' && answer.reason === 'busy'
-
-/** Repeats a command while it's refused as `busy`. @param signal ends the retries */
-export const retryBusyAnswer = (
-  attempt: () => Promise<Answer>,
-  signal?: AbortSignal,
-): Promise<Answer> => retry(attempt, isBusyAnswer, signal)
-
-/** Repeats a read while it fails as `busy`. @param signal ends the retries */
-export const retryBusyFailure = async <T>(
-  attempt: () => Promise<T>,
-  signal?: AbortSignal,
-): Promise<T> => {
-  const caught = () =>
-    attempt().catch((error: unknown) => {
-      if (error instanceof HsmFailure && error.kind === 'busy') return error
-      throw error
-    })
-  const result = await retry(caught, (value) => value instanceof HsmFailure, signal)
-  if (result instanceof HsmFailure) throw result
-  return result
+/** This says who is waited for, who hears of that, and what ends the wait. */
+interface Wait {
+  readonly targets: readonly Target[]
+  readonly operator: Operator
+  readonly signal: AbortSignal
 }
 
-const retry = async <T>(
+/**
+ * Repeats an attempt while it throws a `busy` failure, or `wasBusy` says so of its result. After
+ * the last pause or the signal, the next outcome stands.
+ */
+export async function retryWhileBusy<T>(
   attempt: () => Promise<T>,
-  wasBusy: (result: T) => boolean,
-  signal?: AbortSignal,
-) => {
-  let leftMs = RETRY_FOR_MS
-  for (let waitMs = FIRST_WAIT_MS; ; waitMs *= 2) {
-    const result = await attempt()
-    if (!wasBusy(result) || leftMs <= 0 || signal?.aborted) return result
-    await systemClock.wait(Math.min(waitMs, leftMs), signal)
-    if (signal?.aborted) return result
-    leftMs -= waitMs
+  wait: Wait,
+  wasBusy?: (result: T) => boolean,
+): Promise<T> {
+  for (const pauseMs of PAUSES_MS) {
+    try {
+      const result = await attempt()
+      if (!wasBusy?.(result)) return result
+    } catch (error) {
+      // A failure after a command was sent doesn't show that the command did nothing.
+      if (wasBusy || !(error instanceof HsmFailure && error.kind === 'busy')) throw error
+    }
+    const endWait = announceWait(wait, 'another try on the busy', pauseMs)
+    await systemClock.wait(pauseMs, wait.signal)
+    endWait()
+    if (wait.signal.aborted) break
   }
+  return attempt()
+}
+
+/**
+ * Reports a wait for HSMs, whose names follow `words`. It returns the function that reports its
+ * end.
+ */
+export function announceWait({ operator, targets }: Wait, words: string, ms: number): () => void {
+  const what = `${words} ${cutShort(targets.map(whereOf).map(formatWhere), ' or ', 2)}`
+  operator.report({ type: 'wait-started', what, until: isoTime(Date.now() + ms) })
+  return () => operator.report({ type: 'wait-ended', what })
+}
+
+/** Tells whether a utility's message says that an HSM was busy. */
+export function isBusy(text: string): boolean {
+  return BUSY.test(text) && !LOST.test(text)
+}
+
+/** Tells whether a command was refused because an HSM was busy. */
+export function isBusyAnswer(answer: Answer): boolean {
+  return answer.kind === 'refused' && answer.reason === 'busy'
 }

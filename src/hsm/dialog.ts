@@ -1,60 +1,61 @@
-import { setMaxListeners } from 'node:events'
-import type { ClientConfig } from '../client-config/config-file.js'
-import type { Member, Surroundings } from '../client-config/inheritance.js'
-import type { NetworkFacts } from '../common/problems/host.js'
+import { addAbortListener, setMaxListeners } from 'node:events'
+import pLimit from 'p-limit'
+import { PORTS } from '../client-config/config-file.js'
 import { Secret } from '../common/secret.js'
-import { beginSilence, type OnSilence, SILENT_AFTER_MS } from '../common/silence.js'
-import { isBusyAnswer, retryBusyAnswer, retryBusyFailure } from './busy.js'
-import { type Answer, HsmFailure, type HsmFailureKind, NotUnderstood } from './hsm-client.js'
+import { truncate } from '../common/text.js'
+import { announceWait, isBusyAnswer, retryWhileBusy } from './busy.js'
+import {
+  type Answer,
+  type ClientOptions,
+  HsmFailure,
+  type HsmFailureKind,
+  NotUnderstood,
+} from './hsm-client.js'
 import type { Input, Reply } from './process/output.js'
 import type { SessionFolder } from './process/session-folder.js'
 import { NoPrompt, type TerminalDriver } from './process/terminal-driver.js'
-import { findUnreachable, formatHsms, whereAmong } from './reachability.js'
-import { findSharedAddress } from './shared-address.js'
-import { hasSeveralHsms, type Target, whereOf } from './target.js'
+import { findUnreachable } from './reachability.js'
+import { hasSeveralHsms, type Target, type Where, whereOf } from './target.js'
 import { requireOneLine } from './typable.js'
 
-export interface Timeouts {
-  /** For the first prompt. */
+interface DialogOptions<Name extends string> {
+  readonly client: ClientOptions
+  /** The first prompt may take this long. */
   readonly connectMs: number
   readonly responseMs: number
-  readonly onSilence: OnSilence
-}
-
-interface DialogOptions<Name extends string> extends Timeouts {
   readonly folder: SessionFolder
   readonly signal: AbortSignal
-  /** The port that the utility connects to. */
-  readonly port: number
-  readonly surroundings: () => Surroundings
-  /** The host's own client config. */
-  readonly config: ClientConfig | null
-  /** The session's targets, with the addresses that the utility connects to. */
-  readonly routed: readonly (Target & Member)[]
-  /** The prompt at which the utility understands `quit`. */
+  /** The utility understands `quit` at this prompt. */
   readonly mainPrompt: Name
-  /** Lines to show after the transcript of a failure. */
+  /** Returns the lines of the utility's log that a failure shows. */
   readonly logLines?: () => readonly string[]
 }
 
-/** A command that reaches the HSMs with its last input. */
+/** A command reaches the HSMs with its last input. */
 export interface Command<Name extends string> {
   readonly line: string
-  /** What the utility asks, in order. A function may wait for signatures. */
+  /** The utility asks these, in order. A function may wait for signatures. */
   readonly questions: readonly Question<Name>[]
-  /** The prompts that end the command. They come early if the utility rejects it. */
+  /** These prompts end the command. They come early if the utility rejects it. */
   readonly ends: readonly Name[]
   readonly beforeSend: () => Promise<void>
 }
 
+/** A question is answered at any of its prompts. A `Secret` is typed as a hidden line. */
 export interface Question<Name extends string> {
   readonly prompts: readonly Name[]
   readonly answer: Secret | string | (() => Promise<string>)
 }
 
-/** The targets that the utility is waiting for, by its output so far. Empty if that isn't known. */
+/**
+ * Returns the targets that the utility is waiting for, by its output so far. It's empty if that
+ * isn't known.
+ */
 export type WaitingFor = (output: string) => readonly Target[]
 
+/** After this long without an answer, the wait is reported, and a signal ends it. */
+export const SILENT_AFTER_MS = 10_000
+const MAX_DETAIL = 2_000
 const QUIT_MS = 5_000
 /**
  * A program may print its prompt first, and then discard pending input as it switches the echo off.
@@ -62,15 +63,13 @@ const QUIT_MS = 5_000
 const ECHO_OFF_MS = 2
 
 /**
- * What sessions of both utilities share: one command at a time, timeouts, retries, failures and the
- * end.
+ * A dialog has what sessions of both utilities share: one command at a time, timeouts, retries,
+ * failures and the end.
  */
 export class Dialog<Name extends string> {
-  #queue: Promise<unknown> = Promise.resolve()
-  /** The targets of the running command. */
+  readonly #inTurn = pLimit(1)
+  /** These are the targets of the running command. */
   #targets: readonly Target[] = []
-  /** Whether the running command has been named as silent. */
-  #wasSilent = false
   #promptAt = 0
   /**
    * After a failure nothing more is typed, because the next output may belong to the failed
@@ -97,9 +96,7 @@ export class Dialog<Name extends string> {
     return this.run(targets, () => {
       if (signal.aborted) throw this.#interrupted()
       signal.addEventListener('abort', abort)
-      return retryBusyFailure(work, signal).finally(() =>
-        signal.removeEventListener('abort', abort),
-      )
+      return this.retry(work).finally(() => signal.removeEventListener('abort', abort))
     })
   }
 
@@ -120,24 +117,21 @@ export class Dialog<Name extends string> {
     const { signal } = this.options
     const isOneHsm = targets.length === 1 && !targets.some(hasSeveralHsms)
     const once = async () => {
-      // The search of other Regions may have ended after the session began.
-      await this.requireOwnAddresses()
       if (signal.aborted) throw this.#interrupted()
       const answer = await work()
       // If there is only one HSM, its busy code is an answer.
       if (answer.kind === 'done' || (isOneHsm && isBusyAnswer(answer))) return answer
-      for (const target of targets) await retryBusyFailure(() => confirm(target), signal)
+      for (const target of targets) await this.retry(() => confirm(target))
       return answer
     }
-    const answer = await this.run(targets, mayRepeat ? () => retryBusyAnswer(once, signal) : once)
+    const answer = await this.run(targets, mayRepeat ? () => this.retry(once, isBusyAnswer) : once)
     return answer.kind === 'done' ? answer : { ...answer, text: this.driver.redact(answer.text) }
   }
 
   /** Runs `work` after all earlier work. If it throws, the session is broken. */
   run<T>(targets: readonly Target[], work: () => Promise<T>): Promise<T> {
-    const result = this.#queue.then(async () => {
+    return this.#inTurn(async () => {
       this.#targets = targets
-      this.#wasSilent = false
       try {
         if (this.#failure !== null) throw this.#failure
         return await work()
@@ -149,22 +143,28 @@ export class Dialog<Name extends string> {
         throw error
       }
     })
-    this.#queue = result.catch(() => undefined)
-    return result
+  }
+
+  /** Repeats a part of the running command while an HSM is busy. See `retryWhileBusy`. */
+  retry<T>(work: () => Promise<T>, wasBusy?: (result: T) => boolean): Promise<T> {
+    const { client, signal } = this.options
+    return retryWhileBusy(
+      work,
+      { operator: client.operator, targets: this.#targets, signal },
+      wasBusy,
+    )
   }
 
   /** Waits for the first prompt. */
-  begin(waitingFor?: WaitingFor): Promise<Reply<Name>> {
-    return this.#listen([this.options.mainPrompt], this.options.connectMs, waitingFor)
+  begin(targets: readonly Target[], waitingFor?: WaitingFor): Promise<Reply<Name>> {
+    const { mainPrompt, connectMs } = this.options
+    return this.read(targets, () => this.#listen([mainPrompt], connectMs, waitingFor))
   }
 
-  async enter(
-    input: Input,
-    prompts: readonly Name[],
-    waitingFor?: WaitingFor,
-  ): Promise<Reply<Name>> {
+  /** Types a line, and waits for one of these prompts. */
+  async enter(input: Input, prompts: readonly Name[]): Promise<Reply<Name>> {
     await this.#awaitEchoOff(input)
-    return this.#type(input, prompts, waitingFor)
+    return this.#type(input, prompts)
   }
 
   async #awaitEchoOff({ hidden }: Input): Promise<void> {
@@ -172,20 +172,23 @@ export class Dialog<Name extends string> {
     if (pauseMs > 0) await new Promise((resolve) => setTimeout(resolve, pauseMs))
   }
 
-  #type(input: Input, prompts: readonly Name[], waitingFor?: WaitingFor): Promise<Reply<Name>> {
+  #type(input: Input, prompts: readonly Name[]): Promise<Reply<Name>> {
     this.#requireOpen()
     this.driver.send(input)
-    return this.#listen(prompts, this.options.responseMs, waitingFor)
+    return this.#listen(prompts, this.options.responseMs)
   }
 
-  /** @returns the last reply, and how many questions were answered before it */
+  /**
+   * Types a command and its answers. It returns the last reply, and how many questions were
+   * answered before it
+   */
   async send(
     command: Command<Name>,
   ): Promise<{ readonly reply: Reply<Name>; readonly answered: number }> {
     const { questions, ends } = command
     // The driver would refuse it too, but only when the command is half typed.
     for (const { answer } of questions)
-      if (answer instanceof Secret) requireOneLine(answer.reveal(), true)
+      if (answer instanceof Secret) requireOneLine(answer.reveal())
     let input: Input = { line: command.line }
     for (const [answered, { prompts, answer }] of questions.entries()) {
       const reply = await this.enter(input, [...prompts, ...ends])
@@ -200,67 +203,32 @@ export class Dialog<Name extends string> {
     return { reply: await this.#type(input, ends), answered: questions.length }
   }
 
-  failure(
-    kind: HsmFailureKind,
-    message: string,
-    where = whereAmong(this.#targets),
-    network?: NetworkFacts,
-  ): HsmFailure {
-    const logLines = this.options.logLines?.() ?? []
-    for (const line of [`${kind}: ${message}`, ...logLines]) this.driver.note(line)
-    const transcript = [this.driver.transcript(), ...logLines].join('\n')
-    return new HsmFailure(
-      kind,
-      this.driver.redact(message),
-      where,
-      this.driver.redact(transcript),
-      network,
-    )
+  /** Returns a failure without passwords. By default, it blames the running command's targets. */
+  failure(kind: HsmFailureKind, detail: string, suspects = this.#targets): HsmFailure {
+    const needsOutput =
+      kind === 'not-understood' || (kind === 'disconnected' && this.driver.hasEnded)
+    const printed = needsOutput ? this.driver.lastLines() : []
+    const lines = [detail, ...printed, ...(this.options.logLines?.() ?? [])]
+    const shown = this.driver.redact(lines.join('\n'))
+    return new HsmFailure(kind, truncate(shown, MAX_DETAIL), whereAmong(suspects))
   }
 
-  unreachable(target: Target, network?: NetworkFacts): HsmFailure {
-    return this.failure(
-      'unreachable',
-      `can't reach ${formatHsms(target)}`,
-      whereOf(target),
-      network,
-    )
+  /** Returns an `unreachable` failure if an HSM of these targets doesn't accept connections. */
+  probe(targets: readonly Target[]): Promise<HsmFailure | null> {
+    const { utility, listed } = this.options.client
+    return findUnreachable(targets, PORTS[utility], listed())
   }
 
-  /** An `unreachable` failure if an HSM of these targets doesn't accept connections. */
-  async probe(targets: readonly Target[]): Promise<HsmFailure | null> {
-    const { port, surroundings } = this.options
-    const found = await findUnreachable(targets, port)
-    if (found === null) return null
-    const { target, failures } = found
-    if (failures === null) return this.unreachable(target)
-    const cluster = surroundings().listed.find(({ clusterId }) => clusterId === target.clusterId)
-    return this.unreachable(target, { port, securityGroup: cluster?.securityGroup, failures })
-  }
-
-  /** @throws {HsmFailure} if the session may have reached another cluster than a target's */
-  async requireOwnAddresses(): Promise<void> {
-    const { routed, config, surroundings, port } = this.options
-    for (const target of routed) {
-      const shared = await findSharedAddress(target, config, surroundings(), port)
-      if (shared === null) continue
-      const message = `can't tell which cluster answers at ${shared.address}`
-      const network = { port, securityGroup: undefined, failures: [], shared }
-      throw this.failure('shared-address', message, whereOf(target), network)
-    }
-  }
-
-  /** Like `failure`, unless an unreachable HSM explains it. */
+  /** Works like `failure`, unless an unreachable HSM explains it. */
   async diagnose(
     kind: HsmFailureKind,
-    message: string,
-    targets = this.#targets,
+    detail: string,
+    suspects = this.#targets,
   ): Promise<HsmFailure> {
-    // A lost connection is tried again, but not one that the utility itself has waited for.
-    const found = kind === 'disconnected' && this.#wasSilent ? 'not-responding' : kind
-    return (await this.probe(targets)) ?? this.failure(found, message, whereAmong(targets))
+    return (await this.probe(suspects)) ?? this.failure(kind, detail, suspects)
   }
 
+  /** Ends the program, and removes its folder. */
   close(): Promise<void> {
     this.#closing ??= this.#end()
     return this.#closing
@@ -285,7 +253,6 @@ export class Dialog<Name extends string> {
     }
     let endSilence = () => {}
     const call = (leftMs: number) => {
-      this.#wasSilent = true
       endSilence = this.#beginSilence(suspects(), leftMs)
     }
     const notice = { afterMs: Math.min(SILENT_AFTER_MS, silenceMs / 3), call }
@@ -312,22 +279,27 @@ export class Dialog<Name extends string> {
    * @returns the function to call when the wait has ended
    */
   #beginSilence(targets: readonly Target[], leftMs: number): () => void {
-    const suspects = targets.map((target) => whereAmong([target]))
+    const { client, signal } = this.options
     let isWaiting = true
     const giveUp = (failure: HsmFailure | null) => {
       if (isWaiting && failure !== null) this.#interrupt(failure)
     }
-    const interrupt = () => giveUp(this.#interrupted())
-    const end = beginSilence(this.options, { kind: 'hsm', suspects }, leftMs, interrupt)
-    if (!this.options.signal.aborted) void this.probe(targets).then(giveUp)
+    const endWait = announceWait(
+      { operator: client.operator, targets, signal },
+      'an answer from',
+      leftMs,
+    )
+    const listener = addAbortListener(signal, () => giveUp(this.#interrupted()))
+    if (!signal.aborted) void this.probe(targets).then(giveUp)
     return () => {
       isWaiting = false
-      end()
+      listener[Symbol.dispose]()
+      endWait()
     }
   }
 
   #interrupted(): HsmFailure {
-    return this.failure('disconnected', 'interrupted')
+    return new HsmFailure('interrupted', '', whereAmong(this.#targets))
   }
 
   #interrupt(failure: HsmFailure): void {
@@ -338,6 +310,14 @@ export class Dialog<Name extends string> {
   #requireOpen(): void {
     if (this.#failure !== null) throw this.#failure
     if (this.#closing !== null || this.driver.hasEnded)
-      throw this.failure('disconnected', 'the utility has ended')
+      throw this.failure('disconnected', 'The utility has ended.')
   }
+}
+
+/** An HSM is named only if it's the only suspect. */
+function whereAmong(suspects: readonly Target[]): Where {
+  const [first] = suspects
+  if (first === undefined) throw new Error('a failure needs a target')
+  const isOneHsm = suspects.length === 1 && first.id !== first.clusterId
+  return isOneHsm ? whereOf(first) : { ...whereOf(first), hsmIds: [] }
 }

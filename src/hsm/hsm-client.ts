@@ -1,61 +1,75 @@
 import type { ZodType } from 'zod'
 import type { UtilityName } from '../clusters/choose-utility.js'
+import type { Cluster } from '../clusters/cluster.js'
+import { type ErrorCode, LockstepError } from '../common/errors.js'
 import type { HsmUser, HsmUserRef } from '../common/hsm-user.js'
-import type { HsmId } from '../common/ids.js'
-import type { NetworkFacts } from '../common/problems/host.js'
+import type { ClusterId, HsmId } from '../common/ids.js'
+import type { Operator } from '../common/operator.js'
 import type { Secret } from '../common/secret.js'
-import type { Target, TargetId, Where } from './target.js'
-import type { WriteCommand } from './write-command.js'
+import { formatWhere, type Target, type Where } from './target.js'
+import type { Transcript } from './transcript.js'
 
-/** One of AWS's two utilities, run as a program. */
+/** A client runs one of AWS's two utilities as a program. */
 export interface HsmClient {
   readonly utility: UtilityName
   /**
-   * How long the client waits for the answer to a command. No command is assumed to take effect
+   * The client waits this long for the answer to a command. No command is assumed to take effect
    * later than that.
    */
   readonly responseTimeoutMs: number
   /**
-   * For example `5.17.1`; null if the program doesn't print one.
+   * Returns a version such as `5.17.1`, or null if the program doesn't print one.
    * @throws {LockstepError} if the program is missing, or CloudHSM CLI is too old, can't run or
    *   doesn't answer
    */
   version(): Promise<string | null>
   /**
    * Connects to these targets and checks that their HSMs are the ones that AWS lists.
-   * @param signal ends connecting and any command that only reads, with a `disconnected` failure.
+   * @param signal ends connecting and any command that only reads, with an `interrupted` failure.
    *   No login or write begins after it. One that was sent ends like that once it's silent.
    * @throws {HsmFailure}
    * @throws {LockstepError} if the program is missing, is too old, can't run or doesn't answer
    */
   open(targets: readonly Target[], signal: AbortSignal): Promise<HsmSession>
+}
+
+/** These say which utility a client runs, and for whom. */
+export interface ClientOptions {
+  readonly utility: UtilityName
+  readonly operator: Operator
   /**
-   * Checks without a login that this host's setup allows `listKeys`. A session must have been open.
-   * @throws {LockstepError} `CLI_CONFIG_DIFFERS`
+   * Returns the clusters that AWS has listed so far, which may be none. Each session asks again.
    */
-  requireKeyListing?(targets: readonly Target[]): Promise<void>
+  readonly listed: () => readonly Cluster[]
+  /** These clones share their certificates, even if a Region is lost. The source comes first. */
+  readonly family?: readonly ClusterId[] | undefined
+  readonly responseTimeoutMs?: number | undefined
+  readonly utilityPath?: string | undefined
+  /** This is the path of the host's client config. */
+  readonly clientConfig?: string | undefined
+  readonly transcript?: Transcript | undefined
 }
 
 /**
- * A running utility. Commands run one at a time. Reads and writes are repeated for a while if an
- * HSM is busy. A password with a control character, or a name that isn't one word, is the
- * `LockstepError` `NOT_TYPABLE`. Every method but `close` throws `HsmFailure` if the session
- * breaks; after that it can only be closed.
+ * A session is a running utility. Commands run one at a time. Reads and writes are repeated for a
+ * while if an HSM is busy. A password with a control character, or a name that isn't one word, is
+ * the `LockstepError` `USAGE`. Every method but `close` throws `HsmFailure` if the session breaks;
+ * after that it can only be closed.
  */
 export interface HsmSession {
-  /** Needs no login. CloudHSM CLI shows one merged list for each cluster. */
-  listUsers(): Promise<ReadonlyMap<TargetId, readonly HsmUser[]>>
   /**
-   * Needs the login of a crypto user. All pages, without public keys and session keys. CMU doesn't
-   * have it.
+   * Lists a target's users, without a login. CloudHSM CLI shows one merged list for each cluster.
+   */
+  listUsers(target: Target): Promise<readonly HsmUser[]>
+  /**
+   * Lists the keys of the crypto user that is logged in, without public keys and session keys. CMU
+   * doesn't have it.
    */
   listKeys?(target: Target): Promise<readonly TokenKey[]>
-  /** Needs no login. */
+  /** Reads how many approvals a target needs, without a login. */
   quorum(target: Target): Promise<Quorum>
-  /** Like `quorum`, for all targets at once. Only CMU has it, whose command asks every HSM. */
-  quorums?(): Promise<ReadonlyMap<TargetId, Quorum>>
   /**
-   * Call it through the `LoginGate` only. If it doesn't succeed after the password was typed, and
+   * Logs in. If that doesn't succeed after the password was typed, and
    * every HSM answers afterward, it's `login-refused` in whatever words. Only AWS's documented
    * messages make it `busy`. On a target with several HSMs, the others may have counted such a
    * login as failed, so it's never repeated there.
@@ -69,8 +83,8 @@ export interface HsmSession {
   /** Ends every login of this session. */
   logout(): Promise<void>
   /**
-   * `user change-password` or `changePswd`. Needs an admin login. With `mfa`, it registers MFA
-   * again.
+   * Sends `user change-password` or `changePswd`. It needs an admin login. With `mfa`, it registers
+   * MFA again.
    */
   setPassword(
     target: Target,
@@ -79,8 +93,8 @@ export interface HsmSession {
     options: WriteOptions,
   ): Promise<Answer>
   /**
-   * `user create` or `createUser`. Needs an admin login. HSMs of a cluster that have the user keep
-   * it as it is. It doesn't register MFA: `setPassword` does.
+   * Sends `user create` or `createUser`. It needs an admin login. HSMs of a cluster that have the
+   * user keep it as it is. It doesn't register MFA: `setPassword` does.
    */
   createUser(
     target: Target,
@@ -89,20 +103,20 @@ export interface HsmSession {
     options: WriteOptions,
   ): Promise<Answer>
   /**
-   * `user replicate` or `syncUser`, which needs the user's ID on `from`. Needs an admin login on
-   * both.
+   * Sends `user replicate` or `syncUser`, which needs the user's ID on `from`. It needs an admin
+   * login on both.
    */
   replicate(from: Target, to: Target, user: HsmUser, options: WriteOptions): Promise<Answer>
   /**
-   * Checks that no other admin's token is in the way of `requestApproval`. Needs an admin login.
-   * @throws {LockstepError} `TOKEN_IN_USE`
+   * Checks that no other admin's token is in the way of `requestApproval`. It needs an admin login.
+   * @throws {LockstepError} `APPROVAL_NEEDED`
    */
   requireRoomForToken?(target: Target, admin: HsmUserRef): Promise<void>
   /**
-   * Generates a quorum token, which lives as long as the admin's login. Deletes the admin's earlier
-   * token.
+   * Generates a quorum token, which lives as long as the admin's login. It deletes the admin's
+   * earlier token.
    * @returns null if the utility takes no approval for this operation
-   * @throws {LockstepError} `TOKEN_IN_USE`
+   * @throws {LockstepError} `APPROVAL_NEEDED`
    */
   requestApproval(
     target: Target,
@@ -115,158 +129,173 @@ export interface HsmSession {
     token: ApprovalToken,
     signatures: readonly ApproverSignature[],
   ): Promise<Answer>
-  /** Ends the program, and waits for that. Never throws, and can be called twice. */
+  /** Ends the program, and waits for that. It never throws, and can be called twice. */
   close(): Promise<void>
 }
 
+/** These options apply to one login or write. */
 export interface CommandOptions {
   /**
-   * Awaited just before the last input of each attempt, which is after any MFA signature. Until
-   * then no HSM has received the command. If it or `mfa.sign` throws, the session is ended and the
-   * error passes through.
+   * It's awaited just before the last input of each attempt, which is after any MFA signature.
+   * Until then no HSM has received the command. If it or `mfa.sign` throws, the session is ended
+   * and the error passes through.
    */
   readonly beforeSend: () => Promise<void>
   readonly mfa?: Mfa | undefined
   readonly approval?: ApprovalToken | undefined
 }
 
-/** The options of a write, whose `beforeSend` learns which command is about to be sent. */
+/** A write's `beforeSend` learns which command is about to be sent. */
 export interface WriteOptions extends Omit<CommandOptions, 'beforeSend'> {
-  readonly beforeSend: (command: WriteCommand) => Promise<void>
+  readonly beforeSend: (command: string) => Promise<void>
 }
 
-/** A private or secret token key, as one crypto user sees it. */
+/** This is a private or secret token key, as one crypto user sees it. */
 export interface TokenKey {
-  /** Identifies it within its cluster, e.g. 0x00000000000e0006. */
+  /** This identifies the key within its cluster, e.g. 0x00000000000e0006. */
   readonly reference: string
-  /** Without characters that a terminal would act on or hide. */
+  /** It has no characters that a terminal would act on or hide. */
   readonly label: string
   /**
-   * Its class, type, check value, label and ID. Unlike the reference, it tells whether two clones
-   * have the same key.
+   * It has the key's class, type, check value, label and ID. Unlike the reference, it tells whether
+   * two clones have the same key.
    */
   readonly identity: string
   /** Without one, as for HMAC keys, the identity says nothing about the key's value. */
   readonly hasCheckValue: boolean
-  /** False if the listing shows that only some HSMs of the cluster have it. */
+  /** It's false if the listing shows that only some HSMs of the cluster have it. */
   readonly isOnEveryHsm: boolean
-  /** Null if the listing doesn't show it. */
-  readonly owner: string | null
   /**
-   * Owner and shared users, as far as the listing shows them; isEverywhere: key-coverage is full.
+   * These are the owner and the shared users that the listing shows. `isEverywhere` means that
+   * their `key-coverage` is full.
    */
   readonly users: readonly { readonly name: string; readonly isEverywhere: boolean }[]
 }
 
-/** How many admins must approve an operation. 0 and 1 mean that it needs no approval. */
+/**
+ * A quorum says how many admins must approve an operation. 0 and 1 mean that it needs no approval.
+ */
 export interface Quorum {
-  /** Changing a password or creating a user. */
+  /** This applies to changing a password and creating a user. */
   readonly change: number
   readonly replicate: number
 }
 
 /**
- * What a target answered. `text` is the utility's own message, without secrets. The kind follows
- * from what was seen, and the utility's words can only make it more cautious. After `refused` and
- * `failed`, every HSM of the target was seen to answer, so nothing more can take effect. Neither
- * says which HSMs have changed: CloudHSM CLI may show the refusal of one HSM while the others took
- * the write.
+ * An answer is the outcome of a login or a write. `text` is the utility's own message, without
+ * secrets. The kind follows from what was seen, and the utility's words can only make it more
+ * cautious. After `refused` and `failed`, every HSM of the target was seen to answer, so nothing
+ * more can take effect. Neither says which HSMs have changed: CloudHSM CLI may show the refusal of
+ * one HSM while the others took the write.
  */
 export type Answer =
   /** The utility reported success, and was still connected to every HSM of the target. */
   | { readonly kind: 'done' }
-  /** It didn't succeed, and the message is a known one. For a write, the reason is only a hint. */
+  /** It didn't succeed, for a reason that callers act on. For a write, the reason is only a hint. */
   | { readonly kind: 'refused'; readonly reason: RefusalReason; readonly text: string }
-  /** It didn't succeed, for a reason that isn't known. */
+  /** It didn't succeed, for any other reason. */
   | { readonly kind: 'failed'; readonly text: string }
   /** The command may have taken effect, and still may. */
   | { readonly kind: 'unknown'; readonly text: string }
 
+/** This says what a known message means. */
 export type RefusalReason =
   /** Most likely the password is wrong or the user is locked. It counts as a failed login. */
   | 'login-refused'
   | 'user-logged-in'
-  | 'no-such-user'
-  | 'user-exists'
-  /** No reason given: the user is a different one there, or the clusters aren't clones. */
-  | 'replication-refused'
-  /** The HSMs of one cluster disagree about the user. */
-  | 'inconsistent'
   /** The operation needs approvals, or other ones than it got. */
   | 'quorum'
   /** An HSM was busy. That one has done nothing, and hasn't counted a login. */
   | 'busy'
 
-/** A file that the utility wrote for signing. */
+/** A token is a file that the utility wrote for signing. */
 export interface UnsignedToken {
   readonly file: Uint8Array
-  /** 32 bytes each: one digest for all HSMs, or one for each HSM. */
+  /** A digest has 32 bytes. There is one for all HSMs, or one for each HSM. */
   readonly digests: readonly { readonly hsmId: HsmId | null; readonly digest: Uint8Array }[]
 }
 
+/** This is a user's second factor. */
 export interface Mfa {
-  /** PEM. */
+  /** The key is in PEM. */
   readonly publicKey: string
-  /** Whether a password change also registers the key as the user's quorum key. */
+  /** It's true if a password change also registers the key as the user's quorum key. */
   readonly isQuorumKey: boolean
   /** Returns one signature for each digest. The session stays open meanwhile. */
   readonly sign: (token: UnsignedToken) => Promise<readonly Uint8Array[]>
 }
 
-/** A quorum token lives this long by default. Source: AWS CloudHSM User Guide, `quorum-auth-chsm-cli`. */
+/**
+ * A quorum token lives this long by default. Source: AWS CloudHSM User Guide,
+ * `quorum-auth-chsm-cli`.
+ */
 export const TOKEN_SECONDS = 600
 
+/** Approvers sign this token to allow one operation. */
 export interface ApprovalToken extends UnsignedToken {
-  /** The session's name for it. */
+  /** The session knows the token by this name. */
   readonly id: string
-  /** How long it's still valid. */
+  /** The token is valid for this much longer. */
   readonly leftMs: number
 }
 
+/** This is one admin's signature of a token's digest. */
 export interface ApproverSignature {
   readonly name: string
   readonly signature: Uint8Array
 }
 
-export type HsmFailureKind =
-  /** An HSM refuses connections. */
-  | 'unreachable'
+/** Each way in which a session can break has a code, and words that the HSM or cluster follows. */
+const FAILURES = {
+  /** An HSM accepts no connections. */
+  unreachable: ['HSM_UNREACHABLE', "can't reach"],
   /**
    * The response timeout passed, or an HSM that accepts connections is missing from the session.
    */
-  | 'not-responding'
+  'not-responding': ['HSM_UNREACHABLE', 'no answer from'],
   /** The utility ended or lost a connection. A new session may work. */
-  | 'disconnected'
+  disconnected: ['HSM_UNREACHABLE', 'lost the connection to'],
   /** The port accepts connections, but the utility was disconnected before its first answer. */
-  | 'turned-away'
-  /** An address leads to another HSM than before, or the cluster has more HSMs than AWS listed. */
-  | 'hsms-changed'
-  /** A cluster answers, but AWS lists another one at that address too. */
-  | 'shared-address'
-  | 'busy'
+  'turned-away': ['HSM_UNREACHABLE', 'the utility was turned away by'],
+  busy: ['HSM_UNREACHABLE', 'gave up on the busy'],
+  /** An address leads to another HSM, or the cluster has more HSMs than AWS listed. */
+  'hsms-changed': ['CLUSTER_UNUSABLE', "AWS's list doesn't match what answers for"],
+  'shared-address': ['CLUSTER_UNUSABLE', 'another cluster may answer in place of'],
   /** The utility printed something unknown, or runs in limited commands mode. */
-  | 'not-understood'
+  'not-understood': ['UTILITY_FAILED', "can't use the utility's answer for"],
+  interrupted: ['INTERRUPTED', 'interrupted while working on'],
+} as const satisfies Record<string, readonly [ErrorCode, string]>
+
+/** This says why a session broke. */
+export type HsmFailureKind = keyof typeof FAILURES
+
+const HINTS: Partial<Record<HsmFailureKind, readonly string[]>> = {
+  'not-responding': ['If the HSMs are only slow, raise response-timeout in lockstep.yaml.'],
+  'turned-away': [
+    "If the cluster enforces mutual TLS, the host's client config needs a client certificate and its key.",
+  ],
+  'hsms-changed': ["AWS may be adding or replacing an HSM. If it isn't, check this host's routes."],
+  'not-understood': ['To record the whole dialog for a bug report, add --transcript FILE.'],
+}
 
 /**
  * A session broke. If `beforeSend` was called, the command may have taken effect, and still may.
  */
-export class HsmFailure extends Error {
+export class HsmFailure extends LockstepError {
   override readonly name = 'HsmFailure'
 
+  /**
+   * @param detail is what was seen, without passwords. It follows the message's first line.
+   * @param where has only the HSMs that are known to be at fault, which may be none
+   */
   constructor(
     readonly kind: HsmFailureKind,
-    message: string,
-    /**
-     * `hsmIds` has only the HSMs that are known to be at fault, and is empty if only the cluster is
-     * known.
-     */
+    detail: string,
     readonly where: Where,
-    /** The last lines of the session, without secrets. */
-    readonly transcript = '',
-    /** It's set for a shared address, and if no HSM of that cluster accepts a connection. */
-    readonly network?: NetworkFacts,
+    hints = HINTS[kind] ?? [],
   ) {
-    super(message)
+    const [code, words] = FAILURES[kind]
+    super(code, `${words} ${formatWhere(where)}\n${detail}`.trimEnd(), { hints })
   }
 }
 
@@ -279,7 +308,7 @@ export class NotUnderstood extends Error {
  * Checks what a utility printed or wrote against its known form.
  * @throws {NotUnderstood} with `failure` and the first field that differs
  */
-export const understood = <T>(form: ZodType<T>, data: unknown, failure: string): T => {
+export function understood<T>(form: ZodType<T>, data: unknown, failure: string): T {
   const result = form.safeParse(data)
   if (result.success) return result.data
   const [issue] = result.error.issues

@@ -1,38 +1,42 @@
 import { probeHsm } from '../client-config/addresses.js'
-import { type Target, type Where, whereOf } from './target.js'
+import type { Cluster } from '../clusters/cluster.js'
+import { HsmFailure } from './hsm-client.js'
+import { type Target, whereOf } from './target.js'
 
 /**
- * Where a failure is, if one of these targets caused it. An HSM is named only if it's the only
- * suspect.
+ * Tries each HSM's port, and returns a failure for the first target that can't be reached, if any.
  */
-export const whereAmong = (suspects: readonly Target[]): Where => {
-  const [first] = suspects
-  if (first === undefined) throw new Error('a failure needs a target')
-  const isOneHsm = suspects.length === 1 && first.id !== first.clusterId
-  return isOneHsm ? whereOf(first) : { ...whereOf(first), hsmIds: [] }
-}
-
-/**
- * Finds the first of these targets with HSMs that accept no connections at any address.
- * @returns the target, reduced to those HSMs. `failures` is null if another HSM of its cluster
- *   answers, since the way there is then open.
- */
-export const findUnreachable = async (targets: readonly Target[], port: number) => {
-  const probed = await Promise.all(
+export async function findUnreachable(
+  targets: readonly Target[],
+  port: number,
+  listed: readonly Cluster[],
+): Promise<HsmFailure | null> {
+  const probes = await Promise.all(
     targets.flatMap((target) =>
       target.hsms.map(async (hsm) => ({ target, hsm, ...(await probeHsm(hsm, { port })) })),
     ),
   )
-  const failed = probed.filter(({ failures }) => failures.length > 0)
-  const [first] = failed
+  const failed = probes.filter(({ failures }) => failures.length > 0)
+  const first = failed[0]?.target
   if (first === undefined) return null
-  const hsms = failed.filter(({ target }) => target === first.target).map(({ hsm }) => hsm)
-  const isOpen = probed.some(
-    ({ target, failures }) => target.clusterId === first.target.clusterId && failures.length === 0,
+  const own = failed.filter(({ target }) => target === first)
+  const hasRoute = probes.some(
+    ({ target, failures }) => target.clusterId === first.clusterId && failures.length === 0,
   )
-  return { target: { ...first.target, hsms }, failures: isOpen ? null : first.failures }
+  const cluster = listed.find(({ clusterId }) => clusterId === first.clusterId)
+  return new HsmFailure(
+    'unreachable',
+    own.map(({ hsm, failures }) => `${hsm.hsmId} at ${failures.join(', and at ')}.`).join('\n'),
+    whereOf({ ...first, hsms: own.map(({ hsm }) => hsm) }),
+    [
+      hasRoute
+        ? 'Another HSM of the cluster answers. AWS replaces an HSM that has failed.'
+        : networkHint(port, cluster?.securityGroup),
+    ],
+  )
 }
 
-/** For example `hsm-abc (eu-west-1, 10.0.1.10)`. */
-export const formatHsms = ({ hsms, region }: Target): string =>
-  hsms.map(({ hsmId, eniIp }) => `${hsmId} (${region}, ${eniIp})`).join(', ')
+/** Says what a host needs to reach the HSMs of a cluster. */
+function networkHint(port: number, securityGroup = "the cluster's security group"): string {
+  return `This host needs routes both ways, and a rule in ${securityGroup} for TCP ${port}. From another Region or VPC, it also needs peering or a transit gateway.`
+}

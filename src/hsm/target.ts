@@ -1,50 +1,70 @@
 import type { UtilityName } from '../clusters/choose-utility.js'
-import type { HsmEndpoint } from '../clusters/cluster.js'
+import { activeHsms, type Cluster, type HsmEndpoint } from '../clusters/cluster.js'
 import type { ClusterId, HsmId, RegionName } from '../common/ids.js'
 
+/** A target has the ID of its cluster, or with CMU of its HSM. */
 export type TargetId = ClusterId | HsmId
 
-/** What one write reaches: a cluster with CloudHSM CLI, a single HSM with CMU. */
+/** A target is what one write reaches: a cluster with CloudHSM CLI, a single HSM with CMU. */
 export interface Target {
   readonly id: TargetId
   readonly clusterId: ClusterId
   readonly region: RegionName
-  /** A command counts only if it reached all of these. Never empty. */
+  /** A command counts only if it reached all of these. It's never empty. */
   readonly hsms: readonly HsmEndpoint[]
   /**
-   * Other HSMs that AWS lists in the cluster, skipped or not ACTIVE. CloudHSM CLI may find them by
+   * AWS also lists these HSMs in the cluster, skipped or not ACTIVE. CloudHSM CLI may find them by
    * itself.
    */
   readonly ignored: readonly HsmId[]
 }
 
+/** Returns the targets for the HSMs of a cluster that are ACTIVE and not skipped. */
+export function activeTargets(
+  utility: UtilityName,
+  cluster: Cluster,
+  skip: readonly string[] = [],
+): readonly Target[] {
+  const { clusterId, region, leavingHsmIds = [] } = cluster
+  const hsms = activeHsms(cluster, skip)
+  const others = cluster.hsms
+    .map(({ hsmId }) => hsmId)
+    .filter((id) => !hsms.some(({ hsmId }) => hsmId === id))
+  return targetsOf(utility, { clusterId, region, hsms, ignored: [...others, ...leavingHsmIds] })
+}
+
 /** Splits the HSMs of one cluster into the targets of a utility. */
-export const targetsOf = (utility: UtilityName, cluster: Omit<Target, 'id'>): readonly Target[] => {
+export function targetsOf(utility: UtilityName, cluster: Omit<Target, 'id'>): readonly Target[] {
   if (cluster.hsms.length === 0) return []
   if (utility === 'cloudhsm-cli') return [{ ...cluster, id: cluster.clusterId }]
   return cluster.hsms.map((hsm) => ({ ...cluster, id: hsm.hsmId, hsms: [hsm], ignored: [] }))
 }
 
 /**
- * Whether one command may reach several HSMs. Then the refusal that it shows may be that of only
- * one.
+ * Tells whether one command may reach several HSMs. Then the refusal that it shows may be that of
+ * only one.
  */
-export const hasSeveralHsms = ({ hsms, ignored }: Target): boolean =>
-  hsms.length + ignored.length > 1
+export function hasSeveralHsms({ hsms, ignored }: Target): boolean {
+  return hsms.length + ignored.length > 1
+}
 
-/** Some HSMs of one cluster, as messages and journals name them. */
+/** Messages and events name some HSMs of one cluster in this way. */
 export interface Where {
   readonly region: RegionName
   readonly clusterId: ClusterId
   readonly hsmIds: readonly HsmId[]
 }
 
-export const whereOf = ({ region, clusterId, hsms }: Target): Where => ({
-  region,
-  clusterId,
-  hsmIds: hsms.map(({ hsmId }) => hsmId),
-})
+/** Returns the place of all HSMs of a target. */
+export function whereOf({ region, clusterId, hsms }: Target): Where {
+  return {
+    region,
+    clusterId,
+    hsmIds: hsms.map(({ hsmId }) => hsmId),
+  }
+}
 
-/** `hsm-a (eu-west-1)` for one HSM, otherwise the cluster. */
-export const formatWhere = ({ region, clusterId, hsmIds }: Where): string =>
-  `${hsmIds.length === 1 ? hsmIds[0] : clusterId} (${region})`
+/** Returns `hsm-a (eu-west-1)` for one HSM, otherwise the cluster. */
+export function formatWhere({ region, clusterId, hsmIds }: Where): string {
+  return `${hsmIds.length === 1 ? hsmIds[0] : clusterId} (${region})`
+}

@@ -1,29 +1,33 @@
 import { LockstepError } from '../common/errors.js'
-import { truncate } from '../common/text.js'
 
-/**
- * A terminal or a line editor acts on these: they end the line, erase it, complete a word or send a
- * signal.
- */
+/** A terminal acts on these: they end the line, erase it, complete a word or send a signal. */
 const CONTROL = /[\p{Cc}\p{Zl}\p{Zp}]/u
-/** No blank, quote or separator, and no `-` at the start, which would make it an option. */
+/**
+ * A word has no blank, quote or separator, and no `-` at its start, which would make it an option.
+ */
 const WORD = /^\w[\w.-]{0,63}$/
 
 /**
- * Refuses a line that could type more than itself.
- * @throws {LockstepError} `NOT_TYPABLE`, which never shows the line
+ * Refuses a line that could type more than itself. It's the last check, after those of the input.
+ * @throws {LockstepError} `USAGE`, which never shows the line
  */
-export const requireOneLine = (line: string, isSecret = false): void => {
+export function requireOneLine(line: string): void {
   if (!CONTROL.test(line)) return
-  throw new LockstepError({ code: 'NOT_TYPABLE', reason: isSecret ? 'password' : 'command' })
+  throw new LockstepError(
+    'USAGE',
+    "a password or a command for AWS's utility has a control character",
+  )
 }
 
 /**
- * A name or an ID that was read somewhere, as one word of a command or of a file that the utility
+ * Returns a name or an ID if it's safe as one word of a command, or of a file that the utility
  * reads.
- * @throws {LockstepError} `NOT_TYPABLE`
+ * @throws {LockstepError} `USAGE`
  */
-export const oneWord = (text: string): string => {
+export function oneWord(text: string): string {
   if (WORD.test(text)) return text
-  throw new LockstepError({ code: 'NOT_TYPABLE', reason: 'name', text: truncate(text, 32) })
+  throw new LockstepError(
+    'USAGE',
+    "a name for AWS's utility has other characters than letters, digits and _",
+  )
 }

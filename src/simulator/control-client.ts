@@ -24,9 +24,11 @@ export interface ControlFile {
   readonly token: string
 }
 
-export const controlPath = (dir: string): string => join(dir, 'control.json')
+export function controlPath(dir: string): string {
+  return join(dir, 'control.json')
+}
 
-const readControlFile = (dir: string): ControlFile => {
+function readControlFile(dir: string): ControlFile {
   try {
     return JSON.parse(readFileSync(controlPath(dir), 'utf8')) as ControlFile
   } catch {
@@ -34,13 +36,14 @@ const readControlFile = (dir: string): ControlFile => {
   }
 }
 
-export const notRunning = (dir: string): SimulatorError =>
-  new SimulatorError('NOT_RUNNING', `no simulator is running in ${dir}`, [
+export function notRunning(dir: string): SimulatorError {
+  return new SimulatorError('NOT_RUNNING', `no simulator is running in ${dir}`, [
     `Start one:\n  lockstep-sim start --dir ${/^[\w./-]+$/.test(dir) ? dir : shellQuote(dir)}`,
   ])
+}
 
-const send = <T>(dir: string, request: ControlRequest): Promise<T> =>
-  new Promise((resolve, reject) => {
+function send<T>(dir: string, request: ControlRequest): Promise<T> {
+  return new Promise((resolve, reject) => {
     const { host, port, token } = readControlFile(dir)
     const socket = connect({ host, port }, () => sendJsonLine(socket, { token, ...request }))
     // If the connection closes without a reply, another program has the port now.
@@ -53,23 +56,30 @@ const send = <T>(dir: string, request: ControlRequest): Promise<T> =>
       reject(new SimulatorError(code, message, suggestions, exitCode))
     })
   })
+}
 
-export const isRunning = (dir: string): Promise<boolean> =>
-  send<boolean>(dir, { command: 'ping' }).catch(() => false)
+export function isRunning(dir: string): Promise<boolean> {
+  return send<boolean>(dir, { command: 'ping' }).catch(() => false)
+}
 
-export const requestState = (dir: string, counters = false): Promise<FleetState> =>
-  send(dir, { command: 'state', counters })
+export function requestState(dir: string, counters = false): Promise<FleetState> {
+  return send(dir, { command: 'state', counters })
+}
 
-export const requestCheck = (
+export function requestCheck(
   dir: string,
   user: UserName,
   password: string,
-): Promise<PasswordCheck> => send(dir, { command: 'check', user, password })
+): Promise<PasswordCheck> {
+  return send(dir, { command: 'check', user, password })
+}
 
 /** Resolves once the fault is in effect. */
-export const requestFault = (dir: string, request: FaultRequest): Promise<FaultReport> =>
-  send(dir, { command: 'fault', request })
+export function requestFault(dir: string, request: FaultRequest): Promise<FaultReport> {
+  return send(dir, { command: 'fault', request })
+}
 
 /** Sets a named host up if it's new. Null is the host of the ready line. */
-export const requestShell = (dir: string, host: string | null): Promise<Shell> =>
-  send(dir, { command: 'shell', host })
+export function requestShell(dir: string, host: string | null): Promise<Shell> {
+  return send(dir, { command: 'shell', host })
+}

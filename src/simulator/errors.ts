@@ -18,22 +18,23 @@ export class SimulatorError extends Error {
   }
 }
 
-export const toSimulatorError = (error: unknown): SimulatorError =>
-  error instanceof SimulatorError
+export function toSimulatorError(error: unknown): SimulatorError {
+  return error instanceof SimulatorError
     ? error
     : new SimulatorError('UNEXPECTED', (error as Error).message, [], 1)
+}
 
-export const usageError = (message: string, ...suggestions: readonly string[]): SimulatorError =>
-  new SimulatorError('USAGE', message, suggestions, 2)
+export function usageError(message: string, ...suggestions: readonly string[]): SimulatorError {
+  return new SimulatorError('USAGE', message, suggestions, 2)
+}
 
 /** One suggestion, or none if no known name is close. */
-export const didYouMean = (typed: string, known: readonly string[]): readonly string[] => {
+export function didYouMean(typed: string, known: readonly string[]): readonly string[] {
   if (known.length === 0) return []
   const name = closest(typed, [...known])
   return distance(typed, name) <= Math.max(2, typed.length / 3) ? [`Did you mean ${name}?`] : []
 }
 
-export const suggestNames = (typed: string, known: readonly string[]): readonly string[] => [
-  ...didYouMean(typed, known),
-  `Use one of: ${known.join(', ')}.`,
-]
+export function suggestNames(typed: string, known: readonly string[]): readonly string[] {
+  return [...didYouMean(typed, known), `Use one of: ${known.join(', ')}.`]
+}

@@ -1,23 +1,24 @@
-import { existsSync, readFileSync } from 'node:fs'
-import { dirname } from 'node:path'
+import { readFileSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
 
-/** Searches upward, because the compiled file and the bundle are at different depths. */
-export const packageRoot = (): string => {
-  let folder = dirname(fileURLToPath(import.meta.url))
-  while (!existsSync(`${folder}/package.json`)) folder = dirname(folder)
-  return folder
+const ENCODING_BY_MARK: Readonly<Record<string, string>> = { fffe: 'utf-16le', feff: 'utf-16be' }
+
+/** Returns the folder that has `package.json`. This file runs in `dist/src/simulator`. */
+export function packageRoot(): string {
+  return fileURLToPath(new URL('../../..', import.meta.url))
 }
 
 /**
  * Reads UTF-8, or UTF-16 as Windows saves it, and drops the byte order mark.
  * @throws {TypeError} if the file is neither
  */
-export const readText = (path: string): string => {
+export function readText(path: string): string {
   const bytes = readFileSync(path)
   const mark = bytes.toString('hex', 0, 2)
-  const encoding = mark === 'fffe' ? 'utf-16le' : mark === 'feff' ? 'utf-16be' : 'utf-8'
+  const encoding = ENCODING_BY_MARK[mark] ?? 'utf-8'
   return new TextDecoder(encoding, { fatal: true }).decode(bytes)
 }
 
-export const shellQuote = (word: string): string => `'${word.replaceAll("'", "'\\''")}'`
+export function shellQuote(word: string): string {
+  return `'${word.replaceAll("'", "'\\''")}'`
+}

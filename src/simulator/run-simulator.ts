@@ -25,7 +25,7 @@ export interface Ready {
   readonly control: string
 }
 
-export interface RunningSimulator {
+interface RunningSimulator {
   readonly ready: Ready
   readonly simulator: Simulator
   /** Closes every port, and removes the wrappers and the control file. */
@@ -37,7 +37,7 @@ export interface RunningSimulator {
  * @throws {SimulatorError} if the folder is unusable or has a running simulator, or an address is
  *   in use
  */
-export const runSimulator = async (fleet: Fleet, dir: string): Promise<RunningSimulator> => {
+export async function runSimulator(fleet: Fleet, dir: string): Promise<RunningSimulator> {
   await prepareFolder(dir)
   const token = randomBytes(16).toString('hex')
   let started: Controlled | null = null
@@ -72,7 +72,7 @@ export const runSimulator = async (fleet: Fleet, dir: string): Promise<RunningSi
   }
 }
 
-const prepareFolder = async (dir: string): Promise<void> => {
+async function prepareFolder(dir: string): Promise<void> {
   try {
     mkdirSync(dir, { recursive: true, mode: 0o700 })
   } catch (error) {
@@ -85,11 +85,7 @@ const prepareFolder = async (dir: string): Promise<void> => {
   ])
 }
 
-const startSimulator = async (
-  fleet: Fleet,
-  block: AddressBlock,
-  dir: string,
-): Promise<Simulator> => {
+async function startSimulator(fleet: Fleet, block: AddressBlock, dir: string): Promise<Simulator> {
   let simulator: Simulator | undefined
   try {
     simulator = new Simulator(fleet, block, new HsmFactory(fleet, join(dir, 'keys')), PROVISIONING)
@@ -102,15 +98,16 @@ const startSimulator = async (
   }
 }
 
-const listenError = ({
+function listenError({
   code,
   message,
   address,
-}: NodeJS.ErrnoException & { address?: string }): SimulatorError =>
-  code !== 'EADDRINUSE' && address?.includes(':')
+}: NodeJS.ErrnoException & { address?: string }): SimulatorError {
+  return code !== 'EADDRINUSE' && address?.includes(':')
     ? new SimulatorError('NO_IPV6', `can't listen on IPv6: ${message}`, [
         'Remove networkType from the fleet file, or boot without ipv6.disable=1.',
       ])
     : new SimulatorError('ADDRESS_IN_USE', `can't listen: ${message}`, [
         "Change or remove the HSM's eniIp in the fleet file.",
       ])
+}

@@ -3,7 +3,7 @@ import * as z from 'zod'
 export const milliseconds = z.number().min(0).max(3_600_000)
 
 /** These switches change what an HSM does. */
-export const HSM_SWITCHES = {
+const HSM_SWITCHES = {
   syncUserExisting: z.enum(['overwrite', 'refuse', 'ignore']).default('overwrite'),
   syncUserMatches: z.enum(['id', 'name']).default('id'),
   syncUserOntoLoggedIn: z.enum(['deny', 'allow']).default('deny'),
@@ -45,13 +45,13 @@ const AWS_SWITCHES = {
 }
 
 /** These switches change both utilities. */
-export const UTILITY_SWITCHES = {
+const UTILITY_SWITCHES = {
   errorTexts: z.enum(['known', 'nonsense']).default('known'),
   ownerCertificateChecked: z.boolean().default(false),
 }
 
 /** These switches change CloudHSM CLI. */
-export const CLI_SWITCHES = {
+const CLI_SWITCHES = {
   cliVersion: z
     .string()
     .regex(/^\d+\.\d+\.\d+$/, 'must be a version such as 5.17.1')
@@ -77,7 +77,7 @@ export const CLI_SWITCHES = {
 }
 
 /** These switches change CMU. */
-export const CMU_SWITCHES = {
+const CMU_SWITCHES = {
   unreachableEndsUtility: z.boolean().default(true),
   connectTimeoutMs: milliseconds.default(120_000),
   promptStyle: z.enum(['compact', 'spaced', 'wide']).default('compact'),

@@ -1,184 +1,156 @@
-import type { UtilityName } from '../clusters/choose-utility.js'
-import { readClusterRef } from '../clusters/cluster.js'
+import { requireActive } from '../clusters/active.js'
+import { readClusterRef, showCluster } from '../clusters/cluster.js'
 import { LockstepError } from '../common/errors.js'
 import { findUser, type HsmUser, type HsmUserRef, sameUser, userKey } from '../common/hsm-user.js'
 import { looksLikePlace } from '../common/ids.js'
-import type { TargetProblem } from '../common/problems/rotation.js'
-import type { SyncObstacle, UsersProblem } from '../common/problems/users.js'
-import { nearest } from '../common/text.js'
-import { type Target, whereOf } from '../hsm/target.js'
-import { whyReserved } from '../rotation/steps/eligibility.js'
-import { isMissing } from '../rotation/steps/inspect.js'
-import { distinctUsers } from './drift.js'
-import { type UserList, userList } from './list.js'
+import { cutShort } from '../common/text.js'
+import type { OpenFamily } from '../family/family.js'
+import { formatWhere, type Target, whereOf } from '../hsm/target.js'
+import {
+  canSyncUser,
+  type Listing,
+  lacksUser,
+  requireRotatable,
+  similarUsers,
+} from '../rotation/obstacles.js'
+import { readValidState } from '../rotation/region.js'
+import { readSecrets } from '../rotation/served-secret.js'
+import { stateKey } from '../state/document.js'
+import type { Clones } from './clones.js'
 
-/** An HSM that was named by its place in CMU's merged config, counted from 0. */
-export interface Server {
-  readonly serverId: number
+/** What a sync would do to one target. */
+export interface SyncDestination {
   readonly target: Target
+  /** It's `keep` for a cluster that has the user: AWS doesn't say what `user replicate` does then. */
+  readonly action: 'create' | 'overwrite' | 'keep'
 }
 
-export interface SyncPlan {
-  readonly command: 'syncUser' | 'user replicate'
-  readonly servers: readonly Server[]
-  /** As `from` lists it. */
-  readonly user: HsmUser
-  readonly from: Target
-  readonly to: readonly {
-    readonly target: Target
-    readonly exists: boolean
-    readonly obstacle: SyncObstacle | null
-  }[]
+/**
+ * Returns the targets that a Region, a cluster, or with CMU an HSM stands for.
+ * @throws {LockstepError} `USAGE` if there is none, `CLUSTER_UNUSABLE` if a write could miss an HSM
+ */
+export function findTargets({ client, clusters, targets }: Clones, name: string): Target[] {
+  const waitHint = "Wait until it's ACTIVE, or name only the other clusters with --cluster."
+  for (const cluster of clusters) requireActive(cluster, [], waitHint)
+
+  const wanted = readClusterRef(name)?.clusterId ?? name
+  const found = targets.filter(({ id, clusterId, region }) =>
+    [region, clusterId, id].some((place) => place === wanted),
+  )
+  if (found.length > 0) return found
+  const shown = looksLikePlace(name) ? name : 'that place'
+  const hints = [`In --from and --to, name one of these: ${cutShort(targets.map(({ id }) => id))}`]
+  if (client.utility !== 'cmu') hints.unshift('CloudHSM CLI replicates between whole clusters.')
+  else if (/^\d+$/.test(name))
+    hints.unshift("Server IDs differ between config files, so use the HSM's ID.")
+  hints.push("To see each HSM's ID and address:", 'lockstep clusters list --verbose')
+  throw new LockstepError('USAGE', `can't replicate from or to ${shown}`, { hints })
 }
 
-/** `origins` are the targets that `from` names. The first one that has the user is used. */
-export interface SyncChoice {
-  readonly user: HsmUserRef
-  readonly origins: readonly [Target, ...Target[]]
-  readonly destinations: readonly Target[]
-  readonly servers?: readonly Server[]
-}
-
-/** @throws {LockstepError} if the user can't be replicated from there at all */
-export const planSync = (
-  utility: UtilityName,
-  choice: SyncChoice,
-  lists: readonly UserList[],
-): SyncPlan => {
-  const listOn = (target: Target) =>
-    lists.find((list) => list.target.id === target.id) ?? userList(target, [])
-  const usersOn = (target: Target) => listOn(target).users
-  const key = userKey(choice.user)
-  const from =
-    choice.origins.find((target) => findUser(usersOn(target), choice.user)) ?? choice.origins[0]
-  const user = findUser(usersOn(from), choice.user)
-  if (user === undefined) {
-    const holder = lists.find(({ users }) => findUser(users, choice.user))?.target
-    if (holder !== undefined)
-      throw new LockstepError({
-        code: 'USER_MISSING',
-        reason: 'on-origin',
-        user: key,
-        from: from.id,
-        holder: holder.id,
-      })
-    const similar = nearest(key, distinctUsers(lists).map(userKey))
-    throw new LockstepError({ code: 'USER_NOT_FOUND', user: key, similar })
+/**
+ * Returns the first of these targets that has the user, with the user's row there.
+ * @throws {LockstepError} `USER_NOT_FOUND`, `USER_NOT_ROTATABLE`
+ */
+export function findOrigin(
+  listings: readonly Listing[],
+  user: HsmUserRef,
+): { from: Target; row: HsmUser } {
+  for (const { target, users } of listings) {
+    const row = findUser(users, user)
+    if (row === undefined) continue
+    if (row.inconsistent.length === 0) return { from: target, row }
+    throw new LockstepError(
+      'USER_NOT_ROTATABLE',
+      `${userKey(row)} differs between the HSMs of ${showCluster(target)}`,
+      {
+        hints: ['Replicate it from another cluster.'],
+      },
+    )
   }
-  const reason = whyReserved(user)
-  if (reason !== null) throw new LockstepError({ code: 'USER_NOT_ROTATABLE', user: key, reason })
-  const attributes = user.inconsistent
-  if (attributes.length > 0) {
-    throw new LockstepError({
-      code: 'USER_INCONSISTENT',
-      user: key,
-      where: whereOf(from),
-      attributes,
+  const searched = cutShort(listings.map(({ target }) => target.id))
+  throw new LockstepError('USER_NOT_FOUND', `found no user ${userKey(user)} on ${searched}`, {
+    hints: [
+      ...similarUsers(user, listings[0]?.users ?? []),
+      '--from must name a place that has the user.',
+    ],
+  })
+}
+
+/**
+ * Decides what happens to a target, given the user's row at the origin.
+ * @throws {LockstepError} `USER_NOT_ROTATABLE` if replicating could harm a user there
+ */
+export function planDestination(
+  { client }: Clones,
+  listing: Listing,
+  row: HsmUser,
+): SyncDestination {
+  const { target, users } = listing
+  if (client.utility !== 'cmu' && !lacksUser(users, row)) return { target, action: 'keep' }
+  requireRotatable(listing, row)
+  if (client.utility === 'cmu' && (row.mfa || row.mofnPubKey)) {
+    throw new LockstepError('USER_NOT_ROTATABLE', `${userKey(row)} has MFA or a quorum key`, {
+      hints: [
+        "AWS doesn't say whether syncUser copies those. Use CMU yourself, and check the result.",
+      ],
     })
   }
-
-  const to = choice.destinations
-    .filter((target) => target.id !== from.id)
-    .map((target) => ({
-      target,
-      exists: !isMissing(listOn(target).findName(user.name) ?? null),
-      obstacle: obstacleOn(utility, user, listOn(target)),
-    }))
-  const command = utility === 'cmu' ? 'syncUser' : 'user replicate'
-  return { command, servers: choice.servers ?? [], user, from, to }
-}
-
-const obstacleOn = (
-  utility: UtilityName,
-  user: HsmUser,
-  { users, findName }: UserList,
-): SyncObstacle | null => {
-  const existing = findName(user.name)
-  if (utility === 'cloudhsm-cli') return existing === undefined ? null : 'USER_EXISTS'
-  if (users.some((other) => other.userId === user.userId && !sameUser(other, user)))
-    return 'USER_ID_TAKEN'
-  if (existing !== undefined && existing.userId !== user.userId) return 'USER_ID_DIFFERS'
-  return [user, existing].some((row) => row?.mfa || row?.mofnPubKey) ? 'USER_HAS_KEYS' : null
+  const existing = findUser(users, row)
+  if (client.utility === 'cmu' && !canSyncUser(row, users)) {
+    const other = users.find(({ userId }) => userId === row.userId)
+    const reason = other
+      ? `Its ID ${row.userId} belongs to ${userKey(other)} there, which could be overwritten.`
+      : `Its ID is ${existing?.userId} there, and ${row.userId} at the source.`
+    throw new LockstepError(
+      'USER_NOT_ROTATABLE',
+      `syncUser can't copy ${userKey(row)} to ${formatWhere(whereOf(target))}\n${reason}`,
+      {
+        hints: [
+          'Name other HSMs with --to. Or list the user in lockstep.yaml and rotate it, which works by name.',
+        ],
+      },
+    )
+  }
+  return { target, action: existing ? 'overwrite' : 'create' }
 }
 
 /**
- * The targets that `from` and `to` name. Without `to`, all targets are destinations.
- * @param targets in the order of the merged config, which gives each HSM of CMU its server ID
- * @param problems why other HSMs and clusters can't be used
- * @throws {LockstepError} `BAD_TARGET`, or one of the problems if it concerns them
+ * Refuses to replace a password that a family looks after. A sync can't see which password it copies,
+ * so it could undo a rotation, or give a skipped Region a password that its applications don't have.
+ * @throws {LockstepError} `USER_NOT_ROTATABLE`, or the error of a state or secret that can't be read
  */
-export const chooseTargets = (
-  { from, to }: { from: string; to: readonly string[] | undefined },
-  { targets, problems }: { targets: readonly Target[]; problems: readonly TargetProblem[] },
-): Omit<SyncChoice, 'user'> => {
-  const servers = findServers([from, ...(to ?? [])], targets, problems)
-  const find = (side: 'from' | 'to', value: string): [Target, ...Target[]] => {
-    const server = servers.find(({ serverId }) => String(serverId) === value)
-    const id = server?.target.id ?? readClusterRef(value)?.clusterId ?? value
-    const problem = problems.find(({ where }) =>
-      [where.clusterId, ...where.hsmIds].some((known) => known === id),
-    )
-    if (problem !== undefined) throw new LockstepError(problem)
-    const [first, ...others] = targets.filter(
-      (target) => target.id === id || target.clusterId === id,
-    )
-    if (first !== undefined) return [first, ...others]
-
-    const cluster = targets.find(({ hsms }) => hsms.some(({ hsmId }) => hsmId === id))
-    const facts = { code: 'BAD_TARGET', side, value } as const
-    if (cluster === undefined)
-      throw new LockstepError({
-        ...facts,
-        reason: 'unknown',
-        value: looksLikePlace(value) ? value : null,
-        targets: targets.map((target) => target.id),
-      })
-    const given = side === 'from' ? [from] : (to ?? [])
-    const corrected = given.map((typed) => (typed === value ? cluster.id : typed))
-    throw new LockstepError({ ...facts, reason: 'hsm', corrected })
-  }
-
-  const origins = find('from', from)
-  if (to === undefined && problems[0] !== undefined) throw new LockstepError(problems[0])
-  const destinations =
-    to === undefined ? targets : [...new Set(to.flatMap((value) => find('to', value)))]
-  if (new Set([...origins, ...destinations]).size < 2) {
-    throw new LockstepError({ code: 'BAD_TARGET', reason: 'same', value: from })
-  }
-  return { origins, destinations, servers }
-}
-
-/** Finds the HSMs that some of `names` give by server ID. CloudHSM CLI has no server IDs. */
-const findServers = (
-  names: readonly string[],
-  targets: readonly Target[],
-  [problem]: readonly TargetProblem[],
-): readonly Server[] => {
-  // An HSM that is missing from the targets would renumber those after it.
-  if (problem !== undefined && names.some((name) => /^\d+$/.test(name))) {
-    throw new LockstepError(problem)
-  }
-  return targets
-    .map((target, serverId) => ({ serverId, target }))
-    .filter(
-      ({ serverId, target }) => target.id !== target.clusterId && names.includes(`${serverId}`),
-    )
-}
-
-/**
- * Why a plan leaves destinations unchanged. It's null if it has no obstacle that matters.
- * @param areNamed whether the operator chose the destinations. If not, one that has the user is no
- *   problem as long as another one needs it.
- */
-export const obstacleProblem = ({ user, to }: SyncPlan, areNamed: boolean): UsersProblem | null => {
-  const mayExist = !areNamed && to.some(({ obstacle }) => obstacle === null)
-  const blocked = to.filter(
-    ({ obstacle, exists }) => obstacle && !(obstacle === 'USER_EXISTS' && exists && mayExist),
+export async function requireUnmanaged(
+  family: OpenFamily,
+  user: HsmUserRef,
+  from: Target,
+  to: readonly SyncDestination[],
+): Promise<void> {
+  const { name, users, members, regions } = family.settings
+  const own = to.filter(({ target }) =>
+    members.some(({ clusterId }) => clusterId === target.clusterId),
   )
-  const code = blocked[0]?.obstacle
-  if (!code) return null
-  const targets = blocked
-    .filter(({ obstacle }) => obstacle === code)
-    .map(({ target: { id, clusterId, region } }) => ({ id, clusterId, region }))
-  return { code, user: userKey(user), userId: user.userId, targets }
+  if (own.length === 0 || !users.some((listed) => sameUser(listed, user))) return
+
+  for (const region of regions) {
+    const actions = own.filter(({ target }) => target.region === region).map(({ action }) => action)
+    if (actions.length === 0 && region !== from.region) continue
+    const state = await readValidState(family, region)
+    const isStored = state.document.generations.some(({ passwords }) => stateKey(user) in passwords)
+    // Before the first rotation, only a secret says which password applications use.
+    const secrets =
+      !isStored && actions.includes('overwrite') ? await readSecrets(family, region) : []
+    const serving = secrets.find(({ login }) => login && sameUser(login.user, user))
+    if (!isStored && !serving) continue
+    const holder = serving?.secret.name ?? `the state of ${name}`
+    throw new LockstepError(
+      'USER_NOT_ROTATABLE',
+      `${holder} has the password of ${userKey(user)}`,
+      {
+        hints: [
+          'A sync could copy another one. To set and verify the right one on every HSM:',
+          family.commandLine('repair'),
+        ],
+      },
+    )
+  }
 }

@@ -11,11 +11,13 @@ const WAYS = {
   slow: () => new Promise<null>((resolve) => setTimeout(resolve, 5, null)),
   silent: () => new Promise<never>(() => {}),
 }
-const network = (v4: keyof typeof WAYS, v6: keyof typeof WAYS) => ({
-  port: 2223,
-  headStartMs: 0,
-  connect: (host: string) => WAYS[host === V4 ? v4 : v6](),
-})
+function network(v4: keyof typeof WAYS, v6: keyof typeof WAYS) {
+  return {
+    port: 2223,
+    headStartMs: 0,
+    connect: (host: string) => WAYS[host === V4 ? v4 : v6](),
+  }
+}
 
 test.each([
   ['open', 'open', [], V4],
@@ -38,7 +40,7 @@ test('choosing the address of an HSM that has only one waits for no connection',
 
 test('an unreachable HSM has a failure for each address', async () => {
   const { failures } = await probeHsm(hsm, network('refused', 'refused'))
-  expect(failures.map(({ address }) => address)).toEqual([V4, V6])
+  expect(failures).toEqual([`${V4} refused`, `${V6} refused`])
 })
 
 test.each([

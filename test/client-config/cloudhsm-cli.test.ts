@@ -4,9 +4,13 @@ import type { ClusterId, EniIp } from '../../src/common/ids.js'
 
 const A = 'cluster-aaaaaaaaaaa' as ClusterId
 const B = 'cluster-bbbbbbbbbbb' as ClusterId
-const hsms = (...addresses: string[]) => addresses.map((address) => ({ eniIp: address as EniIp }))
-const servers = (...addresses: string[]) =>
-  addresses.map((hostname) => ({ hostname, port: 2223, enable: true }))
+const UNKNOWN = { family: [], listed: [] }
+function hsms(...addresses: string[]) {
+  return addresses.map((address) => ({ eniIp: address as EniIp }))
+}
+function servers(...addresses: string[]) {
+  return addresses.map((hostname) => ({ hostname, port: 2223, enable: true }))
+}
 
 const settings = { hsm_ca_file: '/srv/a.crt', options: { disable_key_availability_check: true } }
 const ownServers = [
@@ -25,7 +29,7 @@ test("a new config of CloudHSM CLI has what AWS's configure tool writes", () => 
     hsm_ca_file: '/opt/cloudhsm/etc/customerCA.crt',
     servers: servers('10.2.0.2'),
   }
-  expect(updatedCliConfig(new Map([[B, hsms('10.2.0.2')]]))).toEqual({
+  expect(updatedCliConfig([{ clusterId: B, hsms: hsms('10.2.0.2') }], UNKNOWN)).toEqual({
     clusters: [{ type: 'hsm1', cluster }],
     logging: {
       log_type: 'file',
@@ -41,7 +45,9 @@ test("a session's cluster keeps its settings, and enables every HSM on the stand
     { hostname: '10.1.0.2', port: 2223, enable: true, retries: 7 },
     { hostname: '10.1.0.3', port: 2223, enable: true, mine: 1 },
   ]
-  expect(clusterElement(A, hsms('10.1.0.2', '10.1.0.3'), base)).toEqual({
+  expect(
+    clusterElement({ clusterId: A, hsms: hsms('10.1.0.2', '10.1.0.3') }, base, UNKNOWN),
+  ).toEqual({
     type: 'hsm2m',
     own: true,
     cluster: { cluster_id: A, ...settings, servers: expected },
@@ -49,7 +55,9 @@ test("a session's cluster keeps its settings, and enables every HSM on the stand
 })
 
 test("a cluster that the config lacks gets a clone's settings, but not its type", () => {
-  expect(clusterElement(B, hsms('10.2.0.2'), base, { family: [A, B], listed: [] })).toMatchObject({
+  expect(
+    clusterElement({ clusterId: B, hsms: hsms('10.2.0.2') }, base, { family: [A, B], listed: [] }),
+  ).toMatchObject({
     type: 'hsm1',
     own: true,
     cluster: { cluster_id: B, ...settings },
@@ -62,7 +70,10 @@ test('an element without an ID belongs to the cluster whose address it lists', (
     cluster: { hsm_ca_file: file, servers: servers(address) },
   })
   const clusters = [element('/srv/a.crt', '10.1.0.4'), element('/srv/b.crt', '10.2.0.2')]
-  expect(clusterElement(B, hsms('10.2.0.2'), { clusters }).cluster.hsm_ca_file).toBe('/srv/b.crt')
+  expect(
+    clusterElement({ clusterId: B, hsms: hsms('10.2.0.2') }, { clusters }, UNKNOWN).cluster
+      .hsm_ca_file,
+  ).toBe('/srv/b.crt')
 })
 
 test('an update keeps the spelling of a chosen address, and replaces the other address', () => {
@@ -72,6 +83,7 @@ test('an update keeps the spelling of a chosen address, and replaces the other a
   })
   const clusters = [{ type: 'hsm1', cluster: { servers: servers('2001:DB8:0::1', '10.1.0.2') } }]
   expect(
-    updatedCliConfig(new Map([[A, routed]]), { clusters }).clusters[0]?.cluster.servers,
+    updatedCliConfig([{ clusterId: A, hsms: routed }], UNKNOWN, { clusters }).clusters[0]?.cluster
+      .servers,
   ).toEqual(servers('2001:DB8:0::1', '2001:db8::2'))
 })

@@ -5,8 +5,8 @@ import { expect, test } from '@jest/globals'
 import { inherit } from '../../src/client-config/inheritance.js'
 import { activeHsms } from '../../src/clusters/cluster.js'
 import type { ClusterId, Sha256 } from '../../src/common/ids.js'
-import { clusterOf, hsmOf, twoClones } from '../helpers/clusters.js'
 import { tempFolders } from '../helpers/temp-folder.js'
+import { clusterOf, hsmOf, twoClones } from './clusters.js'
 
 const newFolder = tempFolders()
 const [certificate = '', otherCertificate = ''] = rootCertificates
@@ -16,13 +16,15 @@ const d = clusterOf('d', 'us-east-1', [hsmOf('d', 2)], {
 })
 const LOST = 'cluster-ccccccccccc' as ClusterId
 
-const entry = (element: string, hostname: string, clusterId?: string) => ({
-  element,
-  clusterId,
-  hostnames: [hostname],
-  caFile: `/certs/${element}.crt`,
-  keyFile: undefined,
-})
+function entry(element: string, hostname: string, clusterId?: string) {
+  return {
+    element,
+    clusterId,
+    hostnames: [hostname],
+    caFile: `/certs/${element}.crt`,
+    keyFile: undefined,
+  }
+}
 const ENTRIES = {
   own: entry('own', '10.2.0.2'),
   clone: entry('clone', '10.1.0.3'),
@@ -33,12 +35,13 @@ const ENTRIES = {
   unknown: entry('unknown', '192.0.2.1'),
 }
 
-const ofClone = (entries: readonly ReturnType<typeof entry>[]) =>
-  inherit(
+function ofClone(entries: readonly ReturnType<typeof entry>[]) {
+  return inherit(
     entries,
     { ...b, hsms: activeHsms(b) },
     { family: [LOST, b.clusterId], listed: [d, a, { ...b, certificate }] },
   )
+}
 
 test.each([
   [['stranger', 'clone', 'own'], 'own'],
@@ -53,7 +56,7 @@ test.each([
   expect(ofClone(entries.reverse()).element).toBe(expected)
 })
 
-const caFileWith = async (pem: string) => {
+async function caFileWith(pem: string) {
   const path = join(await newFolder(), 'ca.crt')
   await writeFile(path, pem)
   return path

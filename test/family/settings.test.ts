@@ -1,179 +1,232 @@
-import { describe, expect, test } from '@jest/globals'
-import { secretVariablesOf } from '../../src/family/members.js'
-import { parseSettings, type SettingsText } from '../../src/family/settings.js'
-import { operatorErrorOf, shownParts } from '../helpers/errors.js'
+import { chmod, chown, readFile, writeFile } from 'node:fs/promises'
+import { homedir } from 'node:os'
+import { join } from 'node:path'
+import { describe, expect, jest, test } from '@jest/globals'
+import * as z from 'zod'
+import { familySchema, fileSchema } from '../../src/family/schema.js'
+import { parseSettings, readSettingsFile } from '../../src/family/settings-file.js'
+import { errorOf } from '../helpers/errors.js'
+import { projectPath } from '../helpers/project.js'
+import { tempFolders } from '../helpers/temp-folder.js'
 
-const errorOf = (text: SettingsText) => operatorErrorOf(() => parseSettings(text))
+const US = 'us-east-1/cluster-aaaaaaaaaaa'
+const EU = 'eu-west-1/cluster-bbbbbbbbbbb'
+/** The keys that a test adds to the family begin in line 9. */
+const BASE = `version: 2
+defaults:
+  source: ${US}
+  users: [app]
+  state: secretsmanager:lockstep/{family}
+families:
+  payments:
+    every: 90d
+`
+const newFolder = tempFolders()
 
-describe('where a secret comes from', () => {
-  test.each([
-    ['prompt', { kind: 'prompt' }],
-    ['env:APP_PASSWORD', { kind: 'env', name: 'APP_PASSWORD' }],
-    ['file:/run/secrets/a=b', { kind: 'file', path: '/run/secrets/a=b' }],
-    ['command:pass show hsm/app', { kind: 'command', command: 'pass show hsm/app' }],
-    ['secretsmanager:hsm/app', { kind: 'secretsmanager', id: 'hsm/app', key: null }],
-    ['secretsmanager:hsm/app#password', { kind: 'secretsmanager', id: 'hsm/app', key: 'password' }],
-    [
-      'secretsmanager:arn:aws:secretsmanager:eu-west-1:111122223333:secret:hsm-AbCdEf#k#2',
-      {
-        kind: 'secretsmanager',
-        id: 'arn:aws:secretsmanager:eu-west-1:111122223333:secret:hsm-AbCdEf',
-        key: 'k#2',
-      },
+test("a cluster's keys win over its family's, and those over the defaults", () => {
+  const settings = parse(
+    'users: [CO:auditor]',
+    'profile: prod',
+    `destinations: [{cluster: ${EU}, profile: dr, admin: officer}]`,
+    'cold: [eu-north-1, ap-south-1/cluster-ccccccccccc]',
+  )
+  expect(settings).toMatchObject({
+    users: [{ type: 'CO', name: 'auditor' }],
+    state: { kind: 'secretsmanager', value: 'lockstep/payments' },
+    everyMs: 90 * 86_400_000,
+    regions: ['us-east-1', 'eu-west-1', 'ap-south-1', 'eu-north-1'],
+    members: [
+      { role: 'source', profile: 'prod', admin: { name: 'admin' } },
+      { role: 'destination', profile: 'dr', admin: { name: 'officer' } },
+      { role: 'cold', adminPassword: { kind: 'prompt' } },
     ],
-  ])('the SECRET %s is parsed', (text, form) => {
-    expect(parseSettings({ 'admin-password': text }).adminPasswords).toEqual([
-      { cluster: null, value: form },
+  })
+})
+
+test('paths and commands are relative to lockstep.yaml', () => {
+  const settings = parse(
+    'state: file:{family}',
+    'state-key: file:~/key',
+    'admin-password: command:./get',
+    'utility-path: ../cmu',
+    'client-config: cmu.cfg',
+  )
+  expect(settings).toMatchObject({
+    state: { value: '/etc/hsm/payments' },
+    stateKey: { value: join(homedir(), 'key') },
+    members: [{ adminPassword: { value: './get', folder: '/etc/hsm' } }],
+    utilityPath: '/etc/cmu',
+    clientConfig: '/etc/hsm/cmu.cfg',
+  })
+})
+
+test('alternate chooses CloudHSM CLI', () => {
+  expect(parse('alternate: true', 'users: [a, b]').utility).toBe('cloudhsm-cli')
+})
+
+describe('mistakes', () => {
+  test.each([
+    ['famlies', 6, 'families', BASE.replace('families', 'famlies')],
+    ['user', 4, 'users', BASE.replace('users', 'user')],
+    ['bakeTime', 9, 'bake-time', `${BASE}    bakeTime: 1m`],
+    ['profil', 11, 'profile', `${BASE}    cold:\n    - cluster: ${EU}\n      profil: dr`],
+  ])('the key %s is named with line %d and the key %s', async (key, line, meant, text) => {
+    const { message, hints } = await errorOf(() => parseSettings(text, 'a.yaml').family())
+    expect(message).toBe(`a.yaml, line ${line}: unknown key "${key}"`)
+    expect(hints[0]).toContain(`${meant}?`)
+  })
+
+  test.each([
+    ['source must be', ['source: cluster-aaaaaaaaaaa']],
+    ['cluster is missing', ['source: {profile: dr}']],
+    ['destinations must be a list', [`destinations: ${EU}`]],
+    ['cluster-aaaaaaaaaaa is listed twice', [`cold: [${US}]`]],
+    ['a user is listed twice', ['users: [app, APP]']],
+    ["users can't have kmsuser", ['users: [KMSuser]']],
+    ["users can't have the admin", ['users: [CO:Admin]']],
+    ['bake-time must be a duration', ['bake-time: 30']],
+    ['bake-time must be at most', ['bake-time: 61m']],
+    ['state must be', ['state: secretsmanager:arn:aws:secretsmanager:us-east-1:1:secret:a']],
+    ['secret needs {user}', ['secret: hsm', 'users: [a, b]']],
+    ["secret can't have {user}", ['secret: hsm/{user}', 'users: [a, b]', 'alternate: true']],
+    ['alternate needs exactly two', ['alternate: true', 'users: [a, CO:b]']],
+    ['alternate needs cloudhsm-cli', ['utility: cmu', 'alternate: true', 'users: [a, b]']],
+    ['secret and state', ['secret: lockstep/payments']],
+    ['admin-password and state', ['admin-password: secretsmanager:lockstep/{family}#key']],
+    [
+      'admin-password and secret',
+      [
+        'admin-password: secretsmanager:arn:aws:secretsmanager:us-east-1:1:secret:a/app-AbCdEf',
+        'secret: a/{user}',
+      ],
+    ],
+    ['invalid YAML (duplicate key)', ['every: 1d']],
+  ])('"%s" is reported with its line', async (words, lines) => {
+    const { code, message } = await errorOf(() => parse(...lines))
+    expect([code, message]).toEqual([
+      'SETTINGS_INVALID',
+      expect.stringContaining(`line 9: ${words}`),
     ])
   })
 
-  test.each([
-    'TEST-SECRET-literal',
-    '',
-    'env:',
-    'env:TEST-SECRET-no-name',
-    'file:',
-    'file: ',
-    'command:',
-    'secretsmanager:',
-    'secretsmanager:#TEST-SECRET',
-    'secretsmanager:id#',
-    'PROMPT',
-    'TEST-SECRET:colon',
-    'generate',
-  ])('the literal secret %j is refused without being shown', async (text) => {
-    const error = await operatorErrorOf(() => parseSettings({ 'admin-password': text }))
-    expect(error.code).toBe('LITERAL_SECRET')
-    expect(error.exitCode).toBe(2)
-    expect(error.message).toContain('--admin-password')
-    expect(error.next).toContainEqual({
-      text: expect.any(String),
-      flags: { 'admin-password': 'prompt' },
-    })
-    expect(shownParts(error)).not.toContain('TEST-SECRET')
-  })
-})
-
-describe('a secret for one user or for all', () => {
-  const read = (text: string) => parseSettings({ 'new-password': text }).newPasswords?.[0]
-
-  test('a SECRET without a user is for all users', () => {
-    expect(read('env:X')).toEqual({ user: null, value: { kind: 'env', name: 'X' } })
-  })
-
-  test.each(['CU:app_crypto', 'crypto-user:app_crypto'])('%s=SECRET is for that user', (user) => {
-    expect(read(`${user}=file:/a=b`)).toEqual({
-      user: { type: 'CU', name: 'app_crypto' },
-      value: { kind: 'file', path: '/a=b' },
-    })
-  })
-
-  test('an equals sign in a command does not name a user', () => {
-    expect(read('command:A=b CU:x=prompt')?.user).toBeNull()
-  })
-
-  test('generate is accepted only for a new password', async () => {
-    expect(read('generate')).toEqual({ user: null, value: { kind: 'generate' } })
-    expect(read('CU:a=generate')).toEqual({
-      user: { type: 'CU', name: 'a' },
-      value: { kind: 'generate' },
-    })
-    expect((await errorOf({ 'current-password': 'CU:a=generate' })).code).toBe('LITERAL_SECRET')
-  })
-
-  test.each([
-    'CU:app=TEST-SECRET-x',
-    'app=env:X',
-    'TEST-SECRET=env:X',
-    'ZZ:app=env:X',
-    'CU:a b=env:X',
-    '=env:X',
-  ])('the new password %j is refused without being shown', async (text) => {
-    const error = await errorOf({ 'new-password': text })
-    expect(error.code).toBe('LITERAL_SECRET')
-    expect(shownParts(error)).not.toContain('TEST-SECRET')
-  })
-})
-
-describe('a cluster reference', () => {
-  test.each([
-    ['cluster-aaaaaaaaaaa', { clusterId: 'cluster-aaaaaaaaaaa' }],
-    ['eu-west-1/cluster-aaaaaaaaaaa', { clusterId: 'cluster-aaaaaaaaaaa', region: 'eu-west-1' }],
-    [
-      'my prod:eu-west-1/cluster-aaaaaaaaaaa',
-      { clusterId: 'cluster-aaaaaaaaaaa', region: 'eu-west-1', profile: 'my prod' },
-    ],
-  ])('the cluster reference %s is read', (text, expected) => {
-    expect(parseSettings({ source: text }).source).toEqual(expected)
+  test("a misplaced password isn't repeated, whatever YAML takes it for", async () => {
+    for (const key of ['admin-password', 'state-key', 'source', 'users', 'admin', 'utility']) {
+      for (const form of ['%', '*%', '!%', '"%', '|%', '{%}', '[%]', '%: x']) {
+        const error = await errorOf(() => parse(`${key}: ${form.replace('%', 'TEST-pw-1')}`))
+        expect(JSON.stringify(error)).not.toContain('TEST')
+      }
+    }
   })
 
   test.each([
     '',
-    'cluster-1',
-    'cluster-aaaaaaaaaa0',
-    'prod:cluster-aaaaaaaaaaa',
-    'Ireland/cluster-aaaaaaaaaaa',
-    'a/b/cluster-aaaaaaaaaaa',
-  ])('the cluster reference %j is refused', async (text) => {
-    expect(await errorOf({ source: text })).toMatchObject({
-      code: 'BAD_CLUSTER_REFERENCE',
-      message: expect.stringContaining("--source doesn't name a cluster"),
-      exitCode: 2,
-    })
+    'text',
+    'version: 1',
+    'version: 2\nfamilies: {}',
+  ])('the file %j is refused', async (text) => {
+    expect((await errorOf(() => parseSettings(text, 'a.yaml'))).code).toBe('SETTINGS_INVALID')
   })
-})
 
-describe('where to search', () => {
   test.each([
-    [{ region: ['us_east_1'] }, 'BAD_REGION', 'invalid Region "us_east_1" in --region'],
-    [{ profile: [' '] }, 'BAD_PROFILE', '--profile is empty'],
-    [{ 'role-arn': 'HsmReader' }, 'BAD_ROLE_ARN', "--role-arn isn't the ARN of a role"],
-    [{ 'endpoint-url': 'localhost' }, 'BAD_ENDPOINT_URL', 'invalid AWS endpoint'],
+    ['can write', (path: string) => chmod(path, 0o666)],
+    ['owns', disown],
+  ])('a file that another account %s is read only if it is named', async (_, expose) => {
+    const before = process.cwd()
+    process.chdir(await newFolder())
+    try {
+      await writeFile('lockstep.yaml', BASE, { mode: 0o644 })
+      await readSettingsFile()
+      await expose('lockstep.yaml')
+      expect((await errorOf(readSettingsFile())).code).toBe('SETTINGS_INVALID')
+      await readSettingsFile('lockstep.yaml')
+    } finally {
+      process.chdir(before)
+      jest.restoreAllMocks()
+    }
+  })
+})
+
+describe('several families', () => {
+  test.each([
+    '{evry: 1d}',
+    '{users: [b, b]}',
+    'text',
+  ])('the mistaken family %s leaves the others usable', async (entry) => {
+    const file = parseSettings(`${BASE}  other: ${entry}`, 'a.yaml')
+    expect(file.family('payments').name).toBe('payments')
+    expect((await errorOf(() => file.family('other'))).code).toBe('SETTINGS_INVALID')
+  })
+
+  test.each([undefined, 'pay'])('the name %s chooses none of two families', async (name) => {
+    const file = parseSettings(`${BASE}  other: {users: [b]}`, 'a.yaml')
+    expect((await errorOf(() => file.family(name))).code).toBe('USAGE')
+  })
+
+  test.each([
+    ['a folder', 'state: file:dir', 'users: [b], state: file:./dir/'],
+    ['a secret', 'secret: hsm', 'users: [b], secret: hsm'],
     [
-      { 'endpoint-url': 'https://me:TEST-SECRET@h.example' },
-      'BAD_ENDPOINT_URL',
-      'invalid AWS endpoint',
+      "an admin's secret and a state",
+      'admin-password: secretsmanager:lockstep/other',
+      'users: [b]',
     ],
-  ])('the setting %j is refused with %s', async (text, code, message) => {
-    expect(await errorOf(text)).toMatchObject({ code, message, exitCode: 2 })
+    ["a cluster's user", '', 'users: [APP]'],
+  ])("two families can't share %s", async (_, own, other) => {
+    const error = await errorOf(() => parse(`${own}\n  other: {${other}}`))
+    expect(error.message).toContain("of family other can't share")
   })
 
-  test('the error for a malformed Region suggests the nearest one', async () => {
-    expect((await errorOf({ region: 'us-east1' })).next[0]).toBe('Did you mean us-east-1?')
-  })
-
-  test("well-formed Regions that lockstep doesn't know are accepted", () => {
-    const region = ['xx-moon-12', 'eusc-fr-east-1']
-    expect(parseSettings({ region }).regions).toEqual(region)
+  test.each([
+    ["the admin's secret", 'admin-password: secretsmanager:admin', 'users: [b]'],
+    ["a secret's name in different Regions", 'secret: hsm', `source: ${EU}`],
+    ["a secret's name in different accounts", 'secret: hsm', 'users: [b], profile: two'],
+  ])('two families can share %s', (_, shared, other) => {
+    expect(() => parse('profile: one', `${shared}\n  other: {${shared}, ${other}}`)).not.toThrow()
   })
 })
 
-test.each([
-  ['90', 90_000],
-  ['90s', 90_000],
-  ['2m', 120_000],
-  ['1h', 3_600_000],
-])('the time %s is %d ms', (text, ms) => {
-  expect(parseSettings({ 'response-timeout': text }).responseTimeoutMs).toBe(ms)
+// With UPDATE_SCREENS=1, these tests write the files anew.
+describe('the reference', () => {
+  test('lockstep.schema.json is that of the schema', async () => {
+    const schema = z.toJSONSchema(fileSchema, { io: 'input', target: 'draft-7' })
+    await expectCurrent('docs/lockstep.schema.json', () => `${JSON.stringify(schema, null, 2)}\n`)
+  })
+
+  test("settings.md has the schema's keys", async () => {
+    const { properties = {}, required = [] } = z.toJSONSchema(familySchema, { io: 'input' })
+    const rows = Object.entries(properties).map(([key, property]) => {
+      const { description, default: value } = property as z.core.JSONSchema.JSONSchema
+      const shown = typeof value === 'string' ? `\`${value}\`` : ''
+      return `| \`${key}\` | ${required.includes(key) ? 'required' : shown} | ${description} |\n`
+    })
+    const table = `| Key | Default | Meaning |\n|---|---|---|\n${rows.join('')}`
+    await expectCurrent('docs/settings.md', (page) =>
+      page.replace(/(?<=## Keys\n\n)(\|.*\n)*/, table),
+    )
+  })
+
+  test('the example in settings.md is valid', async () => {
+    const page = await readFile(projectPath('docs/settings.md'), 'utf8')
+    const file = parseSettings(/```yaml\n(.*?)```/s.exec(page)?.[1] ?? '', 'settings.md')
+    expect(file.names.map((name) => file.family(name))).toHaveLength(2)
+  })
 })
 
-test.each<[SettingsText, string[]]>([
-  [{ 'admin-password': 'env:A', 'new-password': 'CU:app=env:B' }, ['A', 'B']],
-  [{ 'admin-password': 'cluster-aaaaaaaaaaa=env:A' }, ['A']],
-  [{ 'admin-password': 'eu-west-1/cluster-aaaaaaaaaaa=env:A' }, ['A']],
-  [{ 'admin-password': 'my profile:eu-west-1/cluster-aaaaaaaaaaa=env:A' }, ['A']],
-  [{ 'current-password': 'env:A', notify: 'webhook:env:B' }, ['A', 'B']],
-  [
-    { 'store-passphrase': 'env:A', 'store-identity': 'env:B', 'notify-secret': 'env:C' },
-    ['A', 'B', 'C'],
-  ],
-  [
-    {
-      'after-change': 'env PATH=env:A make',
-      'admin-password': ['file:x=env:B', 'command:PATH=env:C'],
-    },
-    [],
-  ],
-])('the settings %j name the secret variables %j', (text, named) => {
-  expect(secretVariablesOf(parseSettings(text))).toEqual([...named, 'LOCKSTEP_STORE_PASSPHRASE'])
-})
+function parse(...lines: string[]) {
+  const text = BASE + lines.map((line) => `    ${line}\n`).join('')
+  return parseSettings(text, '/etc/hsm/lockstep.yaml').family('payments')
+}
+
+async function expectCurrent(file: string, update: (text: string) => string): Promise<void> {
+  const path = projectPath(file)
+  const current = update(await readFile(path, 'utf8'))
+  if (process.env['UPDATE_SCREENS']) await writeFile(path, current)
+  expect(await readFile(path, 'utf8')).toBe(current)
+}
+
+/** Only root can give a file away. Any other account poses as a different one. */
+async function disown(path: string): Promise<void> {
+  const uid = process.getuid?.() ?? 0
+  if (uid === 0) await chown(path, 1, 1)
+  else jest.spyOn(process as { getuid(): number }, 'getuid').mockReturnValue(uid + 1)
+}

@@ -31,9 +31,9 @@ let lastPid = 2 ** 23
 const running = new Map<number, () => void>()
 
 /** The utility that a simulator's wrapper script starts, or null for any other file. */
-const utilityBehind = (
+function utilityBehind(
   file: string,
-): ((host: Host, args: readonly string[]) => Promise<void>) | null => {
+): ((host: Host, args: readonly string[]) => Promise<void>) | null {
   if (!/\/(?:cloudhsm_mgmt_util|cloudhsm-cli)$/.test(file)) return null
   const [, name = '', settings] =
     /\/simulator\/([\w-]+)\/main\.js' '([^']+)' "\$@"\n$/.exec(readFileSync(file, 'utf8')) ?? []
@@ -43,17 +43,18 @@ const utilityBehind = (
     : (host, args) => program(host, [settings, ...args])
 }
 
-const output = (print: (text: string) => void): Writable =>
-  new Writable({
+function output(print: (text: string) => void): Writable {
+  return new Writable({
     decodeStrings: false,
     write: (text: string | Buffer, _, done) => {
       print(String(text))
       done()
     },
   })
+}
 
 /** Starts a utility. @returns its fake process ID */
-const startUtility = (
+function startUtility(
   program: Program,
   args: readonly string[],
   streams: Pick<Host, 'cwd' | 'stdout' | 'stderr'> & {
@@ -62,7 +63,7 @@ const startUtility = (
   },
   isTerminal: boolean,
   onEnd: (exitCode: number) => void,
-): number => {
+): number {
   const { cwd, env, input, stdout, stderr } = streams
   lastPid += 1
   const pid = lastPid
@@ -104,12 +105,12 @@ export type FakeTerminal = Pick<IPty, 'pid' | 'write' | 'onData' | 'onExit' | 'k
  * @param file a path from the simulator's ready line
  * @returns null for any other program
  */
-const simulateInTerminal = (
+function simulateInTerminal(
   file: string,
   args: readonly string[],
   env: Environment,
   cwd = process.cwd(),
-): FakeTerminal | null => {
+): FakeTerminal | null {
   const program = utilityBehind(file)
   if (program === null) return null
   const events = new EventEmitter()
@@ -139,11 +140,14 @@ const simulateInTerminal = (
 }
 
 /** Like `simulateInTerminal`, but starts any other program on a real pseudo-terminal. */
-export const inTerminal = (file: string, args: readonly string[], env: Environment): FakeTerminal =>
-  simulateInTerminal(file, args, env) ??
-  require('@lydell/node-pty').spawn(file, args, { cols: 240, rows: 50, env })
+export function inTerminal(file: string, args: readonly string[], env: Environment): FakeTerminal {
+  return (
+    simulateInTerminal(file, args, env) ??
+    require('@lydell/node-pty').spawn(file, args, { cols: 240, rows: 50, env })
+  )
+}
 
-export interface FakeProcess {
+interface FakeProcess {
   readonly pid: number
   readonly stdin: PassThrough
   readonly stdout: PassThrough
@@ -153,11 +157,11 @@ export interface FakeProcess {
 }
 
 /** Like `simulateInTerminal`, but with pipes. */
-export const simulateWithPipes = (
+export function simulateWithPipes(
   file: string,
   args: readonly string[],
   env: Environment,
-): FakeProcess | null => {
+): FakeProcess | null {
   const program = utilityBehind(file)
   if (program === null) return null
   const events = new EventEmitter()
@@ -180,7 +184,7 @@ export const simulateWithPipes = (
  * Makes lockstep start simulated utilities in this process. Call it before lockstep is loaded.
  * @returns a function that undoes this
  */
-export const runUtilitiesInProcess = (): (() => void) => {
+export function runUtilitiesInProcess(): () => void {
   const pty = require('@lydell/node-pty')
   const { spawn: spawnInTerminal } = pty
   pty.spawn = (shell: string, shellArgs: readonly string[], options: FakeTerminalOptions) => {
@@ -205,6 +209,6 @@ export const runUtilitiesInProcess = (): (() => void) => {
 }
 
 /** Kills all of them, as closing their terminals would. */
-export const killSimulatedUtilities = (): void => {
+function killSimulatedUtilities(): void {
   for (const end of running.values()) end()
 }

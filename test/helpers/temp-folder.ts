@@ -3,15 +3,18 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll } from '@jest/globals'
 
-/** Returns a function that creates folders. They are removed after the file's last test. */
-export const tempFolders = (): (() => Promise<string>) => {
-  const made: string[] = []
+/**
+ * Returns a function that creates empty folders, which are removed after the file's last test.
+ * Call it at the top of the file: `const newFolder = tempFolders()`.
+ */
+export function tempFolders(): () => Promise<string> {
+  const folders: string[] = []
   afterAll(async () => {
-    for (const folder of made) await rm(folder, { recursive: true, force: true })
+    for (const folder of folders) await rm(folder, { recursive: true, force: true })
   })
   return async () => {
     const folder = await mkdtemp(join(tmpdir(), 'lockstep-test-'))
-    made.push(folder)
+    folders.push(folder)
     return folder
   }
 }

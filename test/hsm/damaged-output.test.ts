@@ -4,23 +4,23 @@ import type { UtilityName } from '../../src/clusters/choose-utility.js'
 import { LockstepError } from '../../src/common/errors.js'
 import { type Answer, HsmFailure } from '../../src/hsm/hsm-client.js'
 import type { startInTerminal } from '../../src/hsm/process/terminal.js'
-import { type RecordedTurn, recording, type Turn } from '../../src/hsm/transcript/recording.js'
+import { Transcript } from '../../src/hsm/transcript.js'
 import { inTerminal } from '../helpers/in-process-utilities.js'
-import { asTerminal, replaying } from './replaying.js'
+import { ADMIN, ADMIN_PASSWORD, APP, NEW, OLD, SEND, startFleet } from './fleet.js'
+import { recording, replaying, type Turn } from './replaying.js'
 
 const start = jest.fn<typeof startInTerminal>()
 jest.unstable_mockModule('../../src/hsm/process/terminal.js', () => ({ startInTerminal: start }))
-// A static import would load the clients before their terminal is replaced.
-const { ADMIN, ADMIN_PASSWORD, APP, NEW, OLD, SEND, startFleet } = await import('./fleet.js')
 
-const ANSWERS = ['refused', 'done', 'refused', 'done']
+const ANSWERS = ['refused', 'done', 'failed', 'done']
 const LOG_LINE =
   '2026-11-29T02:31:02.150Z INFO  [793] ThreadId(5) [cloudhsm_provider::hsm1] Retrying > \r\n'
 
 /** Records a failed login, a login, a refused change and a change. */
-const record = async (utility: UtilityName) => {
-  start.mockImplementation(({ path, env }, { args }) => asTerminal(inTerminal(path, args, env)))
-  const { b, client } = await startFleet(utility)
+async function record(utility: UtilityName) {
+  start.mockImplementation((path, { args }) => recording(inTerminal(path, args, {}), []))
+  const transcript = new Transcript()
+  const { b, client } = await startFleet(utility, { transcript })
   // The first session starts the program more than once.
   await (await client.open([b], new AbortController().signal)).close()
   const run = async () => {
@@ -37,28 +37,25 @@ const record = async (utility: UtilityName) => {
         await session.close()
       }
     } catch (error) {
-      if (!(error instanceof HsmFailure || error instanceof LockstepError)) throw error
+      if (!(error instanceof LockstepError)) throw error
       failure = error
     }
     return { answers, kinds: answers.map(({ kind }) => kind), failure }
   }
-  const turns: RecordedTurn[] = []
-  start.mockImplementation(({ path, env }, { args }) =>
-    recording(asTerminal(inTerminal(path, args, env)), turns),
-  )
+  const turns: Turn[] = []
+  start.mockImplementation((path, { args }) => recording(inTerminal(path, args, {}), turns))
   expect((await run()).kinds).toEqual(ANSWERS)
   const replay = (...args: Parameters<typeof replaying>) => {
     start.mockImplementation(() => replaying(...args))
     return run()
   }
-  return { turns: turns as readonly Turn[], replay }
+  return { turns: turns as readonly Turn[], replay, transcript }
 }
 
 /** The turns up to `index`, in which the utility prints something else and then ends. */
-const endingWith = (turns: readonly Turn[], index: number, printed: string): Turn[] => [
-  ...turns.slice(0, index),
-  { printed, typed: null },
-]
+function endingWith(turns: readonly Turn[], index: number, printed: string): Turn[] {
+  return [...turns.slice(0, index), { printed, typed: null }]
+}
 
 describe.each(['cloudhsm-cli', 'cmu'] as const)('%s', (utility) => {
   test('output that arrives one character at a time yields the same answers', async () => {
@@ -102,8 +99,8 @@ describe.each(['cloudhsm-cli', 'cmu'] as const)('%s', (utility) => {
     await fc.assert(property, { seed: 29, numRuns: 60 })
   })
 
-  test('a password that the utility echoes is in no answer and no failure', async () => {
-    const { turns, replay } = await record(utility)
+  test('a password that the utility echoes is in no answer, failure or transcript', async () => {
+    const { turns, replay, transcript } = await record(utility)
     const password = OLD.reveal()
     const index = turns.findIndex(({ typed }) => typed === `${password}\r`) + 1
     const echoed = (turn: Turn) => ({
@@ -116,9 +113,7 @@ describe.each(['cloudhsm-cli', 'cmu'] as const)('%s', (utility) => {
     })
     for (const printed of [password.slice(0, 5), `\r\nError: ${password.slice(1)}\r\n`]) {
       const { failure } = await replay(endingWith(turns, index, printed))
-      const { message, transcript } = failure as HsmFailure
-      expect(transcript).toMatch(/\[not shown\]|\[secret\]/)
-      expect(`${message}${transcript}`).not.toMatch(/EST-/)
+      expect(`${failure?.message}${transcript.format('test')}`).not.toMatch(/EST-/)
     }
   })
 

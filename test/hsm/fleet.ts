@@ -1,15 +1,20 @@
-import { join } from 'node:path'
 import { afterEach } from '@jest/globals'
 import type { UtilityName } from '../../src/clusters/choose-utility.js'
 import type { ClusterId, EniIp, HsmId, RegionName } from '../../src/common/ids.js'
 import { Secret } from '../../src/common/secret.js'
-import { type CommandOptions, HsmFailure, type HsmSession } from '../../src/hsm/hsm-client.js'
-import { type ClientOptions, openClient } from '../../src/hsm/open-client.js'
+import {
+  type ClientOptions,
+  type CommandOptions,
+  HsmFailure,
+  type HsmSession,
+} from '../../src/hsm/hsm-client.js'
+import { LOCATIONS } from '../../src/hsm/installation.js'
 import { type Target, targetsOf } from '../../src/hsm/target.js'
+import { RecordingOperator } from '../helpers/operator.js'
 import { simulate } from '../helpers/simulator.js'
 
 export const A = 'cluster-aaaaaaaaaaa' as ClusterId
-export const B = 'cluster-bbbbbbbbbbb' as ClusterId
+const B = 'cluster-bbbbbbbbbbb' as ClusterId
 export const ADMIN = { type: 'CO', name: 'admin' } as const
 export const APP = { type: 'CU', name: 'app' } as const
 export const ADMIN_PASSWORD = new Secret('TEST-admin-1')
@@ -18,7 +23,7 @@ export const NEW = new Secret('TEST-new-12')
 export const SEND: CommandOptions = { beforeSend: async () => undefined }
 export const DONE = { kind: 'done' }
 
-interface FleetOptions extends Omit<ClientOptions, 'utility'> {
+interface FleetOptions extends Partial<ClientOptions> {
   readonly behaviour?: object
   /** More keys for both clusters. */
   readonly cluster?: object
@@ -34,7 +39,7 @@ afterEach(async () => {
  * A simulator with cluster A of three HSMs and its clone B of two, and a client for it. Both end
  * with the test.
  */
-export const startFleet = async (utility: UtilityName, options: FleetOptions = {}) => {
+export async function startFleet(utility: UtilityName, options: FleetOptions = {}) {
   const { behaviour = {}, cluster, users = [], ...clientOptions } = options
   const shared = { hsmType: utility === 'cmu' ? 'hsm1.medium' : 'hsm2m.medium', ...cluster }
   const family = {
@@ -51,9 +56,9 @@ export const startFleet = async (utility: UtilityName, options: FleetOptions = {
   }
   const sim = await simulate({ version: 1, behaviour, families: [family] })
   cleanups.push(sim.stop)
-  const config = { LOCKSTEP_CLOUDHSM_CLI_CONFIG: join(sim.dir, 'cloudhsm-cli.cfg') }
-  const env = { PATH: process.env['PATH'], ...sim.env, ...config, ...options.env }
-  const client = await openClient({ utility, ...clientOptions, env })
+  const utilityPath = sim.env[LOCATIONS[utility].programVariable]
+  const operator = new RecordingOperator()
+  const client = await clientOf(utility, { utilityPath, operator, ...clientOptions })
 
   /** The first target of a cluster, as AWS lists it now. */
   const targetIn = async (clusterId: ClusterId): Promise<Target> =>
@@ -73,7 +78,7 @@ export const startFleet = async (utility: UtilityName, options: FleetOptions = {
   }
   const open = async (
     targets: readonly Target[],
-    signal = new AbortController().signal,
+    signal: AbortSignal = new AbortController().signal,
   ): Promise<HsmSession> => {
     const session = await client.open(targets, signal)
     cleanups.push(() => session.close())
@@ -92,6 +97,8 @@ export const startFleet = async (utility: UtilityName, options: FleetOptions = {
   return {
     sim,
     client,
+    utilityPath,
+    operator,
     a: await targetIn(A),
     b: await targetIn(B),
     targetIn,
@@ -102,12 +109,21 @@ export const startFleet = async (utility: UtilityName, options: FleetOptions = {
   }
 }
 
-export const idsOf = (...targets: readonly Target[]): HsmId[] =>
-  targets.flatMap(({ hsms }) => hsms.map(({ hsmId }) => hsmId))
+/** Opens a client that knows no clusters. It's loaded late, so that a test can replace terminals. */
+export async function clientOf(utility: UtilityName, options: Partial<ClientOptions>) {
+  const { openClient } = await import('../../src/hsm/open-client.js')
+  return openClient({ utility, operator: new RecordingOperator(), listed: () => [], ...options })
+}
 
-export const lastHsm = (target: Target): HsmId => idsOf(target).at(-1) as HsmId
+export function idsOf(...targets: readonly Target[]): HsmId[] {
+  return targets.flatMap(({ hsms }) => hsms.map(({ hsmId }) => hsmId))
+}
 
-export const failureOf = async (work: Promise<unknown>): Promise<HsmFailure> => {
+export function lastHsm(target: Target): HsmId {
+  return idsOf(target).at(-1) as HsmId
+}
+
+export async function failureOf(work: Promise<unknown>): Promise<HsmFailure> {
   const error = await work.then(
     (result) => new Error(`expected an HsmFailure, got ${JSON.stringify(result)}`),
     (thrown: unknown) => thrown,

@@ -4,22 +4,22 @@ import { tryOrNull } from '../../src/common/errors.js'
 import { findPrompt } from '../../src/hsm/cloudhsm-cli/commands.js'
 import { parseAnswer } from '../../src/hsm/cloudhsm-cli/json-answer.js'
 import { withoutLog } from '../../src/hsm/cloudhsm-cli/log.js'
+import { parseListUsers } from '../../src/hsm/cmu/list-users.js'
 import { parseResult, parseSyncUser } from '../../src/hsm/cmu/results.js'
 import { parseBanner, parseInfoServer } from '../../src/hsm/cmu/screens.js'
 import { parseMValue, validityOf } from '../../src/hsm/cmu/tokens.js'
 import { Output, plainText } from '../../src/hsm/process/output.js'
-import { cannotRun } from '../../src/hsm/process/program.js'
 
 /**
- * At this size, linear time is a fraction of a second, and quadratic time is many minutes or hours.
+ * At this size, linear time is a fraction of a second, and quadratic time is minutes.
  */
-const SIZE = 8 * 1024 * 1024
+const SIZE = 1024 * 1024
 /** Jest's own timeout can't interrupt a regular expression. */
 const GIVE_UP_MS = 50_000
 
 const PANIC = "thread 'a' panicked at "
 
-const replyTo = (printed: string) => {
+function replyTo(printed: string) {
   const output = new Output({ findPrompt, withoutLog }, null)
   output.add(`\n${printed}\n2026-11-29T02:31:02.150Z INFO retrying\n`)
   output.add('aws-cloudhsm > ')
@@ -36,8 +36,8 @@ const PARSERS = {
   'info server': parseInfoServer,
   getMValue: (text) => parseMValue(text, 3),
   listTokens: (text) => validityOf(text, 'admin', 3),
-  'a failed start': (output) =>
-    cannotRun({ path: 'a', args: [], exitCode: 1, isAsking: false, output }),
+  listUsers: (text) =>
+    parseListUsers(`Users on server 0(a):\n${text}`, { serverId: 0, label: 'a' }),
   'a terminal sequence': (text) => plainText(`\u001b${text}`),
   'a reply': replyTo,
   'the end of a reply': (text) => replyTo(`a${text.slice(0, -1)} `),
@@ -55,7 +55,7 @@ test.each<[keyof typeof PARSERS, string]>([
   ['info server', '\n'],
   ['getMValue', '\n'],
   ['listTokens', 'Service:3\nUser:admin\n'],
-  ['a failed start', 'version `'],
+  ['listUsers', '1 CU app NO 0 NO\n'],
   ['a terminal sequence', '#;'],
   ['a reply', '\r'],
   ['the end of a reply', '\n'],

@@ -1,19 +1,36 @@
+import { execFileSync } from 'node:child_process'
 import { existsSync } from 'node:fs'
 import { readFile, writeFile } from 'node:fs/promises'
 import { join, relative } from 'node:path'
-import { describe, expect, test } from '@jest/globals'
+import { setImmediate } from 'node:timers/promises'
+import { afterEach, describe, expect, jest, test } from '@jest/globals'
 import { clusterElement } from '../../src/client-config/cloudhsm-cli.js'
 import type { UtilityName } from '../../src/clusters/choose-utility.js'
 import type { EniIp, HsmId, RegionName } from '../../src/common/ids.js'
-import { LOCATIONS } from '../../src/hsm/installed-config.js'
-import { openClient } from '../../src/hsm/open-client.js'
 import { type Target, targetsOf } from '../../src/hsm/target.js'
-import { operatorErrorOf } from '../helpers/errors.js'
+import { Transcript } from '../../src/hsm/transcript.js'
+import { ConnectionFaults } from '../../src/simulator/server/connection-faults.js'
+import { errorOf } from '../helpers/errors.js'
+import { startProgram } from '../helpers/lockstep.js'
 import { tempFolders } from '../helpers/temp-folder.js'
-import { A, failureOf, SEND, startFleet } from './fleet.js'
+import {
+  A,
+  ADMIN,
+  ADMIN_PASSWORD,
+  APP,
+  clientOf,
+  DONE,
+  failureOf,
+  idsOf,
+  NEW,
+  SEND,
+  startFleet,
+} from './fleet.js'
 
 const newFolder = tempFolders()
-const RESPONSE_MS = 4_500
+afterEach(() => void jest.restoreAllMocks().useRealTimers())
+
+const UNKNOWN = { family: [], listed: [] }
 /** No HSM listens there. */
 const CLUSTER: Omit<Target, 'id'> = {
   clusterId: A,
@@ -22,25 +39,22 @@ const CLUSTER: Omit<Target, 'id'> = {
   ignored: [],
 }
 
-const clientWith = (
-  utility: UtilityName,
-  path: string,
-  env: NodeJS.ProcessEnv = {},
-  timeoutMs = RESPONSE_MS,
-) =>
-  openClient({
-    utility,
-    responseTimeoutMs: timeoutMs,
-    env: { PATH: process.env['PATH'], LOCKSTEP_CMU: path, LOCKSTEP_CLOUDHSM_CLI: path, ...env },
-  })
+function clientWith(utility: UtilityName, utilityPath: string, options = {}) {
+  return clientOf(utility, { utilityPath, ...options })
+}
 
-const openWith = async (utility: UtilityName, path: string, env: NodeJS.ProcessEnv = {}) =>
-  (await clientWith(utility, path, env)).open(
+async function openWith(utility: UtilityName, path: string, options = {}) {
+  return (await clientWith(utility, path, options)).open(
     targetsOf(utility, CLUSTER),
     new AbortController().signal,
   )
+}
 
-const script = async (lines: string, mode = 0o755): Promise<string> => {
+function setVariables(variables: NodeJS.ProcessEnv) {
+  return jest.replaceProperty(process, 'env', { ...process.env, ...variables })
+}
+
+async function script(lines: string, mode = 0o755): Promise<string> {
   const path = join(await newFolder(), 'utility')
   await writeFile(path, `#!/bin/sh\n${lines}\n`, { mode })
   return path
@@ -54,23 +68,13 @@ describe.each(['cloudhsm-cli', 'cmu'] as const)('%s', (utility) => {
       'libssl.so.1.1',
     ],
     ['needs a newer system', "echo 'version `GLIBC_2.34'\\'' not found' >&2; exit 1", 'GLIBC_2.34'],
-    ['crashes', 'kill -SEGV $$', 'crashed'],
+    ['crashes', 'kill -SEGV $$', 'exit code 139'],
   ])('a program that %s is blamed, not an HSM', async (_, lines, reason) => {
-    const error = await operatorErrorOf(async () => openWith(utility, await script(lines)))
+    const error = await errorOf(async () => openWith(utility, await script(lines)))
     expect(error).toMatchObject({
-      code: 'UTILITY_CANNOT_RUN',
+      code: 'UTILITY_FAILED',
       message: expect.stringContaining(reason),
     })
-  })
-
-  test('a silent program times out early if its HSM refuses connections, and its folder is removed', async () => {
-    const path = await script(
-      'case "$*" in *session.cfg) pwd > "$0.cwd"; read -r _ ;; *) echo --config ;; esac',
-    )
-    const startedAt = performance.now()
-    expect(await failureOf(openWith(utility, path))).toMatchObject({ kind: 'unreachable' })
-    expect(performance.now() - startedAt).toBeLessThan(RESPONSE_MS)
-    expect(existsSync((await readFile(`${path}.cwd`, 'utf8')).trim())).toBe(false)
   })
 
   test.each([
@@ -96,42 +100,51 @@ describe.each(['cloudhsm-cli', 'cmu'] as const)('%s', (utility) => {
       'Continue',
     ],
   ])('a wrapper that %s is quoted, and neither an HSM nor a client config is blamed', async (_, lines, words) => {
-    const error = await operatorErrorOf(async () => openWith(utility, await script(lines)))
+    const error = await errorOf(async () => openWith(utility, await script(lines)))
     expect(error).toMatchObject({
-      code: 'UTILITY_NO_ANSWER',
+      code: 'UTILITY_FAILED',
       message: expect.stringContaining(`  | ${words}`),
     })
   })
 
   test('a wrapper that needs a terminal and prints a banner works', async () => {
-    const { sim, a } = await startFleet(utility)
+    const { utilityPath, a } = await startFleet(utility)
     const path = await script(`[ -t 0 ] && [ -t 1 ] || exit 1
       echo 'Welcome to Ubuntu 22.04.3 (cloudhsm wrapper 1.2.3)'
-      '${sim.env[LOCATIONS[utility].programVariable]}' "$@"
+      '${utilityPath}' "$@"
       echo 'Connection to 5.1.1.1 closed.'`)
     const client = await clientWith(utility, relative('.', path))
     const session = await client.open([a], new AbortController().signal)
-    expect((await session.listUsers().finally(() => session.close())).get(a.id)).not.toHaveLength(0)
+    expect(await session.listUsers(a).finally(() => session.close())).not.toHaveLength(0)
     expect(await client.version()).toEqual(
       utility === 'cmu' ? null : expect.stringMatching(/^5\.\d\d\./),
     )
   })
 
   test("a program that is missing, a folder or isn't executable is refused", async () => {
-    const codeOf = async (path: string) =>
-      (await operatorErrorOf(() => openWith(utility, path))).code
-    expect(await codeOf('/no/such/program')).toBe('UTILITY_NOT_FOUND')
-    expect(await codeOf(await newFolder())).toBe('UTILITY_NOT_EXECUTABLE')
-    expect(await codeOf(await script('', 0o644))).toBe('UTILITY_NOT_EXECUTABLE')
+    const codeOf = async (path: string) => (await errorOf(() => openWith(utility, path))).code
+    expect(await codeOf('/no/such/program')).toBe('UTILITY_FAILED')
+    expect(await codeOf(await newFolder())).toBe('UTILITY_FAILED')
+    expect(await codeOf(await script('', 0o644))).toBe('UTILITY_FAILED')
   })
 })
 
-test('a wrapper that hangs before the banner of CMU is quoted, and no HSM is blamed', async () => {
-  const { a } = await startFleet('cmu')
-  const client = await clientWith('cmu', await script('echo Pulling; read -r _'), {}, 1_000)
-  const error = await operatorErrorOf(() => client.open([a], new AbortController().signal))
-  expect(error).toMatchObject({
-    code: 'UTILITY_NO_ANSWER',
+test.each([
+  ['cmu', 'before the banner', ''],
+  ['cloudhsm-cli', 'on --version', ''],
+  ['cloudhsm-cli', 'on --help', '[ "$1" = --version ] && exit 2'],
+] as const)('a wrapper of %s that hangs %s is quoted, and no HSM is blamed', async (utility, _, firstLine) => {
+  const { a } = await startFleet(utility)
+  const transcript = new Transcript()
+  const path = await script(`${firstLine}\necho Pulling; read -r _`)
+  const client = await clientWith(utility, path, { transcript, responseTimeoutMs: 1_000 })
+  jest.useFakeTimers({ doNotFake: ['nextTick', 'setImmediate', 'queueMicrotask'] })
+  const error = errorOf(client.open([a], new AbortController().signal))
+  while (!transcript.format('test').includes('Pulling')) await setImmediate()
+  await jest.advanceTimersByTimeAsync(1_000)
+  jest.useRealTimers()
+  expect(await error).toMatchObject({
+    code: 'UTILITY_FAILED',
     message: expect.stringContaining('  | Pulling'),
   })
 })
@@ -156,9 +169,7 @@ describe('cloudhsm-cli', () => {
       `${path}.installed`,
       JSON.stringify({ ...installed, logging: { log_type: 'term' } }),
     )
-    await failureOf(
-      openWith('cloudhsm-cli', path, { LOCKSTEP_CLOUDHSM_CLI_CONFIG: `${path}.installed` }),
-    )
+    await failureOf(openWith('cloudhsm-cli', path, { clientConfig: `${path}.installed` }))
     expect(JSON.parse(await readFile(`${path}.cfg`, 'utf8'))).toMatchObject({
       clusters: [
         {
@@ -176,34 +187,9 @@ describe('cloudhsm-cli', () => {
   test("a start that fails because of a certificate shows the program's log and blames no HSM", async () => {
     expect(await failureOf(openWith('cloudhsm-cli', await script(FAILING)))).toMatchObject({
       kind: 'not-understood',
-      message: "cloudhsm-cli can't connect: Could not read certificate",
       where: { hsmIds: [] },
-      transcript: expect.stringContaining('log: unknown issuer'),
+      message: expect.stringMatching(/Could not read certificate.*log: unknown issuer/s),
     })
-  })
-
-  const HELP = "echo 'Usage: cloudhsm-cli interactive'"
-
-  test.each([
-    [
-      'hangs on --version',
-      `[ "$1" = --version ] && { echo Pulling; read -r _; }; echo --config`,
-      '"--version"',
-    ],
-    ['hangs on --help', `[ "$1" = --help ] && { echo Pulling; read -r _; }; ${HELP}`, '"--help"'],
-    [
-      "prints docker's usage",
-      "echo 'Usage: docker --config string'; echo Pulling; exit 125",
-      '"--help"',
-    ],
-  ])("a program that %s didn't answer, and isn't reported as lacking --config", async (_, lines, question) => {
-    const error = await operatorErrorOf(async () =>
-      (await clientWith('cloudhsm-cli', await script(lines), {}, 1_000)).version(),
-    )
-    expect(error.code).toBe('UTILITY_NO_ANSWER')
-    expect(error.message).toMatch(
-      new RegExp(`^utility didn't answer ${question}\n.*  \\| Pulling$`, 's'),
-    )
   })
 
   test('a program that rejects --version but shows its help has an unknown version', async () => {
@@ -219,16 +205,16 @@ describe('cloudhsm-cli', () => {
     )
     const { a } = await startFleet('cloudhsm-cli')
     const client = await clientWith('cloudhsm-cli', path)
-    const error = await operatorErrorOf(() => client.open([a], new AbortController().signal))
+    const error = await errorOf(() => client.open([a], new AbortController().signal))
     expect(error).toMatchObject({
-      code: 'UTILITY_NO_ANSWER',
+      code: 'UTILITY_FAILED',
       message: expect.stringContaining('  | Not allowed'),
     })
   })
 
   test.each([
-    ['--config is not supported', 1, { code: 'CLI_CONFIG_DIFFERS' }],
-    ['permission denied', 2, { kind: 'not-understood' }],
+    ['--config is not supported', 1, { code: 'CLIENT_CONFIG_UNUSABLE' }],
+    ['permission denied', 1, { kind: 'not-understood' }],
     ['received fatal alert: CertificateRequired', 1, { kind: 'turned-away' }],
   ])('a start that fails with "%s" and exit code %d is %j', async (words, exitCode, expected) => {
     const { a } = await startFleet('cloudhsm-cli')
@@ -244,42 +230,127 @@ describe('cloudhsm-cli', () => {
     const path = await script(`[ "$1" = --version ] && exec echo 5.17.1
       exec '${sim.env['LOCKSTEP_CLOUDHSM_CLI']}' "$1" "$2" "$3" --config "$0.cfg"`)
     const targets = [{ ...a, hsms: a.hsms.slice(1) }]
-    const clusters = targets.map(({ clusterId }) => clusterElement(clusterId, b.hsms, undefined))
+    const clusters = targets.map(({ clusterId }) =>
+      clusterElement({ clusterId, hsms: b.hsms }, undefined, UNKNOWN),
+    )
     await writeFile(`${path}.cfg`, JSON.stringify({ clusters }))
-    const client = await clientWith('cloudhsm-cli', path, {}, 30_000)
+    const client = await clientWith('cloudhsm-cli', path)
     await expect(client.open(targets, new AbortController().signal)).rejects.toMatchObject({
-      code: 'CLI_CONFIG_DIFFERS',
+      code: 'CLIENT_CONFIG_UNUSABLE',
     })
   })
 
   test('a CloudHSM CLI too old for --cluster-id is refused', async () => {
-    const error = await operatorErrorOf(async () =>
+    const error = await errorOf(async () =>
       openWith('cloudhsm-cli', await script('echo cloudhsm-cli 5.9.0')),
     )
-    expect(error.code).toBe('CLI_TOO_OLD')
+    expect(error.code).toBe('UTILITY_FAILED')
   })
 
   test('CloudHSM CLI 5.14 lists users but refuses "user replicate"', async () => {
     const { a, b, open } = await startFleet('cloudhsm-cli', { behaviour: { cliVersion: '5.14.0' } })
     const session = await open([a, b])
-    const [user] = (await session.listUsers()).get(a.id) ?? []
-    expect((await operatorErrorOf(() => user && session.replicate(a, b, user, SEND))).code).toBe(
-      'CLI_TOO_OLD',
+    const [user] = await session.listUsers(a)
+    expect((await errorOf(() => user && session.replicate(a, b, user, SEND))).code).toBe(
+      'UTILITY_FAILED',
     )
   })
+})
 
-  test('a program without --config works once its fixed client config lists the cluster, but lists no keys of one HSM', async () => {
-    const { sim, a, open, client } = await startFleet('cloudhsm-cli', {
-      behaviour: { cliConfigOption: false },
-    })
-    expect((await operatorErrorOf(() => open([a]))).code).toBe('CLI_CONFIG_DIFFERS')
-    const config = { clusters: [clusterElement(A, a.hsms, undefined)] }
-    await writeFile(join(sim.dir, 'cloudhsm-cli.cfg'), JSON.stringify(config))
-    expect((await (await open([a])).listUsers()).get(a.id)).not.toHaveLength(0)
-    await client.requireKeyListing?.([a])
-    const error = await operatorErrorOf(() =>
-      client.requireKeyListing?.([{ ...a, hsms: a.hsms.slice(0, 1) }]),
-    )
-    expect(error.next[0]).toMatchObject({ command: expect.stringContaining('--allow-one-hsm') })
+test("a CloudHSM CLI without --config works only if the host's config has AWS's addresses", async () => {
+  const { sim, a, b, utilityPath } = await startFleet('cloudhsm-cli', {
+    behaviour: { cliConfigOption: false },
   })
+  const clientConfig = join(sim.dir, 'cloudhsm-cli.cfg')
+  await writeFile(
+    clientConfig,
+    JSON.stringify({ clusters: [clusterElement(a, undefined, UNKNOWN)] }),
+  )
+  const client = await clientOf('cloudhsm-cli', { utilityPath, clientConfig })
+  const { signal } = new AbortController()
+  await (await client.open([a], signal)).close()
+  for (const target of [
+    b,
+    { ...a, hsms: a.hsms.slice(1) },
+    { ...a, hsms: [...a.hsms, ...b.hsms] },
+  ]) {
+    expect(await errorOf(client.open([target], signal))).toMatchObject({
+      code: 'CLIENT_CONFIG_UNUSABLE',
+    })
+  }
+})
+
+test.each([
+  ['cloudhsm-cli', ['SIGTERM', 'SIGINT', 'SIGHUP']],
+  ['cmu', ['SIGTERM', 'SIGINT']],
+] as const)('%s finishes a write although all of its processes get %j', async (utility, signals) => {
+  const { a, utilityPath, changed } = await startFleet(utility)
+  // The wrapper's parent leads the process group. Only the real session's config has an address.
+  const path = await script(
+    `grep -qs hostname session.cfg && echo $PPID > "$0.pid"; exec '${utilityPath}' "$@"`,
+  )
+  const session = await (await clientWith(utility, path)).open([a], new AbortController().signal)
+  await session.login(a, ADMIN, ADMIN_PASSWORD, SEND)
+  const group = Number.parseInt(await readFile(`${path}.pid`, 'utf8'), 10)
+  const beforeSend = async () => {
+    for (const signal of signals) process.kill(-group, signal)
+  }
+  expect(
+    await session.setPassword(a, APP, NEW, { beforeSend }).finally(() => session.close()),
+  ).toEqual(DONE)
+  expect(await changed()).toEqual(idsOf(a))
+})
+
+test('cloudhsm-cli finishes a write after lockstep was killed, and then ends by itself', async () => {
+  const { sim, a, utilityPath, changed } = await startFleet('cloudhsm-cli')
+  // The pipe closes when the session's wrapper and utility are gone. A hangup would leave it empty.
+  const path = await script(`grep -qs hostname session.cfg || exec '${utilityPath}' "$@"
+    exec 3> "$0.pipe"; '${utilityPath}' "$@"; echo ended >&3`)
+  execFileSync('mkfifo', [`${path}.pipe`])
+  const source = new URL('../../src', import.meta.url)
+  const stdin = `
+    import { Secret } from '${source}/common/secret.js'
+    import { openClient } from '${source}/hsm/open-client.js'
+    const [target, admin, user, utilityPath] = ${JSON.stringify([a, ADMIN, APP, path])}
+    const options = { utility: 'cloudhsm-cli', utilityPath, operator: { report() {} } }
+    const client = await openClient({ ...options, listed: () => [] })
+    const session = await client.open([target], new AbortController().signal)
+    const send = { async beforeSend() {} }
+    await session.login(target, admin, new Secret('${ADMIN_PASSWORD.reveal()}'), send)
+    await session.setPassword(target, user, new Secret('${NEW.reveal()}'), send)`
+  const { child, ended } = startProgram(process.execPath, ['--input-type=module'], {
+    stdin,
+    env: { TMPDIR: sim.dir },
+  })
+  // An HSM looks for a fault before it carries out a request.
+  jest.spyOn(ConnectionFaults.prototype, 'trigger').mockImplementation((operation) => {
+    if (operation === 'change') child.kill('SIGKILL')
+    return undefined
+  })
+  const lastWords = readFile(`${path}.pipe`, 'utf8')
+  expect(await ended).toMatchObject({ exitCode: null, stderr: '' })
+  expect(await lastWords).toBe('ended\n')
+  expect(await changed()).toEqual(idsOf(a))
+})
+
+test("a utility gets no password from lockstep's environment, and its folder is removed", async () => {
+  setVariables({ CLOUDHSM_PIN: 'admin:TEST-pin' })
+  const path = await script('env > "$0.env"; pwd > "$0.cwd"')
+  await errorOf(openWith('cmu', path))
+  expect(await readFile(`${path}.env`, 'utf8')).not.toContain('TEST-')
+  expect(existsSync((await readFile(`${path}.cwd`, 'utf8')).trim())).toBe(false)
+})
+
+test("the simulator's variable wins over utility-path", async () => {
+  setVariables({ LOCKSTEP_CLOUDHSM_CLI: await script('echo 5.16.0') })
+  const client = await clientWith('cloudhsm-cli', await script('echo 5.17.0'))
+  expect(await client.version()).toBe('5.16.0')
+})
+
+test('opening a client starts no program, and the version is read once', async () => {
+  const transcript = new Transcript()
+  const client = await clientWith('cloudhsm-cli', await script('echo 5.17.0'), { transcript })
+  expect(transcript.format('test')).not.toContain('--version')
+  await Promise.all([client.version(), client.version()])
+  expect(transcript.format('test').match(/--version/g)).toHaveLength(1)
 })

@@ -1,23 +1,40 @@
 import type { Terminal } from '../../src/hsm/process/terminal.js'
-import type { Turn } from '../../src/hsm/transcript/recording.js'
 import type { FakeTerminal } from '../helpers/in-process-utilities.js'
 
-/** The utility's own terminal, as the driver takes it. */
-export const asTerminal = (terminal: FakeTerminal): Terminal => ({
-  type: (text) => terminal.write(text),
-  kill: () => terminal.kill(),
-  onOutput: (listener) => terminal.onData(listener),
-  onExit: (listener) => terminal.onExit(({ exitCode }) => listener(exitCode)),
-})
+/** A turn is what a utility printed, and what was typed next. */
+export interface Turn {
+  printed: string
+  typed: string | null
+}
+
+/** Returns a terminal that appends all that passes through it to `turns`. */
+export function recording(terminal: FakeTerminal, turns: Turn[]): Terminal {
+  let turn: Turn = { printed: '', typed: null }
+  turns.push(turn)
+  terminal.onData((piece) => {
+    turn.printed += piece
+  })
+  return {
+    type(text) {
+      turn.typed = text
+      turn = { printed: '', typed: null }
+      turns.push(turn)
+      terminal.write(text)
+    },
+    kill: () => terminal.kill(),
+    onOutput: (listener) => terminal.onData(listener),
+    onExit: (listener) => terminal.onExit(({ exitCode }) => listener(exitCode)),
+  }
+}
 
 /**
  * A terminal that prints each turn once the recorded line was typed. It ends after the last, or at
  * any other line.
  */
-export const replaying = (
+export function replaying(
   turns: readonly Turn[],
   split = (text: string): readonly string[] => [text],
-): Terminal => {
+): Terminal {
   let index = 0
   let onOutput: (piece: string) => void = () => undefined
   let onExit: (exitCode: number) => void = () => undefined

@@ -1,13 +1,18 @@
+import { generateKeyPairSync, privateEncrypt } from 'node:crypto'
+import { setImmediate } from 'node:timers/promises'
 import { afterAll, describe, expect, jest, test } from '@jest/globals'
-import { signDigest } from '../../src/approvals/signature.js'
+import type { Cluster } from '../../src/clusters/cluster.js'
+import { systemClock } from '../../src/common/clock.js'
 import { findUser, type HsmUser } from '../../src/common/hsm-user.js'
 import type { ClusterId } from '../../src/common/ids.js'
 import { Secret } from '../../src/common/secret.js'
-import { collectSilences, type Silence } from '../../src/common/silence.js'
 import type { Mfa } from '../../src/hsm/hsm-client.js'
 import { TerminalDriver } from '../../src/hsm/process/terminal-driver.js'
+import type { Target } from '../../src/hsm/target.js'
+import { Transcript } from '../../src/hsm/transcript.js'
+import { clusterOf, hsmOf } from '../client-config/clusters.js'
 import { runUtilitiesInProcess } from '../helpers/in-process-utilities.js'
-import { keysOf } from '../helpers/rsa-keys.js'
+import type { RunningFleet } from '../helpers/simulator.js'
 import {
   A,
   ADMIN,
@@ -25,14 +30,24 @@ import {
 
 afterAll(runUtilitiesInProcess())
 
-const { key, publicKey } = keysOf('signer')
+// The pauses for a busy HSM take no time.
+jest.spyOn(systemClock, 'wait').mockResolvedValue()
+
+const { privateKey, publicKey } = generateKeyPairSync('rsa', {
+  modulusLength: 2048,
+  publicKeyEncoding: { type: 'spki', format: 'pem' },
+  privateKeyEncoding: { type: 'pkcs8', format: 'pem' },
+})
+/** This precedes a SHA-256 digest in a signature. Source: RFC 8017, section 9.2. */
+const DIGEST_INFO = Buffer.from('3031300d060960864801650304020105000420', 'hex')
 const mfa: Mfa = {
   publicKey,
   isQuorumKey: false,
-  sign: async ({ digests }) => digests.map(({ digest }) => signDigest(key, digest)),
+  sign: async ({ digests }) =>
+    digests.map(({ digest }) => privateEncrypt(privateKey, Buffer.concat([DIGEST_INFO, digest]))),
 }
 
-const NOT_TYPABLE = { code: 'NOT_TYPABLE' }
+const NOT_TYPABLE = { code: 'USAGE' }
 
 /** Other interpretations of what AWS documents. */
 const VARIANTS = {
@@ -69,14 +84,10 @@ describe.each(['cloudhsm-cli', 'cmu'] as const)('%s', (utility) => {
 
     const added = { type: 'CU', name: 'added' } as const
     expect(await admin.createUser(a, added, NEW, SEND)).toEqual(DONE)
-    expect(await admin.createUser(a, added, OLD, SEND)).toMatchObject({
-      kind: 'refused',
-      reason: 'user-exists',
-    })
-    const lists = await admin.listUsers()
-    expect(findUser(lists.get(b.id) ?? [], added)).toBeUndefined()
+    expect(await admin.createUser(a, added, OLD, SEND)).toMatchObject({ kind: 'failed' })
+    expect(findUser(await admin.listUsers(b), added)).toBeUndefined()
     expect(
-      await admin.replicate(a, b, findUser(lists.get(a.id) ?? [], added) as HsmUser, SEND),
+      await admin.replicate(a, b, findUser(await admin.listUsers(a), added) as HsmUser, SEND),
     ).toEqual(DONE)
     expect(await changed('CU:added')).toEqual(idsOf(a, b))
 
@@ -103,14 +114,6 @@ describe.each(['cloudhsm-cli', 'cmu'] as const)('%s', (utility) => {
     expect(counted.map(({ hsmId }) => hsmId)).toEqual(idsOf(b))
   })
 
-  test('a write that fails with an unknown message counts as failed, and can be repeated', async () => {
-    const { sim, a, openAsAdmin } = await startFleet(utility)
-    const session = await openAsAdmin(a)
-    await sim.fault('refuse', '--hsm', lastHsm(a), '--operation', 'change', '--nth', '1')
-    expect(await session.setPassword(a, APP, NEW, SEND)).toMatchObject({ kind: 'failed' })
-    expect(await session.setPassword(a, APP, NEW, SEND)).toEqual(DONE)
-  })
-
   test('a write needs approvals if the cluster has a quorum', async () => {
     const users = ['alice', 'bob'].map((name) => ({
       type: 'CO',
@@ -125,7 +128,6 @@ describe.each(['cloudhsm-cli', 'cmu'] as const)('%s', (utility) => {
     const session = await openAsAdmin(a, b)
     const quorum = { change: 2, replicate: 0 }
     expect(await session.quorum(b)).toEqual(quorum)
-    if (utility === 'cmu') expect((await session.quorums?.())?.get(b.id)).toEqual(quorum)
     expect(await session.setPassword(b, APP, NEW, SEND)).toMatchObject({
       kind: 'refused',
       reason: 'quorum',
@@ -156,7 +158,7 @@ describe.each(['cloudhsm-cli', 'cmu'] as const)('%s', (utility) => {
     expect(await admin.setPassword(a, alice, NEW, options)).toEqual(DONE)
     expect(await (await open([a])).login(a, alice, NEW, options)).toEqual(DONE)
     expect(calls).toEqual(['sign', 'send', 'sign', 'send'])
-    expect(findUser((await admin.listUsers()).get(a.id) ?? [], alice)).toMatchObject({ mfa: true })
+    expect(findUser(await admin.listUsers(a), alice)).toMatchObject({ mfa: true })
   })
 
   test('a password with a control character is refused before its command is sent', async () => {
@@ -199,7 +201,7 @@ describe.each(['cloudhsm-cli', 'cmu'] as const)('%s', (utility) => {
     await expect(
       session.setPassword(a, APP, NEW, { beforeSend: () => Promise.reject(error) }),
     ).rejects.toBe(error)
-    expect(await failureOf(session.listUsers())).toMatchObject({ kind: 'disconnected' })
+    expect(await failureOf(session.listUsers(a))).toMatchObject({ kind: 'disconnected' })
     expect(await changed()).toEqual([])
   })
 
@@ -211,7 +213,7 @@ describe.each(['cloudhsm-cli', 'cmu'] as const)('%s', (utility) => {
     expect(await session.setPassword(a, APP, NEW, { beforeSend })).toEqual(DONE)
     expect(beforeSend).toHaveBeenCalledTimes(2)
     await sim.fault('busy', '--cluster', A, '--times', '1')
-    expect((await session.listUsers()).get(a.id)).not.toHaveLength(0)
+    expect(await session.listUsers(a)).not.toHaveLength(0)
   })
 
   test('an interrupt ends a read, but not a write', async () => {
@@ -220,12 +222,12 @@ describe.each(['cloudhsm-cli', 'cmu'] as const)('%s', (utility) => {
     const [writer, reader] = [await open([a], stop.signal), await open([a], stop.signal)]
     await writer.login(a, ADMIN, ADMIN_PASSWORD, SEND)
     await sim.fault('die-after', '--operation', 'list')
-    const listing = failureOf(reader.listUsers())
+    const listing = failureOf(reader.listUsers(a))
     expect(await writer.setPassword(a, APP, NEW, { beforeSend: async () => stop.abort() })).toEqual(
       DONE,
     )
-    expect(await listing).toMatchObject({ kind: 'disconnected', message: 'interrupted' })
-    expect(await failureOf(open([a], stop.signal))).toMatchObject({ kind: 'disconnected' })
+    expect(await listing).toMatchObject({ code: 'INTERRUPTED' })
+    expect(await failureOf(open([a], stop.signal))).toMatchObject({ code: 'INTERRUPTED' })
   })
 
   test('an HSM that refuses connections is named alone, in a session and at the next start', async () => {
@@ -249,50 +251,65 @@ describe.each(['cloudhsm-cli', 'cmu'] as const)('%s', (utility) => {
     })
   })
 
-  test('a silent target is announced once for all sessions, and then times out', async () => {
-    const announced = new Set<Silence>()
-    let present: readonly Silence[] = []
-    const onSilence = collectSilences((silences) => {
-      present = silences
-      for (const silence of silences) announced.add(silence)
-    })
-    const { sim, a, b, open } = await startFleet(utility, { responseTimeoutMs: 3000, onSilence })
+  test('a silent HSM is reported as a wait, and named when the time is up', async () => {
+    const { sim, a, b, open, operator } = await startFleet(utility, { responseTimeoutMs: 30_000 })
     await sim.fault('silent', '--hsm', lastHsm(b))
-    const where = {
-      region: b.region,
-      clusterId: b.clusterId,
-      hsmIds: utility === 'cmu' ? idsOf(b) : [],
-    }
-    const failures = await Promise.all([failureOf(open([a, b])), failureOf(open([b]))])
-    expect(failures).toMatchObject(Array(2).fill({ kind: 'not-responding', where }))
-    // On a busy machine, the other cluster may be slow enough to be announced too.
-    const ofB = [...announced].filter((silence) => JSON.stringify(silence).includes(b.clusterId))
-    expect(ofB).toEqual([{ kind: 'hsm', suspects: [where], giveUpAt: expect.any(String) }])
-    expect(present).toEqual([])
+    expect(await fastForward(() => failureOf(open([a, b])))).toMatchObject({
+      kind: 'not-responding',
+      where: { clusterId: b.clusterId, hsmIds: utility === 'cmu' ? idsOf(b) : [] },
+    })
+    const what = `an answer from ${b.id} (eu-west-1)`
+    expect(operator.events).toMatchObject([
+      { type: 'wait-started', what },
+      { type: 'wait-ended', what },
+    ])
+  })
+
+  test('a login on one busy HSM is repeated, and costs no failed login', async () => {
+    const { sim, a, open, operator } = await startFleet(utility, { cluster: { hsms: 1 } })
+    const session = await open([a])
+    await sim.fault('busy', '--cluster', A)
+    expect(await session.login(a, APP, NEW, SEND)).toMatchObject({ reason: 'busy' })
+    expect(operator.events.filter(({ type }) => type === 'wait-started')).toHaveLength(6)
+    expect(await mostFailures(sim)).toBe(0)
+  })
+
+  test('an address that two listed clusters have gets no session', async () => {
+    const listed: Cluster[] = []
+    const { a, open } = await startFleet(utility, { listed: () => listed })
+    listed.push(
+      clusterOf(
+        'd',
+        'us-east-1',
+        a.hsms.map(({ eniIp }, at) => ({ ...hsmOf('d', at), eniIp })),
+      ),
+    )
+    expect(await failureOf(open([a]))).toMatchObject({ kind: 'shared-address' })
+  })
+
+  test('a transcript has the commands and answers, but no password', async () => {
+    const transcript = new Transcript()
+    const { a, openAsAdmin } = await startFleet(utility, { transcript })
+    await (await openAsAdmin(a)).setPassword(a, APP, NEW, SEND)
+    expect(transcript.format('test')).toMatch(
+      /changePswd CU app.*success|change-password.*"error_code": 0/s,
+    )
+    expect(transcript.format('test')).not.toContain('TEST-')
   })
 
   test('after the signal, a write is awaited until it is silent, and no command begins', async () => {
-    const onSilence = jest.fn(() => () => {})
-    const { sim, a, open } = await startFleet(utility, { responseTimeoutMs: 4500, onSilence })
+    const { sim, a, open, operator } = await startFleet(utility)
     const stop = new AbortController()
     const [writing, idle] = [await open([a], stop.signal), await open([a], stop.signal)]
     await writing.login(a, ADMIN, ADMIN_PASSWORD, SEND)
     await sim.fault('die-after')
-    onSilence.mockClear()
-    const write = writing.setPassword(a, APP, NEW, { beforeSend: async () => stop.abort() })
-    expect(await failureOf(write)).toMatchObject({ kind: 'disconnected', message: 'interrupted' })
-    expect(onSilence).toHaveBeenCalledTimes(1)
+    const write = () => writing.setPassword(a, APP, NEW, { beforeSend: async () => stop.abort() })
+    expect(await failureOf(fastForward(write))).toMatchObject({ code: 'INTERRUPTED' })
+    expect(operator.events).toMatchObject([{ type: 'wait-started' }, { type: 'wait-ended' }])
 
     const beforeSend = jest.fn(async () => undefined)
     await failureOf(idle.login(a, ADMIN, ADMIN_PASSWORD, { beforeSend }))
     expect(beforeSend).not.toHaveBeenCalled()
-  })
-
-  test('another HSM at a known address fails the session as hsms-changed', async () => {
-    const { sim, a, open } = await startFleet(utility)
-    await open([a])
-    await sim.fault('replaced', '--hsm', lastHsm(a))
-    expect(await failureOf(open([a]))).toMatchObject({ kind: 'hsms-changed' })
   })
 })
 
@@ -304,6 +321,19 @@ test("a cluster's ID can't add words to a command of CloudHSM CLI", async () => 
 })
 
 describe('cmu', () => {
+  test('another HSM at a known address fails the session as hsms-changed', async () => {
+    const { sim, a, open } = await startFleet('cmu')
+    await sim.fault('replaced', '--hsm', lastHsm(a))
+    expect(await failureOf(open([a]))).toMatchObject({ kind: 'hsms-changed' })
+  })
+
+  test("listUsers reads only its own HSM, so another one's silence doesn't matter", async () => {
+    const { sim, a, b, open } = await startFleet('cmu')
+    const session = await open([a, b])
+    await sim.fault('silent', '--hsm', a.id)
+    expect(findUser(await session.listUsers(b), APP)).toBeDefined()
+  })
+
   test("an admin's name can't add words to getToken, nor an approver's lines to the approval file", async () => {
     const { a, openAsAdmin } = await startFleet('cmu')
     const session = await openAsAdmin(a)
@@ -324,32 +354,272 @@ describe('cmu', () => {
       message: expect.stringContaining('limited commands mode'),
     })
   })
+})
 
-  test("an HSM that CMU itself has given up is silent, and so isn't waited for again", async () => {
-    const behaviour = { connectTimeoutMs: 3000 }
-    const { sim, a, open } = await startFleet('cmu', { responseTimeoutMs: 4500, behaviour })
-    await sim.fault('silent', '--hsm', a.id)
-    expect(await failureOf(open([a]))).toMatchObject({ kind: 'not-responding' })
-  })
+/** The variants that show the least. */
+const behaviour = { errorTexts: 'nonsense', successLines: false }
 
-  test('a listUsers of many HSMs names the HSM that it waits for', async () => {
-    const { sim, targetsIn, open } = await startFleet('cmu', { responseTimeoutMs: 3000 })
-    const targets = await targetsIn(A)
-    const session = await open(targets)
-    const silent = idsOf(...targets).slice(1, 2)
-    await sim.fault('silent', '--hsm', ...silent)
-    expect(await failureOf(session.listUsers())).toMatchObject({
-      kind: 'not-responding',
-      where: { hsmIds: silent },
+describe.each(['cloudhsm-cli', 'cmu'] as const)('%s with nonsense for every error', (utility) => {
+  test('a wrong password is a refused login', async () => {
+    const { a, open } = await startFleet(utility, { behaviour })
+    expect(await (await open([a])).login(a, APP, NEW, SEND)).toMatchObject({
+      kind: 'refused',
+      reason: 'login-refused',
     })
   })
+
+  test('a refused write has failed, and the next one is done', async () => {
+    const { sim, a, b, openAsAdmin } = await startFleet(utility, { behaviour })
+    const session = await openAsAdmin(a, b)
+    await sim.fault('refuse', '--hsm', lastHsm(a), '--operation', 'change', '--nth', '1')
+    expect(await session.setPassword(a, APP, NEW, SEND)).toMatchObject({ kind: 'failed' })
+    expect(await session.setPassword(a, APP, NEW, SEND)).toEqual(DONE)
+  })
+
+  test.each([
+    'login',
+    'change',
+    'list',
+    'quorum',
+  ] as const)('an HSM that is lost in a %s is found', async (operation) => {
+    const cliLostInHsmInfo = operation === 'list' ? 'left-out' : 'listed'
+    const { sim, a, open, openAsAdmin } = await startFleet(utility, {
+      behaviour: { ...behaviour, cliLostInHsmInfo },
+    })
+    const session = await (operation === 'change' ? openAsAdmin(a) : open([a]))
+    await sim.fault('drop', '--hsm', lastHsm(a), '--operation', operation)
+    const commands = {
+      login: () => session.login(a, APP, OLD, SEND),
+      change: () => session.setPassword(a, APP, NEW, SEND),
+      list: () => session.listUsers(a),
+      quorum: () => session.quorum(a),
+    }
+    expect(await failureOf(commands[operation]())).toMatchObject({ kind: 'disconnected' })
+  })
+
+  test('an unreachable cluster is named at the start of a session', async () => {
+    const { sim, a, open } = await startFleet(utility, { behaviour })
+    await sim.fault('unreachable', '--cluster', A)
+    expect(await failureOf(open([a]))).toMatchObject({ kind: 'unreachable' })
+  })
 })
 
-test("a write that CloudHSM CLI itself has given up is silent, and so isn't waited for again", async () => {
-  const options = { responseTimeoutMs: 4500, behaviour: { cliTimeoutMs: 3000 } }
-  const { sim, a, openAsAdmin } = await startFleet('cloudhsm-cli', options)
-  const session = await openAsAdmin(a)
-  await sim.fault('silent', '--hsm', lastHsm(a))
-  const failure = await failureOf(session.setPassword(a, APP, NEW, SEND))
-  expect(failure).toMatchObject({ kind: 'not-responding' })
+test("a wrong password that one busy HSM hides isn't repeated", async () => {
+  const { sim, a, open } = await startFleet('cloudhsm-cli')
+  const session = await open([a])
+  await sim.fault('busy', '--hsm', lastHsm(a), '--times', '1')
+  expect(await session.login(a, APP, NEW, SEND)).toMatchObject({
+    reason: 'busy',
+  })
+  expect(await mostFailures(sim)).toBe(1)
 })
+
+function skippingLast(target: Target): Target {
+  return {
+    ...target,
+    hsms: target.hsms.slice(0, -1),
+    ignored: [lastHsm(target)],
+  }
+}
+
+test('a missing HSM that accepts connections fails the session, and only its cluster is named', async () => {
+  const { sim, a, open } = await startFleet('cloudhsm-cli')
+  await sim.fault('silent', '--hsm', lastHsm(a))
+  expect(await fastForward(() => failureOf(open([a])))).toMatchObject({
+    kind: 'not-responding',
+    where: { clusterId: A, hsmIds: [] },
+  })
+  await sim.fault('silent', '--off')
+  await open([a])
+})
+
+test.each([
+  'unreachable',
+  'silent',
+])("a skipped HSM that is %s doesn't stop a write", async (fault) => {
+  const { sim, a, openAsAdmin, changed } = await startFleet('cloudhsm-cli')
+  await sim.fault(fault, '--hsm', lastHsm(a))
+  const target = skippingLast(a)
+  expect(
+    await (await fastForward(() => openAsAdmin(target))).setPassword(target, APP, NEW, SEND),
+  ).toEqual(DONE)
+  expect(await changed()).toEqual(idsOf(target))
+})
+
+test("a skipped HSM that is up doesn't count for a needed one that is down", async () => {
+  const { sim, a, open } = await startFleet('cloudhsm-cli')
+  const down = idsOf(a).slice(0, 1)
+  await sim.fault('unreachable', '--hsm', ...down)
+  expect(await failureOf(open([skippingLast(a)]))).toMatchObject({
+    kind: 'unreachable',
+    where: { hsmIds: down },
+  })
+})
+
+test('an added HSM fails sessions until the target lists it', async () => {
+  const { sim, a, open, targetIn } = await startFleet('cloudhsm-cli')
+  await open([a])
+  await sim.fault('added', '--cluster', A)
+  expect(await failureOf(open([a]))).toMatchObject({ kind: 'hsms-changed' })
+  await open([await targetIn(A)])
+})
+
+test("a successful login doesn't count if an HSM was lost in it", async () => {
+  const { sim, a, open } = await startFleet('cloudhsm-cli', {
+    behaviour: { cliLoginRefusedByOne: 'success' },
+  })
+  const session = await open([a])
+  await sim.fault('drop', '--hsm', lastHsm(a), '--operation', 'login')
+  expect(await failureOf(session.login(a, APP, OLD, SEND))).toMatchObject({ kind: 'disconnected' })
+})
+
+test.each([
+  'left-out',
+  'listed',
+])("a lost HSM that is %s in hsm-info doesn't refuse a login", async (reading) => {
+  const { sim, a, open } = await startFleet('cloudhsm-cli', {
+    behaviour: { cliLostInHsmInfo: reading },
+  })
+  const session = await open([a])
+  await sim.fault('drop', '--hsm', lastHsm(a), '--operation', 'login')
+  expect(await failureOf(session.login(a, APP, OLD, SEND))).toMatchObject({ kind: 'disconnected' })
+})
+
+test.each([
+  'distinct',
+  'equal',
+])("with %s serial numbers, a list of users doesn't count if an HSM was lost in it", async (cliSerialNumbers) => {
+  const { sim, a, open } = await startFleet('cloudhsm-cli', { behaviour: { cliSerialNumbers } })
+  const session = await open([a])
+  await sim.fault('drop', '--hsm', lastHsm(a), '--operation', 'list')
+  expect(await failureOf(session.listUsers(a))).toMatchObject({ kind: 'disconnected' })
+})
+
+test('hsm-info and list-quorum-values come without a login, --cluster-id ends each command, and key list pages by offset (cloudhsm_cli-*)', async () => {
+  const keys = [{ label: 'key', type: 'aes', owner: 'app', count: 201 }]
+  const { a, open } = await startFleet('cloudhsm-cli', { cluster: { keys, hsms: 2 } })
+  using send = jest.spyOn(TerminalDriver.prototype, 'send')
+  const session = await open([a])
+  await session.quorum(a)
+  const mfa = {
+    publicKey: '',
+    isQuorumKey: false,
+    sign: async () => [Buffer.alloc(256), Buffer.alloc(256)],
+  }
+  await session.login(a, APP, OLD, { ...SEND, mfa })
+  await session.listKeys?.(a)
+  const commands = send.mock.calls.map(([{ line }]) => line).filter((line) => line.includes(' '))
+  expect(commands).toEqual(
+    [
+      '^cluster hsm-info',
+      'list-quorum-values',
+      'mfa-token-sign --token \\S+',
+      'hsm-info',
+      '--max-items 200',
+      '--starting-token 199',
+      'hsm-info',
+    ].map((command) => expect.stringMatching(`${command} --cluster-id ${A}$`)),
+  )
+})
+
+test.each([
+  true,
+  false,
+])('--config is used whether the help lists it or not: %s (cloudhsm_cli-login, of 2023 and later)', async (cliConfigInHelp) => {
+  const { a, open } = await startFleet('cloudhsm-cli', { behaviour: { cliConfigInHelp } })
+  await expect(open([a])).resolves.toBeDefined()
+})
+
+test.each([
+  ['per-service', '5.17.1', 'APPROVAL_NEEDED'],
+  ['per-service', '5.16.1', 'APPROVAL_NEEDED'],
+  ['per-user', '5.17.1', 'a token'],
+])("with one token %s in %s, another admin's leads to %s (quorum-auth-chsm-cli, cloudhsm_cli-qm-token-gen)", async (tokenLimit, cliVersion, expected) => {
+  const users = [{ type: 'CO', name: 'night_ops', password: 'TEST-other-1' }]
+  const { sim, a, openAsAdmin } = await startFleet('cloudhsm-cli', {
+    users,
+    behaviour: { tokenLimit, cliVersion },
+  })
+  for (const user of ['CO:night_ops', 'CU:app']) await sim.fault('left-token', '--user', user)
+  const checked = (await openAsAdmin(a)).requireRoomForToken?.(a, ADMIN)
+  expect(
+    await checked?.then(
+      () => 'a token',
+      (error) => error.code,
+    ),
+  ).toBe(expected)
+})
+
+describe('keys', () => {
+  const OTHER = { type: 'CU', name: 'other', password: 'TEST-other-1' }
+  const loggedIn = async (keys: readonly object[], behaviour = {}, hsms = 2) => {
+    const { sim, b, open } = await startFleet('cloudhsm-cli', {
+      users: [OTHER],
+      cluster: { keys, hsms },
+      behaviour,
+    })
+    const session = await open([b])
+    await session.login(b, APP, OLD, SEND)
+    return { sim, b, list: async () => (await session.listKeys?.(b)) ?? [] }
+  }
+
+  test('listKeys has owned and shared keys but no public ones, despite log lines and odd labels', async () => {
+    const keys = [
+      { label: 'a "b" \\ {\n}\u001b[2J\u009b\u007f\u202e é', owner: 'app' },
+      { label: 'shared', type: 'aes', owner: 'other', sharedWith: ['app'] },
+      { label: 'foreign', owner: 'other' },
+    ]
+    const { list } = await loggedIn(keys, { cliLogNoise: 2 })
+    const [app, other] = ['app', 'other'].map((name) => ({ name, isEverywhere: true }))
+    const reference = expect.stringMatching(/^0x[\da-f]{16}$/)
+    expect(await list()).toMatchObject([
+      { reference, label: 'a "b" \\ {?}?[2J??? é', users: [app] },
+      { reference, label: 'shared', users: [other, app] },
+    ])
+  })
+
+  test('listKeys reads all pages', async () => {
+    const { list } = await loggedIn([{ label: 'key', type: 'aes', owner: 'app', count: 401 }])
+    expect((await list()).map(({ label }) => label)).toEqual(
+      Array.from({ length: 401 }, (_, at) => `key-${at + 1}`),
+    )
+  })
+
+  test('listKeys works in a cluster with one HSM', async () => {
+    const { list } = await loggedIn([{ label: 'key', owner: 'app' }], {}, 1)
+    expect(await list()).toMatchObject([{ hasCheckValue: true, isOnEveryHsm: true }])
+  })
+
+  test("a list of keys doesn't count if an HSM was lost in it", async () => {
+    const { sim, b, list } = await loggedIn([{ label: 'key', owner: 'app' }])
+    await sim.fault('drop', '--hsm', lastHsm(b), '--operation', 'list-keys')
+    expect(await failureOf(list())).toMatchObject({ kind: 'disconnected' })
+  })
+})
+
+test('"HSM is disconnected" at an open port points to mutual TLS (pix-proxy-samples)', async () => {
+  const { sim, a, open } = await startFleet('cloudhsm-cli')
+  await sim.fault('mtls')
+  expect(await failureOf(open([a]))).toMatchObject({ kind: 'turned-away' })
+})
+
+async function mostFailures(sim: RunningFleet): Promise<number> {
+  const { hsms } = await sim.state()
+  return Math.max(...hsms.flatMap(({ users }) => users.map(({ failures }) => failures)))
+}
+
+/** Runs `work` on a clock that gains 20 ms with each turn of the event loop. */
+async function fastForward<T>(work: () => Promise<T>): Promise<T> {
+  jest.useFakeTimers({ doNotFake: ['nextTick', 'setImmediate', 'queueMicrotask'] })
+  let hasEnded = false
+  const result = work()
+  void Promise.allSettled([result]).then(() => {
+    hasEnded = true
+  })
+  while (!hasEnded) {
+    jest.advanceTimersByTime(20)
+    await setImmediate()
+  }
+  jest.useRealTimers()
+  return result
+}

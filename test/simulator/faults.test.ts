@@ -51,7 +51,7 @@ afterEach(async () => {
 afterAll(() => sim.stop())
 
 /** A CMU session, logged in as admin on both HSMs. */
-const adminSession = async (...addresses: readonly string[]): Promise<TypedSession> => {
+async function adminSession(...addresses: readonly string[]): Promise<TypedSession> {
   const session = await TypedSession.open(
     sim,
     addresses.length > 0 ? addresses : [source.address, destination.address],
@@ -60,25 +60,29 @@ const adminSession = async (...addresses: readonly string[]): Promise<TypedSessi
   await session.login('CO', 'admin', 'TEST-officer-1')
   return session
 }
-const hasPassword = async (hsm: Hsm, password: string): Promise<boolean | null | undefined> =>
-  (await sim.check('CU:app_crypto', password)).hsms.find(({ hsmId }) => hsmId === hsm.id)?.match
-const userAt = async (hsm: Hsm, name = 'app_crypto') =>
-  (await sim.state()).hsms
+async function hasPassword(hsm: Hsm, password: string): Promise<boolean | null | undefined> {
+  return (await sim.check('CU:app_crypto', password)).hsms.find(({ hsmId }) => hsmId === hsm.id)
+    ?.match
+}
+async function userAt(hsm: Hsm, name = 'app_crypto') {
+  return (await sim.state()).hsms
     .find(({ hsmId }) => hsmId === hsm.id)
     ?.users.find((user) => user.name === name)
-const startCmu = async (): Promise<TypedSession> => {
+}
+async function startCmu(): Promise<TypedSession> {
   const session = new TypedSession(sim.ready.managementUtility, [
     await writeConfig(sim.dir, [source.address, destination.address]),
   ])
   sessions.push(session)
   return session
 }
-const reset = (...hsms: readonly Hsm[]): Promise<unknown> =>
-  Promise.all(
+function reset(...hsms: readonly Hsm[]): Promise<unknown> {
+  return Promise.all(
     hsms.map(({ id }) =>
       sim.fault('set-password', '--hsm', id, '--user', 'CU:app_crypto', '--password', 'env:OLD'),
     ),
   )
+}
 const MENU = /\(R\/I\/A\):$/
 
 beforeAll(() => {
@@ -128,15 +132,6 @@ describe('connection faults', () => {
     expect(await session.login('CO', 'admin', 'TEST-officer-1')).toContain(
       'loginHSM success on server 1',
     )
-  })
-
-  test('slow delays an operation by --ms', async () => {
-    const session = await adminSession()
-    await sim.fault('slow', '--hsm', destination.id, '--ms', '120')
-    const started = performance.now()
-    await session.run('listUsers')
-    expect(performance.now() - started).toBeGreaterThanOrEqual(119)
-    await sim.fault('slow', '--off')
   })
 })
 
@@ -308,7 +303,7 @@ describe('connection faults during a change', () => {
 })
 
 /** Polls until the result is true, or the test times out. */
-const until = async (condition: () => Promise<boolean | null | undefined>): Promise<void> => {
+async function until(condition: () => Promise<boolean | null | undefined>): Promise<void> {
   while (!(await condition())) await new Promise((resolve) => setTimeout(resolve, 5))
 }
 

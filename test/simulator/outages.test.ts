@@ -5,19 +5,20 @@ import {
 } from '@aws-sdk/client-secrets-manager'
 import { AssumeRoleCommand, STSClient } from '@aws-sdk/client-sts'
 import { afterEach, beforeEach, expect, test } from '@jest/globals'
-import { fleetFixture, type RunningFleet, simulate } from '../helpers/simulator.js'
+import { accessTo, fleetFixture, type RunningFleet, simulate } from '../helpers/simulator.js'
 import {
   A,
   B,
   CLI_PROMPT,
   CliRunner,
   changeTo,
+  cliFleet,
   runProgram,
   writeCliConfig,
 } from './support/cloudhsm-cli.js'
 
 const [US, EU, AP] = ['us-east-1', 'eu-west-1', 'ap-southeast-2']
-const SecretId = 'payments/app'
+const SecretId = 'hsm/payments/app_crypto'
 const RESET = { message: expect.stringContaining('socket hang up') }
 
 let sim: RunningFleet
@@ -28,26 +29,33 @@ beforeEach(async () => {
 })
 afterEach(() => cli.stop())
 
-const clientOptions = (region: string, env = sim.env) => ({
-  region,
-  endpoint: sim.ready.endpoint,
-  credentials: { accessKeyId: env['AWS_ACCESS_KEY_ID'] ?? '', secretAccessKey: 'simulated' },
-  maxAttempts: 1,
-})
-const readSecret = async (region: string, env = sim.env) => {
+function clientOptions(region: string, env = sim.env) {
+  return {
+    region,
+    endpoint: sim.ready.endpoint,
+    credentials: { accessKeyId: env['AWS_ACCESS_KEY_ID'] ?? '', secretAccessKey: 'simulated' },
+    maxAttempts: 1,
+  }
+}
+async function readSecret(region: string, env = sim.env) {
   const client = new SecretsManagerClient(clientOptions(region, env))
   return (await client.send(new GetSecretValueCommand({ SecretId }))).SecretString
 }
-const reaches = async (clusterId: string, env = sim.env) => {
+async function reaches(clusterId: string, env = sim.env) {
   const args = ['user', 'list', '--cluster-id', clusterId]
   return (await runProgram(env['LOCKSTEP_CLOUDHSM_CLI'] ?? '', args)).code === 0
 }
 
 test('a secret of the fleet file has replicas with its value and their own keys', async () => {
-  const client = new SecretsManagerClient(clientOptions(EU))
+  const replicas = [{ region: EU, kmsKeyId: 'alias/payments-eu' }]
+  await using other = await simulate({
+    ...cliFleet(),
+    secrets: [{ name: SecretId, value: 'text', replicas }],
+  })
+  const client = new SecretsManagerClient(accessTo(other, EU))
   const replica = await client.send(new DescribeSecretCommand({ SecretId }))
   expect(replica).toMatchObject({ PrimaryRegion: US, KmsKeyId: 'alias/payments-eu' })
-  expect(await readSecret(EU)).toBe('{"username":"app_crypto","password":"TEST-old-1"}')
+  expect((await client.send(new GetSecretValueCommand({ SecretId }))).SecretString).toBe('text')
 })
 
 test('a lost Region neither answers nor carries out a request, also in an open session', async () => {

@@ -6,3 +6,5 @@ globalThis.console = nodeConsole
 process.env.AWS_SDK_JS_NODE_VERSION_SUPPORT_WARNING_DISABLED = 'true'
 // Views have no color, also if jest runs on a terminal.
 process.env.FORCE_COLOR = '0'
+// Screens have the same marks, whatever the host's locale is.
+process.env.LC_ALL = 'C.UTF-8'

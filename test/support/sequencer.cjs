@@ -1,17 +1,11 @@
-// Without the times of an earlier run, Jest starts the largest files first. A long suite that
-// starts last leaves a core idle, so the kinds of suites that take long go first.
+// Without earlier timings, Jest starts the largest files first. These are small and take the longest,
+// so they would keep one core busy after all others have ended.
 const { default: Sequencer } = require('@jest/test-sequencer')
 
-const FIRST = [
-  /\/test\/(e2e\/advice\/|deploy\/|readme)/,
-  /\/test\/(e2e|commands|hsm|model|property)\//,
-  /./,
-]
-
-const rankOf = ({ path }) => FIRST.findIndex((pattern) => pattern.test(path))
+const FIRST = /\/test\/(e2e|judge|ui)\//
 
 module.exports = class extends Sequencer {
   sort(tests) {
-    return super.sort(tests).sort((a, b) => rankOf(a) - rankOf(b))
+    return super.sort(tests).sort((a, b) => FIRST.test(b.path) - FIRST.test(a.path))
   }
 }

@@ -1,424 +1,271 @@
+import type { UtilityName } from '../../src/clusters/choose-utility.js'
 import type { HsmUser, HsmUserRef } from '../../src/common/hsm-user.js'
 import type { Secret } from '../../src/common/secret.js'
-import { SILENT_AFTER_MS } from '../../src/common/silence.js'
 import {
   type Answer,
-  type ApprovalToken,
   type CommandOptions,
   HsmFailure,
   type HsmFailureKind,
   type HsmSession,
   type Quorum,
-  type RefusalReason,
   type TokenKey,
   type WriteOptions,
 } from '../../src/hsm/hsm-client.js'
-import { type Target, type TargetId, whereOf } from '../../src/hsm/target.js'
-import { type Account, ADMINS, type Hsm, LOCKS_AT } from './fleet.js'
-import { nameOf } from './passwords.js'
-import { type Call, type CallName, never, type Process, type Subject } from './process.js'
+import { type Target, whereOf } from '../../src/hsm/target.js'
+import { type HsmRequest, type ListedUser, SERVICE } from '../../src/simulator/hsm/protocol.js'
+import { requiredApprovals } from '../../src/simulator/hsm/quorum.js'
+import { handleRequest } from '../../src/simulator/hsm/requests.js'
+import { type HsmReply, refused, STATUS } from '../../src/simulator/hsm/status.js'
+import type { ListedKey } from '../../src/simulator/hsm/token-key.js'
+import type { Session } from '../../src/simulator/hsm/user.js'
+import { loginAnswer, mergeKeys, mergeUsers, writeAnswer } from './answers.js'
+import type { Call, Subject } from './calls.js'
+import type { Hsms, PlacedHsm } from './hsms.js'
+import type { Process } from './process.js'
 
-export const RESPONSE_TIMEOUT_MS = 60_000
+interface Connection {
+  readonly to: PlacedHsm
+  readonly session: Session
+}
 
-const DONE: Answer = { kind: 'done' }
-const refused = (reason: RefusalReason): Answer => ({ kind: 'refused', reason, text: reason })
-/** No rule depends on these words, so they're the same for both utilities. */
-const COMMANDS = {
-  setPassword: 'user change-password',
-  createUser: 'user create',
-  replicate: 'user replicate',
-} as const
+/** A running utility and its driver in one, which sends requests straight to the simulator's HSMs. */
+export class MemorySession implements HsmSession {
+  readonly listKeys?: (target: Target) => Promise<readonly TokenKey[]>
+  readonly #connections = new Map<string, readonly Connection[]>()
+  readonly #isCmu: boolean
+  #queue: Promise<unknown> = Promise.resolve()
+  #isBroken = false
 
-const ARRIVES_LATE: readonly Call['fault'][] = ['late', 'kill-late', 'given-up']
-const NEVER_ARRIVES: readonly Call['fault'][] = ['fail', 'lost', 'busy']
-
-const TOKEN = { file: new Uint8Array(), digests: [] }
-
-/** Either utility, as `hsm-client.ts` describes it. */
-export class Session implements HsmSession {
-  /** The HSMs of each target that answered when the session began, and their addresses then. */
-  readonly #connected = new Map<TargetId, Map<Hsm, string>>()
-  #state: 'idle' | 'busy' | 'broken' | 'closed' = 'idle'
-
-  private constructor(
+  constructor(
+    utility: UtilityName,
+    private readonly hsms: Hsms,
     private readonly process: Process,
     private readonly targets: readonly Target[],
     private readonly signal: AbortSignal,
-  ) {}
-
-  static async open(
-    process: Process,
-    targets: readonly Target[],
-    signal: AbortSignal,
-  ): Promise<Session> {
-    const session = new Session(process, targets, signal)
-    for (const target of targets) await session.#connect(target)
-    process.resources.set(session, () => session.#logOut())
-    return session
+  ) {
+    this.#isCmu = utility === 'cmu'
+    if (!this.#isCmu) this.listKeys = (target) => this.#listKeys(target)
+    process.sessions.add(this)
   }
 
-  async #connect(target: Target): Promise<void> {
-    const { world } = this.process
-    // CloudHSM CLI finds the other HSMs of a cluster by itself.
-    const found =
-      world.utility === 'cmu'
-        ? []
-        : world.cluster(target.clusterId).hsms.filter((hsm) => hsm.answers)
-    const connected = new Map(found.map((hsm) => [hsm, hsm.address as string]))
-    for (const { hsmId, eniIp } of target.hsms) connected.set(world.hsm(hsmId), eniIp)
-    this.#connected.set(target.id, connected)
-    await this.#command('open', { target }, () => DONE)
-    const isListed = ({ id }: Hsm) =>
-      target.ignored.includes(id) || target.hsms.some(({ hsmId }) => hsmId === id)
-    if (!found.every(isListed)) throw this.#break('hsms-changed', target, [])
-    if ([...connected.keys()].some((hsm) => hsm.hasSharedAddress))
-      throw this.#break('shared-address', target)
-  }
-
-  async listUsers(): Promise<ReadonlyMap<TargetId, readonly HsmUser[]>> {
-    const lists = new Map<TargetId, readonly HsmUser[]>()
-    for (const target of this.targets) {
-      await this.#command('listUsers', { target }, (hsms) => {
-        const names = new Set(hsms.flatMap(({ accounts }) => [...accounts.keys()]))
-        const rows = [...names].map((name) =>
-          rowOf(name, hsms, this.process.world.utility === 'cmu'),
-        )
-        lists.set(target.id, rows)
-        return DONE
-      })
+  /** Connects as `HsmClient.open` does. */
+  async connect(): Promise<this> {
+    try {
+      for (const target of this.targets) {
+        this.#connections.set(target.id, this.#connectTo(target))
+        await this.#run(target, { name: 'open' }, () => true)
+      }
+      return this
+    } catch (error) {
+      await this.close()
+      throw error
     }
-    return lists
   }
 
-  async quorum(target: Target): Promise<Quorum> {
-    await this.#command('quorum', { target }, () => DONE)
-    return { change: this.process.world.cluster(target.clusterId).quorum, replicate: 0 }
-  }
-
-  async listKeys(target: Target): Promise<readonly TokenKey[]> {
-    const cluster = this.process.world.cluster(target.clusterId)
-    const user = cluster.hsms.flatMap(({ logins }) => logins.get(this) ?? [])[0] ?? ''
-    await this.#command('listKeys', { target, user }, () => DONE)
-    return [...cluster.keys].flatMap(([label, names]) => {
-      const users = names.map((name) => ({ name, isEverywhere: true }))
-      const key = { reference: label, label, identity: label, owner: names[0] ?? null, users }
-      return names.includes(user) ? { ...key, hasCheckValue: true, isOnEveryHsm: true } : []
+  listUsers(target: Target): Promise<readonly HsmUser[]> {
+    return this.#run(target, { name: 'listUsers' }, (connections) => {
+      const lists = connections.map(({ to }): readonly ListedUser[] => to.hsm.users)
+      return mergeUsers(lists, this.#isCmu)
     })
   }
 
-  login(
-    target: Target,
-    { name }: HsmUserRef,
-    secret: Secret,
-    options: CommandOptions,
-  ): Promise<Answer> {
-    const password = nameOf(secret)
-    const login = (hsms: readonly Hsm[]): Answer => {
-      const accepting = hsms.filter(({ accounts }) => {
-        const account = accounts.get(name)
-        if (account === undefined) return false
-        const accepts =
-          account.password === password &&
-          account.failures < LOCKS_AT &&
-          (!account.mfa || !!options.mfa)
-        account.failures = accepts ? 0 : account.failures + 1
-        return accepts
-      })
-      // As in the model, a login to a cluster fails if one of its HSMs refuses it.
-      if (accepting.length < hsms.length) return refused('login-refused')
-      if (this.process.resources.has(this) && this.process.state !== 'killed') {
-        for (const hsm of hsms) hsm.logins.set(this, name)
-      }
-      return DONE
-    }
-    return this.#command('login', { target, user: name, password }, login, options)
+  quorum(target: Target): Promise<Quorum> {
+    return this.#run(target, { name: 'quorum' }, (connections) => ({
+      change: quorumOf(connections, SERVICE.userManagement),
+      replicate: this.#isCmu ? quorumOf(connections, SERVICE.cloning) : 0,
+    }))
+  }
+
+  login(target: Target, user: HsmUserRef, password: Secret, { beforeSend }: CommandOptions) {
+    const { switches } = this.hsms.fleet
+    const request = { op: 'login', ...user, password: password.reveal() } as const
+    const subject = { name: 'login', user: user.name, password, beforeSend }
+    return this.#run(target, subject, (connections, call) => {
+      if (connections.some(({ session }) => session.user !== null))
+        throw new Error(`a second login on ${target.id} without a logout`)
+      if (call.fault === 'deny') return noted(call, loginAnswer([refused(STATUS.busy)], switches))
+      const replies = sendAll(connections.slice(0, 1), request)
+      if (replies[0]?.ok || switches.cliWrongPasswordCounts === 'every-hsm')
+        replies.push(...sendAll(connections.slice(1), request))
+      const answer = loginAnswer(replies, switches)
+      if (answer.kind !== 'done') sendAll(connections, { op: 'logout' })
+      return noted(call, answer)
+    })
   }
 
   async logout(): Promise<void> {
-    await this.#command('logout', { target: this.targets[0] as Target }, () => {
-      this.#logOut()
-      return DONE
+    await this.#queue
+    if (this.#isBroken) throw failure('disconnected', this.targets[0] as Target)
+    sendAll([...this.#connections.values()].flat(), { op: 'logout' })
+  }
+
+  setPassword(target: Target, user: HsmUserRef, password: Secret, options: WriteOptions) {
+    const request = { op: 'change', ...user, password: password.reveal() } as const
+    return this.#write(target, request, {
+      name: 'setPassword',
+      user: user.name,
+      password,
+      beforeSend: () => options.beforeSend(this.#isCmu ? 'changePswd' : 'user change-password'),
     })
   }
 
-  setPassword(
-    target: Target,
-    { name }: HsmUserRef,
-    secret: Secret,
-    options: WriteOptions,
-  ): Promise<Answer> {
-    const password = nameOf(secret)
-    return this.#write('setPassword', { target, user: name, password }, options, (hsms, set) => {
-      const hsmsWithUser = hsms.filter(({ accounts }) => accounts.has(name))
-      if (hsmsWithUser.length < hsms.length)
-        return refused(hsmsWithUser.length === 0 ? 'no-such-user' : 'inconsistent')
-      return set(hsms, (hsm) => ({
-        id: hsm.account(name).id,
-        password,
-        mfa: options.mfa !== undefined,
-      }))
+  createUser(target: Target, user: HsmUserRef, password: Secret, options: WriteOptions) {
+    const request = { op: 'create', ...user, password: password.reveal() } as const
+    return this.#write(target, request, {
+      name: 'createUser',
+      user: user.name,
+      password,
+      beforeSend: () => options.beforeSend(this.#isCmu ? 'createUser' : 'user create'),
     })
   }
 
-  createUser(
-    target: Target,
-    { name }: HsmUserRef,
-    secret: Secret,
-    options: WriteOptions,
-  ): Promise<Answer> {
-    const password = nameOf(secret)
-    return this.#write('createUser', { target, user: name, password }, options, (hsms, set) => {
-      const lacking = hsms.filter(({ accounts }) => !accounts.has(name))
-      if (lacking.length === 0) return refused('user-exists')
-      const freeId = ({ accounts }: Hsm) =>
-        Math.max(...[...accounts.values()].map(({ id }) => id)) + 1
-      return set(lacking, (hsm) => ({ id: freeId(hsm), password, mfa: options.mfa !== undefined }))
-    })
-  }
-
-  /** `syncUser` selects by user ID, whatever name that ID has on either HSM. */
-  async replicate(
-    from: Target,
-    target: Target,
-    user: HsmUser,
-    options: WriteOptions,
-  ): Promise<Answer> {
-    const { world } = this.process
-    this.#requireAdmin(from)
-    const lost = this.#lostOf(from)
-    if (lost !== null) await this.#fail(from, lost)
-    const source = world.hsm(from.id)
-    const origin = [...source.accounts].find(([, { id }]) => id === user.userId)
-    if (origin === undefined) return refused('no-such-user')
-    const [name, { id, password, mfa }] = origin
-    return this.#write(
-      'replicate',
-      { target, user: name, password, detail: from.id },
-      options,
-      (hsms, set) => {
-        const isOther = ({ accounts }: Hsm) =>
-          [...accounts].some(([other, has]) => (has.id === id) !== (other === name))
-        if (world.syncUser === 'refuses' || hsms.some(isOther))
-          return refused('replication-refused')
-        // It carries what its source has when it arrives.
-        const carried = source.accounts.get(name)?.password ?? password
-        return world.syncUser === 'ignores'
-          ? DONE
-          : set(hsms, () => ({ id, password: carried, mfa }))
+  replicate(from: Target, to: Target, user: HsmUser, options: WriteOptions): Promise<Answer> {
+    const { switches } = this.hsms.fleet
+    const serverId = [...this.#connections.keys()].indexOf(to.id)
+    const command = this.#isCmu ? `syncUser ${user.userId} ${serverId}` : 'user replicate'
+    const [source] = this.#connectionsOf(from) as [Connection]
+    const subject = { name: 'replicate', user: user.name }
+    return this.#run(
+      to,
+      { ...subject, beforeSend: () => options.beforeSend(command) },
+      (connections, call) => {
+        if (!source.to.isReachable) return null
+        const userId = user.userId ?? source.to.hsm.findByName(user.name)?.id ?? 0
+        const extracted = send<{ object: string }>(source, { op: 'extract', userId })
+        if (!extracted.ok) return noted(call, writeAnswer([extracted], switches))
+        const adminsDiffer = source.session.user?.name !== connections[0]?.session.user?.name
+        if (this.#isCmu && adminsDiffer && switches.syncUserOfficers === 'same')
+          return noted(call, writeAnswer([refused(STATUS.otherAdmin)], switches))
+        const { object } = extracted
+        const request: HsmRequest = this.#isCmu
+          ? { op: 'insert', object }
+          : { op: 'replicate', object, locked: user.locked === true }
+        return this.#deliver(connections, request, call)
       },
     )
   }
 
-  async requestApproval(target: Target): Promise<ApprovalToken> {
-    this.#requireAdmin(target)
-    return { ...TOKEN, id: target.id, leftMs: 600_000 }
+  async requestApproval(): Promise<never> {
+    throw new Error('the world has no approvers')
   }
 
-  async approve(): Promise<Answer> {
-    return DONE
+  approve(): Promise<never> {
+    return this.requestApproval()
   }
 
   async close(): Promise<void> {
-    this.#state = 'closed'
-    this.#logOut()
-    if (this.process.state !== 'killed') this.process.resources.delete(this)
+    this.#isBroken = true
+    this.process.sessions.delete(this)
+    for (const { to, session } of [...this.#connections.values()].flat())
+      to.hsm.closeSession(session)
   }
 
-  #logOut(): void {
-    for (const hsms of this.#connected.values())
-      for (const hsm of hsms.keys()) hsm.logins.delete(this)
-  }
-
-  #requireAdmin(target: Target): void {
-    if (
-      target.hsms.every(({ hsmId }) =>
-        ADMINS.includes(this.process.world.hsm(hsmId).logins.get(this) ?? ''),
-      )
-    )
-      return
-    throw new Error(`the admin isn't logged in to ${target.id}`)
-  }
-
-  async #write(
-    name: keyof typeof COMMANDS,
-    subject: Subject & { target: Target; user: string },
-    options: WriteOptions,
-    change: (hsms: readonly Hsm[], set: (hsms: readonly Hsm[], to: NewAccount) => Answer) => Answer,
-  ): Promise<Answer> {
-    const { target, user } = subject
-    this.#requireAdmin(target)
-    const write = (hsms: readonly Hsm[], call: Call): Answer => {
-      const needsApproval =
-        name !== 'replicate' && this.process.world.cluster(target.clusterId).quorum > 1
-      if (needsApproval && options.approval?.id !== target.id) return refused('quorum')
-      const isInUse = ({ logins, accounts }: Hsm) =>
-        accounts.has(user) && [...logins.values()].includes(user)
-      // Each HSM answers for itself, and the utility shows one refusal.
-      const inUse = name === 'createUser' ? [] : hsms.filter(isInUse)
-      if (inUse.length === hsms.length) return refused('user-logged-in')
-      return change(hsms, (changing, to) => {
-        const willing = changing.filter((hsm) => !inUse.includes(hsm))
-        this.#setAccounts(call.fault === 'partial' ? willing.slice(0, -1) : willing, user, to)
-        if (inUse.length > 0) return refused('user-logged-in')
-        return call.fault === 'partial' ? { kind: 'failed', text: 'failed on one HSM' } : DONE
+  #listKeys(target: Target): Promise<readonly TokenKey[]> {
+    return this.#run(target, { name: 'listKeys' }, (connections) => {
+      const replies = connections.map((connection) => {
+        const references = [...connection.to.hsm.keys.keys()]
+        return send<{ keys: ListedKey[] }>(connection, { op: 'describe-keys', references })
       })
-    }
-    const beforeSend = () => options.beforeSend(COMMANDS[name])
-    return this.#command(name, subject, write, { ...options, beforeSend })
-  }
-
-  #setAccounts(hsms: readonly Hsm[], user: string, to: NewAccount): void {
-    for (const hsm of hsms) {
-      const kept = hsm.ignoresChanges ? hsm.accounts.get(user) : undefined
-      const account = kept ?? { ...to(hsm), setBy: this.process.rotationId }
-      hsm.accounts.set(user, { ...account, failures: 0 })
-    }
-  }
-
-  /**
-   * @param effect gets the HSMs that the command reaches; it's called when the command arrives, if
-   *   it does
-   */
-  async #command(
-    name: CallName,
-    subject: Subject & { target: Target },
-    effect: (hsms: readonly Hsm[], call: Call) => Answer,
-    options?: CommandOptions,
-  ): Promise<Answer> {
-    const { process } = this
-    const { target } = subject
-    this.#requireReady(name, target)
-    if (options !== undefined && this.signal.aborted) throw this.#break('disconnected', target)
-    // It stays broken if one of these throws.
-    this.#state = 'broken'
-    if (options?.mfa !== undefined) await options.mfa.sign(TOKEN)
-    if (options !== undefined) await options.beforeSend()
-    this.#state = 'busy'
-    const call = process.begin(name, subject)
-    if (call === null) return never()
-
-    const { fault } = call
-    const latency = process.world.latency()
-    let answer = refused('busy')
-    const arrive = () => {
-      const hsms = [...(this.#connected.get(target.id) ?? [])]
-        .filter(isConnected)
-        .map(([hsm]) => hsm)
-      if (hsms.length === 0) return
-      answer = effect(hsms, call)
-      process.world.tookEffect(call, answer.kind === 'refused' ? answer.reason : answer.kind, hsms)
-    }
-    if (ARRIVES_LATE.includes(fault)) process.world.time.after(process.world.lateness(), arrive)
-    await process.world.time.wait(latency)
-    if (![...ARRIVES_LATE, ...NEVER_ARRIVES].includes(fault)) arrive()
-    const lost = this.#lostOf(target)
-    call.isCutOff = lost !== null
-    if (process.state !== 'running') await process.awake()
-
-    const onlyReads = options === undefined
-    if (fault === 'lost') await this.#listen(RESPONSE_TIMEOUT_MS - latency, onlyReads)
-    if (fault === 'given-up') {
-      await this.#listen(SILENT_AFTER_MS, onlyReads)
-      process.interrupt.abort('SIGINT')
-    }
-    const interruption = this.#interruption(fault, onlyReads)
-    if (interruption !== null) throw this.#break(interruption, target)
-    if (lost !== null) await this.#fail(target, lost, onlyReads)
-    if (onlyReads) this.#requireList(fault, target)
-    if (this.#state === 'busy') this.#state = 'idle'
-    return this.#worded(answer, call)
-  }
-
-  #requireReady(name: CallName, target: Target): void {
-    if (this.#state !== 'idle')
-      throw new Error(`${name} on ${target.id} in a session that is ${this.#state}`)
-    if (!this.#connected.has(target.id))
-      throw new Error(`${name} on ${target.id}, which the session doesn't have`)
-  }
-
-  /** Why no answer comes at all, or null if one does. */
-  #interruption(fault: Call['fault'], onlyReads: boolean): HsmFailureKind | null {
-    if (fault === 'fail' || fault === 'late' || fault === 'given-up') return 'disconnected'
-    if (onlyReads && this.signal.aborted) return 'disconnected'
-    return fault === 'lost' ? 'not-responding' : null
-  }
-
-  /** A command that only reads has no `Answer` that could carry these faults. */
-  #requireList(fault: Call['fault'], target: Target): void {
-    if (fault === 'busy') throw this.#break('busy', target)
-    if (fault === 'no-answer') throw this.#break('not-understood', target)
-  }
-
-  /** The answer as the utility puts it. */
-  #worded(answer: Answer, { name, fault }: Call): Answer {
-    if (fault === 'no-answer') return { kind: 'unknown', text: 'no clear answer' }
-    if (answer.kind === 'done') return answer
-    const worded = this.process.world.wording(answer, fault === 'partial' && name !== 'login')
-    // A login that fails in unknown words counts as refused.
-    return name === 'login' && worded.kind === 'failed' ? refused('login-refused') : worded
-  }
-
-  /**
-   * The result of `cluster hsm-info`: null if every HSM is connected, otherwise those that refuse
-   * connections.
-   */
-  #lostOf(target: Target): readonly Hsm['id'][] | null {
-    const lost = [...(this.#connected.get(target.id) ?? [])].filter(
-      (connection) => !isConnected(connection) && !target.ignored.includes(connection[0].id),
-    )
-    if (lost.length === 0) return null
-    return lost
-      .filter(([hsm, address]) => hsm.network !== 'silent' || hsm.address !== address)
-      .map(([{ id }]) => id)
-  }
-
-  async #fail(target: Target, refusing: readonly Hsm['id'][], onlyReads = false): Promise<never> {
-    if (refusing.length > 0) throw this.#break('unreachable', target, refusing)
-    this.process.world.observer?.waits(this.process, target.id)
-    await this.#listen(RESPONSE_TIMEOUT_MS, onlyReads)
-    throw this.#break(this.signal.aborted ? 'disconnected' : 'not-responding', target)
-  }
-
-  /** The signal ends a read at once, and any other command once it's silent. */
-  async #listen(ms: number, onlyReads: boolean): Promise<void> {
-    await this.process.wait(SILENT_AFTER_MS, onlyReads ? this.signal : undefined)
-    await this.process.wait(ms - SILENT_AFTER_MS, this.signal)
-  }
-
-  #break(kind: HsmFailureKind, target: Target, atFault?: readonly Hsm['id'][]): HsmFailure {
-    this.#state = 'broken'
-    this.#logOut()
-    const where = whereOf(target)
-    return new HsmFailure(kind, kind, {
-      ...where,
-      hsmIds: atFault ?? (where.hsmIds.length === 1 ? where.hsmIds : []),
+      const lists = replies.flatMap((reply) => (reply.ok ? [reply.keys] : []))
+      return lists.length > 0 ? mergeKeys(lists) : null
     })
+  }
+
+  /** CloudHSM CLI also finds the running HSMs that its config lacks. */
+  #connectTo(target: Target): Connection[] {
+    const listed = target.hsms.map(({ hsmId }) => hsmId)
+    const discovers = !this.#isCmu && this.hsms.fleet.switches.cliDiscovery
+    const reached = this.hsms
+      .in(target.clusterId)
+      .filter(({ state, isReachable }) => state === 'ACTIVE' && isReachable)
+      .filter(({ hsmId }) => discovers || listed.includes(hsmId))
+    const missing = listed.filter((id) => !reached.some(({ hsmId }) => hsmId === id))
+    if (missing.length > 0) {
+      const where = { ...whereOf(target), hsmIds: missing }
+      throw new HsmFailure('unreachable', `can't reach ${missing[0]} (${target.region})`, where)
+    }
+    if (reached.length > listed.length + target.ignored.length)
+      throw failure('hsms-changed', target)
+    return reached.map((to) => ({ to, session: to.hsm.openSession(!this.#isCmu) }))
+  }
+
+  #connectionsOf({ id }: Target): readonly Connection[] {
+    const connections = this.#connections.get(id)
+    if (connections === undefined) throw new Error(`the session wasn't opened for ${id}`)
+    return connections
+  }
+
+  #write(target: Target, request: HsmRequest, subject: Subject & CommandOptions): Promise<Answer> {
+    return this.#run(
+      target,
+      subject,
+      (connections, call) => this.#deliver(connections, request, call),
+      { kind: 'unknown', text: 'timed out' },
+    )
+  }
+
+  #deliver(connections: readonly Connection[], request: HsmRequest, call: Call): Answer {
+    const replies = connections.map((connection) => {
+      const isLast = connection === connections.at(-1)
+      const fails = call.fault === 'deny' || (call.fault === 'partial' && isLast)
+      return fails ? refused(STATUS.refusedByFault) : send(connection, request)
+    })
+    return noted(call, writeAnswer(replies, this.hsms.fleet.switches))
+  }
+
+  /** Runs a command after all earlier ones. If an HSM is lost, the others still carry it out. */
+  #run<T>(
+    target: Target,
+    { beforeSend, ...subject }: Subject & Partial<CommandOptions>,
+    effect: (connections: readonly Connection[], call: Call) => T | null,
+    unsure: T | null = null,
+  ): Promise<T> {
+    const result = this.#queue.then(async () => {
+      if (this.#isBroken) throw failure('disconnected', target)
+      if (this.signal.aborted) throw failure('interrupted', target)
+      const connections = this.#connectionsOf(target)
+      const where = { ...whereOf(target), hsmIds: connections.map(({ to }) => to.hsmId) }
+      await beforeSend?.()
+      const answer = await this.process.call(
+        { ...subject, ...where },
+        (call) => {
+          const reached = connections.filter(({ to }) => to.isReachable)
+          const answered = reached.length > 0 ? effect(reached, call) : null
+          if (reached.length === connections.length) return answered
+          call.fault ??= 'drop-after'
+          return null
+        },
+        unsure,
+      )
+      if (answer === null) throw failure('disconnected', target)
+      return answer
+    })
+    this.#queue = result.catch((error: unknown) => {
+      this.#isBroken = true
+      return error instanceof HsmFailure ? undefined : this.close()
+    })
+    return result
   }
 }
 
-type NewAccount = (hsm: Hsm) => Pick<Account, 'id' | 'password' | 'mfa'>
+function send<T = object>({ to, session }: Connection, request: HsmRequest): HsmReply<T> {
+  return handleRequest(to.hsm, session, request) as HsmReply<T>
+}
 
-const isConnected = ([hsm, address]: readonly [Hsm, string]): boolean =>
-  hsm.answers && hsm.address === address
+function sendAll(connections: readonly Connection[], request: HsmRequest): HsmReply[] {
+  return connections.map((connection) => send(connection, request))
+}
 
-/** CMU shows one HSM, with IDs and failed logins. CloudHSM CLI merges the HSMs of a cluster. */
-const rowOf = (name: string, hsms: readonly Hsm[], isCmu: boolean): HsmUser => {
-  const accounts = hsms.flatMap((hsm) => hsm.accounts.get(name) ?? [])
-  const { id, failures, mfa } = accounts[0] as Account
-  const locked = accounts.filter((account) => account.failures >= LOCKS_AT).length
-  const inconsistent = [
-    ...(accounts.length < hsms.length ? ['cluster-coverage'] : []),
-    ...(locked > 0 && locked < accounts.length ? ['locked'] : []),
-    ...(accounts.some((account) => account.mfa !== mfa) ? ['mfa'] : []),
-  ]
-  return {
-    type: ADMINS.includes(name) ? 'CO' : 'CU',
-    name,
-    userId: isCmu ? id : null,
-    mofnPubKey: false,
-    loginFailureCount: isCmu ? failures : null,
-    mfa,
-    locked: isCmu ? null : locked === accounts.length,
-    inconsistent,
-  }
+function quorumOf(connections: readonly Connection[], service: number): number {
+  return Math.max(...connections.map(({ to }) => requiredApprovals(to.hsm, service)))
+}
+
+/** Records an answer as the call's outcome. */
+function noted(call: Call, answer: Answer): Answer {
+  call.outcome = answer.kind === 'refused' ? answer.reason : answer.kind
+  return answer
+}
+
+function failure(kind: HsmFailureKind, target: Target): HsmFailure {
+  return new HsmFailure(kind, `the session with ${target.id} broke: ${kind}`, whereOf(target))
 }

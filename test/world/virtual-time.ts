@@ -1,61 +1,70 @@
+import { setTimeout as sleep } from 'node:timers/promises'
 import type { Clock } from '../../src/common/clock.js'
 
-interface Timer {
-  readonly at: number
-  readonly run: () => void
-}
+/** Every world begins at this time, in milliseconds since 1970. */
+export const BEGINNING = Date.UTC(2026, 11, 2, 3, 15)
 
-export const BEGINNING = Date.UTC(2026, 2, 1, 3, 15)
+/** Loading a module takes real time. A command that waits for longer than this is stuck. */
+const MAX_REAL_WAIT_MS = 20_000
 
 /** Time that passes only while everything waits. The same waits always end in the same order. */
 export class VirtualTime implements Clock {
-  /** Milliseconds since 1970. */
-  ms = BEGINNING
+  #now = BEGINNING
   /** The next one is last. */
-  readonly #timers: Timer[] = []
+  readonly #timers: { readonly at: number; readonly run: () => void }[] = []
 
-  now(): Date {
-    return new Date(this.ms)
+  now(): number {
+    return this.#now
   }
 
   wait(ms: number, signal?: AbortSignal): Promise<void> {
     if (signal?.aborted) return Promise.resolve()
     return new Promise((resolve) => {
-      const end = () => {
+      const cancel = this.after(ms, end)
+      signal?.addEventListener('abort', end)
+      function end(): void {
+        cancel()
         signal?.removeEventListener('abort', end)
         resolve()
       }
-      signal?.addEventListener('abort', end)
-      this.after(ms, end)
     })
   }
 
-  after(ms: number, run: () => void): void {
-    const at = this.ms + Math.max(0, ms)
-    this.#timers.splice(this.#timers.findLastIndex((timer) => timer.at > at) + 1, 0, { at, run })
-  }
-
-  /** @throws {Error} if nothing is left that could make `isOver` true */
-  async passUntil(isOver: () => boolean): Promise<void> {
-    // From inside a promise job, the next tick comes after all other promise jobs. It's much faster
-    // than setImmediate.
-    await null
-    for (;;) {
-      await new Promise((resolve) => process.nextTick(resolve))
-      if (isOver()) return
-      const timer = this.#timers.pop()
-      if (timer === undefined)
-        throw new Error('the command waits for something that will never happen')
-      this.ms = timer.at
-      timer.run()
+  /** Sets a timer, and returns the function that cancels it. */
+  after(ms: number, run: () => void): () => void {
+    const timers = this.#timers
+    const timer = { at: this.#now + Math.max(0, ms), run }
+    timers.splice(timers.findLastIndex(({ at }) => at > timer.at) + 1, 0, timer)
+    return () => {
+      if (timers.includes(timer)) timers.splice(timers.indexOf(timer), 1)
     }
   }
 
+  /** Lets time pass, in which running commands go on and late ones arrive. */
   pass(ms: number): Promise<void> {
     let isOver = false
     this.after(ms, () => {
       isOver = true
     })
     return this.passUntil(() => isOver)
+  }
+
+  /** @throws {Error} if nothing is left that could make `isOver` true */
+  async passUntil(isOver: () => boolean): Promise<void> {
+    // From inside a promise job, the next tick comes after all other promise jobs.
+    await Promise.resolve()
+    for (let waitedMs = 0; waitedMs < MAX_REAL_WAIT_MS; ) {
+      await new Promise((resolve) => process.nextTick(resolve))
+      if (isOver()) return
+      const timer = this.#timers.pop()
+      if (timer === undefined) {
+        await sleep(1)
+        waitedMs += 1
+      } else {
+        this.#now = timer.at
+        timer.run()
+      }
+    }
+    throw new Error('the command waits for something that will never happen')
   }
 }

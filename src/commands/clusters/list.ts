@@ -1,52 +1,32 @@
-import { existsSync } from 'node:fs'
-import { defaultFile, formatCommand } from '../../cli/command-line.js'
-import { EXIT } from '../../cli/exit-codes.js'
-import { FamilyCommand } from '../../cli/family-command.js'
-import { awsFlags, verboseFlag } from '../../cli/flags.js'
-import { renderClusters, renderProblems, renderSearched } from '../../cli/views/clusters.js'
-import { groupsJson, problemsJson } from '../../cli/views/clusters-json.js'
-import { isGap } from '../../clusters/discovery/region-problems.js'
-import { familyOf } from '../../clusters/lineage/group.js'
-import { FAMILIES_FILE } from '../../family/file/read-families.js'
+import { openAws } from '../../aws/open-aws.js'
+import { searchProfiles } from '../../clusters/discover.js'
+import { EXIT } from '../../common/errors.js'
+import { BaseCommand } from '../../ui/base-command.js'
+import { clusterFlags, searchRegionFlag } from '../../ui/clusters-command.js'
+import { verboseFlag } from '../../ui/flags.js'
+import { clustersJson, renderClusters } from '../../ui/views/clusters.js'
 
-export default class ClustersList extends FamilyCommand {
+export default class ClustersList extends BaseCommand {
   static override summary = 'Find your clusters and their clones.'
-  static override description = "Searches all Regions, and names those that don't answer."
-  static exitCodes = { 0: 'complete', 3: 'no Region answered', 6: 'incomplete or conflicting' }
+  static override description = "Searches all enabled Regions. Exits with 6 if some don't answer."
   static override examples = [
     'lockstep clusters list',
     'lockstep clusters list --profile prod --profile standby',
   ]
-  static override flags = { ...awsFlags, ...verboseFlag }
+  static override flags = {
+    region: searchRegionFlag,
+    profile: clusterFlags.profile,
+    verbose: verboseFlag,
+  }
 
   async run() {
     const { flags } = await this.parse(ClustersList)
-    const discovery = await (await this.open()).discover()
-    const { clusters, backups, problems, conflicts, asked } = discovery
-    this.log([...renderClusters(discovery, flags.verbose), renderSearched(discovery)].join('\n'))
-    for (const text of renderProblems(discovery)) this.note(text)
-    this.log(this.#nextStep(clusters.length))
-    if (problems.some(isGap) || conflicts.length > 0) process.exitCode = EXIT.issues
-    const listed = clusters.map(({ certificate: _, ...cluster }) => ({
-      ...cluster,
-      family: familyOf(discovery, cluster.clusterId)?.family,
-    }))
-    return {
-      clusters: listed,
-      ...groupsJson(discovery),
-      backups,
-      problems: problemsJson(problems),
-      regions: asked,
-      unseenOrigins: discovery.unseenOrigins,
-    }
-  }
-
-  #nextStep(clusterCount: number): string {
-    if (clusterCount === 0) {
-      return 'For another account, add --profile NAME. See your default account:\n  aws sts get-caller-identity'
-    }
-    return existsSync(defaultFile())
-      ? 'See the families that you have set up:\n  lockstep families list'
-      : `Write them to ${FAMILIES_FILE}:\n  ${formatCommand(this.line, 'families init')}`
+    const discovery = await searchProfiles(openAws(this.operator), {
+      profiles: flags.profile,
+      regions: flags.region,
+    })
+    this.log(renderClusters(discovery, flags.verbose))
+    if (discovery.failures.length > 0) process.exitCode = EXIT.doneWithIssues
+    return clustersJson(discovery)
   }
 }

@@ -1,69 +1,50 @@
 import { Flags } from '@oclif/core'
-import { formatWarning } from '../../cli/catalog/catalog.js'
-import { formatCommand } from '../../cli/command-line.js'
-import { EXIT } from '../../cli/exit-codes.js'
-import { FamilyCommand } from '../../cli/family-command.js'
-import * as shared from '../../cli/flags.js'
-import { noteWorkDone } from '../../cli/terminal/output.js'
-import { renderSearched } from '../../cli/views/clusters.js'
-import { renderConfigResult } from '../../cli/views/config.js'
-import { openConfigFile } from '../../client-config/config-file.js'
-import { LockstepError } from '../../common/errors.js'
+import { UTILITIES } from '../../clusters/choose-utility.js'
+import { EXIT } from '../../common/errors.js'
+import { formatJson } from '../../common/printable.js'
+import { writeConfig } from '../../family/write-config.js'
+import { ClustersCommand, clusterFlags } from '../../ui/clusters-command.js'
+import { familyArg, fileFlag, outFlag, skipFlag } from '../../ui/flags.js'
+import { renderConfig } from '../../ui/views/config.js'
 
-export default class ConfigGenerate extends FamilyCommand {
+export default class ConfigGenerate extends ClustersCommand {
   static override summary = 'Write the merged client config of cloned clusters.'
-  static override description = 'An existing file keeps its settings; its HSMs are updated.'
-  static exitCodes = {
-    0: 'written or up to date',
-    3: 'nothing written',
-    6: '--check found differences',
-  }
+  static override description =
+    'An existing file keeps its settings, and its HSMs are updated. Without --out, the config is printed.'
   static override examples = [
     'lockstep config generate payments --out merged.cfg',
     'lockstep config generate payments --out merged.cfg --check',
+    'lockstep config generate --cluster us-east-1/cluster-aaaaaaaaaaa',
   ]
-  static override args = shared.familyArg
+  static override args = { family: familyArg }
   static override flags = {
-    ...shared.clusterFlags,
-    ...shared.utilityFlag,
-    ...shared.outFlag,
-    check: Flags.boolean({ summary: 'Only compare the file with what AWS reports' }),
-    'skip-inactive': Flags.boolean({ summary: "Skip HSMs that aren't ACTIVE" }),
-    'allow-one-hsm': Flags.boolean({ summary: "Turn off CloudHSM CLI's key availability check" }),
-    ...shared.awsFlags,
-    ...shared.fileFlag,
+    ...clusterFlags,
+    utility: Flags.option({
+      summary: 'Write it for this utility; by default CMU if all clusters are hsm1.medium',
+      options: UTILITIES,
+    })(),
+    base: Flags.string({
+      summary: 'Take certificates and settings from this client config',
+      helpValue: 'FILE',
+    }),
+    out: outFlag,
+    check: Flags.boolean({
+      summary: 'Write nothing, and exit with 6 if the file is out of date',
+      dependsOn: ['out'],
+    }),
+    skip: skipFlag,
+    file: fileFlag,
   }
 
   async run() {
     const { args, flags } = await this.parse(ConfigGenerate)
-    const family = await this.open(args.family)
-    const needed = { source: family.settings.source, out: flags.out }
-    this.requireFlags(needed, 'source', 'out')
-    const [path, check] = [needed.out, flags.check]
-    if (path === '-' && check)
-      throw new LockstepError({ code: 'USAGE', reason: 'check-needs-file' })
-    const file = path === '-' ? null : await openConfigFile(path)
-    const options = {
-      existing: file?.config,
-      skipInactive: flags['skip-inactive'],
-      allowOneHsm: flags['allow-one-hsm'],
-    }
-    const { config, discovery, ...found } = await family.generateConfig(options)
-    const warnings = found.warnings.map((notice) => formatWarning(notice, this.line))
-    for (const warning of warnings) this.note(`Warning: ${warning}`)
-
-    const diff = file?.diff(config) ?? ''
-    const result = { path, ...config, ...found, warnings, diff, changed: diff !== '' && !check }
-    if (result.changed) await file?.write(config).then(noteWorkDone)
-    else if (diff !== '') process.exitCode = EXIT.issues
-    if (file === null) {
-      this.logRaw(JSON.stringify(config.document, null, 4))
-      return result
-    }
-    if (discovery.searchedOnly) this.log(renderSearched(discovery))
-    if (file.config !== null && diff !== '') this.logRaw(diff.replaceAll('\t', '  '))
-    const writeCommand = formatCommand(this.line, 'config generate', { check: false })
-    this.log(renderConfigResult(result, file.config, writeCommand))
-    return result
+    const from = await this.openClusters(args.family, flags)
+    const result = await writeConfig(from, flags)
+    const { config, servers, warnings, diff, changed } = result
+    const utilityPath = 'settings' in from ? from.settings.utilityPath : undefined
+    if (flags.out === undefined) await this.writeDocument(formatJson(config.document))
+    else this.log(renderConfig(result, flags, utilityPath))
+    if (flags.check && diff !== '') process.exitCode = EXIT.doneWithIssues
+    return { path: flags.out ?? null, ...config, servers, warnings, diff, changed }
   }
 }

@@ -1,31 +1,31 @@
-import { RecoveryFollower } from '../../cli/dr/follow-recovery.js'
-import { FamilyCommand } from '../../cli/family-command.js'
-import * as shared from '../../cli/flags.js'
-import * as parse from '../../family/values.js'
+import { EXIT } from '../../common/errors.js'
+import { failBack } from '../../dr/failback.js'
+import { ChangeCommand, type ChangeOutput } from '../../ui/change-command.js'
+import { changeFlags, familyArg } from '../../ui/flags.js'
+import { renderFamilyCheck } from '../../ui/views/check.js'
 
-export default class DrFailback extends FamilyCommand {
-  static override summary = 'Take a lost Region back.'
+export default class FailBack extends ChangeCommand {
+  static override summary = 'Bring a Region back after an outage: repair the family, and check it.'
   static override description =
-    "Repairs its clusters, brings its secrets up to date, makes the home Region's the primaries again, and checks. Every Region must answer, unless --lost names it. Asks first. If it stops, run it again on any host."
-  static exitCodes = {
-    0: "all that isn't lost is ready or cold",
-    3: 'nothing changed',
-    4: 'stopped',
-    6: 'done with issues',
-  }
+    'With CloudHSM CLI, the check names the keys that the returning Region lacks. Run it before applications start there.'
   static override examples = ['lockstep dr failback payments']
-  static override args = shared.familyArg
-  static override flags = {
-    lost: shared.listFlag({ summary: 'A Region to do without', helpValue: 'REGION' }),
-    ...shared.recoveryFlags,
-  }
+  static override args = { family: familyArg }
+  static override flags = changeFlags
 
-  async run() {
-    const { args, flags } = await this.parse(DrFailback)
-    const settings = await this.readFamily(args.family)
-    const lost = flags.lost?.map((text) => parse.region(text, { setting: 'lost' }))
-    const options = { ...shared.repairOptions(flags, this.overrides), lost }
-    const follower = new RecoveryFollower(this.output, settings, flags)
-    return follower.run((family) => family.failback(options))
+  async run(): Promise<ChangeOutput> {
+    const { args, flags } = await this.parse(FailBack)
+    const { family, request } = await this.prepareChange(args.family, flags)
+    const failback = await failBack(family, request)
+    const { outcome, check } = failback
+    if (outcome === 'paused' || outcome === 'declined') return this.finishChange(failback)
+
+    await this.operator.endProgress()
+    this.operator.note('')
+    this.log(
+      check ? renderFamilyCheck(check) : 'The repair is done, but the check was interrupted.',
+    )
+    process.exitCode =
+      outcome === 'done' && check?.state === 'ready' ? EXIT.done : EXIT.doneWithIssues
+    return failback
   }
 }

@@ -1,33 +1,46 @@
-import { RecoveryFollower } from '../../cli/dr/follow-recovery.js'
-import { FamilyCommand } from '../../cli/family-command.js'
-import * as shared from '../../cli/flags.js'
-import * as parse from '../../family/values.js'
+import { EXIT } from '../../common/errors.js'
+import { type Failover, failOver } from '../../dr/failover.js'
+import { ChangeCommand, type ChangeOutput } from '../../ui/change-command.js'
+import { exitCodeOf } from '../../ui/errors.js'
+import { changeFlags, familyArg, regionFlag } from '../../ui/flags.js'
+import { renderFailover, renderRemainingRegion } from '../../ui/views/failover.js'
 
-export default class DrFailover extends FamilyCommand {
-  static override summary = 'Make a family work without a Region that is lost.'
+export default class FailOver extends ChangeCommand {
+  static override summary = 'Find out which Regions work without a lost one, and repair the others.'
   static override description =
-    'Promotes a replica of each secret, ends an open rotation, and repairs and checks the other Regions. Asks first. If it stops, run it again on any host.'
-  static exitCodes = {
-    0: 'the other Regions are ready',
-    3: 'nothing changed',
-    4: 'stopped',
-    6: 'a Region is cold or not ready',
-  }
+    "It never calls the lost Region, and usually changes nothing. For a cold Region, it prints AWS's commands that start it. It moves no traffic."
   static override examples = ['lockstep dr failover payments --lost us-east-1']
-  static override args = shared.familyArg
+  static override args = { family: familyArg }
   static override flags = {
-    lost: shared.listFlag({ summary: 'The Region that is lost', helpValue: 'REGION' }),
-    ...shared.recoveryFlags,
-    ...shared.skipFlags,
+    lost: regionFlag({
+      summary: 'Work without this Region',
+      multiple: true,
+      delimiter: ',',
+      required: true,
+    }),
+    ...changeFlags,
   }
 
-  async run() {
-    const { args, flags } = await this.parse(DrFailover)
-    const settings = await this.readFamily(args.family)
-    this.requireFlags(flags, 'lost')
-    const lost = flags.lost.map((text) => parse.region(text, { setting: 'lost' }))
-    const options = { ...shared.repairOptions(flags, this.overrides), lost }
-    const follower = new RecoveryFollower(this.output, settings, flags)
-    return follower.run((family) => family.failover(options))
+  async run(): Promise<Failover | ChangeOutput> {
+    const { args, flags } = await this.parse(FailOver)
+    const { family, request } = await this.prepareChange(args.family, flags)
+    const failover = await failOver(family, {
+      ...request,
+      lost: flags.lost,
+      onRegion: (region) => this.operator.note(renderRemainingRegion(region)),
+    })
+    const { change } = failover
+    if (change?.outcome === 'declined') return this.finishChange(change)
+
+    await this.operator.endProgress()
+    this.operator.note('')
+    this.log(renderFailover(failover))
+    process.exitCode = exitCodeAfter(failover)
+    return failover
   }
+}
+
+function exitCodeAfter({ done, change, error }: Failover): number {
+  if (error === null) return done ? EXIT.done : EXIT.doneWithIssues
+  return change === null ? exitCodeOf(error) : EXIT.paused
 }

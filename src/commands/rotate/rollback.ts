@@ -1,34 +1,15 @@
-import { FamilyCommand } from '../../cli/family-command.js'
-import * as shared from '../../cli/flags.js'
-import { RunFollower } from '../../cli/progress/follow-run.js'
+import { ChangeCommand, type ChangeOutput } from '../../ui/change-command.js'
+import { changeFlags, familyArg, reasonFlag } from '../../ui/flags.js'
 
-export default class RotateRollback extends FamilyCommand {
-  static override summary = 'Restore the old password of a rotation that has stopped.'
-  static override description =
-    'If the new password is already current, it prints the command that undoes that.'
-  static exitCodes = {
-    0: 'rolled back',
-    3: 'not possible',
-    4: 'paused',
-    5: 'in use',
-    6: 'issues, or too late',
-  }
-  static override examples = ['lockstep rotate rollback payments']
-  static override args = shared.familyArg
-  static override flags = {
-    ...shared.clusterFlags,
-    ...shared.userFlag,
-    ...shared.adminFlags,
-    ...shared.existingRotationFlags,
-    ...shared.runFlags,
-  }
+export default class Rollback extends ChangeCommand {
+  static override summary = 'Go back to the password from before the last rotation.'
+  static override description = 'It works during a pause, and also after the rotation has ended.'
+  static override examples = ['lockstep rotate rollback payments --reason INC-42']
+  static override args = { family: familyArg }
+  static override flags = { ...changeFlags, reason: reasonFlag }
 
-  async run() {
-    const { args, flags } = await this.parse(RotateRollback)
-    const { settings, choice } = await this.findRotation(args.family)
-    const { document } = await new RunFollower(this.output, settings, flags).run((family) =>
-      family.rollback({ ...shared.runOptions(flags), ...choice }),
-    )
-    return document
+  async run(): Promise<ChangeOutput> {
+    const { args, flags } = await this.parse(Rollback)
+    return this.change(args.family, flags, { action: 'rollback', reason: flags.reason })
   }
 }

@@ -1,107 +1,97 @@
 import { Flags } from '@oclif/core'
-import { errorOf } from '../../cli/advice/advise.js'
-import { explainObstacle, verifyStep } from '../../cli/advice/users-commands.js'
-import { formatCommand } from '../../cli/command-line.js'
-import { renderNext } from '../../cli/error-report.js'
-import { EXIT } from '../../cli/exit-codes.js'
-import { FamilyCommand } from '../../cli/family-command.js'
-import * as shared from '../../cli/flags.js'
-import { stopOnInterrupt } from '../../cli/interrupts.js'
-import { noteWorkDone } from '../../cli/terminal/output.js'
-import { terminalHost } from '../../cli/terminal-host.js'
-import { renderSyncOutcome, renderSyncPlan } from '../../cli/views/users.js'
-import { userKey } from '../../common/hsm-user.js'
-import { sharedAbortController } from '../../common/shared-abort.js'
-import { openFamily } from '../../family/family.js'
-import type { Host, HostEvent } from '../../family/host.js'
-import { whereOf } from '../../hsm/target.js'
+import { EXIT, LockstepError } from '../../common/errors.js'
+import { type HsmUserRef, readUserRef } from '../../common/hsm-user.js'
+import type { OpenFamily } from '../../family/family.js'
+import { hasSettingsFile } from '../../family/settings-file.js'
+import { ClustersCommand, clusterFlags } from '../../ui/clusters-command.js'
+import { renderError } from '../../ui/errors.js'
+import {
+  adminPasswordFlag,
+  dryRunFlag,
+  familyArg,
+  fileFlag,
+  transcriptFlag,
+  verboseFlag,
+  yesFlag,
+} from '../../ui/flags.js'
+import { renderSyncPlan, renderSyncResult } from '../../ui/views/users.js'
+import { openClones } from '../../users/clones.js'
+import { type SyncPlan, type SyncResult, syncUser } from '../../users/sync-user.js'
 
-export default class UsersSync extends FamilyCommand {
-  static override summary = 'Replicate one user, with its password, to other HSMs.'
+const userFlag = Flags.custom<HsmUserRef>({
+  helpValue: 'NAME',
+  async parse(text) {
+    const user = readUserRef(text)
+    if (user !== null) return user
+    throw new LockstepError('USAGE', 'expected a user, such as app_crypto or CO:admin')
+  },
+})
+
+export default class UsersSync extends ClustersCommand {
+  static override summary = 'Replicate one user, with whatever password it has, to other HSMs.'
   static override description =
-    `Runs user replicate (creates missing users) or CMU's syncUser (also overwrites).
-It doesn't verify the password or update the store.`
-  static exitCodes = {
-    0: 'done',
-    3: 'nothing changed',
-    4: 'rotation open',
-    5: 'in use',
-    6: 'partly done',
-  }
+    "It runs CMU's syncUser, which also overwrites, or CloudHSM CLI's user replicate, which creates. It needs no lockstep.yaml. A PLACE is a Region or a cluster, and with CMU also an HSM. If lockstep has the user's password, use lockstep repair."
   static override examples = [
-    'lockstep users sync payments --user CU:app --from cluster-aaaaaaaaaaa',
+    'lockstep users sync payments --user app_batch --from us-east-1',
+    'lockstep users sync --cluster cluster-aaaaaaaaaaa --user app_batch --from us-east-1 --to hsm-bbbbbbbbbbb',
   ]
-  static override args = shared.familyArg
+  static override args = { family: familyArg }
   static override flags = {
-    ...shared.clusterFlags,
-    ...shared.utilityFlag,
-    user: Flags.string({ summary: 'User to replicate', helpValue: 'CU:NAME' }),
-    ...shared.alternateFlag,
-    ...shared.adminFlags,
-    ...shared.storeFlags,
-    from: Flags.string({
-      summary: 'Where to replicate the user from',
-      helpValue: 'HSM|CLUSTER|SERVER_ID',
+    ...clusterFlags,
+    user: userFlag({ summary: 'Replicate this user; CO:NAME for an admin', required: true }),
+    from: Flags.string({ summary: 'Replicate it from here', helpValue: 'PLACE', required: true }),
+    to: Flags.string({
+      summary: 'Replicate it to here; by default everywhere else',
+      helpValue: 'PLACE',
+      multiple: true,
+      multipleNonGreedy: true,
+      delimiter: ',',
     }),
-    to: shared.listFlag({
-      summary: 'Where to replicate it, instead of everywhere',
-      helpValue: 'HSM|CLUSTER|SERVER_ID',
-    }),
-    ...shared.dryRunFlag,
-    ...shared.yesFlag,
-    ...shared.retryFlag,
-    ...shared.lockoutFlag,
-    ...shared.approvalFlags,
-    ...shared.hsmFlags,
-    ...shared.lockFlag,
+    admin: userFlag({ summary: "Log in as this admin; by default the family's, or admin" }),
+    'admin-password': adminPasswordFlag,
+    yes: yesFlag,
+    'dry-run': dryRunFlag,
+    file: fileFlag,
+    verbose: verboseFlag,
+    transcript: transcriptFlag,
   }
 
-  async run() {
+  async run(): Promise<SyncResult | { plan: SyncPlan }> {
     const { args, flags } = await this.parse(UsersSync)
-    const settings = await this.readSettings(args.family)
-    const needed = { source: settings.source, user: settings.users, from: flags.from }
-    this.requireFlags(needed, 'source', 'user', 'from')
-    const options = { ...shared.runOptions(flags), from: needed.from, to: flags.to }
-    const outcome = await openFamily(settings, this.#stoppableHost()).syncUser(options)
-
-    const { plan, written } = outcome
-    const context = { line: this.line, settings }
-    const hasWork = plan.to.some(({ obstacle }) => obstacle === null)
-    const blocked = outcome.obstacle && explainObstacle(outcome.obstacle, plan, context)
-    const error = outcome.error === null ? blocked : (await this.explain(outcome.error)).report
-    if (error !== null) process.exitCode = hasWork ? EXIT.issues : EXIT.refused
-
-    if (written.size > 0) {
-      noteWorkDone()
-      this.log(renderSyncOutcome(outcome, error === null, flags.verbose).join('\n'))
-      if (error === null) this.log(renderNext([verifyStep(plan.user, context)]).join('\n'))
-    } else if (hasWork) {
-      this.log(renderSyncPlan(plan, outcome.accounts, flags.verbose).join('\n'))
-      const command = formatCommand(this.line, 'users sync', { 'dry-run': false })
-      this.log(`Nothing changed. To replicate it:\n  ${command}`)
+    const adminPasswords = flags['admin-password']
+    const from = await this.openClusters(args.family, flags, { adminPasswords })
+    const clones = await openClones(from, { transcript: this.transcript })
+    const result = await syncUser(clones, {
+      user: flags.user,
+      from: flags.from,
+      to: flags.to,
+      admin: flags.admin && { type: 'CO', name: flags.admin.name },
+      adminPasswords,
+      asksPerson: !flags.yes,
+      otherFamilies: hasSettingsFile(flags.file) ? await this.#openOthers(clones.family) : [],
+      confirm: async (plan) => {
+        if (flags['dry-run']) return false
+        this.operator.note(renderSyncPlan(plan), '')
+        return flags.yes || this.operator.askYesNo('Replicate the user?')
+      },
+    })
+    if (flags['dry-run']) {
+      this.log(renderSyncPlan(result.plan))
+      return { plan: result.plan }
     }
-    if (error !== null && !this.jsonEnabled()) this.logError(error)
-    const unwritten = (isPossible: boolean) =>
-      flags['dry-run'] && isPossible ? 'planned' : 'unchanged'
-    const to = plan.to.map(({ target, exists, obstacle }) => ({
-      ...whereOf(target),
-      existed: exists,
-      result: written.get(target.id) ?? unwritten(obstacle === null),
-    }))
-    return { user: userKey(plan.user), from: whereOf(plan.from), to, error }
+    if (result.outcome === 'declined')
+      throw new LockstepError('INTERRUPTED', 'canceled; nothing has changed')
+    this.log(renderSyncResult(result))
+    if (result.error !== null) {
+      this.operator.note(renderError(result.error))
+      process.exitCode = EXIT.doneWithIssues
+    }
+    return result
   }
 
-  /** Once the replication has begun, Ctrl-C lets the current command finish. */
-  #stoppableHost(): Host {
-    const { output } = this
-    const stop = sharedAbortController()
-    const exitNow = () => {
-      this.logError(errorOf({ code: 'INTERRUPTED', reason: 'replicating' }, this.line))
-      process.exit(EXIT.issues)
-    }
-    const emit = (event: HostEvent) => {
-      if (event.type === 'begun') stopOnInterrupt(stop, output.note, exitNow)
-    }
-    return terminalHost(output, { emit, signal: stop.signal })
+  /** A family with a mistake stops the command, because its state may have the user's password. */
+  async #openOthers(own: OpenFamily | null): Promise<OpenFamily[]> {
+    const names = (await this.familyNames()).filter((name) => name !== own?.settings.name)
+    return Promise.all(names.map((name) => this.openFamily(name)))
   }
 }

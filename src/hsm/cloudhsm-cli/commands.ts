@@ -1,13 +1,13 @@
 import { isBusy } from '../busy.js'
 import type { Dialog } from '../dialog.js'
 import { plainText } from '../process/output.js'
-import { whereAmong } from '../reachability.js'
 import type { Target } from '../target.js'
 import { type CliAnswer, failureText, parseAnswer } from './json-answer.js'
 
 /**
- * Every known prompt. Each is a whole line, so an incomplete JSON answer never ends in one. With
- * several clusters the command prompt shows who is logged in. How it joins two logins isn't known.
+ * These are all known prompts. Each is a whole line, so an incomplete JSON answer never ends in
+ * one. With several clusters the command prompt shows who is logged in. How it joins two logins
+ * isn't known.
  * Source: AWS CloudHSM User Guide, pages `cloudhsm_cli-*`. Their examples differ in the blank
  * before `>`.
  */
@@ -19,6 +19,7 @@ const PROMPTS = {
   publicKey: /^Enter public key [^\n]*: ?$/i,
 } as const
 
+/** This names a prompt of CloudHSM CLI. */
 export type CliPrompt = keyof typeof PROMPTS
 
 const NAMES = Object.keys(PROMPTS) as CliPrompt[]
@@ -27,21 +28,23 @@ const NAMES = Object.keys(PROMPTS) as CliPrompt[]
  * A command prompt that isn't on its own line is the old one, which the line editor has drawn
  * again.
  */
-export const findPrompt = (line: string, isOwnLine: boolean): CliPrompt | null =>
-  NAMES.find((name) => PROMPTS[name].test(line) && (name !== 'command' || isOwnLine)) ?? null
+export function findPrompt(line: string, isOwnLine: boolean): CliPrompt | null {
+  return NAMES.find((name) => PROMPTS[name].test(line) && (name !== 'command' || isOwnLine)) ?? null
+}
 
+/** This is a dialog with CloudHSM CLI. */
 export type CliDialog = Dialog<CliPrompt>
 
 const QUORUMS = 'quorum token-sign list-quorum-values'
-/** With these words a new session is worth a try, even if the program has reconnected. */
+/** These words mean a lost connection, even if the program has reconnected. */
 const LOST = /disconnect|connection|communication|lost/i
 
 /** Runs a command that asks no questions. */
-export const runOn = async (
+export async function runOn(
   dialog: CliDialog,
   { clusterId }: Target,
   command: string,
-): Promise<CliAnswer> => {
+): Promise<CliAnswer> {
   const { text, verbatim } = await dialog.enter({ line: `${command} --cluster-id ${clusterId}` }, [
     'command',
   ])
@@ -53,8 +56,10 @@ export const runOn = async (
   return parseAnswer(escaped === verbatim ? text : plainText(escaped), escaped)
 }
 
-export const isSuccess = (answer: CliAnswer): answer is CliAnswer & { kind: 'answered' } =>
-  answer.kind === 'answered' && answer.errorCode === 0
+/** Tells whether an answer is JSON with the code 0. */
+export function isSuccess(answer: CliAnswer): answer is CliAnswer & { kind: 'answered' } {
+  return answer.kind === 'answered' && answer.errorCode === 0
+}
 
 /**
  * Runs a command that needs no login, and succeeds only if every HSM answers. `cluster hsm-info`
@@ -62,32 +67,32 @@ export const isSuccess = (answer: CliAnswer): answer is CliAnswer & { kind: 'ans
  * @returns the quorum values
  * @throws {HsmFailure}
  */
-export const askEveryHsm = async (dialog: CliDialog, target: Target): Promise<unknown> => {
+export async function askEveryHsm(dialog: CliDialog, target: Target): Promise<unknown> {
   const answer = await runOn(dialog, target, QUORUMS)
   if (isSuccess(answer)) return answer.data
   const message = `"${QUORUMS}" failed: ${failureText(answer)}`
-  if (isBusy(message)) throw dialog.failure('busy', message, whereAmong([target]))
+  if (isBusy(message)) throw dialog.failure('busy', message, [target])
   throw await dialog.diagnose('disconnected', message, [target])
 }
 
 /**
- * The data of a command that must succeed.
+ * Returns the data of a command that must succeed.
  * @param orElse the data if it fails, unless an HSM is busy or was lost
  * @throws {HsmFailure}
  */
-export const dataOf = async (
+export async function dataOf(
   dialog: CliDialog,
   target: Target,
   command: string,
   orElse?: null,
-): Promise<unknown> => {
+): Promise<unknown> {
   const answer = await runOn(dialog, target, command)
   if (isSuccess(answer)) return answer.data
   const message = `"${command}" failed: ${failureText(answer)}`
-  if (isBusy(message)) throw dialog.failure('busy', message, whereAmong([target]))
+  if (isBusy(message)) throw dialog.failure('busy', message, [target])
   if (LOST.test(failureText(answer)))
     throw await dialog.diagnose('disconnected', failureText(answer), [target])
   await askEveryHsm(dialog, target)
   if (orElse !== undefined) return orElse
-  throw dialog.failure('not-understood', message, whereAmong([target]))
+  throw dialog.failure('not-understood', message, [target])
 }

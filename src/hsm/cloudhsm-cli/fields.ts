@@ -6,10 +6,11 @@ const digits = z.union([z.number(), z.string().regex(/^\d+$/).transform(Number)]
 export const count = z.union([digits, z.object({ value: digits }).transform(({ value }) => value)])
 
 /** Reads the entries of a list that have this form, and leaves the others out. */
-export const entriesLike = <T>(form: z.ZodType<T>) =>
-  z
+export function entriesLike<T>(form: z.ZodType<T>) {
+  return z
     .array(form.nullable().catch(null))
     .transform((entries) => entries.filter((entry) => entry !== null))
+}
 
 /** Reads a value that is only compared or shown, in whatever shape. A missing one is empty. */
 export const anyText = z

@@ -3,11 +3,14 @@ import { parseJson } from '../../common/errors.js'
 import { NotUnderstood, understood } from '../hsm-client.js'
 import { matchLines } from '../process/output.js'
 
-/** What one command printed. */
+/** An answer is what one command printed. */
 export type CliAnswer =
-  /** One JSON document, `{"error_code": …, "data": …}`; only the codes 0 and 1 are known. */
+  /** It's one JSON document, `{"error_code": …, "data": …}`; only the codes 0 and 1 are known. */
   | { readonly kind: 'answered'; readonly errorCode: number; readonly data: unknown }
-  /** No JSON: `Error: "…"`, a usage text, or nothing. `text` is its error line, or all of it. */
+  /**
+   * It isn't JSON, but `Error: "…"`, a usage text, or nothing. `text` is its error line, or all of
+   * it.
+   */
   | { readonly kind: 'plain'; readonly text: string }
 
 const ANSWER = z.looseObject({ error_code: z.int(), data: z.unknown() })
@@ -15,16 +18,16 @@ const ANSWER = z.looseObject({ error_code: z.int(), data: z.unknown() })
 const MORE = /^[ \t]*[{[]|\berror\b|\bfailed\b/im
 /** The deepest answer that is known has four levels. */
 const MAX_DEPTH = 64
-/** Strings (and whether they are keys), brackets, and an unclosed quote. */
+/** This matches strings (and whether they are keys), brackets, and an unclosed quote. */
 const TOKENS = /"[^"\\\n]*(?:\\[^\n][^"\\\n]*)*"(\s*:)?|"|[{}[\]]/g
 
 /**
- * The JSON begins at the first `{` that begins a line.
+ * Reads one command's output. The JSON begins at the first `{` that begins a line.
  * @param printed without control characters
  * @param verbatim with them, because inside the JSON they would change a name
  * @throws {NotUnderstood} if it's incomplete, has an unknown form or a key twice, or more follows
  */
-export const parseAnswer = (printed: string, verbatim = printed): CliAnswer => {
+export function parseAnswer(printed: string, verbatim = printed): CliAnswer {
   const start = printed.search(/^\{/m)
   if (start < 0) return { kind: 'plain', text: errorLine(printed) }
   const length = documentLength(printed.slice(start))
@@ -42,36 +45,36 @@ export const parseAnswer = (printed: string, verbatim = printed): CliAnswer => {
   return { kind: 'answered', errorCode: answer.error_code, data: answer.data }
 }
 
-/** The message of a failed answer, on one line. */
-export const failureText = (answer: CliAnswer): string => {
+/** Returns the message of a failed answer, on one line. */
+export function failureText(answer: CliAnswer): string {
   if (answer.kind === 'plain') return answer.text
   return oneLine(
     typeof answer.data === 'string' ? answer.data : (JSON.stringify(answer.data) ?? 'no message'),
   )
 }
 
-/** The line of an uncaught error without its quotes, or else all of the output. */
-export const errorLine = (printed: string): string => {
+/** Returns the line of an uncaught error without its quotes, or else all of the output. */
+export function errorLine(printed: string): string {
   const line = matchLines(printed, /^error:(.*)/i)[0]?.[1]?.trim()
   return oneLine(line === undefined || line === '' ? printed : line.replace(/^"(.*)"$/, '$1'))
 }
 
-const oneLine = (text: string): string => {
+function oneLine(text: string): string {
   const lines = text.split(/[\p{Cc}\u2028\u2029]+/u).map((line) => line.trim())
   return lines.filter((line) => line !== '').join(' | ')
 }
 
-/** Where the JSON begins in `verbatim`, which has the same lines as the text before it. */
-const startIn = (verbatim: string, before: string): number => {
+/** Returns where the JSON begins in `verbatim`, which has the same lines as the text before it. */
+function startIn(verbatim: string, before: string): number {
   const lines = verbatim.split('\n', before.split('\n').length - 1)
   return verbatim.indexOf('{', lines.join('\n').length)
 }
 
 /**
- * The length of the JSON object that `text` begins with. Null if it doesn't end or is nested too
- * deeply.
+ * Returns the length of the JSON object that `text` begins with, or null if it doesn't end or is
+ * nested too deeply.
  */
-const documentLength = (text: string): number | null => {
+function documentLength(text: string): number | null {
   let depth = 0
   for (const { 0: token, index } of text.matchAll(TOKENS)) {
     if (token === '"') return null
@@ -83,10 +86,11 @@ const documentLength = (text: string): number | null => {
   return null
 }
 
-const keysWritten = (text: string): number =>
-  [...text.matchAll(TOKENS)].filter(([, colon]) => colon !== undefined).length
+function keysWritten(text: string): number {
+  return [...text.matchAll(TOKENS)].filter(([, colon]) => colon !== undefined).length
+}
 
-const keysIn = (value: unknown): number => {
+function keysIn(value: unknown): number {
   if (typeof value !== 'object' || value === null) return 0
   const inside = Object.values(value).reduce((sum: number, inner) => sum + keysIn(inner), 0)
   return inside + (Array.isArray(value) ? 0 : Object.keys(value).length)

@@ -58,7 +58,7 @@ const PAGE = z.object({
  * @throws {HsmFailure} `busy` if that key has moved, so that the list is read again
  * @throws {NotUnderstood}
  */
-export const listKeys = async (dialog: CliDialog, target: Target): Promise<readonly TokenKey[]> => {
+export async function listKeys(dialog: CliDialog, target: Target): Promise<readonly TokenKey[]> {
   const keys: ListedKey[] = []
   const references = new Set<string>()
   for (;;) {
@@ -93,19 +93,20 @@ export const listKeys = async (dialog: CliDialog, target: Target): Promise<reado
 
 const IDENTITY = ['class', 'key-type', 'check-value', 'label', 'id'] as const
 
-const tokenKey = ({
+function tokenKey({
   'key-reference': reference,
   'key-info': info,
   attributes,
-}: ListedKey): TokenKey => ({
-  reference,
-  label: attributes.label.replace(/[\p{Cc}\p{Cf}\p{Zl}\p{Zp}]/gu, '?'),
-  identity: JSON.stringify(IDENTITY.map((name) => attributes[name])),
-  hasCheckValue: /^0*[1-9a-f][\da-f]*$/.test(attributes['check-value']),
-  isOnEveryHsm: info['cluster-coverage'] === 'full',
-  owner: info['key-owners'][0]?.username ?? null,
-  users: [...info['key-owners'], ...info['shared-users']].map((user) => ({
-    name: user.username,
-    isEverywhere: user['key-coverage'] === 'full',
-  })),
-})
+}: ListedKey): TokenKey {
+  return {
+    reference,
+    label: attributes.label.replace(/[\p{Cc}\p{Cf}\p{Zl}\p{Zp}]/gu, '?'),
+    identity: JSON.stringify(IDENTITY.map((name) => attributes[name])),
+    hasCheckValue: /^0*[1-9a-f][\da-f]*$/.test(attributes['check-value']),
+    isOnEveryHsm: info['cluster-coverage'] === 'full',
+    users: [...info['key-owners'], ...info['shared-users']].map((user) => ({
+      name: user.username,
+      isEverywhere: user['key-coverage'] === 'full',
+    })),
+  }
+}

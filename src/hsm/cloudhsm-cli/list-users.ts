@@ -11,16 +11,14 @@ import { NotUnderstood, understood } from '../hsm-client.js'
 import { oneWord } from '../typable.js'
 import { entriesLike } from './fields.js'
 
-/** Roles that can be typed. Source: AWS CloudHSM User Guide, `cloudhsm_cli-login`. */
+/** Only these roles can be typed. Source: AWS CloudHSM User Guide, `cloudhsm_cli-login`. */
 type CliRole = 'admin' | 'crypto-user'
 
+/** Commands name a user in this way. */
 export interface TypedUser {
   readonly name: string
   readonly role: CliRole
 }
-
-/** One page prints `crypto_user` for `crypto-user`, so only the letters count. */
-const folded = (role: string): string => role.toLowerCase().replace(/[^a-z]/g, '')
 
 const TYPES: ReadonlyMap<string, HsmUserType> = new Map([
   ['admin', 'CO'],
@@ -29,18 +27,21 @@ const TYPES: ReadonlyMap<string, HsmUserType> = new Map([
   ['internalapplianceuser', 'AU'],
 ])
 
-/** Null for an unknown role. */
-export const typeOf = (role: string): HsmUserType | null => TYPES.get(folded(role)) ?? null
+/** Tells whether an answer names the role that was typed. */
+export function sameRole(printed: string, typed: CliRole): boolean {
+  return folded(printed) === folded(typed)
+}
 
-export const sameRole = (printed: string, typed: CliRole): boolean =>
-  folded(printed) === folded(typed)
-
-/** @throws {LockstepError} `NOT_TYPABLE` */
-export const typedUser = (user: HsmUserRef): TypedUser => {
+/**
+ * Returns a user as commands name it. It throws `USAGE` for a name or a type that can't be typed.
+ */
+export function typedUser(user: HsmUserRef): TypedUser {
   const name = oneWord(user.name)
   if (user.type === 'CU') return { name, role: 'crypto-user' }
   if (user.type === 'CO' || user.type === 'PCO') return { name, role: 'admin' }
-  throw new LockstepError({ code: 'NOT_TYPABLE', reason: 'role', text: userKey(user) })
+  throw new LockstepError('USAGE', `CloudHSM CLI doesn't accept the user ${userKey(user)}`, {
+    hints: ['Name an admin (CO) or a crypto user (CU).'],
+  })
 }
 
 /** Every page shows strings, which may become booleans. */
@@ -53,7 +54,9 @@ const strategies = z
   .nullish()
   .transform((listed) => listed ?? [])
 
-/** `quorum` is missing before 5.8. An unknown value becomes null, so that it stops no other user. */
+/**
+ * `quorum` is missing before 5.8. An unknown value becomes null, so that it stops no other user.
+ */
 export const LISTED_USER = z.looseObject({
   // No control characters and no invisible ones.
   username: z.string().regex(/^[^\p{Cc}\p{Cf}]{1,255}$/u),
@@ -71,17 +74,17 @@ type ListedUser = z.infer<typeof LISTED_USER>
 
 const LISTING = z.looseObject({ users: entriesLike(LISTED_USER) })
 
-/** For a name that is a crypto user on some HSMs of the cluster and an admin on others. */
+/** A name may be a crypto user on some HSMs of the cluster and an admin on others. */
 const EITHER: readonly HsmUserType[] = ['CO', 'CU']
 
 /**
- * A user whose role is inconsistent or unknown is listed under both, so that either finds it. A
- * user that is locked on some HSMs counts as locked.
+ * Reads `user list`. A user whose role is inconsistent or unknown is listed under both, so that
+ * either finds it. A user that is locked on some HSMs counts as locked.
  * Source: AWS CloudHSM User Guide, `cloudhsm_cli-user-list`,
  * `troubleshoot-sdk5-inconsistent-value`.
  * @throws {NotUnderstood}
  */
-export const parseUserList = (data: unknown): readonly HsmUser[] => {
+export function parseUserList(data: unknown): readonly HsmUser[] {
   const users = understood(LISTING, data, '"user list" has an unknown form').users.flatMap(usersOf)
   // Every cluster has an admin.
   if (users.length === 0) throw new NotUnderstood('"user list" shows no user in a known form')
@@ -89,10 +92,11 @@ export const parseUserList = (data: unknown): readonly HsmUser[] => {
 }
 
 /**
- * The keys of a row whose value differs between the HSMs of the cluster, as the program names them.
+ * Returns the keys of a row whose value differs between the HSMs of the cluster, as the program
+ * names them.
  */
-export const inconsistentKeys = (user: ListedUser): readonly string[] =>
-  [
+export function inconsistentKeys(user: ListedUser): readonly string[] {
+  return [
     { key: 'role', values: [user.role] },
     { key: 'locked', values: [user.locked] },
     { key: 'mfa', values: (user.mfa ?? []).map(({ status }) => status) },
@@ -101,9 +105,10 @@ export const inconsistentKeys = (user: ListedUser): readonly string[] =>
   ]
     .filter(({ values }) => values.some((value) => value === 'inconsistent'))
     .map(({ key }) => key)
+}
 
-const usersOf = (row: ListedUser): readonly HsmUser[] =>
-  typesOf(row).map((type) => ({
+function usersOf(row: ListedUser): readonly HsmUser[] {
+  return typesOf(row).map((type) => ({
     userId: null,
     type,
     name: row.username,
@@ -113,11 +118,23 @@ const usersOf = (row: ListedUser): readonly HsmUser[] =>
     locked: row.locked === 'true' || row.locked === 'inconsistent',
     inconsistent: [...inconsistentKeys(row), ...(isReadable(row) ? [] : [UNREADABLE])],
   }))
+}
 
-const isReadable = (row: ListedUser): boolean =>
-  ![row.role, row.locked, row.mfa, row.quorum, row['cluster-coverage']].includes(null)
+function isReadable(row: ListedUser): boolean {
+  return ![row.role, row.locked, row.mfa, row.quorum, row['cluster-coverage']].includes(null)
+}
 
-const typesOf = ({ role }: ListedUser): readonly HsmUserType[] => {
+function typesOf({ role }: ListedUser): readonly HsmUserType[] {
   const type = typeOf(role ?? '')
   return type === null ? EITHER : [type]
+}
+
+/** One page prints `crypto_user` for `crypto-user`, so only the letters count. */
+function folded(role: string): string {
+  return role.toLowerCase().replace(/[^a-z]/g, '')
+}
+
+/** Returns a role's type, or null if it's unknown. */
+function typeOf(role: string): HsmUserType | null {
+  return TYPES.get(folded(role)) ?? null
 }

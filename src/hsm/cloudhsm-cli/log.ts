@@ -1,4 +1,4 @@
-import { closeSync, fstatSync, openSync, readdirSync, readSync } from 'node:fs'
+import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { plainText } from '../process/output.js'
 
@@ -17,16 +17,11 @@ const OTHERS = [
 ]
 
 /** Matches each entry of the log, with its line end. */
-export const LOG_ENTRY = new RegExp(
+const LOG_ENTRY = new RegExp(
   String.raw`(?:${[RECORD, ...OTHERS].join('|')})[^\n]*\n|${PANIC}(?:[^\n]*:\r*\n)?[^\n]*\n`,
   'g',
 )
 const HAS_PANIC = new RegExp(PANIC)
-
-const endsInPanic = (text: string): boolean => {
-  const lastLine = text.slice(text.lastIndexOf('\n', text.length - 2) + 1)
-  return /:\r*\n$/.test(lastLine) && HAS_PANIC.test(lastLine)
-}
 
 /**
  * Removes the program's log from its output. If it can't write its log file, or `log_type` is
@@ -37,25 +32,34 @@ const endsInPanic = (text: string): boolean => {
  * @param text whole lines
  * @returns null if it ends between the two lines of a panic
  */
-export const withoutLog = (text: string): string | null =>
-  endsInPanic(text) ? null : text.replace(LOG_ENTRY, '')
+export function withoutLog(text: string): string | null {
+  return endsInPanic(text) ? null : text.replace(LOG_ENTRY, '')
+}
 
 const NAME = 'session.log'
-/** A program that keeps retrying may log without end, so only this many bytes are read. */
-const MAX_BYTES = 16 * 1024
 const LINES = 2
 
-export const sessionLog = (folder: string): string => join(folder, NAME)
+/** Returns a session's `logging`. The host's own log file may not be writable. */
+export function sessionLogging(folder: string): Record<string, string> {
+  return {
+    log_type: 'file',
+    log_file: join(folder, NAME),
+    log_level: 'error',
+    log_interval: 'never',
+  }
+}
 
 /**
- * The last errors in the program's log. They may name a certificate or a route that its answer
- * doesn't.
+ * Returns the last errors in the program's log. They may name a certificate or a route that its
+ * answer doesn't.
  */
-export const loggedErrors = (folder: string): readonly string[] => {
+export function loggedErrors(folder: string): readonly string[] {
   try {
     // The program may add a date to the name.
     const logs = readdirSync(folder).filter((name) => name.startsWith(NAME))
-    const lines = logs.sort().flatMap((name) => endOf(join(folder, name)).split('\n'))
+    const lines = logs
+      .sort()
+      .flatMap((name) => readFileSync(join(folder, name), 'utf8').split('\n'))
     const errors = lines.flatMap((line) => /Z\s+ERROR\s+(\S.*)/.exec(line)?.[1]?.trimEnd() ?? [])
     return [...new Set(errors)].slice(-LINES).map((error) => `log: ${plainText(error)}`)
   } catch {
@@ -63,13 +67,7 @@ export const loggedErrors = (folder: string): readonly string[] => {
   }
 }
 
-const endOf = (path: string): string => {
-  const file = openSync(path, 'r')
-  try {
-    const bytes = Buffer.alloc(MAX_BYTES)
-    const read = readSync(file, bytes, 0, MAX_BYTES, Math.max(0, fstatSync(file).size - MAX_BYTES))
-    return bytes.toString('utf8', 0, read)
-  } finally {
-    closeSync(file)
-  }
+function endsInPanic(text: string): boolean {
+  const lastLine = text.slice(text.lastIndexOf('\n', text.length - 2) + 1)
+  return /:\r*\n$/.test(lastLine) && HAS_PANIC.test(lastLine)
 }

@@ -1,10 +1,16 @@
 import { LockstepError } from '../../common/errors.js'
-import { cannotRun, findProgram, noAnswer, type ProgramRun, probe } from '../process/program.js'
-import type { Program, Recorder } from '../process/terminal.js'
+import type { ClientOptions } from '../hsm-client.js'
+import { findProgram, notStarted, type Program, startProgram } from '../process/program.js'
+import { SessionFolder } from '../process/session-folder.js'
+import type { TerminalDriver } from '../process/terminal-driver.js'
 import { withoutLog } from './log.js'
 
+/** This is a CloudHSM CLI that was seen to start. */
 export interface CliProgram extends Program {
-  /** For example `5.17.1`. Null if the program doesn't print one; then every feature is tried. */
+  /**
+   * It's `5.17.1` or the like, or null if the program doesn't print one; then every feature is
+   * tried.
+   */
   readonly version: string | null
 }
 
@@ -22,52 +28,77 @@ const SINCE = {
  */
 const VERSION = /(?:^|cloudhsm[^\d\n]{0,80})([5-9]\.\d{1,4}\.\d{1,4})(?![\d.])/gim
 
+/** Printing a version needs no HSM. */
+const VERSION_SILENCE_MS = 15_000
+
 /**
- * Reads the program's version. It connects to no HSM for that.
- * @throws {LockstepError} those of `findProgram` and `probe`; `UTILITY_CANNOT_RUN`,
- *   `UTILITY_NO_ANSWER`, `CLI_TOO_OLD`
+ * Reads the program's version, without an HSM. It gets a terminal and a folder as in a session,
+ * because wrappers such as `docker run -it` and `sudo` behave differently without them.
+ * @throws {LockstepError} `UTILITY_FAILED`, `FILE_UNUSABLE`
  */
-export const inspectCli = async (
-  env: NodeJS.ProcessEnv,
-  timeoutMs: number,
-  transcript?: Recorder,
-): Promise<CliProgram> => {
-  const program = { ...(await findProgram('cloudhsm-cli', env)), transcript }
-  const run = (option: string) => probe(program, [option], { timeoutMs, withoutLog })
-  const version = versionOf(await run('--version'))
-  if (version === null) requireHelp(await run('--help'))
-  const tooOld = tooOldFor({ ...program, version }, '--cluster-id')
+export async function inspectCli(options: ClientOptions, timeoutMs: number): Promise<CliProgram> {
+  const found = await findProgram(options)
+  // AWS doesn't document --version. Without it, the help shows that a wrapper starts the program.
+  const printed = await runToEnd(found, '--version', timeoutMs)
+  const version = [...printed.matchAll(VERSION)].at(-1)?.[1] ?? null
+  if (version === null) await runToEnd(found, '--help', timeoutMs, /\binteractive\b|--config\b/)
+  const program = { ...found, version }
+  const tooOld = tooOldFor(program, '--cluster-id')
   if (tooOld !== null) throw tooOld
-  return { ...program, version }
+  return program
 }
 
-/** AWS doesn't document `--version`, so a program that rejects it may still work. */
-const versionOf = (run: ProgramRun): string | null => {
-  if (run.exitCode === null || cannotRun(run) !== null) throw noAnswer(run)
-  return run.exitCode === 0 ? ([...run.output.matchAll(VERSION)].at(-1)?.[1] ?? null) : null
+/** Returns the output of a run, or nothing if it failed. It throws unless that is as `expected`. */
+async function runToEnd(
+  program: Program,
+  option: string,
+  timeoutMs: number,
+  expected = /^/,
+): Promise<string> {
+  const folder = new SessionFolder()
+  const syntax = { findPrompt: () => null, withoutLog }
+  const driver = startProgram(program, syntax, {
+    args: [option],
+    cwd: folder.path,
+    ignoredSignals: ['INT', 'TERM'],
+  })
+  try {
+    // There is no prompt to expect, so this fails when the program ends or a limit is reached.
+    await driver
+      .expect([], { silenceMs: VERSION_SILENCE_MS, replyMs: timeoutMs })
+      .catch(() => undefined)
+    const output = driver.exitCode === 0 ? driver.lastOutput() : ''
+    if (!driver.hasEnded || !expected.test(output)) throw notStarted(program, driver)
+    return output
+  } finally {
+    await driver.close(null, 0)
+    folder.remove()
+  }
 }
 
-/** Without a version, only the help shows that a wrapper has started the program. */
-const requireHelp = (run: ProgramRun): void => {
-  if (run.exitCode !== 0 || !/\binteractive\b|--config\b/.test(run.output)) throw noAnswer(run)
-}
-
-/** Argument parsers usually exit with this code. But so do shells, and a wrapper may change it. */
-export const USAGE_ERROR = 2
+/** Argument parsers usually exit with this code. But a wrapper may change it. */
+const USAGE_ERROR = 2
 /** A wrapper may print its command line, so the option's name alone says nothing. */
 const UNKNOWN_CONFIG =
   /^(?=.*--config\b).*(?:argument|option|flag|unknown|invalid|expected|recogni|support)/im
 
-/** Whether a start with `--config` ended because the program doesn't take that option there. */
-export const rejectsConfig = (run: ProgramRun): boolean =>
-  run.exitCode !== null && cannotRun(run) === null && UNKNOWN_CONFIG.test(run.output)
+/**
+ * Tells whether a start with `--config` ended because the program doesn't take that option there.
+ */
+export function rejectsConfig<Name extends string>(driver: TerminalDriver<Name>): boolean {
+  return driver.exitCode === USAGE_ERROR || UNKNOWN_CONFIG.test(driver.lastOutput())
+}
 
-/** `CLI_TOO_OLD` if the program is known to lack a feature, otherwise null. */
-export const tooOldFor = (
+/** Returns an error if the program is known to lack a feature, otherwise null. */
+export function tooOldFor(
   { path, version }: Pick<CliProgram, 'path' | 'version'>,
   feature: keyof typeof SINCE,
-): LockstepError | null => {
+): LockstepError | null {
   const since = SINCE[feature]
   if (version === null || version.localeCompare(since, 'en', { numeric: true }) >= 0) return null
-  return new LockstepError({ code: 'CLI_TOO_OLD', path, version, feature, since })
+  return new LockstepError(
+    'UTILITY_FAILED',
+    `CloudHSM CLI is version ${version}, but "${feature}" needs ${since}`,
+    { hints: [`Upgrade ${path} with AWS's package.`] },
+  )
 }

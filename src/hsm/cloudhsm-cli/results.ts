@@ -6,28 +6,25 @@ import { isSuccess } from './commands.js'
 import { type CliAnswer, failureText } from './json-answer.js'
 import { inconsistentKeys, LISTED_USER, sameRole, type TypedUser } from './list-users.js'
 
-const PARTIAL = /failed on (\d+) of (\d+) connections?\b/i
+/** Source: AWS CloudHSM User Guide, `troubleshoot-sdk5-user-replicate-failures`. */
+const PARTIAL = /failed on \d+ of \d+ connections?\b/i
 /**
- * Known reasons why an HSM refuses a write. The one about a logged-in user is CMU's; this program's
- * isn't known.
- * Source: AWS CloudHSM User Guide, `quorum-auth-chsm-cli-admin`,
- * `troubleshoot-sdk5-user-replicate-failures`; public measurements.
+ * These are known reasons why an HSM refuses a write. The one about a logged-in user is CMU's; this
+ * program's isn't known.
+ * Source: AWS CloudHSM User Guide, `quorum-auth-chsm-cli-admin`; public measurements.
  */
 const REFUSALS: readonly (readonly [RegExp, RefusalReason])[] = [
   [
     /quorum approval|quorum failed|quorum authorization|invalid ?quorum ?signature|no token signatures/i,
     'quorum',
   ],
-  [/inconsistent across/i, 'inconsistent'],
-  [/user does not exist/i, 'no-such-user'],
-  [/user already exists/i, 'user-exists'],
   [
     /logged.?in user is denied|user is (?:(?:still|already|currently) )?logged.?in\b/i,
     'user-logged-in',
   ],
 ]
 /**
- * A wrong password or a locked user. This program's message isn't known.
+ * This matches a wrong password or a locked user. This program's message isn't known.
  * Source: the same SDK in Java says "Incorrect authentication credentials".
  */
 const LOGIN_REFUSAL = /credential|password|authenticat|login.?failure|\blocked\b/i
@@ -39,12 +36,12 @@ const ECHO = z.looseObject({ username: z.string(), role: z.string() })
 const REPLICATED = z.looseObject({ user: LISTED_USER })
 
 /**
- * The caller must see every HSM answer afterward, because a lost HSM may cause the same message as
- * a wrong password.
+ * Returns the result of `login`. The caller must see every HSM answer afterward, because a lost HSM
+ * may cause the same message as a wrong password.
  * @param asked whether the password was typed
  * @throws {NotUnderstood} if it succeeded for another user
  */
-export const loginResult = (answer: CliAnswer, user: TypedUser, asked: boolean): Answer => {
+export function loginResult(answer: CliAnswer, user: TypedUser, asked: boolean): Answer {
   if (isSuccess(answer)) return echoed('login', answer.data, user)
   const text = failureText(answer)
   // If an HSM also rejected the password, it counted the login, and a retry would count again.
@@ -54,30 +51,19 @@ export const loginResult = (answer: CliAnswer, user: TypedUser, asked: boolean):
 }
 
 /**
- * The result of `user change-password`, `user change-mfa` or `user create`.
+ * Returns the result of `user change-password`, `user change-mfa` or `user create`.
  * @throws {NotUnderstood} if it succeeded for another user
  */
-export const changeResult = (answer: CliAnswer, user: TypedUser): Answer =>
-  isSuccess(answer) ? echoed('the change', answer.data, user) : writeFailure(answer)
+export function changeResult(answer: CliAnswer, user: TypedUser): Answer {
+  return isSuccess(answer) ? echoed('the change', answer.data, user) : writeFailure(answer)
+}
 
 /**
- * @param connections how many HSMs the destination has. If as many connections failed, all of them
- *   refused.
+ * Returns the result of `user replicate`.
  * @throws {NotUnderstood} if it succeeded for another user
  */
-export const replicateResult = (
-  answer: CliAnswer,
-  user: TypedUser,
-  connections: number,
-): Answer => {
-  if (!isSuccess(answer)) {
-    const text = failureText(answer)
-    const [, failed, all] = (answer.kind === 'answered' ? PARTIAL.exec(text) : null) ?? []
-    const everywhere = failed === all && Number(all) === connections
-    return everywhere
-      ? { kind: 'refused', reason: 'replication-refused', text }
-      : writeFailure(answer)
-  }
+export function replicateResult(answer: CliAnswer, user: TypedUser): Answer {
+  if (!isSuccess(answer)) return writeFailure(answer)
   const { user: row } = understood(
     REPLICATED,
     answer.data,
@@ -92,7 +78,7 @@ export const replicateResult = (
   }
 }
 
-const writeFailure = (answer: CliAnswer): Answer => {
+function writeFailure(answer: CliAnswer): Answer {
   const text = failureText(answer)
   if (UNANSWERED.test(text.replace(PARTIAL, ''))) return { kind: 'unknown', text }
   if (PARTIAL.test(text)) return { kind: 'failed', text }
@@ -101,7 +87,7 @@ const writeFailure = (answer: CliAnswer): Answer => {
 }
 
 /** A success counts only if it names the user. */
-const echoed = (command: string, data: unknown, { name, role }: TypedUser): Answer => {
+function echoed(command: string, data: unknown, { name, role }: TypedUser): Answer {
   const echo = understood(ECHO, data, `"${command}" succeeded without naming the user`)
   if (!sameName(echo.username, name) || !sameRole(echo.role, role)) {
     throw new NotUnderstood(`"${command}" for ${name} (${role}) answered for another user`)

@@ -1,7 +1,6 @@
 import { LockstepError } from '../../common/errors.js'
 import { type HsmUser, type HsmUserRef, sameName } from '../../common/hsm-user.js'
 import type { Secret } from '../../common/secret.js'
-import { retryBusyFailure } from '../busy.js'
 import type { Command, Question } from '../dialog.js'
 import {
   type Answer,
@@ -18,8 +17,7 @@ import {
   type WriteOptions,
 } from '../hsm-client.js'
 import type { SessionFolder } from '../process/session-folder.js'
-import { hasSeveralHsms, type Target, type TargetId, whereOf } from '../target.js'
-import type { WriteCommand } from '../write-command.js'
+import { hasSeveralHsms, type Target, type TargetId } from '../target.js'
 import { askEveryHsm, type CliDialog, type CliPrompt, dataOf } from './commands.js'
 import type { HsmCheck } from './hsm-check.js'
 import { type CliAnswer, parseAnswer } from './json-answer.js'
@@ -38,8 +36,8 @@ import {
 } from './tokens.js'
 
 /**
- * CloudHSM CLI in interactive mode. Every command names its cluster, and passwords are typed at
- * prompts.
+ * This session runs CloudHSM CLI in interactive mode. Every command names its cluster, and
+ * passwords are typed at prompts.
  */
 export class CliSession implements HsmSession {
   readonly #loggedIn = new Map<TargetId, Target>()
@@ -49,21 +47,17 @@ export class CliSession implements HsmSession {
     private readonly dialog: CliDialog,
     private readonly check: HsmCheck,
     private readonly program: CliProgram,
-    private readonly targets: readonly Target[],
   ) {
     this.#folder = dialog.options.folder
   }
 
-  async listUsers(): Promise<ReadonlyMap<TargetId, readonly HsmUser[]>> {
-    const lists = new Map<TargetId, readonly HsmUser[]>()
-    for (const target of this.targets) {
-      await this.dialog.read([target], async () => {
-        lists.set(target.id, parseUserList(await dataOf(this.dialog, target, 'user list')))
-        // The list omits an HSM whose connection was lost.
-        await this.check.confirm(target)
-      })
-    }
-    return lists
+  listUsers(target: Target): Promise<readonly HsmUser[]> {
+    return this.dialog.read([target], async () => {
+      const users = parseUserList(await dataOf(this.dialog, target, 'user list'))
+      // The list omits an HSM whose connection was lost.
+      await this.check.confirm(target)
+      return users
+    })
   }
 
   listKeys(target: Target): Promise<readonly TokenKey[]> {
@@ -108,7 +102,7 @@ export class CliSession implements HsmSession {
   async logout(): Promise<void> {
     for (const target of this.#loggedIn.values()) {
       await this.dialog.run([target], () =>
-        retryBusyFailure(() => dataOf(this.dialog, target, 'logout')),
+        this.dialog.retry(() => dataOf(this.dialog, target, 'logout')),
       )
       this.#loggedIn.delete(target.id)
     }
@@ -158,7 +152,7 @@ export class CliSession implements HsmSession {
     return this.#send(
       [to, from],
       { line, questions: [], beforeSend: () => beforeSend('user replicate') },
-      (printed) => replicateResult(printed, typedUser(user), this.check.count(to)),
+      (printed) => replicateResult(printed, typedUser(user)),
     )
   }
 
@@ -180,12 +174,16 @@ export class CliSession implements HsmSession {
         const wasRefused = error instanceof HsmFailure && error.kind === 'not-understood'
         if (!wasRefused || (earlier !== null && other === undefined)) throw error
         // Throwing here would end the session, which still works.
-        return new LockstepError({
-          code: 'TOKEN_IN_USE',
-          where: whereOf(target),
-          admin: other?.username ?? null,
-          detail: error.message,
-        })
+        return new LockstepError(
+          'APPROVAL_NEEDED',
+          `${target.clusterId} didn't generate a quorum token`,
+          {
+            hints: [
+              `A token of ${other?.username ?? 'another admin'} may be in the way. Wait until it's used or has expired.`,
+            ],
+            cause: error,
+          },
+        )
       }
       const token = readQuorumToken(this.#folder.read(id))
       const listed = (await this.#listTokens(target))?.find(isOwn)
@@ -272,9 +270,9 @@ export class CliSession implements HsmSession {
   }
 }
 
-/** A command that sets a user's password. */
+/** A change is a command that sets a user's password. */
 interface Change {
-  readonly command: WriteCommand
+  readonly command: string
   /** These words follow the command, and begin with a space. */
   readonly args?: string
   readonly target: Target
@@ -284,7 +282,7 @@ interface Change {
   readonly questions?: readonly Question<CliPrompt>[]
 }
 
-const userFlags = (user: HsmUserRef): string => {
+function userFlags(user: HsmUserRef): string {
   const { name, role } = typedUser(user)
   return `--username ${name} --role ${role}`
 }

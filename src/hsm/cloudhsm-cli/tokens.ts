@@ -7,33 +7,24 @@ import { count, entriesLike } from './fields.js'
 const digest = z.string().regex(/^[A-Za-z0-9+/]{43}=$/, 'expected a SHA-256 digest in base64')
 
 /**
- * A quorum token: one digest for all HSMs. Source: AWS CloudHSM User Guide,
+ * A quorum token has one digest for all HSMs. Source: AWS CloudHSM User Guide,
  * `quorum-auth-chsm-cli-admin`.
  */
 const QUORUM = z.looseObject({ token: digest })
-/** MFA tokens: one for each HSM. Source: the same guide, `reference-mfa-cloudhsm-cli`. */
+/** An MFA file has one token for each HSM. Source: the same guide, `reference-mfa-cloudhsm-cli`. */
 const MFA = z.looseObject({ tokens: z.array(z.looseObject({ unsigned: digest })).min(1) })
 
-const documentOf = <T>(file: Uint8Array, form: z.ZodType<T>): T =>
-  understood(
-    form,
-    parseJson(Buffer.from(file).toString('utf8')),
-    'the token file has an unknown form',
-  )
-
-const bytesOf = (text: string): Buffer => Buffer.from(text, 'base64')
-const textOf = (bytes: Uint8Array): string => Buffer.from(bytes).toString('base64')
-
-/** @throws {NotUnderstood} */
-export const readQuorumToken = (file: Uint8Array): UnsignedToken => {
+/** Reads the digests to sign from a token file. It throws `NotUnderstood`. */
+export function readQuorumToken(file: Uint8Array): UnsignedToken {
   const document = documentOf(file, QUORUM)
   return { file, digests: [{ hsmId: null, digest: bytesOf(document.token) }] }
 }
 
-export const signedQuorumToken = (
+/** Returns a token file with the approvers' signatures. */
+export function signedQuorumToken(
   file: Uint8Array,
   signatures: readonly ApproverSignature[],
-): string => {
+): string {
   const signed = signatures.map(({ name, signature }) => ({
     username: name,
     role: 'admin',
@@ -42,8 +33,8 @@ export const signedQuorumToken = (
   return JSON.stringify({ ...documentOf(file, QUORUM), signatures: signed }, null, 2)
 }
 
-/** @throws {NotUnderstood} */
-export const readMfaToken = (file: Uint8Array): UnsignedToken => {
+/** Reads the digests to sign from a token file. It throws `NotUnderstood`. */
+export function readMfaToken(file: Uint8Array): UnsignedToken {
   const document = documentOf(file, MFA)
   return {
     file,
@@ -51,7 +42,8 @@ export const readMfaToken = (file: Uint8Array): UnsignedToken => {
   }
 }
 
-export const signedMfaToken = (file: Uint8Array, signatures: readonly Uint8Array[]): string => {
+/** Returns an MFA file with one signature for each of its tokens. */
+export function signedMfaToken(file: Uint8Array, signatures: readonly Uint8Array[]): string {
   const document = documentOf(file, MFA)
   const tokens = document.tokens.map((token, at) => ({
     ...token,
@@ -76,13 +68,32 @@ export type ListedToken = z.infer<typeof USER_TOKEN>
  * Source: AWS CloudHSM User Guide, `cloudhsm_cli-qm-token-list`, `quorum-auth-chsm-cli-admin`.
  * @returns null if it isn't a list of tokens
  */
-export const parseTokenList = (data: unknown): readonly ListedToken[] | null =>
-  LIST.safeParse(data).data?.tokens ?? null
+export function parseTokenList(data: unknown): readonly ListedToken[] | null {
+  return LIST.safeParse(data).data?.tokens ?? null
+}
 
 const VALUES = z.looseObject({ user: count.pipe(z.int().nonnegative()) })
 
 /**
- * How many admins must approve a change to users. 0 if the answer has no number.
+ * Returns how many admins must approve a change to users, or 0 if the answer has no number.
  * Source: AWS CloudHSM User Guide, `cloudhsm_cli-qm-token-list-qm`.
  */
-export const parseQuorumValues = (data: unknown): number => VALUES.safeParse(data).data?.user ?? 0
+export function parseQuorumValues(data: unknown): number {
+  return VALUES.safeParse(data).data?.user ?? 0
+}
+
+function documentOf<T>(file: Uint8Array, form: z.ZodType<T>): T {
+  return understood(
+    form,
+    parseJson(Buffer.from(file).toString('utf8')),
+    'the token file has an unknown form',
+  )
+}
+
+function bytesOf(text: string): Buffer {
+  return Buffer.from(text, 'base64')
+}
+
+function textOf(bytes: Uint8Array): string {
+  return Buffer.from(bytes).toString('base64')
+}

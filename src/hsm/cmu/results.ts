@@ -2,38 +2,30 @@ import { isBusy, isBusyAnswer } from '../busy.js'
 import { type Answer, NotUnderstood, type RefusalReason } from '../hsm-client.js'
 import { linesOf, matchLines } from '../process/output.js'
 
-/** A server as the utility names it: its place in the client config, and its address. */
+/** The utility names a server by its place in the client config, and its address. */
 export interface ServerName {
   readonly serverId: number
   readonly label: string
 }
 
-/** Known reasons why an HSM refuses a command. The first match wins. */
+/** These are known reasons why an HSM refuses a command. The first match wins. */
 const REASONS: readonly (readonly [RegExp, RefusalReason])[] = [
   [/logged in User is denied/i, 'user-logged-in'],
   [/RET_MXN_AUTH_FAILED/, 'quorum'],
-  [
-    /user isn't initialized or user with this name doesn't exist|user doesn't exist/i,
-    'no-such-user',
-  ],
   [/RET_USER_LOGIN_FAILURE/, 'login-refused'],
-  [/already (?:created|exists)/i, 'user-exists'],
 ]
-const FAILURE = /\bfailed\b|HSM Error|\bError:/i
+const FAILURE = /\bfailed\b|HSM Error|\bError:|doesn't exist|already (?:created|exists)/i
 const LOST = /connection|communication|disconnect|\blost\b/i
 /** The HSM may still be working. */
 const UNFINISHED = /time.?out|timed out|in progress/i
-/** A row of a listing, in which a user may have any name. */
+/** This matches a row of a listing, in which a user may have any name. */
 const LISTED_USER = /^\d+\s+[A-Z]+\s/
-/** Lines that repeat a user's name. */
+/** These lines repeat a user's name. */
 const ANNOUNCEMENT = /^(?:Changing password for|Creating User) \S+ ?\(\w+\) on \d+ nodes$/
 const MASKED_OBJECT = /^(Extract|Insert)MaskedObject: (0x[0-9a-f]+) !$/i
 
-const withoutAnnouncement = (text: string): string[] =>
-  linesOf(text).filter((line) => !ANNOUNCEMENT.test(line))
-
-/** The refusal in `text`, if its message is known. */
-export const refusalIn = (text: string): (Answer & { kind: 'refused' }) | null => {
+/** Returns the refusal in `text`, if its message is known. */
+export function refusalIn(text: string): (Answer & { kind: 'refused' }) | null {
   const lines = linesOf(text)
   for (const [pattern, reason] of REASONS) {
     const line = lines.find((candidate) => pattern.test(candidate))
@@ -43,25 +35,26 @@ export const refusalIn = (text: string): (Answer & { kind: 'refused' }) | null =
   return busy === undefined ? null : { kind: 'refused', reason: 'busy', text: busy }
 }
 
-/** The line that reports a lost connection, if any. */
-export const lostIn = (text: string): string | undefined =>
-  FAILURE.test(text) ? withoutAnnouncement(text).find((line) => LOST.test(line)) : undefined
+/** Returns the line that reports a lost connection, if any. */
+export function lostIn(text: string): string | undefined {
+  return FAILURE.test(text) ? withoutAnnouncement(text).find((line) => LOST.test(line)) : undefined
+}
 
 /**
- * The result of a command that went to one server. Global mode prints `<command> success on server
- * N(<label>)`, or `<command> on server N(<label>) success` in one public transcript. Server mode
- * prints `<command> success`. Sources: AWS CloudHSM User Guide, `syncUser`, `syncKey`; a sibling
- * product's guide for `loginHSM`.
+ * Returns the result of a command that went to one server. Global mode prints `<command> success on
+ * server N(<label>)`, or `<command> on server N(<label>) success` in one public transcript. Server
+ * mode prints `<command> success`. Sources: AWS CloudHSM User Guide, `syncUser`, `syncKey`; a
+ * sibling product's guide for `loginHSM`.
  * @param needsSuccessLine false for `changePswd` and `createUser`, whose samples in the guide end
  *   without one. Then nothing else may be printed in its place.
  * @throws {NotUnderstood} if it names another server
  */
-export const parseResult = (
+export function parseResult(
   reply: string,
   command: string,
   server: ServerName,
   needsSuccessLine = true,
-): Answer => {
+): Answer {
   const text = withoutAnnouncement(reply).join('\n')
   for (const [, serverId, label] of text.matchAll(/\bon (?:server|node) (\d+)\(([^()]*)\)/g)) {
     if (Number(serverId) === server.serverId && label === server.label) continue
@@ -73,12 +66,12 @@ export const parseResult = (
 }
 
 /**
- * The result of `loginHSM`. The caller must see the HSM answer afterward, because a lost connection
- * may cause the same message as a wrong password.
+ * Returns the result of `loginHSM`. The caller must see the HSM answer afterward, because a lost
+ * connection may cause the same message as a wrong password.
  * @param asked whether the password was typed
  * @throws {NotUnderstood} as `parseResult`
  */
-export const parseLogin = (reply: string, server: ServerName, asked: boolean): Answer => {
+export function parseLogin(reply: string, server: ServerName, asked: boolean): Answer {
   const answer = parseResult(reply, 'loginHSM', server)
   if (answer.kind === 'done' || isBusyAnswer(answer) || !asked) return answer
   return { kind: 'refused', reason: 'login-refused', text: answer.text }
@@ -88,7 +81,7 @@ export const parseLogin = (reply: string, server: ServerName, asked: boolean): A
  * `syncUser` succeeded only with two zero codes and a success line.
  * Source: AWS CloudHSM User Guide, `syncUser`; a sibling product's guide for the other wording.
  */
-export const parseSyncUser = (text: string): Answer => {
+export function parseSyncUser(text: string): Answer {
   const codes = new Map(
     matchLines(text, MASKED_OBJECT).map(([, step, code]) => [step?.toLowerCase(), Number(code)]),
   )
@@ -96,10 +89,14 @@ export const parseSyncUser = (text: string): Answer => {
   return resultOf(text, hasSuccessLine && codes.get('extract') === 0 && codes.get('insert') === 0)
 }
 
-const resultOf = (text: string, looksDone: boolean): Answer => {
+function resultOf(text: string, looksDone: boolean): Answer {
   const refusal = refusalIn(text)
   if (looksDone && refusal === null && !FAILURE.test(text)) return { kind: 'done' }
   const message = linesOf(text).join(' | ')
   if (LOST.test(text)) return { kind: 'unknown', text: message }
   return refusal ?? { kind: UNFINISHED.test(text) ? 'unknown' : 'failed', text: message }
+}
+
+function withoutAnnouncement(text: string): string[] {
+  return linesOf(text).filter((line) => !ANNOUNCEMENT.test(line))
 }

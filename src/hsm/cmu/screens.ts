@@ -3,8 +3,8 @@ import { NotUnderstood } from '../hsm-client.js'
 import { matchLines } from '../process/output.js'
 
 /**
- * Every known prompt. Each is a whole line, because its words may also be in an echo, a reply or a
- * user's name.
+ * These are all known prompts. Each is a whole line, because its words may also be in an echo, a
+ * reply or a user's name.
  * Source: AWS CloudHSM User Guide (global and server prompts, caution block, menus) and public
  * transcripts.
  */
@@ -20,24 +20,30 @@ const PROMPTS = {
   retryIgnoreAbort: /^\s*Retry\/Ignore\/Abort\?\(R\/I\/A\): ?$/,
 } as const
 
+/** This names a prompt of CMU. */
 export type CmuPrompt = keyof typeof PROMPTS
 
 const NAMES = Object.keys(PROMPTS) as CmuPrompt[]
 
-export const findPrompt = (line: string): CmuPrompt | null =>
-  NAMES.find((name) => PROMPTS[name].test(line)) ?? null
+/** Returns the prompt that a line is, if any. */
+export function findPrompt(line: string): CmuPrompt | null {
+  return NAMES.find((name) => PROMPTS[name].test(line)) ?? null
+}
 
-/** The server that a prompt is for. Null in global mode. */
-export const serverOfPrompt = (line: string): number | null => {
+/** Returns the server that a prompt is for, or null in global mode. */
+export function serverOfPrompt(line: string): number | null {
   const serverId = PROMPTS.server.exec(line)?.[1]
   return serverId === undefined ? null : Number(serverId)
 }
 
-/** What the utility printed before its first prompt. Servers are named by their addresses. */
+/**
+ * The banner is what the utility printed before its first prompt. Servers are named by their
+ * addresses.
+ */
 interface Banner {
   readonly connected: readonly string[]
   readonly failed: readonly string[]
-  /** The server that it's still connecting to. It connects to one after the other. */
+  /** This is the server that it's still connecting to. It connects to one after the other. */
   readonly connecting: string | null
   /** It runs without the secure channel to the HSM. */
   readonly limited: boolean
@@ -49,10 +55,11 @@ const FAILED = /^Connection to server ([^\s(]+)\s*(?:\(([^)]*)\))? on port \d+ f
 const LIMITED = /limited commands mode|E2E Session failed|Enabling E2E failed/
 
 /**
+ * Reads which servers CMU has connected to.
  * Source: AWS CloudHSM User Guide, getting started; an older page for the failure; public
  * transcripts for limited mode.
  */
-export const parseBanner = (text: string): Banner => {
+export function parseBanner(text: string): Banner {
   const addresses = (pattern: RegExp) =>
     matchLines(text, pattern).map((match) => match[2] ?? match[1] ?? '')
   const connected = addresses(CONNECTED)
@@ -62,7 +69,7 @@ export const parseBanner = (text: string): Banner => {
   return { connected, failed, connecting, limited: LIMITED.test(text) }
 }
 
-/** Which HSM answers behind a server ID. */
+/** This says which HSM answers behind a server ID. */
 interface ServerInfo {
   readonly hostname: string
   readonly hsmId: HsmId
@@ -70,7 +77,7 @@ interface ServerInfo {
   readonly state: string
 }
 
-/** Id, name, host name, port, state, partition (the HSM ID), login state; blanks and TABs mixed. */
+/** The columns are ID, name, host name, port, state, partition (the HSM ID) and login state. */
 const ROW = /^\d+\s+(\S+)\s+(\S+)\s+\d+\s+(\S+)\s+(hsm-[0-9a-zA-Z]+)\b/
 
 /**
@@ -79,7 +86,7 @@ const ROW = /^\d+\s+(\S+)\s+(\S+)\s+\d+\s+(\S+)\s+(hsm-[0-9a-zA-Z]+)\b/
  * Source: AWS CloudHSM User Guide, `info`.
  * @throws {NotUnderstood} if no row has an HSM ID
  */
-export const parseInfoServer = (text: string): ServerInfo => {
+export function parseInfoServer(text: string): ServerInfo {
   const [row] = matchLines(text, ROW)
   if (row === undefined) throw new NotUnderstood(`"info server" didn't show which HSM answers`)
   return { hostname: row[2] ?? '', state: row[3] ?? '', hsmId: (row[4] ?? '') as HsmId }

@@ -3,22 +3,20 @@ import type { HsmUser } from '../../common/hsm-user.js'
 import type { Dialog, WaitingFor } from '../dialog.js'
 import { NotUnderstood } from '../hsm-client.js'
 import type { Reply } from '../process/output.js'
-import { formatHsms } from '../reachability.js'
-import { type Target, type TargetId, whereOf } from '../target.js'
-import { UserListings } from './list-users.js'
+import type { Target } from '../target.js'
+import { isUserRow, parseListUsers } from './list-users.js'
 import { lostIn, refusalIn, type ServerName } from './results.js'
 import { type CmuPrompt, parseBanner, parseInfoServer, serverOfPrompt } from './screens.js'
 
+/** This is a dialog with CMU. */
 export type CmuDialog = Dialog<CmuPrompt>
 
-/** A target of CMU is one HSM. Only the session's own targets have its chosen address. */
-const addressOf = ({ hsms: [hsm] }: Target): string => (hsm ? hostnameOf(hsm) : '')
-
 /**
- * The HSMs of a session, and which of them the next command reaches. The n-th target is server n.
+ * This knows the HSMs of a session, and which of them the next command reaches. The n-th target is
+ * server n.
  */
 export class Servers {
-  /** Null in global mode. */
+  /** It's null in global mode. */
   #current: number | null = null
 
   constructor(
@@ -33,12 +31,18 @@ export class Servers {
       const { failed, connecting } = parseBanner(output)
       return targets.filter((target) => addressOf(target) === (failed[0] ?? connecting))
     }
-    const banner = parseBanner((await dialog.read(targets, () => dialog.begin(waitingFor))).text)
+    const banner = parseBanner((await dialog.begin(targets, waitingFor)).text)
     await dialog.run(targets, async () => {
       const missing = targets.find((target) => !banner.connected.includes(addressOf(target)))
       if (banner.limited)
-        throw new NotUnderstood('CMU runs in limited commands mode: its secure channel failed')
-      if (missing !== undefined) throw (await dialog.probe(targets)) ?? dialog.unreachable(missing)
+        throw new NotUnderstood(
+          'CMU runs in limited commands mode. Check owner_cert_path in its client config.',
+        )
+      if (missing !== undefined)
+        throw (
+          (await dialog.probe(targets)) ??
+          dialog.failure('unreachable', "CMU couldn't connect to it.", [missing])
+        )
     })
     for (const target of targets) await dialog.read([target], () => this.#identify(target))
   }
@@ -50,7 +54,7 @@ export class Servers {
     return { serverId, label: addressOf(own) }
   }
 
-  /** Makes the next commands reach only this target. @returns the prompt that ends them */
+  /** Makes the next commands reach only this target, and returns the prompt that ends them */
   async select(target: Target): Promise<'global' | 'server'> {
     if (this.targets.length === 1) return 'global'
     const { serverId } = this.nameOf(target)
@@ -77,7 +81,7 @@ export class Servers {
     this.#current = null
   }
 
-  /** The text of a reply that left the selection as it was. */
+  /** Returns the text of a reply that left the selection as it was. */
   textOf({ promptLine, text }: Reply<CmuPrompt>): string {
     if (serverOfPrompt(promptLine) !== this.#current)
       throw new NotUnderstood('the prompt is for another server')
@@ -89,62 +93,36 @@ export class Servers {
    * @throws {HsmFailure} if the reply says that an HSM is busy or was lost
    */
   async query(line: string, target?: Target): Promise<string> {
-    const prompt = await this.#reach(target)
+    if (target === undefined) await this.selectAll()
+    const prompt = target === undefined ? 'global' : await this.select(target)
     const text = this.textOf(await this.dialog.enter({ line }, [prompt]))
     await this.#requireAnswers(text)
     return text
   }
 
   /**
-   * Lists the users of one target or of all. It needs no login, so it also shows that an HSM still
-   * answers.
-   * @throws {HsmFailure} unless each of them answers
+   * Lists the users of one HSM. It needs no login, so it also shows that the HSM still answers.
+   * @throws {HsmFailure}
    */
-  async listUsers(only?: Target): Promise<ReadonlyMap<TargetId, readonly HsmUser[]>> {
-    const targets = only === undefined ? this.targets : [only]
-    const prompt = await this.#reach(only)
-    const printed = new UserListings()
-    const waitingFor = () =>
-      only ? [only] : targets.slice(printed.waitingFor, printed.waitingFor + 1)
-    await this.dialog.enter(
-      { line: 'listUsers', take: (lines) => printed.read(lines) },
-      [prompt],
-      waitingFor,
+  async listUsers(target: Target): Promise<readonly HsmUser[]> {
+    const { text, verbatim } = await this.dialog.enter({ line: 'listUsers' }, [
+      await this.select(target),
+    ])
+    await this.#requireAnswers(
+      text
+        .split('\n')
+        .filter((line) => !isUserRow(line))
+        .join('\n'),
     )
-    await this.#requireAnswers(printed.otherLines)
-    const listings = printed.close()
-    if (listings.length > targets.length)
-      throw new NotUnderstood('listUsers shows more servers than it should reach')
-    const users = new Map<TargetId, readonly HsmUser[]>()
-    for (const target of targets) {
-      const name = this.nameOf(target)
-      const listing = listings.find(
-        ({ serverId, label }) => serverId === name.serverId && label === name.label,
-      )
-      if (listing === undefined) {
-        throw await this.dialog.diagnose(
-          'disconnected',
-          `listUsers shows nothing for ${target.id}`,
-          [target],
-        )
-      }
-      users.set(target.id, listing.users)
-    }
-    return users
+    const users = parseListUsers(verbatim, this.nameOf(target))
+    if (users !== null) return users
+    throw await this.dialog.diagnose('disconnected', 'listUsers shows nothing for it.', [target])
   }
 
-  /** Selects one target, or all. @returns the prompt that ends the next command */
-  async #reach(target: Target | undefined): Promise<'global' | 'server'> {
-    if (target !== undefined) return this.select(target)
-    await this.selectAll()
-    return 'global'
-  }
-
-  /** @throws {HsmFailure} if `text` says that an HSM is busy or was lost */
+  /** Throws an `HsmFailure` if `text` says that an HSM is busy or was lost */
   async #requireAnswers(text: string): Promise<void> {
     const refusal = refusalIn(text)
-    if (refusal?.reason === 'busy')
-      throw this.dialog.failure('busy', `an HSM is busy: ${refusal.text}`)
+    if (refusal?.reason === 'busy') throw this.dialog.failure('busy', refusal.text)
     const line = lostIn(text)
     if (line === undefined) return
     const named = this.targets.filter((target) => line.includes(`(${addressOf(target)})`))
@@ -155,9 +133,14 @@ export class Servers {
     const { serverId, label } = this.nameOf(target)
     const { hsmId, hostname, state } = parseInfoServer(await this.query(`info server ${serverId}`))
     if (hsmId !== target.id || hostname !== label) {
-      const message = `${hsmId} at ${hostname} answers in the place of ${formatHsms(target)}`
-      throw this.dialog.failure('hsms-changed', message, whereOf(target))
+      const message = `${hsmId} at ${hostname} answers in its place.`
+      throw this.dialog.failure('hsms-changed', message)
     }
-    if (state !== 'Connected') throw this.dialog.unreachable(target)
+    if (state !== 'Connected') throw this.dialog.failure('unreachable', `CMU shows it as ${state}.`)
   }
+}
+
+/** A target of CMU is one HSM. Only the session's own targets have its chosen address. */
+function addressOf({ hsms: [hsm] }: Target): string {
+  return hsm ? hostnameOf(hsm) : ''
 }

@@ -1,6 +1,5 @@
 import type { HsmUser, HsmUserRef } from '../../common/hsm-user.js'
 import type { Secret } from '../../common/secret.js'
-import { retryBusyFailure } from '../busy.js'
 import type { Command, Question } from '../dialog.js'
 import {
   type Answer,
@@ -15,7 +14,7 @@ import {
   type WriteOptions,
 } from '../hsm-client.js'
 import type { SessionFolder } from '../process/session-folder.js'
-import type { Target, TargetId } from '../target.js'
+import type { Target } from '../target.js'
 import { oneWord } from '../typable.js'
 import { parseLogin, parseResult, parseSyncUser } from './results.js'
 import type { CmuPrompt } from './screens.js'
@@ -30,11 +29,11 @@ import {
   validityOf,
 } from './tokens.js'
 
-/** The flag of `delToken` that deletes all tokens of a user. */
+/** This flag of `delToken` deletes all tokens of a user. */
 const DELETE_ALL = 4
 
 /**
- * `cloudhsm_mgmt_util`. Logins and writes go to one HSM at a time, and passwords are typed at
+ * In a session of CMU, logins and writes go to one HSM at a time, and passwords are typed at
  * prompts.
  */
 export class CmuSession implements HsmSession {
@@ -47,37 +46,24 @@ export class CmuSession implements HsmSession {
     this.#folder = dialog.options.folder
   }
 
-  listUsers(): Promise<ReadonlyMap<TargetId, readonly HsmUser[]>> {
-    return this.dialog.read(this.servers.targets, () => this.servers.listUsers())
+  listUsers(target: Target): Promise<readonly HsmUser[]> {
+    return this.dialog.read([target], () => this.servers.listUsers(target))
   }
 
-  async quorum(target: Target): Promise<Quorum> {
-    const quorumOf = await this.dialog.read([target], () => this.#readQuorums([target]))
-    return quorumOf(target)
-  }
-
-  async quorums(): Promise<ReadonlyMap<TargetId, Quorum>> {
-    const { targets } = this.servers
-    const quorumOf = await this.dialog.read(targets, () => this.#readQuorums(targets))
-    return new Map(targets.map((target) => [target.id, quorumOf(target)]))
+  quorum(target: Target): Promise<Quorum> {
+    return this.dialog.read([target], async () => ({
+      change: await this.#readQuorum(target, SERVICE.change),
+      replicate: await this.#readQuorum(target, SERVICE.replicate),
+    }))
   }
 
   /** It asks in global mode, because the reply in server mode isn't documented. */
-  async #readQuorums(targets: readonly Target[]): Promise<(target: Target) => Quorum> {
-    const serverOf = (target: Target) => this.servers.nameOf(target).serverId
-    const read = async (service: number) => {
-      const values = parseMValue(await this.servers.query(`getMValue ${service}`), service)
-      // No value means no quorum, but only if the HSM is still there.
-      for (const target of targets)
-        if (!values.has(serverOf(target))) await this.servers.listUsers(target)
-      return values
-    }
-    const change = await read(SERVICE.change)
-    const replicate = await read(SERVICE.replicate)
-    return (target) => ({
-      change: change.get(serverOf(target)) ?? 0,
-      replicate: replicate.get(serverOf(target)) ?? 0,
-    })
+  async #readQuorum(target: Target, service: number): Promise<number> {
+    const values = parseMValue(await this.servers.query(`getMValue ${service}`), service)
+    const value = values.get(this.servers.nameOf(target).serverId)
+    // No value means no quorum, but only if the HSM is still there.
+    if (value === undefined) await this.servers.listUsers(target)
+    return value ?? 0
   }
 
   async login(
@@ -97,7 +83,7 @@ export class CmuSession implements HsmSession {
 
   async logout(): Promise<void> {
     await this.dialog.run(this.servers.targets, () =>
-      retryBusyFailure(() => this.servers.query('logoutHSM')),
+      this.dialog.retry(() => this.servers.query('logoutHSM')),
     )
   }
 
@@ -126,7 +112,7 @@ export class CmuSession implements HsmSession {
     { beforeSend }: WriteOptions,
   ): Promise<Answer> {
     if (userId === null) throw new Error("syncUser needs the user's ID")
-    const line = `syncUser ${userId} ${this.servers.nameOf(to).serverId}` as const
+    const line = `syncUser ${userId} ${this.servers.nameOf(to).serverId}`
     const command = { line, questions: [], beforeSend: () => beforeSend(line) }
     return this.#send([to, from], command, parseSyncUser, from)
   }
@@ -209,7 +195,7 @@ export class CmuSession implements HsmSession {
     )
   }
 
-  /** @param on the target that the command is typed for, if there are two */
+  /** Sends a login or a write. Of two targets, it's typed for `on`. */
   #send(
     targets: readonly [Target, ...Target[]],
     command: Omit<Command<CmuPrompt>, 'ends'>,
@@ -239,7 +225,7 @@ export class CmuSession implements HsmSession {
     return parseResult(text, command, this.servers.nameOf(target))
   }
 
-  /** @param publicKey to register it */
+  /** Returns the question for a signed MFA token. A public key is registered with it. */
   #signing(token: string, { sign }: Mfa, publicKey: string | null): Question<CmuPrompt> {
     const signed = async (file: Uint8Array) =>
       signedMfaToken(file, await sign(readMfaToken(file)), publicKey)
@@ -247,4 +233,6 @@ export class CmuSession implements HsmSession {
   }
 }
 
-const userWords = ({ type, name }: HsmUserRef): string => `${oneWord(type)} ${oneWord(name)}`
+function userWords({ type, name }: HsmUserRef): string {
+  return `${oneWord(type)} ${oneWord(name)}`
+}

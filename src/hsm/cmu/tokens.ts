@@ -11,17 +11,19 @@ import { oneWord } from '../typable.js'
  * A quorum token holds a record for each HSM, and is signed as a whole.
  * Source: AWS CloudHSM User Guide, quorum authentication.
  */
-export const readQuorumToken = (file: Uint8Array): UnsignedToken => ({
-  file,
-  digests: [{ hsmId: null, digest: sha256(file) }],
-})
+export function readQuorumToken(file: Uint8Array): UnsignedToken {
+  return {
+    file,
+    digests: [{ hsmId: null, digest: sha256(file) }],
+  }
+}
 
-/** The file that `approveToken` reads. Source: the same page. */
-export const approvalFile = (
+/** Returns the file that `approveToken` reads. Source: the same page. */
+export function approvalFile(
   token: string,
   signatures: readonly (Pick<ApproverSignature, 'name'> & { readonly file: string })[],
-): string =>
-  [
+): string {
+  return [
     `Multi Token File Path = ${token};`,
     'Token File Path = ;',
     `Number of Approvals = ${signatures.length};`,
@@ -32,6 +34,7 @@ export const approvalFile = (
     ]),
     '',
   ].join('\n')
+}
 
 /** Source: AWS CloudHSM User Guide, `reference-2fa`. */
 const MFA = z.looseObject({
@@ -40,24 +43,31 @@ const MFA = z.looseObject({
     .min(1),
 })
 
-const documentOf = (file: Uint8Array): z.infer<typeof MFA> =>
-  understood(MFA, parseJson(Buffer.from(file).toString('utf8')), 'the MFA data has an unknown form')
+function documentOf(file: Uint8Array): z.infer<typeof MFA> {
+  return understood(
+    MFA,
+    parseJson(Buffer.from(file).toString('utf8')),
+    'the MFA data has an unknown form',
+  )
+}
 
-/** @throws {NotUnderstood} */
-export const readMfaToken = (file: Uint8Array): UnsignedToken => ({
-  file,
-  digests: documentOf(file).Data.map(({ HsmId, Digest }) => ({
-    hsmId: HsmId as HsmId,
-    digest: Buffer.from(Digest, 'base64'),
-  })),
-})
+/** Reads the digests to sign from a token file. It throws `NotUnderstood`. */
+export function readMfaToken(file: Uint8Array): UnsignedToken {
+  return {
+    file,
+    digests: documentOf(file).Data.map(({ HsmId, Digest }) => ({
+      hsmId: HsmId as HsmId,
+      digest: Buffer.from(Digest, 'base64'),
+    })),
+  }
+}
 
-/** @param publicKey PEM, to register it */
-export const signedMfaToken = (
+/** Returns the MFA file with its signatures. A public key, in PEM, is registered with it. */
+export function signedMfaToken(
   file: Uint8Array,
   signatures: readonly Uint8Array[],
   publicKey: string | null,
-): string => {
+): string {
   const document = documentOf(file)
   const Data = document.Data.map((entry, at) => ({
     ...entry,
@@ -71,11 +81,11 @@ export const signedMfaToken = (
 }
 
 /**
- * How many seconds the admin's token is still valid; of several, the shortest. Null if there is
- * none.
+ * Returns how many seconds the admin's token is still valid; of several, the shortest, or null if
+ * there is none.
  * Source: AWS CloudHSM User Guide, `listTokens`.
  */
-export const validityOf = (text: string, admin: string, service: number): number | null => {
+export function validityOf(text: string, admin: string, service: number): number | null {
   let shortest: number | null = null
   let token = { service: Number.NaN, user: '' }
   for (const [, key, value = ''] of matchLines(text, /^(Service|User|Token Validity):(.*)/)) {
@@ -101,9 +111,10 @@ const LINE = /^MValue of service (\d+)\[\w*\] on server (\d+) : \[(\d+)\]$/
  * readable line is left out.
  * Source: AWS CloudHSM User Guide, quorum authentication, `getMValue`.
  */
-export const parseMValue = (text: string, service: number): ReadonlyMap<number, number> =>
-  new Map(
+export function parseMValue(text: string, service: number): ReadonlyMap<number, number> {
+  return new Map(
     matchLines(text, LINE)
       .filter((match) => Number(match[1]) === service)
       .map((match) => [Number(match[2]), Number(match[3])]),
   )
+}

@@ -1,7 +1,7 @@
-/** How a utility's output is read. */
+/** A syntax says how a utility's output is read. */
 export interface Syntax<Name extends string> {
   /**
-   * The prompt that the last line is, if any.
+   * Returns the prompt that the last line is, if any.
    * @param isOwnLine false if no line has ended since the last input
    */
   readonly findPrompt: (line: string, isOwnLine: boolean) => Name | null
@@ -11,55 +11,48 @@ export interface Syntax<Name extends string> {
   readonly withoutLog?: (text: string) => string | null
 }
 
-/** One typed line. */
+/** An input is one typed line. A `hidden` one is a password. */
 export interface Input {
   readonly line: string
   readonly hidden?: boolean
-  /**
-   * Receives the output in whole lines as it arrives. The reply then has only its end, which saves
-   * megabytes.
-   */
-  readonly take?: (lines: string) => void
 }
 
-/** What the utility printed up to a prompt, without the echo. Lines end with `\n`. */
+/** A reply is what the utility printed up to a prompt, without the echo. Lines end with `\n`. */
 export interface Reply<Name extends string> {
   readonly prompt: Name
   readonly promptLine: string
-  /** Without control characters. */
+  /** It has no control characters. */
   readonly text: string
-  /** With them, because a name that differs in a control character is another name. */
+  /** It keeps them, because a name that differs in a control character is another name. */
   readonly verbatim: string
 }
 
 /**
- * Limits in characters. 1,024 users of one HSM are about 100 KB, and the longest known line has
- * about 120.
+ * These limits count characters. 1,024 users of one HSM are about 100 KB, and the longest known
+ * line has about 120.
  */
 const MAX_REPLY = 32 * 1024 * 1024
 const MAX_LINE = 64 * 1024
-/** Includes all that a line editor draws around a prompt. */
+/** This includes all that a line editor draws around a prompt. */
 const MAX_PROMPT = 4 * 1024
-export const MAX_TRANSCRIPT = 64 * 1024
-/** Each piece has at least one line, so this is more than a transcript shows. */
-const PIECES_KEPT = 50
+const MAX_TRANSCRIPT = 64 * 1024
 
-/** What a utility has printed since one input. */
+/** An output collects what a utility has printed since one input. */
 export class Output<Name extends string> {
-  /** Whole lines, without log entries. */
+  /** These are whole lines, without log entries. */
   readonly #pieces: string[] = []
   #piecesLength = 0
-  /** `#piecesLength` when the last piece was checked for a prompt. */
+  /** This is `#piecesLength` when the last piece was checked for a prompt. */
   #checkedAt = 0
   /**
-   * The unfinished line: its part before a log entry, and what came since, which may begin another
-   * entry.
+   * This is the unfinished line: its part before a log entry, and what came since, which may begin
+   * another entry.
    */
   #line = ''
   #rest = ''
   #longestLine = 0
 
-  /** @param input null for the output at start */
+  /** The input is null for what a program prints when it starts. */
   constructor(
     private readonly syntax: Syntax<Name>,
     private readonly input: Input | null,
@@ -74,7 +67,7 @@ export class Output<Name extends string> {
     return this.length > MAX_REPLY || this.#longestLine > MAX_LINE
   }
 
-  /** The unfinished line, as far as it can be a prompt. */
+  /** This is the unfinished line, as far as it can be a prompt. */
   get lastLine(): string {
     return plainText((this.#line + this.#rest).slice(-MAX_PROMPT))
   }
@@ -100,7 +93,7 @@ export class Output<Name extends string> {
       this.#reopenPrompt()
   }
 
-  /** Null until the output ends in a prompt. */
+  /** Returns the reply, or null until the output ends in a prompt. */
   reply(): Reply<Name> | null {
     const line = this.#line + this.#rest
     const prompt = this.#findPrompt(line, this.input === null || this.#piecesLength > 0)
@@ -115,7 +108,10 @@ export class Output<Name extends string> {
     }
   }
 
-  /** The end of the output, for a transcript. Secrets that the program printed are still in it. */
+  /**
+   * Returns the end of the output, for a transcript. Secrets that the program printed are still in
+   * it.
+   */
   tail(): string {
     // Text that was cut off may be part of a log entry.
     const rest = this.#withoutLog(`${this.#rest}\n`) ?? ''
@@ -133,8 +129,6 @@ export class Output<Name extends string> {
       this.#pieces.push(lines)
       this.#piecesLength += lines.length
       this.#line = ''
-      this.input?.take?.(withPlainLineEnds(lines))
-      if (this.input?.take && this.#pieces.length > PIECES_KEPT) this.#pieces.shift()
     }
     this.#line += text.slice(end)
   }
@@ -160,7 +154,7 @@ export class Output<Name extends string> {
   }
 }
 
-const withoutEcho = (text: string, typed: string | undefined): string => {
+function withoutEcho(text: string, typed: string | undefined): string {
   if (typed === undefined) return text
   // A line editor that repaints shows the prompt again, with the input after it.
   const firstLine = text.slice(0, text.indexOf('\n') + 1)
@@ -171,11 +165,11 @@ const withoutEcho = (text: string, typed: string | undefined): string => {
 
 const ESCAPE = String.raw`\u001b`
 /**
- * Control sequences, commands such as a window's title, and short sequences. None spans lines.
- * Node's own pattern takes quadratic time.
+ * This matches control sequences, commands such as a window's title, and short sequences. None
+ * spans lines. Node's own pattern takes quadratic time.
  * Source: ECMA-48, sections 5.3 to 5.6.
  */
-export const SEQUENCE = new RegExp(
+const SEQUENCE = new RegExp(
   [
     String.raw`(?:${ESCAPE}\[|\u009b)[0-?]*[ -/]*[@-~]`,
     String.raw`${ESCAPE}\][ -~\u00a0-\uffff]*(?:\u0007|\u009c|${ESCAPE}\\)`,
@@ -185,38 +179,45 @@ export const SEQUENCE = new RegExp(
 )
 
 /** Removes terminal sequences and control characters, except tab and line feed. */
-export const plainText = (text: string): string =>
-  // biome-ignore lint/suspicious/noControlCharactersInRegex: removing them is the point
-  text.replace(SEQUENCE, '').replace(/[\u0000-\u0008\u000b-\u001f\u007f-\u009f]+/g, '')
+export function plainText(text: string): string {
+  return text.replace(SEQUENCE, '').replace(/(?![\t\n])\p{Cc}/gu, '')
+}
 
 /** These move the cursor to the first column. */
 const LINE_START = new RegExp(String.raw`\r|${ESCAPE}\[(?:[01]?G|\d*(?:;1?)?H)`)
 
-/** The text of a line that may have been drawn several times. */
-const lastPainted = (line: string): string =>
-  line
-    .split(LINE_START)
-    .map(plainText)
-    .findLast((text) => text !== '') ?? ''
+/** Returns the text of a line that may have been drawn several times. */
+function lastPainted(line: string): string {
+  return (
+    line
+      .split(LINE_START)
+      .map(plainText)
+      .findLast((text) => text !== '') ?? ''
+  )
+}
 
 /**
  * Removes only the carriage returns before line feeds. The look-behind keeps a long run of them
  * linear.
  */
-const withPlainLineEnds = (text: string): string => text.replace(/(?<!\r)\r+\n/g, '\n')
+function withPlainLineEnds(text: string): string {
+  return text.replace(/(?<!\r)\r+\n/g, '\n')
+}
 
 /**
- * The lines that aren't blank, trimmed. Match these one by one: a pattern that begins with `^\s*`
- * scans all following blank lines again from each of them.
+ * Returns the lines that aren't blank, trimmed. Match these one by one: a pattern that begins with
+ * `^\s*` scans all following blank lines again from each of them.
  */
-export const linesOf = (text: string): string[] =>
-  text
+export function linesOf(text: string): string[] {
+  return text
     .split(/\n+/)
     .map((line) => line.trim())
     .filter((line) => line !== '')
+}
 
-/** The matches of a pattern in `linesOf`. */
-export const matchLines = (text: string, pattern: RegExp): RegExpExecArray[] =>
-  linesOf(text)
+/** Returns the matches of a pattern in `linesOf`. */
+export function matchLines(text: string, pattern: RegExp): RegExpExecArray[] {
+  return linesOf(text)
     .map((line) => pattern.exec(line))
     .filter((match) => match !== null)
+}

@@ -1,7 +1,6 @@
 import { truncate } from '../../common/text.js'
-import { FROZEN_MS, TICK_MS } from '../../host/awake-time.js'
 import { requireOneLine } from '../typable.js'
-import { type Input, MAX_TRANSCRIPT, Output, type Reply, type Syntax } from './output.js'
+import { type Input, Output, type Reply, type Syntax } from './output.js'
 import type { Terminal } from './terminal.js'
 
 /** No expected prompt came. */
@@ -16,21 +15,26 @@ export class NoPrompt extends Error {
   }
 }
 
-/** How long one reply may take. */
-export interface Limits {
-  /** The longest pause in the output. */
+/** Limits say how long one reply may take. */
+interface Limits {
+  /** The output may pause this long. */
   readonly silenceMs: number
-  /** From the input to the prompt, however much is printed. */
+  /** The prompt must come this soon after the input, however much is printed. */
   readonly replyMs: number
-  /** Called once, when the output has paused for `afterMs`. */
+  /** The driver calls it once, when the output has paused for `afterMs`. */
   readonly notice?: { readonly afterMs: number; readonly call: (leftMs: number) => void }
 }
 
-const TRANSCRIPT_LINES = 40
-const TRANSCRIPT_COLUMNS = 200
+const SHOWN_LINES = 8
+const SHOWN_COLUMNS = 200
+/** A wait reads the clock this often. */
+const TICK_MS = 250
+/** If a tick is this late, the process was frozen: by Ctrl-Z, `docker pause`, or a snapshot. */
+const FROZEN_MS = 1_000
 
 /**
- * What `sudo`, `su` and `ssh` ask before they start a program. lockstep has no answer to any of it.
+ * This matches what `sudo`, `su` and `ssh` ask before they start a program. lockstep has no answer
+ * to any of it.
  */
 const WRAPPER_QUESTION = /(?:\bpass(?:word|phrase)(?: for .{0,200})?:|\(yes\/no.{0,40}\)\?) ?$/i
 
@@ -39,7 +43,7 @@ const WRAPPER_QUESTION = /(?:\bpass(?:word|phrase)(?: for .{0,200})?:|\(yes\/no.
  * a utility reads leftover input as the answer to its next question.
  */
 export class TerminalDriver<Name extends string> {
-  /** The exit code, once the program has ended. */
+  /** It resolves to the exit code once the program has ended. */
   readonly ended: Promise<number>
   readonly #redactor = new Redactor()
   #earlier = ''
@@ -71,35 +75,37 @@ export class TerminalDriver<Name extends string> {
     return this.#exitCode !== null
   }
 
-  /** Null while the program runs. */
+  /** It's null while the program runs. */
   get exitCode(): number | null {
     return this.#exitCode
   }
 
-  /** Whether a wrapper waits for an answer before it starts the program. */
+  /** Tells whether a wrapper waits for an answer before it starts the program. */
   get isAsking(): boolean {
     return !this.#hasInput && WRAPPER_QUESTION.test(this.#output.lastLine)
   }
 
-  /** The prompt that the program waits at. Null while it works. */
+  /** Returns the prompt that the program waits at, or null while it works. */
   prompt(): Name | null {
     return this.#output.reply()?.prompt ?? null
   }
 
-  /** The end of the output since the last input, without secrets. */
+  /** Returns the end of the output since the last input, without secrets. */
   lastOutput(): string {
     return this.redact(this.#output.tail())
   }
 
-  /** The last lines of the session, without secrets. */
-  transcript(): string {
-    const lines = `${this.#earlier}${this.lastOutput()}`.trim().split('\n').slice(-TRANSCRIPT_LINES)
-    return lines.map((line) => truncate(line, TRANSCRIPT_COLUMNS)).join('\n')
+  /** Returns the session as a terminal has shown it, without passwords and log entries. */
+  history(): string {
+    return `${this.#earlier}${this.lastOutput()}`.trim()
   }
 
-  /** Adds a remark, if the dialog is recorded. */
-  note(text: string): void {
-    this.terminal.note?.(text)
+  /** Returns the end of the history, marked as a quotation for an error. */
+  lastLines(): string[] {
+    const lines = this.history()
+      .split('\n')
+      .filter((line) => line.trim() !== '')
+    return lines.slice(-SHOWN_LINES).map((line) => `  | ${truncate(line, SHOWN_COLUMNS)}`)
   }
 
   /** Removes everything that was typed as a hidden line. */
@@ -107,18 +113,22 @@ export class TerminalDriver<Name extends string> {
     return this.#redactor.redact(text)
   }
 
-  /** @throws {LockstepError} `NOT_TYPABLE` */
+  /** Types one line. It throws if the line has a control character. */
   send(input: Input): void {
-    requireOneLine(input.line, input.hidden)
+    requireOneLine(input.line)
     this.#hasInput = true
-    if (input.hidden) this.#redactor.add(input.line)
-    this.#earlier = `${this.#earlier}${this.lastOutput()}`.slice(-MAX_TRANSCRIPT)
+    this.#earlier += this.lastOutput()
+    if (input.hidden) {
+      this.#redactor.add(input.line, this.#earlier)
+      // CloudHSM CLI answers in JSON, which escapes quotes and backslashes.
+      this.#redactor.add(JSON.stringify(input.line).slice(1, -1), this.#earlier)
+    }
     this.#output = new Output(this.syntax, input)
     // Programs in raw mode read Enter as a carriage return.
-    if (!this.hasEnded) this.terminal.type(`${input.line}\r`, input.hidden)
+    if (!this.hasEnded) this.terminal.type(`${input.line}\r`)
   }
 
-  /** @throws {NoPrompt} or the error of `interrupt` */
+  /** Waits for one of these prompts. It throws `NoPrompt`, or the error of `interrupt` */
   async expect(
     prompts: readonly Name[],
     { silenceMs, replyMs, notice }: Limits,
@@ -130,9 +140,9 @@ export class TerminalDriver<Name extends string> {
       const reply = this.#replyAt(prompts)
       if (reply !== null) return reply
       if (silentMs >= silenceMs)
-        throw new NoPrompt('silent', `no response within ${silenceMs / 1000} s`)
+        throw new NoPrompt('silent', `The utility printed nothing for ${silenceMs / 1000} s.`)
       if (waitedMs >= replyMs)
-        throw new NoPrompt('endless', `the utility didn't finish within ${replyMs / 1000} s`)
+        throw new NoPrompt('endless', `The utility didn't finish within ${replyMs / 1000} s.`)
       if (pendingNotice !== undefined && silentMs >= pendingNotice.afterMs) {
         pendingNotice.call(silenceMs - silentMs)
         pendingNotice = undefined
@@ -151,8 +161,8 @@ export class TerminalDriver<Name extends string> {
   }
 
   /**
-   * Types `quit` and waits for the program to end. Kills it after `timeoutMs`, or at once if `quit`
-   * is null.
+   * Types `quit` and waits for the program to end. It kills it after `timeoutMs`, or at once if
+   * `quit` is null.
    */
   async close(quit: string | null, timeoutMs: number): Promise<void> {
     if (this.hasEnded) return
@@ -165,16 +175,17 @@ export class TerminalDriver<Name extends string> {
 
   #replyAt(prompts: readonly Name[]): Reply<Name> | null {
     if (this.#interruption !== null) throw this.#interruption
-    if (this.#output.isTooLong) throw new NoPrompt('endless', 'the utility printed too much output')
+    if (this.#output.isTooLong)
+      throw new NoPrompt('endless', 'The utility printed too much output.')
     const reply = this.#output.reply()
     if (reply === null && this.hasEnded)
-      throw new NoPrompt('ended', `the utility ended (exit ${this.#exitCode})`)
+      throw new NoPrompt('ended', `The utility ended with exit code ${this.#exitCode}.`)
     if (this.isAsking)
-      throw new NoPrompt('unexpected-prompt', 'the utility asked a question before it started')
+      throw new NoPrompt('unexpected-prompt', 'The utility asked a question before it started.')
     if (reply === null || prompts.includes(reply.prompt)) return reply
     throw new NoPrompt(
       'unexpected-prompt',
-      `the utility asked for something unexpected (${reply.prompt})`,
+      `The utility asked for something unexpected (${reply.prompt}).`,
     )
   }
 
@@ -201,11 +212,13 @@ const PIECE = 8
 class Redactor {
   readonly #pieces = new Set<string>()
 
-  add(secret: string): void {
-    const length = Math.min(PIECE, secret.length)
-    if (length === 0) return
-    for (let at = 0; at + length <= secret.length; at += 1)
-      this.#pieces.add(secret.slice(at, at + length))
+  /** A part that was `shown` before stays: to hide a prompt would tell that the password has it. */
+  add(secret: string, shown: string): void {
+    if (secret !== '') this.#pieces.add(secret)
+    for (let at = 0; at + PIECE <= secret.length; at += 1) {
+      const piece = secret.slice(at, at + PIECE)
+      if (!shown.includes(piece)) this.#pieces.add(piece)
+    }
   }
 
   redact(text: string): string {

@@ -1,33 +1,22 @@
 import { randomBytes } from 'node:crypto'
 import { existsSync } from 'node:fs'
 import { spawn } from '@lydell/node-pty'
-import { LockstepError } from '../../common/errors.js'
-import { killGroup } from '../../host/process-identity.js'
-import { terminalDescriptors } from '../../host/shell/descriptors.js'
+import { LockstepError, tryOrNull } from '../../common/errors.js'
+import { terminalDescriptors } from '../../common/shell.js'
 
-/** An executable file, and the whole environment that it gets. */
-export interface Program {
-  readonly path: string
-  readonly env: Readonly<Record<string, string>>
-  readonly transcript?: Recorder | undefined
-}
-
-/** Keeps what passes through the terminals of a program. */
-export interface Recorder {
-  record(terminal: Terminal, path: string, args: readonly string[]): Terminal
-}
-
-/** A program in a pseudo-terminal. Its output arrives in arbitrary pieces. */
+/** A terminal runs one program, whose output arrives in arbitrary pieces. */
 export interface Terminal {
-  type(text: string, isPassword?: boolean): void
-  /** Adds a remark, if the dialog is recorded. */
-  note?(text: string): void
+  type(text: string): void
   kill(): void
   onOutput(listener: (piece: string) => void): void
-  /** Called after all output was delivered. The code is 128 plus its number for a signal. */
+  /**
+   * The listener is called after all output was delivered. The code is 128 plus its number for a
+   * signal.
+   */
   onExit(listener: (exitCode: number) => void): void
 }
 
+/** These say how a program is started. */
 export interface TerminalOptions {
   readonly args: readonly string[]
   readonly cwd: string
@@ -38,14 +27,20 @@ export interface TerminalOptions {
   readonly ignoredSignals: readonly ('HUP' | 'INT' | 'TERM')[]
 }
 
-/** Wide enough that no table row and no echo is wrapped. */
+/** The terminal is so wide that no table row and no echo is wrapped. */
 const COLUMNS = 500
 
-/** @throws {LockstepError} `UTILITY_CANNOT_RUN` */
-export const startInTerminal = (
-  { path, env, transcript }: Program,
+/** A program gets enough variables to run, and none that could hold a password. */
+const PASSED_ON = /^(PATH|HOME|USER|LOGNAME|LANG|LC_ALL|LC_CTYPE|TZ|LD_LIBRARY_PATH|TMPDIR)$/
+
+/**
+ * Starts a program in a pseudo-terminal, because the utilities read passwords only from one.
+ * @throws {LockstepError} `UTILITY_FAILED`
+ */
+export function startInTerminal(
+  path: string,
   { args, cwd, ignoredSignals }: TerminalOptions,
-): Terminal => {
+): Terminal {
   const mark = new EndMark(randomBytes(8).toString('hex'))
   // The shell outlives the program, because a terminal whose last process ends loses its last
   // output.
@@ -55,12 +50,12 @@ export const startInTerminal = (
     mark.command,
     'while read -r _; do :; done',
   ].join('; ')
-  const pty = spawnShell(script, [path, ...args], cwd, env)
+  const pty = spawnShell(script, [path, ...args], cwd)
   // The package's types omit `fd`.
   terminalDescriptors.add((pty as typeof pty & { fd: number }).fd)
   const answerTo = cursorAnswers()
   let markedCode: number | null = null
-  const terminal: Terminal = {
+  return {
     type: (text) => pty.write(text),
     kill: () => killGroup(pty.pid),
     onOutput: (listener) => {
@@ -82,7 +77,6 @@ export const startInTerminal = (
       )
     },
   }
-  return transcript?.record(terminal, path, args) ?? terminal
 }
 
 /** Source: ECMA-48, sections 8.3.35 and 8.3.14. */
@@ -93,7 +87,7 @@ const CURSOR_AT_START = '\u001b[1;1R'
  * Returns a function that gives a terminal's answer to each piece of output. Some line editors ask
  * for the cursor's position even on a dumb terminal, and show no prompt until they have it.
  */
-export const cursorAnswers = (): ((piece: string) => string) => {
+export function cursorAnswers(): (piece: string) => string {
   let end = ''
   return (piece) => {
     const text = end.slice(1 - CURSOR_QUESTION.length) + piece
@@ -111,37 +105,51 @@ const BASH = '/bin/bash'
  * that waits for a silent HSM would keep those of other clusters alive, and logged in. Debian's
  * `sh` can't close a descriptor above 9. With `-p`, bash takes no code from its environment.
  */
-const shellFor = (script: string): [shell: string, ...args: string[]] => {
+function shellFor(script: string): [shell: string, ...args: string[]] {
   if (!existsSync(BASH)) return ['/bin/sh', '-c', script]
   const closings = [...terminalDescriptors].map((fd) => `exec ${fd}>&-; `).join('')
   return [BASH, '-p', '-c', `${closings}${script}`]
 }
 
-const spawnShell = (script: string, args: string[], cwd: string, env: Program['env']) => {
+function spawnShell(script: string, args: string[], cwd: string) {
+  const env = Object.fromEntries(
+    Object.entries(process.env).filter(([name]) => PASSED_ON.test(name)),
+  )
   const [shell, ...ownArgs] = shellFor(script)
   try {
     return spawn(shell, [...ownArgs, ...args], { name: 'dumb', cols: COLUMNS, rows: 50, cwd, env })
   } catch (error) {
-    const detail = (error as Error).message
-    throw new LockstepError({ code: 'UTILITY_CANNOT_RUN', reason: 'no-terminal', detail })
+    throw new LockstepError(
+      'UTILITY_FAILED',
+      `can't open a terminal for AWS's utility: ${(error as Error).message}`,
+      {
+        hints: ['Check that /dev/pts is mounted, and the limits on processes and open files.'],
+      },
+    )
   }
 }
 
-/** Begins and ends a mark. No utility prints it. */
+/** A process that has only just started doesn't lead its group yet. */
+function killGroup(pid: number): void {
+  const wasKilled = tryOrNull(() => process.kill(-pid, 'SIGKILL'))
+  if (!wasKilled) tryOrNull(() => process.kill(pid, 'SIGKILL'))
+}
+
+/** This character begins and ends a mark. No utility prints it. */
 const EDGE = '\x1e'
 
 /**
- * Carries a program's exit code in its terminal's output. A random number keeps the program from
- * printing one.
+ * An end mark carries a program's exit code in its terminal's output. A random number keeps the
+ * program from printing one.
  */
 export class EndMark {
-  /** The shell command that prints the mark. */
+  /** This shell command prints the mark. */
   readonly command: string
   readonly #begin: string
-  /** The end of the last piece, if it may be the beginning of the mark. */
+  /** This is the end of the last piece, if it may be the beginning of the mark. */
   #held = ''
 
-  /** @param number in hexadecimal */
+  /** The number is hexadecimal. */
   constructor(number: string) {
     this.command = `printf '\\036%s %s\\036' ${number} "$?"`
     this.#begin = `${EDGE}${number} `
@@ -160,7 +168,7 @@ export class EndMark {
     return { text: output.slice(0, from), exitCode: end < 0 ? null : Number(code.slice(0, end)) }
   }
 
-  /** Where the mark may begin, or else the length. */
+  /** Returns where the mark may begin, or else the length. */
   #beginIn(output: string): number {
     for (let at = output.indexOf(EDGE); at >= 0; at = output.indexOf(EDGE, at + 1)) {
       if (this.#begin.startsWith(output.slice(at, at + this.#begin.length))) return at

@@ -19,24 +19,25 @@ export class AwsError extends Error {
   }
 }
 
-export const partitionOf = (region: string): string => {
+export function partitionOf(region: string): string {
   if (region.startsWith('us-gov-')) return 'aws-us-gov'
   return region.startsWith('cn-') ? 'aws-cn' : 'aws'
 }
 
-export const validationError = (member: string, constraint: string): AwsError =>
-  new AwsError(
+export function validationError(member: string, constraint: string): AwsError {
+  return new AwsError(
     'ValidationException',
     `1 validation error detected: Value at '${member}' must be ${constraint}`,
   )
+}
 
-export const optional = ({ input }: AwsCall, key: string): string | null => {
+export function optional({ input }: AwsCall, key: string): string | null {
   const value = input[key] ?? null
   if (value === null || typeof value === 'string') return value
   throw new AwsError('SerializationException', `${key} is not a string`)
 }
 
-export const required = (call: AwsCall, key: string): string => {
+export function required(call: AwsCall, key: string): string {
   const value = optional(call, key)
   if (!value) throw validationError(key, 'something: it must not be null')
   return value

@@ -39,10 +39,13 @@ const STATE = /^[A-Z_]+$/
 type Owner = Pick<AwsCall, 'account' | 'region'>
 
 /** Keeps the resources of the caller's account and Region. */
-export const ownedBy = <T extends Owner>(caller: Owner, resources: readonly T[]): T[] =>
-  resources.filter(({ account, region }) => account === caller.account && region === caller.region)
+export function ownedBy<T extends Owner>(caller: Owner, resources: readonly T[]): T[] {
+  return resources.filter(
+    ({ account, region }) => account === caller.account && region === caller.region,
+  )
+}
 
-const describeClusters = (state: CloudHsmState, call: AwsCall): object => {
+function describeClusters(state: CloudHsmState, call: AwsCall): object {
   const clusters = applyFilters(ownedBy(call, state.clusters()), call, {
     clusterIds: [CLUSTER_ID, ({ clusterId }) => clusterId],
     vpcIds: [/^vpc-[0-9a-fA-F]+$/, vpcOf],
@@ -53,7 +56,7 @@ const describeClusters = (state: CloudHsmState, call: AwsCall): object => {
 }
 
 /** Lists the caller's own backups or, with `Shared`, those that other accounts share with it. */
-const describeBackups = (state: CloudHsmState, call: AwsCall): object => {
+function describeBackups(state: CloudHsmState, call: AwsCall): object {
   const shared = call.input['Shared'] === true
   const order = call.input['SortAscending'] === true ? 1 : -1
   const visible = shared
@@ -74,7 +77,7 @@ const describeBackups = (state: CloudHsmState, call: AwsCall): object => {
   return { Backups: page.map(toBackupRecord), NextToken }
 }
 
-const listTags = (state: CloudHsmState, call: AwsCall): object => {
+function listTags(state: CloudHsmState, call: AwsCall): object {
   const id = String(call.input['ResourceId'])
   if (!CLUSTER_ID.test(id) && !BACKUP_ID.test(id)) throw invalidRequest(`Invalid ResourceId: ${id}`)
   const cluster = ownedBy(call, state.clusters()).find(({ clusterId }) => clusterId === id)
@@ -95,7 +98,7 @@ export const CLOUDHSM: Readonly<Record<string, typeof listTags>> = {
  * `ListRegions` of AWS Account Management. Only the Regions with a cluster of the caller count as
  * enabled.
  */
-export const listRegions = (state: CloudHsmState, caller: Owner): object => {
+export function listRegions(state: CloudHsmState, caller: Owner): object {
   const regions = state
     .clusters()
     .flatMap(({ account, region }) => (account === caller.account ? region : []))
@@ -107,33 +110,39 @@ export const listRegions = (state: CloudHsmState, caller: Owner): object => {
   }
 }
 
-const vpcOf = ({ account, region }: Owner): string => deriveHexId('vpc', account, region)
+function vpcOf({ account, region }: Owner): string {
+  return deriveHexId('vpc', account, region)
+}
 
-const toTagList = (tags: FleetCluster['tags']) =>
-  Object.entries(tags).map(([Key, Value]) => ({ Key, Value }))
+function toTagList(tags: FleetCluster['tags']) {
+  return Object.entries(tags).map(([Key, Value]) => ({ Key, Value }))
+}
 
 /** An account has one subnet in each Availability Zone. */
-export const subnetOf = (account: string, zone: string): string =>
-  deriveHexId('subnet', account, zone)
+export function subnetOf(account: string, zone: string): string {
+  return deriveHexId('subnet', account, zone)
+}
 
 /** Returns the API's `Hsm`. */
-export const toHsmRecord = (
+export function toHsmRecord(
   { account, clusterId }: Pick<FleetCluster, 'account' | 'clusterId'>,
   { zone, ipv4, ipv6, hsmId, hsmType, state }: ReportedHsm,
-) => ({
-  AvailabilityZone: zone,
-  ClusterId: clusterId,
-  SubnetId: subnetOf(account, zone),
-  EniId: deriveHexId('eni', clusterId, ipv4 ?? ipv6 ?? ''),
-  EniIp: ipv4 ?? undefined,
-  EniIpV6: ipv6 ?? undefined,
-  HsmId: hsmId,
-  HsmType: hsmType,
-  State: state,
-})
+) {
+  return {
+    AvailabilityZone: zone,
+    ClusterId: clusterId,
+    SubnetId: subnetOf(account, zone),
+    EniId: deriveHexId('eni', clusterId, ipv4 ?? ipv6 ?? ''),
+    EniIp: ipv4 ?? undefined,
+    EniIpV6: ipv6 ?? undefined,
+    HsmId: hsmId,
+    HsmType: hsmType,
+    State: state,
+  }
+}
 
 /** Returns the API's `Cluster`. */
-export const toClusterRecord = (cluster: ReportedCluster): object => {
+export function toClusterRecord(cluster: ReportedCluster): object {
   const { account, clusterId, zones } = cluster
   return {
     BackupPolicy: 'DEFAULT',
@@ -155,20 +164,22 @@ export const toClusterRecord = (cluster: ReportedCluster): object => {
 }
 
 /** Returns the API's `Backup`. */
-export const toBackupRecord = (backup: ReportedBackup) => ({
-  BackupId: backup.backupId,
-  BackupArn: `arn:${partitionOf(backup.region)}:cloudhsm:${backup.region}:${backup.account}:backup/${backup.backupId}`,
-  BackupState: backup.state,
-  ClusterId: backup.clusterId,
-  CreateTimestamp: backup.createdAt,
-  ...(backup.copy && {
-    CopyTimestamp: backup.copy.copiedAt,
-    SourceRegion: backup.copy.region,
-    SourceBackup: backup.copy.backupId,
-    SourceCluster: backup.clusterId,
-  }),
-  NeverExpires: false,
-  TagList: [],
-  HsmType: backup.hsmType,
-  Mode: backup.mode ?? undefined,
-})
+export function toBackupRecord(backup: ReportedBackup) {
+  return {
+    BackupId: backup.backupId,
+    BackupArn: `arn:${partitionOf(backup.region)}:cloudhsm:${backup.region}:${backup.account}:backup/${backup.backupId}`,
+    BackupState: backup.state,
+    ClusterId: backup.clusterId,
+    CreateTimestamp: backup.createdAt,
+    ...(backup.copy && {
+      CopyTimestamp: backup.copy.copiedAt,
+      SourceRegion: backup.copy.region,
+      SourceBackup: backup.copy.backupId,
+      SourceCluster: backup.clusterId,
+    }),
+    NeverExpires: false,
+    TagList: [],
+    HsmType: backup.hsmType,
+    Mode: backup.mode ?? undefined,
+  }
+}

@@ -47,17 +47,18 @@ interface CredentialScope {
  * One endpoint for all Regions. CloudHSM v2 and Secrets Manager use AWS JSON 1.1; STS and SNS, the
  * Query protocol.
  */
-export const createAwsEndpoint = (state: AwsState): Server =>
-  createServer((request, response) => void respond(state, request, response))
+export function createAwsEndpoint(state: AwsState): Server {
+  return createServer((request, response) => void respond(state, request, response))
+}
 
 /** What is sent back. Null resets the connection. */
 type Reply = { readonly status: number; readonly type: string; readonly text: string } | null
 
-const respond = async (
+async function respond(
   state: AwsState,
   request: IncomingMessage,
   response: ServerResponse,
-): Promise<void> => {
+): Promise<void> {
   const requestId = randomUUID()
   const reply = await answer(state, request, requestId).catch((error: unknown) =>
     errorReply(error, request, requestId),
@@ -74,14 +75,15 @@ const respond = async (
   response.end(reply.text)
 }
 
-const isQuery = ({ headers }: IncomingMessage): boolean =>
-  headers['content-type']?.startsWith('application/x-www-form-urlencoded') ?? false
+function isQuery({ headers }: IncomingMessage): boolean {
+  return headers['content-type']?.startsWith('application/x-www-form-urlencoded') ?? false
+}
 
-const answer = async (
+async function answer(
   state: AwsState,
   request: IncomingMessage,
   requestId: string,
-): Promise<Reply> => {
+): Promise<Reply> {
   const body = await readBody(request)
   const scope = readSignature(request, state.awsFaults.now())
   const delayMs = state.awsFaults.delayMs(scope.region)
@@ -102,7 +104,7 @@ const answer = async (
   return callJsonService(state, request, scope, body)
 }
 
-const errorReply = (error: unknown, request: IncomingMessage, requestId: string): Reply => {
+function errorReply(error: unknown, request: IncomingMessage, requestId: string): Reply {
   if (!(error instanceof AwsError)) return null
   const { httpStatus: status, code, message } = error
   if (isQuery(request)) return { status, type: XML_TYPE, text: formatQueryError(error, requestId) }
@@ -123,12 +125,12 @@ const SERVICES: Readonly<Record<string, JsonService>> = {
   secretsmanager: { signingName: 'secretsmanager', find: (action) => SECRETS_MANAGER[action] },
 }
 
-const callJsonService = async (
+async function callJsonService(
   state: AwsState,
   request: IncomingMessage,
   scope: CredentialScope,
   body: string,
-): Promise<Reply> => {
+): Promise<Reply> {
   const [, target = '', action = ''] =
     /^(\w+)\.(\w+)$/.exec(String(request.headers['x-amz-target'])) ?? []
   const fault = state.awsFaults.trigger(scope.region, action)
@@ -155,12 +157,12 @@ const callJsonService = async (
   return { status: 200, type: JSON_TYPE, text }
 }
 
-const callQueryService = (
+function callQueryService(
   state: AwsState,
   scope: CredentialScope,
   body: string,
   requestId: string,
-): string => {
+): string {
   const isSns = scope.service === 'sns'
   const input = Object.fromEntries(new URLSearchParams(body))
   const call = { ...authenticate(state, scope, isSns ? 'sns' : 'sts'), input }
@@ -171,7 +173,7 @@ const callQueryService = (
  * Checks the form and the time of the signature. It isn't recomputed, because the simulator has no
  * secret keys.
  */
-const readSignature = ({ headers }: IncomingMessage, now: number): CredentialScope => {
+function readSignature({ headers }: IncomingMessage, now: number): CredentialScope {
   const { authorization } = headers
   if (!authorization) {
     throw new AwsError(
@@ -195,11 +197,11 @@ const readSignature = ({ headers }: IncomingMessage, now: number): CredentialSco
   return { accessKeyId, region, service }
 }
 
-const authenticate = (
+function authenticate(
   { accounts }: AwsState,
   { service, ...scope }: CredentialScope,
   signingName: string,
-) => {
+) {
   if (service !== signingName) {
     const message = `Credential should be scoped to correct service: '${signingName}', not '${service}'`
     throw new AwsError('InvalidSignatureException', message)
@@ -209,13 +211,14 @@ const authenticate = (
   return { ...scope, account }
 }
 
-const unrecognizedClient = (): AwsError =>
-  new AwsError(
+function unrecognizedClient(): AwsError {
+  return new AwsError(
     'UnrecognizedClientException',
     'The security token included in the request is invalid.',
   )
+}
 
-const throwFault = ({ kind, action }: AwsFault, region: string): void => {
+function throwFault({ kind, action }: AwsFault, region: string): void {
   switch (kind) {
     case 'throttle':
       throw new AwsError('ThrottlingException', 'Rate exceeded')
@@ -238,7 +241,7 @@ const throwFault = ({ kind, action }: AwsFault, region: string): void => {
   }
 }
 
-const parseInput = (body: string): AwsCall['input'] => {
+function parseInput(body: string): AwsCall['input'] {
   try {
     const input: unknown = JSON.parse(body || '{}')
     if (typeof input === 'object' && input !== null && !Array.isArray(input))
@@ -249,7 +252,7 @@ const parseInput = (body: string): AwsCall['input'] => {
   throw new AwsError('SerializationException', 'The request body is not a JSON object')
 }
 
-const readBody = async (request: IncomingMessage): Promise<string> => {
+async function readBody(request: IncomingMessage): Promise<string> {
   const chunks: Buffer[] = []
   let size = 0
   for await (const chunk of request as AsyncIterable<Buffer>) {

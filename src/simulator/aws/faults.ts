@@ -12,7 +12,9 @@ export interface AwsFault {
   readonly ms: number
 }
 
-const isTiming = ({ kind }: AwsFault): boolean => kind === 'aws-delay' || kind === 'aws-clock'
+function isTiming({ kind }: AwsFault): boolean {
+  return kind === 'aws-delay' || kind === 'aws-clock'
+}
 
 /** The active faults of the AWS endpoint. */
 export class AwsFaults {

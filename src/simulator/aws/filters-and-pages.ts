@@ -4,8 +4,9 @@ import { type AwsCall, AwsError } from './call.js'
 const MAX_FILTERS = 30
 const TOKEN_KEY = randomBytes(32)
 
-export const invalidRequest = (message: string): AwsError =>
-  new AwsError('CloudHsmInvalidRequestException', message)
+export function invalidRequest(message: string): AwsError {
+  return new AwsError('CloudHsmInvalidRequestException', message)
+}
 
 /**
  * The pattern that a filter's values must match, and the field of an item that they are compared
@@ -14,11 +15,11 @@ export const invalidRequest = (message: string): AwsError =>
 type Filter<T> = readonly [RegExp, (item: T) => string | undefined]
 
 /** @throws {AwsError} for an unknown filter or an invalid value */
-export const applyFilters = <T>(
+export function applyFilters<T>(
   items: readonly T[],
   { input }: AwsCall,
   known: Record<string, Filter<T>>,
-): T[] => {
+): T[] {
   const filters = input['Filters'] ?? {}
   if (typeof filters !== 'object' || Array.isArray(filters))
     throw invalidRequest('Filters must be a map')
@@ -44,12 +45,12 @@ export const applyFilters = <T>(
  * @param query whatever else selects the items, including the operation
  * @throws {AwsError} for an invalid page size or token
  */
-export const paginate = <T>(
+export function paginate<T>(
   items: readonly T[],
   call: AwsCall,
   query: unknown,
   maxResults: number,
-) => {
+) {
   const { NextToken, MaxResults: size = maxResults, Filters } = call.input
   if (typeof size !== 'number' || !Number.isInteger(size) || size < 1 || size > maxResults) {
     throw invalidRequest(`MaxResults must be between 1 and ${maxResults}`)

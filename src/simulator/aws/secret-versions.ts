@@ -9,19 +9,26 @@ export const MAX_LABELS = 20
 const MAX_VERSIONS = 100
 const KEPT_SECONDS = 24 * 60 * 60
 
-export const invalidParameter = (message: string): AwsError =>
-  new AwsError('InvalidParameterException', message)
-export const invalidRequest = (message: string): AwsError =>
-  new AwsError('InvalidRequestException', message)
-export const notFound = (what: string): AwsError =>
-  new AwsError('ResourceNotFoundException', `Secrets Manager can't find the specified ${what}`)
-const overLimit = (what: string): AwsError =>
-  new AwsError('LimitExceededException', `A secret has at most ${what}.`)
+export function invalidParameter(message: string): AwsError {
+  return new AwsError('InvalidParameterException', message)
+}
+export function invalidRequest(message: string): AwsError {
+  return new AwsError('InvalidRequestException', message)
+}
+export function notFound(what: string): AwsError {
+  return new AwsError(
+    'ResourceNotFoundException',
+    `Secrets Manager can't find the specified ${what}`,
+  )
+}
+function overLimit(what: string): AwsError {
+  return new AwsError('LimitExceededException', `A secret has at most ${what}.`)
+}
 
 /** A binary value is in base64. */
 export type Value = { readonly SecretString: string } | { readonly SecretBinary: string }
 
-export interface Version {
+interface Version {
   readonly versionId: string
   /** Null until the function of AWS's own rotation has written it. */
   readonly value: Value | null

@@ -6,7 +6,7 @@ import { CURRENT, invalidParameter, MAX_LABELS, type Value } from './secret-vers
 
 const MAX_VALUE_LENGTH = 65_536
 
-export const valueIn = (call: AwsCall): Value | null => {
+export function valueIn(call: AwsCall): Value | null {
   const [SecretString, SecretBinary] = [
     optional(call, 'SecretString'),
     optional(call, 'SecretBinary'),
@@ -19,7 +19,7 @@ export const valueIn = (call: AwsCall): Value | null => {
   throw validationError('secretString', `at most ${MAX_VALUE_LENGTH} characters`)
 }
 
-export const versionStages = ({ input }: AwsCall): readonly string[] => {
+export function versionStages({ input }: AwsCall): readonly string[] {
   const labels = input['VersionStages'] ?? [CURRENT]
   const isList = Array.isArray(labels) && labels.every((label) => typeof label === 'string')
   if (isList && labels.length > 0 && labels.length <= MAX_LABELS) return labels
@@ -27,17 +27,19 @@ export const versionStages = ({ input }: AwsCall): readonly string[] => {
 }
 
 /** The token becomes the version ID. */
-export const requestToken = (call: AwsCall): string => {
+export function requestToken(call: AwsCall): string {
   const token = optional(call, 'ClientRequestToken') ?? randomUUID()
   if (!/^.{32,64}$/.test(token)) throw validationError('clientRequestToken', '32 to 64 characters')
   return token
 }
 
-export const regionsToRemove = ({ input }: AwsCall): readonly string[] =>
-  [input['RemoveReplicaRegions'] ?? []].flat().map(String)
+export function regionsToRemove({ input }: AwsCall): readonly string[] {
+  return [input['RemoveReplicaRegions'] ?? []].flat().map(String)
+}
 
-export const replicasToAdd = ({ input }: AwsCall) =>
-  [input['AddReplicaRegions'] ?? []].flat().map((item) => {
+export function replicasToAdd({ input }: AwsCall) {
+  return [input['AddReplicaRegions'] ?? []].flat().map((item) => {
     const { Region, KmsKeyId } = item as Record<string, unknown>
     return { region: String(Region), kmsKeyId: KmsKeyId?.toString() }
   })
+}

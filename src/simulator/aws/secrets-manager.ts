@@ -149,12 +149,15 @@ export const SECRETS_MANAGER: Readonly<Record<string, Operation>> = {
   },
 }
 
-const now = ({ awsFaults }: State): number => awsFaults.now() / 1000
+function now({ awsFaults }: State): number {
+  return awsFaults.now() / 1000
+}
 
-const named = ({ secrets }: State, call: AwsCall): Secret =>
-  secrets.get(call, required(call, 'SecretId'))
+function named({ secrets }: State, call: AwsCall): Secret {
+  return secrets.get(call, required(call, 'SecretId'))
+}
 
-const readable = (state: State, call: AwsCall): Secret => {
+function readable(state: State, call: AwsCall): Secret {
   const secret = named(state, call)
   if (secret.deletedAt === undefined) return secret
   throw invalidRequest(
@@ -162,28 +165,30 @@ const readable = (state: State, call: AwsCall): Secret => {
   )
 }
 
-const primary = (secret: Secret): Secret => {
+function primary(secret: Secret): Secret {
   if (secret.primary === null) return secret
   throw invalidParameter('Operation not permitted on a replica secret.')
 }
 
-const writable = (state: State, call: AwsCall): Secret => primary(readable(state, call))
+function writable(state: State, call: AwsCall): Secret {
+  return primary(readable(state, call))
+}
 
 /** @returns the ID of the version */
-const put = (
+function put(
   state: State,
   call: AwsCall,
   secret: Secret,
   value: Value | null,
   labels: readonly string[],
-): string => {
+): string {
   const versionId = requestToken(call)
   const version = { versionId, value, createdAt: now(state) }
   state.secrets.write(secret, 'put', (versions) => versions.put(version, labels))
   return versionId
 }
 
-const update = (state: State, call: AwsCall, secret: Secret, value: Value | null) => {
+function update(state: State, call: AwsCall, secret: Secret, value: Value | null) {
   secret.kmsKeyId = optional(call, 'KmsKeyId') ?? secret.kmsKeyId
   return {
     ...namesOf(secret),
@@ -191,30 +196,36 @@ const update = (state: State, call: AwsCall, secret: Secret, value: Value | null
   }
 }
 
-const replicate = ({ secrets }: State, call: AwsCall, secret: Secret) => {
+function replicate({ secrets }: State, call: AwsCall, secret: Secret) {
   const overwrites = call.input['ForceOverwriteReplicaSecret'] === true
   secrets.replicate(secret, replicasToAdd(call), overwrites)
   return replicationOf(secret)
 }
 
-const namesOf = ({ arn, name }: Secret) => ({ ARN: arn, Name: name })
+function namesOf({ arn, name }: Secret) {
+  return { ARN: arn, Name: name }
+}
 
-const versionOf = (secret: Secret, VersionId: string, versions = secret.versions) => ({
-  ...namesOf(secret),
-  VersionId,
-  VersionStages: versions.labelsByVersion[VersionId] ?? [],
-})
+function versionOf(secret: Secret, VersionId: string, versions = secret.versions) {
+  return {
+    ...namesOf(secret),
+    VersionId,
+    VersionStages: versions.labelsByVersion[VersionId] ?? [],
+  }
+}
 
-const detailsOf = (secret: Secret) => ({
-  ...namesOf(secret),
-  KmsKeyId: secret.kmsKeyId,
-  RotationEnabled: secret.rotationEnabled,
-  CreatedDate: secret.createdAt,
-  DeletedDate: secret.deletedAt,
-  PrimaryRegion: secret.replicas.size > 0 ? secret.region : secret.primary?.region,
-})
+function detailsOf(secret: Secret) {
+  return {
+    ...namesOf(secret),
+    KmsKeyId: secret.kmsKeyId,
+    RotationEnabled: secret.rotationEnabled,
+    CreatedDate: secret.createdAt,
+    DeletedDate: secret.deletedAt,
+    PrimaryRegion: secret.replicas.size > 0 ? secret.region : secret.primary?.region,
+  }
+}
 
-const replicationOf = ({ replicas }: Secret) => {
+function replicationOf({ replicas }: Secret) {
   const all = [...replicas].map(([Region, { kmsKeyId, replication, failure }]) => ({
     Region,
     KmsKeyId: kmsKeyId,

@@ -42,7 +42,7 @@ export interface Replica {
 }
 
 /** The faults that make something take time. */
-export type SecretDelay = 'replica-lag' | 'stale-reads'
+type SecretDelay = 'replica-lag' | 'stale-reads'
 
 /** The secrets of all accounts and Regions, in memory. */
 export class Secrets {
@@ -310,10 +310,12 @@ export class Secrets {
   }
 }
 
-const suffixOf = (arn: string): string => arn.slice(-6)
+function suffixOf(arn: string): string {
+  return arn.slice(-6)
+}
 
 /** Says why `ForceOverwriteReplicaSecret` fails, or returns null if it works. */
-const obstacleToOverwrite = (other: Secret, primary: Secret, switches: Switches): string | null => {
+function obstacleToOverwrite(other: Secret, primary: Secret, switches: Switches): string | null {
   const { name, region } = other
   const hasSameSuffix = suffixOf(other.arn) === suffixOf(primary.arn)
   if (other.isBeingRemoved) return `The secret ${name} in ${region} is being deleted.`

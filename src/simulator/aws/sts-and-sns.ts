@@ -40,7 +40,7 @@ export class Accounts {
   }
 }
 
-export const callSts = (accounts: Accounts, call: QueryCall, requestId: string): string => {
+export function callSts(accounts: Accounts, call: QueryCall, requestId: string): string {
   const { account, accessKeyId, input } = call
   const { Action = '' } = input
   const respond = (result: Xml): string => formatResponse(STS_NAMESPACE, Action, requestId, result)
@@ -53,7 +53,7 @@ export const callSts = (accounts: Accounts, call: QueryCall, requestId: string):
   })
 }
 
-const assumeRole = (accounts: Accounts, { input, accessKeyId: callerKey }: QueryCall): Xml => {
+function assumeRole(accounts: Accounts, { input, accessKeyId: callerKey }: QueryCall): Xml {
   const { RoleArn = '', RoleSessionName = '', DurationSeconds = '3600' } = input
   const [, partition, account, role] = ROLE_ARN.exec(RoleArn) ?? []
   if (!partition || !account || !role)
@@ -94,7 +94,7 @@ export interface SnsMessage {
 }
 
 /** Every topic exists. Source: Amazon SNS API, `Publish` and `GetTopicAttributes`. */
-export const callSns = (messages: SnsMessage[], call: QueryCall, requestId: string): string => {
+export function callSns(messages: SnsMessage[], call: QueryCall, requestId: string): string {
   const { region, input } = call
   const {
     Action = '',
@@ -123,50 +123,51 @@ export const callSns = (messages: SnsMessage[], call: QueryCall, requestId: stri
 }
 
 /** The structure `json` has one message per delivery protocol. */
-const defaultMessage = ({ input: { Message = '', MessageStructure } }: QueryCall): string => {
+function defaultMessage({ input: { Message = '', MessageStructure } }: QueryCall): string {
   const message: unknown = MessageStructure === 'json' ? JSON.parse(Message).default : Message
   if (typeof message === 'string') return message
   throw invalidParameter('Message Structure - No default entry in JSON message body')
 }
 
-const attributesOf = ({ input }: QueryCall): SnsMessage['attributes'] =>
-  Object.fromEntries(
+function attributesOf({ input }: QueryCall): SnsMessage['attributes'] {
+  return Object.fromEntries(
     Object.entries(input)
       .filter(([key]) => /^MessageAttributes\.entry\.\d+\.Name$/.test(key))
       .map(([key, name]) => [name, input[key.replace(/Name$/, 'Value.StringValue')] ?? '']),
   )
+}
 
-const invalidAction = (action: string): AwsError =>
-  new AwsError('InvalidAction', `Could not find operation ${action}`)
-const invalidParameter = (detail: string): AwsError =>
-  new AwsError('InvalidParameter', `Invalid parameter: ${detail}`)
+function invalidAction(action: string): AwsError {
+  return new AwsError('InvalidAction', `Could not find operation ${action}`)
+}
+function invalidParameter(detail: string): AwsError {
+  return new AwsError('InvalidParameter', `Invalid parameter: ${detail}`)
+}
 
-const formatResponse = (
-  namespace: string,
-  action: string,
-  RequestId: string,
-  result: Xml,
-): string => {
+function formatResponse(namespace: string, action: string, RequestId: string, result: Xml): string {
   const content = formatXml({ [`${action}Result`]: result, ResponseMetadata: { RequestId } })
   return `<${action}Response xmlns="${namespace}">${content}</${action}Response>`
 }
 
-export const formatQueryError = ({ code, message }: AwsError, RequestId: string): string =>
-  formatXml({
+export function formatQueryError({ code, message }: AwsError, RequestId: string): string {
+  return formatXml({
     ErrorResponse: { Error: { Type: 'Sender', Code: code, Message: message }, RequestId },
   })
+}
 
-const formatXml = (xml: Xml): string =>
-  Object.entries(xml)
+function formatXml(xml: Xml): string {
+  return Object.entries(xml)
     .map(
       ([name, value]) =>
         `<${name}>${typeof value === 'string' ? escapeXml(value) : formatXml(value)}</${name}>`,
     )
     .join('')
+}
 
-const escapeXml = (text: string): string =>
-  text
+function escapeXml(text: string): string {
+  return text
     .replaceAll('&', '&amp;')
     .replaceAll('<', '&lt;')
     .replaceAll('>', '&gt;')
     .replaceAll('"', '&quot;')
+}

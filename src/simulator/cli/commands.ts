@@ -20,7 +20,7 @@ import { BOOLEAN, formatTable, parseFlags, print, readPassword, required, TEXT }
  * Runs a fleet until SIGTERM, SIGINT or SIGHUP. With `--ends-with-stdin`, it can't outlive its
  * parent.
  */
-export const start = async (args: readonly string[]): Promise<number> => {
+export async function start(args: readonly string[]): Promise<number> {
   const { values } = parseFlags(args, { fleet: TEXT, 'ends-with-stdin': BOOLEAN })
   const dir = resolve(required(values.dir, 'dir'))
   const fleet = await loadFleet(findFleet(values.fleet ?? 'two-regions'))
@@ -42,7 +42,7 @@ export const start = async (args: readonly string[]): Promise<number> => {
 }
 
 /** Returns the path of the sample with this name. Anything else is a path already. */
-const findFleet = (name: string): string => {
+function findFleet(name: string): string {
   const folder = join(packageRoot(), 'fixtures/fleets')
   const samples = readdirSync(folder).flatMap((file) => /^(.+)\.yaml$/.exec(file)?.[1] ?? [])
   if (samples.includes(name)) return join(folder, `${name}.yaml`)
@@ -51,7 +51,7 @@ const findFleet = (name: string): string => {
   throw new SimulatorError('FLEET_INVALID', message, [], 2)
 }
 
-const loadFleet = async (path: string): Promise<Fleet> => {
+async function loadFleet(path: string): Promise<Fleet> {
   // Imported here, so that the other commands start without the YAML parser.
   const { readFleet } = await import('../fleet/read-fleet.js')
   try {
@@ -64,15 +64,17 @@ const loadFleet = async (path: string): Promise<Fleet> => {
 }
 
 const WAIT_TIMEOUT_MS = 30_000
-/** These would override the simulator's credentials, or name a lock table that it doesn't have. */
-const UNSET_VARIABLES = ['AWS_PROFILE', 'AWS_SESSION_TOKEN', 'LOCKSTEP_LOCK']
+/** These would override the simulator's credentials. */
+const UNSET_VARIABLES = ['AWS_PROFILE', 'AWS_SESSION_TOKEN']
 
 const posix = {
   set: (name: string, value: string) => `export ${name}=${shellQuote(value)}`,
   unset: (name: string) => `unset ${name}`,
   prependPath: (folder: string) => `export PATH=${shellQuote(folder)}:"$PATH"`,
 }
-const fishQuote = (word: string): string => `'${word.replace(/[\\']/g, '\\$&')}'`
+function fishQuote(word: string): string {
+  return `'${word.replace(/[\\']/g, '\\$&')}'`
+}
 const fish: typeof posix = {
   set: (name, value) => `set -gx ${name} ${fishQuote(value)}`,
   unset: (name) => `set -e ${name}`,
@@ -80,7 +82,7 @@ const fish: typeof posix = {
 }
 const SHELLS = new Map(Object.entries({ sh: posix, bash: posix, zsh: posix, fish }))
 
-export const env = async (args: readonly string[]): Promise<number> => {
+export async function env(args: readonly string[]): Promise<number> {
   const { values } = parseFlags(args, { host: TEXT, shell: TEXT, wait: BOOLEAN })
   const dir = resolve(required(values.dir, 'dir'))
   const shellName = values.shell ?? 'sh'
@@ -102,7 +104,7 @@ export const env = async (args: readonly string[]): Promise<number> => {
   return 0
 }
 
-export const state = async (args: readonly string[]): Promise<number> => {
+export async function state(args: readonly string[]): Promise<number> {
   const { values } = parseFlags(args, { counters: BOOLEAN })
   const result = await requestState(required(values.dir, 'dir'), values.counters)
   if (values.json) {
@@ -125,7 +127,7 @@ export const state = async (args: readonly string[]): Promise<number> => {
   return 0
 }
 
-export const check = async (args: readonly string[]): Promise<number> => {
+export async function check(args: readonly string[]): Promise<number> {
   const { values } = parseFlags(args, { user: TEXT, password: TEXT })
   const dir = required(values.dir, 'dir')
   const user = parseUser(required(values.user, 'user'))
@@ -134,13 +136,14 @@ export const check = async (args: readonly string[]): Promise<number> => {
     user,
     readPassword(required(values.password, 'password')),
   )
-  const rows = hsms.map(({ clusterId, hsmId, match }) => [
-    clusterId,
-    hsmId,
-    match === null ? 'no such user' : match ? 'yes' : 'no',
-  ])
+  const rows = hsms.map(({ clusterId, hsmId, match }) => [clusterId, hsmId, formatMatch(match)])
   await print(
     values.json ? JSON.stringify({ hsms }) : formatTable(['CLUSTER', 'HSM', 'MATCH'], rows),
   )
   return hsms.every(({ match }) => match) ? 0 : 6
+}
+
+function formatMatch(match: boolean | null): string {
+  if (match === null) return 'no such user'
+  return match ? 'yes' : 'no'
 }

@@ -20,7 +20,7 @@ const SCOPE_FLAGS = {
 }
 const SEE_HELP = 'See all faults and their flags:\n  lockstep-sim fault --help'
 
-export const fault = async (args: readonly string[]): Promise<number> => {
+export async function fault(args: readonly string[]): Promise<number> {
   const { dir, json, request } = parseFault(args)
   const report = await requestFault(required(dir, 'dir'), request)
   await print(
@@ -32,7 +32,7 @@ export const fault = async (args: readonly string[]): Promise<number> => {
 }
 
 /** Checks which flags are present. The running simulator checks their values. */
-export const parseFault = (args: readonly string[]) => {
+export function parseFault(args: readonly string[]) {
   const flags = { hsm: LIST, cluster: LIST, region: LIST, off: BOOLEAN, ...FAULT_FLAGS }
   const { positionals, values } = parseFlags(args, flags, true)
   const [kind, extra] = positionals
@@ -55,11 +55,11 @@ export const parseFault = (args: readonly string[]) => {
   return { dir, json, request }
 }
 
-const checkScope = (
+function checkScope(
   kind: FaultName,
   values: Readonly<Record<string, readonly string[]>>,
   off: boolean,
-): void => {
+): void {
   const { scope, target }: FaultDefinition = FAULTS[kind]
   const given = Object.keys(values).filter((flag) => values[flag]?.length)
   const allowed = scope === 'global' ? [] : SCOPE_FLAGS[target]
@@ -73,7 +73,7 @@ const checkScope = (
   }
 }
 
-const checkOptions = (kind: FaultName, options: FaultOptions, off: boolean): void => {
+function checkOptions(kind: FaultName, options: FaultOptions, off: boolean): void {
   const { required = [], optional = [] }: FaultDefinition = FAULTS[kind]
   const unsupported = (Object.keys(options) as FaultFlag[]).find(
     (flag) => ![...required, ...optional].includes(flag),

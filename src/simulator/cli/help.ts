@@ -8,11 +8,12 @@ export const HELP = `Simulate AWS and the HSMs of CloudHSM clusters, for tests a
 
 COMMANDS
   start                 Run a fleet and print a line of JSON when it's ready
-    --fleet FILE|NAME   Or two-regions (default), cmu-two-regions, drill, quorum
+    --fleet FILE|NAME   Or two-regions (default), cmu-two-regions, drill,
+                        alternate, quorum
     --ends-with-stdin   Stop when standard input closes
   env                   Print the variables that point a shell at the simulator
     --wait              Wait up to 30 s for the simulator to start
-    --host NAME         Act as another host, with its own state folder
+    --host NAME         Act as another host, for the fault region-cut-off
     --shell NAME        sh (default), bash, zsh or fish
   state                 Show the users on every HSM
     --counters          Add counts of logins and operations to the JSON
@@ -28,13 +29,13 @@ EXAMPLE
 EXIT CODES  0 done  1 unexpected error  2 invalid input  3 refused
             6 check found an HSM without the password`
 
-const formatFlag = (flag: FaultFlag): string => {
+function formatFlag(flag: FaultFlag): string {
   const definition = FAULT_FLAGS[flag]
   return 'value' in definition ? `--${flag} ${definition.value}` : `--${flag}`
 }
 
-const formatFaults = (target: FaultDefinition['target']): string =>
-  Object.entries<FaultDefinition>(FAULTS)
+function formatFaults(target: FaultDefinition['target']): string {
+  return Object.entries<FaultDefinition>(FAULTS)
     .filter(([, fault]) => fault.target === target)
     .flatMap(([name, { summary, scope, required = [], optional = [] }]) => {
       const flags = [
@@ -48,6 +49,7 @@ const formatFaults = (target: FaultDefinition['target']): string =>
       ]
     })
     .join('\n')
+}
 
 export const faultHelp = (): string => `Turn a fault on, or off with --off.
 

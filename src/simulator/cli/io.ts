@@ -6,18 +6,19 @@ import { readText } from '../files.js'
 export const TEXT = { type: 'string' } as const
 export const BOOLEAN = { type: 'boolean' } as const
 
+const COMMON_FLAGS = { dir: TEXT, json: BOOLEAN }
 const SEE_HELP = 'See all commands and flags:\n  lockstep-sim --help'
 
 /** Adds `--dir` and `--json`, which every command has. */
-export const parseFlags = <T extends NonNullable<ParseArgsConfig['options']>>(
+export function parseFlags<T extends NonNullable<ParseArgsConfig['options']>>(
   args: readonly string[],
   flags: T,
   allowPositionals = false,
-) => {
+): ReturnType<typeof parseArgs<{ options: typeof COMMON_FLAGS & T; allowPositionals: boolean }>> {
   try {
     return parseArgs({
       args: [...args],
-      options: { dir: TEXT, json: BOOLEAN, ...flags },
+      options: { ...COMMON_FLAGS, ...flags },
       allowPositionals,
     })
   } catch (error) {
@@ -29,7 +30,7 @@ export const parseFlags = <T extends NonNullable<ParseArgsConfig['options']>>(
   }
 }
 
-export const required = (value: string | undefined, flag: string): string => {
+export function required(value: string | undefined, flag: string): string {
   if (!value) throw usageError(`missing flag --${flag}`, SEE_HELP)
   return value
 }
@@ -38,7 +39,7 @@ export const required = (value: string | undefined, flag: string): string => {
  * Reads the SECRET of `--password`. Errors never repeat a literal value or a command: it may be the
  * password.
  */
-export const readPassword = (secret: string): string => {
+export function readPassword(secret: string): string {
   const [, kind, source = ''] = /^(env|file|command):(.+)$/s.exec(secret) ?? []
   if (kind === undefined) {
     throw usageError(
@@ -69,7 +70,7 @@ export const readPassword = (secret: string): string => {
 }
 
 /** Writes to standard output. A closed pipe isn't an error. */
-export const print = async (text: string): Promise<void> => {
+export async function print(text: string): Promise<void> {
   const error = await new Promise<NodeJS.ErrnoException | null | undefined>((resolve) =>
     process.stdout.write(`${text}\n`, resolve),
   )
@@ -82,10 +83,10 @@ export const print = async (text: string): Promise<void> => {
   )
 }
 
-export const formatTable = (
+export function formatTable(
   header: readonly string[],
   rows: readonly (readonly (string | number)[])[],
-): string => {
+): string {
   const lines = [header, ...rows.map((row) => row.map(String))]
   const widths = header.map((_, column) =>
     lines.reduce((max, line) => Math.max(max, line[column]?.length ?? 0), 0),

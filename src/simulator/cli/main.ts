@@ -7,7 +7,7 @@ import { print } from './io.js'
 const COMMANDS = new Map(Object.entries({ start, env, state, check, fault }))
 
 /** The program `lockstep-sim`. @returns its exit code */
-export const main = async (argv: readonly string[]): Promise<number> => {
+export async function main(argv: readonly string[]): Promise<number> {
   const [name, ...args] = argv
   try {
     if (name === undefined || name === 'help' || argv.includes('--help') || argv.includes('-h')) {

@@ -13,8 +13,9 @@ import { ASSUMED, TEXTS } from './texts.js'
 export const ROLE_TYPES = { admin: ['CO', 'PCO', 'PRECO'], 'crypto-user': ['CU'] } as const
 export type Role = keyof typeof ROLE_TYPES
 
-export const isRole = (text: string | undefined): text is Role =>
-  Object.hasOwn(ROLE_TYPES, text ?? '')
+export function isRole(text: string | undefined): text is Role {
+  return Object.hasOwn(ROLE_TYPES, text ?? '')
+}
 
 export interface Login {
   readonly role: Role

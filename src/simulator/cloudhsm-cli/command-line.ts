@@ -30,17 +30,18 @@ export type Values = Readonly<Record<string, string>>
 const SEPARATOR = '\0'
 
 /** The words of an option with `isList`. */
-export const listOf = (value: string | undefined): readonly string[] =>
-  value?.split(SEPARATOR) ?? []
+export function listOf(value: string | undefined): readonly string[] {
+  return value?.split(SEPARATOR) ?? []
+}
 
 const CONFIG: Option = { name: 'config', value: 'CONFIG', about: 'Path of the configuration file' }
 
 /** @throws {PlainOutput} for a usage error, the help or the version */
-export const parseCommand = <T extends Syntax>(
+export function parseCommand<T extends Syntax>(
   args: readonly string[],
   commands: readonly T[],
   settings: Settings,
-) => {
+) {
   const available = commands.filter(
     ({ feature }) => feature === undefined || supports(settings, feature),
   )
@@ -64,12 +65,12 @@ export const parseCommand = <T extends Syntax>(
 }
 
 /** What a word in the place of a subcommand prints, or null if it asks for neither. */
-const helpOrVersion = (
+function helpOrVersion(
   word: string,
   { path, rest }: { readonly path: readonly string[]; readonly rest: readonly string[] },
   commands: readonly Syntax[],
   settings: Settings,
-): string | null => {
+): string | null {
   switch (word) {
     case '--help':
     case '-h':
@@ -86,22 +87,27 @@ const helpOrVersion = (
   }
 }
 
-const commandAt = <T extends Syntax>(
+function commandAt<T extends Syntax>(
   path: readonly string[],
   commands: readonly T[],
-): T | undefined => commands.find(({ name }) => name === path.join(' '))
+): T | undefined {
+  return commands.find(({ name }) => name === path.join(' '))
+}
 
-const wordsOf = ({ name }: Syntax): string[] => name.split(' ')
+function wordsOf({ name }: Syntax): string[] {
+  return name.split(' ')
+}
 
-const commandsBelow = <T extends Syntax>(path: readonly string[], commands: readonly T[]): T[] =>
-  commands.filter((command) => path.every((word, index) => wordsOf(command)[index] === word))
+function commandsBelow<T extends Syntax>(path: readonly string[], commands: readonly T[]): T[] {
+  return commands.filter((command) => path.every((word, index) => wordsOf(command)[index] === word))
+}
 
 /** A subcommand can follow its parent's options: `login --username … mfa-token-sign --token …`. */
-const takeSubcommand = <T extends Syntax>(
+function takeSubcommand<T extends Syntax>(
   candidates: readonly T[],
   parent: T,
   rest: string[],
-): T | undefined => {
+): T | undefined {
   for (const command of candidates) {
     const index = rest.indexOf(wordsOf(command).at(-1) ?? '')
     const isOptionValue = /^--[^=]*$/.test(rest[index - 1] ?? '')
@@ -112,20 +118,23 @@ const takeSubcommand = <T extends Syntax>(
   return undefined
 }
 
-const globalOptions = (settings: Settings): readonly Option[] =>
-  settings.cliConfigOption ? [CONFIG] : []
+function globalOptions(settings: Settings): readonly Option[] {
+  return settings.cliConfigOption ? [CONFIG] : []
+}
 
-const optionsOf = ({ options }: Syntax, settings: Settings): readonly Option[] => [
-  ...options.filter(({ name }) => name !== 'cluster-id' || supports(settings, 'multiCluster')),
-  ...globalOptions(settings),
-]
+function optionsOf({ options }: Syntax, settings: Settings): readonly Option[] {
+  return [
+    ...options.filter(({ name }) => name !== 'cluster-id' || supports(settings, 'multiCluster')),
+    ...globalOptions(settings),
+  ]
+}
 
-const readOptions = (
+function readOptions(
   command: Syntax,
   rest: string[],
   values: Record<string, string>,
   settings: Settings,
-): void => {
+): void {
   const options = optionsOf(command, settings)
   for (let word = rest.shift(); word !== undefined; word = rest.shift()) {
     if (word === '--help' || word === '-h') throw new PlainOutput(commandHelp(command, settings), 0)
@@ -140,13 +149,13 @@ const readOptions = (
 }
 
 /** Reads `--name`, `--name value` or `--name=value`. */
-const readOption = (
+function readOption(
   path: readonly string[],
   options: readonly Option[],
   word: string,
   rest: string[],
   values: Record<string, string>,
-): void => {
+): void {
   const [, name, inlineValue] =
     /^--([a-z-]+)(?:=(.*))?$/s.exec(word === '-v' ? '--verbose' : word) ?? []
   const option = options.find((option) => option.name === name)
@@ -168,16 +177,19 @@ const readOption = (
   values[option.name] = words.join(SEPARATOR)
 }
 
-const usage = (...words: readonly string[]): string =>
-  `Usage: ${['cloudhsm-cli', ...words].join(' ')}`
+function usage(...words: readonly string[]): string {
+  return `Usage: ${['cloudhsm-cli', ...words].join(' ')}`
+}
 
-const usageError = (text: string): Error =>
-  new PlainOutput(`error: ${text}\n\nFor more information, try '--help'.\n`, 2)
+function usageError(text: string): Error {
+  return new PlainOutput(`error: ${text}\n\nFor more information, try '--help'.\n`, 2)
+}
 
-const formatOption = ({ name, value }: Option): string =>
-  value === undefined ? `--${name}` : `--${name} <${value}>`
+function formatOption({ name, value }: Option): string {
+  return value === undefined ? `--${name}` : `--${name} <${value}>`
+}
 
-const commandHelp = (command: Syntax, settings: Settings): string => {
+function commandHelp(command: Syntax, settings: Settings): string {
   const options = optionsOf(command, settings).filter(
     (option) => option !== CONFIG || settings.cliConfigInHelp,
   )
@@ -187,7 +199,7 @@ const commandHelp = (command: Syntax, settings: Settings): string => {
   return `${heading}\n\nOptions:\n${lines.join('\n')}\n  -h, --help${' '.repeat(43)} Print help\n`
 }
 
-const groupHelp = (path: readonly string[], commands: readonly Syntax[]): string => {
+function groupHelp(path: readonly string[], commands: readonly Syntax[]): string {
   const words = new Set(
     commandsBelow(path, commands).map((command) => wordsOf(command)[path.length] ?? ''),
   )
@@ -202,13 +214,15 @@ const groupHelp = (path: readonly string[], commands: readonly Syntax[]): string
  */
 const PIECE = /(?<space>\s+)|'(?<single>[^']*)'|"(?<double>(?:\\.|[^"\\])*)"|(?<open>['"])|\\?./gs
 
-const withoutEscapes = (text: string): string => text.replace(/\\(.)/gs, '$1')
+function withoutEscapes(text: string): string {
+  return text.replace(/\\(.)/gs, '$1')
+}
 
 /**
  * Splits a line like a shell, with `'`, `"` and `\`.
  * @throws {PlainOutput} if a quote isn't closed
  */
-export const splitWords = (line: string): readonly string[] => {
+export function splitWords(line: string): readonly string[] {
   const words: string[] = []
   let isNewWord = true
   for (const piece of line.matchAll(PIECE)) {

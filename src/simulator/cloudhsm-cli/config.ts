@@ -16,7 +16,7 @@ export interface Settings extends UtilitySettings {
 /** Overrides `cliConfigPath`. */
 export const CONFIG_VARIABLE = 'LOCKSTEP_SIM_CLOUDHSM_CLI_CONFIG'
 
-export const readSettings = (path: string, { env }: Host): Settings => {
+export function readSettings(path: string, { env }: Host): Settings {
   const settings = JSON.parse(readFileSync(path, 'utf8')) as Settings
   return { ...settings, cliConfigPath: env[CONFIG_VARIABLE] || settings.cliConfigPath }
 }
@@ -25,7 +25,7 @@ export const readSettings = (path: string, { env }: Host): Settings => {
 const SINCE = { quorum: '5.8.0', multiCluster: '5.12.0', userReplicate: '5.15.0' }
 export type Feature = keyof typeof SINCE
 
-export const supports = ({ cliVersion }: Settings, feature: Feature): boolean => {
+export function supports({ cliVersion }: Settings, feature: Feature): boolean {
   const required = SINCE[feature].split('.').map(Number)
   const differences = cliVersion
     .split('.')
@@ -48,10 +48,10 @@ export interface ConfiguredCluster {
  * The clusters of `--config`, or of the default config. Until that has an address, `--cluster-id`
  * finds any cluster of the fleet, so that a printed command works as on a host that is set up.
  */
-export const clustersFor = (
+export function clustersFor(
   values: Readonly<Record<string, string | undefined>>,
   settings: Settings,
-): readonly ConfiguredCluster[] => {
+): readonly ConfiguredCluster[] {
   const { config, 'cluster-id': clusterId = values['source-cluster-id'] } = values
   const path = config ?? settings.cliConfigPath
   const mayUseFleet = config === undefined && clusterId !== undefined && existsSync(path)
@@ -64,7 +64,7 @@ export const clustersFor = (
  * Reads `clusters[].cluster.{cluster_id,hsm_ca_file,options,servers[]}` and ignores unknown keys.
  * @throws {PlainOutput} if the file is unreadable or invalid, or has no address yet
  */
-const readConfig = (path: string, settings: Settings): readonly ConfiguredCluster[] => {
+function readConfig(path: string, settings: Settings): readonly ConfiguredCluster[] {
   let clusters: unknown
   try {
     clusters = JSON.parse(readFileSync(path, 'utf8'))?.clusters
@@ -81,7 +81,7 @@ const readConfig = (path: string, settings: Settings): readonly ConfiguredCluste
 
 const MTLS_FILES = ['client_cert_hsm_tls_path', 'client_key_hsm_tls_path']
 
-const readCluster = (entry: unknown, path: string, settings: Settings): ConfiguredCluster => {
+function readCluster(entry: unknown, path: string, settings: Settings): ConfiguredCluster {
   const { cluster, type } = (entry ?? {}) as { cluster?: Record<string, unknown>; type?: unknown }
   if (type !== 'hsm1' && type !== 'hsm2m') throw malformed(`${path}.type`)
   const { cluster_id: id, hsm_ca_file: caFile, servers, options } = cluster ?? {}
@@ -105,4 +105,6 @@ const readCluster = (entry: unknown, path: string, settings: Settings): Configur
   }
 }
 
-const malformed = (reason: string): Error => fatal(ASSUMED.configMalformed(reason))
+function malformed(reason: string): Error {
+  return fatal(ASSUMED.configMalformed(reason))
+}

@@ -20,4 +20,6 @@ export class PlainOutput extends Error {
 }
 
 /** A failure before a command can run, such as an invalid config. */
-export const fatal = (message: string): PlainOutput => new PlainOutput(`Error: "${message}"\n`, 1)
+export function fatal(message: string): PlainOutput {
+  return new PlainOutput(`Error: "${message}"\n`, 1)
+}

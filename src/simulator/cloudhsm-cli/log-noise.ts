@@ -33,5 +33,6 @@ export class LogNoise {
   }
 }
 
-const logLine = (nth: number): string =>
-  `2026-11-29T02:31:${String(nth % 60).padStart(2, '0')}.150Z ${MESSAGES[nth % MESSAGES.length]}\n`
+function logLine(nth: number): string {
+  return `2026-11-29T02:31:${String(nth % 60).padStart(2, '0')}.150Z ${MESSAGES[nth % MESSAGES.length]}\n`
+}

@@ -66,7 +66,7 @@ export class Prompts {
   }
 }
 
-const required = (line: string | null): string => {
+function required(line: string | null): string {
   if (line === null) throw new CommandFailed(ASSUMED.inputEnded)
   return line
 }

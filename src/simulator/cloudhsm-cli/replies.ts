@@ -24,17 +24,20 @@ const MESSAGES = new Map<number, string>([
   [STATUS.passwordLength.code, ASSUMED.passwordLength],
 ])
 
-export const failureFor = ({ code, text }: HsmStatus): CommandFailed =>
-  new CommandFailed(MESSAGES.get(code) ?? text)
+export function failureFor({ code, text }: HsmStatus): CommandFailed {
+  return new CommandFailed(MESSAGES.get(code) ?? text)
+}
 
-export const refusalsIn = (replies: readonly HsmReply[]): HsmStatus[] =>
-  replies.flatMap((reply) => (reply.ok ? [] : [reply.status]))
+export function refusalsIn(replies: readonly HsmReply[]): HsmStatus[] {
+  return replies.flatMap((reply) => (reply.ok ? [] : [reply.status]))
+}
 
-export const successesIn = <T>(replies: readonly HsmReply<T>[]): T[] =>
-  replies.flatMap((reply) => (reply.ok ? [reply] : []))
+export function successesIn<T>(replies: readonly HsmReply<T>[]): T[] {
+  return replies.flatMap((reply) => (reply.ok ? [reply] : []))
+}
 
 /** The status, if every HSM refused with the same one. */
-export const commonRefusal = (replies: readonly HsmReply[]): HsmStatus | undefined => {
+export function commonRefusal(replies: readonly HsmReply[]): HsmStatus | undefined {
   const [first] = refusalsIn(replies)
   return replies.every((reply) => !reply.ok && reply.status.code === first?.code)
     ? first
@@ -42,7 +45,7 @@ export const commonRefusal = (replies: readonly HsmReply[]): HsmStatus | undefin
 }
 
 /** A read fails if any HSM is busy, because the others alone don't describe the cluster. */
-export const checkNotBusy = (replies: readonly HsmReply[]): void => {
+export function checkNotBusy(replies: readonly HsmReply[]): void {
   if (refusalsIn(replies).some(({ code }) => code === STATUS.busy.code))
     throw new CommandFailed(TEXTS.busy)
 }
@@ -51,10 +54,10 @@ export const checkNotBusy = (replies: readonly HsmReply[]): void => {
  * @param formatPartial the message if the HSMs have no common reason
  * @throws {CommandFailed | PlainOutput} unless every HSM succeeded
  */
-export const checkAllSucceeded = (
+export function checkAllSucceeded(
   replies: readonly HsmReply[],
   formatPartial: (failures: number, connections: number) => string,
-): void => {
+): void {
   const failures = refusalsIn(replies).length
   if (failures === 0) return
   const status = commonRefusal(replies)

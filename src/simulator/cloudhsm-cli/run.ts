@@ -15,10 +15,10 @@ import { ASSUMED } from './texts.js'
  * The program `cloudhsm-cli`. Its wrapper passes the settings file before the real program's
  * arguments. It imports only Node's own modules, so that it starts quickly.
  */
-export const run = async (
+export async function run(
   host: Host,
   [settingsPath = '', ...args]: readonly string[],
-): Promise<void> => {
+): Promise<void> {
   const settings = readSettings(settingsPath, host)
   try {
     const { command, values } = parseCommand(args, SHELL_COMMANDS, settings)
@@ -33,7 +33,7 @@ export const run = async (
 }
 
 /** Empty if the arguments ask for neither. */
-export const helpOrVersion = (args: readonly string[], settings: Settings): string => {
+export function helpOrVersion(args: readonly string[], settings: Settings): string {
   try {
     parseCommand(args, SHELL_COMMANDS, settings)
   } catch (error) {
@@ -43,7 +43,7 @@ export const helpOrVersion = (args: readonly string[], settings: Settings): stri
 }
 
 /** Runs until `quit` or the end of the input, even if a command fails. */
-const runInteractive = async (host: Host, settings: Settings, values: Values): Promise<number> => {
+async function runInteractive(host: Host, settings: Settings, values: Values): Promise<number> {
   const clusters = clustersFor(values, settings)
   const noise = new LogNoise(settings.cliLogNoise)
   const addNoise = (text: string): string => noise.insertInto(text)
@@ -66,10 +66,10 @@ const runInteractive = async (host: Host, settings: Settings, values: Values): P
 }
 
 /** A line that ends with `\` continues on the next one. */
-const readLine = async (
+async function readLine(
   terminal: Terminal,
   { host, settings, prompt }: Program,
-): Promise<string | null> => {
+): Promise<string | null> {
   const repaints = settings.cliLineEditor === 'asks-cursor' && host.stdin.isTTY
   if (repaints && !(await terminal.findCursor())) throw fatal(ASSUMED.noCursor)
   let line = await (repaints ? terminal.askRepainting(prompt) : terminal.ask(prompt))
@@ -80,7 +80,7 @@ const readLine = async (
   return line
 }
 
-const runLine = async (program: Program, terminal: Terminal, line: string): Promise<void> => {
+async function runLine(program: Program, terminal: Terminal, line: string): Promise<void> {
   try {
     const words = splitWords(line)
     if (words.length === 0) return
@@ -94,12 +94,12 @@ const runLine = async (program: Program, terminal: Terminal, line: string): Prom
   }
 }
 
-const runSingleCommand = async (
+async function runSingleCommand(
   host: Host,
   settings: Settings,
   values: Values,
   command: Command,
-): Promise<number> => {
+): Promise<number> {
   const clusters = clustersFor(values, settings)
   const program = new Program(host, settings, clusters, new Prompts(host, settings.cliPromptStream))
   if (settings.cliLogNoise > 0)
@@ -115,7 +115,7 @@ const runSingleCommand = async (
 }
 
 /** @throws {CommandFailed} if only one of the two variables is set, or one is invalid */
-const readLogin = ({ env }: Host, prefix: string): Login | undefined => {
+function readLogin({ env }: Host, prefix: string): Login | undefined {
   const [roleName, pinName] = [`${prefix}CLOUDHSM_ROLE`, `${prefix}CLOUDHSM_PIN`]
   const [role, pin] = [env[roleName], env[pinName]]
   if (role === undefined && pin === undefined) return undefined
@@ -126,7 +126,7 @@ const readLogin = ({ env }: Host, prefix: string): Login | undefined => {
   return { role, username, password }
 }
 
-const toResponse = async (settings: Settings, runCommand: () => Promise<unknown>) => {
+async function toResponse(settings: Settings, runCommand: () => Promise<unknown>) {
   const response = (errorCode: number, data: unknown) => {
     return { errorCode, json: `${JSON.stringify({ error_code: errorCode, data }, null, 2)}\n` }
   }

@@ -23,7 +23,7 @@ interface MfaFile {
 }
 
 /** @throws {CommandFailed} if reading or parsing fails */
-export const readFile = <T>({ host }: Program, path: string, parse: (text: string) => T): T => {
+export function readFile<T>({ host }: Program, path: string, parse: (text: string) => T): T {
   try {
     return parse(readHostFile(host, path).toString())
   } catch {
@@ -31,7 +31,7 @@ export const readFile = <T>({ host }: Program, path: string, parse: (text: strin
   }
 }
 
-const writeTokenFile = ({ host }: Program, path: string, content: object): void => {
+function writeTokenFile({ host }: Program, path: string, content: object): void {
   try {
     writeHostFile(host, path, `${JSON.stringify({ version: '2.0', ...content }, null, 2)}\n`)
   } catch {
@@ -40,12 +40,12 @@ const writeTokenFile = ({ host }: Program, path: string, content: object): void 
 }
 
 /** @param records one from each HSM, in base64 */
-export const writeQuorumFile = (
+export function writeQuorumFile(
   program: Program,
   path: string,
   service: string,
   records: readonly string[],
-): void => {
+): void {
   const data = Buffer.concat(records.map((record) => Buffer.from(record, 'base64')))
   const token = hash('sha256', data, 'base64')
   writeTokenFile(program, path, {
@@ -60,11 +60,11 @@ export const writeQuorumFile = (
  * Sends the signatures in the file of `--approval`, if there is one. @throws {CommandFailed} if all
  * HSMs refuse
  */
-export const submitApproval = async (
+export async function submitApproval(
   program: Program,
   cluster: ClusterConnection,
   path?: string,
-): Promise<void> => {
+): Promise<void> {
   if (path === undefined) return
   const { approval_data: data = '', signatures = [] } = readFile<QuorumFile>(
     program,
@@ -82,11 +82,7 @@ export const submitApproval = async (
 }
 
 /** Writes a digest for each HSM, asks for the signed file, and returns a signature for each HSM. */
-export const askMfaSignatures = async (
-  program: Program,
-  cluster: ClusterConnection,
-  path: string,
-) => {
+export async function askMfaSignatures(program: Program, cluster: ClusterConnection, path: string) {
   const replies = await cluster.send<{ digest: string }>({ op: 'challenge' })
   checkNotBusy(replies)
   if (refusalsIn(replies).length > 0) throw new CommandFailed(TEXTS.disconnected)

@@ -17,7 +17,9 @@ export interface Command {
   readonly run?: (program: Program, args: readonly string[]) => Promise<void> | void
 }
 
-export const syntaxOf = ({ name, syntax }: Command): string => (syntax ? `${name} ${syntax}` : name)
+export function syntaxOf({ name, syntax }: Command): string {
+  return syntax ? `${name} ${syntax}` : name
+}
 
 /** One run of CMU: its servers and its mode. */
 export class Program {

@@ -7,7 +7,7 @@ import { ASSUMED, caution, TEXTS } from './texts.js'
 export const HIDDEN_PASSWORD = '-hpswd'
 
 /** Asks again after anything but y and n, so input that was typed ahead can become the answer. */
-export const confirm = async (program: Program): Promise<boolean> => {
+export async function confirm(program: Program): Promise<boolean> {
   program.print(caution(program.settings))
   for (;;) {
     const answer = await program.terminal.ask(TEXTS.continueQuestion)
@@ -17,11 +17,11 @@ export const confirm = async (program: Program): Promise<boolean> => {
 }
 
 /** Shows a menu until one of its letters is typed. @returns null if the input ends */
-export const choose = async (
+export async function choose(
   { terminal }: Program,
   menu: string,
   letters: string,
-): Promise<string | null> => {
+): Promise<string | null> {
   for (;;) {
     const answer = (await terminal.ask(menu))?.trim().toUpperCase() ?? null
     if (answer === null || [...letters].includes(answer)) return answer
@@ -29,10 +29,7 @@ export const choose = async (
 }
 
 /** @returns null if the two entries differ or the input ends */
-export const readNewPassword = async (
-  program: Program,
-  argument: string,
-): Promise<string | null> => {
+export async function readNewPassword(program: Program, argument: string): Promise<string | null> {
   if (argument !== HIDDEN_PASSWORD) return argument
   const first = await program.terminal.askHidden(TEXTS.enterNewPassword)
   const second = await program.terminal.askHidden(TEXTS.reenterNewPassword)
@@ -58,10 +55,10 @@ interface MfaSignatures {
  * Handles `-2fa PATH`: writes a digest for each server, asks for the signed file, and reads it.
  * @returns undefined without `-2fa`, and null if it fails
  */
-export const askMfa = async (
+export async function askMfa(
   program: Program,
   args: readonly string[],
-): Promise<MfaSignatures | null | undefined> => {
+): Promise<MfaSignatures | null | undefined> {
   if (!args.includes('-2fa')) return undefined
   const path = args[args.indexOf('-2fa') + 1] ?? ''
   const digests: [Server, string][] = []

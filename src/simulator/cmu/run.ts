@@ -12,10 +12,10 @@ import { ASSUMED, prompt } from './texts.js'
  * argument. It imports only Node's own modules, so that it starts quickly. Its exit codes are
  * assumed.
  */
-export const run = async (
+export async function run(
   host: Host,
   [settingsPath = '', configPath, ...extra]: readonly string[],
-): Promise<void> => {
+): Promise<void> {
   const terminal = new Terminal(host)
   const settings = JSON.parse(readFileSync(settingsPath, 'utf8')) as UtilitySettings
   const servers =
@@ -37,11 +37,7 @@ export const run = async (
   flushAndExit(host, 0)
 }
 
-const runCommand = async (
-  program: Program,
-  word: string,
-  args: readonly string[],
-): Promise<void> => {
+async function runCommand(program: Program, word: string, args: readonly string[]): Promise<void> {
   const matches = findCommands(word)
   const names = matches.map(({ name }) => name)
   const [command] = matches

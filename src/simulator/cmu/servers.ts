@@ -52,7 +52,7 @@ export class Server {
  * Entries with `enable: "no"` are skipped and get no server ID.
  * @returns the servers, or the error message that CMU prints
  */
-export const readServers = (path: string): readonly Server[] | string => {
+export function readServers(path: string): readonly Server[] | string {
   try {
     const servers: unknown = JSON.parse(readFileSync(path, 'utf8'))?.servers
     if (!Array.isArray(servers) || servers.length === 0) throw new SyntaxError('no servers')
@@ -64,7 +64,7 @@ export const readServers = (path: string): readonly Server[] | string => {
   }
 }
 
-const parseEntry = (entry: Record<string, unknown> | null, index: number): ServerConfig[] => {
+function parseEntry(entry: Record<string, unknown> | null, index: number): ServerConfig[] {
   const { e2e_encryption: e2e, enable, hostname, name, port } = entry ?? {}
   if (enable === 'no') return []
   if (typeof hostname !== 'string' || hostname === '')
@@ -78,11 +78,11 @@ const parseEntry = (entry: Record<string, unknown> | null, index: number): Serve
 }
 
 /** Connects in the order of the config. @returns false if a failure ends the utility */
-export const connectServers = async (
+export async function connectServers(
   host: Host,
   settings: UtilitySettings,
   servers: readonly Server[],
-): Promise<boolean> => {
+): Promise<boolean> {
   const print = (text: string) => host.stdout.write(text)
   const printError = (text: string) => print(errorText(settings, text))
   print(`${settings.ignoringE2eLine ? TEXTS.ignoringE2e : ''}${TEXTS.banner}`)
@@ -111,11 +111,11 @@ export const connectServers = async (
 }
 
 /** CMU can't connect to an hsm2m.medium on any port. */
-const connect = async (
+async function connect(
   host: Host,
   address: HsmAddress,
   { connectTimeoutMs, hostAddress }: UtilitySettings,
-): Promise<HsmConnection | string> => {
+): Promise<HsmConnection | string> {
   const connection = await HsmConnection.open(host, address, connectTimeoutMs, hostAddress)
   if (typeof connection === 'string' || connection.hello.hsmType !== 'hsm2m.medium')
     return connection

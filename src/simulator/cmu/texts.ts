@@ -42,8 +42,8 @@ Enabling E2E failed
 } as const
 
 /** The trailing spaces are in the real output. */
-export const caution = ({ cautionBlankLine, cautionWording }: Switches): string =>
-  [
+export function caution({ cautionBlankLine, cautionWording }: Switches): string {
+  return [
     ...(cautionBlankLine ? [''] : []),
     '*************************CAUTION********************************',
     'This is a CRITICAL operation, should be done on all nodes in the',
@@ -54,9 +54,10 @@ export const caution = ({ cautionBlankLine, cautionWording }: Switches): string 
     'ensure this operation is executed on all nodes in the cluster. ',
     '****************************************************************\n',
   ].join('\n')
+}
 
 /** @param serverId undefined in global mode */
-export const prompt = ({ promptStyle }: Switches, serverId: number | undefined): string => {
+export function prompt({ promptStyle }: Switches, serverId: number | undefined): string {
   const name =
     serverId === undefined
       ? 'aws-cloudhsm'

@@ -186,7 +186,9 @@ export type FaultOf<Target extends FaultDefinition['target']> = {
   [Name in FaultName]: (typeof FAULTS)[Name]['target'] extends Target ? Name : never
 }[FaultName]
 
-export const isFaultName = (text: string): text is FaultName => Object.hasOwn(FAULTS, text)
+export function isFaultName(text: string): text is FaultName {
+  return Object.hasOwn(FAULTS, text)
+}
 
 export interface FaultRequest {
   readonly kind: FaultName

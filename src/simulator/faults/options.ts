@@ -34,11 +34,11 @@ export type FaultOptions = {
 // These functions throw a usage error for an invalid value, and return null for a flag that isn't
 // set.
 
-export const numberOption = (
+export function numberOption(
   options: FaultOptions,
   flag: 'nth' | 'from' | 'ms' | 'count' | 'times',
   min = 1,
-): number | null => {
+): number | null {
   const text = options[flag]
   if (text === undefined) return null
   const value = Number(text)
@@ -46,7 +46,7 @@ export const numberOption = (
   throw usageError(`--${flag} must be a whole number of at least ${min}, not "${text}"`)
 }
 
-export const operationOption = ({ operation }: FaultOptions): Operation | null => {
+export function operationOption({ operation }: FaultOptions): Operation | null {
   if (operation === undefined) return null
   const known = OPERATIONS.find((name) => name === operation)
   if (!known)
@@ -54,12 +54,12 @@ export const operationOption = ({ operation }: FaultOptions): Operation | null =
   return known
 }
 
-export const usersOption = ({ users }: FaultOptions): 'sibling' | 'original' | null => {
+export function usersOption({ users }: FaultOptions): 'sibling' | 'original' | null {
   if (users === undefined || users === 'sibling' || users === 'original') return users ?? null
   throw usageError(`--users must be "sibling" or "original", not "${users}"`)
 }
 
-export const parseUser = (text = ''): UserName => {
+export function parseUser(text = ''): UserName {
   const [, type, name] = /^(CO|CU|AU|PCO|PRECO):(\w{1,31})$/.exec(text) ?? []
   if (!type || !name)
     throw usageError(`invalid user "${text}"`, 'Write TYPE:NAME, for example CU:app_crypto.')

@@ -1,5 +1,5 @@
 /** A Region's HSMs and APIs either never answer, or reset each connection. */
-export type OutageKind = 'silent' | 'reset'
+type OutageKind = 'silent' | 'reset'
 
 /** The Regions that are lost, or cut off from a host. A caller is the address of a host. */
 export class Outages {
@@ -25,4 +25,6 @@ export class Outages {
   }
 }
 
-const keyOf = (region: string, caller: string | null): string => `${region} ${caller ?? 'all'}`
+function keyOf(region: string, caller: string | null): string {
+  return `${region} ${caller ?? 'all'}`
+}

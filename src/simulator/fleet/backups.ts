@@ -4,23 +4,24 @@ import { deriveId } from './ids.js'
 const MINUTE_SECONDS = 60
 
 /** All clones of a cluster come from one backup, or from its copy in their Region. */
-export const backupIdIn = (
+export function backupIdIn(
   region: string,
   source: Pick<FleetCluster, 'clusterId' | 'region'>,
-): string =>
-  region === source.region
+): string {
+  return region === source.region
     ? deriveId('backup', source.clusterId)
     : deriveId('backup', source.clusterId, region)
+}
 
 /**
  * A cluster's backup, and a copy in each other Region that has a clone. Each is shared with its
  * clones' accounts.
  * @param clones `backupGone` means that the clone's backup was purged
  */
-export const backupsOf = (
+export function backupsOf(
   cluster: FleetCluster,
   clones: readonly (FleetCluster & { readonly backupGone: boolean })[],
-): FleetBackup[] => {
+): FleetBackup[] {
   const hasHadHsms = cluster.hsms.length > 0 || cluster.state === 'ACTIVE'
   if (!hasHadHsms && clones.length === 0) return []
   const { account, clusterId, hsmType, mode, region: home } = cluster

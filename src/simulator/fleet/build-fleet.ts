@@ -32,7 +32,7 @@ interface Entry extends Omit<FileCluster, 'clusterId'> {
  * Derives IDs and backups, and checks the references that the schema can't.
  * @throws {FleetError}
  */
-export const buildFleet = (file: FleetFile, folder: string): Fleet => {
+export function buildFleet(file: FleetFile, folder: string): Fleet {
   const entries = listEntries(file)
   const sources = new Map(entries.map((entry) => [entry, findSource(entry, entries)]))
   for (const entry of entries) checkNoCycle(entry, sources)
@@ -60,7 +60,7 @@ export const buildFleet = (file: FleetFile, folder: string): Fleet => {
   }
 }
 
-const listEntries = ({ families }: FleetFile): Entry[] => {
+function listEntries({ families }: FleetFile): Entry[] {
   const entries: Entry[] = []
   for (const [familyIndex, family] of families.entries()) {
     const familyPath = `families[${familyIndex}]`
@@ -79,10 +79,10 @@ const listEntries = ({ families }: FleetFile): Entry[] => {
   return entries
 }
 
-const findSource = (
+function findSource(
   { clonedFrom, family, path }: Entry,
   entries: readonly Entry[],
-): Entry | undefined => {
+): Entry | undefined {
   if (clonedFrom === undefined) return undefined
   const source = entries.find(({ clusterId }) => clusterId === clonedFrom)
   if (!source) throw new FleetError(`${path}.clonedFrom`, `no cluster ${clonedFrom} in this fleet`)
@@ -93,7 +93,7 @@ const findSource = (
   )
 }
 
-const checkNoCycle = (start: Entry, sources: ReadonlyMap<Entry, Entry | undefined>): void => {
+function checkNoCycle(start: Entry, sources: ReadonlyMap<Entry, Entry | undefined>): void {
   const seen = new Set<Entry>()
   for (let entry: Entry | undefined = start; entry; entry = sources.get(entry)) {
     if (seen.has(entry)) throw new FleetError(`${start.path}.clonedFrom`, 'forms a cycle')
@@ -101,12 +101,12 @@ const checkNoCycle = (start: Entry, sources: ReadonlyMap<Entry, Entry | undefine
   }
 }
 
-const toCluster = (
+function toCluster(
   file: FleetFile,
   entry: Entry,
   source: Entry | undefined,
   index: number,
-): FleetCluster => {
+): FleetCluster {
   const {
     clusterId,
     region,
@@ -119,11 +119,7 @@ const toCluster = (
     cloningQuorum,
     tags,
   } = entry
-  const certificates = {
-    shown: clusterCertificate(family.name),
-    absent: null,
-    unreadable: 'not a certificate',
-  }
+  const withoutCertificate = { absent: null, unreadable: 'not a certificate' }
   const hsms = listHsms(entry)
   const users = hsms[0]?.users ?? mergeUsers(userListsOf(entry))
   const keyLists = [
@@ -142,7 +138,10 @@ const toCluster = (
     state,
     sourceBackupId: source ? backupIdIn(region, source) : null,
     createdAt: FIRST_CREATED_AT + index * SECONDS_APART,
-    certificate: certificates[entry.certificate],
+    certificate:
+      entry.certificate === 'shown'
+        ? clusterCertificate(family.name)
+        : withoutCertificate[entry.certificate],
     quorum,
     cloningQuorum,
     tags,
@@ -153,12 +152,14 @@ const toCluster = (
   }
 }
 
-const userListsOf = ({ family, familyPath, path, users }: Entry) => [
-  { path: `${familyPath}.users`, users: family.users },
-  { path: `${path}.users`, users },
-]
+function userListsOf({ family, familyPath, path, users }: Entry) {
+  return [
+    { path: `${familyPath}.users`, users: family.users },
+    { path: `${path}.users`, users },
+  ]
+}
 
-const listHsms = (entry: Entry): FleetHsm[] => {
+function listHsms(entry: Entry): FleetHsm[] {
   const { clusterId, path, hsms, hsmType } = entry
   const lists = userListsOf(entry)
   // HSMs without their own users share one list, which keeps a large fleet small.
@@ -174,7 +175,7 @@ const listHsms = (entry: Entry): FleetHsm[] => {
   }))
 }
 
-const checkUniqueHsms = (clusters: readonly FleetCluster[]): void => {
+function checkUniqueHsms(clusters: readonly FleetCluster[]): void {
   const values = clusters
     .flatMap(({ hsms }) => hsms)
     .flatMap(({ hsmId, eniIp }) => (eniIp ? [hsmId, eniIp] : [hsmId]))
@@ -182,15 +183,16 @@ const checkUniqueHsms = (clusters: readonly FleetCluster[]): void => {
   if (duplicate) throw new FleetError('families', `${duplicate} is used by two HSMs`)
 }
 
-const listAccounts = ({ accounts }: FleetFile, clusters: readonly FleetCluster[]): FleetAccount[] =>
-  [...new Set([...accounts, ...clusters].map(({ account }) => account))].map((account) => ({
+function listAccounts({ accounts }: FleetFile, clusters: readonly FleetCluster[]): FleetAccount[] {
+  return [...new Set([...accounts, ...clusters].map(({ account }) => account))].map((account) => ({
     account,
     accessKeyId:
       accounts.find((entry) => entry.account === account)?.accessKeyId ??
       deriveAccessKey('AKIA', account),
   }))
+}
 
-const listSecrets = ({ secrets }: FleetFile, [first]: readonly FleetCluster[]): FleetSecret[] => {
+function listSecrets({ secrets }: FleetFile, [first]: readonly FleetCluster[]): FleetSecret[] {
   if (first === undefined) return []
   const seen = new Set<string>()
   return secrets.map(({ region = first.region, value, ...secret }, index) => {
@@ -204,7 +206,7 @@ const listSecrets = ({ secrets }: FleetFile, [first]: readonly FleetCluster[]): 
   })
 }
 
-const toLatencies = (latency: FleetFile['latencyMs']): Fleet['latencyMs'] => {
+function toLatencies(latency: FleetFile['latencyMs']): Fleet['latencyMs'] {
   const byOperation: Exclude<typeof latency, number> =
     typeof latency === 'number' ? { default: latency } : latency
   const entries = OPERATIONS.map((operation) => [

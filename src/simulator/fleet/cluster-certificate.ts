@@ -12,12 +12,15 @@ const TAG = {
 }
 const VERSION_TAG = 0xa0
 
-const der = (tag: number, ...parts: readonly (Buffer | string | readonly number[])[]): Buffer => {
+function der(tag: number, ...parts: readonly (Buffer | string | readonly number[])[]): Buffer {
   const content = Buffer.concat(parts.map((part) => Buffer.from(part)))
-  const { length } = content
-  const size =
-    length < 0x80 ? [length] : length < 0x100 ? [0x81, length] : [0x82, length >> 8, length & 0xff]
-  return Buffer.concat([Buffer.from([tag, ...size]), content])
+  return Buffer.concat([Buffer.from([tag, ...derLength(content.length)]), content])
+}
+
+function derLength(length: number): number[] {
+  if (length < 0x80) return [length]
+  if (length < 0x100) return [0x81, length]
+  return [0x82, length >> 8, length & 0xff]
 }
 
 const ED25519 = der(TAG.sequence, der(TAG.objectId, [0x2b, 0x65, 0x70]))
@@ -28,7 +31,7 @@ const PKCS8_ED25519 = Buffer.from('302e020100300506032b657004220420', 'hex')
  * The self-signed certificate of a family's clusters, in PEM. It depends only on the family's name,
  * because Ed25519 signatures need no random numbers.
  */
-export const clusterCertificate = (family: string): string => {
+export function clusterCertificate(family: string): string {
   const seed = hash('sha256', `cluster certificate of ${family}`, 'buffer')
   const key = createPrivateKey({
     key: Buffer.concat([PKCS8_ED25519, seed]),

@@ -6,25 +6,32 @@ type Seed = readonly (string | number)[]
 
 const ALPHABET = '234567abcdefghijklmnopqrstuvwxyz'
 
-const digestOf = (prefix: string, seed: Seed): Buffer =>
-  hash('sha256', JSON.stringify([prefix, ...seed]), 'buffer')
+function digestOf(prefix: string, seed: Seed): Buffer {
+  return hash('sha256', JSON.stringify([prefix, ...seed]), 'buffer')
+}
 
 /** In CloudHSM's format: a prefix such as `hsm-`, then 11 characters without 0, 1, 8 and 9. */
-export const deriveId = (prefix: string, ...seed: Seed): string =>
-  `${prefix}-${Array.from(digestOf(prefix, seed).subarray(0, 11), (byte) => ALPHABET[byte & 31]).join('')}`
+export function deriveId(prefix: string, ...seed: Seed): string {
+  return `${prefix}-${Array.from(digestOf(prefix, seed).subarray(0, 11), (byte) => ALPHABET[byte & 31]).join('')}`
+}
 
 /** In EC2's format: a prefix such as `vpc-`, then 17 hexadecimal digits. */
-export const deriveHexId = (prefix: string, ...seed: Seed): string =>
-  `${prefix}-${digestOf(prefix, seed).toString('hex').slice(0, 17)}`
+export function deriveHexId(prefix: string, ...seed: Seed): string {
+  return `${prefix}-${digestOf(prefix, seed).toString('hex').slice(0, 17)}`
+}
 
 /** `AKIA` marks a long-term key, and `ASIA` a temporary one. */
-export const deriveAccessKey = (prefix: 'AKIA' | 'ASIA', account: string): string =>
-  prefix +
-  `${deriveId('', account)}${deriveId('', account, 'key')}`
-    .replaceAll('-', '')
-    .toUpperCase()
-    .slice(0, 16)
+export function deriveAccessKey(prefix: 'AKIA' | 'ASIA', account: string): string {
+  return (
+    prefix +
+    `${deriveId('', account)}${deriveId('', account, 'key')}`
+      .replaceAll('-', '')
+      .toUpperCase()
+      .slice(0, 16)
+  )
+}
 
 /** Every Region has three Availability Zones. */
-export const zonesOf = (region: string): readonly string[] =>
-  ['a', 'b', 'c'].map((letter) => region + letter)
+export function zonesOf(region: string): readonly string[] {
+  return ['a', 'b', 'c'].map((letter) => region + letter)
+}

@@ -8,10 +8,10 @@ import type { FileKey } from './schema.js'
  * @param users of the family, and of any HSM in the cluster
  * @throws {FleetError} for a key without an owner, or a user that doesn't exist
  */
-export const mergeKeys = (
+export function mergeKeys(
   lists: readonly { path: string; keys: readonly FileKey[] }[],
   users: readonly UserName[],
-): FleetKey[] => {
+): FleetKey[] {
   const merged = new Map<string, FileKey & { path: string }>()
   for (const { path, keys } of lists) {
     for (const [index, key] of keys.entries()) {

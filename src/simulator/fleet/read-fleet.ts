@@ -7,7 +7,7 @@ import { type Fleet, FleetError } from './fleet.js'
 import { fleetFile } from './schema.js'
 
 /** @throws {FleetError} if the file is unreadable or invalid */
-export const readFleet = (path: string): Fleet => {
+export function readFleet(path: string): Fleet {
   let text: string
   try {
     text = readText(path)
@@ -20,7 +20,7 @@ export const readFleet = (path: string): Fleet => {
 }
 
 /** @param folder paths in the text are relative to it */
-export const parseFleet = (text: string, folder = '.'): Fleet => {
+export function parseFleet(text: string, folder = '.'): Fleet {
   let document: unknown
   try {
     // JSON is valid YAML, but JSON.parse is much faster for a thousand users.
@@ -35,7 +35,7 @@ export const parseFleet = (text: string, folder = '.'): Fleet => {
 }
 
 /** For a union, the issue inside the form that almost matches is the most helpful one. */
-const innermostIssues = (issue: z.core.$ZodIssue): readonly z.core.$ZodIssue[] => {
+function innermostIssues(issue: z.core.$ZodIssue): readonly z.core.$ZodIssue[] {
   const nested =
     issue.code === 'invalid_union' ? issue.errors.flat().filter(({ path }) => path.length > 0) : []
   if (nested.length === 0) return [issue]
@@ -44,8 +44,9 @@ const innermostIssues = (issue: z.core.$ZodIssue): readonly z.core.$ZodIssue[] =
   )
 }
 
-const formatPath = (keys: readonly PropertyKey[]): string =>
-  keys
+function formatPath(keys: readonly PropertyKey[]): string {
+  return keys
     .map((key) => (typeof key === 'number' ? `[${key}]` : `.${String(key)}`))
     .join('')
     .replace(/^\./, '')
+}

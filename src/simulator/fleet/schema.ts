@@ -5,15 +5,18 @@ import { USER_TYPES } from '../hsm/user.js'
 import { milliseconds, SWITCHES } from '../switches.js'
 
 /** Rejects unknown keys, and lists the valid ones. */
-const object = <Shape extends z.ZodRawShape>(shape: Shape) =>
-  z.strictObject(shape, {
+function object<Shape extends z.ZodRawShape>(shape: Shape) {
+  return z.strictObject(shape, {
     error: (issue) => {
       if (issue.code !== 'unrecognized_keys') return undefined
       return `unknown key "${(issue.keys as string[]).join('", "')}"; valid keys: ${Object.keys(shape).join(', ')}`
     },
   })
+}
 
-const pattern = (regex: RegExp, expected: string) => z.string().regex(regex, `must be ${expected}`)
+function pattern(regex: RegExp, expected: string) {
+  return z.string().regex(regex, `must be ${expected}`)
+}
 const clusterId = pattern(
   /^cluster-[2-7a-zA-Z]{11,16}$/,
   '"cluster-" and 11 to 16 characters of 2-7, a-z, A-Z',

@@ -13,9 +13,9 @@ const APPLIANCE_USER: Entry = { type: 'AU', name: 'app_user', path: '' }
  * @param lists of the family, the cluster and the HSM
  * @throws {FleetError} for a user without a password, or a duplicate name or ID
  */
-export const mergeUsers = (
+export function mergeUsers(
   lists: readonly { path: string; users: readonly FileUser[] }[],
-): FleetUser[] => {
+): FleetUser[] {
   const merged = new Map<string, Entry>()
   for (const list of lists) {
     const seen = new Set<string>()
@@ -32,7 +32,7 @@ export const mergeUsers = (
   return assignIds(entries)
 }
 
-const assignIds = (entries: readonly Entry[]): FleetUser[] => {
+function assignIds(entries: readonly Entry[]): FleetUser[] {
   const reservedIds = new Set(entries.map(({ id }) => id))
   const names = new Set<string>()
   const ids = new Set<number>()
@@ -53,14 +53,16 @@ const assignIds = (entries: readonly Entry[]): FleetUser[] => {
   })
 }
 
-const toFleetUser = (user: FileUser, id: number): FleetUser => ({
-  id,
-  type: user.type,
-  name: user.name,
-  password: user.password ?? null,
-  mofnPubKey: user.mofnPubKey ?? user.quorumKey !== undefined,
-  mfa: user.twoFactor ?? user.mfaKey !== undefined,
-  quorumKey: user.quorumKey ?? null,
-  mfaKey: user.mfaKey ?? null,
-  failures: user.failures ?? 0,
-})
+function toFleetUser(user: FileUser, id: number): FleetUser {
+  return {
+    id,
+    type: user.type,
+    name: user.name,
+    password: user.password ?? null,
+    mofnPubKey: user.mofnPubKey ?? user.quorumKey !== undefined,
+    mfa: user.twoFactor ?? user.mfaKey !== undefined,
+    quorumKey: user.quorumKey ?? null,
+    mfaKey: user.mfaKey ?? null,
+    failures: user.failures ?? 0,
+  }
+}

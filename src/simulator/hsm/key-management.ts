@@ -7,17 +7,17 @@ import { type ListedKey, MAX_SHARED_USERS, type TokenKey } from './token-key.js'
 import { isAdmin, type Session } from './user.js'
 
 /** A shared user can use a key. Only its owner can share, unshare or delete it. */
-export const handleKeyRequest = (hsm: Hsm, session: Session, request: KeyRequest): HsmReply => {
+export function handleKeyRequest(hsm: Hsm, session: Session, request: KeyRequest): HsmReply {
   if (request.op === 'extract-keys') return extractKeys(hsm, session, request.filter)
   if (request.op === 'insert-key') return insertKey(hsm, session, request.key)
   return handleAsCryptoUser(hsm, session, request)
 }
 
-const handleAsCryptoUser = (
+function handleAsCryptoUser(
   hsm: Hsm,
   { user }: Session,
   request: Exclude<KeyRequest, { op: 'extract-keys' | 'insert-key' }>,
-): HsmReply => {
+): HsmReply {
   if (user?.type !== 'CU') return refused(STATUS.cryptoUserNeeded)
   const name = user.name.toLowerCase()
   if (request.op === 'list-keys') return listKeys(hsm, name, request.filter)
@@ -43,44 +43,47 @@ const handleAsCryptoUser = (
 }
 
 /** A new user with the name of a deleted one doesn't get its shares. */
-export const removeShares = ({ keys }: Hsm, name: string): void => {
+export function removeShares({ keys }: Hsm, name: string): void {
   for (const key of keys.values()) keys.set(key.reference, withoutShare(key, name.toLowerCase()))
 }
 
-const withoutShare = (key: TokenKey, name: string): TokenKey => ({
-  ...key,
-  sharedWith: key.sharedWith.filter((user) => user !== name),
-})
+function withoutShare(key: TokenKey, name: string): TokenKey {
+  return {
+    ...key,
+    sharedWith: key.sharedWith.filter((user) => user !== name),
+  }
+}
 
-const isVisible = ({ owner, sharedWith, attributes }: TokenKey, name: string): boolean =>
-  owner === name || sharedWith.includes(name) || attributes['class'] === 'public-key'
+function isVisible({ owner, sharedWith, attributes }: TokenKey, name: string): boolean {
+  return owner === name || sharedWith.includes(name) || attributes['class'] === 'public-key'
+}
 
-const toMatcher = (condition: string): ((key: TokenKey) => boolean) => {
+function toMatcher(condition: string): (key: TokenKey) => boolean {
   const [, attribute, value] = /^attr\.([^=]+)=(.*)$/s.exec(condition) ?? []
   if (attribute !== undefined) return ({ attributes }) => String(attributes[attribute]) === value
   return ({ reference }) => BigInt(reference) === BigInt(condition.replace('key-reference=', ''))
 }
 
-const keysMatching = ({ keys }: Hsm, filter: readonly string[]): TokenKey[] => {
+function keysMatching({ keys }: Hsm, filter: readonly string[]): TokenKey[] {
   const matchers = filter.map(toMatcher)
   return [...keys.values()].filter((key) => matchers.every((matches) => matches(key)))
 }
 
-const listKeys = (
+function listKeys(
   hsm: Hsm,
   name: string,
   filter: readonly string[],
-): HsmReply<{ references: string[] }> => {
+): HsmReply<{ references: string[] }> {
   const keys = keysMatching(hsm, filter).filter((key) => isVisible(key, name))
   return { ok: true, references: keys.map(({ reference }) => reference) }
 }
 
 /** The source's half of `key replicate`, which an admin may run for any key. */
-const extractKeys = (
+function extractKeys(
   hsm: Hsm,
   { user }: Session,
   filter: readonly string[],
-): HsmReply<{ keys: TokenKey[] }> => {
+): HsmReply<{ keys: TokenKey[] }> {
   if (user === null) return refused(STATUS.cryptoUserNeeded)
   const name = user.name.toLowerCase()
   const keys = keysMatching(hsm, filter).filter((key) => isAdmin(user) || isVisible(key, name))
@@ -89,7 +92,7 @@ const extractKeys = (
 }
 
 /** The destination's half. A key that is there already keeps its shares. */
-const insertKey = (hsm: Hsm, { user }: Session, key: TokenKey): HsmReply => {
+function insertKey(hsm: Hsm, { user }: Session, key: TokenKey): HsmReply {
   if (user?.name.toLowerCase() !== key.owner && !isAdmin(user)) return refused(STATUS.notOwner)
   if (!hsm.find({ type: 'CU', name: key.owner ?? '' })) return refused(STATUS.noSuchUser)
   const existing = hsm.keys.get(key.reference)
@@ -97,11 +100,11 @@ const insertKey = (hsm: Hsm, { user }: Session, key: TokenKey): HsmReply => {
   return isDeepStrictEqual(existing.attributes, key.attributes) ? OK : refused(STATUS.invalidInput)
 }
 
-const describeKeys = (
+function describeKeys(
   hsm: Hsm,
   name: string,
   references: readonly string[],
-): HsmReply<{ keys: ListedKey[] }> => {
+): HsmReply<{ keys: ListedKey[] }> {
   const keys = references
     .flatMap((reference) => hsm.keys.get(reference) ?? [])
     .filter((key) => isVisible(key, name))
@@ -113,7 +116,7 @@ const describeKeys = (
   return { ok: true, keys }
 }
 
-const putKeys = (hsm: Hsm, keys: readonly TokenKey[]): HsmReply => {
+function putKeys(hsm: Hsm, keys: readonly TokenKey[]): HsmReply {
   for (const { sharedWith } of keys) {
     if (sharedWith.length > MAX_SHARED_USERS) return refused(STATUS.tooManyShares)
     if (sharedWith.some((name) => !hsm.find({ type: 'CU', name })))
@@ -127,10 +130,10 @@ const putKeys = (hsm: Hsm, keys: readonly TokenKey[]): HsmReply => {
  * An ECDSA signature is r and s, joined. Source: AWS CloudHSM User Guide,
  * `cloudhsm_cli-crypto-sign-ecdsa`.
  */
-const signWith = (
+function signWith(
   { privateKey, attributes }: TokenKey,
   { keyType, hashFunction, data }: KeyRequest & { op: 'sign' },
-): HsmReply<{ signature: string }> => {
+): HsmReply<{ signature: string }> {
   if (privateKey === null || !attributes['sign'] || attributes['key-type'] !== keyType)
     return refused(STATUS.cannotSign)
   const signature = sign(hashFunction, Buffer.from(data, 'base64'), {

@@ -6,17 +6,17 @@ import { isSignedBy, RECORD_BYTES, type Token } from './tokens.js'
 import { isAdmin, type Session } from './user.js'
 
 /** AWS's "M value"; 0 without a quorum. */
-export const requiredApprovals = ({ conditions }: Hsm, service: number): number => {
+export function requiredApprovals({ conditions }: Hsm, service: number): number {
   if (service === SERVICE.userManagement) return conditions.quorum
   return service === SERVICE.cloning ? conditions.cloningQuorum : 0
 }
 
 /** A service can have one token, or one of each admin: `tokenLimit` decides. */
-export const createToken = (
+export function createToken(
   hsm: Hsm,
   session: Session,
   service: number,
-): HsmReply<{ record: string }> => {
+): HsmReply<{ record: string }> {
   const { user } = session
   if (!isAdmin(user)) return refused(STATUS.notPermitted)
   const isExclusive = session.sdk5 && hsm.rules.tokenLimit === 'per-service'
@@ -35,12 +35,12 @@ export const createToken = (
 }
 
 /** @param data the records of all HSMs, concatenated, in base64 */
-export const approveToken = (
+export function approveToken(
   hsm: Hsm,
   session: Session,
   data: string,
   approvals: readonly Approval[],
-): HsmReply => {
+): HsmReply {
   const bytes = Buffer.from(data, 'base64')
   const isInData = ({ record }: Token): boolean => {
     for (let offset = 0; offset < bytes.length; offset += RECORD_BYTES) {
@@ -65,18 +65,20 @@ export const approveToken = (
   return OK
 }
 
-export const listTokens = (hsm: Hsm): HsmReply<{ tokens: ListedToken[] }> => ({
-  ok: true,
-  tokens: hsm.tokens.active.map(({ owner, service, expiresAt, approvers }) => ({
-    user: owner.name,
-    service,
-    secondsLeft: Math.max(0, Math.floor((expiresAt - Date.now()) / 1000)),
-    required: requiredApprovals(hsm, service),
-    approvers: [...approvers],
-  })),
-})
+export function listTokens(hsm: Hsm): HsmReply<{ tokens: ListedToken[] }> {
+  return {
+    ok: true,
+    tokens: hsm.tokens.active.map(({ owner, service, expiresAt, approvers }) => ({
+      user: owner.name,
+      service,
+      secondsLeft: Math.max(0, Math.floor((expiresAt - Date.now()) / 1000)),
+      required: requiredApprovals(hsm, service),
+      approvers: [...approvers],
+    })),
+  }
+}
 
-export const deleteTokens = (hsm: Hsm, session: Session, scope: 'user' | 'all'): HsmReply => {
+export function deleteTokens(hsm: Hsm, session: Session, scope: 'user' | 'all'): HsmReply {
   if (!isAdmin(session.user)) return refused(STATUS.notPermitted)
   hsm.tokens.remove(({ owner }) => scope === 'all' || owner === session.user)
   return OK
@@ -86,12 +88,12 @@ export const deleteTokens = (hsm: Hsm, session: Session, scope: 'user' | 'all'):
  * Runs `operation` if the session has enough approvals. Only a successful operation uses up the
  * token.
  */
-export const withApproval = <T>(
+export function withApproval<T>(
   hsm: Hsm,
   session: Session,
   service: number,
   operation: () => HsmReply<T>,
-): HsmReply<T> => {
+): HsmReply<T> {
   const required = requiredApprovals(hsm, service)
   if (required <= 1) return operation()
   const approved = hsm.tokens.active.find(

@@ -10,7 +10,7 @@ import { isAdmin, isSameHash, type Session, type User } from './user.js'
 const NONCE_BYTES = 12
 const HEADER_BYTES = NONCE_BYTES + 16
 
-export const mask = ({ maskingKey, hsmType }: Hsm, user: User): string => {
+export function mask({ maskingKey, hsmType }: Hsm, user: User): string {
   const nonce = randomBytes(NONCE_BYTES)
   const cipher = createCipheriv('aes-256-gcm', maskingKey, nonce)
   // Failed logins and the lock belong to one HSM.
@@ -23,7 +23,7 @@ export const mask = ({ maskingKey, hsmType }: Hsm, user: User): string => {
  * Null if the object is damaged, is from another family, or is from an hsm2m.medium while this HSM
  * is older.
  */
-const unmask = (hsm: Hsm, object: string): User | null => {
+function unmask(hsm: Hsm, object: string): User | null {
   const bytes = Buffer.from(object, 'base64')
   if (bytes.length < HEADER_BYTES) return null
   const decipher = createDecipheriv('aes-256-gcm', hsm.maskingKey, bytes.subarray(0, NONCE_BYTES))
@@ -37,23 +37,20 @@ const unmask = (hsm: Hsm, object: string): User | null => {
   }
 }
 
-export const extract = (
-  hsm: Hsm,
-  session: Session,
-  userId: number,
-): HsmReply<{ object: string }> => {
+export function extract(hsm: Hsm, session: Session, userId: number): HsmReply<{ object: string }> {
   if (!isAdmin(session.user)) return refused(STATUS.notPermitted)
   const user = hsm.findById(userId)
   return user ? { ok: true, object: mask(hsm, user) } : refused(STATUS.noSuchUser)
 }
 
 /** The destination's half of CMU's `syncUser`. */
-export const insert = (hsm: Hsm, session: Session, object: string): HsmReply =>
-  withUnmasked(hsm, session, object, (incoming) =>
+export function insert(hsm: Hsm, session: Session, object: string): HsmReply {
+  return withUnmasked(hsm, session, object, (incoming) =>
     withApproval(hsm, session, SERVICE.cloning, () => syncUser(hsm, incoming)),
   )
+}
 
-const syncUser = (hsm: Hsm, incoming: User): HsmReply => {
+function syncUser(hsm: Hsm, incoming: User): HsmReply {
   const sameNamed = hsm.findByName(incoming.name)
   const existing = hsm.rules.syncUserMatches === 'id' ? hsm.findById(incoming.id) : sameNamed
   if (!existing) return sameNamed ? refused(STATUS.alreadyCreated) : add(hsm, incoming)
@@ -72,8 +69,8 @@ const syncUser = (hsm: Hsm, incoming: User): HsmReply => {
  * attributes match.
  * @param locked whether the user is locked at the source
  */
-export const replicate = (hsm: Hsm, session: Session, object: string, locked: boolean): HsmReply =>
-  withUnmasked(hsm, session, object, (incoming) => {
+export function replicate(hsm: Hsm, session: Session, object: string, locked: boolean): HsmReply {
+  return withUnmasked(hsm, session, object, (incoming) => {
     const { rules } = hsm
     const hasQuorum = requiredApprovals(hsm, SERVICE.userManagement) > 1
     if (hasQuorum && rules.quorumGatesReplicate) return refused(STATUS.quorumRequired)
@@ -81,8 +78,9 @@ export const replicate = (hsm: Hsm, session: Session, object: string, locked: bo
     const existing = hsm.findByName(incoming.name)
     return existing ? replicateOnto(hsm, session, existing, incoming) : add(hsm, incoming)
   })
+}
 
-const replicateOnto = (hsm: Hsm, session: Session, existing: User, incoming: User): HsmReply => {
+function replicateOnto(hsm: Hsm, session: Session, existing: User, incoming: User): HsmReply {
   const attributes = ['type', 'locked', 'mfa', 'mofnPubKey'] as const
   if (attributes.some((key) => existing[key] !== incoming[key]))
     return refused(STATUS.attributesDiffer)
@@ -94,19 +92,20 @@ const replicateOnto = (hsm: Hsm, session: Session, existing: User, incoming: Use
 }
 
 /** Restores a deleted user with its ID. */
-export const restore = (hsm: Hsm, session: Session, object: string): HsmReply =>
-  withUnmasked(hsm, session, object, (user) => {
+export function restore(hsm: Hsm, session: Session, object: string): HsmReply {
+  return withUnmasked(hsm, session, object, (user) => {
     if (hsm.findByName(user.name)) return refused(STATUS.nameTaken)
     hsm.put(user)
     return OK
   })
+}
 
-const withUnmasked = (
+function withUnmasked(
   hsm: Hsm,
   session: Session,
   object: string,
   write: (user: User) => HsmReply,
-): HsmReply => {
+): HsmReply {
   if (!isAdmin(session.user)) return refused(STATUS.notPermitted)
   const user = unmask(hsm, object)
   if (!user) return refused(STATUS.cannotUnmask)
@@ -114,13 +113,13 @@ const withUnmasked = (
 }
 
 /** The user keeps its ID if that is free. */
-const add = (hsm: Hsm, user: User): HsmReply => {
+function add(hsm: Hsm, user: User): HsmReply {
   if (hsm.conditions.full) return refused(STATUS.full)
   hsm.put({ ...user, id: hsm.findById(user.id) ? hsm.nextId() : user.id })
   return OK
 }
 
-const overwrite = (hsm: Hsm, existing: User, incoming: User, otherSessions: number): HsmReply => {
+function overwrite(hsm: Hsm, existing: User, incoming: User, otherSessions: number): HsmReply {
   if (hsm.rules.syncUserOntoLoggedIn === 'deny' && otherSessions > 0)
     return refused(STATUS.loggedInElsewhere)
   const { password, mofnPubKey, mfa, quorumKey, mfaKey } = incoming

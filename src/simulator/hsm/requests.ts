@@ -7,7 +7,7 @@ import { type HsmReply, OK, refused, STATUS } from './status.js'
 import type { Session, User } from './user.js'
 import { changePassword, createUser, deleteUser } from './user-management.js'
 
-export const handleRequest = (hsm: Hsm, session: Session, request: HsmRequest): HsmReply => {
+export function handleRequest(hsm: Hsm, session: Session, request: HsmRequest): HsmReply {
   // A busy HSM still ends a session.
   if (request.op !== 'logout' && hsm.conditions.busyRequests > 0) {
     hsm.conditions.busyRequests -= 1
@@ -53,14 +53,6 @@ export const handleRequest = (hsm: Hsm, session: Session, request: HsmRequest): 
   }
 }
 
-const withoutSecrets = ({
-  id,
-  type,
-  name,
-  mofnPubKey,
-  failures,
-  mfa,
-  locked,
-}: User): ListedUser => {
+function withoutSecrets({ id, type, name, mofnPubKey, failures, mfa, locked }: User): ListedUser {
   return { id, type, name, mofnPubKey, failures, mfa, locked }
 }

@@ -8,7 +8,9 @@ export type Refusal = { readonly ok: false; readonly status: HsmStatus }
 export type HsmReply<T = object> = ({ readonly ok: true } & T) | Refusal
 
 export const OK = { ok: true } as const
-export const refused = (status: HsmStatus): Refusal => ({ ok: false, status })
+export function refused(status: HsmStatus): Refusal {
+  return { ok: false, status }
+}
 
 /** If you have a transcript of a real HSM, correct the assumed values here. */
 export const STATUS = {

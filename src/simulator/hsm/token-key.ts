@@ -26,11 +26,11 @@ export interface NewKey extends Pick<ListedKey, 'owner' | 'sharedWith' | 'attrib
   readonly seed: string
 }
 
-const createKey = (
+function createKey(
   { seed, attributes, ...users }: NewKey,
   fixed: Attributes,
   privateKey: string | null,
-): TokenKey => {
+): TokenKey {
   const digest = hash('sha256', `${seed} ${fixed['class']}`)
   const defaults = {
     id: '0x',
@@ -47,24 +47,27 @@ const createKey = (
   }
 }
 
-export const aesKey = (key: NewKey): TokenKey =>
-  createKey(key, { 'key-type': 'aes', class: 'secret-key' }, null)
+export function aesKey(key: NewKey): TokenKey {
+  return createKey(key, { 'key-type': 'aes', class: 'secret-key' }, null)
+}
 
 export const CURVES = ['prime256v1', 'secp256r1', 'secp384r1', 'secp256k1', 'secp521r1'] as const
 
 /** OpenSSL knows secp256r1 only by its other name. */
-export const generateEc = (curve: string): KeyObject =>
-  generateKeyPairSync('ec', { namedCurve: curve === 'secp256r1' ? 'prime256v1' : curve }).privateKey
+export function generateEc(curve: string): KeyObject {
+  return generateKeyPairSync('ec', { namedCurve: curve === 'secp256r1' ? 'prime256v1' : curve })
+    .privateKey
+}
 
 /**
  * @returns the public key, which needs no shares because every crypto user sees it, and the private
  *   key
  */
-export const keyPair = (
+export function keyPair(
   material: KeyObject,
   key: NewKey,
   publicAttributes: Attributes,
-): [TokenKey, TokenKey] => {
+): [TokenKey, TokenKey] {
   const shared = { 'key-type': material.asymmetricKeyType ?? '', ...publicParts(material) }
   const pem = material.export({ type: 'pkcs8', format: 'pem' }).toString()
   return [
@@ -78,7 +81,7 @@ export const keyPair = (
 }
 
 /** What it takes to verify a signature. */
-const publicParts = (material: KeyObject): Attributes => {
+function publicParts(material: KeyObject): Attributes {
   const { x, y, n, e } = material.export({ format: 'jwk' })
   const hex = (part = '') => Buffer.from(part, 'base64url').toString('hex')
   if (n === undefined) return { 'ec-point': `0x04${hex(x)}${hex(y)}` }

@@ -59,11 +59,11 @@ export class Tokens {
 const DIGEST_INFO = Buffer.from('3031300d060960864801650304020105000420', 'hex')
 
 /** Verifies a base64 RSA PKCS#1 v1.5 signature of a digest, without hashing it again. */
-export const isSignedBy = (
+export function isSignedBy(
   publicKey: string | undefined,
   digest: Buffer,
   signature: string,
-): boolean => {
+): boolean {
   if (publicKey === undefined) return false
   try {
     const key = { key: publicKey, padding: constants.RSA_PKCS1_PADDING }

@@ -15,16 +15,19 @@ import {
 
 // The order of the checks decides which status a client gets if several apply.
 
-const isManagedType = (type: string): type is UserType =>
-  ['CO', 'CU', 'PCO', 'PRECO'].includes(type)
-const hasValidLength = (password: string): boolean => password.length >= 7 && password.length <= 32
+function isManagedType(type: string): type is UserType {
+  return ['CO', 'CU', 'PCO', 'PRECO'].includes(type)
+}
+function hasValidLength(password: string): boolean {
+  return password.length >= 7 && password.length <= 32
+}
 
 /** Admins can change any password, other users only their own. */
-export const changePassword = (
+export function changePassword(
   hsm: Hsm,
   session: Session,
   { password, mfa, ...name }: PasswordRequest,
-): HsmReply => {
+): HsmReply {
   const user = hsm.find(name)
   const isOwn = session.user === user
   if (!isOwn && !isAdmin(session.user)) return refused(STATUS.notPermitted)
@@ -47,7 +50,7 @@ export const changePassword = (
   return withApproval(hsm, session, SERVICE.userManagement, change)
 }
 
-const updateKeys = ({ rules }: Hsm, user: User, mfa: MfaRegistration | undefined): void => {
+function updateKeys({ rules }: Hsm, user: User, mfa: MfaRegistration | undefined): void {
   if (rules.changeDropsRegistrations) {
     Object.assign(user, { mofnPubKey: false, quorumKey: undefined, mfa: false, mfaKey: undefined })
   }
@@ -55,11 +58,11 @@ const updateKeys = ({ rules }: Hsm, user: User, mfa: MfaRegistration | undefined
   if (mfa?.isQuorumKey) Object.assign(user, { mofnPubKey: true, quorumKey: mfa.publicKey })
 }
 
-export const createUser = (
+export function createUser(
   hsm: Hsm,
   session: Session,
   { type, name, password }: PasswordRequest,
-): HsmReply => {
+): HsmReply {
   if (!isAdmin(session.user)) return refused(STATUS.notPermitted)
   if (!isManagedType(type)) return refused(STATUS.invalidUserType)
   if (!/^\w{1,31}$/.test(name)) return refused(STATUS.invalidInput)
@@ -75,11 +78,7 @@ export const createUser = (
 }
 
 /** Returns the deleted user as a masked object, so that CMU can roll back. */
-export const deleteUser = (
-  hsm: Hsm,
-  session: Session,
-  name: UserName,
-): HsmReply<{ undo: string }> => {
+export function deleteUser(hsm: Hsm, session: Session, name: UserName): HsmReply<{ undo: string }> {
   if (!isAdmin(session.user)) return refused(STATUS.notPermitted)
   if (!isManagedType(name.type)) return refused(STATUS.invalidUserType)
   const user = hsm.find(name)

@@ -39,10 +39,13 @@ export interface Session {
 }
 
 /** Types are case sensitive, names aren't. */
-export const keyOf = ({ type, name }: UserName): string => `${type}:${name.toLowerCase()}`
+export function keyOf({ type, name }: UserName): string {
+  return `${type}:${name.toLowerCase()}`
+}
 
-export const isAdmin = (user: User | null | undefined): user is User =>
-  ['CO', 'PCO', 'PRECO'].includes(user?.type ?? '')
+export function isAdmin(user: User | null | undefined): user is User {
+  return ['CO', 'PCO', 'PRECO'].includes(user?.type ?? '')
+}
 
 /** Salted SHA-256. It's cheap on purpose, so that a fleet with a thousand users starts quickly. */
 export interface PasswordHash {
@@ -50,17 +53,20 @@ export interface PasswordHash {
   readonly digest: string
 }
 
-const digestOf = (salt: string, password: string): string =>
-  hash('sha256', `${salt} ${password}`, 'hex')
+function digestOf(salt: string, password: string): string {
+  return hash('sha256', `${salt} ${password}`, 'hex')
+}
 
-export const hashPassword = (password: string): PasswordHash => {
+export function hashPassword(password: string): PasswordHash {
   const salt = randomBytes(16).toString('hex')
   return { salt, digest: digestOf(salt, password) }
 }
 
-export const hasPassword = (user: User, password: string): boolean =>
-  user.password !== null && user.password.digest === digestOf(user.password.salt, password)
+export function hasPassword(user: User, password: string): boolean {
+  return user.password !== null && user.password.digest === digestOf(user.password.salt, password)
+}
 
 /** True for copies of one hash. Equal passwords that were set separately have different salts. */
-export const isSameHash = (a: PasswordHash | null, b: PasswordHash | null): boolean =>
-  a?.digest === b?.digest
+export function isSameHash(a: PasswordHash | null, b: PasswordHash | null): boolean {
+  return a?.digest === b?.digest
+}

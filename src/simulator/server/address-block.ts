@@ -20,11 +20,11 @@ export interface AddressBlock {
 }
 
 /** Claims the first free /24 blocks, starting at one that is derived from `seed`. */
-export const claimBlock = async (
+export async function claimBlock(
   seed: string,
   hsmCount: number,
   control: () => Server,
-): Promise<AddressBlock> => {
+): Promise<AddressBlock> {
   const blocks = Math.ceil((hsmCount + SPARE_ADDRESSES) / HSMS_PER_BLOCK)
   const start = hash('sha256', seed, 'buffer').readUInt16BE(0)
   for (let attempt = 0; attempt < MAX_ATTEMPTS; attempt += 1) {

@@ -13,10 +13,10 @@ import type { Simulator } from './simulator.js'
  * Turns a fault on or off, and resolves once that is in effect.
  * @throws {SimulatorError} for an invalid option, or an unknown HSM, cluster, Region or user
  */
-export const applyFault = async (
+export async function applyFault(
   simulator: Simulator,
   request: FaultRequest,
-): Promise<FaultReport> => {
+): Promise<FaultReport> {
   const { kind, off } = request
   const apply = {
     hsm: applyToHsms,
@@ -98,7 +98,7 @@ const applyToSecrets: Apply = async ({ secrets, allClusters }, request) => {
   return []
 }
 
-const applyIn = (region: string | null, secrets: Secrets, request: FaultRequest): void => {
+function applyIn(region: string | null, secrets: Secrets, request: FaultRequest): void {
   const { kind, off, options } = request
   const ms = numberOption(options, 'ms', 0) ?? 0
   const status = kind === 'replica-failed' ? 'Failed' : (options.state ?? 'InProgress')
@@ -111,15 +111,19 @@ const applyIn = (region: string | null, secrets: Secrets, request: FaultRequest)
   }
 }
 
-const noReplica = (region: string | null): SimulatorError =>
-  new SimulatorError('REPLICA_NOT_FOUND', `no secret has a replica in ${region ?? 'any Region'}`, [
-    'Add one with aws secretsmanager replicate-secret-to-regions.',
-  ])
+function noReplica(region: string | null): SimulatorError {
+  return new SimulatorError(
+    'REPLICA_NOT_FOUND',
+    `no secret has a replica in ${region ?? 'any Region'}`,
+    ['Add one with aws secretsmanager replicate-secret-to-regions.'],
+  )
+}
 
-const isEverywhere = ({ hsms, clusters, regions }: FaultRequest): boolean =>
-  hsms.length + clusters.length + regions.length === 0
+function isEverywhere({ hsms, clusters, regions }: FaultRequest): boolean {
+  return hsms.length + clusters.length + regions.length === 0
+}
 
-const selectHsms = (simulator: Simulator, request: FaultRequest): readonly HsmServer[] => {
+function selectHsms(simulator: Simulator, request: FaultRequest): readonly HsmServer[] {
   const idsOf = ({ hsmId, originalId }: HsmServer): string[] => [hsmId, originalId]
   checkNames('HSM', request.hsms, simulator.servers.flatMap(idsOf))
   const clusters = selectClusters(simulator, request)
@@ -129,10 +133,10 @@ const selectHsms = (simulator: Simulator, request: FaultRequest): readonly HsmSe
   )
 }
 
-const selectClusters = (
+function selectClusters(
   { allClusters }: Simulator,
   request: FaultRequest,
-): readonly FleetCluster[] => {
+): readonly FleetCluster[] {
   const { clusters, regions } = request
   const clusterIds = allClusters.map(({ clusterId }) => clusterId)
   checkNames('cluster', clusters, clusterIds)
@@ -143,14 +147,15 @@ const selectClusters = (
   )
 }
 
-const regionsOf = (clusters: readonly FleetCluster[]): string[] =>
-  clusters.map(({ region }) => region)
+function regionsOf(clusters: readonly FleetCluster[]): string[] {
+  return clusters.map(({ region }) => region)
+}
 
-const checkNames = (
+function checkNames(
   noun: 'HSM' | 'cluster' | 'Region',
   names: readonly string[],
   known: readonly string[],
-): void => {
+): void {
   const name = names.find((name) => !known.includes(name))
   if (name === undefined) return
   const suggestions = suggestNames(name, [...new Set(known)])

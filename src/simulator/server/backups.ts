@@ -14,10 +14,12 @@ export interface Backup extends ReportedBackup {
 }
 
 /** Copies an HSM's users and keys, so that later changes don't reach them. */
-export const contentsOf = ({ users, keys }: Hsm): Contents => ({
-  users: users.map((user) => ({ ...user })),
-  keys: new Map(keys),
-})
+export function contentsOf({ users, keys }: Hsm): Contents {
+  return {
+    users: users.map((user) => ({ ...user })),
+    keys: new Map(keys),
+  }
+}
 
 /** The backups of all accounts and Regions. */
 export class Backups {

@@ -21,7 +21,7 @@ const joining = new WeakSet<HsmServer>()
 const backedUp = new WeakSet<Backup>()
 
 /** The users and keys of the cluster's first HSM or, if it has none, of its backup. */
-const currentContents = (simulator: Simulator, cluster: FleetCluster): Contents => {
+function currentContents(simulator: Simulator, cluster: FleetCluster): Contents {
   const [first] = simulator.serversOf(cluster)
   if (first) return contentsOf(first.hsm)
   const backup = simulator.backupStore.findToRestore(cluster)

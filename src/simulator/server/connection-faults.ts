@@ -36,7 +36,7 @@ const WRITES: readonly Operation[] = [
   'replicate',
 ]
 
-const matches = (fault: ConnectionFault, operation: Operation, user: string | null): boolean => {
+function matches(fault: ConnectionFault, operation: Operation, user: string | null): boolean {
   if (['silent', 'limited', 'slow'].includes(fault.kind)) return false
   if (fault.user !== null && fault.user !== user) return false
   if (fault.kind === 'refuse-login') return operation === 'login'

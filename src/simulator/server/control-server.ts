@@ -62,11 +62,8 @@ export interface Controlled {
 }
 
 /** @param getControlled returns null until the simulator is ready */
-export const createControlServer = (
-  token: string,
-  getControlled: () => Controlled | null,
-): Server =>
-  createServer((socket) => {
+export function createControlServer(token: string, getControlled: () => Controlled | null): Server {
+  return createServer((socket) => {
     socket.on('error', () => undefined)
     const reply = (document: ControlReply): void => sendJsonLine(socket, document)
     readJsonLines<ControlRequest & { token: unknown }>(socket, async (request) => {
@@ -80,11 +77,15 @@ export const createControlServer = (
       }
     })
   })
+}
 
-const isSameToken = (a: string, b: string): boolean =>
-  Buffer.byteLength(a) === Buffer.byteLength(b) && timingSafeEqual(Buffer.from(a), Buffer.from(b))
+function isSameToken(a: string, b: string): boolean {
+  return (
+    Buffer.byteLength(a) === Buffer.byteLength(b) && timingSafeEqual(Buffer.from(a), Buffer.from(b))
+  )
+}
 
-const execute = ({ simulator, shells }: Controlled, request: ControlRequest): unknown => {
+function execute({ simulator, shells }: Controlled, request: ControlRequest): unknown {
   switch (request.command) {
     case 'ping':
       return true
@@ -99,33 +100,33 @@ const execute = ({ simulator, shells }: Controlled, request: ControlRequest): un
   }
 }
 
-const stateOf = ({ servers, messages }: Simulator, counters: boolean): FleetState => ({
-  hsms: servers.map(({ cluster, address, hsm, hsmId, operationCounts }) => ({
-    hsmId,
-    clusterId: cluster.clusterId,
-    region: cluster.region,
-    eniIp: address,
-    users: hsm.users.map((user) => {
-      const { id, type, name, failures, locked } = user
-      return { id, type, name, failures, locked, sessions: hsm.sessionCount(user) }
-    }),
-    ...(hsm.tokens.active.length > 0 && { openApprovals: hsm.tokens.active.length }),
-    ...(counters && {
-      logins: Object.fromEntries([...hsm.logins].sort()),
-      operations: Object.fromEntries([...operationCounts].sort()),
-    }),
-  })),
-  ...(messages.length > 0 && { messages }),
-})
+function stateOf({ servers, messages }: Simulator, counters: boolean): FleetState {
+  return {
+    hsms: servers.map(({ cluster, address, hsm, hsmId, operationCounts }) => ({
+      hsmId,
+      clusterId: cluster.clusterId,
+      region: cluster.region,
+      eniIp: address,
+      users: hsm.users.map((user) => {
+        const { id, type, name, failures, locked } = user
+        return { id, type, name, failures, locked, sessions: hsm.sessionCount(user) }
+      }),
+      ...(hsm.tokens.active.length > 0 && { openApprovals: hsm.tokens.active.length }),
+      ...(counters && {
+        logins: Object.fromEntries([...hsm.logins].sort()),
+        operations: Object.fromEntries([...operationCounts].sort()),
+      }),
+    })),
+    ...(messages.length > 0 && { messages }),
+  }
+}
 
-const checkPassword = (
-  { servers }: Simulator,
-  user: UserName,
-  password: string,
-): PasswordCheck => ({
-  hsms: servers.map(({ cluster: { clusterId }, hsm, hsmId }) => ({
-    hsmId,
-    clusterId,
-    match: hsm.matches(user, password),
-  })),
-})
+function checkPassword({ servers }: Simulator, user: UserName, password: string): PasswordCheck {
+  return {
+    hsms: servers.map(({ cluster: { clusterId }, hsm, hsmId }) => ({
+      hsmId,
+      clusterId,
+      match: hsm.matches(user, password),
+    })),
+  }
+}

@@ -7,7 +7,7 @@ import { Hsm } from '../hsm/hsm.js'
 import { aesKey, generateEc, keyPair, type TokenKey } from '../hsm/token-key.js'
 import { hashPassword, type PasswordHash, type User } from '../hsm/user.js'
 
-const cached = <Key, Value>(cache: Map<Key, Value>, key: Key, create: () => Value): Value => {
+function cached<Key, Value>(cache: Map<Key, Value>, key: Key, create: () => Value): Value {
   const value = cache.get(key) ?? create()
   cache.set(key, value)
   return value
@@ -78,7 +78,7 @@ export class HsmFactory {
 }
 
 /** @param source PEM text, or a path relative to `folder` */
-const readKey = (userName: string, source: string, folder: string): string => {
+function readKey(userName: string, source: string, folder: string): string {
   const isText = source.includes('-----BEGIN')
   try {
     const key = createPublicKey(isText ? source : readFileSync(resolve(folder, source)))
@@ -91,7 +91,7 @@ const readKey = (userName: string, source: string, folder: string): string => {
 }
 
 /** Reuses the pair of an earlier run. */
-const generateKey = (folder: string, name: string): string => {
+function generateKey(folder: string, name: string): string {
   const [privatePath, publicPath] = [join(folder, `${name}.key`), join(folder, `${name}.pem`)]
   if (existsSync(privatePath) && existsSync(publicPath)) return readFileSync(publicPath, 'utf8')
   const { privateKey, publicKey } = generateKeyPairSync('rsa', {

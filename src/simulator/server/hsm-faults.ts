@@ -19,9 +19,8 @@ type Toggle = (server: HsmServer, options: FaultOptions, on: boolean) => unknown
 
 const LEFT_TOKEN_SECONDS = 600
 
-const connectionFault =
-  (kind: ConnectionFault['kind']): Toggle =>
-  ({ faults }, options, on) => {
+function connectionFault(kind: ConnectionFault['kind']): Toggle {
+  return ({ faults }, options, on) => {
     const operation = operationOption(options)
     const user = options.user === undefined ? null : keyOf(parseUser(options.user))
     if (!on) return faults.remove(kind, operation, user)
@@ -36,14 +35,17 @@ const connectionFault =
       counted: options.counted ?? false,
     })
   }
+}
 
 /** Skips HSMs that don't have the user of `--user`. */
-const userFault =
-  (toggle: (server: HsmServer, user: User, options: FaultOptions, on: boolean) => void): Toggle =>
-  (server, options, on) => {
+function userFault(
+  toggle: (server: HsmServer, user: User, options: FaultOptions, on: boolean) => void,
+): Toggle {
+  return (server, options, on) => {
     const user = server.hsm.find(parseUser(options.user))
     if (user) toggle(server, user, options, on)
   }
+}
 
 /**
  * Users as they were before a fault changed them, for `--off`. The key is the fault's name and the
@@ -51,7 +53,7 @@ const userFault =
  */
 const savedUsers = new WeakMap<HsmServer, Map<string, User>>()
 
-const savedAt = (server: HsmServer): Map<string, User> => {
+function savedAt(server: HsmServer): Map<string, User> {
   const saved = savedUsers.get(server) ?? new Map<string, User>()
   savedUsers.set(server, saved)
   return saved

@@ -26,15 +26,16 @@ interface HsmServerOptions extends Pick<FleetHsm, 'hsmId' | 'state'>, Pick<Fleet
 }
 
 /** For example `::ffff:7f10:a`. Loopback has no other IPv6 addresses, except `::1`. */
-const toMappedIpv6 = (ipv4: string): string => {
+function toMappedIpv6(ipv4: string): string {
   const [a = 0, b = 0, c = 0, d = 0] = ipv4.split('.').map(Number)
   return `::ffff:${((a << 8) | b).toString(16)}:${((c << 8) | d).toString(16)}`
 }
 
-const callerOf = ({ remoteAddress }: Socket): string | null =>
-  remoteAddress?.replace('::ffff:', '') ?? null
+function callerOf({ remoteAddress }: Socket): string | null {
+  return remoteAddress?.replace('::ffff:', '') ?? null
+}
 
-const afterClose = (socket: Socket, run: () => void): void => {
+function afterClose(socket: Socket, run: () => void): void {
   if (socket.destroyed) run()
   else socket.setMaxListeners(0).once('close', run)
 }

@@ -28,7 +28,7 @@ const createHsm: Provisioning = async (simulator, call) => {
   return { Hsm }
 }
 
-const checkCanAddHsm = (simulator: Simulator, cluster: FleetCluster): void => {
+function checkCanAddHsm(simulator: Simulator, cluster: FleetCluster): void {
   const { createsHsmsAtOnce, hsmQuota } = simulator.fleet.switches
   const state = simulator.clusterStates.get(cluster) ?? cluster.state
   if (state !== 'ACTIVE' && state !== 'DEGRADED')
@@ -128,10 +128,11 @@ export const PROVISIONING: Readonly<Record<string, Provisioning>> = {
   CreateCluster: createCluster,
 }
 
-const notFound = (id: string): AwsError =>
-  new AwsError('CloudHsmResourceNotFoundException', `Resource ${id} was not found`)
+function notFound(id: string): AwsError {
+  return new AwsError('CloudHsmResourceNotFoundException', `Resource ${id} was not found`)
+}
 
-const findCluster = ({ allClusters }: Simulator, call: AwsCall): FleetCluster => {
+function findCluster({ allClusters }: Simulator, call: AwsCall): FleetCluster {
   const id = required(call, 'ClusterId')
   const cluster = ownedBy(call, allClusters).find(({ clusterId }) => clusterId === id)
   if (!cluster) throw notFound(id)
@@ -139,14 +140,14 @@ const findCluster = ({ allClusters }: Simulator, call: AwsCall): FleetCluster =>
 }
 
 /** @param id an ID or an ARN */
-const findReady = (backups: readonly Backup[], id: string): Backup => {
+function findReady(backups: readonly Backup[], id: string): Backup {
   const backup = backups.find(({ backupId }) => backupId === id.split('/').at(-1))
   if (!backup) throw notFound(id)
   if (backup.state !== 'READY') throw invalidRequest(`${id} is in state ${backup.state}`)
   return backup
 }
 
-const findSourceBackup = (simulator: Simulator, call: AwsCall): Backup => {
+function findSourceBackup(simulator: Simulator, call: AwsCall): Backup {
   const id = optional(call, 'SourceBackupId')
   if (id === null) throw invalidRequest('This simulator creates clusters only from a backup')
   const usable = simulator
@@ -158,10 +159,11 @@ const findSourceBackup = (simulator: Simulator, call: AwsCall): Backup => {
   return findReady(usable, id)
 }
 
-const zonesOfSubnets = ({ account, region, input }: AwsCall): readonly string[] =>
-  [input['SubnetIds']].flat().map((id) => {
+function zonesOfSubnets({ account, region, input }: AwsCall): readonly string[] {
+  return [input['SubnetIds']].flat().map((id) => {
     const zone = zonesOf(region).find((zone) => subnetOf(account, zone) === id)
     if (zone !== undefined) return zone
     const known = zonesOf(region).map((zone) => subnetOf(account, zone))
     throw invalidRequest(`${region} has no subnet ${id}, only ${known.join(', ')}`)
   })
+}

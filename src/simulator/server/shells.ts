@@ -51,8 +51,6 @@ export class Shells {
   open(host: string | null): Shell {
     const folder = this.#folderOf(host)
     const variables = {
-      // Keeps practice rotations apart from real ones, and from those of an earlier simulator.
-      LOCKSTEP_STATE_DIR: join(folder, `state-${process.pid}`),
       ...this.awsVariables(host),
       ...this.install(host).env,
     }
@@ -64,7 +62,7 @@ export class Shells {
     for (const { writeSettings } of this.#wrappers.values()) writeSettings()
   }
 
-  /** Removes the utilities of all hosts. Their state folders stay. */
+  /** Removes the utilities of all hosts. */
   uninstall(): void {
     for (const { files } of this.#wrappers.values())
       for (const file of files) rmSync(file, { force: true })

@@ -16,7 +16,7 @@ export type Wrappers = ReturnType<typeof writeWrappers>
  * Writes the shell scripts that start the simulated utilities, their settings, and CloudHSM CLI's
  * default config. The scripts need no environment variables.
  */
-export const writeWrappers = (dir: string, simulator: Simulator, hostAddress: string | null) => {
+export function writeWrappers(dir: string, simulator: Simulator, hostAddress: string | null) {
   const settingsPath = join(dir, 'programs.settings.json')
   const cliConfigPath = join(dir, 'cloudhsm-cli.cfg')
   const managementUtility = join(dir, 'cloudhsm_mgmt_util')
@@ -33,7 +33,7 @@ export const writeWrappers = (dir: string, simulator: Simulator, hostAddress: st
     renameSync(`${settingsPath}.new`, settingsPath)
   }
   const writeScript = (path: string, program: string, prelude = ''): void => {
-    const main = join(packageRoot(), 'dist/app/simulator', program, 'main.js')
+    const main = join(packageRoot(), 'dist/src/simulator', program, 'main.js')
     const command = [process.execPath, main, settingsPath].map(shellQuote).join(' ')
     writeFileSync(path, `#!/bin/sh\n${prelude}${FIND_IGNORED_SIGNALS}exec ${command} "$@"\n`, {
       mode: 0o755,
@@ -61,8 +61,8 @@ export const writeWrappers = (dir: string, simulator: Simulator, hostAddress: st
   }
 }
 
-const clustersOf = (simulator: Simulator): Settings['fleetClusters'] =>
-  simulator.allClusters.map((cluster) => ({
+function clustersOf(simulator: Simulator): Settings['fleetClusters'] {
+  return simulator.allClusters.map((cluster) => ({
     clusterId: cluster.clusterId,
     allowsOneHsm: true,
     hasClientCertificate: true,
@@ -70,14 +70,16 @@ const clustersOf = (simulator: Simulator): Settings['fleetClusters'] =>
       .serversOf(cluster)
       .map(({ address }) => ({ hostname: address, port: CLIENT_PORT })),
   }))
+}
 
-export const unusableFolder = (dir: string, cause: unknown): SimulatorError =>
-  new SimulatorError(
+export function unusableFolder(dir: string, cause: unknown): SimulatorError {
+  return new SimulatorError(
     'DIR_UNUSABLE',
     `can't write to ${dir}: ${(cause as NodeJS.ErrnoException).code}`,
     [],
     2,
   )
+}
 
 /**
  * A shell can't trap a signal that was ignored when it started, so a trap that doesn't run reveals
@@ -109,7 +111,7 @@ const PACKAGED_CONFIG = {
 }
 
 /** The real program answers these at once, so the script does too, without starting Node. */
-const quickAnswers = (settings: Settings): string => {
+function quickAnswers(settings: Settings): string {
   const cases = ['--version', '--help'].map(
     (option) => `${option}) printf %s ${shellQuote(helpOrVersion([option], settings))}; exit ;;`,
   )

@@ -6,5 +6,6 @@ const NONSENSE = 'Twas brillig, and the slithy toves'
  * An error message as a utility prints it. With `errorTexts: nonsense`, every line is replaced by
  * the same words.
  */
-export const errorText = ({ errorTexts }: Pick<Switches, 'errorTexts'>, text: string): string =>
-  errorTexts === 'nonsense' ? text.replace(/.+/g, NONSENSE) : text
+export function errorText({ errorTexts }: Pick<Switches, 'errorTexts'>, text: string): string {
+  return errorTexts === 'nonsense' ? text.replace(/.+/g, NONSENSE) : text
+}

@@ -35,9 +35,9 @@ export interface Tty {
 /** The wrapper script sets this variable to the signals that were ignored when it started. */
 export const IGNORED_SIGNALS = 'LOCKSTEP_SIM_IGNORED_SIGNALS'
 
-export const runAsProcess = (
+export function runAsProcess(
   run: (host: Host, args: readonly string[]) => Promise<void>,
-): Promise<void> => {
+): Promise<void> {
   // A native program keeps ignoring the signals that its parent ignored. Node resets them.
   for (const signal of process.env[IGNORED_SIGNALS]?.match(/SIG\w+/g) ?? [])
     process.on(signal, () => undefined)
@@ -72,12 +72,14 @@ const currentProcess: Host = {
 }
 
 /** Exits after all output is written. */
-export const flushAndExit = (host: Host, code: number): void => {
+export function flushAndExit(host: Host, code: number): void {
   host.stdout.write('', () => host.exit(code))
 }
 
-export const readHostFile = ({ cwd }: Host, path: string): Buffer =>
-  readFileSync(resolve(cwd, path))
+export function readHostFile({ cwd }: Host, path: string): Buffer {
+  return readFileSync(resolve(cwd, path))
+}
 
-export const writeHostFile = ({ cwd }: Host, path: string, content: string | Uint8Array): void =>
+export function writeHostFile({ cwd }: Host, path: string, content: string | Uint8Array): void {
   writeFileSync(resolve(cwd, path), content, { mode: 0o600 })
+}

@@ -14,9 +14,6 @@ import {
   readMfaToken,
   readQuorumToken,
 } from '../../../src/hsm/cloudhsm-cli/tokens.js'
-import type { Target } from '../../../src/hsm/target.js'
-import { findDrift } from '../../../src/users/drift.js'
-import { userList } from '../../../src/users/list.js'
 import { pageOf, readKeys } from './printed.js'
 
 const APP = { name: 'app', role: 'crypto-user' } as const
@@ -27,26 +24,35 @@ const DONE = { kind: 'done' }
 /** Returns these fields and an unknown one, each missing or with any value. */
 type Noise = (...fields: string[]) => Record<string, unknown>
 
-const answer = (data: object, any: Noise) =>
-  parseAnswer(JSON.stringify({ error_code: 0, data: { ...data, ...any() }, ...any() }))
-const file = (document: object) => Buffer.from(JSON.stringify(document))
+function answer(data: object, any: Noise) {
+  return parseAnswer(JSON.stringify({ error_code: 0, data: { ...data, ...any() }, ...any() }))
+}
+function file(document: object) {
+  return Buffer.from(JSON.stringify(document))
+}
 
-const users = (any: Noise) => [
-  { ...ROW, mfa: [{ status: 'enabled', ...any('strategy') }], ...any() },
-  { ...ROW, username: 'other', ...any('locked', 'mfa', 'quorum', 'cluster-coverage') },
-  { ...ROW, username: 'auditor', ...any('role') },
-  any('entry')['entry'],
-]
-const tokens = (any: Noise) => [
-  { username: 'admin', service: 'user', ...any('token-timeout-seconds', 'approvals-required') },
-  any('username', 'service'),
-  any('entry')['entry'],
-]
-const key = (reference: string, keyClass: string, any: Noise) => ({
-  'key-reference': reference,
-  attributes: { class: keyClass, token: true, ...any('label', 'id', 'key-type', 'check-value') },
-  ...any('key-info'),
-})
+function users(any: Noise) {
+  return [
+    { ...ROW, mfa: [{ status: 'enabled', ...any('strategy') }], ...any() },
+    { ...ROW, username: 'other', ...any('locked', 'mfa', 'quorum', 'cluster-coverage') },
+    { ...ROW, username: 'auditor', ...any('role') },
+    any('entry')['entry'],
+  ]
+}
+function tokens(any: Noise) {
+  return [
+    { username: 'admin', service: 'user', ...any('token-timeout-seconds', 'approvals-required') },
+    any('username', 'service'),
+    any('entry')['entry'],
+  ]
+}
+function key(reference: string, keyClass: string, any: Noise) {
+  return {
+    'key-reference': reference,
+    attributes: { class: keyClass, token: true, ...any('label', 'id', 'key-type', 'check-value') },
+    ...any('key-info'),
+  }
+}
 
 test.each<[string, (any: Noise) => unknown, unknown]>([
   [
@@ -79,7 +85,7 @@ test.each<[string, (any: Noise) => unknown, unknown]>([
   [
     'user replicate',
     (any) =>
-      replicateResult(answer({ user: { ...ROW, ...any('mfa') }, ...any('message') }, any), APP, 2),
+      replicateResult(answer({ user: { ...ROW, ...any('mfa') }, ...any('message') }, any), APP),
     DONE,
   ],
   [
@@ -129,9 +135,4 @@ test('a share counts without a coverage', async () => {
   const info = { 'shared-users': [{ username: 'app' }] }
   const [shared] = await readKeys(pageOf(key('0x1', 'secret-key', () => ({ 'key-info': info }))))
   expect(shared?.users).toEqual([{ name: 'app', isEverywhere: true }])
-})
-
-test("a user in an unknown role doesn't differ from itself", () => {
-  const list = userList({} as Target, parseUserList({ users: [{ ...ROW, role: 'auditor' }] }))
-  expect(findDrift([list, list], 5)).toEqual([])
 })

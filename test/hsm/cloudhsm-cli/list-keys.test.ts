@@ -1,59 +1,10 @@
-import { afterAll, describe, expect, test } from '@jest/globals'
+import { describe, expect, test } from '@jest/globals'
 import type { CliDialog } from '../../../src/hsm/cloudhsm-cli/commands.js'
 import { listKeys } from '../../../src/hsm/cloudhsm-cli/list-keys.js'
 import { NotUnderstood } from '../../../src/hsm/hsm-client.js'
 import type { Target } from '../../../src/hsm/target.js'
-import { runUtilitiesInProcess } from '../../helpers/in-process-utilities.js'
-import { A, APP, failureOf, lastHsm, OLD, SEND, startFleet } from '../fleet.js'
 
-afterAll(runUtilitiesInProcess())
-
-describe('with the simulator', () => {
-  const OTHER = { type: 'CU', name: 'other', password: 'TEST-other-1' }
-  const loggedIn = async (keys: readonly object[], behaviour = {}, hsms = 2) => {
-    const { sim, b, open } = await startFleet('cloudhsm-cli', {
-      users: [OTHER],
-      cluster: { keys, hsms },
-      behaviour,
-    })
-    const session = await open([b])
-    await session.login(b, APP, OLD, SEND)
-    return { sim, b, list: async () => (await session.listKeys?.(b)) ?? [] }
-  }
-
-  test('listKeys has owned and shared keys but no public ones, despite log lines and odd labels', async () => {
-    const keys = [
-      { label: 'a "b" \\ {\n}\u001b[2J\u009b\u007f\u202e é', owner: 'app' },
-      { label: 'shared', type: 'aes', owner: 'other', sharedWith: ['app'] },
-      { label: 'foreign', owner: 'other' },
-    ]
-    const { list } = await loggedIn(keys, { cliLogNoise: 2 })
-    const [app, other] = ['app', 'other'].map((name) => ({ name, isEverywhere: true }))
-    const reference = expect.stringMatching(/^0x[\da-f]{16}$/)
-    expect(await list()).toMatchObject([
-      { reference, label: 'a "b" \\ {?}?[2J??? é', owner: 'app', users: [app] },
-      { reference, label: 'shared', owner: 'other', users: [other, app] },
-    ])
-  })
-
-  test('listKeys reads all pages', async () => {
-    const { list } = await loggedIn([{ label: 'key', type: 'aes', owner: 'app', count: 401 }])
-    expect((await list()).map(({ label }) => label)).toEqual(
-      Array.from({ length: 401 }, (_, at) => `key-${at + 1}`),
-    )
-  })
-
-  test('listKeys works in a cluster with one HSM', async () => {
-    const { list } = await loggedIn([{ label: 'key', owner: 'app' }], {}, 1)
-    expect(await list()).toMatchObject([{ hasCheckValue: true, isOnEveryHsm: true }])
-  })
-
-  test("a list of keys doesn't count if an HSM was lost in it", async () => {
-    const { sim, b, list } = await loggedIn([{ label: 'key', owner: 'app' }])
-    await sim.fault('drop', '--hsm', lastHsm(b), '--operation', 'list-keys')
-    expect(await failureOf(list())).toMatchObject({ kind: 'disconnected' })
-  })
-})
+const A = 'cluster-aaaaaaaaaaa'
 
 describe('with pages of three', () => {
   const ATTRIBUTES = { class: 'secret-key', token: true }
@@ -90,7 +41,7 @@ describe('with pages of three', () => {
   test('listKeys continues without a next_token, and finds a key that is added meanwhile', async () => {
     const keys = await read([SIX, [...SIX, 7]])
     expect(keys).toMatchObject(
-      [...SIX, 7].map((id) => ({ reference: `0x${id}`, label: '', owner: null, users: [] })),
+      [...SIX, 7].map((id) => ({ reference: `0x${id}`, label: '', users: [] })),
     )
   })
 
@@ -138,6 +89,6 @@ describe('with pages of three', () => {
     const keys = await read([[1, 2]], {
       matched_keys: [keyOf(1, { 'key-info': { 'key-owners': [owner] } }), session],
     })
-    expect(keys).toMatchObject([{ owner: 'app', users: [{ name: 'app', isEverywhere: false }] }])
+    expect(keys).toMatchObject([{ users: [{ name: 'app', isEverywhere: false }] }])
   })
 })

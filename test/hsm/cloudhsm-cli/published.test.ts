@@ -1,9 +1,8 @@
 // Each test has the shape of an answer that AWS or a user has published, with values of our own.
 // None is a recording. A name in parentheses is a page of the AWS CloudHSM User Guide, or a public
 // repository.
-import { afterAll, describe, expect, jest, test } from '@jest/globals'
+import { describe, expect, test } from '@jest/globals'
 import { cliSchema } from '../../../src/client-config/schemas.js'
-import { LockstepError } from '../../../src/common/errors.js'
 import { findPrompt } from '../../../src/hsm/cloudhsm-cli/commands.js'
 import { parseHsmInfo } from '../../../src/hsm/cloudhsm-cli/hsm-check.js'
 import { failureText, parseAnswer } from '../../../src/hsm/cloudhsm-cli/json-answer.js'
@@ -16,18 +15,15 @@ import {
 import { parseQuorumValues, parseTokenList } from '../../../src/hsm/cloudhsm-cli/tokens.js'
 import { NotUnderstood } from '../../../src/hsm/hsm-client.js'
 import { cursorAnswers } from '../../../src/hsm/process/terminal.js'
-import { TerminalDriver } from '../../../src/hsm/process/terminal-driver.js'
-import { problemOfFailure } from '../../../src/hsm/session-pool.js'
-import { worded } from '../../helpers/errors.js'
-import { runUtilitiesInProcess } from '../../helpers/in-process-utilities.js'
-import { A, ADMIN, APP, failureOf, OLD, SEND, startFleet } from '../fleet.js'
 import { pageOf, printed, readKeys } from './printed.js'
 
-afterAll(runUtilitiesInProcess())
+const A = 'cluster-aaaaaaaaaaa'
 
 const BILLING = { name: 'billing', role: 'crypto-user' } as const
 const REFERENCE = '0x00000000004a0c21'
-const failed = (text: string) => parseAnswer(printed(text, 1))
+function failed(text: string) {
+  return parseAnswer(printed(text, 1))
+}
 
 describe('whole answers', () => {
   const verboseKey = (attributes: object) => ({
@@ -54,7 +50,7 @@ describe('whole answers', () => {
     { 'key-type': 'ec', class: 'private-key', curve: 'secp384r1' },
   ])('key list --verbose has the reference, label and owner of %j (cloudhsm-101)', async (more) => {
     expect(await readKeys(pageOf(verboseKey(more)))).toMatchObject([
-      { reference: REFERENCE, label: 'invoices', owner: 'billing' },
+      { reference: REFERENCE, label: 'invoices', users: [{ name: 'billing' }] },
     ])
   })
 
@@ -133,33 +129,6 @@ describe('fields and options', () => {
     ])
   })
 
-  test('hsm-info and list-quorum-values come without a login, --cluster-id ends each command, and key list pages by offset (cloudhsm_cli-*)', async () => {
-    const keys = [{ label: 'key', type: 'aes', owner: 'app', count: 201 }]
-    const { a, open } = await startFleet('cloudhsm-cli', { cluster: { keys, hsms: 2 } })
-    using send = jest.spyOn(TerminalDriver.prototype, 'send')
-    const session = await open([a])
-    await session.quorum(a)
-    const mfa = {
-      publicKey: '',
-      isQuorumKey: false,
-      sign: async () => [Buffer.alloc(256), Buffer.alloc(256)],
-    }
-    await session.login(a, APP, OLD, { ...SEND, mfa })
-    await session.listKeys?.(a)
-    const commands = send.mock.calls.map(([{ line }]) => line).filter((line) => line.includes(' '))
-    expect(commands).toEqual(
-      [
-        '^cluster hsm-info',
-        'list-quorum-values',
-        'mfa-token-sign --token \\S+',
-        'hsm-info',
-        '--max-items 200',
-        '--starting-token 199',
-        'hsm-info',
-      ].map((command) => expect.stringMatching(`${command} --cluster-id ${A}$`)),
-    )
-  })
-
   test('an error is JSON with the code 1 and a text (quorum-auth-chsm-cli-admin)', () => {
     expect(failureText(failed('Not today'))).toBe('Not today')
   })
@@ -176,7 +145,7 @@ describe('fields and options', () => {
 describe('what could stop a first run', () => {
   test('user replicate counts the failed connections (troubleshoot-sdk5-user-replicate-failures)', () => {
     expect(
-      replicateResult(failed('User replicate failed on 2 of 5 connections'), BILLING, 5).kind,
+      replicateResult(failed('User replicate failed on 2 of 5 connections'), BILLING).kind,
     ).toBe('failed')
   })
 
@@ -188,21 +157,6 @@ describe('what could stop a first run', () => {
     expect(
       changeResult(failed('Changing password of a logged in User is denied'), BILLING),
     ).toMatchObject({ reason: 'user-logged-in' })
-  })
-
-  test.each([
-    true,
-    false,
-  ])('--config is used whether the help lists it or not: %s (cloudhsm_cli-login, of 2023 and later)', async (cliConfigInHelp) => {
-    const { a, open } = await startFleet('cloudhsm-cli', { behaviour: { cliConfigInHelp } })
-    await expect(open([a])).resolves.toBeDefined()
-  })
-
-  test('the key availability check leads to its option (troubleshoot-key-availability-check)', () => {
-    const where = { region: 'us-east-1' as never, clusterId: A, hsmIds: [] }
-    const detail = 'the key must be available on at least 2 HSMs'
-    const error = new LockstepError({ code: 'UTILITY_FAILED', where, detail, transcript: '' })
-    expect(worded(error).message).toContain('disable_key_availability_check')
   })
 
   test("the Java SDK's words for a wrong password refuse a login", () => {
@@ -221,32 +175,5 @@ describe('what could stop a first run', () => {
   test("a question for the cursor gets no answer at a password's prompt", () => {
     const pieces = ['\u001b[6nEnter password:', '\u001b[6n', '\n\u001b[6n']
     expect(pieces.map(cursorAnswers())).toEqual(['', '', '\u001b[1;1R'])
-  })
-
-  test('"HSM is disconnected" at an open port leads to mTLS (pix-proxy-samples)', async () => {
-    const { sim, a, open } = await startFleet('cloudhsm-cli')
-    await sim.fault('mtls')
-    const problem = problemOfFailure(await failureOf(open([a])))
-    expect(worded(new LockstepError(problem)).message).toContain('may enforce mTLS')
-  })
-
-  test.each([
-    ['per-service', '5.17.1', 'TOKEN_IN_USE'],
-    ['per-service', '5.16.1', 'TOKEN_IN_USE'],
-    ['per-user', '5.17.1', 'a token'],
-  ])("with one token %s in %s, another admin's leads to %s (quorum-auth-chsm-cli, cloudhsm_cli-qm-token-gen)", async (tokenLimit, cliVersion, expected) => {
-    const users = [{ type: 'CO', name: 'night_ops', password: 'TEST-other-1' }]
-    const { sim, a, openAsAdmin } = await startFleet('cloudhsm-cli', {
-      users,
-      behaviour: { tokenLimit, cliVersion },
-    })
-    for (const user of ['CO:night_ops', 'CU:app']) await sim.fault('left-token', '--user', user)
-    const checked = (await openAsAdmin(a)).requireRoomForToken?.(a, ADMIN)
-    expect(
-      await checked?.then(
-        () => 'a token',
-        (error) => error.code,
-      ),
-    ).toBe(expected)
   })
 })

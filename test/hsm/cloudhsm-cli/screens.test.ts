@@ -1,6 +1,5 @@
 import { expect, test } from '@jest/globals'
 import { findPrompt } from '../../../src/hsm/cloudhsm-cli/commands.js'
-import { parseHsmInfo } from '../../../src/hsm/cloudhsm-cli/hsm-check.js'
 import { failureText, parseAnswer } from '../../../src/hsm/cloudhsm-cli/json-answer.js'
 import { parseUserList } from '../../../src/hsm/cloudhsm-cli/list-users.js'
 import {
@@ -11,10 +10,15 @@ import {
 import { parseQuorumValues } from '../../../src/hsm/cloudhsm-cli/tokens.js'
 import { NotUnderstood } from '../../../src/hsm/hsm-client.js'
 
-const json = (data: unknown, code = 0): string =>
-  JSON.stringify({ error_code: code, data }, null, 2)
-const failed = (data: unknown) => ({ kind: 'answered', errorCode: 1, data }) as const
-const done = (data: unknown) => ({ kind: 'answered', errorCode: 0, data }) as const
+function json(data: unknown, code = 0): string {
+  return JSON.stringify({ error_code: code, data }, null, 2)
+}
+function failed(data: unknown) {
+  return { kind: 'answered', errorCode: 1, data } as const
+}
+function done(data: unknown) {
+  return { kind: 'answered', errorCode: 0, data } as const
+}
 const APP = { name: 'App', role: 'crypto-user' } as const
 const ROW = {
   username: 'app',
@@ -105,7 +109,7 @@ test.each<unknown>([
 ])("a success with %j doesn't name the user and isn't understood", (data) => {
   expect(() => loginResult(done(data), APP, true)).toThrow(NotUnderstood)
   expect(() => changeResult(done(data), APP)).toThrow(NotUnderstood)
-  expect(() => replicateResult(done({ user: data }), APP, 3)).toThrow(NotUnderstood)
+  expect(() => replicateResult(done({ user: data }), APP)).toThrow(NotUnderstood)
 })
 
 test.each([
@@ -137,11 +141,8 @@ test.each([
 })
 
 test.each([
-  ['Specified user does not exist', { kind: 'refused', reason: 'no-such-user' }],
-  [
-    'Specified user is inconsistent across the cluster',
-    { kind: 'refused', reason: 'inconsistent' },
-  ],
+  ['Specified user does not exist', { kind: 'failed' }],
+  ['Specified user is inconsistent across the cluster', { kind: 'failed' }],
   ['Failed on 1 of 2 connections: specified user does not exist', { kind: 'failed' }],
   ['An Admin must be logged in to perform this operation', { kind: 'failed' }],
   ['Failed on 1 of 2 connections: timed out', { kind: 'unknown' }],
@@ -154,12 +155,12 @@ test("a change with an unknown error code isn't done", () => {
   expect(changeResult(parseAnswer(json(ROW, 2)), APP).kind).toBe('failed')
 })
 
-test('a replication is refused only if it failed on all HSMs, and done only if the user is on all', () => {
+test('a replication is done only if the user is on all HSMs', () => {
   const kindOf = (count: string) =>
-    replicateResult(failed(`User replicate failed on ${count} connections`), APP, 3).kind
-  expect(['3 of 3', '1 of 3', '2 of 2'].map(kindOf)).toEqual(['refused', 'failed', 'failed'])
+    replicateResult(failed(`User replicate failed on ${count} connections`), APP).kind
+  expect(['3 of 3', '1 of 3', '2 of 2'].map(kindOf)).toEqual(['failed', 'failed', 'failed'])
   expect(
-    replicateResult(done({ user: { ...ROW, 'cluster-coverage': 'inconsistent' } }), APP, 3).kind,
+    replicateResult(done({ user: { ...ROW, 'cluster-coverage': 'inconsistent' } }), APP).kind,
   ).toBe('failed')
 })
 
@@ -179,11 +180,6 @@ test("a command prompt that is drawn again around the input isn't a new one", ()
     'command',
     null,
   ])
-})
-
-test('serial numbers are sorted', () => {
-  const hsms = [{ 'serial-number': 'b', model: 'x' }, { 'serial-number': 'a' }]
-  expect(parseHsmInfo({ hsms })).toEqual(['a', 'b'])
 })
 
 test('the quorum is a number, a string or an object, and otherwise 0', () => {

@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals'
-import { UserListings } from '../../../src/hsm/cmu/list-users.js'
+import { parseListUsers } from '../../../src/hsm/cmu/list-users.js'
 import { parseResult, parseSyncUser, refusalIn } from '../../../src/hsm/cmu/results.js'
 import {
   findPrompt,
@@ -12,20 +12,21 @@ import { NotUnderstood } from '../../../src/hsm/hsm-client.js'
 
 const SERVER = { serverId: 0, label: '10.0.2.9' }
 
-const read = (text: string) => {
-  const listings = new UserListings()
-  listings.read(text)
-  return listings
+function read(text: string) {
+  return parseListUsers(text, SERVER)
 }
-const row = (id: number, name: string) => `   ${id}   CU   ${name}   NO   0   NO`
-const listing = (rows: readonly string[], count = rows.length, serverId = 0) =>
-  [
+function row(id: number, name: string) {
+  return `   ${id}   CU   ${name}   NO   0   NO`
+}
+function listing(rows: readonly string[], count = rows.length, serverId = 0) {
+  return [
     `Users on server ${serverId}(10.0.2.9):`,
     `Number of users found:${count}`,
     '',
     ...rows,
     '',
   ].join('\n')
+}
 
 test('the columns of listUsers are separated by blanks or tabs, and each server keeps its rows', () => {
   const rows = [
@@ -41,37 +42,24 @@ test('the columns of listUsers are separated by blanks or tabs, and each server 
     mfa: true,
   }
   const users = [{ ...user, locked: null, inconsistent: [] }]
-  expect(read(listing(rows, 1) + listing(rows, 1, 1)).close()).toEqual([
-    { ...SERVER, users },
-    { ...SERVER, serverId: 1, users },
-  ])
+  expect(read(listing(rows, 1) + listing([row(1, 'other')], 1, 1))).toEqual(users)
+  expect(read(listing(rows, 1, 1))).toBeNull()
 })
 
 test('names that differ only in a control character, or look like messages, are just names', () => {
   const names = ['app', 'a\u009bpp', 'x\u001b[2Jy', '0xbb', 'failed', 'aws-cloudhsm>']
-  const listings = read(listing(names.map((name, id) => row(id, name))))
-  expect(listings.close()[0]?.users.map(({ name }) => name)).toEqual(names)
-  expect(listings.otherLines).toBe('')
+  const users = read(listing(names.map((name, id) => row(id, name))))
+  expect(users?.map(({ name }) => name)).toEqual(names)
 })
 
 test.each([
   ['fewer rows than announced', listing([row(1, 'a')], 2)],
   ['an ID twice', listing([row(1, 'a'), row(1, 'b')])],
   ['a user twice', listing([row(1, 'a'), row(2, 'A')])],
-  [
-    "another server's row twice",
-    listing([row(1, 'a')]) + listing([row(1, 'a'), row(1, 'a')], 2, 1),
-  ],
   ['a server twice', listing([]) + listing([])],
   ['a seventh column', listing([row(1, 'a b')])],
 ])("a listing with %s isn't understood", (_, text) => {
-  expect(() => read(text).close()).toThrow(NotUnderstood)
-})
-
-test('an unfinished listing waits for the first server whose users are not all there', () => {
-  const complete = listing([row(1, 'a')])
-  const texts = ['', listing([], 1), complete, complete + listing([], 1, 1)]
-  expect(texts.map((text) => read(text).waitingFor)).toEqual([0, 0, 1, 1])
+  expect(() => read(text)).toThrow(NotUnderstood)
 })
 
 test('the banner names connected, failed and pending servers by address', () => {
@@ -135,9 +123,7 @@ test('a change without a success line is done, also for a user named "failed"', 
 test.each([
   ['HSM Error: Deletion or Changing password of a logged in User is denied', 'user-logged-in'],
   ['loginHSM failed: HSM Error: RET_USER_LOGIN_FAILURE', 'login-refused'],
-  ["HSM Error: user isn't initialized or user with this name doesn't exist", 'no-such-user'],
   ['createUser failed: RET_MXN_AUTH_FAILED', 'quorum'],
-  ['user already created, unable to insert object', 'user-exists'],
   [
     'HSM Error: HSM is already busy generating the keys(or random bytes) for another request.',
     'busy',
@@ -150,6 +136,8 @@ test.each([
 test.each([
   ['0x0', 'syncUser success', 'done'],
   ['0x0', '', 'failed'],
+  ['0x0', 'user already created, unable to insert object\nsyncUser success', 'failed'],
+  ['0x0', "user with this name doesn't exist\nsyncUser success", 'failed'],
   ['0xa8', 'syncUser success', 'failed'],
   ['0xa8', 'syncUser failed', 'failed'],
 ])('syncUser with the code %s and %j is %s', (code, line, kind) => {

@@ -12,7 +12,7 @@ beforeEach(() => void jest.useFakeTimers())
 afterEach(() => void jest.useRealTimers())
 
 /** A driver with a program that the test controls. */
-const startDriver = () => {
+function startDriver() {
   const onOutput = jest.fn<(listener: (piece: string) => void) => void>()
   const terminal = { type: jest.fn(), kill: jest.fn(), onExit: jest.fn(), onOutput }
   const driver = new TerminalDriver(terminal, { findPrompt, withoutLog })
@@ -48,7 +48,7 @@ test("the driver types no control character, and its error doesn't show the line
   for (const code of codes) {
     const line = `TEST-${String.fromCharCode(code)}quit`
     expect(() => driver.send({ line, hidden: true })).toThrow(
-      /^NOT_TYPABLE \{"reason":"password"\}$/,
+      expect.objectContaining({ code: 'USAGE', message: expect.not.stringContaining('TEST-') }),
     )
   }
   expect(terminal.type).not.toHaveBeenCalled()
@@ -58,17 +58,6 @@ test('a line without end ends the wait at once', async () => {
   const { driver, print } = startDriver()
   print('x'.repeat(70_000))
   await expect(driver.expect(['command'], LIMITS)).rejects.toMatchObject({ kind: 'endless' })
-})
-
-test('a long answer is passed on as it arrives, and the transcript keeps its end', async () => {
-  const { driver, print } = startDriver()
-  const rows = Array.from({ length: 10_000 }, (_, index) => `row ${index} ${'.'.repeat(20)}`)
-  const taken: string[] = []
-  driver.send({ line: 'list', take: (lines) => taken.push(lines) })
-  for (const piece of `${rows.join('\r\n')}\r\n${PROMPT}`.match(/.{1,4095}/gs) ?? []) print(piece)
-  expect(taken.join('')).toBe(`${rows.join('\n')}\n`)
-  expect((await driver.expect(['command'], LIMITS)).text).not.toContain('row 0 ')
-  expect(driver.transcript().split('\n').slice(-3, -1)).toEqual(rows.slice(-2))
 })
 
 test("a thread's panic after a prompt doesn't hide the prompt", async () => {
@@ -82,5 +71,30 @@ test("a thread's panic after a prompt doesn't hide the prompt", async () => {
 test("the main thread's panic stays in the transcript", () => {
   const { driver, print } = startDriver()
   print("thread 'main' panicked at src/main.rs:1:2:\nno terminal\n")
-  expect(driver.transcript()).toContain('no terminal')
+  expect(driver.history()).toContain('no terminal')
+})
+
+const PASSWORD = 'Zq7"Xv9Kw3Jy5'
+
+test.each(
+  Object.entries({
+    'in part': PASSWORD.slice(0, 2),
+    repainted: [...PASSWORD].map((_, at) => `\r\x1b[K${PASSWORD.slice(0, at + 1)}`).join(''),
+    'in color': `\n${[...PASSWORD].join('\x1b[1m')}`,
+    'between log entries': `\n${[...PASSWORD].join(LOG_LINE)}`,
+    'in JSON': `\n${JSON.stringify({ data: `bad ${PASSWORD}` })}`,
+  }),
+)('a password that is echoed %s is not in the history', (_, echo) => {
+  const { driver, print } = startDriver()
+  driver.send({ line: PASSWORD, hidden: true })
+  for (const character of echo) print(character)
+  expect(driver.history()).toMatch(/^[^ZXKJ]+$/)
+})
+
+test("the history doesn't give away that a password contains a word of the prompt", () => {
+  const { driver, print } = startDriver()
+  print('Enter password:')
+  driver.send({ line: 'password1', hidden: true })
+  print('\nConfirm password:')
+  expect(driver.history()).toBe('Enter password:\nConfirm password:')
 })

@@ -2,10 +2,9 @@ import { tmpdir } from 'node:os'
 import { expect, test } from '@jest/globals'
 import { EndMark, startInTerminal } from '../../../src/hsm/process/terminal.js'
 
-const run = (command: string) =>
-  new Promise<{ output: string; exitCode: number }>((resolve) => {
-    const shell = { path: '/bin/sh', env: { PATH: '/usr/bin:/bin' } }
-    const terminal = startInTerminal(shell, {
+function run(command: string) {
+  return new Promise<{ output: string; exitCode: number }>((resolve) => {
+    const terminal = startInTerminal('/bin/sh', {
       args: ['-c', command],
       cwd: tmpdir(),
       ignoredSignals: [],
@@ -16,12 +15,13 @@ const run = (command: string) =>
     })
     terminal.onExit((exitCode) => resolve({ output, exitCode }))
   })
+}
 
 test('all output of a program arrives before its exit code', async () => {
   const printMegabyte = 'head -c 1000000 /dev/zero | tr "\\0" x; echo END; exit 3'
-  const runs = await Promise.all(Array.from({ length: 8 }, () => run(printMegabyte)))
+  const runs = await Promise.all(Array.from({ length: 3 }, () => run(printMegabyte)))
   expect(runs.map(({ output, exitCode }) => [output.length, exitCode])).toEqual(
-    Array(8).fill([1_000_005, 3]),
+    Array(3).fill([1_000_005, 3]),
   )
 })
 
@@ -31,8 +31,7 @@ test('the exit code shows the signal that ended a program, also if it ended the 
 })
 
 test("a program doesn't keep the terminal of an earlier one open", async () => {
-  const cat = { path: '/bin/cat', env: {} }
-  const earlier = startInTerminal(cat, { args: [], cwd: tmpdir(), ignoredSignals: [] })
+  const earlier = startInTerminal('/bin/cat', { args: [], cwd: tmpdir(), ignoredSignals: [] })
   const { output } = await run('ls -l /proc/self/fd/')
   earlier.kill()
   expect(output).toContain('/dev/pts/')

@@ -70,14 +70,16 @@ afterEach(() => {
   for (const client of clients.splice(0)) client.destroy()
 })
 
-const keys = () => ({
-  accessKeyId: sim.env['AWS_ACCESS_KEY_ID'] ?? '',
-  secretAccessKey: sim.env['AWS_SECRET_ACCESS_KEY'] ?? '',
-})
-const client = (
+function keys() {
+  return {
+    accessKeyId: sim.env['AWS_ACCESS_KEY_ID'] ?? '',
+    secretAccessKey: sim.env['AWS_SECRET_ACCESS_KEY'] ?? '',
+  }
+}
+function client(
   region: string,
   credentials: CloudHSMV2ClientConfig['credentials'] = keys(),
-): CloudHSMV2Client => {
+): CloudHSMV2Client {
   const made = new CloudHSMV2Client({
     region,
     endpoint: sim.ready.endpoint,
@@ -87,13 +89,14 @@ const client = (
   clients.push(made)
   return made
 }
-const otherAccount = () =>
-  fromTemporaryCredentials({
+function otherAccount() {
+  return fromTemporaryCredentials({
     masterCredentials: keys(),
     params: { RoleArn: `arn:aws:iam::${OTHER_ACCOUNT}:role/audit`, RoleSessionName: 'test' },
     clientConfig: { region: 'eu-west-2', endpoint: sim.ready.endpoint },
   })
-const refusal = async (call: Promise<unknown>): Promise<string> => {
+}
+async function refusal(call: Promise<unknown>): Promise<string> {
   try {
     await call
   } catch (error) {
@@ -304,10 +307,10 @@ function signature(service: string): string {
   return `AWS4-HMAC-SHA256 Credential=${scope}, SignedHeaders=host, Signature=${'0'.repeat(64)}`
 }
 
-const post = async (
+async function post(
   headers: Record<string, string>,
   body: string,
-): Promise<{ status: number; code: string }> => {
+): Promise<{ status: number; code: string }> {
   const response = await fetch(sim.ready.endpoint, {
     method: 'POST',
     headers: { 'x-amz-target': 'BaldrApiService.DescribeClusters', ...headers },
@@ -357,12 +360,13 @@ describe('AWS faults', () => {
     expect(await refusal(ask())).toBe('answered')
   })
 
-  test('aws-delay delays a call by --ms', async () => {
-    await sim.fault('aws-delay', '--ms', '80', '--region', 'eu-west-1')
-    const started = performance.now()
-    await ask('eu-west-1')
-    expect(performance.now() - started).toBeGreaterThanOrEqual(79)
+  test('aws-delay holds back the calls to one Region until --off', async () => {
+    await sim.fault('aws-delay', '--ms', '3600000', '--region', 'eu-west-1')
+    const held = refusal(ask('eu-west-1'))
+    await ask('us-east-1')
     await sim.fault('aws-delay', '--off')
+    const later = ask('eu-west-1').then(() => 'the later call')
+    expect(await Promise.race([held, later])).toBe('the later call')
   })
 
   test('DescribeClusters reflects the faults cluster-state and added', async () => {

@@ -8,7 +8,7 @@ const [US, EU] = ['us-east-1', 'eu-west-1']
 const NEVER = { provisionMs: 3_600_000 }
 
 /** A has one HSM, and its clone B is cold. */
-const open = async (switches: Partial<Switches> = {}) => {
+async function open(switches: Partial<Switches> = {}) {
   const family = {
     name: 'payments',
     users: [

@@ -4,7 +4,7 @@ import { Secrets } from '../../../src/simulator/aws/secrets.js'
 import { SWITCHES, type Switches } from '../../../src/simulator/switches.js'
 
 /** A secret in the Region `us` whose version `one` is replicated to `eu` and `ap`. */
-const open = (switches: Partial<Switches> = {}) => {
+function open(switches: Partial<Switches> = {}) {
   let now = 0
   const secrets = new Secrets(z.object(SWITCHES).parse(switches), () => now)
   const owner = (region: string) => ({ account: '111122223333', region })

@@ -4,7 +4,7 @@ import {
   DescribeSecretCommand,
   GetSecretValueCommand,
   PutSecretValueCommand,
-  type SecretsManagerClient,
+  SecretsManagerClient,
   UpdateSecretVersionStageCommand,
 } from '@aws-sdk/client-secrets-manager'
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals'
@@ -12,23 +12,23 @@ import * as z from 'zod'
 import { SecretVersions } from '../../../src/simulator/aws/secret-versions.js'
 import { Secrets } from '../../../src/simulator/aws/secrets.js'
 import { SWITCHES } from '../../../src/simulator/switches.js'
-import { type SecretsServer, startSecretsServer } from '../../helpers/secrets-server.js'
+import { accessTo, fleetFixture, type RunningFleet, simulate } from '../../helpers/simulator.js'
 
 const ID = 'hsm/payments'
 const [T1, T2, T3] = ['1', '2', '3'].map((digit) => digit.repeat(32)) as [string, string, string]
 
 describe('the simulated Secrets Manager', () => {
-  let server: SecretsServer
+  let sim: RunningFleet
   let region = 0
   /** Each test gets its own Region, so that it doesn't see the secrets of other tests. */
   const fresh = (): SecretsManagerClient => {
     region += 1
-    return server.client(`eu-west-${region}`)
+    return new SecretsManagerClient(accessTo(sim, `eu-west-${region}`))
   }
   beforeAll(async () => {
-    server = await startSecretsServer()
+    sim = await simulate(fleetFixture('two-hsms.yaml'))
   })
-  afterAll(() => server.stop())
+  afterAll(() => sim.stop())
 
   const put = (
     client: SecretsManagerClient,

@@ -2,39 +2,22 @@ import { spawn, spawnSync } from 'node:child_process'
 import { mkdtemp, readdir, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { fileURLToPath } from 'node:url'
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals'
 import { FAULTS } from '../../../src/simulator/faults/catalog.js'
-import { fleetFixture, type RunningFleet, startSimulator } from '../../helpers/simulator.js'
+import { type Ended, startProgram } from '../../helpers/lockstep.js'
+import { projectPath } from '../../helpers/project.js'
+import { fleetFixture, type RunningFleet, simulate } from '../../helpers/simulator.js'
 
-const PROGRAM = fileURLToPath(new URL('../../../../bin/lockstep-sim.js', import.meta.url))
+const PROGRAM = projectPath('bin/lockstep-sim.js')
 
-interface Ended {
-  readonly code: number | null
-  readonly stdout: string
-  readonly stderr: string
+function run(args: readonly string[], env: Readonly<Record<string, string>> = {}): Promise<Ended> {
+  return startProgram(process.execPath, [PROGRAM, ...args], { env }).ended
 }
-
-const run = (args: readonly string[], env: Readonly<Record<string, string>> = {}): Promise<Ended> =>
-  new Promise((resolve) => {
-    const child = spawn(process.execPath, [PROGRAM, ...args], {
-      env,
-      stdio: ['ignore', 'pipe', 'pipe'],
-    })
-    let [stdout, stderr] = ['', '']
-    child.stdout.setEncoding('utf8').on('data', (chunk: string) => {
-      stdout += chunk
-    })
-    child.stderr.setEncoding('utf8').on('data', (chunk: string) => {
-      stderr += chunk
-    })
-    child.on('close', (code) => resolve({ code, stdout, stderr }))
-  })
 
 let sim: RunningFleet
 let home: string
 beforeAll(async () => {
-  sim = await startSimulator(fleetFixture('two-regions.yaml'))
+  sim = await simulate(fleetFixture('two-regions.yaml'))
   home = await mkdtemp(join(tmpdir(), 'lockstep-sim-test-'))
 })
 afterAll(async () => {
@@ -66,7 +49,7 @@ describe('start', () => {
   })
 
   test('two simulators of one fleet have the same IDs, but separate addresses and state', async () => {
-    const other = await startSimulator(fleetFixture('two-regions.yaml'))
+    const other = await simulate(fleetFixture('two-regions.yaml'))
     const [ownState, otherState] = [await sim.state(), await other.state()]
     expect(otherState.hsms.map(({ hsmId }) => hsmId)).toEqual(
       ownState.hsms.map(({ hsmId }) => hsmId),
@@ -79,14 +62,14 @@ describe('start', () => {
   })
 
   test('start fails if a simulator is already running in the folder', async () => {
-    const { code, stderr } = await run([
+    const { exitCode, stderr } = await run([
       'start',
       '--fleet',
       fleetFixture('two-hsms.yaml'),
       '--dir',
       sim.dir,
     ])
-    expect(code).toBe(3)
+    expect(exitCode).toBe(3)
     expect(stderr).toBe(
       `Error: a simulator is already running in ${sim.dir}\nStop it, or choose another folder with --dir.\nCode: ALREADY_RUNNING\n`,
     )
@@ -99,7 +82,7 @@ describe('start', () => {
       fleet,
       'version: 1\nfamilies:\n  - name: x\n    clusters:\n      - {region: us-east-1, hsm: 3}\n',
     )
-    const { code, stdout } = await run([
+    const { exitCode, stdout } = await run([
       'start',
       '--fleet',
       fleet,
@@ -107,7 +90,7 @@ describe('start', () => {
       join(home, 'bad'),
       '--json',
     ])
-    expect(code).toBe(2)
+    expect(exitCode).toBe(2)
     expect(JSON.parse(stdout)).toEqual({
       error: {
         code: 'FLEET_INVALID',
@@ -124,8 +107,14 @@ describe('start', () => {
       { clusterId: 'cluster-aaaaaaaaaaa', region: 'us-east-1', hsms: [{ eniIp: hsm?.eniIp }] },
     ]
     await writeFile(fleet, JSON.stringify({ version: 1, families: [{ name: 'x', clusters }] }))
-    const { code, stderr } = await run(['start', '--fleet', fleet, '--dir', join(home, 'taken')])
-    expect(code).toBe(3)
+    const { exitCode, stderr } = await run([
+      'start',
+      '--fleet',
+      fleet,
+      '--dir',
+      join(home, 'taken'),
+    ])
+    expect(exitCode).toBe(3)
     expect(stderr).toContain('Code: ADDRESS_IN_USE\n')
   })
 
@@ -176,7 +165,7 @@ describe('state and check', () => {
       await run(['state', '--dir', sim.dir, '--json']),
     ]
     expect(first).toEqual(second)
-    expect(first.code).toBe(0)
+    expect(first.exitCode).toBe(0)
     expect(JSON.parse(first.stdout)).toEqual(await sim.state())
     expect(JSON.parse(first.stdout).hsms[0]).toEqual({
       hsmId: expect.any(String),
@@ -195,18 +184,18 @@ describe('state and check', () => {
         VALUE: value,
       })
     const right = await check('CU:app_crypto', 'TEST-old-1')
-    expect(right.code).toBe(0)
+    expect(right.exitCode).toBe(0)
     expect(JSON.parse(right.stdout).hsms.map(({ match }: { match: boolean }) => match)).toEqual(
       Array(5).fill(true),
     )
     const wrong = await check('CU:app_crypto', 'TEST-wrong-1')
-    expect([wrong.code, JSON.parse(wrong.stdout).hsms[0].match]).toEqual([6, false])
+    expect([wrong.exitCode, JSON.parse(wrong.stdout).hsms[0].match]).toEqual([6, false])
     const missing = await check('CU:unknown', 'TEST-old-1')
-    expect([missing.code, JSON.parse(missing.stdout).hsms[0].match]).toEqual([6, null])
+    expect([missing.exitCode, JSON.parse(missing.stdout).hsms[0].match]).toEqual([6, null])
   })
 
   test('check rejects a literal password without printing it', async () => {
-    const { code, stderr, stdout } = await run([
+    const { exitCode, stderr, stdout } = await run([
       'check',
       '--dir',
       sim.dir,
@@ -215,7 +204,7 @@ describe('state and check', () => {
       '--password',
       'TEST-literal-1',
     ])
-    expect(code).toBe(2)
+    expect(exitCode).toBe(2)
     expect(stderr).toContain("Error: --password doesn't accept the password itself\n")
     expect(stderr + stdout).not.toContain('TEST-literal-1')
   })
@@ -239,8 +228,8 @@ describe('state and check', () => {
 
 describe('env', () => {
   test('env sets the variables of the ready line, and puts the utilities on the PATH', async () => {
-    const { stdout, code } = await run(['env', '--dir', sim.dir])
-    expect(code).toBe(0)
+    const { stdout, exitCode } = await run(['env', '--dir', sim.dir])
+    expect(exitCode).toBe(0)
     const shown = ['AWS_PROFILE', ...Object.keys(sim.ready.env)]
       .map((name) => `"$${name}"`)
       .join(' ')
@@ -264,8 +253,6 @@ describe('env', () => {
     expect(stdout.split('\n')).toEqual([
       'set -e AWS_PROFILE',
       'set -e AWS_SESSION_TOKEN',
-      'set -e LOCKSTEP_LOCK',
-      expect.stringMatching(/^set -gx LOCKSTEP_STATE_DIR '.*\/state-\d+'$/),
       ...Object.entries(sim.ready.env).map(([name, value]) => `set -gx ${name} '${value}'`),
       `set -gx PATH '${sim.dir}' $PATH`,
       '',
@@ -273,8 +260,8 @@ describe('env', () => {
   })
 
   test('env without a running simulator prints only an error', async () => {
-    const { code, stderr, stdout } = await run(['env', '--dir', home])
-    expect([code, stdout]).toEqual([3, ''])
+    const { exitCode, stderr, stdout } = await run(['env', '--dir', home])
+    expect([exitCode, stdout]).toEqual([3, ''])
     expect(stderr).toBe(
       `Error: no simulator is running in ${home}\nStart one:\n  lockstep-sim start --dir ${home}\nCode: NOT_RUNNING\n`,
     )
@@ -316,7 +303,7 @@ describe('invalid input', () => {
     ],
   ])('lockstep-sim reports %s as a JSON error', async (_, args, code, message) => {
     const ended = await run([...args, '--json'])
-    expect(ended.code).toBe(code)
+    expect(ended.exitCode).toBe(code)
     expect(JSON.parse(ended.stdout)).toEqual({
       error: { code: expect.any(String), message, suggestions: expect.any(Array) },
     })
@@ -352,14 +339,16 @@ describe('invalid input', () => {
   })
 
   test.each<[readonly string[], string]>([
-    [['fualt'], 'Did you mean fault?'],
-    [['fault', 'unreachabel'], 'Did you mean unreachable?'],
-    [['fault', 'silent', '--region', 'eu-wset-1'], 'Did you mean eu-west-1?'],
-    [['fault', 'throttle', '--region', 'us-east1'], 'Did you mean us-east-1?'],
-    [['fault', 'added', '--cluster', 'cluster-bbbbbbbbbb'], 'Did you mean cluster-bbbbbbbbbbb?'],
-  ])('the typo in %j gets a suggestion', async ([command = '', ...args], suggestion) => {
-    const { stdout } = await run([command, ...args, '--dir', sim.dir, '--json'])
-    expect(JSON.parse(stdout).error.suggestions[0]).toBe(suggestion)
+    [['unreachabel'], 'Did you mean unreachable?'],
+    [['silent', '--region', 'eu-wset-1'], 'Did you mean eu-west-1?'],
+    [['throttle', '--region', 'us-east1'], 'Did you mean us-east-1?'],
+    [['added', '--cluster', 'cluster-bbbbbbbbbb'], 'Did you mean cluster-bbbbbbbbbbb?'],
+  ])('the typo in the fault %j gets a suggestion', async (args, suggestion) => {
+    await expect(sim.fault(...args)).rejects.toHaveProperty('suggestions.0', suggestion)
+  })
+
+  test('a typo in a command gets a suggestion', async () => {
+    expect((await run(['fualt'])).stderr).toContain('Did you mean fault?')
   })
 
   test.each([['--help'], ['fault --help']])('%s fits 80 columns', async (args) => {
@@ -368,8 +357,8 @@ describe('invalid input', () => {
   })
 
   test('fault --help lists every fault', async () => {
-    const { code, stdout } = await run(['fault', '--help'])
-    expect(code).toBe(0)
+    const { exitCode, stdout } = await run(['fault', '--help'])
+    expect(exitCode).toBe(0)
     const named = stdout.split('\n').map((line) => /^ {2}([a-z-]+)/.exec(line)?.[1])
     expect(named).toEqual(expect.arrayContaining(Object.keys(FAULTS)))
   })

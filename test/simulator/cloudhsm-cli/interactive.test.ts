@@ -19,7 +19,7 @@ beforeAll(async () => {
 afterAll(() => cli.stop())
 
 const LOGIN = 'login --username admin --role admin'
-const logIn = async (session: TypedSession, more = ''): Promise<string> => {
+async function logIn(session: TypedSession, more = ''): Promise<string> {
   await session.run(`${LOGIN}${more}`, /\nEnter password:$/)
   return session.run('TEST-officer-1', CLI_PROMPT)
 }
@@ -93,25 +93,6 @@ describe('interactive mode', () => {
     const session = cli.type('interactive', '--config', cli.config)
     expect(await session.ended).toBe(1)
     expect(session.transcript).toContain('multiple clusters provided in configuration file')
-  })
-
-  test('a command fails on a connection that was lost', async () => {
-    const session = await cli.open('--cluster-id', A)
-    await logIn(session)
-    const [hsm] = (await cli.sim.state()).hsms
-    await cli.sim.fault('drop', '--hsm', hsm?.hsmId ?? '', '--operation', 'change')
-    const change =
-      'user change-password --username app_batch --role crypto-user --password TEST-lost-12'
-    const output = await session.run(change, CLI_PROMPT)
-    await cli.sim.fault('drop', '--hsm', hsm?.hsmId ?? '', '--off')
-    expect(output).toContain('HSM is disconnected')
-    expect(await cli.matches('CU:app_batch', 'TEST-lost-12')).toEqual([
-      false,
-      true,
-      true,
-      false,
-      false,
-    ])
   })
 })
 

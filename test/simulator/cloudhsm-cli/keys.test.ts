@@ -10,7 +10,7 @@ const SIGN =
   'crypto sign ecdsa --key-filter attr.label=signing --hash-function sha256 --data aGVsbG8='
 const TO_BATCH = '--filter attr.label=signing --username app_batch --role crypto-user'
 
-const fleetWith = (keys: readonly object[], behaviour = {}) => {
+function fleetWith(keys: readonly object[], behaviour = {}) {
   const fleet = cliFleet(behaviour)
   return { ...fleet, families: fleet.families.map((family) => ({ ...family, keys })) }
 }
@@ -23,19 +23,20 @@ afterEach(async () => {
 
 /** Runs a command without a client config. @returns its `data` */
 // biome-ignore lint/suspicious/noExplicitAny: each test asserts the shape that it expects
-const as = async (user: keyof typeof PASSWORDS, line: string, clusterId = A): Promise<any> => {
+async function as(user: keyof typeof PASSWORDS, line: string, clusterId = A): Promise<any> {
   const env = { CLOUDHSM_ROLE: 'crypto-user', CLOUDHSM_PIN: `${user}:${PASSWORDS[user]}` }
   const args = [...line.split(' '), '--cluster-id', clusterId]
   return (await runProgram(sim?.ready.cloudhsmCli ?? '', args, env)).answer?.data
 }
 
-const labelsOf = async (user: keyof typeof PASSWORDS, clusterId = A): Promise<string[]> => {
+async function labelsOf(user: keyof typeof PASSWORDS, clusterId = A): Promise<string[]> {
   const { matched_keys } = await as(user, 'key list', clusterId)
   return matched_keys.map((key: { attributes: { label: string } }) => key.attributes.label)
 }
 
-const infoOf = async (user: keyof typeof PASSWORDS) =>
-  (await as(user, 'key list --filter attr.label=signing -v')).matched_keys[0]['key-info']
+async function infoOf(user: keyof typeof PASSWORDS) {
+  return (await as(user, 'key list --filter attr.label=signing -v')).matched_keys[0]['key-info']
+}
 
 test('a user signs only while the key is shared with it, and only in that cluster', async () => {
   sim = await simulate(fleetWith([SIGNING]))

@@ -20,7 +20,7 @@ afterEach(async () => {
   cli = null
 })
 
-const start = async (
+async function start(
   behaviour: object,
   {
     clusters = [A, B],
@@ -28,7 +28,7 @@ const start = async (
     types,
     more,
   }: { clusters?: string[]; listed?: number; types?: string[]; more?: object[] } = {},
-): Promise<CliRunner> => {
+): Promise<CliRunner> {
   const sim = await simulate(cliFleet(behaviour, more, types))
   cli = new CliRunner(sim, await writeCliConfig(sim, clusters, listed))
   return cli
@@ -169,14 +169,6 @@ describe('switches of CloudHSM CLI', () => {
     expect(serials).toEqual(Array(3).fill(serials?.[0]))
   })
 
-  test('with cliConfigOption off, --config is an unknown option', async () => {
-    const { run } = bound(await start({ cliConfigOption: false }))
-    expect(await run('user list')).toMatchObject({
-      code: 2,
-      stderr: expect.stringContaining("'--config'"),
-    })
-  })
-
   test('a command to a silent HSM fails after cliTimeoutMs', async () => {
     const { sim, run } = bound(await start({ cliTimeoutMs: 300 }))
     const [hsm] = (await sim.state()).hsms
@@ -258,9 +250,11 @@ describe('HSM types and MFA', () => {
   })
 })
 
-const bound = (running: CliRunner) => ({
-  sim: running.sim,
-  run: running.run.bind(running),
-  open: running.open.bind(running),
-  matches: running.matches.bind(running),
-})
+function bound(running: CliRunner) {
+  return {
+    sim: running.sim,
+    run: running.run.bind(running),
+    open: running.open.bind(running),
+    matches: running.matches.bind(running),
+  }
+}

@@ -1,24 +1,32 @@
-import { afterEach, describe, expect, test } from '@jest/globals'
+import { setImmediate } from 'node:timers/promises'
+import { afterEach, describe, expect, jest, test } from '@jest/globals'
 import { type RunningFleet, simulate } from '../../helpers/simulator.js'
 import { PROMPT, TypedSession, writeConfig } from '../support/typed-session.js'
 
-const fleet = (behaviour: object, more: object = {}): object => ({
-  version: 1,
-  families: [
-    {
-      name: 'payments',
-      users: [
-        { type: 'CO', name: 'admin', password: 'TEST-officer-1' },
-        { type: 'CU', name: 'app_crypto', password: 'TEST-old-1' },
-      ],
-      clusters: [
-        { clusterId: 'cluster-aaaaaaaaaaa', region: 'us-east-1', hsmType: 'hsm1.medium', hsms: 2 },
-      ],
-    },
-  ],
-  behaviour,
-  ...more,
-})
+function fleet(behaviour: object, more: object = {}): object {
+  return {
+    version: 1,
+    families: [
+      {
+        name: 'payments',
+        users: [
+          { type: 'CO', name: 'admin', password: 'TEST-officer-1' },
+          { type: 'CU', name: 'app_crypto', password: 'TEST-old-1' },
+        ],
+        clusters: [
+          {
+            clusterId: 'cluster-aaaaaaaaaaa',
+            region: 'us-east-1',
+            hsmType: 'hsm1.medium',
+            hsms: 2,
+          },
+        ],
+      },
+    ],
+    behaviour,
+    ...more,
+  }
+}
 
 const TWO_ADMINS = [
   {
@@ -37,19 +45,20 @@ const TWO_ADMINS = [
 let sim: RunningFleet | null = null
 const sessions: TypedSession[] = []
 afterEach(async () => {
+  jest.useRealTimers()
   await Promise.all(sessions.splice(0).map((session) => session.kill()))
   await sim?.stop()
   sim = null
 })
 
-const start = async (
+async function start(
   behaviour: object,
   more: object = {},
-): Promise<{ sim: RunningFleet; addresses: string[] }> => {
+): Promise<{ sim: RunningFleet; addresses: string[] }> {
   sim = await simulate(fleet(behaviour, more))
   return { sim, addresses: (await sim.state()).hsms.map(({ eniIp }) => eniIp) }
 }
-const opened = async (behaviour: object): Promise<TypedSession> => {
+async function opened(behaviour: object): Promise<TypedSession> {
   const { addresses, sim } = await start(behaviour)
   const session = await TypedSession.open(sim, addresses)
   sessions.push(session)
@@ -175,16 +184,20 @@ describe('switches of CMU', () => {
 })
 
 describe('latency', () => {
-  test("an HSM runs one operation at a time, with the fleet's latency", async () => {
-    const { addresses, sim } = await start({}, { latencyMs: { default: 0, list: 40 } })
-    const [first, second] = await Promise.all(
-      [0, 1].map(() => TypedSession.open(sim, addresses.slice(0, 1))),
-    )
-    if (!first || !second) throw new Error('no sessions')
+  test("an HSM runs one operation at a time, each after the fleet's latency", async () => {
+    const { addresses, sim } = await start({}, { latencyMs: { default: 0, list: 1_000 } })
+    const first = await TypedSession.open(sim, addresses.slice(0, 1))
+    const second = await TypedSession.open(sim, addresses.slice(0, 1))
     sessions.push(first, second)
-    const started = performance.now()
-    await Promise.all([first.run('listUsers'), second.run('listUsers')])
-    expect(performance.now() - started).toBeGreaterThanOrEqual(79)
+    jest.useFakeTimers({ doNotFake: ['nextTick', 'setImmediate', 'queueMicrotask'] })
+    const answers = Promise.all([first.run('listUsers'), second.run('listUsers')])
+    for (const finished of [0, 1]) {
+      while (jest.getTimerCount() === 0) await setImmediate()
+      const [hsm] = (await sim.state({ counters: true })).hsms
+      expect(hsm?.operations?.list ?? 0).toBe(finished)
+      jest.advanceTimersByTime(1_000)
+    }
+    await answers
   })
 
   test("a slow HSM doesn't delay another one", async () => {

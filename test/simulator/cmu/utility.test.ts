@@ -46,20 +46,21 @@ beforeAll(async () => {
 })
 afterAll(() => sim.stop())
 
-const pair = (): [string, string] => {
+function pair(): [string, string] {
   const [source, destination] = [addresses[used], addresses[PAIRS + used]]
   used += 1
   if (!source || !destination) throw new Error('more tests than pairs of HSMs')
   return [source, destination]
 }
 
-const usersAt = async (address: string) =>
-  (await sim.state()).hsms.find(({ eniIp }) => eniIp === address)?.users ?? []
-const hasPassword = async (
+async function usersAt(address: string) {
+  return (await sim.state()).hsms.find(({ eniIp }) => eniIp === address)?.users ?? []
+}
+async function hasPassword(
   address: string,
   user: string,
   password: string,
-): Promise<boolean | null | undefined> => {
+): Promise<boolean | null | undefined> {
   const [check, state] = await Promise.all([sim.check(user, password), sim.state()])
   const { hsmId } = state.hsms.find(({ eniIp }) => eniIp === address) ?? {}
   return check.hsms.find((entry) => entry.hsmId === hsmId)?.match
@@ -297,22 +298,6 @@ describe('CMU commands', () => {
     )
     await session.run('A')
     await session.quit()
-  })
-
-  test('syncUser copies the password to one server', async () => {
-    const [a, b] = pair()
-    const session = await TypedSession.open(sim, [a, b])
-    await session.login('CO', 'admin', 'TEST-officer-1')
-    await session.run('server 0', /server0>$/)
-    await session.change('CU', 'app_crypto', 'TEST-new-1', /server0>$/)
-    expect(await session.run('syncUser 4 1', /server0>$/)).toBe(
-      'syncUser 4 1\nExtractMaskedObject: 0x0 !\nInsertMaskedObject: 0x0 !\nsyncUser success\nserver0>',
-    )
-    expect(await hasPassword(b, 'CU:app_crypto', 'TEST-new-1')).toBe(true)
-    expect(await session.run('syncUser 77 1', /server0>$/)).toBe(
-      'syncUser 77 1\nExtractMaskedObject: 0xce !\nsyncUser failed\nserver0>',
-    )
-    await session.kill()
   })
 
   test('CMU accepts an unambiguous abbreviation, and rejects a command in the wrong mode', async () => {

@@ -6,7 +6,7 @@ import type { Fleet, FleetCluster } from '../../../src/simulator/fleet/fleet.js'
 import { parseFleet, readFleet } from '../../../src/simulator/fleet/read-fleet.js'
 import { fleetFixture } from '../../helpers/simulator.js'
 
-const errorOf = (fleet: object | string): string => {
+function errorOf(fleet: object | string): string {
   try {
     parseFleet(typeof fleet === 'string' ? fleet : JSON.stringify(fleet))
   } catch (error) {
@@ -21,14 +21,18 @@ const family = {
   users: [{ type: 'CO', name: 'admin', password: 'TEST-officer-1' }],
   clusters: [cluster],
 }
-const withCluster = (change: object): object => ({
-  version: 1,
-  families: [{ ...family, clusters: [{ ...cluster, ...change }] }],
-})
-const withUser = (user: object): object => ({
-  version: 1,
-  families: [{ ...family, users: [user] }],
-})
+function withCluster(change: object): object {
+  return {
+    version: 1,
+    families: [{ ...family, clusters: [{ ...cluster, ...change }] }],
+  }
+}
+function withUser(user: object): object {
+  return {
+    version: 1,
+    families: [{ ...family, users: [user] }],
+  }
+}
 
 describe('invalid fleet files', () => {
   test.each<[string, object | string, string]>([
@@ -162,7 +166,7 @@ describe('invalid fleet files', () => {
   })
 })
 
-const clusterOf = (fleet: Fleet, clusterId: string): FleetCluster => {
+function clusterOf(fleet: Fleet, clusterId: string): FleetCluster {
   const found = fleet.clusters.find((entry) => entry.clusterId === clusterId)
   if (!found) throw new Error(`no ${clusterId}`)
   return found

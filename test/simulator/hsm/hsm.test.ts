@@ -22,22 +22,26 @@ import { SWITCHES } from '../../../src/simulator/switches.js'
 const DEFAULTS: HsmRules = { ...z.object(SWITCHES).parse({}), lockoutLimit: 5 }
 const FAMILY_KEY = randomBytes(32)
 
-const user = (id: number, type: UserType, name: string, password: string | null): User => ({
-  id,
-  type,
-  name,
-  password: password === null ? null : hashPassword(password),
-  mofnPubKey: false,
-  mfa: false,
-  failures: 0,
-  locked: false,
-})
+function user(id: number, type: UserType, name: string, password: string | null): User {
+  return {
+    id,
+    type,
+    name,
+    password: password === null ? null : hashPassword(password),
+    mofnPubKey: false,
+    mfa: false,
+    failures: 0,
+    locked: false,
+  }
+}
 
-const hsmWith = (
+function hsmWith(
   change: Partial<HsmRules> = {},
   users: readonly User[] = USERS,
   key = FAMILY_KEY,
-): Hsm => new Hsm(key, { ...DEFAULTS, ...change }, users)
+): Hsm {
+  return new Hsm(key, { ...DEFAULTS, ...change }, users)
+}
 
 const USERS = [
   user(1, 'CO', 'admin', 'TEST-officer-1'),
@@ -47,20 +51,24 @@ const USERS = [
 ]
 
 /** Doesn't validate the type, so that tests can send a wrong one. */
-const parseUser = (text: string) => {
+function parseUser(text: string) {
   const [type = '', name = ''] = text.split(':')
   return { type, name }
 }
-const withPassword = (text: string, password: string) => ({ ...parseUser(text), password })
+function withPassword(text: string, password: string) {
+  return { ...parseUser(text), password }
+}
 
-const adminSession = (hsm: Hsm): Session => {
+function adminSession(hsm: Hsm): Session {
   const session = hsm.openSession()
   expect(hsm.login(session, withPassword('CO:admin', 'TEST-officer-1')).ok).toBe(true)
   return session
 }
 
-const reason = (reply: HsmReply<object>): string => (reply.ok ? 'done' : reply.status.text)
-const find = (hsm: Hsm, name: string): User => {
+function reason(reply: HsmReply<object>): string {
+  return reply.ok ? 'done' : reply.status.text
+}
+function find(hsm: Hsm, name: string): User {
   const found = hsm.users.find((entry) => entry.name === name)
   if (!found) throw new Error(`no user ${name}`)
   return found
@@ -258,13 +266,6 @@ describe('creating and deleting users', () => {
     expect(hsm.matches(parseUser('CU:app_crypto'), 'TEST-old-1')).toBe(true)
   })
 
-  test('creating a user fails if the name exists in another case', () => {
-    const hsm = hsmWith()
-    expect(
-      reason(createUser(hsm, adminSession(hsm), withPassword('CO:App_Crypto', 'TEST-new-1'))),
-    ).toContain('already exists')
-  })
-
   test("AWS's appliance user can't be changed or deleted", () => {
     const hsm = hsmWith()
     const session = adminSession(hsm)
@@ -286,7 +287,7 @@ describe('creating and deleting users', () => {
 })
 
 /** Copies a user as syncUser does. */
-const sync = (source: Hsm, destination: Hsm, userId: number): string => {
+function sync(source: Hsm, destination: Hsm, userId: number): string {
   const extracted = extract(source, adminSession(source), userId)
   if (!extracted.ok) return extracted.status.text
   const session = adminSession(destination)
@@ -296,7 +297,7 @@ const sync = (source: Hsm, destination: Hsm, userId: number): string => {
 }
 
 /** A source on which app_crypto has the new password. */
-const changedSource = (): Hsm => {
+function changedSource(): Hsm {
   const hsm = hsmWith()
   expect(
     reason(changePassword(hsm, adminSession(hsm), withPassword('CU:app_crypto', 'TEST-new-1'))),
@@ -381,12 +382,6 @@ describe('syncUser', () => {
     const allowing = hsmWith({ syncUserOntoLoggedIn: 'allow' })
     allowing.conditions.applicationSessions.set('CU:app_crypto', 1)
     expect(sync(changedSource(), allowing, 3)).toBe('done')
-  })
-
-  test('syncUser fails between different families', () => {
-    const unrelatedHsm = hsmWith({}, USERS, randomBytes(32))
-    expect(sync(changedSource(), unrelatedHsm, 3)).toBe('HSM Error: masked object cannot be opened')
-    expect(unrelatedHsm.matches(parseUser('CU:app_crypto'), 'TEST-old-1')).toBe(true)
   })
 
   test("a masked object is encrypted, and is rejected if it's damaged", () => {

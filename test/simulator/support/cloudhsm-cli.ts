@@ -18,38 +18,40 @@ export const ADMIN = {
 /** B is a clone of A. */
 export const A = 'cluster-aaaaaaaaaaa'
 export const B = 'cluster-bbbbbbbbbbb'
-export const cliFleet = (
+export function cliFleet(
   behaviour: object = {},
   more: readonly object[] = [],
   types = ['hsm2m.medium', 'hsm2m.medium'],
-) => ({
-  version: 1,
-  families: [
-    {
-      name: 'payments',
-      users: [
-        { type: 'CO', name: 'admin', password: 'TEST-officer-1' },
-        { type: 'CU', name: 'app_crypto', password: 'TEST-old-1' },
-        { type: 'CU', name: 'app_batch', password: 'TEST-old-2' },
-        ...more,
-      ],
-      clusters: [
-        { clusterId: A, region: 'us-east-1', hsms: 3, hsmType: types[0] },
-        { clusterId: B, region: 'eu-west-1', hsms: 2, hsmType: types[1], clonedFrom: A },
-      ],
-    },
-  ],
-  behaviour,
-})
+) {
+  return {
+    version: 1,
+    families: [
+      {
+        name: 'payments',
+        users: [
+          { type: 'CO', name: 'admin', password: 'TEST-officer-1' },
+          { type: 'CU', name: 'app_crypto', password: 'TEST-old-1' },
+          { type: 'CU', name: 'app_batch', password: 'TEST-old-2' },
+          ...more,
+        ],
+        clusters: [
+          { clusterId: A, region: 'us-east-1', hsms: 3, hsmType: types[0] },
+          { clusterId: B, region: 'eu-west-1', hsms: 2, hsmType: types[1], clonedFrom: A },
+        ],
+      },
+    ],
+    behaviour,
+  }
+}
 
 let files = 0
 
 /** @param listed how many HSMs of each cluster the config names */
-export const writeCliConfig = async (
+export async function writeCliConfig(
   sim: RunningFleet,
   clusterIds: readonly string[],
   listed = Number.POSITIVE_INFINITY,
-): Promise<string> => {
+): Promise<string> {
   files += 1
   const { hsms } = await sim.state()
   const clusters = clusterIds.map((clusterId) => ({
@@ -68,7 +70,7 @@ export const writeCliConfig = async (
   return path
 }
 
-export interface ProgramResult {
+interface ProgramResult {
   readonly code: number | null
   readonly stdout: string
   readonly stderr: string
@@ -77,13 +79,13 @@ export interface ProgramResult {
 }
 
 /** Runs a simulated utility in this process, without a terminal. */
-export const runProgram = (
+export function runProgram(
   program: string,
   args: readonly string[],
   env: Readonly<Record<string, string>> = {},
   input = '',
-): Promise<ProgramResult> =>
-  new Promise((resolve, reject) => {
+): Promise<ProgramResult> {
+  return new Promise((resolve, reject) => {
     const child = simulateWithPipes(program, args, env)
     if (child === null) return reject(new Error(`${program} is no program of the simulator`))
     let [stdout, stderr] = ['', '']
@@ -99,6 +101,7 @@ export const runProgram = (
     })
     child.stdin.end(input)
   })
+}
 
 /** Runs CloudHSM CLI against one simulator. */
 export class CliRunner {
@@ -143,7 +146,9 @@ export class CliRunner {
   }
 }
 
-export const changeTo = (password: string, user = 'app_crypto', role = 'crypto-user'): string =>
-  `user change-password --username ${user} --role ${role} --password ${password} --cluster-id ${A}`
-export const replicate = (user = 'app_crypto', role = 'crypto-user', from = A, to = B): string =>
-  `user replicate --username ${user} --role ${role} --source-cluster-id ${from} --destination-cluster-id ${to}`
+export function changeTo(password: string, user = 'app_crypto', role = 'crypto-user'): string {
+  return `user change-password --username ${user} --role ${role} --password ${password} --cluster-id ${A}`
+}
+export function replicate(user = 'app_crypto', role = 'crypto-user', from = A, to = B): string {
+  return `user replicate --username ${user} --role ${role} --source-cluster-id ${from} --destination-cluster-id ${to}`
+}

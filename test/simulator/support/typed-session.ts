@@ -3,20 +3,18 @@ import { join } from 'node:path'
 import { type FakeTerminal, inTerminal } from '../../helpers/in-process-utilities.js'
 import type { RunningFleet } from '../../helpers/simulator.js'
 
-const TIMEOUT_MS = 300_000
-
 /** CMU's prompt, in either mode, at the end of the output. */
 export const PROMPT = /(?:^|\n)(aws-cloudhsm|server ?\d+) ?>\s*$/
 
 let files = 0
 
 /** Writes a CMU config with these addresses. */
-export const writeConfig = async (
+export async function writeConfig(
   dir: string,
   hostnames: readonly string[],
   change: (entry: Record<string, unknown>, index: number) => Record<string, unknown> = (entry) =>
     entry,
-): Promise<string> => {
+): Promise<string> {
   files += 1
   const path = join(dir, `config-${process.pid}-${files}.cfg`)
   const servers = hostnames.map((hostname, index) =>
@@ -80,18 +78,12 @@ export class TypedSession {
    * Waits until the output since the last input matches. @returns that output, with LF line endings
    */
   async expect(pattern: RegExp): Promise<string> {
-    const deadline = Date.now() + TIMEOUT_MS
     for (;;) {
       const text = this.#output.replaceAll('\r\n', '\n')
       if (pattern.test(text)) return text
-      const rest = deadline - Date.now()
-      if (rest <= 0) throw new Error(`waited for ${pattern}, got: ${text}`)
-      let timer: NodeJS.Timeout | undefined
       await new Promise<void>((resolve) => {
         this.#wake = resolve
-        timer = setTimeout(resolve, rest)
       })
-      clearTimeout(timer)
     }
   }
 

@@ -17,10 +17,10 @@ import {
   userResponse,
 } from './options.js'
 
-const readNewPassword = async (
+async function readNewPassword(
   { prompts }: Program,
   optionValue: string | undefined,
-): Promise<string> => {
+): Promise<string> {
   const password = optionValue ?? (await prompts.newPassword())
   if (password.length < 8 || password.length > 32) throw new CommandFailed(ASSUMED.passwordLength)
   if (password.includes(':')) throw new CommandFailed(ASSUMED.passwordColon)
@@ -31,12 +31,12 @@ const readNewPassword = async (
  * @param alreadyDone counts as success if any HSM succeeded, so that repeating a command completes
  *   a partial one
  */
-const checkChanged = (
+function checkChanged(
   { settings }: Program,
   command: string,
   replies: readonly HsmReply[],
   alreadyDone?: HsmStatus,
-): void => {
+): void {
   const anySucceeded = replies.some(({ ok }) => ok)
   const results = replies.map((reply) =>
     anySucceeded && !reply.ok && reply.status.code === alreadyDone?.code ? OK : reply,

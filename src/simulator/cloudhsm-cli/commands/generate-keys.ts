@@ -20,12 +20,14 @@ import { CLUSTER_ID, list, required } from './options.js'
 const SHARE = list('share-crypto-users', 'Crypto users that can use the key too')
 
 /** @param prefix of the options: none, `public-` or `private-` */
-const keyOptions = (prefix = ''): Option[] => [
-  required(`${prefix}label`, 'Label of the key'),
-  list(`${prefix}attributes`, 'For example sign=true'),
-]
+function keyOptions(prefix = ''): Option[] {
+  return [
+    required(`${prefix}label`, 'Label of the key'),
+    list(`${prefix}attributes`, 'For example sign=true'),
+  ]
+}
 
-const attributesOf = (values: Values, prefix = ''): Attributes => {
+function attributesOf(values: Values, prefix = ''): Attributes {
   const entries = listOf(values[`${prefix}attributes`]).map((attribute) => {
     const [name, value = ''] = attribute.split('=')
     return [name, value === 'true' || value === 'false' ? value === 'true' : value]
@@ -36,11 +38,11 @@ const attributesOf = (values: Values, prefix = ''): Attributes => {
 /**
  * The program generates the keys itself, and gives them to every HSM. @returns their descriptions
  */
-const create = async (
+async function create(
   program: Program,
   values: Values,
   generate: (key: Omit<NewKey, 'attributes'>) => TokenKey[],
-) => {
+) {
   const cluster = await program.connectLoggedIn(values['cluster-id'])
   const sharedWith = listOf(values['share-crypto-users']).map((name) => name.toLowerCase())
   const keys = generate({ seed: randomUUID(), owner: cluster.user?.username ?? null, sharedWith })
@@ -68,25 +70,27 @@ export const generateAes: Command = {
   },
 }
 
-const generatingPair = (
+function generatingPair(
   type: string,
   options: Option[],
   generate: (values: Values) => KeyObject,
-): Command => ({
-  name: `key generate-asymmetric-pair ${type}`,
-  about: `Generate an ${type.toUpperCase()} key pair`,
-  options: [CLUSTER_ID, ...keyOptions('public-'), ...keyOptions('private-'), ...options, SHARE],
-  run: async (program, values) => {
-    const [publicKey, privateKey] = await create(program, values, (key) =>
-      keyPair(
-        generate(values),
-        { ...key, attributes: attributesOf(values, 'private-') },
-        attributesOf(values, 'public-'),
-      ),
-    )
-    return { public_key: publicKey, private_key: privateKey }
-  },
-})
+): Command {
+  return {
+    name: `key generate-asymmetric-pair ${type}`,
+    about: `Generate an ${type.toUpperCase()} key pair`,
+    options: [CLUSTER_ID, ...keyOptions('public-'), ...keyOptions('private-'), ...options, SHARE],
+    run: async (program, values) => {
+      const [publicKey, privateKey] = await create(program, values, (key) =>
+        keyPair(
+          generate(values),
+          { ...key, attributes: attributesOf(values, 'private-') },
+          attributesOf(values, 'public-'),
+        ),
+      )
+      return { public_key: publicKey, private_key: privateKey }
+    },
+  }
+}
 
 export const generateEcPair = generatingPair(
   'ec',

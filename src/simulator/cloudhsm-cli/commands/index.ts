@@ -17,12 +17,14 @@ import { CLUSTER_ID } from './options.js'
 import { deleteTokens, generateToken, listQuorumValues, listTokens } from './quorum.js'
 import { hsmInfo, login, loginWithMfa, logout, quit } from './session.js'
 
-const notSimulated = (name: string): Command => ({
-  name,
-  about: 'Not available in the simulator',
-  options: [],
-  run: () => Promise.reject(new CommandFailed(ASSUMED.notSimulated)),
-})
+function notSimulated(name: string): Command {
+  return {
+    name,
+    about: 'Not available in the simulator',
+    options: [],
+    run: () => Promise.reject(new CommandFailed(ASSUMED.notSimulated)),
+  }
+}
 
 const COMMANDS: readonly Command[] = [
   login,

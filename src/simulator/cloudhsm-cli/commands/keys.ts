@@ -30,7 +30,7 @@ interface FoundKey extends ListedKey {
 }
 
 /** Omits HSMs whose connection is lost. */
-const read = async <T>(cluster: ClusterConnection, request: KeyRequest): Promise<T[]> => {
+async function read<T>(cluster: ClusterConnection, request: KeyRequest): Promise<T[]> {
   cluster.checkKeyAvailability()
   const replies = await cluster.send<T>(request)
   checkNotBusy(replies)
@@ -39,7 +39,7 @@ const read = async <T>(cluster: ClusterConnection, request: KeyRequest): Promise
   return successesIn(replies)
 }
 
-const checkFilter = (filter: readonly string[]): void => {
+function checkFilter(filter: readonly string[]): void {
   const invalid = filter.find(
     (condition) => !/^key-reference=0x[\da-fA-F]+$|^attr\.[\w-]+=/.test(condition),
   )
@@ -47,26 +47,23 @@ const checkFilter = (filter: readonly string[]): void => {
 }
 
 /** @returns the references of the keys that any HSM shows */
-const findKeys = async (
-  cluster: ClusterConnection,
-  filter: readonly string[],
-): Promise<string[]> => {
+async function findKeys(cluster: ClusterConnection, filter: readonly string[]): Promise<string[]> {
   checkFilter(filter)
   const lists = await read<{ references: readonly string[] }>(cluster, { op: 'list-keys', filter })
   return [...new Set(lists.flatMap(({ references }) => references))]
 }
 
-const findOne = async (cluster: ClusterConnection, filter: string | undefined): Promise<string> => {
+async function findOne(cluster: ClusterConnection, filter: string | undefined): Promise<string> {
   const [reference, ...others] = await findKeys(cluster, listOf(filter))
   if (reference === undefined) throw new CommandFailed(ASSUMED.noSuchKey)
   if (others.length > 0) throw new CommandFailed(ASSUMED.severalKeys(others.length + 1))
   return reference
 }
 
-const readKeys = async (
+async function readKeys(
   cluster: ClusterConnection,
   references: readonly string[],
-): Promise<FoundKey[]> => {
+): Promise<FoundKey[]> {
   const lists = await read<{ keys: readonly ListedKey[] }>(cluster, {
     op: 'describe-keys',
     references,
@@ -81,7 +78,7 @@ const readKeys = async (
 }
 
 /** The form of `--verbose`. */
-export const describeKey = ({ reference, attributes, copies, hsms }: FoundKey): object => {
+export function describeKey({ reference, attributes, copies, hsms }: FoundKey): object {
   const coverage = (count: number) => (count === hsms ? 'full' : 'inconsistent')
   const users = (names: readonly string[]) =>
     [...new Set(names)].map((username) => ({
@@ -97,7 +94,7 @@ export const describeKey = ({ reference, attributes, copies, hsms }: FoundKey): 
   return { 'key-reference': reference, 'key-info': info, attributes }
 }
 
-const countOf = (text: string): number => {
+function countOf(text: string): number {
   if (!/^\d+$/.test(text)) throw new CommandFailed(ASSUMED.notANumber(text))
   return Number(text)
 }
@@ -133,23 +130,25 @@ export const listKeys: Command = {
   },
 }
 
-const sharing = (op: 'share' | 'unshare', about: string, message: string): Command => ({
-  name: `key ${op}`,
-  about,
-  options: [CLUSTER_ID, ONE_KEY, USERNAME, ROLE],
-  run: async (program, values) => {
-    const cluster = await program.connectLoggedIn(values['cluster-id'])
-    const { name, role } = userOf(values)
-    if (role !== 'crypto-user') throw new CommandFailed(TEXTS.noSuchUser)
-    const replies = await cluster.send({
-      op,
-      name,
-      reference: await findOne(cluster, values['filter']),
-    })
-    checkAllSucceeded(replies, (...counts) => ASSUMED.changeFailed(`Key ${op}`, ...counts))
-    return { message }
-  },
-})
+function sharing(op: 'share' | 'unshare', about: string, message: string): Command {
+  return {
+    name: `key ${op}`,
+    about,
+    options: [CLUSTER_ID, ONE_KEY, USERNAME, ROLE],
+    run: async (program, values) => {
+      const cluster = await program.connectLoggedIn(values['cluster-id'])
+      const { name, role } = userOf(values)
+      if (role !== 'crypto-user') throw new CommandFailed(TEXTS.noSuchUser)
+      const replies = await cluster.send({
+        op,
+        name,
+        reference: await findOne(cluster, values['filter']),
+      })
+      checkAllSucceeded(replies, (...counts) => ASSUMED.changeFailed(`Key ${op}`, ...counts))
+      return { message }
+    },
+  }
+}
 
 export const shareKey = sharing('share', 'Let another crypto user use a key', TEXTS.keyShared)
 export const unshareKey = sharing(
@@ -197,10 +196,7 @@ export const replicateKey: Command = {
   },
 }
 
-const extractOne = async (
-  source: ClusterConnection,
-  filter: readonly string[],
-): Promise<TokenKey> => {
+async function extractOne(source: ClusterConnection, filter: readonly string[]): Promise<TokenKey> {
   checkFilter(filter)
   const lists = await read<{ keys: TokenKey[] }>(source, { op: 'extract-keys', filter })
   const copies = lists.flatMap(({ keys }) => keys)
@@ -211,7 +207,7 @@ const extractOne = async (
   return copies[0]
 }
 
-const readData = (path: string): string => {
+function readData(path: string): string {
   try {
     return readFileSync(path, 'base64')
   } catch {
@@ -219,38 +215,40 @@ const readData = (path: string): string => {
   }
 }
 
-const signing = (mechanism: string, keyType: string): Command => ({
-  name: `crypto sign ${mechanism}`,
-  about: `Sign with a private ${keyType.toUpperCase()} key`,
-  options: [
-    CLUSTER_ID,
-    { ...list('key-filter', FILTER.about), required: true },
-    required('hash-function', 'Applied to the data', [
-      'sha1',
-      'sha224',
-      'sha256',
-      'sha384',
-      'sha512',
-    ]),
-    optional('data', 'What to sign, in base64'),
-    optional('data-path', 'A file to sign'),
-  ],
-  run: async (program, values) => {
-    const { 'hash-function': hashFunction = '', 'data-path': path = '' } = values
-    const data = values['data'] ?? readData(resolve(program.host.cwd, path))
-    const cluster = await program.connectLoggedIn(values['cluster-id'])
-    const reference = await findOne(cluster, values['key-filter'])
-    const reply = await cluster.sendToFirst<{ signature: string }>({
-      op: 'sign',
-      reference,
-      keyType,
-      hashFunction,
-      data,
-    })
-    if (!reply.ok) throw failureFor(reply.status)
-    return { 'key-reference': reference, signature: reply.signature }
-  },
-})
+function signing(mechanism: string, keyType: string): Command {
+  return {
+    name: `crypto sign ${mechanism}`,
+    about: `Sign with a private ${keyType.toUpperCase()} key`,
+    options: [
+      CLUSTER_ID,
+      { ...list('key-filter', FILTER.about), required: true },
+      required('hash-function', 'Applied to the data', [
+        'sha1',
+        'sha224',
+        'sha256',
+        'sha384',
+        'sha512',
+      ]),
+      optional('data', 'What to sign, in base64'),
+      optional('data-path', 'A file to sign'),
+    ],
+    run: async (program, values) => {
+      const { 'hash-function': hashFunction = '', 'data-path': path = '' } = values
+      const data = values['data'] ?? readData(resolve(program.host.cwd, path))
+      const cluster = await program.connectLoggedIn(values['cluster-id'])
+      const reference = await findOne(cluster, values['key-filter'])
+      const reply = await cluster.sendToFirst<{ signature: string }>({
+        op: 'sign',
+        reference,
+        keyType,
+        hashFunction,
+        data,
+      })
+      if (!reply.ok) throw failureFor(reply.status)
+      return { 'key-reference': reference, signature: reply.signature }
+    },
+  }
+}
 
 export const signEcdsa = signing('ecdsa', 'ec')
 export const signRsa = signing('rsa-pkcs', 'rsa')

@@ -76,7 +76,7 @@ export const replicateUser: Command = {
 type UserLists = readonly (readonly ListedUser[])[]
 
 /** Omits HSMs whose connection is lost. */
-const usersByHsm = async (cluster: ClusterConnection): Promise<UserLists> => {
+async function usersByHsm(cluster: ClusterConnection): Promise<UserLists> {
   const replies = await cluster.send<{ users: readonly ListedUser[] }>({ op: 'list' })
   checkNotBusy(replies)
   const lists = successesIn(replies).map(({ users }) => users)
@@ -85,7 +85,7 @@ const usersByHsm = async (cluster: ClusterConnection): Promise<UserLists> => {
 }
 
 /** The program shows one entry per user for the whole cluster. */
-const mergeUsers = (lists: UserLists, settings: Settings) => {
+function mergeUsers(lists: UserLists, settings: Settings) {
   const byName = new Map<string, ListedUser[]>()
   for (const user of lists.flat()) {
     const name = user.name.toLowerCase()
@@ -102,24 +102,27 @@ const mergeUsers = (lists: UserLists, settings: Settings) => {
   }))
 }
 
-const isInconsistent = ({
+function isInconsistent({
   locked,
   mfa,
   quorum = [],
   role,
   ...user
-}: ReturnType<typeof mergeUsers>[number]): boolean =>
-  [
+}: ReturnType<typeof mergeUsers>[number]): boolean {
+  return [
     role,
     locked,
     user['cluster-coverage'],
     ...[...mfa, ...quorum].map(({ status }) => status),
   ].includes('inconsistent')
+}
 
-const commonValue = (values: readonly string[]) =>
-  new Set(values).size === 1 ? values[0] : 'inconsistent'
+function commonValue(values: readonly string[]) {
+  return new Set(values).size === 1 ? values[0] : 'inconsistent'
+}
 
-const toStrategies = (enabled: readonly boolean[]) =>
-  enabled.includes(true)
+function toStrategies(enabled: readonly boolean[]) {
+  return enabled.includes(true)
     ? [{ strategy: 'token-sign', status: enabled.includes(false) ? 'inconsistent' : 'enabled' }]
     : []
+}

@@ -2,18 +2,20 @@ import { ROLE_TYPES, type Role } from '../cluster-connection.js'
 import type { Option, Values } from '../command-line.js'
 
 /** The placeholder is the name in capitals, as in the real program. */
-export const optional = (name: string, about: string): Option => {
+export function optional(name: string, about: string): Option {
   return { name, value: name.toUpperCase().replaceAll('-', '_'), about }
 }
 
-export const required = (name: string, about: string, choices?: readonly string[]): Option => {
+export function required(name: string, about: string, choices?: readonly string[]): Option {
   return { ...optional(name, about), required: true, ...(choices && { choices }) }
 }
 
-export const list = (name: string, about: string): Option => ({
-  ...optional(name, about),
-  isList: true,
-})
+export function list(name: string, about: string): Option {
+  return {
+    ...optional(name, about),
+    isList: true,
+  }
+}
 
 export const CLUSTER_ID = optional(
   'cluster-id',
@@ -29,10 +31,14 @@ export const APPROVAL = optional('approval', 'File with a signed quorum token')
 export const TOKEN = required('token', 'Filepath where the unsigned token file will be written')
 
 /** The values of `USERNAME` and `ROLE`, which the parser has checked. */
-export const userOf = ({ username = '', role }: Values) => ({ name: username, role: role as Role })
+export function userOf({ username = '', role }: Values) {
+  return { name: username, role: role as Role }
+}
 
 /** The response of a command about one user. */
-export const userResponse = ({ username = '', role }: Values) => ({
-  username: username.toLowerCase(),
-  role,
-})
+export function userResponse({ username = '', role }: Values) {
+  return {
+    username: username.toLowerCase(),
+    role,
+  }
+}

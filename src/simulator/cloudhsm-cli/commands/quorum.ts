@@ -50,12 +50,14 @@ export const generateToken: Command = {
 }
 
 /** Source of the fields: AWS CloudHSM User Guide, `cloudhsm_cli-qm-token-list`. */
-const keyToken = (user: string) => ({
-  username: user.toLowerCase(),
-  service: 'key-usage',
-  'key-reference': '0x0000000000000001',
-  'minimum-token-count': 1,
-})
+function keyToken(user: string) {
+  return {
+    username: user.toLowerCase(),
+    service: 'key-usage',
+    'key-reference': '0x0000000000000001',
+    'minimum-token-count': 1,
+  }
+}
 
 export const listTokens: Command = {
   name: 'quorum token-sign list',

@@ -66,7 +66,7 @@ export const hsmInfo: Command = {
 /**
  * The fields, the model of hsm1.medium and the FIPS states are AWS's. The other values are made up.
  */
-const describeHsm = ({ hsmType, mode }: Hello, card: string): object => {
+function describeHsm({ hsmType, mode }: Hello, card: string): object {
   const isHsm2 = hsmType === 'hsm2m.medium'
   return {
     vendor: 'Marvell Semiconductors, Inc.',

@@ -13,11 +13,11 @@ const ROLLBACK_MENU = [TEXTS.retryRollBackIgnore, 'RBI'] as const
  * @param change returns whether it succeeded
  * @returns the letter that stopped the command, if any
  */
-const changeEachServer = async (
+async function changeEachServer(
   program: Program,
   [menu, letters]: readonly [string, string],
   change: (server: Server) => Promise<boolean>,
-): Promise<string | null> => {
+): Promise<string | null> {
   for (const server of program.targets) {
     while (!(await change(server))) {
       const choice = program.selected ? null : await choose(program, menu, letters)
@@ -139,4 +139,6 @@ export const syncUser: Command = {
   },
 }
 
-const formatCode = (reply: HsmReply): string => `0x${reply.ok ? 0 : reply.status.code.toString(16)}`
+function formatCode(reply: HsmReply): string {
+  return `0x${reply.ok ? 0 : reply.status.code.toString(16)}`
+}

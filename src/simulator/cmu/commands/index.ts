@@ -54,7 +54,7 @@ const NOT_SIMULATED = [
 const COMMANDS: readonly Command[] = [...SIMULATED, ...NOT_SIMULATED.map((name) => ({ name }))]
 
 /** The command with this name, or all that start with it. */
-export const findCommands = (word: string): readonly Command[] => {
+export function findCommands(word: string): readonly Command[] {
   const exact = COMMANDS.filter(({ name }) => name === word)
   return exact.length > 0 ? exact : COMMANDS.filter(({ name }) => name.startsWith(word))
 }

@@ -8,10 +8,12 @@ import { ASSUMED } from '../texts.js'
 const USERS_HEADER =
   '    User Id             User Type       User Name                          MofnPubKey    LoginFailureCnt         2FA'
 
-const yesNo = (value: boolean): string => (value ? 'YES' : 'NO')
+function yesNo(value: boolean): string {
+  return value ? 'YES' : 'NO'
+}
 
-const formatUser = (user: ListedUser): string =>
-  [
+function formatUser(user: ListedUser): string {
+  return [
     `${user.id}`.padStart(10).padEnd(25),
     user.type.padEnd(16),
     user.name.padEnd(41),
@@ -19,6 +21,7 @@ const formatUser = (user: ListedUser): string =>
     `${user.failures}`.padEnd(17),
     yesNo(user.mfa),
   ].join('')
+}
 
 export const listUsers: Command = {
   name: 'listUsers',

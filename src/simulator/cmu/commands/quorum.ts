@@ -31,8 +31,9 @@ export const getMValue: Command = {
   },
 }
 
-const formatToken = (server: Server, user: string, service: number): string =>
-  `Token:\nId:1\nService:${service}\nNode:${server.id}\nKey Handle:0\nUser:${user}\n`
+function formatToken(server: Server, user: string, service: number): string {
+  return `Token:\nId:1\nService:${service}\nNode:${server.id}\nKey Handle:0\nUser:${user}\n`
+}
 
 /**
  * The token belongs to the logged-in admin. The file gets the records of all servers, concatenated.
@@ -74,7 +75,7 @@ export const approveToken: Command = {
  * Reads lines of `Key = value;`. The separator can also be `:`, and the semicolon is optional.
  * Source: AWS CloudHSM User Guide, quorum authentication for crypto officers.
  */
-const readApprovalFile = (host: Host, path: string): HsmRequest => {
+function readApprovalFile(host: Host, path: string): HsmRequest {
   const lines = readHostFile(host, path).toString().split('\n')
   const valuesOf = (name: string): string[] =>
     lines.flatMap((line) => {
