@@ -17,6 +17,7 @@ import {
 import {
   adoptionHints,
   currentLogins,
+  failoverMustSet,
   failoverRollback,
   mustStop,
   newLogins,
@@ -25,7 +26,7 @@ import {
 } from './intent.js'
 import type { LoginGuard } from './login-guard.js'
 import type { Plan, RegionPlan } from './plan.js'
-import { historyOf, type Region, refusesAny, servedLogins } from './region.js'
+import { historyOf, type Region, servedLogins } from './region.js'
 import { emptySlots, includesLogin, loginFor, loginsOf, slotsOf } from './slots.js'
 import type { RunningCluster } from './targets.js'
 
@@ -198,7 +199,7 @@ async function chooseGoal(
   }
 
   const isFailover = request.action === 'failover'
-  if (isFailover && before.changing === null && !refusesAny(region, served)) return null
+  if (isFailover && !failoverMustSet(region, served)) return null
   const generation = isFailover
     ? servedGeneration(deciding, history, served)
     : wantedGeneration(history)

@@ -132,6 +132,11 @@ export function failoverRollback(
   return isRotating && isStillServed ? previous : undefined
 }
 
+/** Tells whether a failover has to set what a Region serves. */
+export function failoverMustSet(region: Region, served: readonly Login[]): boolean {
+  return region.state.document.changing !== null || refusesAny(region, served)
+}
+
 /** Tells whether a Region's applications must stop before these passwords are set. */
 export function mustStop(
   { region, listings }: { region: Region; listings: readonly Listing[] },

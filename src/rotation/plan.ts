@@ -9,11 +9,12 @@ import { formatMinute } from '../common/text.js'
 import type { OpenFamily } from '../family/family.js'
 import { requireSkippableHsms } from '../family/skip.js'
 import type { SessionPool } from '../hsm/session-pool.js'
-import { ifRunning, stateKey } from '../state/document.js'
-import { rollbackTarget } from '../state/history.js'
+import { ifRunning } from '../state/document.js'
+import { hasUser, rollbackTarget } from '../state/history.js'
 import type { ChangeRequest } from './change.js'
 import {
   currentLogins,
+  failoverMustSet,
   matchUsers,
   newLogins,
   requireRepairable,
@@ -27,7 +28,6 @@ import {
   historyOf,
   type Region,
   readableRegions,
-  refusesAny,
   type Survey,
   servedLogins,
 } from './region.js'
@@ -177,7 +177,7 @@ function requireNoTakeover({ family, request }: Job, { state }: Region): void {
 
 function expectedInFailover({ settings }: OpenFamily, region: Region): Login[] {
   const served = servedLogins(settings, region)
-  return region.state.document.changing || refusesAny(region, served) ? served : []
+  return failoverMustSet(region, served) ? served : []
 }
 
 async function inspectCluster(
@@ -218,12 +218,12 @@ async function requireFamilyReady(
   { current }: Forecast,
 ): Promise<void> {
   const { family, request } = job
+  if (request.action === 'failover') return
+
   const { settings } = family
   const regions = plans.map(({ region }) => region)
   const history = historyOf(regions)
   const hsms = regions.flatMap(({ clusters }) => clusters).flatMap((cluster) => cluster.hsms)
-  if (request.action === 'failover') return
-
   if (hsms.length === 0)
     throw new LockstepError(
       'CLUSTER_UNUSABLE',
@@ -236,8 +236,7 @@ async function requireFamilyReady(
   const inUse = settings.alternate ? [current[0]?.user ?? settings.users[0]] : settings.users
   const listings = plans.flatMap((plan) => plan.listings)
   for (const user of inUse) {
-    if (!history.generations.some(({ passwords }) => stateKey(user) in passwords))
-      requireListed(listings, user)
+    if (!hasUser(history, user)) requireListed(listings, user)
   }
 }
 

@@ -1,5 +1,6 @@
 import { randomBytes } from 'node:crypto'
 import { isoTime } from '../common/clock.js'
+import type { HsmUserRef } from '../common/hsm-user.js'
 import type { ClusterId } from '../common/ids.js'
 import type { Login } from '../common/password.js'
 import {
@@ -61,6 +62,11 @@ export function hasLogin(generation: Generation | undefined, { user, password }:
 /** Tells whether any generation has this password for this user. */
 export function isKnown(history: History, login: Login): boolean {
   return history.generations.some((generation) => hasLogin(generation, login))
+}
+
+/** Tells whether any generation has a password for this user. */
+export function hasUser(history: History, user: HsmUserRef): boolean {
+  return history.generations.some(({ passwords }) => stateKey(user) in passwords)
 }
 
 /** Finds a generation that has all these passwords: the wanted one, or else the newest. */

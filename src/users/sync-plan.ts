@@ -15,7 +15,7 @@ import {
 } from '../rotation/obstacles.js'
 import { readValidState } from '../rotation/region.js'
 import { readSecrets } from '../rotation/served-secret.js'
-import { stateKey } from '../state/document.js'
+import { hasUser } from '../state/history.js'
 import type { Clones } from './clones.js'
 
 /** What a sync would do to one target. */
@@ -135,7 +135,7 @@ export async function requireUnmanaged(
     const actions = own.filter(({ target }) => target.region === region).map(({ action }) => action)
     if (actions.length === 0 && region !== from.region) continue
     const state = await readValidState(family, region)
-    const isStored = state.document.generations.some(({ passwords }) => stateKey(user) in passwords)
+    const isStored = hasUser(state.document, user)
     // Before the first rotation, only a secret says which password applications use.
     const secrets =
       !isStored && actions.includes('overwrite') ? await readSecrets(family, region) : []

@@ -25,7 +25,7 @@ import {
   US,
   USER,
 } from '../world/layout.js'
-import { World } from '../world/world.js'
+import { rotated, World } from '../world/world.js'
 
 const DAY_MS = 86_400_000
 const OTHER = new Secret('another-password')
@@ -33,13 +33,6 @@ const SOURCE = { region: US, hsms: 1 }
 const STANDBY = { region: EU, hsms: 1 }
 const COLD_CLUSTER: Layout = { clusters: [SOURCE, { region: EU, hsms: 0 }] }
 const ONLY_BACKUPS: Layout = { clusters: [SOURCE], backupRegions: [EU] }
-
-async function rotated(layout?: Layout): Promise<World> {
-  const world = new World(layout)
-  await world.change('rotate')
-  world.calls.all.length = 0
-  return world
-}
 
 function check(world: World, options?: CheckOptions): Promise<FamilyCheck> {
   return world.run((family) => checkFamily(family, options))

@@ -10,7 +10,7 @@ import { lockstep } from '../helpers/lockstep.js'
 import { expectScreen } from '../helpers/screens.js'
 import { simulate } from '../helpers/simulator.js'
 import { A, ADMIN, ADMIN_SECRET, AP, B, EU, type Layout, STATE, US, USER } from '../world/layout.js'
-import { World } from '../world/world.js'
+import { rotated, World } from '../world/world.js'
 
 const OTHER = new Secret('another-password')
 const COLD: Layout = {
@@ -19,12 +19,6 @@ const COLD: Layout = {
     { region: EU, hsms: 0 },
   ],
   backupRegions: [AP],
-}
-
-async function rotated(layout?: Layout): Promise<World> {
-  const world = new World(layout)
-  await world.change('rotate')
-  return world
 }
 
 /** Loses the source's Region, and fails over. No call may go there. */

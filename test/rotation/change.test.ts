@@ -17,7 +17,7 @@ import {
   US,
   USER,
 } from '../world/layout.js'
-import { World } from '../world/world.js'
+import { rotated, World } from '../world/world.js'
 
 const ALL = [US, EU, AP]
 const OTHER = new Secret('another-password')
@@ -34,15 +34,6 @@ function withClone(clone: Partial<ClusterLayout>, layout: Layout = {}): Layout {
     ],
     ...layout,
   }
-}
-
-/** Returns a world after its first rotation, without that rotation's calls and hooks. */
-async function rotated(layout?: Layout): Promise<World> {
-  const world = new World(layout)
-  await world.change('rotate')
-  world.calls.all.length = 0
-  world.hooks.length = 0
-  return world
 }
 
 function working(world: World): string[] {

@@ -243,5 +243,14 @@ export class World {
   }
 }
 
+/** Returns a world after its first rotation, without that rotation's calls and hooks. */
+export async function rotated(layout?: Layout): Promise<World> {
+  const world = new World(layout)
+  await world.change('rotate')
+  world.calls.all.length = 0
+  world.hooks.length = 0
+  return world
+}
+
 /** A value as its JSON has it. */
 type Stored<T> = T extends Secret | string ? string : { [Key in keyof T]: Stored<T[Key]> }
