@@ -46,4 +46,10 @@ export type RunEvent =
   /** `what` completes "Waiting for …", and pairs the two events. */
   | { readonly type: 'wait-started'; readonly what: string; readonly until: string }
   | { readonly type: 'wait-ended'; readonly what: string }
+  /** People must sign. `message` says who and for what, and `next` has the form of an error's hints. */
+  | {
+      readonly type: 'signatures-needed'
+      readonly message: string
+      readonly next: readonly string[]
+    }
   | { readonly type: 'warning'; readonly message: string }
