@@ -30,6 +30,11 @@ export interface Layout {
   readonly secrets?: 'regional' | 'replicated' | 'empty' | 'none'
   /** Whether applications are logged in in every Region, with hooks that stop and restart them. */
   readonly hooks?: boolean
+  /**
+   * Sets `second-admin` and `admin-state`. The HSMs lack that admin, unless it's `existing`: then it
+   * has a password that lockstep doesn't know.
+   */
+  readonly secondAdmin?: boolean | 'existing'
   readonly settings?: Partial<FamilySettings>
   readonly switches?: Partial<Switches>
 }
@@ -43,12 +48,15 @@ export const C = clusterIdAt(2)
 export const USER = 'app_crypto'
 export const STANDBY = 'app_standby'
 export const ADMIN = 'admin'
+export const SECOND_ADMIN = 'second_admin'
 /** Every crypto user begins with this password. */
 export const FIRST_PASSWORD = new Secret('first-password')
 export const ADMIN_PASSWORD = new Secret('password-of-admin')
 /** Each Region has these two secrets. */
 export const STATE = 'lockstep/payments'
 export const ADMIN_SECRET = 'hsm-admin/payments'
+/** With `secondAdmin`, each Region has this one too. */
+export const ADMIN_STATE = 'lockstep-admins/payments'
 
 const DEFAULT_CLUSTERS: NonNullable<Layout['clusters']> = [
   { region: US, hsms: 2 },
@@ -61,11 +69,13 @@ export function fleetOf(layout: Layout): Fleet {
   const { clusters = DEFAULT_CLUSTERS, backupRegions = [], keys, switches } = layout
   // The simulator copies a backup only for a clone, so a Region with only backups briefly has one.
   const placeholders: typeof clusters = backupRegions.map((region) => ({ region, hsms: 0 }))
+  const secondAdmin = { type: 'CO', name: SECOND_ADMIN, password: 'password-of-second' }
   const family = {
     name: 'payments',
     users: [
       { type: 'CO', name: ADMIN, password: ADMIN_PASSWORD.reveal() },
       ...usersOf(layout).map((user) => ({ ...user, password: FIRST_PASSWORD.reveal() })),
+      ...(layout.secondAdmin === 'existing' ? [secondAdmin] : []),
     ],
     keys,
     clusters: [...clusters, ...placeholders].map(({ unlisted: _, ...cluster }, index) => ({
@@ -110,6 +120,10 @@ export function settingsOf(layout: Layout): FamilySettings {
     },
     bakeTimeMs: 0,
     waitForLogoutMs: 0,
+    ...(layout.secondAdmin && {
+      secondAdmin: { type: 'CO', name: SECOND_ADMIN },
+      adminState: { kind: 'secretsmanager', value: ADMIN_STATE },
+    }),
     ...layout.settings,
   }
 }

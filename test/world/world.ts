@@ -17,6 +17,7 @@ import { Hsms } from './hsms.js'
 import {
   ADMIN_PASSWORD,
   ADMIN_SECRET,
+  ADMIN_STATE,
   FIRST_PASSWORD,
   fleetOf,
   type Layout,
@@ -72,7 +73,7 @@ export class World {
     const enabled = new Set([...regions, ...this.hsms.all.map(({ region }) => region)])
     this.cloud = new Cloud(this.time, this.hsms, [...enabled])
     this.applications = new Applications(this.hsms)
-    this.#createSecrets(layout.secrets ?? 'regional')
+    this.#createSecrets(layout)
     if (layout.hooks)
       for (const region of regions) this.applications.start(region, this.#firstLogins)
   }
@@ -128,9 +129,9 @@ export class World {
     return { kind: 'command', value }
   }
 
-  /** Returns what a Region's state really has, with its passwords as plain text. */
-  state(region: string): Stored<RegionState> | null {
-    const text = this.cloud.read(region, STATE) ?? 'null'
+  /** Returns what a Region's state, or its `ADMIN_STATE`, really has, with its passwords as plain text. */
+  state(region: string, name = STATE): Stored<RegionState> | null {
+    const text = this.cloud.read(region, name) ?? 'null'
     if (this.#parsed.text !== text) this.#parsed = { text, state: JSON.parse(text) }
     return this.#parsed.state
   }
@@ -189,10 +190,11 @@ export class World {
     return (alternate ? [users[0]] : users).map((user) => ({ user, password: FIRST_PASSWORD }))
   }
 
-  #createSecrets(kind: NonNullable<Layout['secrets']>): void {
+  #createSecrets({ secrets: kind = 'regional', secondAdmin }: Layout): void {
     const { regions } = this.settings
     for (const region of regions) {
       this.cloud.send(region, 'CreateSecret', { Name: STATE })
+      if (secondAdmin) this.cloud.send(region, 'CreateSecret', { Name: ADMIN_STATE })
       this.cloud.send(region, 'CreateSecret', { Name: ADMIN_SECRET })
       this.cloud.write(region, ADMIN_SECRET, ADMIN_PASSWORD.reveal())
     }
