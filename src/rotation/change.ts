@@ -27,6 +27,8 @@ export interface ChangeRequest {
   readonly newPasswords?: readonly UserPasswordSource[] | undefined
   readonly pauseBefore?: 'canary' | 'rollout' | undefined
   readonly reason?: string | undefined
+  /** Only `rotateIfDue` sets it. `attempt` counts from 1, and `bakes` gives a resume the bake time. */
+  readonly job?: { readonly attempt: number; readonly bakes: boolean }
   /** Shows the plan, and returns whether to carry it out. A plan with an obstacle never is. */
   confirm(plan: PlanSummary): Promise<boolean>
 }

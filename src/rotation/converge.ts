@@ -10,6 +10,7 @@ import { type RegionState, setRefused, setUserRecord } from '../state/document.j
 import { generationWith, pruneHistory, wantedGeneration } from '../state/history.js'
 import { type Change, decide, type GivenPasswords, type Goal } from './decide.js'
 import { HsmWriter } from './hsm-writer.js'
+import { bakeTimeOf } from './intent.js'
 import { requireSameKeys } from './keys.js'
 import { Leases } from './leases.js'
 import { LoginGuard } from './login-guard.js'
@@ -53,7 +54,10 @@ export async function converge(plan: Plan, given: GivenPasswords): Promise<Locks
 async function prepare(plan: Plan, given: GivenPasswords, leases: Leases): Promise<Run> {
   const { family, request, sessions } = plan
   const regions = plan.regions.map(({ region }) => region)
-  await leases.take(regions.map(({ state }) => state))
+  await leases.take(
+    regions.map(({ state }) => state),
+    request.job?.attempt,
+  )
   await awaitLateWrites(plan)
   // The last holder may have published since the plan was made.
   await allSettled(regions.flatMap(({ secrets }) => secrets).map((secret) => secret.refresh()))
@@ -153,8 +157,8 @@ function pauseIfAsked({ request }: Run, stage: Step): void {
 /** An application that wasn't stopped locks the user meanwhile, which then keeps the change from spreading. */
 async function bake(run: Run, done: readonly StagePart[]): Promise<void> {
   const { family, request, sessions, writer } = run
-  const limitMs = family.settings.bakeTimeMs
-  if (request.action !== 'rotate' || limitMs === 0) return
+  const limitMs = bakeTimeOf(family.settings, request)
+  if (limitMs === 0) return
   await inStep(run, 'bake', async () => {
     // An idle connection may be dropped, and no admin should stay logged in for that long.
     await sessions.close()
@@ -217,6 +221,7 @@ function recordEnd(draft: RegionState, run: Run, goal: Goal, error: LockstepErro
   }
   if (run.reached.has(goal)) {
     draft.changing = null
+    draft.attempts = 0
     pruneHistory(draft)
   } else if (draft.changing) {
     draft.changing.error = error?.code

@@ -151,3 +151,8 @@ export function mustStop(
     refusesAny(region, served) || served.some(({ user }) => listedFault(listings, user))
   return isReplaced || isRefused || served.length < next.length
 }
+
+/** Returns how many milliseconds a change waits after the canary. */
+export function bakeTimeOf(settings: FamilySettings, { action, job }: ChangeRequest): number {
+  return action === 'rotate' || job?.bakes ? settings.bakeTimeMs : 0
+}

@@ -36,15 +36,17 @@ export class Leases {
   /**
    * Takes the leases, also running ones, on the revisions that the plan has read. The fixed order lets
    * one of two runs that start together win.
+   * @param attempt is a job's. It's in the run's first write, so it counts however the run ends.
    * @throws {LockstepError} `IN_USE` if a state has changed since
    */
-  async take(states: readonly StoredState[]): Promise<void> {
+  async take(states: readonly StoredState[], attempt = 0): Promise<void> {
     const { clock } = this.family
     this.#renewedAt = clock.now()
     for (const state of states.toSorted((a, b) => (a.region < b.region ? -1 : 1))) {
       await state.update((draft) => {
         if (ifRunning(draft.lease, clock.now())) this.#setInFlight(draft, clock.now())
         this.#setLease(draft)
+        draft.attempts = attempt
       })
       state.holder = this.#holder
       this.#held.push(state)

@@ -6,7 +6,7 @@ import { formatWhere, whereOf } from '../hsm/target.js'
 import { ifRunning } from '../state/document.js'
 import { generationWith, isKnown } from '../state/history.js'
 import type { PlanSummary, RegionSummary, StageSummary } from './change.js'
-import { failoverRollback, mustStop } from './intent.js'
+import { bakeTimeOf, failoverRollback, mustStop } from './intent.js'
 import { lacksUser } from './obstacles.js'
 import type { Plan } from './plan.js'
 import { historyOf, readableRegions, servedLogins } from './region.js'
@@ -32,7 +32,7 @@ export async function summarizePlan(plan: Plan): Promise<PlanSummary> {
     password: describePassword(plan),
     regions: settings.regions.map((name) => summarizeRegion(plan, name)),
     stages: obstacle ? [] : summarizeStages(plan),
-    bakeTimeMs: request.action === 'rotate' ? settings.bakeTimeMs : 0,
+    bakeTimeMs: bakeTimeOf(settings, request),
     pauseBefore: request.pauseBefore ?? null,
     notes: obstacle ? [] : [...notesOnRollback(plan), ...notesOnRegions(plan)],
     takesOver: [...new Set(holders)],

@@ -10,19 +10,24 @@ import type { GivenPasswords } from './decide.js'
 import { type Plan, planChange } from './plan.js'
 import { summarizePlan } from './plan-summary.js'
 import { readLogins } from './read-logins.js'
-import { readableRegions, surveyRegions } from './region.js'
+import { readableRegions, type Survey, surveyRegions } from './region.js'
 import { statusOf } from './status.js'
 
 /**
  * Plans a change of passwords, asks, and carries it out.
+ * @param surveyed is what the caller has decided on. If a state has changed since, no HSM does.
  * @throws {LockstepError} if it stops before anything has changed, or `IN_USE` if another run takes over
  */
-export async function runChange(family: OpenFamily, request: ChangeRequest): Promise<ChangeResult> {
+export async function runChange(
+  family: OpenFamily,
+  request: ChangeRequest,
+  surveyed?: Survey,
+): Promise<ChangeResult> {
   const { skip = [], reason = '' } = request
   if (reason.length > MAX_REASON_LENGTH)
     throw new LockstepError('USAGE', `--reason has more than ${MAX_REASON_LENGTH} characters`)
 
-  const survey = await surveyRegions(family, skip)
+  const survey = surveyed ?? (await surveyRegions(family, skip))
   const client = await family.openClient(
     readableRegions(survey).flatMap(({ clusters }) => clusters),
   )

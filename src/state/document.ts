@@ -63,6 +63,8 @@ const stateSchema = z.strictObject({
   changing: z
     .strictObject({ generation: id, stopped: z.boolean(), error: errorCode.optional() })
     .nullable(),
+  /** How many jobs in a row have taken the lease without finishing. A person's lease resets it. */
+  attempts: z.int().nonnegative(),
   clusters: z.record(z.string().refine(isClusterId), clusterRecordSchema),
   lease: z.strictObject({ holder: z.string(), until: time }).nullable(),
   /** A command may still arrive. `generation` is null if runs with different ones may have sent it. */
@@ -89,6 +91,7 @@ export function emptyState(): RegionState {
     decisions: [],
     serving: null,
     changing: null,
+    attempts: 0,
     clusters: {},
     lease: null,
     inFlight: null,

@@ -1,0 +1,102 @@
+import { LockstepError } from '../common/errors.js'
+import { formatMinute } from '../common/text.js'
+import type { OpenFamily } from '../family/family.js'
+import { skipFlags } from '../family/skip.js'
+import type { RegionState } from '../state/document.js'
+import type { ChangeRequest, ChangeResult } from './change.js'
+import { readableRegions, surveyRegions } from './region.js'
+import { runChange } from './run-change.js'
+import { type Status, statusOf } from './status.js'
+
+/** What a job may ask for. Only a person may take a running lease, or retry a refused password. */
+export type JobRequest = Pick<ChangeRequest, 'skip' | 'reason' | 'confirm'>
+
+/** The end of a job that has written nothing. If it's `blocked`, `status.next` says what a person can do. */
+export interface IdleResult {
+  readonly outcome: 'not-due' | 'blocked'
+  /** It says why, as a fragment without a full stop. */
+  readonly reason: string
+  readonly error: null
+  readonly status: Status
+}
+
+/** Each attempt costs versions of the states, of which AWS allows about 100 a day. */
+const MAX_ATTEMPTS = 5
+
+/** A password is due a little early, or a daily job would miss `every: 1d` by seconds. */
+const EARLY_SHARE = 0.05
+const MAX_EARLY_MS = 60 * 60_000
+
+/**
+ * Resumes what a job has begun, or else rotates if `every` has passed. It decides on the revisions on
+ * which it takes the leases, so only one of several jobs rotates.
+ * @throws {LockstepError} `SETTINGS_INVALID` without `every`, and otherwise as `runChange` does
+ */
+export async function rotateIfDue(
+  family: OpenFamily,
+  { skip = [], reason, confirm }: JobRequest,
+): Promise<ChangeResult | IdleResult> {
+  const { name, everyMs } = family.settings
+  if (everyMs === undefined) {
+    throw new LockstepError('SETTINGS_INVALID', `${name} has no "every", so it's never due`, {
+      hints: ['Add it to lockstep.yaml, such as "every: 90d".'],
+    })
+  }
+  const survey = await surveyRegions(family, skip)
+  const status = statusOf(family, survey)
+  requireReadAndFree(status)
+  const states = readableRegions(survey).map(({ state }) => state.document)
+  const attempts = Math.max(...states.map((state) => state.attempts))
+  const isResuming = status.state === 'changing'
+
+  function blocked(why: string): IdleResult {
+    const byHand = ['To rotate now:', family.commandLine('rotate start', ...skipFlags(skip))]
+    const next = status.state === 'current' ? byHand : status.next
+    return { outcome: 'blocked', reason: why, error: null, status: { ...status, next } }
+  }
+
+  if (status.dueAt === null) return blocked("a job doesn't make the first rotation")
+  const blocker = findBlocker(status, states)
+  if (blocker !== null) return blocked(blocker)
+  const earlyMs = Math.min(everyMs * EARLY_SHARE, MAX_EARLY_MS)
+  if (!isResuming && family.clock.now() < Date.parse(status.dueAt) - earlyMs) {
+    const due = `the next rotation is on ${formatMinute(status.dueAt)}`
+    return { outcome: 'not-due', reason: due, error: null, status }
+  }
+  if (attempts >= MAX_ATTEMPTS) return blocked(`${MAX_ATTEMPTS} attempts have failed`)
+
+  // Otherwise the next job would roll out a password whose canary has failed.
+  const bakes = !isResuming || states.every(({ serving }) => serving !== status.wanted?.id)
+  const job = { attempt: attempts + 1, bakes }
+  const action = isResuming ? 'repair' : 'rotate'
+  return runChange(family, { action, job, skip, reason, confirm }, survey)
+}
+
+/** A Region that can't be read may know a later decision, and a run that is under way may make one. */
+function requireReadAndFree({ family, regions }: Status): void {
+  for (const { error, inUse } of regions) {
+    if (error) throw error
+    if (inUse) {
+      throw new LockstepError('IN_USE', `${family} is in use by ${inUse.holder}`, {
+        hints: [`If that run was killed, a job can go on after ${formatMinute(inUse.until)}.`],
+      })
+    }
+  }
+}
+
+/** Says why a job must leave the family to a person, whether or not it's due. */
+function findBlocker(status: Status, states: readonly RegionState[]): string | null {
+  if (status.state === 'changing') {
+    // A person may have decided otherwise while a job's Region was skipped.
+    const isOfJob = states.every(
+      ({ changing, attempts }) =>
+        changing === null || (attempts > 0 && changing.generation === status.wanted?.id),
+    )
+    return isOfJob ? null : "a person's change hasn't ended"
+  }
+  const overwritten = status.regions.find(({ serves }) => serves === 'other')
+  if (overwritten) return `${overwritten.region} serves a password that lockstep didn't set`
+  const behind = status.regions.find(({ state }) => state === 'behind')
+  if (behind) return `${behind.region} is behind`
+  return status.history.at(-1)?.kind === 'rollback' ? 'the last rotation was rolled back' : null
+}
