@@ -2,7 +2,7 @@ import { showCluster } from '../clusters/cluster.js'
 import { hasCode, LockstepError, orError } from '../common/errors.js'
 import { findUser, type HsmUserRef, userKey } from '../common/hsm-user.js'
 import type { Login } from '../common/password.js'
-import type { HsmClient } from '../hsm/hsm-client.js'
+import type { HsmClient, Listing } from '../hsm/hsm-client.js'
 import { SessionPool } from '../hsm/session-pool.js'
 import { formatWhere, whereOf } from '../hsm/target.js'
 import {
@@ -11,7 +11,7 @@ import {
   LoginGuard,
   requireNoAdminRefusal,
 } from '../rotation/login-guard.js'
-import { type Listing, listedFault, requireAdmin, requireRotatable } from '../rotation/obstacles.js'
+import { listedFault, requireAdmin, requireRotatable } from '../rotation/obstacles.js'
 import { emptySlots, includesLogin, oneForEachSlot } from '../rotation/slots.js'
 import { type ActiveCluster, activeClusters, requireChangeable } from '../rotation/targets.js'
 import type { StoredState } from '../state/stored-state.js'
@@ -85,7 +85,7 @@ async function tryCluster(visit: Visit, cluster: GuardedCluster): Promise<boolea
   if (verdict === null) return null
   if (verdict && keys) await findings.attempt(() => listKeys(visit, cluster))
   const obstacle = await orError(checkAdmin(visit, cluster))
-  // Signatures are no fault of the family, but they leave --admin-login without a verdict.
+  // The host that repairs may have the missing signers, but they leave --admin-login without a verdict.
   if (obstacle?.code === 'APPROVAL_NEEDED' && !adminLogin) findings.addError(obstacle, 'note')
   else if (obstacle) findings.addError(obstacle)
   return verdict
@@ -142,7 +142,8 @@ async function checkAdmin(visit: Visit, cluster: GuardedCluster): Promise<void> 
   const session = await sessions.get('user', cluster.targets)
   const quorum = await session.quorum(cluster.targets[0])
   const listings = probe.listings.filter(({ target }) => target.clusterId === cluster.clusterId)
-  for (const listing of listings) requireAdmin(listing, cluster.admin, quorum.change)
+  for (const listing of listings)
+    requireAdmin(listing, cluster.admin, quorum.change, probe.family.settings.signers)
   if (cluster.state && options.adminLogin) return tryAdmin(visit, cluster)
   requireNoAdminRefusal(cluster, [
     'Correct admin-password, and try it:',

@@ -1,8 +1,7 @@
 import type { Cluster } from '../clusters/cluster.js'
 import type { ClusterId, RegionName } from '../common/ids.js'
 import type { Member, OpenFamily } from '../family/family.js'
-import type { TokenKey } from '../hsm/hsm-client.js'
-import type { Listing } from '../rotation/obstacles.js'
+import type { Listing, TokenKey } from '../hsm/hsm-client.js'
 import type { Region } from '../rotation/region.js'
 import type { Findings } from './findings.js'
 

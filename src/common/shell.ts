@@ -5,7 +5,7 @@ import type { Readable } from 'node:stream'
 import { finished } from 'node:stream/promises'
 import { setImmediate, setTimeout as sleep } from 'node:timers/promises'
 import { errnoOf } from './files.js'
-import type { Secret } from './secret.js'
+import { Secret } from './secret.js'
 
 /**
  * The file descriptors of the utilities' terminals. node-pty doesn't close them on exec, so an
@@ -21,7 +21,7 @@ export interface ShellOptions {
   /** These are added to lockstep's environment. An undefined value removes a variable. */
   readonly variables?: NodeJS.ProcessEnv
   readonly cwd?: string | undefined
-  readonly input?: Secret
+  readonly input?: Secret | Uint8Array
   /** It copies stdout and stderr to lockstep's stderr. Otherwise nothing is shown. */
   readonly showOutput?: boolean
   /** The shell gets SIGTERM when this aborts. */
@@ -51,7 +51,7 @@ export async function runShell(command: string, options: ShellOptions): Promise<
     signal,
   })
   // A command doesn't have to read its input.
-  child.stdin?.on('error', () => undefined).end(input?.reveal())
+  child.stdin?.on('error', () => undefined).end(input instanceof Secret ? input.reveal() : input)
   const chunks: Buffer[] = []
   let isLineOpen = false
   child.stdout?.on('data', (chunk: Buffer) => {

@@ -6,6 +6,7 @@ import type { HsmUserRef } from '../common/hsm-user.js'
 import type { ClusterId, RegionName } from '../common/ids.js'
 import type { Operator } from '../common/operator.js'
 import type { Secret } from '../common/secret.js'
+import type { Signers } from '../hsm/approvals/needs.js'
 import type { HsmClient } from '../hsm/hsm-client.js'
 import type { StateBackend } from '../state/backend.js'
 
@@ -51,6 +52,7 @@ export interface FamilySettings {
   readonly everyMs?: number | undefined
   readonly bakeTimeMs: number
   readonly waitForLogoutMs: number
+  readonly signers: Signers
   readonly responseTimeoutMs?: number | undefined
   readonly searchRegions?: readonly RegionName[] | undefined
   readonly utility?: UtilityName | undefined

@@ -12,8 +12,10 @@ import { userKey } from '../common/hsm-user.js'
 import type { RegionName } from '../common/ids.js'
 import type { Operator } from '../common/operator.js'
 import type { Secret } from '../common/secret.js'
-import { runShell } from '../common/shell.js'
+import { runShell, type ShellOptions, type ShellResult } from '../common/shell.js'
 import { shellWord } from '../common/text.js'
+import { SignatureCollector } from '../hsm/approvals/collector.js'
+import { withApprovals } from '../hsm/approvals/session.js'
 import type { HsmClient } from '../hsm/hsm-client.js'
 import { openClient } from '../hsm/open-client.js'
 import type { Transcript } from '../hsm/transcript.js'
@@ -82,6 +84,7 @@ class Family implements OpenFamily {
   readonly #states = new Map<RegionName, StateBackend>()
   readonly #fileKeys = new Map<string, FileKey>()
   readonly #adminPasswords: AdminPasswords
+  readonly #signatures: SignatureCollector
   /** These are AWS's last answers by `placeKey`, with the clusters of other families too. */
   readonly #listings = new Map<string, readonly Cluster[]>()
   /** Hooks don't get the variables of these. */
@@ -97,6 +100,12 @@ class Family implements OpenFamily {
     const { name, members } = settings
     const flags = options.adminPasswords ?? []
     this.#adminPasswords = new AdminPasswords(name, members, flags, this.#readers)
+    this.#signatures = new SignatureCollector(
+      settings.signers,
+      this.clock,
+      operator,
+      this.#runCommand.bind(this),
+    )
     this.#passwordSources = [
       ...members.map(({ adminPassword }) => adminPassword),
       ...flags.map(({ source }) => source),
@@ -144,7 +153,7 @@ class Family implements OpenFamily {
   async openClient(clusters: readonly Cluster[]): Promise<HsmClient> {
     const { members, utility, utilityPath, clientConfig, responseTimeoutMs } = this.settings
     const open = this.options.services?.openClient ?? openClient
-    return open({
+    const client = await open({
       utility: chooseUtility(utility, clusters),
       operator: this.operator,
       listed: () => this.seenClusters(),
@@ -154,6 +163,7 @@ class Family implements OpenFamily {
       responseTimeoutMs,
       transcript: this.options.transcript,
     })
+    return withApprovals(client, this.#signatures)
   }
 
   readPassword(
@@ -173,15 +183,24 @@ class Family implements OpenFamily {
   }
 
   async runHook(name: HookName, { regions, users, generation }: HookScope): Promise<void> {
-    const { hooks, file } = this.settings
-    const command = hooks[name]
+    const command = this.settings.hooks[name]
     if (command === undefined) return
-    const variables: NodeJS.ProcessEnv = {
-      LOCKSTEP_FILE: file,
-      LOCKSTEP_FAMILY: this.settings.name,
+    const variables = {
       LOCKSTEP_REGIONS: regions.join(' '),
       LOCKSTEP_USERS: users.map(userKey).join(' '),
       LOCKSTEP_GENERATION: generation,
+    }
+    const { error } = await this.#runCommand(command, { variables, showOutput: true })
+    if (error !== null) throw new LockstepError('HOOK_FAILED', `${name} ${error}`)
+  }
+
+  /** Runs a command of lockstep.yaml in that file's folder, without the variables of passwords. */
+  #runCommand(command: string, options: ShellOptions): Promise<ShellResult> {
+    const { name, file } = this.settings
+    const variables: NodeJS.ProcessEnv = {
+      ...options.variables,
+      LOCKSTEP_FILE: file,
+      LOCKSTEP_FAMILY: name,
       CLOUDHSM_PIN: undefined,
     }
     // The variable of `state-key` stays, because `password get` needs it.
@@ -189,12 +208,7 @@ class Family implements OpenFamily {
       if (kind === 'env') variables[value] = undefined
     }
     const run = this.options.services?.runShell ?? runShell
-    const { error } = await run(command, {
-      variables,
-      cwd: file && dirname(file),
-      showOutput: true,
-    })
-    if (error !== null) throw new LockstepError('HOOK_FAILED', `${name} ${error}`)
+    return run(command, { ...options, variables, cwd: file && dirname(file) })
   }
 
   commandLine(command: string, ...flags: string[]): string {

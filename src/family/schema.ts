@@ -4,7 +4,7 @@
 import * as z from 'zod'
 import { UTILITIES } from '../clusters/choose-utility.js'
 import { readClusterRef } from '../clusters/cluster.js'
-import { type HsmUserRef, isReserved, readUserRef } from '../common/hsm-user.js'
+import { type HsmUserRef, isReserved, isUserName, readUserRef } from '../common/hsm-user.js'
 import { type ClusterId, isRegionName, type RegionName } from '../common/ids.js'
 import { PASSWORD_SOURCE, SOURCE_FORMS } from './password-source.js'
 
@@ -23,6 +23,20 @@ const user = parsed(readUserRef, 'NAME or CU:NAME, of up to 31 letters, digits a
   (ref) => !isReserved(ref),
   "can't have kmsuser or app_user, whose passwords AWS manages",
 )
+
+/** This is one name of `approvers` or `admin-mfa`. */
+export const signerSchema = z
+  .strictObject({
+    // An error about a path would show a private key that was pasted here.
+    'public-key': matching(
+      /^(-----BEGIN (RSA )?PUBLIC KEY-----[^\0]+|[^-\0\n][^\0\n]*)$/,
+      'a path, or a public key in PEM',
+    ),
+    signer: matching(/^((dir|file):.+|command:[^\0]+)$/, 'dir:DIR, file:PATH or command:CMD'),
+  })
+  .meta({ id: 'signer' })
+
+const signers = z.record(z.string().refine(isUserName), signerSchema).optional()
 
 /** This is a cluster with settings of its own. */
 export const clusterSchema = z
@@ -90,6 +104,8 @@ export const familySchema = z.strictObject({
     .refine((ms) => ms > 0, "can't be zero")
     .optional()
     .describe("How long to wait for the utility's answer, up to `1h`. Each utility has a default."),
+  approvers: signers.describe('For each admin of a quorum, its `public-key` and `signer`.'),
+  'admin-mfa': signers.describe('For each admin who logs in with MFA, the same two keys.'),
   'search-regions': z
     .array(region)
     .optional()

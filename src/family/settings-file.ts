@@ -9,7 +9,7 @@ import { othersMay, readText } from '../common/files.js'
 import { cutShort, nearest } from '../common/text.js'
 import { findConflict } from './conflicts.js'
 import type { FamilySettings } from './family.js'
-import { clusterSchema, familySchema, fileSchema } from './schema.js'
+import { clusterSchema, familySchema, fileSchema, signerSchema } from './schema.js'
 import { toSettings } from './settings.js'
 
 /** lockstep looks for this file in the current folder. */
@@ -147,6 +147,7 @@ function hasKeys(value: unknown): value is object {
 
 function knownKeysAt(path: KeyPath): string[] {
   if (path.length === 0) return Object.keys(fileSchema.shape)
+  if (path[2] === 'approvers' || path[2] === 'admin-mfa') return Object.keys(signerSchema.shape)
   return Object.keys(path.length === 2 ? familySchema.shape : clusterSchema.shape)
 }
 

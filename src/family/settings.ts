@@ -2,6 +2,7 @@ import { dirname } from 'node:path'
 import type { Place } from '../aws/aws.js'
 import { resolvePath } from '../common/files.js'
 import type { RegionName } from '../common/ids.js'
+import type { Signer } from '../hsm/approvals/needs.js'
 import type { FamilySettings, Member, PasswordSource } from './family.js'
 import { parsePasswordSource } from './password-source.js'
 import type { ClusterEntry, FamilyEntry } from './schema.js'
@@ -37,6 +38,7 @@ export function toSettings(name: string, entry: FamilyEntry, file: string): Fami
     everyMs: entry.every,
     bakeTimeMs: entry['bake-time'],
     waitForLogoutMs: entry['wait-for-logout'],
+    signers: { approvers: toSigners(entry.approvers), adminMfa: toSigners(entry['admin-mfa']) },
     responseTimeoutMs: entry['response-timeout'],
     searchRegions: entry['search-regions'],
     utility: entry.alternate ? (entry.utility ?? 'cloudhsm-cli') : entry.utility,
@@ -46,6 +48,19 @@ export function toSettings(name: string, entry: FamilyEntry, file: string): Fami
 
   function toSource(text: string): PasswordSource {
     return parsePasswordSource(text.replaceAll('{family}', name), folder)
+  }
+
+  function toSigners(entries: FamilyEntry['approvers'] = {}): Signer[] {
+    return Object.entries(entries).map(([admin, { 'public-key': key, signer }]) => {
+      const kind = signer.split(':')[0] as Signer['kind']
+      const value = signer.slice(kind.length + 1).replaceAll('{family}', name)
+      return {
+        name: admin,
+        publicKey: key.startsWith('-----') ? key : resolvePath(key, folder),
+        kind,
+        value: kind === 'command' ? value : resolvePath(value, folder),
+      }
+    })
   }
 
   function toMember(own: ClusterEntry, role: Member['role']): Member {

@@ -3,14 +3,14 @@ import type { UtilityName } from '../clusters/choose-utility.js'
 import type { Cluster } from '../clusters/cluster.js'
 import { type ErrorCode, LockstepError } from '../common/errors.js'
 import type { HsmUser, HsmUserRef } from '../common/hsm-user.js'
-import type { ClusterId, HsmId } from '../common/ids.js'
+import type { ClusterId } from '../common/ids.js'
 import type { Operator } from '../common/operator.js'
 import type { Secret } from '../common/secret.js'
 import { formatWhere, type Target, type Where } from './target.js'
 import type { Transcript } from './transcript.js'
 
 /** A client runs one of AWS's two utilities as a program. */
-export interface HsmClient {
+export interface HsmClient<Session = HsmSession> {
   readonly utility: UtilityName
   /**
    * The client waits this long for the answer to a command. No command is assumed to take effect
@@ -30,7 +30,7 @@ export interface HsmClient {
    * @throws {HsmFailure}
    * @throws {LockstepError} if the program is missing, is too old, can't run or doesn't answer
    */
-  open(targets: readonly Target[], signal: AbortSignal): Promise<HsmSession>
+  open(targets: readonly Target[], signal: AbortSignal): Promise<Session>
 }
 
 /** These say which utility a client runs, and for whom. */
@@ -65,7 +65,7 @@ export interface HsmSession {
    * Lists the keys of the crypto user that is logged in, without public keys and session keys. CMU
    * doesn't have it.
    */
-  listKeys?(target: Target): Promise<readonly TokenKey[]>
+  readonly listKeys?: ((target: Target) => Promise<readonly TokenKey[]>) | undefined
   /** Reads how many approvals a target needs, without a login. */
   quorum(target: Target): Promise<Quorum>
   /**
@@ -83,9 +83,11 @@ export interface HsmSession {
   /** Ends every login of this session. */
   logout(): Promise<void>
   /**
-   * Sends `user change-password` or `changePswd`. It needs an admin login. With `mfa`, it registers
-   * MFA again.
+   * Throws now what would keep writes from being approved later. It needs an admin login. Only a
+   * family's sessions have it, because only they collect signatures.
    */
+  prepareWrites?(target: Target): Promise<void>
+  /** Sends `user change-password` or `changePswd`. It needs an admin login. */
   setPassword(
     target: Target,
     user: HsmUserRef,
@@ -94,7 +96,7 @@ export interface HsmSession {
   ): Promise<Answer>
   /**
    * Sends `user create` or `createUser`. It needs an admin login. HSMs of a cluster that have the
-   * user keep it as it is. It doesn't register MFA: `setPassword` does.
+   * user keep it as it is.
    */
   createUser(
     target: Target,
@@ -107,6 +109,12 @@ export interface HsmSession {
    * login on both.
    */
   replicate(from: Target, to: Target, user: HsmUser, options: WriteOptions): Promise<Answer>
+  /** Ends the program, and waits for that. It never throws, and can be called twice. */
+  close(): Promise<void>
+}
+
+/** A driver's own session also handles quorum tokens, which `withApprovals` does for its callers. */
+export interface UtilitySession extends HsmSession {
   /**
    * Checks that no other admin's token is in the way of `requestApproval`. It needs an admin login.
    * @throws {LockstepError} `APPROVAL_NEEDED`
@@ -114,40 +122,44 @@ export interface HsmSession {
   requireRoomForToken?(target: Target, admin: HsmUserRef): Promise<void>
   /**
    * Generates a quorum token, which lives as long as the admin's login. It deletes the admin's
-   * earlier token.
-   * @returns null if the utility takes no approval for this operation
+   * earlier token. Only CMU has one for `replicate`.
    * @throws {LockstepError} `APPROVAL_NEEDED`
    */
   requestApproval(
     target: Target,
     operation: keyof Quorum,
     admin: HsmUserRef,
-  ): Promise<ApprovalToken | null>
+  ): Promise<ApprovalToken>
   /** Submits signatures. The HSMs may not check them until the operation is sent. */
   approve(
     target: Target,
     token: ApprovalToken,
     signatures: readonly ApproverSignature[],
   ): Promise<Answer>
-  /** Ends the program, and waits for that. It never throws, and can be called twice. */
-  close(): Promise<void>
 }
 
-/** These options apply to one login or write. */
+/** These options apply to one login. */
 export interface CommandOptions {
   /**
    * It's awaited just before the last input of each attempt, which is after any MFA signature.
-   * Until then no HSM has received the command. If it or `mfa.sign` throws, the session is ended
+   * Until then no HSM has received the command. If it or `signMfa` throws, the session is ended
    * and the error passes through.
    */
   readonly beforeSend: () => Promise<void>
-  readonly mfa?: Mfa | undefined
-  readonly approval?: ApprovalToken | undefined
+  /** Returns one signature for each digest. The session stays open meanwhile. */
+  readonly signMfa?: (token: UnsignedToken) => Promise<readonly Uint8Array[]>
 }
 
-/** A write's `beforeSend` learns which command is about to be sent. */
-export interface WriteOptions extends Omit<CommandOptions, 'beforeSend'> {
-  readonly beforeSend: (command: string) => Promise<void>
+/** A write's `beforeSend` also learns which command is about to be sent, and who has approved it. */
+export interface WriteOptions {
+  readonly beforeSend: (command: string, approvedBy?: readonly string[]) => Promise<void>
+  readonly approval?: ApprovalToken
+}
+
+/** A target's users, as the utility lists them without a login. */
+export interface Listing {
+  readonly target: Target
+  readonly users: readonly HsmUser[]
 }
 
 /** This is a private or secret token key, as one crypto user sees it. */
@@ -198,6 +210,11 @@ export type Answer =
   /** The command may have taken effect, and still may. */
   | { readonly kind: 'unknown'; readonly text: string }
 
+/** Tells whether a write was refused because its user is logged in. */
+export function isLoggedIn(answer: Answer | null): boolean {
+  return answer?.kind === 'refused' && answer.reason === 'user-logged-in'
+}
+
 /** This says what a known message means. */
 export type RefusalReason =
   /** Most likely the password is wrong or the user is locked. It counts as a failed login. */
@@ -212,17 +229,7 @@ export type RefusalReason =
 export interface UnsignedToken {
   readonly file: Uint8Array
   /** A digest has 32 bytes. There is one for all HSMs, or one for each HSM. */
-  readonly digests: readonly { readonly hsmId: HsmId | null; readonly digest: Uint8Array }[]
-}
-
-/** This is a user's second factor. */
-export interface Mfa {
-  /** The key is in PEM. */
-  readonly publicKey: string
-  /** It's true if a password change also registers the key as the user's quorum key. */
-  readonly isQuorumKey: boolean
-  /** Returns one signature for each digest. The session stays open meanwhile. */
-  readonly sign: (token: UnsignedToken) => Promise<readonly Uint8Array[]>
+  readonly digests: readonly Uint8Array[]
 }
 
 /**

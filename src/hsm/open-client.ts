@@ -1,6 +1,6 @@
 import { CliClient } from './cloudhsm-cli/client.js'
 import { CmuClient } from './cmu/client.js'
-import type { ClientOptions, HsmClient } from './hsm-client.js'
+import type { ClientOptions, HsmClient, UtilitySession } from './hsm-client.js'
 import { installedConfig } from './installation.js'
 
 /**
@@ -8,7 +8,7 @@ import { installedConfig } from './installation.js'
  * nothing, so a missing program is reported by `open` and `version`.
  * @throws {LockstepError} `FILE_UNUSABLE`, `CLIENT_CONFIG_UNUSABLE`
  */
-export async function openClient(options: ClientOptions): Promise<HsmClient> {
+export async function openClient(options: ClientOptions): Promise<HsmClient<UtilitySession>> {
   const { utility, clientConfig } = options
   if (utility === 'cmu') return new CmuClient(options, await installedConfig(utility, clientConfig))
   return new CliClient(options, await installedConfig(utility, clientConfig))

@@ -5,7 +5,6 @@ import { LockstepError, orError, throwIfInterrupted } from '../common/errors.js'
 import { groupBy } from '../common/group-by.js'
 import type { Step } from '../common/operator.js'
 import type { HookName } from '../family/family.js'
-import { whereOf } from '../hsm/target.js'
 import { type RegionState, setRefused, setUserRecord } from '../state/document.js'
 import { generationWith, pruneHistory, wantedGeneration } from '../state/history.js'
 import { type Change, decide, type GivenPasswords, type Goal } from './decide.js'
@@ -216,7 +215,7 @@ function recordEnd(draft: RegionState, run: Run, goal: Goal, error: LockstepErro
         refused: [],
       })
       record.verifiedAt = isoTime(verifiedAt)
-      record.hsms = targets.flatMap((target) => whereOf(target).hsmIds)
+      Object.assign(record, run.writer.recordOf(targets))
     }
   }
   if (run.reached.has(goal)) {

@@ -1,13 +1,14 @@
 import { allSettled } from '../common/all-settled.js'
+import { cached } from '../common/cached.js'
 import { LockstepError } from '../common/errors.js'
 import { findUser, userKey } from '../common/hsm-user.js'
 import type { HsmId } from '../common/ids.js'
 import type { Login } from '../common/password.js'
 import type { OpenFamily } from '../family/family.js'
-import type { Answer, HsmSession, WriteOptions } from '../hsm/hsm-client.js'
+import { type Answer, type HsmSession, isLoggedIn, type WriteOptions } from '../hsm/hsm-client.js'
 import type { SessionPool } from '../hsm/session-pool.js'
-import { formatWhere, type Target, whereOf } from '../hsm/target.js'
-import { userRecord, wasRefused } from '../state/document.js'
+import { formatWhere, type Target, type TargetId, whereOf } from '../hsm/target.js'
+import { type ClusterRecord, userRecord, wasRefused } from '../state/document.js'
 import { wasVerified } from '../state/history.js'
 import type { Goal } from './decide.js'
 import type { Leases } from './leases.js'
@@ -32,6 +33,7 @@ type Failure = Exclude<Answer, { kind: 'done' }>
 /** Sets the goals' passwords on HSMs, and verifies them by logins. The methods throw `LockstepError`. */
 export class HsmWriter {
   readonly #verifiedAt = new Map<HsmId, number>()
+  readonly #approvedBy = new Map<TargetId, string[]>()
   readonly #loggedIn = new WeakSet<HsmSession>()
 
   constructor(
@@ -50,6 +52,15 @@ export class HsmWriter {
     return times.every((time) => time !== undefined) ? Math.max(...times) : null
   }
 
+  /** Returns what the state keeps of a verified cluster: its HSMs, and who has signed its writes. */
+  recordOf(targets: readonly Target[]): Pick<ClusterRecord, 'hsms' | 'approvedBy'> {
+    const names = new Set(targets.flatMap(({ id }) => this.#approvedBy.get(id) ?? []))
+    return {
+      hsms: targets.flatMap((target) => whereOf(target).hsmIds),
+      approvedBy: names.size > 0 ? [...names].sort() : undefined,
+    }
+  }
+
   /** Connects to all clusters at once. It logs in one at a time, so that a wrong password counts once. */
   async logInAdmins(clusters: readonly RunningCluster[]): Promise<void> {
     await allSettled(clusters.map((cluster) => this.#adminSession(cluster)))
@@ -59,6 +70,7 @@ export class HsmWriter {
       await this.guard.logInAdmin(session, cluster, cluster.targets)
       const origin = this.#originOf(cluster)
       if (origin !== cluster) await this.guard.logInAdmin(session, origin, [origin.targets[0]])
+      await session.prepareWrites?.(cluster.targets[0])
       this.#loggedIn.add(session)
     }
   }
@@ -99,6 +111,9 @@ export class HsmWriter {
     // syncUser may report success and copy nothing. Each run would then add a failed login.
     if (userRecord(cluster.state.document, cluster.clusterId, login.user).refused.length > 0)
       return false
+    // AWS documents approvals only for changePswd.
+    const quorum = await session.quorum(target)
+    if (quorum.change > 1 || quorum.replicate > 1) return false
     const row = findUser(await session.listUsers(from), login.user)
     if (row === undefined || !canSyncUser(row, await session.listUsers(target))) return false
     const failure = await this.#send(write, (options) =>
@@ -154,9 +169,10 @@ export class HsmWriter {
   ): Promise<Failure | null> {
     const { operator, clock } = this.family
     let sentAt: number | undefined
-    const beforeSend = async (command: string) => {
+    const beforeSend = async (command: string, approvedBy: readonly string[] = []) => {
       await this.leases.confirm()
       sentAt = clock.now()
+      cached(this.#approvedBy, write.target.id, () => []).push(...approvedBy)
       operator.report({
         type: 'write',
         command,
@@ -203,10 +219,6 @@ export class HsmWriter {
     if (goal === undefined) throw new Error(`${cluster.region} isn't part of this change`)
     return goal
   }
-}
-
-function isLoggedIn(failure: Failure | null): boolean {
-  return failure?.kind === 'refused' && failure.reason === 'user-logged-in'
 }
 
 function writeError({ target, login }: Write, failure: Failure): LockstepError {

@@ -3,10 +3,11 @@ import { type HsmUserRef, sameName, sameUser, userKey, userName } from '../commo
 import { generatePassword, type Login } from '../common/password.js'
 import { formatList } from '../common/text.js'
 import type { FamilySettings, OpenFamily, PasswordSource } from '../family/family.js'
+import type { Listing } from '../hsm/hsm-client.js'
 import type { Generation } from '../state/document.js'
 import { type History, hasLogin, rollbackTarget, wantedGeneration } from '../state/history.js'
 import type { ChangeRequest, UserPasswordSource } from './change.js'
-import { type Listing, listedFault } from './obstacles.js'
+import { listedFault } from './obstacles.js'
 import { historyOf, type Region, refusesAny, servedLogins } from './region.js'
 import { emptySlots, includesLogin, loginsOf, oneForEachSlot } from './slots.js'
 

@@ -1,23 +1,26 @@
 import { LockstepError } from '../common/errors.js'
 import { findUser, type HsmUser, type HsmUserRef, sameName, userKey } from '../common/hsm-user.js'
 import { formatList, nearest } from '../common/text.js'
-import { formatWhere, type Target, whereOf } from '../hsm/target.js'
+import { mfaNeed, type Need, quorumNeed, type Signers } from '../hsm/approvals/needs.js'
+import type { Listing } from '../hsm/hsm-client.js'
+import { formatWhere, whereOf } from '../hsm/target.js'
 
 /** A write creates a user on the HSMs that lack it, and unlocks it. */
 const FIXED_BY_A_WRITE = ['cluster-coverage', 'locked']
 
-/** A target's users, as the utility lists them without a login. */
-export interface Listing {
-  readonly target: Target
-  readonly users: readonly HsmUser[]
-}
-
 /**
- * Checks that an admin exists, and can change users with its password alone.
+ * Checks that an admin exists, and can change users with its password and these signers.
  * @param quorum how many admins must approve
+ * @returns who must sign
  * @throws {LockstepError} `USER_NOT_FOUND`, `ADMIN_REFUSED`, `APPROVAL_NEEDED`
  */
-export function requireAdmin({ target, users }: Listing, admin: HsmUserRef, quorum: number): void {
+export function requireAdmin(
+  listing: Listing,
+  admin: HsmUserRef,
+  quorum: number,
+  signers: Signers | undefined,
+): Need[] {
+  const { target, users } = listing
   const where = formatWhere(whereOf(target))
   const row = findUser(users, admin)
   if (row === undefined) {
@@ -25,18 +28,13 @@ export function requireAdmin({ target, users }: Listing, admin: HsmUserRef, quor
       hints: similarUsers(admin, users),
     })
   }
-  if (isLocked({ target, users }, admin)) {
+  if (isLocked(listing, admin)) {
     throw new LockstepError('ADMIN_REFUSED', `${userKey(admin)} is locked on ${where}`, {
       hints: ["Another admin can unlock it by setting its password with AWS's utility."],
     })
   }
-  const hints = ["lockstep can't collect signatures. Make this change with AWS's utility."]
-  if (quorum > 1)
-    throw new LockstepError('APPROVAL_NEEDED', `${where} needs a quorum of ${quorum} admins`, {
-      hints,
-    })
-  if (row.mfa || row.inconsistent.includes('mfa'))
-    throw new LockstepError('APPROVAL_NEEDED', `${userKey(admin)} needs MFA on ${where}`, { hints })
+  const needs = [mfaNeed(listing, admin, signers), quorumNeed(listing, quorum, signers)]
+  return needs.filter((need) => need !== null)
 }
 
 /** @throws {LockstepError} `USER_NOT_ROTATABLE` if setting this user's password would do harm, or can't work */

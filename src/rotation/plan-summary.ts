@@ -2,6 +2,7 @@ import { accountOf } from '../aws/caller.js'
 import { userKey } from '../common/hsm-user.js'
 import type { RegionName } from '../common/ids.js'
 import { cutShort } from '../common/text.js'
+import { describeNeeds } from '../hsm/approvals/needs.js'
 import { formatWhere, whereOf } from '../hsm/target.js'
 import { ifRunning } from '../state/document.js'
 import { generationWith, isKnown } from '../state/history.js'
@@ -34,7 +35,9 @@ export async function summarizePlan(plan: Plan): Promise<PlanSummary> {
     stages: obstacle ? [] : summarizeStages(plan),
     bakeTimeMs: bakeTimeOf(settings, request),
     pauseBefore: request.pauseBefore ?? null,
-    notes: obstacle ? [] : [...notesOnRollback(plan), ...notesOnRegions(plan)],
+    notes: obstacle
+      ? []
+      : [...notesOnRollback(plan), ...notesOnRegions(plan), ...notesOnSigners(plan)],
     takesOver: [...new Set(holders)],
     obstacle,
   }
@@ -69,20 +72,27 @@ function summarizeRegion(plan: Plan, name: RegionName): RegionSummary {
 function summarizeStages({ regions, sessions }: Plan): StageSummary[] {
   const changed = regions.filter(({ expected }) => expected.length > 0)
   const stages = stagesOf(changed.flatMap(({ clusters }) => clusters))
+  const withQuorum = regions
+    .flatMap(({ listings }) => listings)
+    .filter(({ needs }) => needs.some(({ kind }) => kind === 'quorum'))
+    .map(({ target }) => target.clusterId)
   return (['source', 'canary', 'rollout'] as const).flatMap((stage) =>
     stages[stage].map(({ cluster: { region, clusterId }, targets }) => ({
       stage,
       region,
       clusterId,
       hsmIds: targets.flatMap((target) => whereOf(target).hsmIds),
-      command: usualCommand(sessions.client.utility, stage),
+      command: usualCommand(
+        sessions.client.utility,
+        stage !== 'source' && !withQuorum.includes(clusterId),
+      ),
     })),
   )
 }
 
-function usualCommand(utility: PlanSummary['utility'], stage: StageSummary['stage']): string {
+function usualCommand(utility: PlanSummary['utility'], maySync: boolean): string {
   if (utility === 'cloudhsm-cli') return 'user change-password'
-  return stage === 'source' ? 'changePswd' : 'syncUser'
+  return maySync ? 'syncUser' : 'changePswd'
 }
 
 function notesOnRollback({ family: { settings }, request, survey, current }: Plan): string[] {
@@ -97,6 +107,11 @@ function notesOnRollback({ family: { settings }, request, survey, current }: Pla
   const history = historyOf(regions)
   if (current.every((login) => isKnown(history, login))) return []
   return ['If the source accepts the current password, lockstep keeps it for a rollback.']
+}
+
+function notesOnSigners({ regions }: Plan): string[] {
+  const needs = regions.flatMap(({ listings }) => listings).flatMap((listing) => listing.needs)
+  return describeNeeds(needs, Math.max(...regions.map(({ expected }) => expected.length)))
 }
 
 function notesOnRegions({ regions }: Plan): string[] {

@@ -8,6 +8,8 @@ import { generatePassword, type Login } from '../common/password.js'
 import { formatMinute } from '../common/text.js'
 import type { OpenFamily } from '../family/family.js'
 import { requireSkippableHsms } from '../family/skip.js'
+import type { Need } from '../hsm/approvals/needs.js'
+import type { Listing } from '../hsm/hsm-client.js'
 import type { SessionPool } from '../hsm/session-pool.js'
 import { ifRunning } from '../state/document.js'
 import { hasUser, rollbackTarget } from '../state/history.js'
@@ -22,7 +24,7 @@ import {
   type UserSource,
 } from './intent.js'
 import { requireNoAdminRefusal } from './login-guard.js'
-import { type Listing, requireAdmin, requireListed, requireRotatable } from './obstacles.js'
+import { requireAdmin, requireListed, requireRotatable } from './obstacles.js'
 import {
   damageError,
   historyOf,
@@ -56,9 +58,14 @@ export interface RegionPlan {
   readonly region: Region
   readonly callerArn: string
   readonly clusters: readonly RunningCluster[]
-  readonly listings: readonly Listing[]
+  readonly listings: readonly Inspection[]
   /** The passwords to be set, as in `Forecast`. A failover has none for a Region that seems to work. */
   readonly expected: readonly Login[]
+}
+
+/** A target's users, and who must sign there. */
+interface Inspection extends Listing {
+  readonly needs: readonly Need[]
 }
 
 /** The plan comes before any prompt, so random passwords stand in for those that a person will give. */
@@ -181,20 +188,20 @@ function expectedInFailover({ settings }: OpenFamily, region: Region): Login[] {
 }
 
 async function inspectCluster(
-  { request, sessions }: Job,
+  { family, request, sessions }: Job,
   cluster: RunningCluster,
   expected: readonly Login[],
-): Promise<Listing[]> {
+): Promise<Inspection[]> {
   if (expected.length === 0) return []
   if (!request.retry) requireNoAdminRefusal(cluster)
   const session = await sessions.get('user', cluster.targets)
   const quorum = await session.quorum(cluster.targets[0])
-  const listings: Listing[] = []
+  const listings: Inspection[] = []
   for (const target of cluster.targets) {
     const listing = { target, users: await session.listUsers(target) }
-    requireAdmin(listing, cluster.admin, quorum.change)
+    const needs = requireAdmin(listing, cluster.admin, quorum.change, family.settings.signers)
     for (const { user } of expected) requireRotatable(listing, user)
-    listings.push(listing)
+    listings.push({ ...listing, needs })
   }
   return listings
 }

@@ -87,6 +87,8 @@ export interface ClusterStatus {
     readonly generation: GenerationStatus
     readonly at: string
     readonly hsms: readonly HsmId[]
+    /** It's there only if the cluster has a quorum. */
+    readonly approvedBy?: readonly string[] | undefined
   } | null
   /** The users, also the admin, for whom it has refused a password. */
   readonly refused: readonly string[]
@@ -203,7 +205,7 @@ function clusterStatus(
   state: RegionState,
 ): ClusterStatus {
   const { clusterId, role, admin } = member
-  const { verifiedAt: at, hsms = [] } = state.clusters[clusterId] ?? {}
+  const { verifiedAt: at, hsms = [], approvedBy } = state.clusters[clusterId] ?? {}
   const generation = generationById(state, state.changing?.generation ?? state.serving)
   const logins = loginsOf(settings, generation)
   const isVerified =
@@ -215,7 +217,9 @@ function clusterStatus(
     clusterId,
     role,
     hsms: cluster.hsms.map(({ hsmId }) => hsmId),
-    verified: isVerified ? { generation: generationStatus(settings, generation), at, hsms } : null,
+    verified: isVerified
+      ? { generation: generationStatus(settings, generation), at, hsms, approvedBy }
+      : null,
     refused: refused.map(userKey),
   }
 }

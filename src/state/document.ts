@@ -1,6 +1,6 @@
 import * as z from 'zod'
 import { ERROR_CODES, type ErrorCode, parseJson } from '../common/errors.js'
-import { adminType, type HsmUserRef } from '../common/hsm-user.js'
+import { adminType, type HsmUserRef, isUserName } from '../common/hsm-user.js'
 import { type ClusterId, type HsmId, isClusterId, isHsmId } from '../common/ids.js'
 import { isTypable, type Login } from '../common/password.js'
 import { Secret } from '../common/secret.js'
@@ -50,6 +50,8 @@ const clusterRecordSchema = z.strictObject({
   /** When the whole cluster was last set and verified, and which HSMs it had then. */
   verifiedAt: time.nullable(),
   hsms: z.array(z.custom<HsmId>((value) => typeof value === 'string' && isHsmId(value))),
+  /** With a quorum, these admins signed that run's writes. */
+  approvedBy: z.array(z.string().refine(isUserName)).optional(),
 })
 
 const stateSchema = z.strictObject({
@@ -80,7 +82,8 @@ export type Generation = z.output<typeof generationSchema>
 /** The choice of a generation as the wanted one. */
 export type Decision = z.output<typeof decisionSchema>
 
-type ClusterRecord = z.output<typeof clusterRecordSchema>
+/** What was last seen on a cluster. */
+export type ClusterRecord = z.output<typeof clusterRecordSchema>
 type UserRecord = z.output<typeof userRecordSchema>
 
 /** Returns the state of a Region in which lockstep has never written. */

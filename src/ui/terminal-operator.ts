@@ -2,6 +2,7 @@ import { EventEmitter, setMaxListeners } from 'node:events'
 import type { Operator, RunEvent } from '../common/operator.js'
 import type { Secret } from '../common/secret.js'
 import { formatTime } from '../common/text.js'
+import { renderHints } from './errors.js'
 import { Progress } from './progress.js'
 import { askSecret, askYesNo } from './prompts.js'
 import { canRedraw, formatFor } from './style.js'
@@ -28,6 +29,8 @@ export class TerminalOperator extends EventEmitter<{ event: [RunEvent] }> implem
     this.emit('event', event)
     this.progress.apply(event)
     if (event.type === 'warning') this.note(`Warning: ${event.message}`)
+    else if (event.type === 'signatures-needed')
+      this.note(event.message, ...renderHints(event.next))
     else if (this.#isLive) this.note(...this.progress.lastingLines(event))
     else {
       const line = this.progress.logLine(event, this.verbose)

@@ -5,14 +5,9 @@ import { findUser, type HsmUser, type HsmUserRef, sameUser, userKey } from '../c
 import { looksLikePlace } from '../common/ids.js'
 import { cutShort } from '../common/text.js'
 import type { OpenFamily } from '../family/family.js'
+import type { Listing } from '../hsm/hsm-client.js'
 import { formatWhere, type Target, whereOf } from '../hsm/target.js'
-import {
-  canSyncUser,
-  type Listing,
-  lacksUser,
-  requireRotatable,
-  similarUsers,
-} from '../rotation/obstacles.js'
+import { canSyncUser, lacksUser, requireRotatable, similarUsers } from '../rotation/obstacles.js'
 import { readValidState } from '../rotation/region.js'
 import { readSecrets } from '../rotation/served-secret.js'
 import { hasUser } from '../state/history.js'

@@ -3,10 +3,11 @@ import { accountOf, findCaller } from '../aws/caller.js'
 import { LockstepError, orError, throwIfInterrupted } from '../common/errors.js'
 import { type HsmUser, type HsmUserRef, isReserved, sameName, userKey } from '../common/hsm-user.js'
 import type { OpenFamily } from '../family/family.js'
-import type { HsmSession } from '../hsm/hsm-client.js'
+import { describeNeeds, type Need } from '../hsm/approvals/needs.js'
+import type { HsmSession, Listing } from '../hsm/hsm-client.js'
 import { SessionPool } from '../hsm/session-pool.js'
 import { formatWhere, type Target, type TargetId, whereOf } from '../hsm/target.js'
-import { type Listing, lacksUser, requireAdmin } from '../rotation/obstacles.js'
+import { lacksUser, requireAdmin } from '../rotation/obstacles.js'
 import type { Clones } from './clones.js'
 import { type AdminOptions, SyncAdmins } from './sync-admins.js'
 import {
@@ -120,11 +121,18 @@ async function planSync(
   requireWork(to, request)
 
   const used = [from, ...writtenTargets(to)]
+  const needs: Need[] = []
   for (const listing of listings.filter(({ target }) => used.includes(target))) {
-    // AWS doesn't say which of the two quorums guards a replication.
-    const quorums = await session.quorum(listing.target)
-    const quorum = Math.max(quorums.change, quorums.replicate)
-    requireAdmin(listing, admins.clusterOf(listing.target).admin, quorum)
+    const { target } = listing
+    const quorum = target === from ? 0 : await quorumOfSync(clones, session, target)
+    needs.push(
+      ...requireAdmin(
+        listing,
+        admins.clusterOf(target).admin,
+        quorum,
+        clones.family?.settings.signers,
+      ),
+    )
   }
   const place = admins.clusterOf(from)
   const plan: SyncPlan = {
@@ -134,9 +142,22 @@ async function planSync(
     to,
     account: accountOf(await findCaller(clones.aws, place)),
     simulated: await clones.aws.isSimulated(place),
-    notes: await admins.checkStates(used),
+    notes: [...(await admins.checkStates(used)), ...describeNeeds(needs, 1)],
   }
   return { plan, session }
+}
+
+/** AWS doesn't say which of a destination's two quorums guards a replication. */
+async function quorumOfSync({ client }: Clones, session: HsmSession, to: Target): Promise<number> {
+  const { change, replicate } = await session.quorum(to)
+  if (client.utility === 'cmu' || change <= 1) return Math.max(change, replicate)
+  throw new LockstepError(
+    'APPROVAL_NEEDED',
+    `${to.id} has a quorum, and user replicate takes no approval`,
+    {
+      hints: ['List the user in lockstep.yaml, and rotate or repair it. That creates it.'],
+    },
+  )
 }
 
 function requireOrdinaryUser(user: HsmUserRef, admins: readonly HsmUserRef[]): void {

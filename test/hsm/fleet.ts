@@ -6,7 +6,7 @@ import {
   type ClientOptions,
   type CommandOptions,
   HsmFailure,
-  type HsmSession,
+  type UtilitySession,
 } from '../../src/hsm/hsm-client.js'
 import { LOCATIONS } from '../../src/hsm/installation.js'
 import { type Target, targetsOf } from '../../src/hsm/target.js'
@@ -79,12 +79,12 @@ export async function startFleet(utility: UtilityName, options: FleetOptions = {
   const open = async (
     targets: readonly Target[],
     signal: AbortSignal = new AbortController().signal,
-  ): Promise<HsmSession> => {
+  ): Promise<UtilitySession> => {
     const session = await client.open(targets, signal)
     cleanups.push(() => session.close())
     return session
   }
-  const openAsAdmin = async (...targets: readonly Target[]): Promise<HsmSession> => {
+  const openAsAdmin = async (...targets: readonly Target[]): Promise<UtilitySession> => {
     const session = await open(targets)
     for (const target of targets) await session.login(target, ADMIN, ADMIN_PASSWORD, SEND)
     return session

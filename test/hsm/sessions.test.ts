@@ -1,4 +1,3 @@
-import { generateKeyPairSync, privateEncrypt } from 'node:crypto'
 import { setImmediate } from 'node:timers/promises'
 import { afterAll, describe, expect, jest, test } from '@jest/globals'
 import type { Cluster } from '../../src/clusters/cluster.js'
@@ -6,13 +5,15 @@ import { systemClock } from '../../src/common/clock.js'
 import { findUser, type HsmUser } from '../../src/common/hsm-user.js'
 import type { ClusterId } from '../../src/common/ids.js'
 import { Secret } from '../../src/common/secret.js'
-import type { Mfa } from '../../src/hsm/hsm-client.js'
+import { signDigest } from '../../src/hsm/approvals/rsa.js'
+import type { UnsignedToken } from '../../src/hsm/hsm-client.js'
 import { TerminalDriver } from '../../src/hsm/process/terminal-driver.js'
 import type { Target } from '../../src/hsm/target.js'
 import { Transcript } from '../../src/hsm/transcript.js'
 import { clusterOf, hsmOf } from '../client-config/clusters.js'
 import { runUtilitiesInProcess } from '../helpers/in-process-utilities.js'
 import type { RunningFleet } from '../helpers/simulator.js'
+import { keysOf } from '../world/signers.js'
 import {
   A,
   ADMIN,
@@ -33,18 +34,10 @@ afterAll(runUtilitiesInProcess())
 // The pauses for a busy HSM take no time.
 jest.spyOn(systemClock, 'wait').mockResolvedValue()
 
-const { privateKey, publicKey } = generateKeyPairSync('rsa', {
-  modulusLength: 2048,
-  publicKeyEncoding: { type: 'spki', format: 'pem' },
-  privateKeyEncoding: { type: 'pkcs8', format: 'pem' },
-})
-/** This precedes a SHA-256 digest in a signature. Source: RFC 8017, section 9.2. */
-const DIGEST_INFO = Buffer.from('3031300d060960864801650304020105000420', 'hex')
-const mfa: Mfa = {
-  publicKey,
-  isQuorumKey: false,
-  sign: async ({ digests }) =>
-    digests.map(({ digest }) => privateEncrypt(privateKey, Buffer.concat([DIGEST_INFO, digest]))),
+const { privateKey, publicKey } = keysOf('alice')
+
+async function sign({ digests }: UnsignedToken): Promise<Buffer[]> {
+  return digests.map((digest) => signDigest(privateKey, digest))
 }
 
 const NOT_TYPABLE = { code: 'USAGE' }
@@ -134,31 +127,24 @@ describe.each(['cloudhsm-cli', 'cmu'] as const)('%s', (utility) => {
     })
     await session.requestApproval(b, 'change', ADMIN)
     const approval = await session.requestApproval(b, 'change', ADMIN)
-    if (approval === null) throw new Error('expected a token')
-    const [signature = Buffer.alloc(0)] = await mfa.sign(approval)
+    const [signature = Buffer.alloc(0)] = await sign(approval)
     const signatures = users.map(({ name }) => ({ name, signature }))
     expect(await session.approve(b, approval, signatures)).toEqual(DONE)
     expect(await session.setPassword(b, APP, NEW, { ...SEND, approval })).toEqual(DONE)
     expect(await changed()).toEqual(idsOf(b))
   })
 
-  test('with MFA, beforeSend follows the signature and a change registers MFA again', async () => {
+  test('with MFA, beforeSend follows the signature', async () => {
     const alice = { type: 'CO', name: 'alice' } as const
     const users = [{ ...alice, password: OLD.reveal(), mfaKey: publicKey }]
-    const { a, open, openAsAdmin } = await startFleet(utility, { users })
+    const { a, open } = await startFleet(utility, { users })
     const calls: string[] = []
     const options = {
       beforeSend: async () => void calls.push('send'),
-      mfa: {
-        ...mfa,
-        sign: (token) => mfa.sign(token).finally(() => calls.push('sign')),
-      } satisfies Mfa,
+      signMfa: (token: UnsignedToken) => sign(token).finally(() => calls.push('sign')),
     }
-    const admin = await openAsAdmin(a)
-    expect(await admin.setPassword(a, alice, NEW, options)).toEqual(DONE)
-    expect(await (await open([a])).login(a, alice, NEW, options)).toEqual(DONE)
-    expect(calls).toEqual(['sign', 'send', 'sign', 'send'])
-    expect(findUser(await admin.listUsers(a), alice)).toMatchObject({ mfa: true })
+    expect(await (await open([a])).login(a, alice, OLD, options)).toEqual(DONE)
+    expect(calls).toEqual(['sign', 'send'])
   })
 
   test('a password with a control character is refused before its command is sent', async () => {
@@ -501,12 +487,7 @@ test('hsm-info and list-quorum-values come without a login, --cluster-id ends ea
   using send = jest.spyOn(TerminalDriver.prototype, 'send')
   const session = await open([a])
   await session.quorum(a)
-  const mfa = {
-    publicKey: '',
-    isQuorumKey: false,
-    sign: async () => [Buffer.alloc(256), Buffer.alloc(256)],
-  }
-  await session.login(a, APP, OLD, { ...SEND, mfa })
+  await session.login(a, APP, OLD, { ...SEND, signMfa: sign })
   await session.listKeys?.(a)
   const commands = send.mock.calls.map(([{ line }]) => line).filter((line) => line.includes(' '))
   expect(commands).toEqual(

@@ -7,6 +7,7 @@ import { buildFleet } from '../../src/simulator/fleet/build-fleet.js'
 import type { Fleet } from '../../src/simulator/fleet/fleet.js'
 import { fleetFile } from '../../src/simulator/fleet/schema.js'
 import type { Switches } from '../../src/simulator/switches.js'
+import { APPROVERS, keysOf, signerOf } from './signers.js'
 
 type FileFamily = z.input<typeof fleetFile>['families'][number]
 
@@ -35,6 +36,10 @@ export interface Layout {
    * has a password that lockstep doesn't know.
    */
   readonly secondAdmin?: boolean | 'existing'
+  /** How many of the three `APPROVERS` must sign a write, on each cluster without its own `quorum`. */
+  readonly quorum?: number
+  /** Whether `ADMIN` has MFA, and a signer for it. */
+  readonly mfa?: boolean
   readonly settings?: Partial<FamilySettings>
   readonly switches?: Partial<Switches>
 }
@@ -70,11 +75,19 @@ export function fleetOf(layout: Layout): Fleet {
   // The simulator copies a backup only for a clone, so a Region with only backups briefly has one.
   const placeholders: typeof clusters = backupRegions.map((region) => ({ region, hsms: 0 }))
   const secondAdmin = { type: 'CO', name: SECOND_ADMIN, password: 'password-of-second' }
+  const mfaKey = layout.mfa ? keysOf(ADMIN).publicKey : undefined
+  const approvers = (layout.quorum ? APPROVERS : []).map((name) => ({
+    type: 'CO',
+    name,
+    password: `password-of-${name}`,
+    quorumKey: keysOf(name).publicKey,
+  }))
   const family = {
     name: 'payments',
     users: [
-      { type: 'CO', name: ADMIN, password: ADMIN_PASSWORD.reveal() },
+      { type: 'CO', name: ADMIN, password: ADMIN_PASSWORD.reveal(), mfaKey },
       ...usersOf(layout).map((user) => ({ ...user, password: FIRST_PASSWORD.reveal() })),
+      ...approvers,
       ...(layout.secondAdmin === 'existing' ? [secondAdmin] : []),
     ],
     keys,
@@ -82,6 +95,7 @@ export function fleetOf(layout: Layout): Fleet {
       clusterId: clusterIdAt(index),
       clonedFrom: index === 0 ? undefined : A,
       hsmType: layout.utility === 'cmu' ? 'hsm1.medium' : 'hsm2m.medium',
+      quorum: layout.quorum,
       ...cluster,
     })),
   }
@@ -120,6 +134,10 @@ export function settingsOf(layout: Layout): FamilySettings {
     },
     bakeTimeMs: 0,
     waitForLogoutMs: 0,
+    signers: {
+      approvers: layout.quorum ? APPROVERS.map(signerOf) : [],
+      adminMfa: layout.mfa ? [signerOf(ADMIN)] : [],
+    },
     ...(layout.secondAdmin && {
       secondAdmin: { type: 'CO', name: SECOND_ADMIN },
       adminState: { kind: 'secretsmanager', value: ADMIN_STATE },

@@ -1,14 +1,17 @@
 import type { UtilityName } from '../../src/clusters/choose-utility.js'
 import type { HsmUser, HsmUserRef } from '../../src/common/hsm-user.js'
 import type { Secret } from '../../src/common/secret.js'
+import { sha256 } from '../../src/common/sha256.js'
 import {
   type Answer,
+  type ApprovalToken,
+  type ApproverSignature,
   type CommandOptions,
   HsmFailure,
   type HsmFailureKind,
-  type HsmSession,
   type Quorum,
   type TokenKey,
+  type UtilitySession,
   type WriteOptions,
 } from '../../src/hsm/hsm-client.js'
 import { type Target, whereOf } from '../../src/hsm/target.js'
@@ -29,9 +32,11 @@ interface Connection {
 }
 
 /** A running utility and its driver in one, which sends requests straight to the simulator's HSMs. */
-export class MemorySession implements HsmSession {
+export class MemorySession implements UtilitySession {
   readonly listKeys?: (target: Target) => Promise<readonly TokenKey[]>
   readonly #connections = new Map<string, readonly Connection[]>()
+  /** The simulator's tokens expire in real time, so this has their ends in the run's time. */
+  readonly #tokenEnds = new Map<Connection, number>()
   readonly #isCmu: boolean
   #queue: Promise<unknown> = Promise.resolve()
   #isBroken = false
@@ -76,17 +81,29 @@ export class MemorySession implements HsmSession {
     }))
   }
 
-  login(target: Target, user: HsmUserRef, password: Secret, { beforeSend }: CommandOptions) {
+  login(target: Target, user: HsmUserRef, password: Secret, options: CommandOptions) {
     const { switches } = this.hsms.fleet
     const request = { op: 'login', ...user, password: password.reveal() } as const
+    const all = this.#connectionsOf(target)
+    let signatures: string[] = []
+    async function beforeSend(): Promise<void> {
+      if (options.signMfa) {
+        const digests = all.map((one) => bytesOf(send(one, { op: 'challenge' }), 'digest'))
+        signatures = (await options.signMfa({ file: Buffer.concat(digests), digests })).map(base64)
+      }
+      await options.beforeSend()
+    }
+    function logIn(connection: Connection): HsmReply {
+      return send(connection, { ...request, signature: signatures[all.indexOf(connection)] })
+    }
     const subject = { name: 'login', user: user.name, password, beforeSend }
     return this.#run(target, subject, (connections, call) => {
       if (connections.some(({ session }) => session.user !== null))
         throw new Error(`a second login on ${target.id} without a logout`)
       if (call.fault === 'deny') return noted(call, loginAnswer([refused(STATUS.busy)], switches))
-      const replies = sendAll(connections.slice(0, 1), request)
+      const replies = connections.slice(0, 1).map(logIn)
       if (replies[0]?.ok || switches.cliWrongPasswordCounts === 'every-hsm')
-        replies.push(...sendAll(connections.slice(1), request))
+        replies.push(...connections.slice(1).map(logIn))
       const answer = loginAnswer(replies, switches)
       if (answer.kind !== 'done') sendAll(connections, { op: 'logout' })
       return noted(call, answer)
@@ -145,12 +162,28 @@ export class MemorySession implements HsmSession {
     )
   }
 
-  async requestApproval(): Promise<never> {
-    throw new Error('the world has no approvers')
+  requestApproval(target: Target, operation: keyof Quorum): Promise<ApprovalToken> {
+    const service = operation === 'change' ? SERVICE.userManagement : SERVICE.cloning
+    const leftMs = this.hsms.fleet.switches.tokenSeconds * 1000
+    return this.#run(target, { name: 'requestApproval' }, (connections, call) => {
+      sendAll(connections, { op: 'delete-tokens', scope: 'user' })
+      const replies = sendAll(connections, { op: 'token', service })
+      if (call.fault === 'deny' || replies.some(({ ok }) => !ok)) return null
+      for (const one of connections) this.#tokenEnds.set(one, this.process.now() + leftMs)
+      const file = Buffer.concat(replies.map((reply) => bytesOf(reply, 'record')))
+      return { id: 'token', file, digests: [sha256(file)], leftMs }
+    })
   }
 
-  approve(): Promise<never> {
-    return this.requestApproval()
+  approve(target: Target, { file }: ApprovalToken, signatures: readonly ApproverSignature[]) {
+    const approvals = signatures.map(({ name, signature }) => ({
+      type: 'CO' as const,
+      name,
+      signature: base64(signature),
+    }))
+    return this.#run(target, { name: 'approve' }, (connections, call) =>
+      this.#deliver(connections, { op: 'approve', data: base64(file), approvals }, call),
+    )
   }
 
   async close(): Promise<void> {
@@ -206,6 +239,8 @@ export class MemorySession implements HsmSession {
 
   #deliver(connections: readonly Connection[], request: HsmRequest, call: Call): Answer {
     const replies = connections.map((connection) => {
+      if (this.process.now() >= (this.#tokenEnds.get(connection) ?? Infinity))
+        connection.to.hsm.tokens.remove(({ session }) => session === connection.session)
       const isLast = connection === connections.at(-1)
       const fails = call.fault === 'deny' || (call.fault === 'partial' && isLast)
       return fails ? refused(STATUS.refusedByFault) : send(connection, request)
@@ -254,6 +289,14 @@ function send<T = object>({ to, session }: Connection, request: HsmRequest): Hsm
 
 function sendAll(connections: readonly Connection[], request: HsmRequest): HsmReply[] {
   return connections.map((connection) => send(connection, request))
+}
+
+function bytesOf(reply: object, field: 'digest' | 'record'): Buffer {
+  return Buffer.from(Reflect.get(reply, field), 'base64')
+}
+
+function base64(bytes: Uint8Array): string {
+  return Buffer.from(bytes).toString('base64')
 }
 
 function quorumOf(connections: readonly Connection[], service: number): number {

@@ -6,7 +6,7 @@ import { Secret } from '../../src/common/secret.js'
 import type { ShellOptions, ShellResult } from '../../src/common/shell.js'
 import type { FamilySettings, OpenFamily, PasswordSource } from '../../src/family/family.js'
 import { openFamily } from '../../src/family/open-family.js'
-import type { HsmClient } from '../../src/hsm/hsm-client.js'
+import type { HsmClient, UtilitySession } from '../../src/hsm/hsm-client.js'
 import type { ChangeRequest, ChangeResult, PlanSummary } from '../../src/rotation/change.js'
 import { runChange } from '../../src/rotation/run-change.js'
 import type { RegionState } from '../../src/state/document.js'
@@ -26,6 +26,7 @@ import {
 } from './layout.js'
 import { Process } from './process.js'
 import { MemorySession } from './session.js'
+import { runSigner } from './signers.js'
 import { VirtualTime } from './virtual-time.js'
 
 /** No command takes effect later than this, unless the settings have another time. */
@@ -61,6 +62,8 @@ export class World {
   readonly plans: PlanSummary[] = []
   /** The hooks that have run, such as `before-change us-east-1,eu-west-1`. */
   readonly hooks: string[] = []
+  /** How long a signer takes to answer. */
+  signingMs = (_name: string): number => 0
   /** What the commands of `sourceOf` print. */
   readonly #printed = new Map<string, Secret>()
   /** The judge looks at the same state many times. */
@@ -212,7 +215,7 @@ export class World {
     }
   }
 
-  #openClient(process: Process, utility: UtilityName): HsmClient {
+  #openClient(process: Process, utility: UtilityName): HsmClient<UtilitySession> {
     return {
       utility,
       responseTimeoutMs: this.settings.responseTimeoutMs ?? RESPONSE_TIMEOUT_MS,
@@ -223,6 +226,8 @@ export class World {
   }
 
   async #runShell(process: Process, name: string, options: ShellOptions): Promise<ShellResult> {
+    const signer = /^sign (\w+)$/.exec(name)?.[1]
+    if (signer) return runSigner(process, signer, this.signingMs(signer), options)
     const password = this.#printed.get(name)
     if (password !== undefined) return { error: null, stdout: Buffer.from(password.reveal()) }
     const { LOCKSTEP_REGIONS = '', LOCKSTEP_GENERATION } = options.variables ?? {}

@@ -2,7 +2,12 @@ import { clusterElement, withoutKeyAvailabilityCheck } from '../../client-config
 import type { ClientConfig } from '../../client-config/config-file.js'
 import { retryWhileBusy } from '../busy.js'
 import { Dialog, SILENT_AFTER_MS } from '../dialog.js'
-import { type ClientOptions, type HsmClient, HsmFailure, type HsmSession } from '../hsm-client.js'
+import {
+  type ClientOptions,
+  type HsmClient,
+  HsmFailure,
+  type UtilitySession,
+} from '../hsm-client.js'
 import { configPath } from '../installation.js'
 import { notStarted, startProgram } from '../process/program.js'
 import { SessionFolder } from '../process/session-folder.js'
@@ -59,7 +64,7 @@ export class CliClient implements HsmClient {
     return (await this.#inspect()).version
   }
 
-  async open(targets: readonly Target[], signal: AbortSignal): Promise<HsmSession> {
+  async open(targets: readonly Target[], signal: AbortSignal): Promise<UtilitySession> {
     const { options, hostConfig } = this
     // Every command names its cluster.
     for (const { clusterId } of targets) oneWord(clusterId)

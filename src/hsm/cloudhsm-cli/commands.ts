@@ -16,7 +16,6 @@ const PROMPTS = {
   password: /^Enter password: ?$/i,
   confirmation: /^Confirm password: ?$/i,
   tokenFile: /^Enter signed token file path[^\n]*: ?$/i,
-  publicKey: /^Enter public key [^\n]*: ?$/i,
 } as const
 
 /** This names a prompt of CloudHSM CLI. */

@@ -51,7 +51,7 @@ export function loginResult(answer: CliAnswer, user: TypedUser, asked: boolean):
 }
 
 /**
- * Returns the result of `user change-password`, `user change-mfa` or `user create`.
+ * Returns the result of `user change-password` or `user create`.
  * @throws {NotUnderstood} if it succeeded for another user
  */
 export function changeResult(answer: CliAnswer, user: TypedUser): Answer {

@@ -8,12 +8,11 @@ import {
   type ApproverSignature,
   type CommandOptions,
   HsmFailure,
-  type HsmSession,
-  type Mfa,
   NotUnderstood,
   type Quorum,
   TOKEN_SECONDS,
   type TokenKey,
+  type UtilitySession,
   type WriteOptions,
 } from '../hsm-client.js'
 import type { SessionFolder } from '../process/session-folder.js'
@@ -39,7 +38,7 @@ import {
  * This session runs CloudHSM CLI in interactive mode. Every command names its cluster, and
  * passwords are typed at prompts.
  */
-export class CliSession implements HsmSession {
+export class CliSession implements UtilitySession {
   readonly #loggedIn = new Map<TargetId, Target>()
   readonly #folder: SessionFolder
 
@@ -80,13 +79,17 @@ export class CliSession implements HsmSession {
     password: Secret,
     options: CommandOptions,
   ): Promise<Answer> {
-    const { mfa, beforeSend } = options
+    const { signMfa, beforeSend } = options
     const typed = typedUser(user)
     const token = this.#folder.newTokenName()
-    const withMfa = mfa ? ` mfa-token-sign --token ${token}` : ''
+    const withMfa = signMfa ? ` mfa-token-sign --token ${token}` : ''
     const line = `login ${userFlags(user)}${withMfa} --cluster-id ${target.clusterId}`
     const questions: Question<CliPrompt>[] = [{ prompts: ['password'], answer: password }]
-    if (mfa) questions.push(this.#signing(token, mfa))
+    if (signMfa) {
+      const signed = async (file: Uint8Array) =>
+        signedMfaToken(file, await signMfa(readMfaToken(file)))
+      questions.push({ prompts: ['tokenFile'], answer: () => this.#folder.sign(token, signed) })
+    }
     // One busy HSM can hide that the others rejected the password, and each repetition would count
     // there.
     const mayRepeat = !hasSeveralHsms(target)
@@ -114,20 +117,7 @@ export class CliSession implements HsmSession {
     password: Secret,
     options: WriteOptions,
   ): Promise<Answer> {
-    const { mfa } = options
-    const change = { target, user, password }
-    if (!mfa) return this.#change({ ...change, command: 'user change-password' }, options)
-    const token = this.#folder.newTokenName()
-    const args = ` token-sign --token ${token}${mfa.isQuorumKey ? ' --change-quorum' : ''}`
-    const writeKey = async () => {
-      this.#folder.write(`${token}.pem`, mfa.publicKey)
-      return `${token}.pem`
-    }
-    const questions: Question<CliPrompt>[] = [
-      this.#signing(token, mfa),
-      { prompts: ['publicKey'], answer: writeKey },
-    ]
-    return this.#change({ ...change, command: 'user change-mfa', args, questions }, options)
+    return this.#change('user change-password', target, user, password, options)
   }
 
   createUser(
@@ -136,7 +126,7 @@ export class CliSession implements HsmSession {
     password: Secret,
     options: WriteOptions,
   ): Promise<Answer> {
-    return this.#change({ command: 'user create', target, user, password }, options)
+    return this.#change('user create', target, user, password, options)
   }
 
   async replicate(
@@ -158,10 +148,9 @@ export class CliSession implements HsmSession {
 
   async requestApproval(
     target: Target,
-    operation: keyof Quorum,
+    _: keyof Quorum,
     admin: HsmUserRef,
-  ): Promise<ApprovalToken | null> {
-    if (operation === 'replicate') return null
+  ): Promise<ApprovalToken> {
     const isOwn = ({ username }: ListedToken) => sameName(username, admin.name)
     const result = await this.dialog.read([target], async () => {
       const earlier = await this.#listTokens(target)
@@ -226,15 +215,17 @@ export class CliSession implements HsmSession {
   }
 
   async #change(
-    { command, args = '', target, user, password, questions: laterQuestions = [] }: Change,
+    command: 'user change-password' | 'user create',
+    target: Target,
+    user: HsmUserRef,
+    password: Secret,
     { approval, beforeSend }: WriteOptions,
   ): Promise<Answer> {
     const approved = approval ? ` --approval ${approval.id}` : ''
-    const line = `${command}${args} ${userFlags(user)}${approved} --cluster-id ${target.clusterId}`
+    const line = `${command} ${userFlags(user)}${approved} --cluster-id ${target.clusterId}`
     const questions: Question<CliPrompt>[] = [
       { prompts: ['password'], answer: password },
       { prompts: ['confirmation'], answer: password },
-      ...laterQuestions,
     ]
     const sent = { line, questions, beforeSend: () => beforeSend(command) }
     return this.#send([target], sent, (printed) => changeResult(printed, typedUser(user)))
@@ -263,23 +254,6 @@ export class CliSession implements HsmSession {
       confirm: (target) => askEveryHsm(this.dialog, target),
     })
   }
-
-  #signing(token: string, { sign }: Mfa): Question<CliPrompt> {
-    const signed = async (file: Uint8Array) => signedMfaToken(file, await sign(readMfaToken(file)))
-    return { prompts: ['tokenFile'], answer: () => this.#folder.sign(token, signed) }
-  }
-}
-
-/** A change is a command that sets a user's password. */
-interface Change {
-  readonly command: string
-  /** These words follow the command, and begin with a space. */
-  readonly args?: string
-  readonly target: Target
-  readonly user: HsmUserRef
-  readonly password: Secret
-  /** The utility asks these after the password. */
-  readonly questions?: readonly Question<CliPrompt>[]
 }
 
 function userFlags(user: HsmUserRef): string {

@@ -17,7 +17,7 @@ const MFA = z.looseObject({ tokens: z.array(z.looseObject({ unsigned: digest }))
 /** Reads the digests to sign from a token file. It throws `NotUnderstood`. */
 export function readQuorumToken(file: Uint8Array): UnsignedToken {
   const document = documentOf(file, QUORUM)
-  return { file, digests: [{ hsmId: null, digest: bytesOf(document.token) }] }
+  return { file, digests: [bytesOf(document.token)] }
 }
 
 /** Returns a token file with the approvers' signatures. */
@@ -38,7 +38,7 @@ export function readMfaToken(file: Uint8Array): UnsignedToken {
   const document = documentOf(file, MFA)
   return {
     file,
-    digests: document.tokens.map(({ unsigned }) => ({ hsmId: null, digest: bytesOf(unsigned) })),
+    digests: document.tokens.map(({ unsigned }) => bytesOf(unsigned)),
   }
 }
 

@@ -1,7 +1,7 @@
 import { CMU_DEFAULTS, cmuSessionConfig } from '../../client-config/cmu.js'
 import type { ClientConfig } from '../../client-config/config-file.js'
 import { Dialog } from '../dialog.js'
-import type { ClientOptions, HsmClient, HsmSession } from '../hsm-client.js'
+import type { ClientOptions, HsmClient, UtilitySession } from '../hsm-client.js'
 import { findProgram, notStarted, startProgram } from '../process/program.js'
 import { SessionFolder } from '../process/session-folder.js'
 import { knownClusters, routeTargets } from '../routes.js'
@@ -33,7 +33,7 @@ export class CmuClient implements HsmClient {
     return null
   }
 
-  async open(targets: readonly Target[], signal: AbortSignal): Promise<HsmSession> {
+  async open(targets: readonly Target[], signal: AbortSignal): Promise<UtilitySession> {
     const { options } = this
     const program = await findProgram(options)
     const routed = await routeTargets(targets, this.hostConfig, options)

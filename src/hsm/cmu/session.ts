@@ -6,11 +6,10 @@ import {
   type ApprovalToken,
   type ApproverSignature,
   type CommandOptions,
-  type HsmSession,
-  type Mfa,
   NotUnderstood,
   type Quorum,
   TOKEN_SECONDS,
+  type UtilitySession,
   type WriteOptions,
 } from '../hsm-client.js'
 import type { SessionFolder } from '../process/session-folder.js'
@@ -36,7 +35,7 @@ const DELETE_ALL = 4
  * In a session of CMU, logins and writes go to one HSM at a time, and passwords are typed at
  * prompts.
  */
-export class CmuSession implements HsmSession {
+export class CmuSession implements UtilitySession {
   readonly #folder: SessionFolder
 
   constructor(
@@ -70,12 +69,16 @@ export class CmuSession implements HsmSession {
     target: Target,
     user: HsmUserRef,
     password: Secret,
-    { mfa, beforeSend }: CommandOptions,
+    { signMfa, beforeSend }: CommandOptions,
   ): Promise<Answer> {
     const token = this.#folder.newTokenName()
-    const line = `loginHSM ${userWords(user)} -hpswd${mfa ? ` -2fa ${token}` : ''}`
+    const line = `loginHSM ${userWords(user)} -hpswd${signMfa ? ` -2fa ${token}` : ''}`
     const questions: Question<CmuPrompt>[] = [{ prompts: ['password'], answer: password }]
-    if (mfa) questions.push(this.#signing(token, mfa, null))
+    if (signMfa) {
+      const signed = async (file: Uint8Array) =>
+        signedMfaToken(file, await signMfa(readMfaToken(file)))
+      questions.push({ prompts: ['filename'], answer: () => this.#folder.sign(token, signed) })
+    }
     return this.#send([target], { line, questions, beforeSend }, (text, answered) =>
       parseLogin(text, this.servers.nameOf(target), answered > 0),
     )
@@ -100,9 +103,9 @@ export class CmuSession implements HsmSession {
     target: Target,
     user: HsmUserRef,
     password: Secret,
-    { beforeSend }: WriteOptions,
+    options: WriteOptions,
   ): Promise<Answer> {
-    return this.#change('createUser', target, user, password, { beforeSend })
+    return this.#change('createUser', target, user, password, options)
   }
 
   async replicate(
@@ -179,16 +182,14 @@ export class CmuSession implements HsmSession {
     target: Target,
     user: HsmUserRef,
     password: Secret,
-    { mfa, beforeSend }: WriteOptions,
+    { beforeSend }: WriteOptions,
   ): Promise<Answer> {
-    const token = this.#folder.newTokenName()
-    const line = `${command} ${userWords(user)} -hpswd${mfa ? ` -2fa ${token}` : ''}`
+    const line = `${command} ${userWords(user)} -hpswd`
     const questions: Question<CmuPrompt>[] = [
       { prompts: ['newPassword', 'password'], answer: password },
       { prompts: ['repeatPassword'], answer: password },
       { prompts: ['continue'], answer: 'y' },
     ]
-    if (mfa) questions.push(this.#signing(token, mfa, mfa.publicKey))
     const sent = { line, questions, beforeSend: () => beforeSend(command) }
     return this.#send([target], sent, (text, answered) =>
       parseResult(text, command, this.servers.nameOf(target), answered < questions.length),
@@ -223,13 +224,6 @@ export class CmuSession implements HsmSession {
 
   #result(text: string, command: string, target: Target): Answer {
     return parseResult(text, command, this.servers.nameOf(target))
-  }
-
-  /** Returns the question for a signed MFA token. A public key is registered with it. */
-  #signing(token: string, { sign }: Mfa, publicKey: string | null): Question<CmuPrompt> {
-    const signed = async (file: Uint8Array) =>
-      signedMfaToken(file, await sign(readMfaToken(file)), publicKey)
-    return { prompts: ['filename'], answer: () => this.#folder.sign(token, signed) }
   }
 }
 

@@ -1,7 +1,6 @@
 import * as z from 'zod'
 import { parseJson } from '../../common/errors.js'
 import { sameName } from '../../common/hsm-user.js'
-import type { HsmId } from '../../common/ids.js'
 import { sha256 } from '../../common/sha256.js'
 import { type ApproverSignature, type UnsignedToken, understood } from '../hsm-client.js'
 import { matchLines } from '../process/output.js'
@@ -12,10 +11,7 @@ import { oneWord } from '../typable.js'
  * Source: AWS CloudHSM User Guide, quorum authentication.
  */
 export function readQuorumToken(file: Uint8Array): UnsignedToken {
-  return {
-    file,
-    digests: [{ hsmId: null, digest: sha256(file) }],
-  }
+  return { file, digests: [sha256(file)] }
 }
 
 /** Returns the file that `approveToken` reads. Source: the same page. */
@@ -55,29 +51,18 @@ function documentOf(file: Uint8Array): z.infer<typeof MFA> {
 export function readMfaToken(file: Uint8Array): UnsignedToken {
   return {
     file,
-    digests: documentOf(file).Data.map(({ HsmId, Digest }) => ({
-      hsmId: HsmId as HsmId,
-      digest: Buffer.from(Digest, 'base64'),
-    })),
+    digests: documentOf(file).Data.map(({ Digest }) => Buffer.from(Digest, 'base64')),
   }
 }
 
-/** Returns the MFA file with its signatures. A public key, in PEM, is registered with it. */
-export function signedMfaToken(
-  file: Uint8Array,
-  signatures: readonly Uint8Array[],
-  publicKey: string | null,
-): string {
+/** Returns the MFA file with its signatures. */
+export function signedMfaToken(file: Uint8Array, signatures: readonly Uint8Array[]): string {
   const document = documentOf(file)
   const Data = document.Data.map((entry, at) => ({
     ...entry,
     Signature: Buffer.from(signatures[at] ?? []).toString('base64'),
   }))
-  return JSON.stringify(
-    { ...document, ...(publicKey === null ? {} : { PublicKey: publicKey }), Data },
-    null,
-    2,
-  )
+  return JSON.stringify({ ...document, Data }, null, 2)
 }
 
 /**

@@ -121,7 +121,7 @@ function rowsOf({ region, state, clusters }: RegionStatus, status: Status): stri
 }
 
 function remarksOnRegion(
-  { serves, stopped, pausedBy, inUse }: RegionStatus,
+  { serves, stopped, pausedBy, inUse, clusters }: RegionStatus,
   status: Status,
 ): string[] {
   const remarks: string[] = []
@@ -133,6 +133,8 @@ function remarksOnRegion(
   else if (serves !== null && serves.id !== status.wanted?.id) {
     remarks.push(`applications get the ${nameOf(serves, status)}`)
   }
+  const approvers = new Set(clusters.flatMap(({ verified }) => verified?.approvedBy ?? []))
+  if (approvers.size > 0) remarks.push(`${formatList([...approvers])} approved the last change`)
   if (stopped) remarks.push("don't start applications until the change has ended")
   return remarks
 }

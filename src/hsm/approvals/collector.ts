@@ -1,0 +1,160 @@
+import { access, constants, mkdir, unlink } from 'node:fs/promises'
+import { cached } from '../../common/cached.js'
+import { type Clock, isoTime } from '../../common/clock.js'
+import { LockstepError, orError, throwIfInterrupted } from '../../common/errors.js'
+import { fileError, writeFileAtomically } from '../../common/files.js'
+import type { Operator } from '../../common/operator.js'
+import { formatJson } from '../../common/printable.js'
+import type { runShell } from '../../common/shell.js'
+import { formatMinute, shellWord } from '../../common/text.js'
+import type { UnsignedToken } from '../hsm-client.js'
+import { codeOf, pathsOf, readUntrusted, type SigningRequest } from './folder.js'
+import { formatSigners, type Need, type Signer, type Signers } from './needs.js'
+import { areSignatures, readPrivateKey, readPublicKey, SIGNATURE_BYTES, signDigest } from './rsa.js'
+
+const POLL_MS = 500
+
+/** What a signer is asked. The signal aborts once its answer is no longer needed. */
+interface Question {
+  readonly request: SigningRequest
+  readonly digests: readonly Uint8Array[]
+  readonly signal: AbortSignal
+}
+
+/** Returns a valid signature for each digest, or throws. After the signal, neither counts. */
+type Sign = (question: Question) => Promise<Buffer[]>
+
+/** Collects the signatures of one run. The methods throw `LockstepError`. */
+export class SignatureCollector {
+  readonly #opened = new Map<Signer, Promise<Sign>>()
+
+  constructor(
+    readonly signers: Signers,
+    readonly clock: Clock,
+    private readonly operator: Operator,
+    private readonly run: typeof runShell,
+  ) {}
+
+  /** Reads a signer's keys and creates its folder, once. It asks for no signature. */
+  open(signer: Signer): Promise<Sign> {
+    return cached(this.#opened, signer, async (): Promise<Sign> => {
+      const { kind, value } = signer
+      const publicKey = await readPublicKey(signer)
+      if (kind === 'command') return (question) => this.#askCommand(signer, publicKey, question)
+      if (kind === 'file') {
+        const privateKey = await readPrivateKey(value, publicKey, this.operator)
+        return async ({ digests }) => digests.map((digest) => signDigest(privateKey, digest))
+      }
+      try {
+        await mkdir(value, { recursive: true })
+        await access(value, constants.W_OK)
+      } catch (error) {
+        throw fileError(error, 'write', value)
+      }
+      return (question) => this.#askPerson(signer, publicKey, question)
+    })
+  }
+
+  /**
+   * Asks all signers at once, until enough have signed or too many have failed.
+   * @param until is in milliseconds since 1970
+   * @returns each name's signatures, or null if the time has run out
+   */
+  async collect(
+    need: Need,
+    purpose: string,
+    { file, digests }: UnsignedToken,
+    until: number,
+  ): Promise<Map<string, Buffer[]> | null> {
+    const { clock, operator } = this
+    const token = Buffer.from(file).toString('base64')
+    const request = { kind: need.kind, purpose, expiresAt: isoTime(until), token }
+    const over = new AbortController()
+    const signal = AbortSignal.any([over.signal, operator.signal])
+    const signed = new Map<string, Buffer[]>()
+    const failures: string[] = []
+    const spare = need.signers.length - need.count
+
+    this.#notifyPeople(need, request)
+    const what = `${formatSigners(need)} to sign ${codeOf(request)}`
+    operator.report({ type: 'wait-started', what, until: request.expiresAt })
+    const answers = need.signers.map(async (signer) => {
+      const answer = await orError(
+        this.open(signer).then((sign) => sign({ request, digests, signal })),
+      )
+      if (signal.aborted) return
+      if (answer instanceof LockstepError) {
+        failures.push(`${signer.name} can't sign: ${answer.message}`)
+      } else signed.set(signer.name, answer)
+      if (signed.size === need.count || failures.length > spare) over.abort()
+    })
+    const timeout = clock.wait(until - clock.now(), signal).then(() => over.abort())
+    await Promise.all([timeout, ...answers]).finally(() => over.abort())
+    operator.report({ type: 'wait-ended', what })
+
+    throwIfInterrupted(operator.signal)
+    if (failures.length > spare) throw new LockstepError('APPROVAL_NEEDED', failures.join('\n'))
+    for (const message of failures) operator.report({ type: 'warning', message })
+    return signed.size === need.count ? signed : null
+  }
+
+  #notifyPeople(need: Need, request: SigningRequest): void {
+    const people = need.signers.filter(({ kind }) => kind === 'dir')
+    if (people.length === 0) return
+    this.operator.report({
+      type: 'signatures-needed',
+      message: `${formatSigners(need)} must sign ${codeOf(request)} by ${formatMinute(request.expiresAt)}\n${request.purpose}`,
+      next: people.map(
+        ({ name, value }) => `lockstep approve ${shellWord(value)} --as ${name} --key ${name}.key`,
+      ),
+    })
+  }
+
+  async #askCommand(
+    { value }: Signer,
+    publicKey: string,
+    { request, digests, signal }: Question,
+  ): Promise<Buffer[]> {
+    const variables = { LOCKSTEP_PURPOSE: request.purpose }
+    const signatures: Buffer[] = []
+    for (const input of digests) {
+      const { error, stdout } = await this.run(value, { input, variables, signal })
+      if (error !== null) throw new LockstepError('APPROVAL_NEEDED', `the command ${error}`)
+      const isRaw = stdout.length === SIGNATURE_BYTES
+      signatures.push(isRaw ? stdout : Buffer.from(stdout.toString(), 'base64'))
+    }
+    if (areSignatures(signatures, digests, publicKey)) return signatures
+    throw new LockstepError('APPROVAL_NEEDED', "the command's output doesn't match the public-key")
+  }
+
+  /** A wrong answer doesn't end the wait, because it may be half copied, or not this person's. */
+  async #askPerson(
+    { name, value }: Signer,
+    publicKey: string,
+    { request, digests, signal }: Question,
+  ): Promise<Buffer[]> {
+    const paths = pathsOf(value, name, request)
+    await writeFileAtomically(paths.request, formatJson({ ...request, publicKey }))
+    try {
+      let hasWarned = false
+      while (!signal.aborted) {
+        const answer = await readUntrusted(paths.answer)
+        const signatures = answer
+          .split('\n', digests.length)
+          .map((line) => Buffer.from(line, 'base64'))
+        if (areSignatures(signatures, digests, publicKey)) return signatures
+        if (answer !== '' && !hasWarned) {
+          this.operator.report({
+            type: 'warning',
+            message: `${paths.answer} isn't a valid signature`,
+          })
+          hasWarned = true
+        }
+        await this.clock.wait(POLL_MS, signal)
+      }
+      return []
+    } finally {
+      await Promise.allSettled([unlink(paths.request), unlink(paths.answer)])
+    }
+  }
+}

@@ -1,0 +1,78 @@
+import { LockstepError } from '../../common/errors.js'
+import { groupBy } from '../../common/group-by.js'
+import { findUser, type HsmUserRef, sameName, userKey } from '../../common/hsm-user.js'
+import { counted, formatList } from '../../common/text.js'
+import type { Listing } from '../hsm-client.js'
+import { formatWhere, whereOf } from '../target.js'
+
+/** One name of `approvers` or `admin-mfa` in lockstep.yaml. Paths are absolute. */
+export interface Signer {
+  readonly name: string
+  /** This is a path, or the key itself in PEM. */
+  readonly publicKey: string
+  readonly kind: 'dir' | 'file' | 'command'
+  /** This is a person's folder, a private key's path, or a shell command. */
+  readonly value: string
+}
+
+/** All who can sign for a family. */
+export type Signers = Readonly<Record<'approvers' | 'adminMfa', readonly Signer[]>>
+
+/** Any `count` of these signers must sign. */
+export interface Need {
+  readonly kind: 'quorum' | 'mfa'
+  readonly count: number
+  readonly signers: readonly Signer[]
+}
+
+/**
+ * Returns who must sign an admin's login on a target, or null if its password is enough.
+ * @throws {LockstepError} `APPROVAL_NEEDED` if it has no signer
+ */
+export function mfaNeed({ target, users }: Listing, admin: HsmUserRef, all?: Signers): Need | null {
+  const row = findUser(users, admin)
+  if (!row?.mfa && !row?.inconsistent.includes('mfa')) return null
+  const signer = all?.adminMfa.find(({ name }) => sameName(name, admin.name))
+  if (signer) return { kind: 'mfa', count: 1, signers: [signer] }
+  const message = `${userKey(admin)} needs MFA on ${formatWhere(whereOf(target))}`
+  throw new LockstepError('APPROVAL_NEEDED', message, {
+    hints: [`In lockstep.yaml, add ${admin.name} to admin-mfa, with a public-key and a signer.`],
+  })
+}
+
+/**
+ * Returns who can approve a write on a target, or null if it has no quorum.
+ * @throws {LockstepError} `APPROVAL_NEEDED` if too few approvers have a quorum key there
+ */
+export function quorumNeed({ target, users }: Listing, count: number, all?: Signers): Need | null {
+  if (count <= 1) return null
+  const registered = users.filter((user) => user.type !== 'CU' && user.mofnPubKey)
+  const signers = registered.flatMap(
+    (user) => all?.approvers.find(({ name }) => sameName(name, user.name)) ?? [],
+  )
+  if (signers.length >= count) return { kind: 'quorum', count, signers }
+  const message = `${formatWhere(whereOf(target))} needs a quorum of ${count} admins`
+  throw new LockstepError('APPROVAL_NEEDED', message, {
+    hints: [
+      `These have a quorum key there: ${registered.map(({ name }) => name).join(', ') || 'none'}.`,
+      `In lockstep.yaml, approvers must have ${count} of them, each with a public-key and a signer.`,
+    ],
+  })
+}
+
+/** Returns `alice and bob`, or `2 of alice, bob and carol`. */
+export function formatSigners({ count, signers }: Need): string {
+  const names = formatList(signers.map(({ name }) => name))
+  return count < signers.length ? `${count} of ${names}` : names
+}
+
+/** Says for a plan who must sign and how often, given all targets' needs and the writes on each. */
+export function describeNeeds(needs: readonly Need[], writes: number): string[] {
+  const groups = groupBy(needs, (need) => `${need.kind} ${formatSigners(need)}`)
+  return [...groups.values()].map((alike) => {
+    const who = formatSigners(alike[0])
+    return alike[0].kind === 'mfa'
+      ? `For MFA, ${who} must sign at least ${counted(alike.length, 'login')}.`
+      : `For the quorum, ${who} must sign at least ${counted(alike.length * writes, 'change')}.`
+  })
+}

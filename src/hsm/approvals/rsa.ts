@@ -1,0 +1,71 @@
+// HSMs take RSA-2048 signatures in PKCS #1 v1.5, of a SHA-256 digest that isn't hashed again. Node's
+// `sign` and `verify` always hash. Source: AWS CloudHSM User Guide, `reference-mfa-cloudhsm-cli`.
+import {
+  createPrivateKey,
+  createPublicKey,
+  type KeyObject,
+  privateEncrypt,
+  publicDecrypt,
+} from 'node:crypto'
+import { LockstepError, tryOrNull } from '../../common/errors.js'
+import { readText } from '../../common/files.js'
+import type { Operator } from '../../common/operator.js'
+import type { Signer } from './needs.js'
+
+/** Every signature has this length. */
+export const SIGNATURE_BYTES = 256
+
+/** This precedes a SHA-256 digest in a signature. Source: RFC 8017, section 9.2, note 1. */
+const DIGEST_INFO = Buffer.from('3031300d060960864801650304020105000420', 'hex')
+
+/** Signs as `openssl pkeyutl -sign -pkeyopt digest:sha256` does. */
+export function signDigest(privateKey: KeyObject, digest: Uint8Array): Buffer {
+  return privateEncrypt(privateKey, Buffer.concat([DIGEST_INFO, digest]))
+}
+
+/** Tells whether these are one key's signatures of these digests, in their order. */
+export function areSignatures(
+  signatures: readonly Buffer[],
+  digests: readonly Uint8Array[],
+  publicKey: string,
+): boolean {
+  const signed = tryOrNull(() => signatures.map((one) => publicDecrypt(publicKey, one)))
+  return digests.every((digest, at) => signed?.[at]?.equals(Buffer.concat([DIGEST_INFO, digest])))
+}
+
+/**
+ * Returns a signer's public key in PEM, the same however it was formatted.
+ * @throws {LockstepError} `FILE_UNUSABLE`
+ */
+export async function readPublicKey({ name, publicKey }: Signer): Promise<string> {
+  const text = publicKey.startsWith('/') ? await readText(publicKey) : publicKey
+  const key = tryOrNull(() => createPublicKey(text))
+  if (key?.asymmetricKeyDetails?.modulusLength === SIGNATURE_BYTES * 8) return toPem(key)
+  throw new LockstepError('FILE_UNUSABLE', `the public-key of ${name} isn't RSA-2048 in PEM`)
+}
+
+/**
+ * Reads the private half of a public key, and asks for its passphrase if it has one.
+ * @throws {LockstepError} `FILE_UNUSABLE`, or what a prompt throws
+ */
+export async function readPrivateKey(
+  path: string,
+  publicKey: string,
+  operator: Operator,
+): Promise<KeyObject> {
+  const text = await readText(path)
+  const passphrase = /\bENCRYPTED\b/.test(text)
+    ? await operator.askSecret(`Enter the passphrase of ${path}`)
+    : null
+  const key = tryOrNull(() => createPrivateKey({ key: text, passphrase: passphrase?.reveal() }))
+  if (key === null) {
+    const fault = passphrase ? 'has another passphrase' : "isn't a private key in PEM"
+    throw new LockstepError('FILE_UNUSABLE', `${path} ${fault}`)
+  }
+  if (toPem(createPublicKey(key)) === publicKey) return key
+  throw new LockstepError('FILE_UNUSABLE', `${path} doesn't match the public-key in lockstep.yaml`)
+}
+
+function toPem(publicKey: KeyObject): string {
+  return publicKey.export({ type: 'spki', format: 'pem' }).toString()
+}

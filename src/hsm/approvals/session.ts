@@ -1,0 +1,216 @@
+import { cached } from '../../common/cached.js'
+import { LockstepError } from '../../common/errors.js'
+import { type HsmUser, type HsmUserRef, userKey } from '../../common/hsm-user.js'
+import type { Secret } from '../../common/secret.js'
+import { formatDuration } from '../../common/text.js'
+import {
+  type Answer,
+  type ApprovalToken,
+  type CommandOptions,
+  type HsmClient,
+  type HsmSession,
+  isLoggedIn,
+  type Quorum,
+  type UnsignedToken,
+  type UtilitySession,
+  type WriteOptions,
+} from '../hsm-client.js'
+import { formatWhere, type Target, type TargetId, whereOf } from '../target.js'
+import type { SignatureCollector } from './collector.js'
+import { formatSigners, mfaNeed, type Need, quorumNeed } from './needs.js'
+
+/** One login or write waits this long for its signatures. */
+const WAIT_MS = 30 * 60_000
+/** The end of a token's life is kept for confirming the leases and sending the write. */
+const MARGIN_MS = 15_000
+
+/** Returns a client whose sessions get the signatures that an admin's logins and writes need. */
+export function withApprovals(
+  client: HsmClient<UtilitySession>,
+  collector: SignatureCollector,
+): HsmClient {
+  return {
+    utility: client.utility,
+    responseTimeoutMs: client.responseTimeoutMs,
+    version: () => client.version(),
+    open: async (targets, signal) =>
+      new ApprovingSession(await client.open(targets, signal), collector),
+  }
+}
+
+/** One command that changes a user. `action` completes "The admin wants to …". */
+interface Write {
+  readonly target: Target
+  readonly action: string
+  readonly options: WriteOptions
+  send(options: WriteOptions): Promise<Answer>
+}
+
+/** A token that enough approvers have signed. */
+interface Approval {
+  readonly token: ApprovalToken
+  readonly names: readonly string[]
+  readonly purpose: string
+}
+
+/** Signatures come before `beforeSend`. Without them nothing is sent, and it throws `APPROVAL_NEEDED`. */
+class ApprovingSession implements HsmSession {
+  readonly listKeys: HsmSession['listKeys']
+  readonly #admins = new Map<TargetId, HsmUserRef>()
+  readonly #quorums = new Map<TargetId, Promise<Quorum>>()
+  /** A write is repeated every few seconds while its user is logged in, so it keeps its approval. */
+  #unspent: Approval | null = null
+
+  constructor(
+    private readonly session: UtilitySession,
+    private readonly collector: SignatureCollector,
+  ) {
+    this.listKeys = session.listKeys?.bind(session)
+  }
+
+  listUsers(target: Target) {
+    return this.session.listUsers(target)
+  }
+
+  quorum(target: Target) {
+    return cached(this.#quorums, target.id, () => this.session.quorum(target))
+  }
+
+  /** It looks up an admin's MFA each time, because a login without it may count as failed. */
+  async login(target: Target, user: HsmUserRef, password: Secret, options: CommandOptions) {
+    const { session, collector } = this
+    if (user.type === 'CU') return session.login(target, user, password, options)
+    this.#admins.set(target.id, user)
+    const need = mfaNeed({ target, users: await this.listUsers(target) }, user, collector.signers)
+    if (need === null) return session.login(target, user, password, options)
+
+    const purpose = this.#purposeOf(target, 'log in')
+    const signMfa = async (token: UnsignedToken) => {
+      const signed = await collector.collect(need, purpose, token, collector.clock.now() + WAIT_MS)
+      if (signed === null) throw notSigned(need)
+      return [...signed.values()].flat()
+    }
+    return session.login(target, user, password, { ...options, signMfa })
+  }
+
+  async prepareWrites(target: Target) {
+    const need = await this.#needOf(target, (await this.quorum(target)).change)
+    if (need === null) return
+    for (const signer of need.signers) await this.collector.open(signer)
+    await this.session.requireRoomForToken?.(target, this.#adminOf(target))
+  }
+
+  setPassword(target: Target, user: HsmUserRef, password: Secret, options: WriteOptions) {
+    return this.#write('change', {
+      target,
+      action: `set the password of ${userKey(user)}`,
+      options,
+      send: (approved) => this.session.setPassword(target, user, password, approved),
+    })
+  }
+
+  createUser(target: Target, user: HsmUserRef, password: Secret, options: WriteOptions) {
+    return this.#write('change', {
+      target,
+      action: `create ${userKey(user)}`,
+      options,
+      send: (approved) => this.session.createUser(target, user, password, approved),
+    })
+  }
+
+  /** AWS doesn't say which quorum guards `syncUser`. It's signed under either, so it bypasses none. */
+  async replicate(from: Target, target: Target, user: HsmUser, options: WriteOptions) {
+    const { replicate } = await this.quorum(target)
+    return this.#write(replicate > 1 ? 'replicate' : 'change', {
+      target,
+      action: `sync ${userKey(user)}`,
+      options,
+      send: (approved) => this.session.replicate(from, target, user, approved),
+    })
+  }
+
+  logout() {
+    return this.session.logout()
+  }
+
+  close() {
+    return this.session.close()
+  }
+
+  async #write(service: keyof Quorum, write: Write): Promise<Answer> {
+    const { target } = write
+    const quorum = await this.quorum(target)
+    const need = await this.#needOf(target, Math.max(quorum.change, quorum[service]))
+    if (need === null) return write.send(write.options)
+
+    const purpose = this.#purposeOf(target, write.action)
+    if (this.#unspent?.purpose === purpose) {
+      const answer = await this.#send(write, this.#unspent)
+      // Any other failure may mean that the token has expired, or that an HSM has used it up.
+      if (answer.kind === 'done' || answer.kind === 'unknown' || isLoggedIn(answer)) return answer
+    }
+    return this.#send(write, await this.#getApproval(target, service, need, purpose))
+  }
+
+  async #send({ send, options }: Write, approval: Approval): Promise<Answer> {
+    const answer = await send({
+      approval: approval.token,
+      beforeSend: (command) => options.beforeSend(command, approval.names),
+    })
+    this.#unspent = isLoggedIn(answer) ? approval : null
+    return answer
+  }
+
+  /** A token usually expires before the wait ends. All must then sign its successor. */
+  async #getApproval(
+    target: Target,
+    service: keyof Quorum,
+    need: Need,
+    purpose: string,
+  ): Promise<Approval> {
+    const { clock } = this.collector
+    const end = clock.now() + WAIT_MS
+    while (clock.now() < end) {
+      const token = await this.session.requestApproval(target, service, this.#adminOf(target))
+      const expiry = clock.now() + Math.max(token.leftMs - MARGIN_MS, MARGIN_MS)
+      const signed = await this.collector.collect(need, purpose, token, Math.min(expiry, end))
+      if (signed === null) continue
+      const signatures = [...signed].flatMap(([name, own]) =>
+        own.map((signature) => ({ name, signature })),
+      )
+      const answer = await this.session.approve(target, token, signatures)
+      if (answer.kind === 'done') return { token, names: [...signed.keys()], purpose }
+      throw new LockstepError(
+        'APPROVAL_NEEDED',
+        `${formatWhere(whereOf(target))} didn't accept the signatures\n${answer.text}`,
+      )
+    }
+    throw notSigned(need)
+  }
+
+  async #needOf(target: Target, count: number): Promise<Need | null> {
+    if (count <= 1) return null
+    return quorumNeed(
+      { target, users: await this.listUsers(target) },
+      count,
+      this.collector.signers,
+    )
+  }
+
+  #purposeOf(target: Target, action: string): string {
+    return `${userKey(this.#adminOf(target))} wants to ${action} on ${formatWhere(whereOf(target))}.`
+  }
+
+  #adminOf({ id }: Target): HsmUserRef {
+    const admin = this.#admins.get(id)
+    if (admin === undefined) throw new Error(`no admin has logged in on ${id}`)
+    return admin
+  }
+}
+
+function notSigned(need: Need): LockstepError {
+  return new LockstepError(
+    'APPROVAL_NEEDED',
+    `gave up after ${formatDuration(WAIT_MS)} of waiting for ${formatSigners(need)} to sign`,
+  )
+}

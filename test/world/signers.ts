@@ -1,0 +1,41 @@
+import { generateKeyPairSync, type KeyObject } from 'node:crypto'
+import { cached } from '../../src/common/cached.js'
+import type { ShellOptions, ShellResult } from '../../src/common/shell.js'
+import type { Signer } from '../../src/hsm/approvals/needs.js'
+import { signDigest } from '../../src/hsm/approvals/rsa.js'
+import type { Process } from './process.js'
+
+/** These admins have a quorum key in a layout with `quorum`. */
+export const APPROVERS = ['alice', 'bob', 'carol']
+
+const keyPairs = new Map<string, { privateKey: KeyObject; publicKey: string }>()
+
+/** Returns an admin's keys. All worlds share them, since they take long to generate. */
+export function keysOf(name: string) {
+  return cached(keyPairs, name, () => {
+    const { privateKey, publicKey } = generateKeyPairSync('rsa', { modulusLength: 2048 })
+    return { privateKey, publicKey: publicKey.export({ type: 'spki', format: 'pem' }).toString() }
+  })
+}
+
+/** Returns an admin's entry in lockstep.yaml, whose command is `sign NAME`. */
+export function signerOf(name: string): Signer {
+  return { name, publicKey: keysOf(name).publicKey, kind: 'command', value: `sign ${name}` }
+}
+
+/** Runs `sign NAME`: it waits, and then makes the call `sign`, which fails at `deny` and `drop-…`. */
+export async function runSigner(
+  process: Process,
+  user: string,
+  delayMs: number,
+  { input, signal }: ShellOptions,
+): Promise<ShellResult> {
+  await process.wait(delayMs, signal)
+  if (signal?.aborted) return { error: 'was stopped', stdout: Buffer.alloc(0) }
+  const stdout = await process.call({ name: 'sign', user }, (call) => {
+    if (call.fault === 'deny') return null
+    call.outcome = 'done'
+    return signDigest(keysOf(user).privateKey, input as Uint8Array)
+  })
+  return stdout ? { error: null, stdout } : { error: 'exited with code 1', stdout: Buffer.alloc(0) }
+}
