@@ -1,5 +1,6 @@
 import type { CloudHSMV2Client } from '@aws-sdk/client-cloudhsm-v2'
 import type { SecretsManagerClient } from '@aws-sdk/client-secrets-manager'
+import type { SNSClient } from '@aws-sdk/client-sns'
 import type { RegionName } from '../common/ids.js'
 
 /** Who signs requests. Without a profile the environment decides, as for the AWS CLI. */
@@ -18,6 +19,7 @@ export interface Place extends Identity {
 export interface Aws {
   cloudHsm(place: Place): Promise<CloudHSMV2Client>
   secretsManager(place: Place): Promise<SecretsManagerClient>
+  sns(place: Place): Promise<SNSClient>
   /** @throws {LockstepError} one of the `AWS_` codes */
   callerArn(place: Place): Promise<string>
   /** Returns the Regions to search: those that the account has enabled, or else all that have CloudHSM. */

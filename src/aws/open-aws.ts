@@ -43,6 +43,11 @@ class SdkAws implements Aws {
     return client
   }
 
+  async sns(place: Place) {
+    const { SNSClient } = await import('@aws-sdk/client-sns')
+    return new SNSClient(await this.#signedOptions('sns', place))
+  }
+
   async callerArn(place: Place): Promise<string> {
     const { GetCallerIdentityCommand, STSClient } = await import('@aws-sdk/client-sts')
     const client = new STSClient(await this.#signedOptions('sts', place))

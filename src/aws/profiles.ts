@@ -5,7 +5,7 @@ import type { Identity } from './aws.js'
 type Section = Readonly<Record<string, string | undefined>>
 
 /** A service, as a `services` section of the AWS config file names it. */
-export type Service = 'cloudhsm_v2' | 'secrets_manager' | 'sts' | 'account'
+export type Service = 'cloudhsm_v2' | 'secrets_manager' | 'sns' | 'sts' | 'account'
 
 /** Reads the sections of both files by name. The SDK caches the files. */
 export async function readProfiles(): Promise<Readonly<Record<string, Section>>> {

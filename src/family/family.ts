@@ -6,6 +6,7 @@ import type { HsmUserRef } from '../common/hsm-user.js'
 import type { ClusterId, RegionName } from '../common/ids.js'
 import type { Operator } from '../common/operator.js'
 import type { Secret } from '../common/secret.js'
+import type { ShellOptions, ShellResult } from '../common/shell.js'
 import type { Signers } from '../hsm/approvals/needs.js'
 import type { HsmClient } from '../hsm/hsm-client.js'
 import type { StateBackend } from '../state/backend.js'
@@ -29,6 +30,14 @@ export interface Member extends Place {
 /** The shell commands that stop and start applications. */
 export type HookName = 'before-change' | 'after-change'
 
+/** One entry of `notify`. `value` is what follows the colon, and may contain a credential. */
+export interface Receiver {
+  readonly kind: 'sns' | 'webhook' | 'command'
+  readonly value: string
+  /** A webhook's URL comes from here, unless it's `value` itself. */
+  readonly urlSource?: PasswordSource | undefined
+}
+
 /** One family of lockstep.yaml, with its defaults applied, `{family}` replaced and paths absolute. */
 export interface FamilySettings {
   readonly name: string
@@ -50,6 +59,7 @@ export interface FamilySettings {
   readonly secret?: string | undefined
   readonly hooks: Readonly<Record<HookName, string | undefined>>
   readonly everyMs?: number | undefined
+  readonly notify?: readonly Receiver[] | undefined
   readonly bakeTimeMs: number
   readonly waitForLogoutMs: number
   readonly signers: Signers
@@ -102,6 +112,8 @@ export interface OpenFamily {
    * @throws {LockstepError} `HOOK_FAILED`
    */
   runHook(name: HookName, scope: HookScope): Promise<void>
+  /** Runs a command of lockstep.yaml in that file's folder, without the variables that have passwords. */
+  runCommand(command: string, options: ShellOptions): Promise<ShellResult>
   /** Writes a command to paste, such as `lockstep repair payments --retry`, with `--file` if it's needed. */
   commandLine(command: string, ...flags: string[]): string
 }

@@ -104,7 +104,7 @@ class Family implements OpenFamily {
       settings.signers,
       this.clock,
       operator,
-      this.#runCommand.bind(this),
+      this.runCommand.bind(this),
     )
     this.#passwordSources = [
       ...members.map(({ adminPassword }) => adminPassword),
@@ -190,12 +190,11 @@ class Family implements OpenFamily {
       LOCKSTEP_USERS: users.map(userKey).join(' '),
       LOCKSTEP_GENERATION: generation,
     }
-    const { error } = await this.#runCommand(command, { variables, showOutput: true })
+    const { error } = await this.runCommand(command, { variables, showOutput: true })
     if (error !== null) throw new LockstepError('HOOK_FAILED', `${name} ${error}`)
   }
 
-  /** Runs a command of lockstep.yaml in that file's folder, without the variables of passwords. */
-  #runCommand(command: string, options: ShellOptions): Promise<ShellResult> {
+  runCommand(command: string, options: ShellOptions): Promise<ShellResult> {
     const { name, file } = this.settings
     const variables: NodeJS.ProcessEnv = {
       ...options.variables,

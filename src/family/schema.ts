@@ -17,6 +17,10 @@ const location = parsed(parseLocation, CLUSTER_FORM)
 const admin = parsed(parseAdmin, "an admin's name")
 const passwordSource = matching(PASSWORD_SOURCE, SOURCE_FORMS)
 const roleArn = matching(/^arn:[\w-]+:iam::\d{12}:role\/\S+$/, 'the ARN of an IAM role')
+const receiver = matching(
+  /^(sns:(arn:[\w-]+:sns:[a-z\d-]+:\d{12}:)?([\w-]|\{family\})+|webhook:(https?:\/\/[^\s/@]+(\/\S*)?|env:\w+|file:.+|secretsmanager:([\w/+=.@:-]|\{family\})+(#.+)?)|command:[^\0]+)$/,
+  'sns:NAME, sns:ARN, command:CMD, or webhook: with a URL, env:NAME, file:PATH or secretsmanager:NAME',
+)
 const duration = parsed(parseDuration, 'a duration, such as 30s, 5m, 1h or 90d')
 const wait = duration.refine((ms) => ms <= UNIT_MS.h, 'must be at most 1h')
 const user = parsed(readUserRef, 'NAME or CU:NAME, of up to 31 letters, digits and _').refine(
@@ -94,6 +98,12 @@ export const familySchema = z.strictObject({
     .refine((ms) => ms > 0, "can't be zero")
     .optional()
     .describe('How old a password may get, such as `90d`.'),
+  notify: z
+    .array(receiver)
+    .optional()
+    .describe(
+      'Who is told of changes: `sns:NAME`, `sns:ARN`, `webhook:URL`, `webhook:SOURCE` or `command:CMD`.',
+    ),
   'before-change': text.optional().describe('A shell command that stops applications.'),
   'after-change': text.optional().describe('A shell command that starts them again.'),
   'bake-time': wait.prefault('0s').describe('How long to wait after the canary, up to `1h`.'),

@@ -3,7 +3,7 @@ import type { Place } from '../aws/aws.js'
 import { resolvePath } from '../common/files.js'
 import type { RegionName } from '../common/ids.js'
 import type { Signer } from '../hsm/approvals/needs.js'
-import type { FamilySettings, Member, PasswordSource } from './family.js'
+import type { FamilySettings, Member, PasswordSource, Receiver } from './family.js'
 import { parsePasswordSource } from './password-source.js'
 import type { ClusterEntry, FamilyEntry } from './schema.js'
 
@@ -36,6 +36,7 @@ export function toSettings(name: string, entry: FamilyEntry, file: string): Fami
     secret: entry.secret?.replaceAll('{family}', name),
     hooks: { 'before-change': entry['before-change'], 'after-change': entry['after-change'] },
     everyMs: entry.every,
+    notify: entry.notify?.map(toReceiver),
     bakeTimeMs: entry['bake-time'],
     waitForLogoutMs: entry['wait-for-logout'],
     signers: { approvers: toSigners(entry.approvers), adminMfa: toSigners(entry['admin-mfa']) },
@@ -61,6 +62,13 @@ export function toSettings(name: string, entry: FamilyEntry, file: string): Fami
         value: kind === 'command' ? value : resolvePath(value, folder),
       }
     })
+  }
+
+  function toReceiver(text: string): Receiver {
+    const kind = text.split(':')[0] as Receiver['kind']
+    const value = text.slice(kind.length + 1).replaceAll('{family}', name)
+    const hasSource = kind === 'webhook' && !value.startsWith('http')
+    return { kind, value, urlSource: hasSource ? toSource(value) : undefined }
   }
 
   function toMember(own: ClusterEntry, role: Member['role']): Member {

@@ -20,8 +20,11 @@ export interface IdleResult {
   readonly status: Status
 }
 
-/** Each attempt costs versions of the states, of which AWS allows about 100 a day. */
-const MAX_ATTEMPTS = 5
+/**
+ * An attempt may be killed before it has recorded a refused login, and five of those can lock a user.
+ * It also costs versions of the states, of which AWS allows about 100 a day.
+ */
+const MAX_ATTEMPTS = 4
 
 /** A password is due a little early, or a daily job would miss `every: 1d` by seconds. */
 const EARLY_SHARE = 0.05

@@ -2,6 +2,7 @@ import { extname } from 'node:path'
 import { Command, type Interfaces } from '@oclif/core'
 import { EXIT } from '../common/errors.js'
 import { writeFileAtomically } from '../common/files.js'
+import type { Operator } from '../common/operator.js'
 import { formatJson, printableLines } from '../common/printable.js'
 import type { OpenFamily } from '../family/family.js'
 import { openFamily } from '../family/open-family.js'
@@ -72,9 +73,13 @@ export abstract class BaseCommand extends Command {
   }
 
   /** Opens the named family, or the only one. */
-  protected async openFamily(name?: string, options?: FamilyOptions): Promise<OpenFamily> {
+  protected async openFamily(
+    name?: string,
+    options?: FamilyOptions,
+    operator: Operator = this.operator,
+  ): Promise<OpenFamily> {
     const settings = (await this.readSettings()).family(name)
-    const { operator, transcript } = this
+    const { transcript } = this
     return openFamily(settings, operator, { file: this.#flags.file, transcript, ...options })
   }
 

@@ -1,12 +1,14 @@
 import type { Interfaces } from '@oclif/core'
-import { EXIT, LockstepError } from '../common/errors.js'
+import { EXIT, hasCode, LockstepError } from '../common/errors.js'
 import type { OpenFamily } from '../family/family.js'
 import type { ChangeRequest, ChangeResult, PlanSummary } from '../rotation/change.js'
 import { runChange } from '../rotation/run-change.js'
 import { BaseCommand } from './base-command.js'
 import type { changeFlags } from './flags.js'
+import { Outbox } from './outbox.js'
 import { hasTerminal } from './prompts.js'
 import { questionOf, renderPlan } from './views/plan.js'
+import { failureNotice, noticeOf } from './views/results.js'
 import { renderPause, renderStatus } from './views/status.js'
 
 type ChangeFlags = Interfaces.InferredFlags<typeof changeFlags>
@@ -14,11 +16,21 @@ type ChangeFlags = Interfaces.InferredFlags<typeof changeFlags>
 /** What `--json` prints after a change, or after `--dry-run`. */
 export type ChangeOutput = ChangeResult | { readonly plan: PlanSummary }
 
-const EXIT_CODES = { done: EXIT.done, partial: EXIT.doneWithIssues, paused: EXIT.paused }
+/** This has the exit code of each outcome that isn't thrown. */
+export const EXIT_CODES = {
+  done: EXIT.done,
+  'not-due': EXIT.done,
+  unscheduled: EXIT.done,
+  declined: EXIT.done,
+  partial: EXIT.doneWithIssues,
+  blocked: EXIT.doneWithIssues,
+  paused: EXIT.paused,
+}
 
 /** A command that changes passwords: it shows the plan, asks, shows progress, and ends with the status. */
 export abstract class ChangeCommand extends BaseCommand {
   #dryRunPlan: PlanSummary | null = null
+  protected readonly outbox = new Outbox(this.operator, this.id?.replace(':', ' ') ?? '')
 
   /** Carries out a whole change. `own` is what the command adds to the shared flags. */
   protected async change(
@@ -45,6 +57,7 @@ export abstract class ChangeCommand extends BaseCommand {
     flags: ChangeFlags,
   ): Promise<{ family: OpenFamily; request: Omit<ChangeRequest, 'action'> }> {
     const family = await this.openFamily(name, { adminPasswords: flags['admin-password'] })
+    this.outbox.open(family, flags)
     const request = {
       skip: flags.skip,
       retry: flags.retry,
@@ -69,7 +82,20 @@ export abstract class ChangeCommand extends BaseCommand {
     this.operator.note('')
     if (error !== null) this.operator.note(renderPause(error), '')
     this.log(renderStatus(status, { verbose: this.operator.verbose }))
+    this.outbox.send(noticeOf(result))
     return result
+  }
+
+  protected override async catch(error: Error): Promise<void> {
+    await super.catch(error)
+    const isCanceled = hasCode(error, 'INTERRUPTED') && !this.operator.progress.hasBegun
+    if (!isCanceled) this.outbox.send(failureNotice(error))
+  }
+
+  /** The result is printed by now, so a slow receiver delays only the exit. */
+  protected override async finally(): Promise<void> {
+    await this.outbox.flush()
+    await super.finally()
   }
 
   async #confirm(plan: PlanSummary, family: OpenFamily, flags: ChangeFlags): Promise<boolean> {

@@ -78,6 +78,8 @@ function describeMistake(error: Error, { flags = {}, args }: Command.Class): str
   }
   const missing = message.match(/(?<=Missing required flag )[\w-]+/g)
   if (missing !== null) return `missing ${formatList(missing.map((each) => `--${each}`))}`
+  const clash = /(--[\w-]+).* cannot also be provided when using (--[\w-]+)/.exec(message)
+  if (clash !== null) return `${clash[2]} can't be used with ${clash[1]}`
   const needed = /must be provided when using (--[\w-]+): ([\w, -]+)/.exec(message)
   return needed === null ? 'a flag is missing or wrong' : `${needed[1]} needs ${needed[2]}`
 }

@@ -8,7 +8,10 @@ import { askSecret, askYesNo } from './prompts.js'
 import { canRedraw, formatFor } from './style.js'
 
 /** The operator of the command line. Text, questions and the task list take turns on the screen. */
-export class TerminalOperator extends EventEmitter<{ event: [RunEvent] }> implements Operator {
+export class TerminalOperator
+  extends EventEmitter<{ event: [RunEvent & { family?: string }] }>
+  implements Operator
+{
   readonly progress = new Progress()
   /** Whether every event gets a line with its time, also in a terminal. */
   verbose = false
@@ -28,13 +31,28 @@ export class TerminalOperator extends EventEmitter<{ event: [RunEvent] }> implem
   report(event: RunEvent): void {
     this.emit('event', event)
     this.progress.apply(event)
-    if (event.type === 'warning') this.note(`Warning: ${event.message}`)
-    else if (event.type === 'signatures-needed')
-      this.note(event.message, ...renderHints(event.next))
+    const announcement = announcementOf(event)
+    if (announcement !== null) this.note(announcement)
     else if (this.#isLive) this.note(...this.progress.lastingLines(event))
     else {
       const line = this.progress.logLine(event, this.verbose)
       if (line !== null) this.note(`${formatTime(new Date().toISOString())} ${line}`)
+    }
+  }
+
+  /** Returns the operator of one of several families that run at once. It prints lines with that name. */
+  forFamily(family: string): Operator {
+    const progress = new Progress()
+    return {
+      signal: this.signal,
+      askSecret: (question, options) => this.askSecret(question, options),
+      report: (event) => {
+        this.emit('event', { family, ...event })
+        progress.apply(event)
+        this.progress.hasBegun ||= progress.hasBegun
+        const line = announcementOf(event) ?? progress.logLine(event, this.verbose)
+        if (line !== null) this.note(`${formatTime(new Date().toISOString())} ${family}: ${line}`)
+      },
     }
   }
 
@@ -75,4 +93,11 @@ export class TerminalOperator extends EventEmitter<{ event: [RunEvent] }> implem
     this.#queue = turn
     return result
   }
+}
+
+/** Words an event that isn't progress, and must stay on the screen. */
+function announcementOf(event: RunEvent): string | null {
+  if (event.type === 'warning') return `Warning: ${event.message}`
+  if (event.type !== 'signatures-needed') return null
+  return [event.message, ...renderHints(event.next)].join('\n')
 }

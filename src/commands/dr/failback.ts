@@ -1,6 +1,5 @@
-import { EXIT } from '../../common/errors.js'
 import { failBack } from '../../dr/failback.js'
-import { ChangeCommand, type ChangeOutput } from '../../ui/change-command.js'
+import { ChangeCommand, type ChangeOutput, EXIT_CODES } from '../../ui/change-command.js'
 import { changeFlags, familyArg } from '../../ui/flags.js'
 import { renderFamilyCheck } from '../../ui/views/check.js'
 
@@ -21,11 +20,13 @@ export default class FailBack extends ChangeCommand {
 
     await this.operator.endProgress()
     this.operator.note('')
-    this.log(
-      check ? renderFamilyCheck(check) : 'The repair is done, but the check was interrupted.',
-    )
-    process.exitCode =
-      outcome === 'done' && check?.state === 'ready' ? EXIT.done : EXIT.doneWithIssues
+    const screen = check
+      ? renderFamilyCheck(check)
+      : 'The repair is done, but the check was interrupted.'
+    this.log(screen)
+    const overall = check?.state === 'ready' ? outcome : 'partial'
+    this.outbox.send({ outcome: overall, code: null, lines: [screen] })
+    process.exitCode = EXIT_CODES[overall]
     return failback
   }
 }

@@ -1,6 +1,5 @@
-import { EXIT } from '../../common/errors.js'
 import { type Failover, failOver } from '../../dr/failover.js'
-import { ChangeCommand, type ChangeOutput } from '../../ui/change-command.js'
+import { ChangeCommand, type ChangeOutput, EXIT_CODES } from '../../ui/change-command.js'
 import { exitCodeOf } from '../../ui/errors.js'
 import { changeFlags, familyArg, regionFlag } from '../../ui/flags.js'
 import { renderFailover, renderRemainingRegion } from '../../ui/views/failover.js'
@@ -29,18 +28,21 @@ export default class FailOver extends ChangeCommand {
       lost: flags.lost,
       onRegion: (region) => this.operator.note(renderRemainingRegion(region)),
     })
-    const { change } = failover
+    const { change, error } = failover
     if (change?.outcome === 'declined') return this.finishChange(change)
 
     await this.operator.endProgress()
     this.operator.note('')
-    this.log(renderFailover(failover))
-    process.exitCode = exitCodeAfter(failover)
+    const screen = renderFailover(failover)
+    this.log(screen)
+    const outcome = outcomeOf(failover)
+    this.outbox.send({ outcome, code: error?.code ?? null, lines: [screen] })
+    process.exitCode = outcome === 'failed' ? exitCodeOf(error) : EXIT_CODES[outcome]
     return failover
   }
 }
 
-function exitCodeAfter({ done, change, error }: Failover): number {
-  if (error === null) return done ? EXIT.done : EXIT.doneWithIssues
-  return change === null ? exitCodeOf(error) : EXIT.paused
+function outcomeOf({ done, change, error }: Failover): 'done' | 'partial' | 'failed' | 'paused' {
+  if (error === null) return done ? 'done' : 'partial'
+  return change === null ? 'failed' : 'paused'
 }

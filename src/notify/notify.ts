@@ -1,0 +1,85 @@
+import { stripVTControlCharacters } from 'node:util'
+import { isoTime } from '../common/clock.js'
+import { LockstepError } from '../common/errors.js'
+import type { RegionName } from '../common/ids.js'
+import { printableLines } from '../common/printable.js'
+import type { OpenFamily, Receiver } from '../family/family.js'
+import { deliver, type Message } from './deliver.js'
+
+/** What a command has to say. Like an error, it never has a password. */
+export interface Notice extends Pick<Message, 'outcome' | 'code'> {
+  /** They follow the headline. */
+  readonly lines: readonly string[]
+}
+
+const ANSWER_WITHIN_S = 10
+
+/**
+ * Sends a message to all receivers of `notify` at once. One that fails or hangs is only a warning.
+ * @param run.skip has the Regions that must not be called
+ */
+export async function notify(
+  family: OpenFamily,
+  { command, skip }: { command: string; skip: readonly string[] },
+  { outcome, code, lines }: Notice,
+): Promise<void> {
+  const { name, members, notify: receivers = [] } = family.settings
+  if (receivers.length === 0) return
+  // Only an endpoint that may be the simulator is asked, so only that can fail.
+  const simulated = await family.aws.isSimulated(members[0]).catch(() => true)
+  const subject = `${simulated ? 'SIMULATOR ' : ''}lockstep ${command} ${name}: ${outcome}`
+  const text = printableLines(stripVTControlCharacters([subject, ...lines].join('\n')))
+  const at = isoTime(family.clock.now())
+  const message = { text, family: name, command, outcome, code, simulated, at }
+
+  await Promise.all(
+    receivers.map(async (receiver, index) => {
+      let failure: string | null = 'its Region is left out'
+      for (const region of regionsOf(family, receiver, skip)) {
+        failure = await tryToDeliver(family, receiver, region, message)
+        if (failure === null) return
+      }
+      // A URL or a command may contain a credential, so the receiver is only numbered.
+      const warning = `Receiver ${index + 1} of notify (${receiver.kind}) may have missed a message: ${failure}`
+      family.operator.report({ type: 'warning', message: warning })
+    }),
+  )
+}
+
+/** Returns the Regions to try in turn. A topic's or a secret's name means that name in each Region. */
+function regionsOf(
+  { settings }: OpenFamily,
+  receiver: Receiver,
+  skip: readonly string[],
+): RegionName[] {
+  const { kind, value } = receiver.urlSource ?? receiver
+  if (kind !== 'sns' && kind !== 'secretsmanager') return settings.regions.slice(0, 1)
+  const regions = value.startsWith('arn:') ? [value.split(':')[3] as RegionName] : settings.regions
+  return regions.filter((region) => !skip.includes(region))
+}
+
+/** Returns null after success, and otherwise the reason. */
+async function tryToDeliver(
+  family: OpenFamily,
+  receiver: Receiver,
+  region: RegionName,
+  message: Message,
+): Promise<string | null> {
+  const ended = new AbortController()
+  const { signal } = ended
+  try {
+    return await Promise.race([
+      deliver({ family, receiver, place: family.placeOf(region), message, signal }),
+      family.clock
+        .wait(ANSWER_WITHIN_S * 1000, signal)
+        .then(() => `no answer within ${ANSWER_WITHIN_S} s`),
+    ])
+  } catch (error) {
+    if (error instanceof LockstepError) return error.message
+    // Node's own messages may quote the URL.
+    const { code, name } = error as NodeJS.ErrnoException
+    return code ?? name
+  } finally {
+    ended.abort()
+  }
+}

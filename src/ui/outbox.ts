@@ -1,0 +1,46 @@
+import type { OpenFamily } from '../family/family.js'
+import { type Notice, notify } from '../notify/notify.js'
+import { renderHints } from './errors.js'
+import type { TerminalOperator } from './terminal-operator.js'
+
+interface RunFlags {
+  readonly 'dry-run': boolean
+  readonly skip?: readonly string[] | undefined
+  readonly lost?: readonly string[]
+}
+
+/** Sends a command's notifications in the background, also when approvers must sign. */
+export class Outbox {
+  readonly #runs: { family: OpenFamily; skip: readonly string[] }[] = []
+  readonly #pending: Promise<void>[] = []
+
+  constructor(
+    operator: TerminalOperator,
+    private readonly command: string,
+  ) {
+    operator.on('event', (event) => {
+      if (event.type !== 'signatures-needed') return
+      const lines = [event.message, ...renderHints(event.next)]
+      this.send({ outcome: event.type, code: null, lines }, event.family)
+    })
+  }
+
+  /** Adds a family's receivers, unless this is a dry run. */
+  open(family: OpenFamily, { 'dry-run': isDryRun, skip = [], lost = [] }: RunFlags): void {
+    if (!isDryRun) this.#runs.push({ family, skip: [...skip, ...lost] })
+  }
+
+  /** Notifies for the named family, or else for each one of this run. */
+  send(notice: Notice | null, name?: string): void {
+    if (notice === null) return
+    for (const { family, skip } of this.#runs) {
+      if (name !== undefined && name !== family.settings.name) continue
+      this.#pending.push(notify(family, { command: this.command, skip }, notice))
+    }
+  }
+
+  /** Waits until every receiver has answered, or was given up. */
+  async flush(): Promise<void> {
+    await Promise.all(this.#pending)
+  }
+}

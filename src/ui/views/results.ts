@@ -1,0 +1,67 @@
+import { firstLine } from '../../common/text.js'
+import type { Notice } from '../../notify/notify.js'
+import type { ChangeResult } from '../../rotation/change.js'
+import type { FamilyResult } from '../../rotation/rotate-all.js'
+import type { IdleResult } from '../../rotation/schedule.js'
+import { renderHints, reportOf } from '../errors.js'
+import { marks, paint } from '../style.js'
+import { renderTable } from '../table.js'
+import { verdictOn } from './status.js'
+
+/** Says why a job has done nothing, and what a person can do. */
+export function renderIdle({ outcome, reason, status }: IdleResult): string {
+  if (outcome === 'not-due') return `${marks().ok} ${status.family} isn't due: ${reason}`
+  const headline = `${marks().warning} ${status.family} needs a person: ${reason}`
+  return [headline, ...renderHints(status.next)].join('\n')
+}
+
+/** Renders what to do about each family that needs it, and last a line for every family. */
+export function renderResults(results: readonly FamilyResult[]): string {
+  const details: string[] = []
+  const rows = results.map((result) => {
+    const { family, outcome } = result
+    const notice = noticeOf(result)
+    if (notice === null) return [family, ...describeIdle(result)]
+    const text = notice.lines.join('\n')
+    const tone = outcome === 'done' ? 'ok' : 'warning'
+    if (tone !== 'ok') details.push(`${marks()[tone]} ${family}: ${text}`)
+    return [family, paint(tone, outcome), firstLine(text)]
+  })
+  return [...details, renderTable(['FAMILY', 'RESULT', 'DETAIL'], rows)].join('\n\n')
+}
+
+/** Words the end of a run for `notify`. It returns null if there was nothing to do. */
+export function noticeOf(result: ChangeResult | IdleResult | FamilyResult): Notice | null {
+  switch (result.outcome) {
+    case 'failed':
+      return failureNotice(result.error)
+    case 'blocked':
+      return {
+        outcome: 'blocked',
+        code: null,
+        lines: [result.reason, ...renderHints(result.status.next)],
+      }
+    case 'done':
+    case 'partial':
+    case 'paused': {
+      const { outcome, error, status } = result
+      const why = error ? failureNotice(error).lines : []
+      const lines = [...why, verdictOn(status).text, ...renderHints(status.next)]
+      return { outcome, code: error?.code ?? null, lines }
+    }
+    default:
+      return null
+  }
+}
+
+/** Words what a run has thrown for `notify`. */
+export function failureNotice(error: unknown): Notice {
+  const { code, message, hints } = reportOf(error)
+  return { outcome: 'failed', code, lines: [message, ...renderHints(hints)] }
+}
+
+function describeIdle(result: FamilyResult): string[] {
+  if (result.outcome === 'not-due') return ['not due', result.reason]
+  if (result.outcome === 'unscheduled') return ['unscheduled', 'it has no "every"']
+  return ['planned', 'nothing has changed']
+}
