@@ -15,6 +15,7 @@ import {
   verboseFlag,
 } from '../ui/flags.js'
 import { type CheckReport, renderCheck } from '../ui/views/check.js'
+import { renderEmf, renderPrometheus } from '../ui/views/check-metrics.js'
 import { renderCheckPage } from '../ui/views/check-page.js'
 
 const EXIT_CODES = {
@@ -30,6 +31,7 @@ export default class Check extends BaseCommand {
   static override examples = [
     'lockstep check',
     'lockstep check payments --keys --admin-login --out readiness.html',
+    'lockstep check --out lockstep.prom',
   ]
   static override args = { family: familiesArg }
   static override flags = {
@@ -41,7 +43,7 @@ export default class Check extends BaseCommand {
       summary: 'Assume this role in the account of each role-arn',
       helpValue: 'NAME',
     }),
-    format: formatFlag,
+    format: formatFlag({ options: ['table', 'json', 'html', 'prometheus', 'emf'] }),
     out: outFlag,
     skip: skipFlag,
     file: fileFlag,
@@ -66,6 +68,8 @@ export default class Check extends BaseCommand {
     await this.writeReport(report, {
       table: () => renderCheck(report, flags.verbose),
       html: () => renderCheckPage(report),
+      prometheus: () => renderPrometheus(report),
+      emf: () => renderEmf(report),
     })
     process.exitCode = EXIT_CODES[readinessOf(families.flatMap(({ findings }) => findings))]
     return report

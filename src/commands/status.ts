@@ -13,7 +13,7 @@ export default class ShowStatus extends BaseCommand {
   static override examples = ['lockstep status', 'lockstep status payments --out report.html']
   static override args = { family: familiesArg }
   static override flags = {
-    format: formatFlag,
+    format: formatFlag({ options: ['table', 'json', 'html'] }),
     out: outFlag,
     skip: skipFlag,
     file: fileFlag,

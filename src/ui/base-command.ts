@@ -15,7 +15,7 @@ import { TerminalOperator } from './terminal-operator.js'
 
 type Values = Record<string, unknown>
 type FamilyOptions = Parameters<typeof openFamily>[2]
-type Format = 'table' | 'json' | 'html'
+type Format = 'table' | 'json' | 'html' | 'prometheus' | 'emf'
 
 /** These flags take effect in every command that declares them. */
 interface SharedFlags {
@@ -28,7 +28,12 @@ interface SharedFlags {
 }
 
 const SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const
-const EXTENSIONS: Record<string, Format> = { '.json': 'json', '.html': 'html', '.htm': 'html' }
+const EXTENSIONS: Record<string, Format> = {
+  '.json': 'json',
+  '.html': 'html',
+  '.htm': 'html',
+  '.prom': 'prometheus',
+}
 
 /** What every command shares. The result goes to stdout, and with `--json` it's what `run` returns. */
 export abstract class BaseCommand extends Command {
@@ -104,14 +109,15 @@ export abstract class BaseCommand extends Command {
   /** Writes a result as `--format` and `--out` say. If it goes to a file, the screen gets the table. */
   protected async writeReport(
     json: object,
-    views: Record<'table' | 'html', () => string>,
+    views: { table(): string } & Partial<Record<Format, () => string>>,
   ): Promise<void> {
     const { out } = this.#flags
     const usual = this.jsonEnabled() ? 'json' : 'table'
     const format = this.#flags.format ?? EXTENSIONS[extname(out ?? '').toLowerCase()] ?? usual
+    const render = format === 'table' ? undefined : views[format]
     if (format === 'table' || out !== undefined) this.log(views.table())
     if (format === 'json') await this.writeDocument(formatJson(json))
-    else if (format === 'html') await this.writeDocument(views.html())
+    else if (render) await this.writeDocument(render())
     else if (out !== undefined) await this.writeDocument(formatFor({}, views.table()))
   }
 

@@ -45,10 +45,10 @@ export const retryFlag = Flags.boolean({ summary: 'Try a refused password once m
 
 export const outFlag = Flags.string({ summary: 'Write to this file', helpValue: 'FILE' })
 
-export const formatFlag = Flags.option({
+/** Makes `--format`, whose `options` are the command's own. */
+export const formatFlag = Flags.custom({
   summary: 'Use this format; by default that of the extension of --out, or table',
-  options: ['table', 'json', 'html'] as const,
-})()
+})
 
 export const reasonFlag = Flags.string({
   summary: 'Record why in the history, e.g. a ticket',

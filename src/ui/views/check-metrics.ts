@@ -1,0 +1,99 @@
+// The formats that feed alarms. Every series has its family's label, so that separate checks can
+// report to one collector. The alarms in deploy/ use these names.
+import type { FamilyCheck, RegionCheck } from '../../check/check-family.js'
+import type { Finding } from '../../check/findings.js'
+import { printable } from '../../common/printable.js'
+import { type CheckReport, reasonOf } from './check.js'
+
+/** Each metric's name in CloudWatch leads to its name and its help in Prometheus. */
+const METRICS = {
+  Ready: ['ready', "1 if the family is ready, 0 if it isn't or couldn't be checked."],
+  RegionReady: ['region_ready', "1 if the Region is ready, 0 if it isn't or couldn't be checked."],
+  RegionWorks: ['region_works', '1 if the Region accepted its password, 0 if it refused it.'],
+  PasswordAge: ['password_age_seconds', 'The age of the current password.'],
+  RotationInterval: ['rotation_interval_seconds', 'The setting "every".'],
+  Overdue: ['password_overdue', '1 if a schedule should have rotated the password by now.'],
+  RotationOpen: ['rotation_open', '1 if a change is running or paused.'],
+} as const
+
+/** What a check didn't see is left out, because any number would be a claim. */
+type Values = Partial<Record<keyof typeof METRICS, number>>
+
+/**
+ * Renders Prometheus's text format. The time is a metric, because node_exporter and the Pushgateway
+ * refuse samples with timestamps.
+ */
+export function renderPrometheus({ checkedAt, families }: CheckReport): string {
+  // JSON's quoting is that of Prometheus too, for a name without control characters.
+  const labelOf = ({ family }: FamilyCheck) => `family=${JSON.stringify(printable(family))}`
+  const rows = families.flatMap((check) => [
+    { labels: labelOf(check), values: measureFamily(check, checkedAt) },
+    ...check.regions.map((region) => ({
+      labels: `${labelOf(check)},region="${region.region}"`,
+      values: measureRegion(region),
+    })),
+  ])
+  const gauges = Object.entries(METRICS).map(([key, [name, help]]) => {
+    const samples = rows.flatMap(({ labels, values }) =>
+      key in values ? `{${labels}} ${values[key as keyof Values]}` : [],
+    )
+    return renderGauge(name, help, samples)
+  })
+  const times = families.map((check) => `{${labelOf(check)}} ${secondsOf(checkedAt)}`)
+  return gauges.join('') + renderGauge('check_timestamp_seconds', 'When the check ended.', times)
+}
+
+/** Renders CloudWatch's embedded metric format: a line for each family, and for each of its Regions. */
+export function renderEmf({ checkedAt, families }: CheckReport): string {
+  const events = families.flatMap((check) => {
+    const Family = printable(check.family)
+    // `Why` is for the person who reads the log.
+    const Why = printable(reasonOf(check)) || undefined
+    return [
+      { Why, ...logEvent(checkedAt, { Family }, measureFamily(check, checkedAt)) },
+      ...check.regions.map((region) =>
+        logEvent(checkedAt, { Family, Region: region.region }, measureRegion(region)),
+      ),
+    ]
+  })
+  return events.map((event) => `${JSON.stringify(event)}\n`).join('')
+}
+
+function measureFamily({ state, password, findings }: FamilyCheck, checkedAt: string): Values {
+  const has = (code: Finding['code']) => Number(findings.some((finding) => finding.code === code))
+  const values: Values = { Ready: Number(state === 'ready') }
+  if (password === null) return values
+  values.PasswordAge = secondsOf(checkedAt) - secondsOf(password.createdAt)
+  values.Overdue = has('OVERDUE')
+  values.RotationOpen = has('UNFINISHED_CHANGE')
+  if (password.dueAt !== null)
+    values.RotationInterval = secondsOf(password.dueAt) - secondsOf(password.createdAt)
+  return values
+}
+
+function measureRegion({ state, works }: RegionCheck): Values {
+  const values: Values = { RegionReady: Number(state === 'ready') }
+  if (works !== null) values.RegionWorks = Number(works)
+  return values
+}
+
+function renderGauge(suffix: string, help: string, samples: readonly string[]): string {
+  const name = `lockstep_${suffix}`
+  const lines = samples.map((sample) => `${name}${sample}\n`)
+  return `# HELP ${name} ${help}\n# TYPE ${name} gauge\n${lines.join('')}`
+}
+
+/** Source: Amazon CloudWatch User Guide, "Specification: Embedded metric format". */
+function logEvent(at: string, dimensions: Record<string, string>, values: Values): object {
+  const directive = {
+    Namespace: 'Lockstep',
+    Dimensions: [Object.keys(dimensions)],
+    Metrics: Object.keys(values).map((Name) => ({ Name })),
+  }
+  const _aws = { Timestamp: Date.parse(at), CloudWatchMetrics: [directive] }
+  return { ...dimensions, ...values, _aws }
+}
+
+function secondsOf(time: string): number {
+  return Math.floor(Date.parse(time) / 1000)
+}
