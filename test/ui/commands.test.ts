@@ -1,11 +1,9 @@
 import { mkdir, readFile, symlink, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { afterAll, afterEach, beforeAll, describe, expect, test } from '@jest/globals'
-import { Config, settings } from '@oclif/core'
-import { captureOutput } from '@oclif/test'
+import { run } from '../helpers/in-process-command.js'
 import { runUtilitiesInProcess } from '../helpers/in-process-utilities.js'
 import { lockstep } from '../helpers/lockstep.js'
-import { projectPath } from '../helpers/project.js'
 import { fleetFixture, simulate } from '../helpers/simulator.js'
 import { lockstepOnScreen } from '../helpers/terminal.js'
 
@@ -24,9 +22,6 @@ families:
 
 afterAll(runUtilitiesInProcess())
 const fleet = await simulate(fleetFixture('drill.yaml'))
-// Otherwise oclif looks for the TypeScript sources in a test.
-settings.enableAutoTranspile = false
-const config = await Config.load(projectPath())
 const env = { ...fleet.env, LOCKSTEP_FILE: join(fleet.dir, 'lockstep.yaml') }
 
 beforeAll(async () => {
@@ -236,18 +231,6 @@ describe('the process', () => {
     expect((await lockstep(['--version'], { env: { HOME: fleet.dir } })).exitCode).toBe(0)
   })
 })
-
-/** Runs a command in this process. */
-async function run(line: string, ...more: string[]) {
-  const [id = '', ...args] = line.split(/ +/)
-  const { error, stdout, stderr } = await captureOutput(() =>
-    config.runCommand(id, [...args, ...more]),
-  )
-  if (error) throw error
-  const { exitCode = 0 } = process
-  process.exitCode = undefined
-  return { exitCode, stdout, stderr }
-}
 
 async function hsmsWith(password: string): Promise<number> {
   const { hsms } = await fleet.check('CU:app_crypto', password)
