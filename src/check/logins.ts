@@ -1,16 +1,12 @@
 import { showCluster } from '../clusters/cluster.js'
 import { hasCode, LockstepError, orError } from '../common/errors.js'
-import { findUser, type HsmUserRef, userKey } from '../common/hsm-user.js'
+import { findUser, type HsmUserRef, sameUser, userKey } from '../common/hsm-user.js'
 import type { Login } from '../common/password.js'
 import type { HsmClient, Listing } from '../hsm/hsm-client.js'
 import { SessionPool } from '../hsm/session-pool.js'
 import { formatWhere, whereOf } from '../hsm/target.js'
-import {
-  type Attempt,
-  type GuardedCluster,
-  LoginGuard,
-  requireNoAdminRefusal,
-} from '../rotation/login-guard.js'
+import { AdminGuard, requireNoAdminRefusal } from '../rotation/admin-guard.js'
+import { type Attempt, type GuardedCluster, LoginGuard } from '../rotation/login-guard.js'
 import { listedFault, requireAdmin, requireRotatable } from '../rotation/obstacles.js'
 import { emptySlots, includesLogin, oneForEachSlot } from '../rotation/slots.js'
 import { type ActiveCluster, activeClusters, requireChangeable } from '../rotation/targets.js'
@@ -165,7 +161,17 @@ async function tryAdmin(
 
   try {
     const session = await sessions.get('admin', targets)
-    await new LoginGuard(probe.family, sessions, retry).logInAdmin(session, cluster, targets)
+    const { user } = await new AdminGuard(probe.family, retry).logIn(session, cluster)
+    if (sameUser(user, cluster.admin)) return
+    probe.findings.add(
+      'error',
+      'ADMIN_REFUSED',
+      `only ${userKey(user)} has logged in on ${showCluster(cluster)}`,
+      [
+        `To set the password of ${userKey(cluster.admin)} again:`,
+        probe.family.commandLine('rotate admin'),
+      ],
+    )
   } catch (error) {
     if (hasCode(error, 'ADMIN_REFUSED')) refusedAdmins?.add(clusterId)
     throw error

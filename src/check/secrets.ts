@@ -2,8 +2,10 @@ import type { Place } from '../aws/aws.js'
 import { AwsSecret, type SecretDescription } from '../aws/secret.js'
 import type { PasswordSource } from '../family/family.js'
 import { parseSecretSource } from '../family/password-source.js'
+import { adminPlaces } from '../family/settings.js'
 import { regionStatus } from '../rotation/status.js'
 import { type History, wantedGeneration } from '../state/history.js'
+import { describeStateSecret } from '../state/secrets-manager-backend.js'
 import type { Probe } from './probe.js'
 
 /** Adds the findings about a Region's state and secrets. `history` is what all Regions know together. */
@@ -29,12 +31,9 @@ export async function checkSecrets(probe: Probe, history: History): Promise<void
     )
   }
 
-  // A cluster that is created from a copied backup has the source's admin.
-  const { members } = family.settings
-  const local = members.filter(({ region }) => region === name)
-  const future = { ...family.placeOf(name), adminPassword: members[0].adminPassword }
-  for (const place of local.length > 0 ? local : [future])
+  for (const place of adminPlaces(family.settings, name))
     await findings.attempt(() => checkAdminSecret(probe, place, place.adminPassword))
+  await findings.attempt(() => checkAdminState(probe))
 }
 
 function checkWanted(probe: Probe, history: History): void {
@@ -89,6 +88,19 @@ async function checkAdminSecret(probe: Probe, place: Place, source: PasswordSour
     findings.add('error', 'SECRET_UNUSABLE', `${secret.label} is empty`, [
       "Put the admin's password into it. A repair needs that.",
     ])
+}
+
+/** This too is only described. */
+async function checkAdminState({ family, name, findings }: Probe): Promise<void> {
+  const { adminState } = family.settings
+  if (adminState?.kind === 'file')
+    findings.add(
+      'note',
+      'NOT_IN_REGION',
+      "admin-state is a folder, so only this host has the admins' passwords",
+    )
+  else if (adminState)
+    await describeStateSecret(new AwsSecret(family.aws, family.placeOf(name), adminState.value))
 }
 
 /** Only the primary knows of a failure, while the replica keeps serving what it has. */

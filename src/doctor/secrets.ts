@@ -4,6 +4,7 @@ import { LockstepError, orError } from '../common/errors.js'
 import type { RegionName } from '../common/ids.js'
 import type { OpenFamily, PasswordSource } from '../family/family.js'
 import { parseSecretSource, readPassword } from '../family/password-source.js'
+import { adminPlaces } from '../family/settings.js'
 import { readValidState } from '../rotation/region.js'
 import { ServedSecret, secretsOf } from '../rotation/served-secret.js'
 import type { Slot } from '../rotation/slots.js'
@@ -11,16 +12,13 @@ import { type Observation, observe } from './observation.js'
 
 /** Reads a Region's state and secrets. The hint for a missing one is AWS's command that creates it. */
 export function observeSecrets(family: OpenFamily, region: RegionName): Promise<Observation[]> {
-  const { members } = family.settings
-  const admins = members.filter((member) => member.region === region)
-  // A cluster that is started from a backup has the source's admin.
-  if (admins.length === 0) admins.push({ ...members[0], ...family.placeOf(region) })
   return Promise.all([
     observe('state', region, checkState(family, region)),
     ...secretsOf(family, region).map(({ secret, slot }) =>
       observe('secret', region, checkSecret(secret, slot)),
     ),
-    ...admins
+    ...(family.admins ? [observe('admin', region, checkState(family.admins, region))] : []),
+    ...adminPlaces(family.settings, region)
       .filter(({ adminPassword }) => adminPassword.kind === 'secretsmanager')
       .map((member) =>
         observe('admin', region, checkAdminSecret(family, member, member.adminPassword)),

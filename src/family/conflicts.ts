@@ -1,3 +1,4 @@
+import type { Identity } from '../aws/aws.js'
 import { sameName } from '../common/hsm-user.js'
 import type { FamilySettings } from './family.js'
 import { parseSecretSource } from './password-source.js'
@@ -15,17 +16,21 @@ interface Use {
   readonly key: keyof FamilyEntry
   /** It's equal for two uses of the same thing, and fit to be shown. */
   readonly thing: string
-  readonly isReadOnly?: boolean
+  /** Uses with the same key and group may share the thing. */
+  readonly group?: string
   /** This is the account of a secret's role, or else its profile, if the settings have one. */
   readonly account?: string | undefined
 }
+
+const SHARING_RULE =
+  'Families share rotated admins only if they have the same source, admin, admin-password, second-admin and admin-state.'
 
 /** Finds the first conflict within a family, or between it and the file's other families. */
 export function findConflict(
   family: FamilySettings,
   all: readonly FamilySettings[],
 ): Conflict | null {
-  return findContradiction(family) ?? findCollision(family, all)
+  return findContradiction(family) ?? findAdminContradiction(family) ?? findCollision(family, all)
 }
 
 function findContradiction(family: FamilySettings): Conflict | null {
@@ -56,46 +61,86 @@ function findContradiction(family: FamilySettings): Conflict | null {
   return null
 }
 
+function findAdminContradiction({
+  members,
+  secondAdmin,
+  adminState,
+}: FamilySettings): Conflict | null {
+  if (secondAdmin === undefined)
+    return adminState ? { key: 'admin-state', message: 'admin-state needs second-admin' } : null
+  const key = 'second-admin'
+  const { name } = members[0].admin
+  if (adminState === undefined) return { key, message: 'second-admin needs admin-state' }
+  if (sameName(name, secondAdmin.name))
+    return { key, message: 'second-admin must differ from admin' }
+  if (members.some(({ admin }) => !sameName(admin.name, name)))
+    return { key, message: 'second-admin needs the same admin on every cluster' }
+  return null
+}
+
 function findCollision(family: FamilySettings, all: readonly FamilySettings[]): Conflict | null {
   const ownUses = listUses(family)
   for (const other of all) {
     for (const use of other === family ? ownUses : listUses(other)) {
       const own = ownUses.find((candidate) => collide(candidate, use))
-      if (own === undefined) continue
-      const otherKey = other === family ? use.key : `${use.key} of family ${other.name}`
-      return { key: own.key, message: `${own.key} and ${otherKey} can't share ${own.thing}` }
+      if (own) return describeCollision(own, use, other === family ? null : other)
     }
   }
   return null
 }
 
+function describeCollision(own: Use, use: Use, other: FamilySettings | null): Conflict {
+  const otherKey = other ? `${use.key} of family ${other.name}` : use.key
+  const rule = own.group && own.key === use.key ? `\n${SHARING_RULE}` : ''
+  return { key: own.key, message: `${own.key} and ${otherKey} can't share ${own.thing}${rule}` }
+}
+
 function collide(a: Use, b: Use): boolean {
-  if (a === b || a.thing !== b.thing || (a.isReadOnly && b.isReadOnly)) return false
+  if (a === b || a.thing !== b.thing || (a.group && a.group === b.group && a.key === b.key))
+    return false
   return a.account === undefined || b.account === undefined || a.account === b.account
 }
 
 function listUses(family: FamilySettings): Use[] {
-  const { state, secret, users } = family
+  return [...listRegionUses(family), ...listClusterUses(family)]
+}
+
+function listRegionUses(family: FamilySettings): Use[] {
+  const { state, secret, users, adminState } = family
+  const group = adminGroup(family)
   const uses: Use[] = []
   const secrets = new Set(users.flatMap(({ name }) => secret?.replaceAll('{user}', name) ?? []))
   if (state.kind === 'file') uses.push({ key: 'state', thing: state.value })
+  if (adminState?.kind === 'file') uses.push({ key: 'admin-state', thing: adminState.value, group })
   for (const region of family.regions) {
-    const { roleArn, profile } = placeOf(family, region)
-    const account = roleArn?.split(':')[4] ?? profile
+    const account = accountOf(placeOf(family, region))
     if (state.kind === 'secretsmanager') {
       uses.push({ key: 'state', thing: `${state.value} in ${region}`, account })
     }
+    if (adminState?.kind === 'secretsmanager') {
+      uses.push({ key: 'admin-state', thing: `${adminState.value} in ${region}`, account, group })
+    }
     for (const name of secrets) uses.push({ key: 'secret', thing: `${name} in ${region}`, account })
   }
-  for (const { clusterId, region, admin, adminPassword } of family.members) {
+  return uses
+}
+
+function listClusterUses(family: FamilySettings): Use[] {
+  const { users, secondAdmin } = family
+  const group = adminGroup(family)
+  const uses: Use[] = []
+  for (const { clusterId, region, admin, adminPassword, ...identity } of family.members) {
     for (const { name } of users) {
       uses.push({ key: 'users', thing: `${name.toLowerCase()} on ${clusterId}` })
     }
-    uses.push({
-      key: 'admin',
-      thing: `${admin.name.toLowerCase()} on ${clusterId}`,
-      isReadOnly: true,
-    })
+    uses.push({ key: 'admin', thing: `${admin.name.toLowerCase()} on ${clusterId}`, group })
+    if (secondAdmin) {
+      uses.push({
+        key: 'second-admin',
+        thing: `${secondAdmin.name.toLowerCase()} on ${clusterId}`,
+        group,
+      })
+    }
     if (adminPassword.kind !== 'secretsmanager') continue
     const source = parseSecretSource(adminPassword.value)
     // An ARN ends in the name, a hyphen and six random characters.
@@ -103,8 +148,25 @@ function listUses(family: FamilySettings): Use[] {
     uses.push({
       key: 'admin-password',
       thing: `${name} in ${source.region ?? region}`,
-      isReadOnly: true,
+      account: source.region ? undefined : accountOf(identity),
+      group,
     })
   }
   return uses
+}
+
+/** A family that didn't know of `rotate admin` would log in with an outdated password, or another's. */
+function adminGroup({ members: [source], secondAdmin, adminState }: FamilySettings): string {
+  if (adminState === undefined) return 'never rotated'
+  return JSON.stringify([
+    source.clusterId,
+    source.admin,
+    source.adminPassword,
+    secondAdmin,
+    adminState,
+  ])
+}
+
+function accountOf({ roleArn, profile }: Identity): string | undefined {
+  return roleArn?.split(':')[4] ?? profile
 }

@@ -27,6 +27,12 @@ export interface Member extends Place {
   readonly adminPassword: PasswordSource
 }
 
+/** Where a state is kept. `value` is the secret's name, or the folder. */
+export interface StateLocation {
+  readonly kind: 'secretsmanager' | 'file'
+  readonly value: string
+}
+
 /** The shell commands that stop and start applications. */
 export type HookName = 'before-change' | 'after-change'
 
@@ -49,11 +55,15 @@ export interface FamilySettings {
   readonly members: readonly [Member, ...Member[]]
   /** The members' Regions in their order, then the Regions that have only backups. */
   readonly regions: readonly RegionName[]
-  /** None is reserved or an acting admin. With `alternate` there are two. */
+  /** None is reserved, or an acting admin unless `ofAdmins`. With `alternate` there are two. */
   readonly users: readonly [HsmUserRef, ...HsmUserRef[]]
   readonly alternate: boolean
-  /** `value` is the secret's name, or the folder. */
-  readonly state: { readonly kind: 'secretsmanager' | 'file'; readonly value: string }
+  readonly state: StateLocation
+  /** These two come together. With them, all clusters have the same `admin`. */
+  readonly secondAdmin?: HsmUserRef | undefined
+  readonly adminState?: StateLocation | undefined
+  /** It's true in the settings of `OpenFamily.admins`, whose `users` are the two admins. */
+  readonly ofAdmins?: boolean
   readonly stateKey: PasswordSource
   /** It has `{user}` if several users rotate together, and never with `alternate`. */
   readonly secret?: string | undefined
@@ -83,6 +93,8 @@ export interface OpenFamily {
   readonly operator: Operator
   readonly aws: Aws
   readonly clock: Clock
+  /** The same clusters with the two admins as `users` and `admin-state` as `state`, if there is one. */
+  readonly admins: OpenFamily | null
   /** Returns the identity for a Region's state and secrets, which is that of its first cluster. */
   placeOf(region: RegionName): Place
   /** Returns the same back end for a Region each time. */
@@ -105,8 +117,10 @@ export interface OpenFamily {
     source: PasswordSource,
     options: { readonly label: string; readonly region: RegionName; readonly isNew?: boolean },
   ): Promise<Secret>
-  /** Reads the password of a cluster's admin. Clusters that share a source share one read or prompt. */
-  readAdminPassword(member: Member): Promise<Secret>
+  /** Reads a cluster's `admin-password`. Clusters that share a source share one read or prompt. */
+  readAdminPassword(cluster: Omit<Member, 'role'>): Promise<Secret>
+  /** Tells whether `--admin-password` names this cluster, and so comes before what `admin-state` knows. */
+  wasGivenAdminPassword(clusterId: ClusterId): boolean
   /**
    * Runs a hook that the settings have, and waits for it without a time limit.
    * @throws {LockstepError} `HOOK_FAILED`

@@ -9,7 +9,7 @@ import { cached } from '../common/cached.js'
 import { type Clock, systemClock } from '../common/clock.js'
 import { hasCode, LockstepError } from '../common/errors.js'
 import { userKey } from '../common/hsm-user.js'
-import type { RegionName } from '../common/ids.js'
+import type { ClusterId, RegionName } from '../common/ids.js'
 import type { Operator } from '../common/operator.js'
 import type { Secret } from '../common/secret.js'
 import { runShell, type ShellOptions, type ShellResult } from '../common/shell.js'
@@ -23,22 +23,15 @@ import type { StateBackend } from '../state/backend.js'
 import { FileBackend } from '../state/file-backend.js'
 import { FileKey } from '../state/file-key.js'
 import { SecretsManagerBackend } from '../state/secrets-manager-backend.js'
-import { AdminPasswords } from './admin-passwords.js'
-import type {
-  FamilySettings,
-  HookName,
-  HookScope,
-  Member,
-  OpenFamily,
-  PasswordSource,
-} from './family.js'
+import { type AdminCluster, AdminPasswords } from './admin-passwords.js'
+import type { FamilySettings, HookName, HookScope, OpenFamily, PasswordSource } from './family.js'
 import {
   type AdminPassword,
   type ReadOptions,
   readPassword,
   readSource,
 } from './password-source.js'
-import { placeKey, placeOf } from './settings.js'
+import { placeKey, placeOf, settingsOfAdmins } from './settings.js'
 
 /** The ways in which a family reaches the world. Tests replace them. */
 export interface Services {
@@ -81,6 +74,7 @@ export function openFamily(
 class Family implements OpenFamily {
   readonly aws: Aws
   readonly clock: Clock
+  readonly admins: OpenFamily | null
   readonly #states = new Map<RegionName, StateBackend>()
   readonly #fileKeys = new Map<string, FileKey>()
   readonly #adminPasswords: AdminPasswords
@@ -110,6 +104,7 @@ class Family implements OpenFamily {
       ...members.map(({ adminPassword }) => adminPassword),
       ...flags.map(({ source }) => source),
     ]
+    this.admins = this.#openAdmins()
   }
 
   placeOf(region: RegionName): Place {
@@ -178,8 +173,12 @@ class Family implements OpenFamily {
     })
   }
 
-  readAdminPassword(member: Member): Promise<Secret> {
-    return this.#adminPasswords.read(member)
+  readAdminPassword(cluster: AdminCluster): Promise<Secret> {
+    return this.#adminPasswords.read(cluster)
+  }
+
+  wasGivenAdminPassword(clusterId: ClusterId): boolean {
+    return this.options.adminPasswords?.some((flag) => flag.clusterId === clusterId) ?? false
   }
 
   async runHook(name: HookName, { regions, users, generation }: HookScope): Promise<void> {
@@ -220,6 +219,14 @@ class Family implements OpenFamily {
     return { operator: this.operator, aws: this.aws, runShell: this.options.services?.runShell }
   }
 
+  #openAdmins(): OpenFamily | null {
+    if (this.settings.ofAdmins) return this
+    const settings = settingsOfAdmins(this.settings)
+    // The two share one sign-in.
+    const services = { ...this.options.services, aws: this.aws }
+    return settings && new Family(settings, this.operator, { ...this.options, services })
+  }
+
   async #findFileKey(place: Place): Promise<FileKey> {
     const { state, stateKey } = this.settings
     // A rehearsal may use the real lockstep.yaml, so its state gets a folder of its own.
@@ -238,8 +245,9 @@ class Family implements OpenFamily {
   }
 
   #readStateKey(place: Place, isNew: boolean): Promise<Secret> {
-    const { name, stateKey } = this.settings
-    const label = `${isNew ? 'a new' : 'the'} passphrase for the state of ${name}`
+    const { name, stateKey, ofAdmins } = this.settings
+    const key = ofAdmins ? 'admin-state' : 'state'
+    const label = `${isNew ? 'a new' : 'the'} passphrase for the ${key} of ${name}`
     return readSource(stateKey, { ...this.#readers, label, isNew, place }).catch((error) => {
       if (!hasCode(error, 'USAGE')) throw error
       throw new LockstepError('USAGE', `can't ask for ${label} in a job or a hook`, {

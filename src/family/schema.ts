@@ -16,6 +16,10 @@ const region = parsed((name) => (isRegionName(name) ? name : null), 'a Region, s
 const location = parsed(parseLocation, CLUSTER_FORM)
 const admin = parsed(parseAdmin, "an admin's name")
 const passwordSource = matching(PASSWORD_SOURCE, SOURCE_FORMS)
+const state = matching(
+  /^(secretsmanager:([\w/+=.@-]|\{family\})+|file:.+)$/,
+  'file:DIR or secretsmanager:NAME, not an ARN',
+)
 const roleArn = matching(/^arn:[\w-]+:iam::\d{12}:role\/\S+$/, 'the ARN of an IAM role')
 const receiver = matching(
   /^(sns:(arn:[\w-]+:sns:[a-z\d-]+:\d{12}:)?([\w-]|\{family\})+|webhook:(https?:\/\/[^\s/@]+(\/\S*)?|env:\w+|file:.+|secretsmanager:([\w/+=.@:-]|\{family\})+(#.+)?)|command:[^\0]+)$/,
@@ -80,10 +84,13 @@ export const familySchema = z.strictObject({
   'admin-password': passwordSource
     .default('prompt')
     .describe("The source of the admin's password."),
-  state: matching(
-    /^(secretsmanager:([\w/+=.@-]|\{family\})+|file:.+)$/,
-    'file:DIR or secretsmanager:NAME, not an ARN',
-  ).describe("lockstep's own state: `secretsmanager:NAME` or `file:DIR`."),
+  'second-admin': admin
+    .optional()
+    .describe("For `rotate admin`: the admin who sets the first one's password."),
+  'admin-state': state
+    .optional()
+    .describe("For `rotate admin`: a state of its own, with the two admins' passwords."),
+  state: state.describe("lockstep's own state: `secretsmanager:NAME` or `file:DIR`."),
   'state-key': passwordSource
     .refine((source) => !source.startsWith('secretsmanager:arn:'), "can't be an ARN")
     .default('prompt')

@@ -3,7 +3,7 @@ import type { Place } from '../aws/aws.js'
 import { resolvePath } from '../common/files.js'
 import type { RegionName } from '../common/ids.js'
 import type { Signer } from '../hsm/approvals/needs.js'
-import type { FamilySettings, Member, PasswordSource, Receiver } from './family.js'
+import type { FamilySettings, Member, PasswordSource, Receiver, StateLocation } from './family.js'
 import { parsePasswordSource } from './password-source.js'
 import type { ClusterEntry, FamilyEntry } from './schema.js'
 
@@ -30,7 +30,11 @@ export function toSettings(name: string, entry: FamilyEntry, file: string): Fami
     regions: [...new Set([...members.map(({ region }) => region), ...coldRegions])],
     // The schema allows neither an empty list, nor another kind of state.
     users: entry.users as [...FamilySettings['users']],
-    state: toSource(entry.state) as FamilySettings['state'],
+    state: toSource(entry.state) as StateLocation,
+    secondAdmin: entry['second-admin'],
+    adminState: entry['admin-state']
+      ? (toSource(entry['admin-state']) as StateLocation)
+      : undefined,
     stateKey: toSource(entry['state-key']),
     alternate: entry.alternate,
     secret: entry.secret?.replaceAll('{family}', name),
@@ -81,6 +85,33 @@ export function toSettings(name: string, entry: FamilyEntry, file: string): Fami
       adminPassword: own['admin-password'] ? toSource(own['admin-password']) : adminPassword,
     }
   }
+}
+
+/** Returns the settings with which the two admins are rotated as users, or null without `admin-state`. */
+export function settingsOfAdmins(settings: FamilySettings): FamilySettings | null {
+  const { members, secondAdmin, adminState } = settings
+  if (secondAdmin === undefined || adminState === undefined) return null
+  return {
+    ...settings,
+    ofAdmins: true,
+    users: [members[0].admin, secondAdmin],
+    state: adminState,
+    alternate: false,
+    secret: undefined,
+    hooks: { 'before-change': undefined, 'after-change': undefined },
+    everyMs: undefined,
+    bakeTimeMs: 0,
+  }
+}
+
+/** Says where a Region's admins get their passwords. A cluster that a copied backup starts has the source's. */
+export function adminPlaces(
+  settings: FamilySettings,
+  region: RegionName,
+): (Place & Pick<Member, 'adminPassword'>)[] {
+  const local = settings.members.filter((member) => member.region === region)
+  if (local.length > 0) return local
+  return [{ ...placeOf(settings, region), adminPassword: settings.members[0].adminPassword }]
 }
 
 /** Returns the identity for a Region's state and secrets: its first cluster's, or else the family's. */

@@ -37,6 +37,8 @@ export interface ChangeRequest {
 export interface PlanSummary {
   readonly family: string
   readonly action: ChangeRequest['action']
+  /** Whether it's `rotate admin`. */
+  readonly ofAdmins: boolean
   readonly simulated: boolean
   readonly utility: UtilityName
   /** The users to be set, such as `CU:app_crypto`. */

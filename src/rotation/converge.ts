@@ -7,6 +7,7 @@ import type { Step } from '../common/operator.js'
 import type { HookName } from '../family/family.js'
 import { type RegionState, setRefused, setUserRecord } from '../state/document.js'
 import { generationWith, pruneHistory, wantedGeneration } from '../state/history.js'
+import { decideAdmins } from './admins/decide-admins.js'
 import { type Change, decide, type GivenPasswords, type Goal } from './decide.js'
 import { HsmWriter } from './hsm-writer.js'
 import { bakeTimeOf } from './intent.js'
@@ -62,7 +63,9 @@ async function prepare(plan: Plan, given: GivenPasswords, leases: Leases): Promi
   await allSettled(regions.flatMap(({ secrets }) => secrets).map((secret) => secret.refresh()))
 
   const guard = new LoginGuard(family, sessions, request.retry ?? false)
-  const change = await decide({ plan, given, guard })
+  const change = await (family.settings.ofAdmins
+    ? decideAdmins(plan, guard.admins)
+    : decide({ plan, given, guard }))
   const writer = new HsmWriter(family, change.goals, sessions, guard, leases)
   await writer.logInAdmins(change.goals.flatMap(({ clusters }) => clusters))
   throwIfInterrupted(family.operator.signal)
@@ -71,7 +74,10 @@ async function prepare(plan: Plan, given: GivenPasswords, leases: Leases): Promi
 
 async function carryOut(run: Run): Promise<void> {
   const { goals } = run
-  const { source, canary, rollout } = stagesOf(goals.flatMap(({ clusters }) => clusters))
+  const { source, canary, rollout } = stagesOf(
+    run.family.settings,
+    goals.flatMap(({ clusters }) => clusters),
+  )
 
   // Every state has the passwords before any HSM does.
   await allSettled(
@@ -114,16 +120,18 @@ async function awaitLateWrites({ family, request, regions }: Plan): Promise<void
   })
 }
 
-function recordBegin(draft: RegionState, { history, firstAdopted }: Change, goal: Goal): void {
+function recordBegin(draft: RegionState, { family, history, firstAdopted }: Run, goal: Goal): void {
   draft.generations = history.generations
   draft.decisions = history.decisions
   draft.serving ??= firstAdopted?.id ?? null
   draft.changing = { generation: goal.generation.id, stopped: goal.stops }
   // With `alternate`, this lets a rollback return to a user whose applications are still logged in.
-  for (const { cluster, login } of goal.working.filter((one) => one.cluster.isWhole)) {
+  for (const { clusterId, login } of goal.working) {
     const generation = generationWith(history, [login])?.id ?? null
-    setUserRecord(draft, cluster.clusterId, login.user, { generation })
+    setUserRecord(draft, clusterId, login.user, { generation })
   }
+  // One admin has to stay known, so `swapAdmins` marks each just before it's set.
+  if (family.settings.ofAdmins) return
   for (const { clusterId } of goal.region.clusters) {
     for (const { user } of goal.logins) setUserRecord(draft, clusterId, user, { generation: null })
   }
@@ -221,7 +229,8 @@ function recordEnd(draft: RegionState, run: Run, goal: Goal, error: LockstepErro
   if (run.reached.has(goal)) {
     draft.changing = null
     draft.attempts = 0
-    pruneHistory(draft)
+    // A cluster that is restored from a backup needs the admin's password of that day.
+    if (!run.family.settings.ofAdmins) pruneHistory(draft)
   } else if (draft.changing) {
     draft.changing.error = error?.code
   }

@@ -2,6 +2,7 @@ import { showCluster } from '../clusters/cluster.js'
 import { allSettled } from '../common/all-settled.js'
 import { LockstepError } from '../common/errors.js'
 import { userKey } from '../common/hsm-user.js'
+import type { ClusterId } from '../common/ids.js'
 import type { Login } from '../common/password.js'
 import type { Decision, Generation, RegionState } from '../state/document.js'
 import {
@@ -57,8 +58,8 @@ export interface Goal {
   readonly before: RegionState
   /** Whether its applications must stop first. */
   readonly stops: boolean
-  /** The served passwords that a whole cluster has just accepted. */
-  readonly working: readonly { readonly cluster: RunningCluster; readonly login: Login }[]
+  /** The served passwords that a whole cluster has just accepted. For the admins, see `decideAdmins`. */
+  readonly working: readonly { readonly clusterId: ClusterId; readonly login: Login }[]
 }
 
 interface Deciding {
@@ -193,7 +194,7 @@ async function chooseGoal(
   const working = []
   for (const { cluster, login } of attempts) {
     const { works, accepted } = await deciding.guard.tryPassword(cluster, login)
-    if (works) working.push({ cluster, login })
+    if (works && cluster.isWhole) working.push({ clusterId: cluster.clusterId, login })
     if (accepted.length > 0 && !isKnown(history, login))
       requireNotSetByHand(deciding, cluster, login)
   }

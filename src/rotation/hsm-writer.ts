@@ -10,9 +10,11 @@ import type { SessionPool } from '../hsm/session-pool.js'
 import { formatWhere, type Target, type TargetId, whereOf } from '../hsm/target.js'
 import { type ClusterRecord, userRecord, wasRefused } from '../state/document.js'
 import { wasVerified } from '../state/history.js'
+import { swapAdmins } from './admins/swap-admins.js'
 import type { Goal } from './decide.js'
 import type { Leases } from './leases.js'
-import { type LoginGuard, refusedError } from './login-guard.js'
+import { refusedError } from './login.js'
+import type { LoginGuard } from './login-guard.js'
 import { canSyncUser, lacksUser } from './obstacles.js'
 import { includesLogin } from './slots.js'
 import type { RunningCluster, StagePart } from './targets.js'
@@ -63,13 +65,15 @@ export class HsmWriter {
 
   /** Connects to all clusters at once. It logs in one at a time, so that a wrong password counts once. */
   async logInAdmins(clusters: readonly RunningCluster[]): Promise<void> {
+    // Admins who are changed take turns, so they log in and out in `swapAdmins`.
+    if (this.family.settings.ofAdmins) return
     await allSettled(clusters.map((cluster) => this.#adminSession(cluster)))
     for (const cluster of clusters) {
       const session = await this.#adminSession(cluster)
       if (this.#loggedIn.has(session)) continue
-      await this.guard.logInAdmin(session, cluster, cluster.targets)
+      await this.guard.admins.logIn(session, cluster)
       const origin = this.#originOf(cluster)
-      if (origin !== cluster) await this.guard.logInAdmin(session, origin, [origin.targets[0]])
+      if (origin !== cluster) await this.guard.admins.logIn(session, origin, [origin.targets[0]])
       await session.prepareWrites?.(cluster.targets[0])
       this.#loggedIn.add(session)
     }
@@ -78,7 +82,8 @@ export class HsmWriter {
   /** Sets and verifies a stage: its clusters at once, and the targets of each in turn. */
   async setStage(parts: readonly StagePart[]): Promise<void> {
     await this.logInAdmins(parts.map(({ cluster }) => cluster))
-    await allSettled(parts.map((part) => this.#setPart(part)))
+    const { ofAdmins } = this.family.settings
+    await allSettled(parts.map((part) => (ofAdmins ? this.#setAdmins(part) : this.#setPart(part))))
   }
 
   /** @throws {LockstepError} `LOGIN_REFUSED` if a verified target no longer accepts its passwords */
@@ -101,6 +106,24 @@ export class HsmWriter {
       }
       for (const { hsmId } of target.hsms) this.#verifiedAt.set(hsmId, this.family.clock.now())
     }
+  }
+
+  /** It takes the whole cluster, even if the part has only an HSM that has joined. */
+  async #setAdmins({ cluster }: StagePart): Promise<void> {
+    const { targets } = cluster
+    const session = await this.sessions.get('admin', targets)
+    const set = async (login: Login) => {
+      for (const target of targets) await this.#changePassword({ session, cluster, target, login })
+    }
+    await swapAdmins({
+      cluster,
+      session,
+      guard: this.guard.admins,
+      logins: this.#goalOf(cluster).logins,
+      set,
+    })
+    for (const { hsmId } of targets.flatMap(({ hsms }) => hsms))
+      this.#verifiedAt.set(hsmId, this.family.clock.now())
   }
 
   /** Copies the user from a verified HSM. It returns false if that isn't safe, or didn't bring the password. */
@@ -229,7 +252,11 @@ function writeError({ target, login }: Write, failure: Failure): LockstepError {
       'USER_LOGGED_IN',
       `${user} is logged in on ${where}\n${failure.text}`,
       {
-        hints: ['Stop the applications that use it. "before-change" in lockstep.yaml can do that.'],
+        hints: [
+          login.user.type === 'CU'
+            ? 'Stop the applications that use it. "before-change" in lockstep.yaml can do that.'
+            : "End its sessions of AWS's utility, on every host.",
+        ],
       },
     )
   }

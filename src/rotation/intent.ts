@@ -78,6 +78,17 @@ export function newLogins(
   return oneForEachSlot(settings, candidates)
 }
 
+/** Returns the generation of a `rotate admin` that has stopped, which the next one finishes. */
+export function unfinishedAdmins(
+  settings: FamilySettings,
+  regions: readonly Region[],
+): Generation | undefined {
+  const wanted = wantedGeneration(historyOf(regions))
+  const isUnfinished = regions.some(({ state }) => state.document.changing)
+  const hasBoth = emptySlots(settings, loginsOf(settings, wanted)).length === 0
+  return settings.ofAdmins && isUnfinished && hasBoth ? wanted : undefined
+}
+
 /** @throws {LockstepError} `PASSWORD_UNKNOWN` unless a repair has a password for every user */
 export function requireRepairable(family: OpenFamily, current: readonly Login[]): void {
   const [user] = emptySlots(family.settings, current).flat()

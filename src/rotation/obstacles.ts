@@ -37,6 +37,15 @@ export function requireAdmin(
   return needs.filter((need) => need !== null)
 }
 
+/** Returns the second admin if a listing shows that only that one could log in, and otherwise the first. */
+export function likelyAdmin(
+  listing: Listing,
+  admin: HsmUserRef,
+  second: HsmUserRef | undefined,
+): HsmUserRef {
+  return second && listedFault([listing], admin) && !listedFault([listing], second) ? second : admin
+}
+
 /** @throws {LockstepError} `USER_NOT_ROTATABLE` if setting this user's password would do harm, or can't work */
 export function requireRotatable({ target, users }: Listing, user: HsmUserRef): void {
   const who = `${userKey(user)} on ${formatWhere(whereOf(target))}`

@@ -7,7 +7,7 @@ import { formatWhere, whereOf } from '../hsm/target.js'
 import { ifRunning } from '../state/document.js'
 import { generationWith, isKnown } from '../state/history.js'
 import type { PlanSummary, RegionSummary, StageSummary } from './change.js'
-import { bakeTimeOf, failoverRollback, mustStop } from './intent.js'
+import { bakeTimeOf, failoverRollback, mustStop, unfinishedAdmins } from './intent.js'
 import { lacksUser } from './obstacles.js'
 import type { Plan } from './plan.js'
 import { historyOf, readableRegions, servedLogins } from './region.js'
@@ -27,6 +27,7 @@ export async function summarizePlan(plan: Plan): Promise<PlanSummary> {
   return {
     family: settings.name,
     action: request.action,
+    ofAdmins: settings.ofAdmins ?? false,
     simulated: first !== undefined && (await family.aws.isSimulated(family.placeOf(first.name))),
     utility: plan.sessions.client.utility,
     users: [...new Set(users.map(userKey))],
@@ -57,21 +58,25 @@ function summarizeRegion(plan: Plan, name: RegionName): RegionSummary {
     const state = obstacle ? 'unknown' : 'skipped'
     return { region: name, state, account: null, stops: false, publishes: [], obstacle }
   }
+  const { settings } = plan.family
   const { region, clusters, callerArn, expected } = planned
   const outdated = region.secrets.filter((secret) => !secret.servesOneOf(expected))
   return {
     region: name,
     state: clusters.length > 0 ? 'running' : 'cold',
     account: accountOf(callerArn),
-    stops: mustStop(planned, servedLogins(plan.family.settings, region), expected),
+    stops: !settings.ofAdmins && mustStop(planned, servedLogins(settings, region), expected),
     publishes: plan.expected.length > 0 ? outdated.map(({ secret }) => secret.name) : [],
     obstacle: null,
   }
 }
 
-function summarizeStages({ regions, sessions }: Plan): StageSummary[] {
+function summarizeStages({ family: { settings }, regions, sessions }: Plan): StageSummary[] {
   const changed = regions.filter(({ expected }) => expected.length > 0)
-  const stages = stagesOf(changed.flatMap(({ clusters }) => clusters))
+  const stages = stagesOf(
+    settings,
+    changed.flatMap(({ clusters }) => clusters),
+  )
   const withQuorum = regions
     .flatMap(({ listings }) => listings)
     .filter(({ needs }) => needs.some(({ kind }) => kind === 'quorum'))
@@ -84,7 +89,7 @@ function summarizeStages({ regions, sessions }: Plan): StageSummary[] {
       hsmIds: targets.flatMap((target) => whereOf(target).hsmIds),
       command: usualCommand(
         sessions.client.utility,
-        stage !== 'source' && !withQuorum.includes(clusterId),
+        stage !== 'source' && !settings.ofAdmins && !withQuorum.includes(clusterId),
       ),
     })),
   )
@@ -99,6 +104,9 @@ function notesOnRollback({ family: { settings }, request, survey, current }: Pla
   const regions = readableRegions(survey)
   if (request.action === 'failover' && failoverRollback(settings, regions))
     return ['This rolls the unfinished rotation back.']
+  if (unfinishedAdmins(settings, regions))
+    return ['This finishes an earlier run, with the passwords that it has generated.']
+  if (settings.ofAdmins) return ['There is no rollback. If it stops, run it again.']
   if (request.action !== 'rotate') return []
   if (emptySlots(settings, current).length > 0)
     return [
@@ -123,8 +131,8 @@ function notesOnRegions({ regions }: Plan): string[] {
     for (const { user } of expected) {
       const lacking = listings.filter(({ users }) => lacksUser(users, user))
       const where = cutShort(lacking.map(({ target }) => formatWhere(whereOf(target))))
-      if (lacking.length > 0)
-        notes.push(`${userKey(user)} is created on ${where}. That gives it no keys.`)
+      const keys = user.type === 'CU' ? ' That gives it no keys.' : ''
+      if (lacking.length > 0) notes.push(`${userKey(user)} is created on ${where}.${keys}`)
     }
   }
   return notes

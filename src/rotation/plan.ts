@@ -13,6 +13,8 @@ import type { Listing } from '../hsm/hsm-client.js'
 import type { SessionPool } from '../hsm/session-pool.js'
 import { ifRunning } from '../state/document.js'
 import { hasUser, rollbackTarget } from '../state/history.js'
+import { requireNoAdminRefusal } from './admin-guard.js'
+import { readAdminState } from './admins/admin-state.js'
 import type { ChangeRequest } from './change.js'
 import {
   currentLogins,
@@ -23,8 +25,7 @@ import {
   requireRollbackTarget,
   type UserSource,
 } from './intent.js'
-import { requireNoAdminRefusal } from './login-guard.js'
-import { requireAdmin, requireListed, requireRotatable } from './obstacles.js'
+import { likelyAdmin, requireAdmin, requireListed, requireRotatable } from './obstacles.js'
 import {
   damageError,
   historyOf,
@@ -171,7 +172,7 @@ function requireNoTakeover({ family, request }: Job, { state }: Region): void {
       ],
     })
   }
-  if (state.document.changing && request.action === 'rotate') {
+  if (state.document.changing && request.action === 'rotate' && !family.settings.ofAdmins) {
     throw new LockstepError('UNFINISHED_CHANGE', "an earlier change hasn't ended", {
       hints: [
         'To finish it:',
@@ -193,13 +194,16 @@ async function inspectCluster(
   expected: readonly Login[],
 ): Promise<Inspection[]> {
   if (expected.length === 0) return []
-  if (!request.retry) requireNoAdminRefusal(cluster)
+  // With `admin-state`, a refusal rules out only that password, and another may be given.
+  const adminState = await readAdminState(family, cluster)
+  if (adminState === null && !request.retry) requireNoAdminRefusal(cluster)
   const session = await sessions.get('user', cluster.targets)
   const quorum = await session.quorum(cluster.targets[0])
   const listings: Inspection[] = []
   for (const target of cluster.targets) {
     const listing = { target, users: await session.listUsers(target) }
-    const needs = requireAdmin(listing, cluster.admin, quorum.change, family.settings.signers)
+    const admin = likelyAdmin(listing, cluster.admin, family.settings.secondAdmin)
+    const needs = requireAdmin(listing, admin, quorum.change, family.settings.signers)
     for (const { user } of expected) requireRotatable(listing, user)
     listings.push({ ...listing, needs })
   }
@@ -236,6 +240,8 @@ async function requireFamilyReady(
       'CLUSTER_UNUSABLE',
       'only cold Regions are left, so no login could verify a password',
     )
+  // One admin is enough, since it creates the other.
+  if (settings.ofAdmins) return
   if (request.action === 'rollback') requireRollbackTarget(family, history)
   if (request.action === 'repair') requireRepairable(family, current)
 
@@ -247,7 +253,12 @@ async function requireFamilyReady(
   }
 }
 
-function withSkipHint({ survey }: Job, region: RegionName, error: LockstepError): LockstepError {
-  if (survey.size === 1 || !hasCode(error, 'AWS_UNREACHABLE', 'HSM_UNREACHABLE')) return error
+function withSkipHint(
+  { family, survey }: Job,
+  region: RegionName,
+  error: LockstepError,
+): LockstepError {
+  const canSkip = survey.size > 1 && !family.settings.ofAdmins
+  if (!canSkip || !hasCode(error, 'AWS_UNREACHABLE', 'HSM_UNREACHABLE')) return error
   return error.withHints(`To go on without ${region}, add --skip ${region}.`)
 }

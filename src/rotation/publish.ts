@@ -27,7 +27,7 @@ export async function publish(
   // This comes first, so that a run that follows a kill knows that applications must be restarted.
   await state.update((draft) => {
     draft.serving = generation.id
-    draft.changing = { generation: generation.id, stopped: true }
+    draft.changing = { generation: generation.id, stopped: !family.settings.ofAdmins }
   })
   await allSettled(
     outdated.map(async (served) => {

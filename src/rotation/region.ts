@@ -42,7 +42,7 @@ async function readRegion(family: OpenFamily, name: RegionName): Promise<Region>
 }
 
 /** Reads a Region's state. A damaged one isn't thrown: see `damageError`. */
-async function readState(family: OpenFamily, region: RegionName): Promise<StoredState> {
+export async function readState(family: OpenFamily, region: RegionName): Promise<StoredState> {
   const backend = family.stateOf(region)
   return new StoredState(region, backend, family.clock, await backend.read())
 }
@@ -61,10 +61,13 @@ export function damageError(
   { region, damage }: StoredState,
 ): LockstepError | null {
   if (damage === null) return null
-  return new LockstepError('STATE_UNUSABLE', `the state in ${region} is damaged\n${damage}`, {
+  const [key, command] = family.settings.ofAdmins
+    ? ['admin-state', 'rotate admin']
+    : ['state', 'repair']
+  return new LockstepError('STATE_UNUSABLE', `the ${key} in ${region} is damaged\n${damage}`, {
     hints: [
       'To replace it with what the other Regions know:',
-      family.commandLine('repair', '--take-over'),
+      family.commandLine(command, '--take-over'),
     ],
   })
 }

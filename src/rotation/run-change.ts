@@ -4,6 +4,7 @@ import type { Secret } from '../common/secret.js'
 import type { OpenFamily } from '../family/family.js'
 import { SessionPool } from '../hsm/session-pool.js'
 import { MAX_REASON_LENGTH } from '../state/document.js'
+import { readFirstAdminLogin } from './admins/admin-state.js'
 import type { ChangeRequest, ChangeResult } from './change.js'
 import { converge } from './converge.js'
 import type { GivenPasswords } from './decide.js'
@@ -57,7 +58,7 @@ async function readPasswords(plan: Plan): Promise<GivenPasswords> {
   const changed = regions.filter(({ expected }) => expected.length > 0)
   const ofAdmins: Secret[] = []
   for (const cluster of changed.flatMap(({ clusters }) => clusters))
-    ofAdmins.push(await family.readAdminPassword(cluster))
+    ofAdmins.push((await readFirstAdminLogin(family, cluster)).password)
   const current = await readLogins(family, plan.currentSources, 'current', region)
   const next = await readLogins(family, plan.newSources, 'new', region)
 

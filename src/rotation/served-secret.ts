@@ -5,7 +5,8 @@ import { LockstepError } from '../common/errors.js'
 import type { RegionName } from '../common/ids.js'
 import type { Login } from '../common/password.js'
 import type { OpenFamily } from '../family/family.js'
-import { parseSecretText, updateSecretText } from '../state/secret-text.js'
+import { APPLICATION_FORMAT, type SecretFormat } from '../state/secret-text.js'
+import { adminSecretsOf } from './admins/admin-secret.js'
 import { includesLogin, type Slot, slotsOf } from './slots.js'
 
 /**
@@ -14,20 +15,22 @@ import { includesLogin, type Slot, slotsOf } from './slots.js'
  */
 export function readSecrets(family: OpenFamily, region: RegionName): Promise<ServedSecret[]> {
   return allSettled(
-    secretsOf(family, region).map(async ({ secret, slot }) => {
-      const served = new ServedSecret(secret, slot, await secret.describe())
+    secretsOf(family, region).map(async ({ secret, slot, format }) => {
+      const served = new ServedSecret(secret, slot, await secret.describe(), format)
       await served.refresh()
       return served
     }),
   )
 }
 
-/** Names the secrets of a Region's applications, without reading them. */
+/** Names the secrets that a Region's passwords are published to, without reading them. */
 export function secretsOf(
   family: OpenFamily,
   region: RegionName,
-): { secret: AwsSecret; slot: Slot }[] {
+): { secret: AwsSecret; slot: Slot; format?: SecretFormat }[] {
   const { settings, aws } = family
+  if (settings.ofAdmins)
+    return adminSecretsOf(family, region).map((found) => ({ ...found, slot: [settings.users[0]] }))
   const pattern = settings.secret
   if (pattern === undefined) return []
   return slotsOf(settings).map((slot) => {
@@ -46,13 +49,14 @@ export class ServedSecret {
     readonly secret: AwsSecret,
     readonly slot: Slot,
     readonly description: SecretDescription,
+    private readonly format = APPLICATION_FORMAT,
   ) {}
 
   /** Whether a value such as `pin` has another password than `login`, as after an edit by hand. */
   get isInconsistent(): boolean {
     if (this.#version === null || this.login === null) return false
     const { text } = this.#version
-    return !updateSecretText(text, this.login, this.login).text.equals(text)
+    return !this.format.update(text, this.login, this.login).text.equals(text)
   }
 
   /** Tells whether it has one of these logins, in all its values. */
@@ -63,7 +67,7 @@ export class ServedSecret {
   /** Reads it again. */
   async refresh(): Promise<void> {
     const version = await this.secret.read()
-    this.login = version && parseSecretText(version.text, this.slot, this.secret.label)
+    this.login = version && this.format.parse(version.text, this.slot, this.secret.label)
     this.#version = version
   }
 
@@ -72,7 +76,7 @@ export class ServedSecret {
    * @returns the keys whose values merely contain the old password, and were left as they are
    */
   async put(login: Login): Promise<readonly string[]> {
-    const { text, leftovers } = updateSecretText(this.#version?.text ?? null, this.login, login)
+    const { text, leftovers } = this.format.update(this.#version?.text ?? null, this.login, login)
     await this.secret.put({ id: randomUUID(), text })
     return leftovers
   }

@@ -220,7 +220,7 @@ function clusterStatus(
     verified: isVerified
       ? { generation: generationStatus(settings, generation), at, hsms, approvedBy }
       : null,
-    refused: refused.map(userKey),
+    refused: [...new Set(refused.map(userKey))],
   }
 }
 
@@ -242,6 +242,13 @@ function nextSteps(
   regions: readonly RegionStatus[],
   history: History,
 ): string[] {
+  if (family.settings.ofAdmins) {
+    if (state === 'current') return []
+    return [
+      "Until the admins' change has ended, some clusters may refuse admin-password. To finish it:",
+      family.commandLine('rotate admin'),
+    ]
+  }
   const away = regions.filter(
     (region) => region.state === 'skipped' || region.error?.code === 'AWS_UNREACHABLE',
   )

@@ -78,7 +78,15 @@ export function activeClusters(
 }
 
 /** The source is the first target. The canary is one of the next cluster, if there is such a cluster. */
-export function stagesOf(clusters: readonly RunningCluster[]): Stages {
+export function stagesOf(
+  { ofAdmins }: FamilySettings,
+  clusters: readonly RunningCluster[],
+): Stages {
+  if (ofAdmins) {
+    // The state knows an admin's password only for a whole cluster.
+    const parts = partsWith(clusters, () => true)
+    return { source: parts.slice(0, 1), canary: parts.slice(1, 2), rollout: parts.slice(2) }
+  }
   const source = clusters[0]?.targets[0]
   const canary = clusters[1]?.targets[0] ?? clusters[0]?.targets[1]
   return {

@@ -10,6 +10,15 @@ const LOGIN_KEYS = [
   ['HSM_USER', 'HSM_PASSWORD'],
 ] as const
 
+/** How a kind of secret holds a login. */
+export interface SecretFormat {
+  readonly parse: typeof parseSecretText
+  readonly update: typeof updateSecretText
+}
+
+/** This is the format of what applications read. */
+export const APPLICATION_FORMAT: SecretFormat = { parse: parseSecretText, update: updateSecretText }
+
 /**
  * Reads the login that a secret gives to applications, or null if it's empty.
  * @param label names the secret in errors, which never quote its text
@@ -91,7 +100,8 @@ export function updateSecretText(
   return { text: new Secret(applyEdits(text.reveal(), edits)), leftovers: [...leftovers] }
 }
 
-function parseObject(text: string): Record<string, unknown> | null {
+/** Parses a JSON object, or returns null. A blank text counts as `{}`. */
+export function parseObject(text: string): Record<string, unknown> | null {
   // Trimming also removes a byte order mark.
   const trimmed = text.trim() || '{}'
   return trimmed.startsWith('{') ? (parseJson(trimmed) as Record<string, unknown> | null) : null

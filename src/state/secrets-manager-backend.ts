@@ -23,7 +23,7 @@ export class SecretsManagerBackend implements StateBackend {
   ) {}
 
   async read(): Promise<Version> {
-    this.#arn ??= await this.#describe()
+    this.#arn ??= await describeStateSecret(this.secret)
     return this.#newest((await this.secret.read()) ?? { id: this.#arn, text: null })
   }
 
@@ -57,22 +57,24 @@ export class SecretsManagerBackend implements StateBackend {
       },
     )
   }
+}
 
-  /** Checks that only lockstep writes the secret, and only for this Region. It returns the ARN. */
-  async #describe(): Promise<string> {
-    const { secret } = this
-    const description = await secret.describe()
-    secret.requireNoAwsRotation(description)
-    const { arn, primaryRegion, replicas } = description
-    const copies = primaryRegion === null ? replicas : [secret.place]
-    if (copies.length > 0) {
-      throw new LockstepError('STATE_UNUSABLE', `${secret.label} is replicated`, {
-        hints: [
-          'Each Region needs a state of its own:',
-          ...copies.map(({ region }) => secret.commandLine('stop-replication-to-replica', region)),
-        ],
-      })
-    }
-    return arn
+/**
+ * Checks that only lockstep writes a state's secret, and only for this Region. It returns the ARN.
+ * @throws {LockstepError} `SECRET_UNUSABLE`, `STATE_UNUSABLE`
+ */
+export async function describeStateSecret(secret: AwsSecret): Promise<string> {
+  const description = await secret.describe()
+  secret.requireNoAwsRotation(description)
+  const { arn, primaryRegion, replicas } = description
+  const copies = primaryRegion === null ? replicas : [secret.place]
+  if (copies.length > 0) {
+    throw new LockstepError('STATE_UNUSABLE', `${secret.label} is replicated`, {
+      hints: [
+        'Each Region needs a state of its own:',
+        ...copies.map(({ region }) => secret.commandLine('stop-replication-to-replica', region)),
+      ],
+    })
   }
+  return arn
 }

@@ -28,24 +28,24 @@ export class StoredState {
 
   /**
    * Writes the next revision. If another write was first, and the lease is still this run's, `change`
-   * is applied again: that write was this run's own, and its answer was lost.
+   * is applied again: that write was this run's own, whose answer was lost, or another run's `amend`.
    * @param change edits a copy of the document
    * @throws {LockstepError} `IN_USE` if another run has written. Every later update then fails too.
    */
   update(change: (draft: RegionState) => void): Promise<void> {
-    return this.#inTurn(async () => {
-      for (;;) {
-        const draft = copyState(this.document)
-        change(draft)
-        draft.revision += 1
-        const text = formatState(draft)
-        const successor = await this.backend.write(this.version, text)
-        const isWritten = successor.text?.equals(text)
-        this.document = isWritten ? draft : this.#requireOwnLease(successor)
-        this.version = successor
-        this.damage = null
-        if (isWritten) return
-      }
+    return this.#write(change, (successor) => this.#requireOwnLease(successor))
+  }
+
+  /**
+   * Adds a fact that is true whatever other runs do, such as a refusal, even to a state that one has
+   * leased. For a run that has taken the lease itself, it's an `update`.
+   */
+  amend(change: (draft: RegionState) => void): Promise<void> {
+    if (this.holder !== null) return this.update(change)
+    return this.#write(change, ({ text }) => {
+      const state = parseState(text, this.clock.now())
+      if (typeof state !== 'string') return state
+      throw new LockstepError('STATE_UNUSABLE', `the state in ${this.region} is damaged\n${state}`)
     })
   }
 
@@ -57,6 +57,27 @@ export class StoredState {
   /** Tests without a change that `update` is allowed. */
   requireWritable(): Promise<void> {
     return this.backend.requireWritable(this.version)
+  }
+
+  /** @param goOnFrom returns the document of a version that another write has made, or throws */
+  #write(
+    change: (draft: RegionState) => void,
+    goOnFrom: (successor: Version) => RegionState,
+  ): Promise<void> {
+    return this.#inTurn(async () => {
+      for (;;) {
+        const draft = copyState(this.document)
+        change(draft)
+        draft.revision += 1
+        const text = formatState(draft)
+        const successor = await this.backend.write(this.version, text)
+        const isWritten = successor.text?.equals(text)
+        this.document = isWritten ? draft : goOnFrom(successor)
+        this.version = successor
+        this.damage = null
+        if (isWritten) return
+      }
+    })
   }
 
   #requireOwnLease({ text }: Version): RegionState {

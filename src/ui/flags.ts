@@ -1,6 +1,7 @@
 // The arguments and flags that several commands have. No error repeats a value, which may be a
 // misplaced password. Without `multipleNonGreedy`, a flag would take the family as a further value.
 import { Args, Flags } from '@oclif/core'
+import * as z from 'zod'
 import { type ClusterRef, readClusterRef } from '../clusters/cluster.js'
 import { LockstepError } from '../common/errors.js'
 import { isHsmId, isRegionName, type RegionName } from '../common/ids.js'
@@ -79,6 +80,20 @@ export const regionFlag = Flags.custom<RegionName>({
   async parse(text) {
     if (isRegionName(text)) return text
     throw new LockstepError('USAGE', 'expected a Region, such as eu-west-1')
+  },
+})
+
+/** Makes a flag whose value is a time, in milliseconds since 1970. A day means its beginning in UTC. */
+export const timeFlag = Flags.custom<number>({
+  helpValue: 'DATE',
+  async parse(text) {
+    const forms = z.union([
+      z.iso.date(),
+      z.iso.datetime({ offset: true }),
+      z.iso.datetime({ offset: true, precision: -1 }),
+    ])
+    if (forms.safeParse(text).success) return Date.parse(text)
+    throw new LockstepError('USAGE', 'expected a day, or a time such as 2026-09-30T14:05Z')
   },
 })
 

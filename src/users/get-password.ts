@@ -6,9 +6,10 @@ import type { Login } from '../common/password.js'
 import { runShell } from '../common/shell.js'
 import { cutShort, formatList } from '../common/text.js'
 import type { FamilySettings, OpenFamily } from '../family/family.js'
+import { requireAdmins } from '../rotation/admins/admin-state.js'
 import { readValidState } from '../rotation/region.js'
-import { loginsOf } from '../rotation/slots.js'
-import type { Generation } from '../state/document.js'
+import { loginFor, loginsOf } from '../rotation/slots.js'
+import { type Generation, userRecord } from '../state/document.js'
 import { generationById } from '../state/history.js'
 
 /** A read of the state lags at most this far behind a write. */
@@ -20,6 +21,10 @@ export interface PasswordRequest {
   readonly user?: string | undefined
   readonly region?: string | undefined
   readonly generation?: string | undefined
+  /** Whether it's that of `admin`, or with `user` that of `second-admin`, from `admin-state`. */
+  readonly admin?: boolean | undefined
+  /** With `admin`, the password that was wanted at this time, in milliseconds since 1970. */
+  readonly at?: number | undefined
 }
 
 /** A password, with the Region and the ID of the generation that have it. */
@@ -44,15 +49,11 @@ export async function getPassword(
   asked: PasswordRequest,
   env = process.env,
 ): Promise<StoredLogin> {
+  if (asked.admin) return getAdminPassword(requireAdmins(family), asked)
   const { settings } = family
   const request = withHookDefaults(asked, settings.name, env)
   const users = chooseUsers(settings, request.user)
-  const region = settings.regions.find((name) => !request.region || name === request.region)
-  if (region === undefined) {
-    throw new LockstepError('USAGE', `${request.region} isn't a Region of ${settings.name}`, {
-      hints: [`Its Regions are ${formatList(settings.regions)}.`],
-    })
-  }
+  const region = chooseRegion(settings, request.region)
   let generation = await readGeneration(family, region, request.generation)
   if (generation === undefined && request.generation !== undefined) {
     await family.clock.wait(READ_LAG_MS, family.operator.signal)
@@ -103,6 +104,38 @@ export async function deliverPassword(
   })
 }
 
+/** By default it's what the Region's first cluster is known to have, which in a cold one is an older password. */
+async function getAdminPassword(
+  admins: OpenFamily,
+  request: PasswordRequest,
+): Promise<StoredLogin> {
+  const { settings } = admins
+  const { at } = request
+  const [user = settings.users[0]] = request.user ? chooseUsers(settings, request.user) : []
+  const region = chooseRegion(settings, request.region)
+  const { document } = await readValidState(admins, region)
+
+  function chooseGeneration(): string | null | undefined {
+    if (at !== undefined)
+      return document.decisions.findLast((decision) => Date.parse(decision.at) <= at)?.generation
+    const cluster = settings.members.find((member) => member.region === region)
+    return cluster ? userRecord(document, cluster.clusterId, user).generation : document.serving
+  }
+
+  const generation = generationById(document, request.generation ?? chooseGeneration())
+  const login = loginFor([user], loginsOf(settings, generation))
+  if (generation && login) return { ...login, region, generation: generation.id }
+  const hint =
+    document.decisions.length === 0
+      ? "The admins haven't been rotated yet, so admin-password has it."
+      : 'Try the other admin with --user. For a cluster that a backup has started, add --at with its time.'
+  throw new LockstepError(
+    'PASSWORD_UNKNOWN',
+    `the admin-state in ${region} doesn't know that password of ${userKey(user)}`,
+    { hints: [hint] },
+  )
+}
+
 function withHookDefaults(
   request: PasswordRequest,
   family: string,
@@ -118,6 +151,16 @@ function withHookDefaults(
     region: request.region ?? regions?.[0],
     generation: request.generation ?? LOCKSTEP_GENERATION,
   }
+}
+
+function chooseRegion(settings: FamilySettings, typed: string | undefined): RegionName {
+  const region = settings.regions.find((name) => !typed || name === typed)
+  if (region === undefined) {
+    throw new LockstepError('USAGE', `${typed} isn't a Region of ${settings.name}`, {
+      hints: [`Its Regions are ${formatList(settings.regions)}.`],
+    })
+  }
+  return region
 }
 
 /** Returns one user, or both alternating ones, of whom a generation has one. */

@@ -1,19 +1,20 @@
 import { LockstepError } from '../common/errors.js'
 import { groupBy } from '../common/group-by.js'
-import type { HsmUserRef } from '../common/hsm-user.js'
+import { type HsmUserRef, sameUser } from '../common/hsm-user.js'
 import type { RegionName } from '../common/ids.js'
-import type { Secret } from '../common/secret.js'
 import { cutShort } from '../common/text.js'
 import { type AdminCluster, AdminPasswords } from '../family/admin-passwords.js'
-import type { PasswordSource } from '../family/family.js'
+import type { OpenFamily, PasswordSource } from '../family/family.js'
 import type { AdminPassword } from '../family/password-source.js'
 import type { HsmSession } from '../hsm/hsm-client.js'
 import type { Target } from '../hsm/target.js'
 import {
+  AdminGuard,
   describeAdminRefusal,
   requireNoAdminRefusal,
   sendAdminLogins,
-} from '../rotation/login-guard.js'
+} from '../rotation/admin-guard.js'
+import { readFirstAdminLogin } from '../rotation/admins/admin-state.js'
 import { readValidState } from '../rotation/region.js'
 import { ifRunning } from '../state/document.js'
 import type { StoredState } from '../state/stored-state.js'
@@ -94,8 +95,10 @@ export class SyncAdmins {
   }
 
   /** Reads the password of a target's admin, unless it has been read already. */
-  readPassword(target: Target): Promise<Secret> {
-    return this.#passwords.read(this.clusterOf(target))
+  async readPassword(target: Target): Promise<void> {
+    const cluster = this.#withState(target)
+    const family = this.#withAdminState
+    await (family ? readFirstAdminLogin(family, cluster) : this.#passwords.read(cluster))
   }
 
   /** Logs in on targets that `checkStates` has allowed, and stops at the first refusal. */
@@ -104,9 +107,23 @@ export class SyncAdmins {
     const hints = family ? [LOCK_HINT, RETRY_HINT] : [LOCK_HINT]
     for (const targets of groupBy(allowed, ({ clusterId }) => clusterId).values()) {
       const cluster = this.#withState(targets[0])
-      const password = await this.#passwords.read(cluster)
-      await sendAdminLogins(operator, session, cluster, { targets, password }, hints)
+      if (this.#withAdminState) {
+        // The plan has shown that refusal to a person.
+        const retry = describeAdminRefusal(cluster) !== null
+        await new AdminGuard(this.#withAdminState, retry).logIn(session, cluster, targets)
+      } else {
+        const password = await this.#passwords.read(cluster)
+        await sendAdminLogins(operator, session, cluster, { targets, password }, hints)
+      }
     }
+  }
+
+  /** The family, if its `admin-state` says who acts. */
+  get #withAdminState(): OpenFamily | null {
+    const { family } = this.clones
+    const { admin } = this.options
+    if (!family?.admins) return null
+    return admin === undefined || sameUser(admin, family.settings.members[0].admin) ? family : null
   }
 
   #withState(target: Target) {

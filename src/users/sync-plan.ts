@@ -143,7 +143,7 @@ export async function requireUnmanaged(
       {
         hints: [
           'A sync could copy another one. To set and verify the right one on every HSM:',
-          family.commandLine('repair'),
+          family.commandLine(family.settings.ofAdmins ? 'rotate admin' : 'repair'),
         ],
       },
     )

@@ -117,6 +117,7 @@ async function planSync(
     .map((listing) => planDestination(clones, listing, row))
   for (const family of [clones.family, ...(request.otherFamilies ?? [])]) {
     if (family) await requireUnmanaged(family, row, from, to)
+    if (family?.admins) await requireUnmanaged(family.admins, row, from, to)
   }
   requireWork(to, request)
 

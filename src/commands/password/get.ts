@@ -1,7 +1,7 @@
 import { Flags } from '@oclif/core'
 import { userKey } from '../../common/hsm-user.js'
 import { BaseCommand } from '../../ui/base-command.js'
-import { familyArg, fileFlag, regionFlag } from '../../ui/flags.js'
+import { familyArg, fileFlag, regionFlag, timeFlag } from '../../ui/flags.js'
 import {
   deliverPassword,
   getPassword,
@@ -16,6 +16,7 @@ export default class GetPassword extends BaseCommand {
   static override examples = [
     'lockstep password get payments --to file:app-password',
     "lockstep password get payments --region eu-west-1 --to 'command:./store-password'",
+    'lockstep password get payments --admin --at 2026-09-30T14:05Z --to file:old-admin',
   ]
   static override args = { family: familyArg }
   static override flags = {
@@ -29,6 +30,12 @@ export default class GetPassword extends BaseCommand {
     generation: Flags.string({
       summary: 'Deliver this password instead of the served one; status --json has the IDs',
       helpValue: 'ID',
+    }),
+    admin: Flags.boolean({ summary: "Deliver the admin's password, from admin-state" }),
+    at: timeFlag({
+      summary: "With --admin, the password of a backup's time, e.g. 2026-09-30T14:05Z",
+      dependsOn: ['admin'],
+      exclusive: ['generation'],
     }),
     file: fileFlag,
   }

@@ -12,7 +12,7 @@ import type { PlanSummary, RegionSummary } from '../../rotation/change.js'
 import { paint } from '../style.js'
 import { columns } from '../table.js'
 
-type Settings = Pick<FamilySettings, 'hooks' | 'state' | 'stateKey' | 'secret'>
+type Settings = Pick<FamilySettings, 'hooks' | 'state' | 'adminState' | 'stateKey' | 'secret'>
 
 const PASSWORDS = {
   new: 'a new password',
@@ -28,6 +28,7 @@ export function renderPlan(plan: PlanSummary, settings: Settings, verbose = fals
   ])
   const facts = plan.obstacle === null ? consequencesOf(plan, settings) : []
   const accounts = new Set(plan.regions.flatMap(({ account }) => account ?? []))
+  const state = (plan.ofAdmins && settings.adminState) || settings.state
   const simulator = plan.simulated ? [paint('warning', 'SIMULATOR')] : []
   return [
     paint('heading', headlineOf(plan)),
@@ -36,7 +37,7 @@ export function renderPlan(plan: PlanSummary, settings: Settings, verbose = fals
       ...plan.regions.flatMap(remarksOn),
       ...facts,
       ['Account', [...simulator, ...accounts].join(' ') || 'not known'],
-      ['State', `${settings.state.kind}:${settings.state.value}`],
+      ['State', `${state.kind}:${state.value}`],
       ...plan.notes.map((note) => [paint('warning', 'Note'), note]),
       ...plan.takesOver.map((holder) => [
         paint('warning', 'In use'),
@@ -84,7 +85,7 @@ function consequencesOf(
   const secrets = [...new Set(publishing.flatMap(({ publishes }) => publishes))]
   if (secrets.length > 0) rows.push(['Publish', `${cutShort(secrets)} in ${namesOf(publishing)}`])
   const needsPrompt = state.kind === 'file' && stateKey.kind === 'prompt'
-  if (needsPrompt && hooks['after-change'] && secret === undefined) {
+  if (needsPrompt && hooks['after-change'] && secret === undefined && !plan.ofAdmins) {
     rows.push([
       paint('warning', 'Note'),
       'If after-change runs "password get", set state-key first: a hook can\'t answer a prompt.',
@@ -93,7 +94,8 @@ function consequencesOf(
   return rows
 }
 
-function describeDowntime({ regions }: PlanSummary, hooks: Settings['hooks']): string {
+function describeDowntime({ regions, ofAdmins }: PlanSummary, hooks: Settings['hooks']): string {
+  if (ofAdmins) return "none for applications. Don't log in as either admin until it has ended."
   const stopping = namesOf(regions.filter(({ stops, state }) => stops && state === 'running'))
   if (stopping === '') return "none, unless a cluster refuses the applications' password"
   if (hooks['before-change'] === undefined) return `stop the applications in ${stopping} first`

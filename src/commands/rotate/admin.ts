@@ -1,0 +1,23 @@
+import { rotateAdmins } from '../../rotation/admins/rotate-admins.js'
+import { ChangeCommand, type ChangeOutput } from '../../ui/change-command.js'
+import { changeFlags, familyArg, reasonFlag } from '../../ui/flags.js'
+
+const { skip: _skip, ...flagsWithoutSkip } = changeFlags
+
+export default class Admin extends ChangeCommand {
+  static override summary = "Change the admin's password on every HSM."
+  static override description =
+    "On each cluster, admin and second-admin set each other's password, so that one can always log in. It creates the second admin if it's missing. If it stops, run it again."
+  static override examples = [
+    'lockstep rotate admin payments',
+    'lockstep rotate admin payments --admin-password cluster-ddddddddddd=file:old-admin',
+  ]
+  static override args = { family: familyArg }
+  static override flags = { ...flagsWithoutSkip, reason: reasonFlag }
+
+  async run(): Promise<ChangeOutput> {
+    const { args, flags } = await this.parse(Admin)
+    const { family, request } = await this.prepareChange(args.family, { ...flags, skip: [] })
+    return this.finishChange(await rotateAdmins(family, { ...request, reason: flags.reason }))
+  }
+}

@@ -1,0 +1,87 @@
+import { LockstepError } from '../../common/errors.js'
+import type { HsmUserRef } from '../../common/hsm-user.js'
+import type { ClusterId } from '../../common/ids.js'
+import type { Login } from '../../common/password.js'
+import type { AdminCluster } from '../../family/admin-passwords.js'
+import type { OpenFamily } from '../../family/family.js'
+import { type RegionState, stateKey, userRecord } from '../../state/document.js'
+import { generationById } from '../../state/history.js'
+import type { StoredState } from '../../state/stored-state.js'
+import { readState } from '../region.js'
+
+/** A cluster with the state of the run, which for `rotate admin` is `admin-state` itself. */
+export interface ClusterWithState extends AdminCluster {
+  readonly state: StoredState | null
+}
+
+/** @throws {LockstepError} `SETTINGS_INVALID` unless the family has `admin-state` */
+export function requireAdmins({ admins, settings }: OpenFamily): OpenFamily {
+  if (admins) return admins
+  throw new LockstepError(
+    'SETTINGS_INVALID',
+    `${settings.name} has no second-admin and admin-state\nTwo admins change each other's passwords, which lockstep keeps in a state of their own.`,
+    {
+      hints: [
+        `In lockstep.yaml, add "second-admin: admin2" and "admin-state: ${settings.state.kind}:hsm-admin/${settings.name}/state".`,
+      ],
+    },
+  )
+}
+
+/**
+ * Reads a Region's `admin-state` for a login, and tests that a refusal could be written to it. Read it
+ * anew for each login: a run that changes users has no lease on it, so `rotate admin` may be at work.
+ * @returns null if the family has none. A damaged one counts as none, so that it can't block a failover.
+ */
+export async function readAdminState(
+  { admins, settings }: OpenFamily,
+  cluster: ClusterWithState,
+): Promise<StoredState | null> {
+  if (admins === null) return null
+  if (settings.ofAdmins) return cluster.state
+  const state = await readState(admins, cluster.region)
+  if (state.damage) return null
+  await state.requireWritable()
+  return state
+}
+
+/**
+ * Yields the logins with which an admin may act on a cluster, the most trusted first: one that a person
+ * has given for this cluster, those that `admin-state` knows there, and then `admin-password`. That
+ * is only read, or asked for, if its turn comes.
+ */
+export async function* adminLogins(
+  family: OpenFamily,
+  cluster: AdminCluster,
+  adminState: StoredState | null,
+): AsyncGenerator<Login> {
+  const { admin, clusterId } = cluster
+  if (family.wasGivenAdminPassword(clusterId))
+    yield { user: admin, password: await family.readAdminPassword(cluster) }
+  if (adminState)
+    yield* knownLogins(adminState.document, clusterId, family.admins?.settings.users ?? [])
+  yield { user: admin, password: await family.readAdminPassword(cluster) }
+}
+
+/** Returns the passwords that a state knows these admins to have on a cluster. */
+function knownLogins(
+  state: RegionState,
+  clusterId: ClusterId,
+  admins: readonly HsmUserRef[],
+): Login[] {
+  return admins.flatMap((user) => {
+    const { generation } = userRecord(state, clusterId, user)
+    const password = generationById(state, generation)?.passwords[stateKey(user)]
+    return password === undefined ? [] : [{ user, password }]
+  })
+}
+
+/** Returns the first of `adminLogins`. A run calls it early, so that any prompt comes before its leases. */
+export async function readFirstAdminLogin(
+  family: OpenFamily,
+  cluster: ClusterWithState,
+): Promise<Login> {
+  const adminState = await readAdminState(family, cluster)
+  const { value } = await adminLogins(family, cluster, adminState).next()
+  return value
+}

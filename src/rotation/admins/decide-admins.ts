@@ -1,0 +1,74 @@
+import type { Login } from '../../common/password.js'
+import type { Member } from '../../family/family.js'
+import {
+  generationWith,
+  type History,
+  mergeHistories,
+  newGeneration,
+  withDecision,
+} from '../../state/history.js'
+import type { AdminGuard } from '../admin-guard.js'
+import type { Change, Goal } from '../decide.js'
+import { newLogins, unfinishedAdmins } from '../intent.js'
+import type { Plan, RegionPlan } from '../plan.js'
+import { historyOf } from '../region.js'
+import { loginsOf } from '../slots.js'
+import { readFirstAdminLogin } from './admin-state.js'
+
+/**
+ * Takes the place of `decide` for the admins. It finds one that can log in on each cluster, and adopts
+ * that password. Like `decide`, it writes only refusals, so a mistyped password is adopted nowhere.
+ * @throws {LockstepError} `ADMIN_REFUSED`
+ */
+export async function decideAdmins(plan: Plan, guard: AdminGuard): Promise<Change> {
+  const { settings, clock } = plan.family
+  const regions = plan.regions.map(({ region }) => region)
+  const by = plan.regions[0]?.callerArn ?? ''
+  const generation =
+    unfinishedAdmins(settings, regions) ?? newGeneration(newLogins(settings, [], []), clock.now())
+  const logins = loginsOf(settings, generation)
+
+  let history = historyOf(regions)
+  const goals: Goal[] = []
+  for (const planned of plan.regions) {
+    const { region, clusters } = planned
+    const before = region.state.document
+    const working = []
+    for (const member of settings.members.filter((one) => one.region === region.name)) {
+      const login = await findLogin(plan, guard, planned, member)
+      history = withAdopted(history, login, by, Date.parse(generation.createdAt))
+      working.push({ clusterId: member.clusterId, login })
+    }
+    goals.push({ region, clusters, generation, logins, served: [], before, stops: false, working })
+  }
+  const decision = { kind: 'rotate', by, reason: plan.request.reason } as const
+  return {
+    history: withDecision(history, generation, decision, clock.now()),
+    firstAdopted: undefined,
+    goals,
+  }
+}
+
+/** A cold cluster can't be asked. Its password is kept untried, since `admin-password` is about to change. */
+async function findLogin(
+  { family, sessions }: Plan,
+  guard: AdminGuard,
+  { region, clusters }: RegionPlan,
+  member: Member,
+): Promise<Login> {
+  const cluster = clusters.find(({ clusterId }) => clusterId === member.clusterId)
+  if (cluster === undefined) return readFirstAdminLogin(family, { ...member, state: region.state })
+  const session = await sessions.get('admin', cluster.targets)
+  const login = await guard.logIn(session, cluster)
+  await session.logout()
+  return login
+}
+
+/** The first password of all is a decision too, so that `password get --at` finds it. */
+function withAdopted(history: History, login: Login, by: string, now: number): History {
+  if (generationWith(history, [login])) return history
+  const adopted = newGeneration([login], now)
+  if (history.decisions.length === 0)
+    return withDecision(history, adopted, { kind: 'adopt', by }, now)
+  return mergeHistories([history, { generations: [adopted], decisions: [] }])
+}

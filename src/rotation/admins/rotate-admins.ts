@@ -1,0 +1,33 @@
+import { formatList } from '../../common/text.js'
+import type { OpenFamily } from '../../family/family.js'
+import type { ChangeRequest, ChangeResult } from '../change.js'
+import { runChange } from '../run-change.js'
+import { unpublishedSources } from './admin-secret.js'
+import { requireAdmins } from './admin-state.js'
+
+/** What `rotate admin` was asked to do. It can't skip anything, and generates both passwords. */
+export type AdminRequest = Pick<
+  ChangeRequest,
+  'retry' | 'takeOver' | 'asksPerson' | 'reason' | 'confirm'
+>
+
+/**
+ * Gives `admin` and `second-admin` new passwords on every cluster, or finishes a run that has stopped.
+ * The result's status is that of `admin-state`.
+ * @throws {LockstepError} `SETTINGS_INVALID` without those keys, or as `runChange` does
+ */
+export async function rotateAdmins(
+  family: OpenFamily,
+  request: AdminRequest,
+): Promise<ChangeResult> {
+  const result = await runChange(requireAdmins(family), { ...request, action: 'rotate', skip: [] })
+  const outdated = unpublishedSources(family.settings)
+  if (result.outcome === 'done' && outdated.length > 0) {
+    const command = family.commandLine('password get', '--admin', '--to', 'file:admin-password')
+    family.operator.report({
+      type: 'warning',
+      message: `admin-password (${formatList(outdated)}) is outdated now, and logins with it would lock the admin. To get the new one:\n  ${command}`,
+    })
+  }
+  return result
+}

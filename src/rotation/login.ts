@@ -1,0 +1,51 @@
+import { LockstepError, throwIfInterrupted } from '../common/errors.js'
+import { userKey } from '../common/hsm-user.js'
+import type { ClusterId } from '../common/ids.js'
+import type { Operator } from '../common/operator.js'
+import type { Login } from '../common/password.js'
+import type { HsmSession } from '../hsm/hsm-client.js'
+import { formatWhere, type Target, whereOf } from '../hsm/target.js'
+import { setRefused, wasRefused } from '../state/document.js'
+import type { StoredState } from '../state/stored-state.js'
+
+/** Sends one login, and returns whether it was accepted. If there is a state, `remember` a refusal. */
+export async function logIn(
+  operator: Operator,
+  session: HsmSession,
+  target: Target,
+  { user, password }: Login,
+): Promise<boolean> {
+  const where = whereOf(target)
+  const beforeSend = async () => throwIfInterrupted(operator.signal)
+  const answer = await session.login(target, user, password, { beforeSend })
+  if (answer.kind === 'done') return true
+  if (answer.kind !== 'refused' || answer.reason === 'busy') {
+    throw new LockstepError(
+      'HSM_UNREACHABLE',
+      `${formatWhere(where)} neither accepted nor refused a login\n${answer.text}`,
+    )
+  }
+  operator.report({ type: 'refused', user: userKey(user), ...where })
+  return false
+}
+
+/** Returns the error for a password that a target should have accepted. */
+export function refusedError(target: Target, { user }: Login): LockstepError {
+  return new LockstepError(
+    'LOGIN_REFUSED',
+    `${formatWhere(whereOf(target))} refused the password of ${userKey(user)}`,
+    {
+      hints: ['Applications that still use an old password may have locked the user.'],
+    },
+  )
+}
+
+/** Writes to the state whether a cluster refuses a password, unless it says so already. */
+export async function remember(
+  { state, clusterId }: { state: StoredState | null; clusterId: ClusterId },
+  login: Login,
+  isRefused: boolean,
+): Promise<void> {
+  if (state === null || wasRefused(state.document, clusterId, login) === isRefused) return
+  await state.update((draft) => setRefused(draft, clusterId, login, isRefused))
+}

@@ -1,0 +1,45 @@
+import { applyEdits, modify } from 'jsonc-parser'
+import { LockstepError } from '../common/errors.js'
+import { Secret } from '../common/secret.js'
+import { parseObject, type SecretFormat } from './secret-text.js'
+
+const FIRST_LINE = /^.*/
+
+/**
+ * Returns the format of the secret of `admin-password`: a bare password, or JSON. Only the named keys
+ * change, because another one may be the admin of other clusters, with the same password.
+ * @param named has the `#KEY` of each cluster that reads the secret, or undefined if it names none
+ */
+export function adminFormat(named: readonly (string | undefined)[]): SecretFormat {
+  const keys = named.map((key) => key ?? 'password')
+  const mayBeBare = named.every((key) => key === undefined)
+  return {
+    parse(text, [user], label) {
+      const json = parseObject(text.reveal())
+      if (json === null && !mayBeBare)
+        throw new LockstepError(
+          'SECRET_UNUSABLE',
+          `${label} isn't a JSON object, so it has no keys`,
+        )
+      const [password] = json
+        ? keys.map((key) => json[key])
+        : (FIRST_LINE.exec(text.reveal()) ?? [])
+      return user && typeof password === 'string' ? { user, password: new Secret(password) } : null
+    },
+
+    update(text, old, next) {
+      const password = next.password.reveal()
+      if (text === null && mayBeBare) return { text: next.password, leftovers: [] }
+      let updated = text?.reveal() ?? '{}'
+      const json = parseObject(updated)
+      if (json === null)
+        return { text: new Secret(updated.replace(FIRST_LINE, () => password)), leftovers: [] }
+
+      for (const key of keys) updated = applyEdits(updated, modify(updated, [key], password, {}))
+      const leftovers = Object.keys(json)
+        .filter((key) => !keys.includes(key))
+        .filter((key) => old && String(json[key]).includes(old.password.reveal()))
+      return { text: new Secret(updated), leftovers }
+    },
+  }
+}
