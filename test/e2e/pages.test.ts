@@ -37,7 +37,7 @@ test.each([
 })
 
 test('every link between pages leads to a file and a heading that exist', () => {
-  const pages = ['.', 'docs', 'fixtures', 'src/simulator']
+  const pages = ['.', 'deploy', 'docs', 'fixtures', 'src/simulator']
     .flatMap((folder) => readdirSync(projectPath(folder)).map((name) => projectPath(folder, name)))
     .filter((path) => path.endsWith('.md'))
   const broken = []

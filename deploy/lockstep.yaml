@@ -1,0 +1,21 @@
+version: 2
+
+defaults:
+  # The policies of region.yaml rely on the prefixes lockstep/, hsm/ and hsm-admin/.
+  state: secretsmanager:lockstep/{family}
+  secret: hsm/{family}/{user}
+  admin-password: secretsmanager:hsm-admin/{family}
+  every: 90d
+  notify: [sns:lockstep]
+
+families:
+  # Edit this: "lockstep clusters list" shows your clusters.
+  payments:
+    source: us-east-1/cluster-aaaaaaaaaaa
+    destinations: [eu-west-1/cluster-bbbbbbbbbbb]
+    cold: [] # clusters without HSMs, and Regions that have only copied backups
+    users: [app_crypto]
+    admin: admin
+    # For "lockstep rotate admin":
+    # second-admin: admin2
+    # admin-state: secretsmanager:hsm-admin/{family}/state
