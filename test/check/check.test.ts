@@ -10,6 +10,7 @@ import { LockstepError } from '../../src/common/errors.js'
 import { Secret } from '../../src/common/secret.js'
 import type { Member, PasswordSource } from '../../src/family/family.js'
 import { renderCheck } from '../../src/ui/views/check.js'
+import { renderEmf, renderPrometheus } from '../../src/ui/views/check-metrics.js'
 import { renderCheckPage } from '../../src/ui/views/check-page.js'
 import { expectScreen } from '../helpers/screens.js'
 import {
@@ -448,4 +449,13 @@ test('in an outage, the screen and the page say first which Regions work', async
     'check.html',
     renderCheckPage(report).replace(/^.*<body>\n|<svg.*?<\/svg>|lockstep [\d.]+/gs, ''),
   )
+})
+
+test("the metrics report an overdue password, and nothing about a lost Region's logins", async () => {
+  const world = await rotated({ settings: { everyMs: 90 * DAY_MS } })
+  await world.time.pass(100 * DAY_MS)
+  world.setLost(US)
+  const report = { checkedAt: isoTime(world.time.now()), families: [await check(world)] }
+  expectScreen('check.prom', renderPrometheus(report))
+  expectScreen('check-emf.txt', renderEmf(report))
 })

@@ -1,0 +1,50 @@
+# For "promtool test rules". Checks report at minutes 0, 30, 60 and so on.
+rule_files: [../../deploy/prometheus-rules.yaml]
+tests:
+  - name: one bad check fires nothing, and a second one fires for its family
+    interval: 1m
+    input_series:
+      - { series: 'lockstep_ready{family="once"}', values: 0+0x29 1+0x30 }
+      - { series: 'lockstep_ready{family="twice"}', values: 0+0x60 }
+      - { series: 'lockstep_check_timestamp_seconds{family="twice"}', values: 0+0x60 }
+    promql_expr_test:
+      - expr: &fired count by (alertname, family, region) (count_over_time(ALERTS{alertstate="firing"}[1d]))
+        eval_time: 60m
+        exp_samples: [{ labels: '{alertname="LockstepNotReady",family="twice"}', value: 1 }]
+
+  - name: a Region that refuses its password fires at once
+    interval: 1m
+    input_series:
+      - { series: 'lockstep_region_works{family="a",region="us-east-1"}', values: '1' }
+      - { series: 'lockstep_region_works{family="a",region="eu-west-1"}', values: '0' }
+      - { series: 'lockstep_check_timestamp_seconds{family="a"}', values: '0' }
+    promql_expr_test:
+      - expr: *fired
+        eval_time: 1m
+        exp_samples: [{ labels: '{alertname="LockstepNotWorking",family="a",region="eu-west-1"}', value: 1 }]
+
+  - name: a Pushgateway that restarts right after a push fires nothing
+    interval: 1m
+    input_series:
+      - { series: 'lockstep_ready{family="a"}', values: 1+0x60 stale _x28 1+0x29 }
+      - series: lockstep_check_timestamp_seconds{family="a"}
+        values: 0+0x29 1800+0x29 3600 stale _x28 5400+0x29
+    promql_expr_test: [{ expr: *fired, eval_time: 119m, exp_samples: [] }]
+
+  - name: a family whose checks stop fires, although another one's go on
+    interval: 1m
+    input_series:
+      - { series: 'lockstep_check_timestamp_seconds{family="a"}', values: 0+0x95 }
+      - { series: 'lockstep_check_timestamp_seconds{family="b"}', values: 0+60x95 }
+    promql_expr_test:
+      - expr: *fired
+        eval_time: 95m
+        exp_samples: [{ labels: '{alertname="LockstepCheckMissing",family="a"}', value: 1 }]
+
+  - name: metrics that stay away fire
+    interval: 1m
+    input_series: [{ series: 'lockstep_check_timestamp_seconds{family="a"}', values: 0 stale }]
+    promql_expr_test:
+      - expr: *fired
+        eval_time: 95m
+        exp_samples: [{ labels: '{alertname="LockstepCheckMissing"}', value: 1 }]

@@ -1,0 +1,49 @@
+import { expect, test } from '@jest/globals'
+import { startProgram } from '../helpers/lockstep.js'
+import { projectPath } from '../helpers/project.js'
+import { testWith } from './programs.js'
+import { allows, grantsOf, readDeployFile, readTemplate } from './template.js'
+
+const { Resources, Mappings } = readTemplate('region.yaml', {
+  'AWS::AccountId': '111122223333',
+  OtherSecrets: 'arn:aws:secretsmanager:*:111122223333:secret:*',
+})
+
+testWith('cfn-lint', 'cfn-lint accepts the templates', async () => {
+  const templates = ['region.yaml', 'member-role.yaml', 'hsm-access.yaml']
+  const { ended } = startProgram('cfn-lint', templates, { cwd: projectPath('deploy') })
+  expect(await ended).toMatchObject({ exitCode: 0, stdout: '' })
+})
+
+testWith('promtool', "Prometheus's alerts fire as alerts.yaml says", async () => {
+  const args = ['test', 'rules', projectPath('test/deploy/alerts.yaml')]
+  expect(await startProgram('promtool', args).ended).toMatchObject({ exitCode: 0, stderr: '' })
+})
+
+test('the stack gives a secret no value, and keeps it when it is removed or replaced', () => {
+  const [secret] = Object.values(Resources['Fn::ForEach::Secrets'][2])
+  expect(secret).toMatchObject({ DeletionPolicy: 'Retain', UpdateReplacePolicy: 'Retain' })
+  expect(secret).toHaveProperty('Properties', { Name: 'SecretName' })
+})
+
+test('no two jobs start in the same minute', () => {
+  const minutes = Object.values<object>(Mappings.Minutes).flatMap(Object.values).join().split(',')
+  expect(new Set(minutes).size).toBe(15)
+})
+
+test.each([
+  'payments',
+  'hsm',
+  'lockstep',
+  'admin',
+  'state',
+])("a check can only describe the admin's secrets of %s, even if OtherSecrets matches all", (family) => {
+  const policy = Resources.CheckPolicy.Properties.PolicyDocument.Statement
+  const actions = [...new Set(grantsOf(policy).map(({ action }) => action))]
+  const names = readDeployFile('lockstep.yaml').match(/(?<=admin-\w+: secretsmanager:).+/g) ?? []
+  const allowed = names.map((name) => {
+    const resource = `arn:aws:secretsmanager:eu-west-1:111122223333:secret:${name.replace('{family}', family)}-AbC123`
+    return actions.filter((action) => allows(policy, { action, resource }))
+  })
+  expect(allowed).toEqual([['secretsmanager:DescribeSecret'], ['secretsmanager:DescribeSecret']])
+})

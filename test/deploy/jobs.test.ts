@@ -1,0 +1,258 @@
+// The jobs of deploy/ on the simulator, set up as docs/production.md says. A second family,
+// `signing`, is in another account, and has a secret outside hsm/.
+import { mkdir, readFile, symlink, writeFile } from 'node:fs/promises'
+import { join } from 'node:path'
+import { CreateSecretCommand, SecretsManagerClient } from '@aws-sdk/client-secrets-manager'
+import { afterAll, afterEach, beforeAll, describe, expect, jest, test } from '@jest/globals'
+import { parse, parseAllDocuments } from 'yaml'
+import { systemClock } from '../../src/common/clock.js'
+import { run } from '../helpers/in-process-command.js'
+import { runUtilitiesInProcess } from '../helpers/in-process-utilities.js'
+import { startProgram } from '../helpers/lockstep.js'
+import { projectPath } from '../helpers/project.js'
+import { accessTo, simulate } from '../helpers/simulator.js'
+import { testWith } from './programs.js'
+import { type RecordedCall, startRecorder } from './recorder.js'
+import {
+  allows,
+  grantsOf,
+  matches,
+  readDeployFile,
+  readTemplate,
+  type Statement,
+} from './template.js'
+
+type Job = 'Check' | 'Rotate'
+
+const HOME = '111122223333'
+const MEMBER = '444455556666'
+const [US, EU] = ['us-east-1', 'eu-west-1']
+const [A, B, C] = ['a', 'b', 'c'].map((letter) => `cluster-${letter.repeat(11)}`)
+const [OLD, ADMIN] = ['TEST-old-1', 'TEST-officer-1']
+const users = [
+  { type: 'CO', name: 'admin', password: ADMIN },
+  { type: 'CU', name: 'app_crypto', password: OLD },
+]
+
+afterAll(runUtilitiesInProcess())
+const fleet = await simulate({
+  version: 1,
+  accounts: [HOME, MEMBER].map((account) => ({ account, accessKeyId: `AKIA${account}` })),
+  families: [
+    {
+      name: 'payments',
+      users,
+      clusters: [
+        { clusterId: A, region: US, hsms: 1 },
+        { clusterId: B, region: EU, hsms: 1, clonedFrom: A },
+      ],
+    },
+    { name: 'signing', users, clusters: [{ clusterId: C, region: EU, hsms: 1, account: MEMBER }] },
+  ],
+})
+const recorder = await startRecorder(fleet.ready.endpoint, HOME)
+const env = {
+  ...fleet.env,
+  AWS_ENDPOINT_URL: recorder.url,
+  AWS_MAX_ATTEMPTS: '1',
+  LOCKSTEP_FILE: join(fleet.dir, 'lockstep.yaml'),
+  OLD,
+}
+const stack = stackIn(HOME)
+let restore: () => void
+
+beforeAll(async () => {
+  // This takes the keys for `rotate admin` out of their comments.
+  const settings = parse(readDeployFile('lockstep.yaml').replace(/# (?=[\w-]+: )/g, ''))
+  settings.families.signing = {
+    source: `${EU}/${C}`,
+    users: ['app_crypto'],
+    secret: 'prod/pin',
+    'role-arn': `arn:aws:iam::${MEMBER}:role/lockstep-rotate`,
+    'search-regions': [EU],
+  }
+  await writeFile(env.LOCKSTEP_FILE, JSON.stringify(settings))
+  const guide = await readFile(projectPath('docs/production.md'), 'utf8')
+  const names = [
+    ...(/NewSecrets=(\S+)/.exec(guide)?.[1] ?? '').split(','),
+    'hsm-admin/payments/state',
+  ]
+  for (const region of [US, EU]) await createSecrets(HOME, region, names)
+  await createSecrets(MEMBER, EU, ['lockstep/signing', 'hsm-admin/signing', 'prod/pin'])
+  Object.assign(process.env, env)
+  for (const family of ['payments', 'signing'])
+    await succeed(`repair ${family} --yes --current-password env:OLD`)
+  restore = fleet.snapshot()
+})
+afterEach(() => {
+  jest.restoreAllMocks()
+  restore()
+})
+afterAll(recorder.stop)
+afterAll(fleet.stop)
+
+describe('the policies', () => {
+  test("a check makes exactly the calls that its role and the other account's allow", async () => {
+    recorder.calls.length = 0
+    await succeed(commandOf('Check'))
+    expect(compareWithPolicies('Check')).toEqual({ denied: [], unused: [] })
+  })
+
+  test("changes make exactly the calls that their role and the other account's allow", async () => {
+    recorder.calls.length = 0
+    await succeed('rotate:admin payments --yes')
+    jest.spyOn(systemClock, 'now').mockImplementation(() => Date.now() + 90 * 86_400_000)
+    await succeed(commandOf('Rotate'))
+    const { hsms } = await fleet.check('CU:app_crypto', OLD)
+    expect(hsms.map(({ match }) => match)).toEqual([false, false, false])
+
+    await lockUserIn(B)
+    await succeed(`dr:failover payments --yes --lost ${US}`)
+    await succeed('dr:failback payments --yes')
+    await succeed('repair signing --yes')
+    expect(compareWithPolicies('Rotate')).toEqual({ denied: [], unused: [] })
+  })
+})
+
+describe("CloudWatch's alarms", () => {
+  test('each one finds its metric in a healthy check, and notifies the topic', async () => {
+    const { stdout } = await succeed(commandOf('Check'))
+    expect(seenBy('NotReadyAlarm', stdout)).toEqual(['payments 1', 'signing 1'])
+    expect(seenBy('CheckMissingAlarm', stdout)).toHaveLength(2)
+    expect(seenBy('NotWorkingAlarm', stdout)).toHaveLength(3)
+    for (const alarm of ['NotReadyAlarm', 'CheckMissingAlarm', 'NotWorkingAlarm'])
+      expect(stack[alarm].Properties.AlarmActions).toEqual(['Topic'])
+  })
+
+  test('while a Region is lost, they see which of the others work', async () => {
+    await fleet.fault('region-lost', '--region', US, '--fast')
+    await lockUserIn(C)
+    const { stdout } = await run(commandOf('Check'))
+    await fleet.fault('region-lost', '--region', US, '--off')
+    expect(seenBy('NotReadyAlarm', stdout)).toEqual(['payments 0', 'signing 0'])
+    expect(seenBy('NotWorkingAlarm', stdout)).toEqual([`payments ${EU} 1`, `signing ${EU} 0`])
+  })
+})
+
+describe('Kubernetes and systemd', () => {
+  const [checkPod, rotatePod] = parseAllDocuments(readDeployFile('cronjob.yaml'))
+    .map((document) => document.toJS())
+    .filter(({ kind }) => kind === 'CronJob')
+    .map(({ spec }) => spec.jobTemplate.spec.template.spec.containers[0])
+
+  test('both rotate with the command of the ECS task', () => {
+    const line = stack.RotateTask.Properties.ContainerDefinitions[0].Command.join(' ')
+    expect([rotatePod.args.join(' '), commandOfUnit('rotate')]).toEqual([line, line])
+  })
+
+  testWith('curl', 'the CronJob pushes every metric that the alerts read', async () => {
+    await symlink(projectPath('bin/run.js'), join(fleet.dir, 'lockstep'))
+    const [_tini, _dashes, shell, ...args] = [...checkPod.command, ...checkPod.args]
+    const PATH = `${fleet.dir}:${process.env['PATH']}`
+    const job = startProgram(shell, args, { env: { ...env, PATH, PUSHGATEWAY: recorder.url } })
+    expect(await job.ended).toMatchObject({ exitCode: 0 })
+    for (const [name] of readDeployFile('prometheus-rules.yaml').matchAll(/lockstep_\w+/g))
+      expect(recorder.pushes[0]).toContain(`\n${name}{family="payments"`)
+  })
+
+  test('the files that the unit writes for two families have no series in common', async () => {
+    await mkdir(join(fleet.dir, 'cache/lockstep'), { recursive: true })
+    const series = []
+    for (const family of ['payments', 'signing']) {
+      await succeed(`${commandOfUnit('check').replace('%C', join(fleet.dir, 'cache'))} ${family}`)
+      const metrics = await readFile(join(fleet.dir, 'cache/lockstep/lockstep.prom'), 'utf8')
+      expect(metrics).toContain(`lockstep_ready{family="${family}"} 1\n`)
+      series.push(...(metrics.match(/^\w\S+/gm) ?? []))
+    }
+    expect([...new Set(series)]).toEqual(series)
+  })
+
+  testWith('promtool', 'promtool accepts the metrics, even with a mistyped family', async () => {
+    const { stdout: stdin } = await run('check --format prometheus signing', 'a"\\\n')
+    expect(stdin.match(/^lockstep_ready/gm)).toHaveLength(2)
+    const { ended } = startProgram('promtool', ['check', 'metrics'], { stdin })
+    expect(await ended).toMatchObject({ exitCode: 0, stderr: '' })
+  })
+})
+
+function stackIn(account: string) {
+  const OtherSecrets = 'arn:aws:secretsmanager:*:*:secret:prod/pin-??????'
+  return readTemplate('region.yaml', { 'AWS::AccountId': account, OtherSecrets }).Resources
+}
+
+/** Returns the recorded calls that IAM would deny, and what the job's policy allows that none needed. */
+function compareWithPolicies(job: Job) {
+  const { RoleName, ManagedPolicyArns } = stack[`${job}Role`].Properties
+  const own: Statement[] = stack[ManagedPolicyArns[0]].Properties.PolicyDocument.Statement
+  const values = { 'AWS::AccountId': MEMBER, JobAccount: HOME }
+  const member = readTemplate('member-role.yaml', values).Resources[`${job}Role`].Properties
+  const { ManagedPolicyName, PolicyDocument } = stackIn(MEMBER)[`${job}Policy`].Properties
+  expect(member.ManagedPolicyArns).toEqual([`arn:aws:iam::${MEMBER}:policy/${ManagedPolicyName}`])
+  const trusted = member.AssumeRolePolicyDocument.Statement[0].Condition.ArnLike['aws:PrincipalArn']
+  const callers = ['Check', 'Rotate', 'Launch'].map(
+    (name) => stack[`${name}Role`].Properties.RoleName,
+  )
+  expect(callers.filter((name) => matches(trusted, `arn:aws:iam::${HOME}:role/${name}`))).toEqual([
+    RoleName,
+  ])
+
+  function isAllowed(call: RecordedCall): boolean {
+    if (call.role === null) return allows(own, call)
+    return call.role.endsWith(`/${member.RoleName}`) && allows(PolicyDocument.Statement, call)
+  }
+  const { calls } = recorder
+  return {
+    denied: calls.filter((call) => !isAllowed(call)),
+    unused: grantsOf(own).filter(({ action, resource }) =>
+      calls.every((call) => call.action !== action || !matches(resource, call.resource)),
+    ),
+  }
+}
+
+/** Returns the dimensions and the value of each metric in a log that an alarm's query selects. */
+function seenBy(alarm: string, log: string): string[] {
+  const [selection] = stack[alarm].Properties.Metrics[0].Expression.split('GROUP BY')
+  const [metric, namespace, ...dimensions] = selection.match(/\w+(?=")/g)
+  return log
+    .trimEnd()
+    .split('\n')
+    .flatMap((line) => {
+      const event = JSON.parse(line)
+      const [{ Namespace, Dimensions, Metrics }] = event._aws.CloudWatchMetrics
+      const isSelected =
+        Namespace === namespace &&
+        Dimensions.join() === dimensions.join() &&
+        Metrics.some(({ Name }: { Name: string }) => Name === metric)
+      return isSelected ? [...dimensions, metric].map((key) => event[key]).join(' ') : []
+    })
+}
+
+function commandOf(job: Job): string {
+  const { Command } = stack[`${job}Task`].Properties.ContainerDefinitions[0]
+  return Command.join(' ').replace(/^rotate /, 'rotate:')
+}
+
+function commandOfUnit(job: string): string {
+  const unit = readDeployFile(`systemd/lockstep-${job}.service`)
+  return /^ExecStart=\/usr\/bin\/env lockstep (.*)/m.exec(unit)?.[1] ?? ''
+}
+
+async function succeed(line: string) {
+  const ended = await run(line)
+  if (ended.exitCode !== 0) throw new Error(`${line} failed:\n${ended.stderr}${ended.stdout}`)
+  return ended
+}
+
+function lockUserIn(clusterId = ''): Promise<unknown> {
+  return fleet.fault('failures', '--count', '5', '--cluster', clusterId, '--user', 'CU:app_crypto')
+}
+
+/** Only an admin's secret gets a value. */
+async function createSecrets(account: string, region: string, names: string[]): Promise<void> {
+  const credentials = { accessKeyId: `AKIA${account}`, secretAccessKey: 'simulated' }
+  const client = new SecretsManagerClient({ ...accessTo(fleet, region), credentials })
+  for (const Name of names) {
+    const SecretString = /^hsm-admin\/\w+$/.test(Name) ? ADMIN : undefined
+    await client.send(new CreateSecretCommand({ Name, SecretString }))
+  }
+}

@@ -1,0 +1,60 @@
+import { once } from 'node:events'
+import { createServer, type IncomingMessage, request } from 'node:http'
+import type { AddressInfo } from 'node:net'
+import { text } from 'node:stream/consumers'
+import type { Access } from './template.js'
+
+/** A call of AWS. `role` is the ARN of the assumed role that made it, or null for the job's own. */
+export interface RecordedCall extends Access {
+  readonly role: string | null
+}
+
+/**
+ * Starts a proxy that records the signed calls to the simulator. It also keeps what is put to
+ * /metrics, as a Pushgateway does.
+ * @param account is that of the job's own role
+ */
+export async function startRecorder(endpoint: string, account: string) {
+  const calls: RecordedCall[] = []
+  const pushes: string[] = []
+
+  function record({ headers, url }: IncomingMessage, body: string): void {
+    const [, region, service] = /\/\d{8}\/(.+?)\/(.+?)\//.exec(headers.authorization ?? '') ?? []
+    if (service === undefined) return
+    const input = parseInput(body)
+    const target = headers['x-amz-target']?.toString().split('.')[1]
+    const name = url === '/listRegions' ? 'ListRegions' : (target ?? input.Action)
+    // Source: AWS STS API, `GetCallerIdentity` ("No permissions are required").
+    if (name === 'GetCallerIdentity') return
+    const assumed = calls.findLast(({ action }) => action === 'sts:AssumeRole')
+    const role = headers['x-amz-security-token'] && assumed ? assumed.resource : null
+    const secrets = `arn:aws:secretsmanager:${region}:${role?.split(':')[4] ?? account}:secret`
+    const secret = input.SecretId && `${secrets}:${input.SecretId}-AbC123`
+    const resource = secret ?? input.TopicArn ?? input.RoleArn ?? '*'
+    calls.push({ role, action: `${service}:${name}`, resource })
+  }
+
+  const server = createServer(async (incoming, outgoing) => {
+    const { url = '', method, headers } = incoming
+    const body = await text(incoming)
+    if (method === 'PUT' && url.startsWith('/metrics/job/')) {
+      pushes.push(body)
+      outgoing.end()
+      return
+    }
+    record(incoming, body)
+    request(endpoint + url, { method, headers }, (answer) =>
+      answer.pipe(outgoing.writeHead(answer.statusCode ?? 500, answer.headers)),
+    )
+      .on('error', () => outgoing.destroy())
+      .end(body)
+  })
+  await once(server.listen(0, '127.0.0.1'), 'listening')
+  const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`
+  return { url, calls, pushes, stop: () => server.close().closeAllConnections() }
+}
+
+/** STS and SNS get a form, and the other services JSON. */
+function parseInput(body: string) {
+  return body.startsWith('{') ? JSON.parse(body) : Object.fromEntries(new URLSearchParams(body))
+}
