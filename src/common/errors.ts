@@ -28,7 +28,7 @@ export const ERROR_CODES = {
   USER_NOT_FOUND: 'No cluster has the user.',
   USER_NOT_ROTATABLE: "lockstep won't change, replicate or log in as this user.",
   USER_LOGGED_IN: 'An application is logged in as the user to be changed.',
-  APPROVAL_NEEDED: "A cluster needs a quorum or the admin's MFA.",
+  APPROVAL_NEEDED: "Signers or signatures are missing for a quorum or the admin's MFA.",
   ADMIN_REFUSED: "A cluster refused the admin's password.",
   LOGIN_REFUSED: "A cluster refused a user's password.",
   WRITE_FAILED: "An HSM didn't confirm a change, so its password isn't known.",

@@ -10,6 +10,7 @@ import type { RegionName } from '../common/ids.js'
 import type { Operator } from '../common/operator.js'
 import { counted } from '../common/text.js'
 import type { OpenFamily } from '../family/family.js'
+import { readPublicKey } from '../hsm/approvals/rsa.js'
 import type { HsmClient, Listing } from '../hsm/hsm-client.js'
 import { programPath } from '../hsm/installation.js'
 import { openClient } from '../hsm/open-client.js'
@@ -36,6 +37,10 @@ export async function diagnoseFamily(family: OpenFamily): Promise<Diagnosis> {
   const clusters = regions.flatMap((region) => region.clusters)
   // The clusters' type decides which utility is needed.
   const ofHost = clusters.length === 0 ? [] : await observeClusters(family, clusters)
+  for (const signer of Object.values(family.settings.signers).flat()) {
+    const look = readPublicKey(signer).then(() => `the public key of ${signer.name} can be read`)
+    ofHost.push(await observe('admin', null, look))
+  }
   throwIfInterrupted(family.operator.signal)
   // Clusters usually share their CA file and their admin's secret.
   const all = [...regions.flatMap(({ checks }) => checks), ...ofHost]

@@ -41,6 +41,10 @@ export async function buildRunbook(family: OpenFamily): Promise<string> {
     users: users.map((user) => ({ ...user, role: user.type === 'CU' ? 'crypto-user' : 'admin' })),
     admin: members[0].admin.name,
     adminSecrets: describeAdminSecrets(family),
+    signers: Object.values(settings.signers)
+      .flat()
+      .map(({ name }) => name)
+      .join(', '),
     secrets: secretsOf(family, members[0].region).map(({ secret }) => shellWord(secret.name)),
     stateFolder: state.kind === 'file' && state.value,
     // Mustache calls the returned function with the text between `{{#run}}` and `{{/run}}`.

@@ -23,6 +23,30 @@ families:
 `
 const newFolder = tempFolders()
 
+test("a signer's paths are relative to the file, and its key may be inline unless it's private", async () => {
+  const pem = '-----BEGIN PUBLIC KEY-----\nAAAA'
+  const admin = JSON.stringify({ 'public-key': pem, signer: 'command:sign a:b' })
+  const { file = '', signers } = parse(
+    'approvers: {alice: {public-key: a.pem, signer: "dir:{family}"}}',
+    `admin-mfa: {admin: ${admin}}`,
+  )
+  expect(signers).toEqual({
+    approvers: [
+      {
+        name: 'alice',
+        publicKey: join(file, '../a.pem'),
+        kind: 'dir',
+        value: join(file, '../payments'),
+      },
+    ],
+    adminMfa: [{ name: 'admin', publicKey: pem, kind: 'command', value: 'sign a:b' }],
+  })
+  const error = await errorOf(() =>
+    parse(`admin-mfa: {admin: ${admin.replace('PUBLIC', 'PRIVATE')}}`),
+  )
+  expect(error.message).not.toContain('AAAA')
+})
+
 test("a cluster's keys win over its family's, and those over the defaults", () => {
   const settings = parse(
     'users: [CO:auditor]',

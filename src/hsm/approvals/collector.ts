@@ -76,12 +76,13 @@ export class SignatureCollector {
     const spare = need.signers.length - need.count
 
     this.#notifyPeople(need, request)
-    const what = `${formatSigners(need)} to sign ${codeOf(request)}`
-    operator.report({ type: 'wait-started', what, until: request.expiresAt })
     const answers = need.signers.map(async (signer) => {
+      const what = `${signer.name} to sign ${codeOf(request)}`
+      operator.report({ type: 'wait-started', what, until: request.expiresAt })
       const answer = await orError(
         this.open(signer).then((sign) => sign({ request, digests, signal })),
       )
+      operator.report({ type: 'wait-ended', what })
       if (signal.aborted) return
       if (answer instanceof LockstepError) {
         failures.push(`${signer.name} can't sign: ${answer.message}`)
@@ -90,7 +91,6 @@ export class SignatureCollector {
     })
     const timeout = clock.wait(until - clock.now(), signal).then(() => over.abort())
     await Promise.all([timeout, ...answers]).finally(() => over.abort())
-    operator.report({ type: 'wait-ended', what })
 
     throwIfInterrupted(operator.signal)
     if (failures.length > spare) throw new LockstepError('APPROVAL_NEEDED', failures.join('\n'))
@@ -139,14 +139,13 @@ export class SignatureCollector {
       let hasWarned = false
       while (!signal.aborted) {
         const answer = await readUntrusted(paths.answer)
-        const signatures = answer
-          .split('\n', digests.length)
-          .map((line) => Buffer.from(line, 'base64'))
+        const lines = answer?.split('\n', digests.length) ?? []
+        const signatures = lines.map((line) => Buffer.from(line, 'base64'))
         if (areSignatures(signatures, digests, publicKey)) return signatures
-        if (answer !== '' && !hasWarned) {
+        if (answer !== null && !hasWarned) {
           this.operator.report({
             type: 'warning',
-            message: `${paths.answer} isn't a valid signature`,
+            message: `${paths.answer} can't be read, or isn't a valid signature`,
           })
           hasWarned = true
         }

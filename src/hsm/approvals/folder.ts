@@ -3,6 +3,7 @@
 import { constants, open } from 'node:fs/promises'
 import { join } from 'node:path'
 import * as z from 'zod'
+import { errnoOf } from '../../common/files.js'
 import { sha256Of } from '../../common/sha256.js'
 
 const MAX_FILE_BYTES = 65_536
@@ -30,15 +31,18 @@ export function pathsOf(folder: string, name: string, request: SigningRequest) {
   return { request: `${stem}.json`, answer: `${stem}.sig` }
 }
 
-/** Reads the start of a file, or returns '' if it can't. It follows no link, and waits for no pipe. */
-export async function readUntrusted(path: string): Promise<string> {
+/**
+ * Reads the start of a file. It follows no link, and waits for no pipe.
+ * @returns null if it's missing, and '' if it can't be read
+ */
+export async function readUntrusted(path: string): Promise<string | null> {
   try {
     const file = await open(path, constants.O_RDONLY | constants.O_NOFOLLOW | constants.O_NONBLOCK)
     const { buffer, bytesRead } = await file
       .read({ buffer: Buffer.alloc(MAX_FILE_BYTES) })
       .finally(() => file.close())
     return buffer.toString('utf8', 0, bytesRead)
-  } catch {
-    return ''
+  } catch (error) {
+    return errnoOf(error) === 'ENOENT' ? null : ''
   }
 }

@@ -1,0 +1,36 @@
+import { Args, Flags } from '@oclif/core'
+import { LockstepError } from '../common/errors.js'
+import { approveRequests } from '../hsm/approvals/approve.js'
+import type { SigningRequest } from '../hsm/approvals/folder.js'
+import { BaseCommand } from '../ui/base-command.js'
+import { hasTerminal } from '../ui/prompts.js'
+import { marks } from '../ui/style.js'
+import { renderRequest } from '../ui/views/request.js'
+
+export default class Approve extends BaseCommand {
+  static override summary = "Sign requests for a quorum or an admin's MFA."
+  static override description =
+    'It asks before each signature, and needs no network or lockstep.yaml.'
+  static override examples = ['lockstep approve requests --as alice --key alice.key']
+  static override enableJsonFlag = false
+  static override args = {
+    folder: Args.string({ description: 'Folder with requests', required: true, ignoreStdin: true }),
+  }
+  static override flags = {
+    as: Flags.string({ summary: 'Your name on the HSMs', helpValue: 'NAME', required: true }),
+    key: Flags.string({ summary: 'Your private key, in PEM', helpValue: 'FILE', required: true }),
+  }
+
+  async run(): Promise<void> {
+    const { args, flags } = await this.parse(Approve)
+    if (!hasTerminal()) throw new LockstepError('USAGE', 'approve needs a terminal to ask you')
+    const confirm = (request: SigningRequest) => {
+      this.operator.note(renderRequest(request))
+      return this.operator.askYesNo('Sign it?')
+    }
+    const approver = { name: flags.as, key: flags.key, confirm }
+    const written = await approveRequests(args.folder, approver, this.operator)
+    if (written.length === 0) throw new LockstepError('INTERRUPTED', 'canceled; nothing was signed')
+    for (const path of written) this.log(`${marks().ok} Wrote ${path}`)
+  }
+}

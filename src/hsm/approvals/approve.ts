@@ -1,0 +1,102 @@
+import type { KeyObject } from 'node:crypto'
+import { readdir } from 'node:fs/promises'
+import { join } from 'node:path'
+import * as z from 'zod'
+import { cached } from '../../common/cached.js'
+import { LockstepError, parseJson, tryOrNull } from '../../common/errors.js'
+import { fileError, writeFileAtomically } from '../../common/files.js'
+import type { Operator } from '../../common/operator.js'
+import { sha256 } from '../../common/sha256.js'
+import * as cli from '../cloudhsm-cli/tokens.js'
+import * as cmu from '../cmu/tokens.js'
+import { pathsOf, readUntrusted, requestSchema, type SigningRequest } from './folder.js'
+import { readPrivateKey, signDigest } from './rsa.js'
+
+/** This is CloudHSM CLI's token for a change to users. Older releases don't name the service. */
+const USER_TOKEN = z.object({
+  service: z.literal('user-management').optional(),
+  approval_data: z.base64(),
+})
+
+/** A person who signs. `key` is the path of a private key. */
+export interface Approver {
+  readonly name: string
+  readonly key: string
+  /** Shows a request, and returns whether to sign it. */
+  confirm(request: SigningRequest): Promise<boolean>
+}
+
+/**
+ * Offers a person each of their open requests in a folder, and returns the paths of the signatures.
+ * @throws {LockstepError} `FILE_UNUSABLE` for a wrong folder, key or token, or if nothing is open
+ */
+export async function approveRequests(
+  folder: string,
+  approver: Approver,
+  operator: Operator,
+): Promise<string[]> {
+  const keys = new Map<string, Promise<KeyObject>>()
+  const written: string[] = []
+  for (const request of await readRequests(folder, approver.name)) {
+    const paths = pathsOf(folder, approver.name, request)
+    const digests = digestsOf(request)
+    if (digests === null) {
+      throw new LockstepError(
+        'FILE_UNUSABLE',
+        `${paths.request} has another kind of token than it says`,
+        {
+          hints: ['Tell the operator, and remove the file.'],
+        },
+      )
+    }
+    const { publicKey } = request
+    const key = await cached(keys, publicKey, () =>
+      readPrivateKey(approver.key, publicKey, operator),
+    )
+    if (!(await approver.confirm(request))) continue
+    const lines = digests.map((digest) => `${signDigest(key, digest).toString('base64')}\n`)
+    await writeFileAtomically(paths.answer, lines.join(''))
+    written.push(paths.answer)
+  }
+  return written
+}
+
+async function readRequests(folder: string, name: string) {
+  const files = await readdir(folder).catch((error) => {
+    throw fileError(error, 'read', folder)
+  })
+  const requests = []
+  for (const file of files.filter((one) => one.startsWith(`${name.toLowerCase()}-`))) {
+    const text = await readUntrusted(join(folder, file))
+    const { data } = requestSchema.safeParse(parseJson(text ?? ''))
+    if (data && Date.parse(data.expiresAt) > Date.now()) requests.push(data)
+  }
+  if (requests.length > 0) return requests
+  throw new LockstepError('FILE_UNUSABLE', `${folder} has no open request for ${name}`, {
+    hints: ['A request ends when it expires, or when enough others have signed.'],
+  })
+}
+
+/** It hashes a quorum token's records itself, so that no other digest can be passed off as one. */
+function digestsOf({ kind, token }: SigningRequest): readonly Uint8Array[] | null {
+  const file = Buffer.from(token, 'base64')
+  if (kind === 'mfa')
+    return (
+      tryOrNull(() => cli.readMfaToken(file).digests) ??
+      tryOrNull(() => cmu.readMfaToken(file).digests)
+    )
+  const { data } = USER_TOKEN.safeParse(parseJson(file.toString()))
+  // CMU's token has only the records.
+  const records = data ? Buffer.from(data.approval_data, 'base64') : file
+  return mayBeUserRecords(records) ? [sha256(records)] : null
+}
+
+/**
+ * AWS doesn't document the records, so this refuses only text, which has no zero byte, and other
+ * services. In AWS's sample, a record begins with two bytes for the number 1 and two for the service.
+ */
+function mayBeUserRecords(records: Buffer): boolean {
+  if (records.length < 4 || !records.includes(0)) return false
+  if (records.readUInt16BE(0) !== 1) return true
+  return Object.values<number>(cmu.SERVICE).includes(records.readUInt16BE(2))
+}
