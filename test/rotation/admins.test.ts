@@ -1,0 +1,267 @@
+import { describe, expect, test } from '@jest/globals'
+import { checkFamily } from '../../src/check/check-family.js'
+import { Secret } from '../../src/common/secret.js'
+import { failOver } from '../../src/dr/failover.js'
+import type { Member, PasswordSource } from '../../src/family/family.js'
+import type { OpenOptions } from '../../src/family/open-family.js'
+import { type AdminRequest, rotateAdmins } from '../../src/rotation/admins/rotate-admins.js'
+import { runChange } from '../../src/rotation/run-change.js'
+import { openClones } from '../../src/users/clones.js'
+import { getPassword, type PasswordRequest } from '../../src/users/get-password.js'
+import { syncUser } from '../../src/users/sync-user.js'
+import { errorOf } from '../helpers/errors.js'
+import {
+  ADMIN,
+  ADMIN_PASSWORD,
+  ADMIN_SECRET,
+  ADMIN_STATE,
+  AP,
+  B,
+  C,
+  EU,
+  FIRST_PASSWORD,
+  type Layout,
+  SECOND_ADMIN,
+  STATE,
+  US,
+  USER,
+} from '../world/layout.js'
+import { rotated, World } from '../world/world.js'
+
+const OTHER = new Secret('another-password')
+const COLD: Layout = {
+  clusters: [
+    { region: US, hsms: 2 },
+    { region: EU, hsms: 1 },
+    { region: AP, hsms: 0 },
+  ],
+}
+
+function start(world: World, request?: Partial<AdminRequest>, options?: OpenOptions) {
+  return world.start(
+    (family) => rotateAdmins(family, { confirm: world.confirm, ...request }),
+    options,
+  )
+}
+
+/** Returns a world whose users and admins have both been rotated. */
+async function withRotatedAdmins(layout?: Layout): Promise<World> {
+  const world = await rotated({ secondAdmin: true, ...layout })
+  expect(await start(world).result()).toMatchObject({ outcome: 'done' })
+  return world
+}
+
+async function adminPassword(world: World, request?: PasswordRequest): Promise<Secret> {
+  return (await world.run((family) => getPassword(family, { admin: true, ...request }))).password
+}
+
+/** Asks the HSMs about both admins' stored passwords, and about each Region's secret. */
+async function expectRotated(world: World): Promise<void> {
+  expect(world.hsms.accept(ADMIN, ADMIN_PASSWORD)).toBe(false)
+  for (const user of [ADMIN, SECOND_ADMIN])
+    expect(world.hsms.accept(user, await adminPassword(world, { user }))).toBe(true)
+  for (const region of world.settings.regions)
+    expect(world.hsms.accept(ADMIN, new Secret(world.cloud.read(region, ADMIN_SECRET) ?? ''))).toBe(
+      true,
+    )
+}
+
+function failedLogins(world: World): number {
+  return world.calls.matching({ name: 'login', user: ADMIN, outcome: 'login-refused' }).length
+}
+
+function setSource(world: World, adminPassword: PasswordSource): void {
+  const members = world.settings.members.map((member) => ({ ...member, adminPassword }))
+  world.settings = { ...world.settings, members: members as [Member, ...Member[]] }
+}
+
+function warningsOf(world: World): string {
+  return world.events.flatMap((event) => (event.type === 'warning' ? event.message : [])).join('\n')
+}
+
+describe('rotate admin', () => {
+  test.each([
+    'cloudhsm-cli',
+    'cmu',
+  ] as const)("with %s creates the second admin, changes both, and updates the admin's secret", async (utility) => {
+    const world = new World({ utility, secondAdmin: true, hooks: true })
+    expect(await start(world).result()).toMatchObject({
+      outcome: 'done',
+      status: { state: 'current' },
+    })
+    await expectRotated(world)
+    expect(world.hooks).toEqual([])
+    expect(world.hsms.accept(USER, FIRST_PASSWORD)).toBe(true)
+    expect(world.cloud.read(US, STATE)).toBeNull()
+  })
+
+  test('changes only the named key of a JSON secret, and warns of a PIN', async () => {
+    const world = new World({ secondAdmin: 'existing' })
+    const old = ADMIN_PASSWORD.reveal()
+    const before = { payments: old, ledger: old, pin: `admin:${old}` }
+    for (const region of world.settings.regions)
+      world.cloud.write(region, ADMIN_SECRET, JSON.stringify(before))
+    setSource(world, { kind: 'secretsmanager', value: `${ADMIN_SECRET}#payments` })
+    await start(world).result()
+
+    const after = JSON.parse(world.cloud.read(EU, ADMIN_SECRET) ?? '')
+    expect(world.hsms.accept(ADMIN, new Secret(after.payments))).toBe(true)
+    expect({ ...after, payments: old }).toEqual(before)
+    expect(warningsOf(world)).toContain('ledger and pin')
+  })
+
+  test("says that a source it can't write is outdated, and no command uses that again", async () => {
+    const world = new World({ secondAdmin: true })
+    setSource(world, world.sourceOf(ADMIN_PASSWORD))
+    await start(world).result()
+    expect(warningsOf(world)).toContain('outdated')
+    expect(await world.change('rotate')).toMatchObject({ outcome: 'done' })
+    expect(failedLogins(world)).toBe(0)
+  })
+
+  test("changes no HSM if the admin's secret can't be written", async () => {
+    const world = new World({ secondAdmin: true })
+    world.calls.at({ name: 'PutSecretValue', secret: ADMIN_SECRET, region: EU }, 'deny', 'always')
+    expect(await errorOf(start(world).result())).toMatchObject({ code: 'AWS_DENIED' })
+    expect(world.calls.hsmWrites).toEqual([])
+  })
+
+  test('adopts a mistyped password nowhere, and no command tries it twice', async () => {
+    const world = await rotated({ secondAdmin: true, ...COLD })
+    setSource(world, world.sourceOf(OTHER))
+    expect(await errorOf(start(world).result())).toMatchObject({ code: 'ADMIN_REFUSED' })
+    expect(await errorOf(world.change('repair'))).toMatchObject({ code: 'ADMIN_REFUSED' })
+    expect(failedLogins(world)).toBe(1)
+
+    setSource(world, world.sourceOf(ADMIN_PASSWORD))
+    await start(world).result()
+    expect((await adminPassword(world, { region: AP })).equals(ADMIN_PASSWORD)).toBe(true)
+  })
+
+  test('that has half changed the admin leaves the second one to act, and finishes if run again', async () => {
+    const world = await rotated({ secondAdmin: 'existing' })
+    world.calls.at({ name: 'setPassword', user: ADMIN }, 'partial')
+    const paused = await start(world).result()
+    expect(paused.outcome).toBe('paused')
+    expect(await errorOf(adminPassword(world))).toMatchObject({ code: 'PASSWORD_UNKNOWN' })
+    expect(await world.change('rotate')).toMatchObject({ outcome: 'done' })
+
+    const finished = await start(world).result()
+    expect(finished.status.wanted).toEqual(paused.status.wanted)
+    await expectRotated(world)
+    expect(failedLogins(world)).toBe(0)
+  })
+
+  test.each<[string, (world: World) => void]>([
+    ['locked', (world) => world.hsms.lock(ADMIN)],
+    ['deleted', (world) => world.hsms.deleteUser(ADMIN)],
+    [
+      'changed by hand on one HSM',
+      (world) => world.hsms.setPassword(ADMIN, OTHER, world.hsms.in(US)[1]?.hsmId),
+    ],
+  ])('restores an admin that was %s, which check reports and a repair survives', async (_, damage) => {
+    const world = await withRotatedAdmins({ utility: 'cmu' })
+    damage(world)
+    const check = () => world.run((family) => checkFamily(family, { adminLogin: true }))
+    expect(await check()).toMatchObject({ state: 'not-ready' })
+    expect(await world.change('repair')).toMatchObject({ outcome: 'done' })
+    await start(world).result()
+    await expectRotated(world)
+    expect(await check()).toMatchObject({ state: 'ready' })
+  })
+
+  test('needs second-admin and admin-state', async () => {
+    expect(await errorOf(start(new World()).result())).toMatchObject({ code: 'SETTINGS_INVALID' })
+  })
+})
+
+describe('after the admins were rotated', () => {
+  test('one failover repairs a cold cluster that starts, without another Region', async () => {
+    const world = await withRotatedAdmins(COLD)
+    await start(world).result()
+    world.setLost(US)
+    world.setLost(EU)
+    world.hsms.add(C)
+    await world.run((family) => failOver(family, { lost: [US, EU], confirm: world.confirm }))
+    expect(world.works(AP)).toBe(true)
+    expect(failedLogins(world)).toBe(0)
+  })
+
+  test("a restored cluster takes the password of its backup's time, however old", async () => {
+    const world = await withRotatedAdmins()
+    const ofBackup = await adminPassword(world)
+    const at = await world.run(async ({ clock }) => clock.now())
+    for (let rotation = 0; rotation < 6; rotation++) await start(world).result()
+    world.hsms.setPassword(ADMIN, ofBackup, B)
+    world.hsms.setPassword(SECOND_ADMIN, OTHER, B)
+    expect(await errorOf(world.change('repair'))).toMatchObject({ code: 'ADMIN_REFUSED' })
+
+    const source = world.sourceOf(await adminPassword(world, { at, region: EU }))
+    const options = { adminPasswords: [{ clusterId: B, source }] }
+    const repair = world.run(
+      (family) => runChange(family, { action: 'repair', confirm: world.confirm }),
+      options,
+    )
+    expect(await repair).toMatchObject({ outcome: 'done' })
+    await start(world, {}, options).result()
+    await expectRotated(world)
+    expect(failedLogins(world)).toBe(1)
+    expect((await adminPassword(world, { at: 1 })).equals(ADMIN_PASSWORD)).toBe(true)
+  })
+
+  test('a refusal is remembered although another run has written admin-state meanwhile', async () => {
+    const world = await withRotatedAdmins()
+    world.hsms.setPassword(ADMIN, OTHER, US)
+    world.calls.at({ name: 'login', user: ADMIN }, 'suspend')
+    const repair = world.startChange('repair')
+    await repair.stopped()
+    world.calls.at({ name: 'login', user: ADMIN }, 'kill-before')
+    await start(world).stopped()
+    repair.resume()
+    expect(await repair.result()).toMatchObject({ outcome: 'done' })
+    await start(world, { takeOver: true }).result()
+    expect(failedLogins(world)).toBe(1)
+  })
+
+  test("a damaged admin-state doesn't block a repair, and --take-over replaces it", async () => {
+    const world = await withRotatedAdmins()
+    world.cloud.write(EU, ADMIN_STATE, 'damaged')
+    expect(await world.change('repair')).toMatchObject({ outcome: 'done' })
+    expect(await errorOf(start(world).result())).toMatchObject({ code: 'STATE_UNUSABLE' })
+    await start(world, { takeOver: true }).result()
+    await expectRotated(world)
+  })
+
+  test('users sync logs in with the stored password, and refuses to copy the second admin', async () => {
+    const world = await withRotatedAdmins({
+      utility: 'cmu',
+      users: [USER, 'unmanaged'],
+      settings: { users: [{ type: 'CU', name: USER }] },
+    })
+    setSource(world, world.sourceOf(ADMIN_PASSWORD))
+    world.hsms.deleteUser('unmanaged', EU)
+    function sync(type: 'CU' | 'CO', name: string) {
+      return world.run(async (family) =>
+        syncUser(await openClones(family), {
+          user: { type, name },
+          from: US,
+          confirm: async () => true,
+        }),
+      )
+    }
+    await sync('CU', 'unmanaged')
+    expect(world.hsms.accept('unmanaged', FIRST_PASSWORD)).toBe(true)
+    expect(await errorOf(sync('CO', SECOND_ADMIN))).toMatchObject({ code: 'USER_NOT_ROTATABLE' })
+  })
+
+  test('check finds a Region without admin-state, and reads it nowhere', async () => {
+    const world = await withRotatedAdmins()
+    world.cloud.send(EU, 'DeleteSecret', { SecretId: ADMIN_STATE })
+    world.calls.all.length = 0
+    const { findings } = await world.run((family) => checkFamily(family, {}))
+    expect(findings).toContainEqual(
+      expect.objectContaining({ code: 'SECRET_UNUSABLE', region: EU }),
+    )
+    expect(world.calls.matching({ name: 'GetSecretValue', secret: ADMIN_STATE })).toEqual([])
+  })
+})
