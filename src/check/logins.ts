@@ -8,8 +8,10 @@ import { formatWhere, whereOf } from '../hsm/target.js'
 import { AdminGuard, requireNoAdminRefusal } from '../rotation/admin-guard.js'
 import { type Attempt, type GuardedCluster, LoginGuard } from '../rotation/login-guard.js'
 import { listedFault, requireAdmin, requireRotatable } from '../rotation/obstacles.js'
+import { readValidState } from '../rotation/region.js'
 import { emptySlots, includesLogin, oneForEachSlot } from '../rotation/slots.js'
 import { type ActiveCluster, activeClusters, requireChangeable } from '../rotation/targets.js'
+import { hasLogin, wantedGeneration } from '../state/history.js'
 import type { StoredState } from '../state/stored-state.js'
 import type { Probe, ProbeOptions } from './probe.js'
 
@@ -161,21 +163,31 @@ async function tryAdmin(
 
   try {
     const session = await sessions.get('admin', targets)
-    const { user } = await new AdminGuard(probe.family, retry).logIn(session, cluster)
-    if (sameUser(user, cluster.admin)) return
-    probe.findings.add(
-      'error',
-      'ADMIN_REFUSED',
-      `only ${userKey(user)} has logged in on ${showCluster(cluster)}`,
-      [
-        `To set the password of ${userKey(cluster.admin)} again:`,
-        probe.family.commandLine('rotate admin'),
-      ],
-    )
+    const login = await new AdminGuard(probe.family, retry).logIn(session, cluster)
+    await checkRotatedAdmin(probe, cluster, login)
   } catch (error) {
     if (hasCode(error, 'ADMIN_REFUSED')) refusedAdmins?.add(clusterId)
     throw error
   }
+}
+
+/** With `admin-state`, the login that has succeeded may not be the one that `admin-password` gives people. */
+async function checkRotatedAdmin(
+  { family, findings }: Probe,
+  cluster: GuardedCluster,
+  login: Login,
+): Promise<void> {
+  if (family.admins === null) return
+  const { document } = await readValidState(family.admins, cluster.region)
+  const wanted = wantedGeneration(document)
+  const where = showCluster(cluster)
+  const next = ['To set both admins on every HSM:', family.commandLine('rotate admin')]
+  if (document.changing)
+    findings.add('error', 'UNFINISHED_CHANGE', "a change of the admins hasn't ended", next)
+  else if (!sameUser(login.user, cluster.admin))
+    findings.add('error', 'ADMIN_REFUSED', `only the second admin can log in on ${where}`, next)
+  else if (wanted && !hasLogin(wanted, login))
+    findings.add('note', 'BEHIND', `the admin's current password wasn't set on ${where}`, next)
 }
 
 function describeRefusal(

@@ -40,6 +40,7 @@ export async function buildRunbook(family: OpenFamily): Promise<string> {
     roles: [...new Set(members.flatMap(({ roleArn }) => roleArn ?? []))],
     users: users.map((user) => ({ ...user, role: user.type === 'CU' ? 'crypto-user' : 'admin' })),
     admin: members[0].admin.name,
+    hasAdminState: settings.adminState !== undefined,
     adminSecrets: describeAdminSecrets(family),
     signers: Object.values(settings.signers)
       .flat()

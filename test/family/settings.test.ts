@@ -10,6 +10,7 @@ import { projectPath } from '../helpers/project.js'
 import { tempFolders } from '../helpers/temp-folder.js'
 
 const US = 'us-east-1/cluster-aaaaaaaaaaa'
+const ROTATED_ADMINS = 'second-admin: two, admin-state: secretsmanager:admins'
 const EU = 'eu-west-1/cluster-bbbbbbbbbbb'
 /** The keys that a test adds to the family begin in line 9. */
 const BASE = `version: 2
@@ -195,6 +196,12 @@ describe('several families', () => {
       'users: [b]',
     ],
     ["a cluster's user", '', 'users: [APP]'],
+    ['an admin whom only one rotates', '', `users: [b], ${ROTATED_ADMINS}`],
+    [
+      "a rotated admin's secret for other clusters",
+      'admin-password: secretsmanager:admin',
+      `source: us-east-1/cluster-ddddddddddd, admin-password: secretsmanager:admin, ${ROTATED_ADMINS}`,
+    ],
   ])("two families can't share %s", async (_, own, other) => {
     const error = await errorOf(() => parse(`${own}\n  other: {${other}}`))
     expect(error.message).toContain("of family other can't share")
@@ -206,6 +213,26 @@ describe('several families', () => {
     ["a secret's name in different accounts", 'secret: hsm', 'users: [b], profile: two'],
   ])('two families can share %s', (_, shared, other) => {
     expect(() => parse('profile: one', `${shared}\n  other: {${shared}, ${other}}`)).not.toThrow()
+  })
+
+  test('two families of the same clusters can share rotated admins', () => {
+    expect(() =>
+      parse(...ROTATED_ADMINS.split(', '), `\n  other: {users: [b], ${ROTATED_ADMINS}}`),
+    ).not.toThrow()
+  })
+
+  test.each([
+    ['second-admin: two', 'needs admin-state'],
+    ['admin-state: file:admins', 'needs second-admin'],
+    ['second-admin: ADMIN; admin-state: file:admins', 'must differ'],
+    ['second-admin: app; admin-state: file:admins', "can't share"],
+    ['second-admin: two; admin-state: file:dir; state: file:dir', "can't share"],
+    [
+      `second-admin: two; admin-state: file:admins; destinations: [{cluster: ${EU}, admin: own}]`,
+      'the same admin',
+    ],
+  ])('"%s" is refused', async (lines, words) => {
+    expect((await errorOf(() => parse(...lines.split('; ')))).message).toContain(words)
   })
 })
 

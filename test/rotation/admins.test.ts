@@ -66,6 +66,11 @@ async function expectRotated(world: World): Promise<void> {
     )
 }
 
+async function findingsOf(world: World, skip: string[] = []): Promise<string[]> {
+  const { findings } = await world.run((family) => checkFamily(family, { adminLogin: true, skip }))
+  return findings.map(({ severity, code }) => `${severity} ${code}`)
+}
+
 function failedLogins(world: World): number {
   return world.calls.matching({ name: 'login', user: ADMIN, outcome: 'login-refused' }).length
 }
@@ -143,6 +148,7 @@ describe('rotate admin', () => {
     world.calls.at({ name: 'setPassword', user: ADMIN }, 'partial')
     const paused = await start(world).result()
     expect(paused.outcome).toBe('paused')
+    expect(await findingsOf(world)).toContain('error UNFINISHED_CHANGE')
     expect(await errorOf(adminPassword(world))).toMatchObject({ code: 'PASSWORD_UNKNOWN' })
     expect(await world.change('rotate')).toMatchObject({ outcome: 'done' })
 
@@ -184,6 +190,7 @@ describe('after the admins were rotated', () => {
     world.hsms.add(C)
     await world.run((family) => failOver(family, { lost: [US, EU], confirm: world.confirm }))
     expect(world.works(AP)).toBe(true)
+    expect(await findingsOf(world, [US, EU])).toContain('note BEHIND')
     expect(failedLogins(world)).toBe(0)
   })
 
