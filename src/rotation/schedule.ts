@@ -76,9 +76,9 @@ export async function rotateIfDue(
 }
 
 /** A Region that can't be read may know a later decision, and a run that is under way may make one. */
-function requireReadAndFree({ family, regions }: Status): void {
+function requireReadAndFree({ family, regions, next }: Status): void {
   for (const { error, inUse } of regions) {
-    if (error) throw error
+    if (error) throw error.withHints(...next)
     if (inUse) {
       throw new LockstepError('IN_USE', `${family} is in use by ${inUse.holder}`, {
         hints: [`If that run was killed, a job can go on after ${formatMinute(inUse.until)}.`],

@@ -1,8 +1,9 @@
-import { firstLine } from '../../common/text.js'
+import { firstLine, formatList } from '../../common/text.js'
 import type { Notice } from '../../notify/notify.js'
 import type { ChangeResult } from '../../rotation/change.js'
 import type { FamilyResult } from '../../rotation/rotate-all.js'
 import type { IdleResult } from '../../rotation/schedule.js'
+import type { Status } from '../../rotation/status.js'
 import { renderHints, reportOf } from '../errors.js'
 import { marks, paint } from '../style.js'
 import { renderTable } from '../table.js'
@@ -12,7 +13,7 @@ import { verdictOn } from './status.js'
 export function renderIdle({ outcome, reason, status }: IdleResult): string {
   if (outcome === 'not-due') return `${marks().ok} ${status.family} isn't due: ${reason}`
   const headline = `${marks().warning} ${status.family} needs a person: ${reason}`
-  return [headline, ...renderHints(status.next)].join('\n')
+  return [headline, ...adviceOn(status)].join('\n')
 }
 
 /** Renders what to do about each family that needs it, and last a line for every family. */
@@ -39,14 +40,14 @@ export function noticeOf(result: ChangeResult | IdleResult | FamilyResult): Noti
       return {
         outcome: 'blocked',
         code: null,
-        lines: [result.reason, ...renderHints(result.status.next)],
+        lines: [result.reason, ...adviceOn(result.status)],
       }
     case 'done':
     case 'partial':
     case 'paused': {
       const { outcome, error, status } = result
       const why = error ? failureNotice(error).lines : []
-      const lines = [...why, verdictOn(status).text, ...renderHints(status.next)]
+      const lines = [...why, verdictOn(status).text, ...adviceOn(status)]
       return { outcome, code: error?.code ?? null, lines }
     }
     default:
@@ -58,6 +59,11 @@ export function noticeOf(result: ChangeResult | IdleResult | FamilyResult): Noti
 export function failureNotice(error: unknown): Notice {
   const { code, message, hints } = reportOf(error)
   return { outcome: 'failed', code, lines: [message, ...renderHints(hints)] }
+}
+
+function adviceOn({ regions, next }: Status): string[] {
+  const stopped = formatList(regions.filter((one) => one.stopped).map(({ region }) => region))
+  return renderHints(stopped ? [`Applications may be stopped in ${stopped}.`, ...next] : next)
 }
 
 function describeIdle(result: FamilyResult): string[] {
