@@ -13,7 +13,11 @@ test.each([
   ['cloudhsm-cli', FILE_STATE],
   ['cmu', {}],
 ] as const)('a rotation by %s puts no password in output, files or processes', async (utility, state) => {
-  await using site = await Site.open(utility, { ...state, 'before-change': 'env > hook.env' })
+  await using site = await Site.open(utility, {
+    ...state,
+    'before-change': 'env > hook.env',
+    notify: ['command:(cat; env) >> messages.txt'],
+  })
   /** This has all that other accounts and programs on the host could have seen. */
   const seen: { place: string; text: string }[] = []
   let pid = 0
@@ -45,6 +49,7 @@ test.each([
   const expected = [
     `${utility}/main.js`,
     '/hook.env',
+    '/messages.txt',
     '/events.jsonl',
     '/transcript.txt',
     '/status.html',

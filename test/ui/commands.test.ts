@@ -82,6 +82,60 @@ describe('a change', () => {
   })
 })
 
+describe('jobs and notifications', () => {
+  /** Returns the exit code, and then where and what a topic was told. Another receiver fails. */
+  async function notified(line: string): Promise<unknown[]> {
+    const file = await settingsWith('every: 90d\n    notify: [sns:ops, command:false]')
+    const earlier = (await fleet.state()).messages?.length
+    const { exitCode } = await run(`${line} payments -y --file`, file)
+    const { messages = [] } = await fleet.state()
+    const news = messages.slice(earlier)
+    return [exitCode, ...news.map(({ region, attributes }) => `${region} ${attributes['outcome']}`)]
+  }
+
+  test('a run notifies once and keeps its exit code, unless it is dry or nothing is due', async () => {
+    expect(await notified('rotate:start --due --dry-run')).toEqual([6])
+    expect(await notified('rotate:start --due')).toEqual([6, 'us-east-1 blocked'])
+    expect(await notified('rotate:rollback')).toEqual([3, 'us-east-1 failed'])
+    // Its check finds the cold clone, which these settings don't list.
+    expect(await notified('dr:failback')).toEqual([6, 'us-east-1 partial'])
+    expect(await notified('rotate:start --due')).toEqual([0])
+  })
+
+  test("a failover doesn't use the lost Region's topic", async () => {
+    expect(await notified('dr:failover --lost us-east-1')).toEqual([0, 'eu-west-1 done'])
+  })
+
+  test('--all exits with the worst result, and its lines and events name their family', async () => {
+    const file = join(fleet.dir, 'all.jsonl')
+    const { exitCode, stdout, stderr } = await run('rotate:start --all -y --json --events', file)
+    expect(exitCode).toBe(2)
+    expect(JSON.parse(stdout).families).toMatchObject([
+      { family: 'payments', outcome: 'done' },
+      { family: 'broken', outcome: 'failed', error: { code: 'SETTINGS_INVALID' } },
+    ])
+    expect(stderr).toMatch(/^\S+Z payments: Canary$/m)
+    expect(await readFile(file, 'utf8')).toMatch(/^(.*"family":"payments".*\n)+$/)
+    expect(await hsmsWith('TEST-old-1')).toBe(0)
+  })
+
+  test('--all --dry-run changes nothing even with --yes', async () => {
+    const { stdout } = await run('rotate:start --all --dry-run -y --json')
+    expect(JSON.parse(stdout).plans).toMatchObject([{ family: 'payments' }])
+    expect(await hsmsWith('TEST-old-1')).toBe(4)
+  })
+
+  test.each([
+    '--all',
+    '--all payments -y',
+    '--all --new-password prompt -y',
+    '--due payments --retry -y',
+  ])('rotate start %s is a usage error', async (flags) => {
+    const { stdout } = await run(`rotate:start ${flags} --json`)
+    expect(JSON.parse(stdout).error.code).toBe('USAGE')
+  })
+})
+
 describe('disaster recovery', () => {
   const failover = 'dr:failover payments -y --lost us-east-1'
 

@@ -22,8 +22,6 @@ export class Cloud {
   /** Its `setDelay` and `stopReplicas` make reads stale and replicas lag. */
   readonly secrets: Secrets
   readonly awsFaults = new AwsFaults()
-  /** The requests that SNS has taken. */
-  readonly published: Fields[] = []
   /** Calls to these Regions get no answer. */
   readonly unreachable = new Set<string>()
 
@@ -54,7 +52,6 @@ export class Cloud {
    * @throws {AwsError}
    */
   send(region: string, action: string, input: Fields): object {
-    if (action === 'Publish') return { MessageId: String(this.published.push(input)) }
     const call = { account: ACCOUNT, region, accessKeyId: '', input }
     const output = SECRETS_MANAGER[action]?.(this, call) ?? CLOUDHSM[action]?.(this.hsms, call)
     if (output === undefined) throw new Error(`the simulator has no ${action}`)
@@ -67,8 +64,7 @@ export class Cloud {
       cloudHsm: async ({ region }) => this.#client(CloudHSMV2Client.prototype, process, region),
       secretsManager: async ({ region }) =>
         this.#client(SecretsManagerClient.prototype, process, region),
-      sns: async ({ region }) =>
-        this.#client((await import('@aws-sdk/client-sns')).SNSClient.prototype, process, region),
+      sns: () => Promise.reject(new Error('only the simulator has SNS')),
       callerArn: async () => `arn:aws:iam::${ACCOUNT}:user/alice`,
       enabledRegions: async () => this.regions,
       isSimulated: async () => !this.hsms.fleet.switches.posesAsAws,

@@ -1,0 +1,281 @@
+import { describe, expect, test } from '@jest/globals'
+import { checkFamily } from '../../src/check/check-family.js'
+import { LockstepError } from '../../src/common/errors.js'
+import { Secret } from '../../src/common/secret.js'
+import type { FamilySettings, Member } from '../../src/family/family.js'
+import { openFamily } from '../../src/family/open-family.js'
+import { type AllRequest, rotateAll } from '../../src/rotation/rotate-all.js'
+import { type JobRequest, rotateIfDue } from '../../src/rotation/schedule.js'
+import { renderResults } from '../../src/ui/views/results.js'
+import { errorOf } from '../helpers/errors.js'
+import { expectScreen } from '../helpers/screens.js'
+import {
+  ADMIN,
+  ADMIN_PASSWORD,
+  ADMIN_SECRET,
+  AP,
+  EU,
+  FIRST_PASSWORD,
+  type Layout,
+  US,
+  USER,
+} from '../world/layout.js'
+import { rotated, World } from '../world/world.js'
+
+const MINUTE = 60_000
+const DAY = 24 * 60 * MINUTE
+const DAILY = { settings: { everyMs: DAY } }
+
+describe('--due', () => {
+  test.each([
+    [100, 5],
+    [90 * 24 * 60, 60],
+  ])('a password that may get %d minutes old is due %d minutes early', async (every, early) => {
+    const world = await rotated({ settings: { everyMs: every * MINUTE } })
+    await world.time.pass((every - early - 1) * MINUTE)
+    expect(await runJob(world)).toBe('not-due')
+    expect(world.calls.all.filter(({ name }) => !/^(Describe|Get)/.test(name))).toEqual([])
+    await world.time.pass(MINUTE)
+    expect(await runJob(world)).toBe('done')
+    expect(passwordsSet(world)).toBe(1)
+    expect([US, EU, AP].every((region) => world.works(region))).toBe(true)
+  })
+
+  test("a job doesn't rotate if another has done so since it read the state", async () => {
+    const world = await due()
+    // Each Region has a state and a secret, so this is the last read before the decision.
+    world.calls.at({ name: 'GetSecretValue' }, 'suspend', 6)
+    const slow = await startJob(world).stopped()
+    expect(await runJob(world)).toBe('done')
+    expect((await errorOf(slow.resume().result())).code).toBe('IN_USE')
+    expect(passwordsSet(world)).toBe(1)
+  })
+
+  test("a job resumes a killed one's rotation, but only when its lease has expired", async () => {
+    const world = await due()
+    world.calls.at({ name: 'setPassword', region: EU }, 'kill-after')
+    await runJob(world)
+    expect(await runJobs(world, 3)).toEqual(['IN_USE', 'done', 'not-due'])
+    expect(passwordsSet(world)).toBe(1)
+  })
+
+  test('a job repeats a failed after-change without another new password', async () => {
+    const world = await due({ hooks: true, settings: { bakeTimeMs: MINUTE } })
+    world.calls.at({ name: 'after-change' }, 'deny')
+    expect(await runJobs(world, 2)).toEqual(['paused', 'done'])
+    expect(world.hooks.at(-1)).toBe(`after-change ${[US, EU, AP]}`)
+    expect(world.events).not.toContainEqual({ type: 'step-started', step: 'bake' })
+    expect(passwordsSet(world)).toBe(1)
+  })
+
+  test('jobs never roll out a password whose canary is locked during each bake time', async () => {
+    const world = await due({ settings: { bakeTimeMs: 10 * MINUTE } })
+    const lockSoon = () => world.time.after(MINUTE, () => world.hsms.lock(USER, EU))
+    world.calls.at({ name: 'setPassword', region: EU }, lockSoon, 'always')
+    expect(await runJobs(world, 5)).toEqual([...Array(4).fill('paused'), 'blocked'])
+    expect(world.calls.matching({ name: 'setPassword', region: AP })).toEqual([])
+  })
+
+  test('jobs that fail before the change leave the family ready, and give up', async () => {
+    const world = await due({ hooks: true })
+    const heal = world.calls.at({ name: 'login', user: ADMIN }, 'drop-before', 'always')
+    expect(await runJobs(world, 5)).toEqual([...Array(4).fill('HSM_UNREACHABLE'), 'blocked'])
+    expect(world.hooks).toEqual([])
+    expect((await world.run(checkFamily)).state).toBe('ready')
+    heal()
+    await world.change('repair')
+    expect(await runJob(world)).toBe('done')
+  })
+
+  test("jobs that succeed don't count toward the limit", async () => {
+    const world = await due({ settings: { everyMs: 10 * MINUTE } })
+    expect(await runJobs(world, 5)).toEqual(Array(5).fill('done'))
+  })
+
+  test('a wrong password of the admin costs one failed login, however many jobs run', async () => {
+    const world = await due()
+    world.cloud.write(US, ADMIN_SECRET, 'wrong-password')
+    expect(await runJobs(world, 6)).toEqual(Array(6).fill('ADMIN_REFUSED'))
+    expect(world.calls.matching({ name: 'login', user: ADMIN }).length).toBe(1)
+  })
+
+  test("jobs that are killed at each refused login don't lock the admin", async () => {
+    const world = await due()
+    world.cloud.write(US, ADMIN_SECRET, 'wrong-password')
+    world.calls.at({ name: 'login', user: ADMIN }, 'kill-after', 'always')
+    await runJobs(world, 8)
+    expect(world.hsms.accept(ADMIN, ADMIN_PASSWORD)).toBe(true)
+  })
+
+  test("a secret without versions left pauses a job with AWS's words", async () => {
+    const world = await due({ switches: { secretVersionsOverQuota: 'refuse' } })
+    const text = world.cloud.read(EU, world.secretOf()) ?? ''
+    expect(() => {
+      for (let count = 0; count < 200; count++) world.cloud.write(EU, world.secretOf(), text)
+    }).toThrow()
+    const { outcome, error } = await startJob(world).result()
+    expect([outcome, error?.message]).toEqual(['paused', expect.stringContaining('LimitExceeded')])
+  })
+
+  test.each<[string, (world: World) => unknown]>([
+    ["a person's change", (world) => world.change('rotate', { pauseBefore: 'canary' })],
+    ['eu-west-1 is behind', (world) => world.change('rotate', { skip: [EU] })],
+    ['rolled back', (world) => world.change('rollback')],
+    ["lockstep didn't set", (world) => world.overwriteSecret(EU, new Secret('from-a-template'))],
+  ])('a job is blocked, due or not, and says "%s"', async (reason, cause) => {
+    const world = await rotated(DAILY)
+    await cause(world)
+    world.calls.all.length = 0
+    expect(await startJob(world).result()).toMatchObject({
+      outcome: 'blocked',
+      reason: expect.stringContaining(reason),
+    })
+    await world.time.pass(DAY)
+    expect(await runJob(world)).toBe('blocked')
+    expect(world.calls.matching({ name: 'PutSecretValue' }).length).toBe(0)
+  })
+
+  test.each([
+    ['repair', { pauseBefore: 'canary' }],
+    ['failover', { skip: [US] }],
+  ] as const)("a job leaves its own rotation alone after a person's %s", async (action, request) => {
+    const world = await due()
+    world.calls.at({ name: 'setPassword', region: EU }, 'deny')
+    expect(await runJob(world)).toBe('paused')
+    await world.change(action, request)
+    expect(await runJob(world)).toBe('blocked')
+  })
+
+  test('a job needs "every", and a state that has a password', async () => {
+    expect(await runJob(new World())).toBe('SETTINGS_INVALID')
+    expect(await runJob(new World(DAILY))).toBe('blocked')
+  })
+
+  test('a silent Region stops a job until it is skipped', async () => {
+    const world = await due()
+    world.setLost(US)
+    expect(await runJob(world)).toBe('AWS_UNREACHABLE')
+    expect(await runJob(world, { skip: [US] })).toBe('partial')
+  })
+})
+
+describe('--all', () => {
+  test.each([
+    [4, { a: [0], b: [1], c: [2], d: [3], e: [4] }],
+    [1, { a: [0], b: [1], c: [0, 1] }],
+  ])('%d families run at once if they have the clusters %j', async (expected, clusters) => {
+    const { world, run } = manyFamilies(clusters)
+    let running = 0
+    let most = 0
+    async function confirm(): Promise<boolean> {
+      running += 1
+      most = Math.max(most, running)
+      return true
+    }
+    await run({ confirm, onEnd: () => running-- })
+    expect(most).toBe(expected)
+    expect(passwordsSet(world)).toBe(Object.keys(clusters).length)
+  })
+
+  test('families that share a cluster cost its admin one failed login, in any order', async () => {
+    const { world, run } = manyFamilies({ a: [0], b: [0], c: [0], d: [1] })
+    const [{ clusterId }] = world.settings.members
+    world.hsms.setPassword(ADMIN, new Secret('changed-by-hand'), clusterId)
+    await run()
+    const results = await run({}, ['c', 'b', 'a', 'd'])
+    expect(results.map(({ outcome }) => outcome)).toEqual(['failed', 'failed', 'failed', 'done'])
+    expect(world.calls.matching({ name: 'login', user: ADMIN, clusterId }).length).toBe(1)
+  })
+
+  test('after a signal, the running family pauses, and no other starts', async () => {
+    const { world, run } = manyFamilies({ a: [0], b: [0] })
+    world.calls.at({ name: 'setPassword' }, 'signal')
+    expect((await run()).map(({ outcome }) => outcome)).toEqual(['paused', 'failed'])
+    expect(world.hsms.accept('b', FIRST_PASSWORD)).toBe(true)
+  })
+
+  test('a skipped Region must belong to one family, but not to all', async () => {
+    const { run } = manyFamilies({ a: [0, 4], b: [1] })
+    expect((await errorOf(run({ skip: [AP] }))).code).toBe('USAGE')
+    expect((await run({ skip: [EU] })).map(({ outcome }) => outcome)).toEqual(['partial', 'done'])
+  })
+
+  test("each family has its own result, and one's mistake stops no other", async () => {
+    const clusters = { payments: [0], billing: [1], signing: [2], tokens: [3], manual: [4] }
+    const { world, run } = manyFamilies(clusters)
+    await run({}, ['payments', 'billing'])
+    await world.time.pass(DAY)
+    await run({}, ['signing'])
+    world.calls.at({ name: 'setPassword', user: 'billing' }, 'deny')
+    const results = await run({ due: true }, ['broken', ...Object.keys(clusters)])
+    expectScreen('rotate-all.txt', renderResults(results))
+  })
+})
+
+async function due(layout: Layout = {}): Promise<World> {
+  const world = await rotated({ ...layout, settings: { everyMs: DAY, ...layout.settings } })
+  await world.time.pass(DAY)
+  return world
+}
+
+function startJob(world: World, request: Partial<JobRequest> = {}) {
+  return world.start((family) => rotateIfDue(family, { confirm: world.confirm, ...request }))
+}
+
+/** Returns the outcome, the error's code, or `killed`. */
+async function runJob(world: World, request?: Partial<JobRequest>): Promise<string> {
+  const job = await startJob(world, request).stopped()
+  if (job.end === null) return job.state
+  return 'value' in job.end ? job.end.value.outcome : (await errorOf(job.result())).code
+}
+
+/** Runs a job every half hour. */
+async function runJobs(world: World, count: number): Promise<string[]> {
+  const outcomes: string[] = []
+  while (outcomes.length < count) {
+    outcomes.push(await runJob(world))
+    await world.time.pass(30 * MINUTE)
+  }
+  return outcomes
+}
+
+function passwordsSet(world: World): number {
+  return new Set(world.calls.hsmWrites.map(({ password }) => password?.reveal())).size
+}
+
+/** Each family has a user of its name, and some of five clusters. Only `manual` lacks `every`. */
+function manyFamilies(clustersOf: Record<string, number[]>) {
+  const all = Object.keys(clustersOf)
+  const clusters = [US, US, US, US, EU].map((region) => ({ region, hsms: 1 }))
+  const world = new World({ clusters, users: [USER, ...all], secrets: 'none' })
+  for (const region of [US, EU]) {
+    for (const Name of all) world.cloud.send(region, 'CreateSecret', { Name })
+  }
+
+  function settingsOf(name: string): FamilySettings {
+    const members = world.settings.members.filter((_, index) => clustersOf[name]?.includes(index))
+    if (members.length === 0) throw new LockstepError('SETTINGS_INVALID', 'source is missing')
+    return {
+      ...world.settings,
+      name,
+      members: members as [Member, ...Member[]],
+      regions: [...new Set(members.map(({ region }) => region))],
+      users: [{ type: 'CU', name }],
+      state: { kind: 'secretsmanager', value: name },
+      everyMs: name === 'manual' ? undefined : DAY,
+    }
+  }
+
+  function run(request: Partial<AllRequest> = {}, names = all) {
+    return world.run((whole) => {
+      async function open(name: string) {
+        const services = { aws: whole.aws, clock: whole.clock }
+        const family = openFamily(settingsOf(name), whole.operator, { services })
+        family.openClient = (listed) => whole.openClient(listed)
+        return family
+      }
+      return rotateAll(names, open, { confirm: world.confirm, ...request })
+    })
+  }
+  return { world, run }
+}
