@@ -60,6 +60,7 @@ async function findLogin(
   if (cluster === undefined) return readFirstAdminLogin(family, { ...member, state: region.state })
   const session = await sessions.get('admin', cluster.targets)
   const login = await guard.logIn(session, cluster)
+  await session.prepareWrites?.(cluster.targets[0])
   await session.logout()
   return login
 }
