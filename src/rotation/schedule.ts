@@ -58,11 +58,10 @@ export async function rotateIfDue(
     return { outcome: 'blocked', reason: why, error: null, status: { ...status, next } }
   }
 
-  if (status.dueAt === null) return blocked("a job doesn't make the first rotation")
   const blocker = findBlocker(status, states)
   if (blocker !== null) return blocked(blocker)
   const earlyMs = Math.min(everyMs * EARLY_SHARE, MAX_EARLY_MS)
-  if (!isResuming && family.clock.now() < Date.parse(status.dueAt) - earlyMs) {
+  if (!isResuming && status.dueAt && family.clock.now() < Date.parse(status.dueAt) - earlyMs) {
     const due = `the next rotation is on ${formatMinute(status.dueAt)}`
     return { outcome: 'not-due', reason: due, error: null, status }
   }
@@ -96,6 +95,11 @@ function findBlocker(status: Status, states: readonly RegionState[]): string | n
         changing === null || (attempts > 0 && changing.generation === status.wanted?.id),
     )
     return isOfJob ? null : "a person's change hasn't ended"
+  }
+  if (status.state === 'empty') {
+    // Otherwise there would be no rollback, and no sign that applications will get the new password.
+    const canAdopt = status.regions.some(({ serves }) => serves !== null)
+    return canAdopt ? null : 'neither the state nor a secret has the current password'
   }
   const overwritten = status.regions.find(({ serves }) => serves === 'other')
   if (overwritten) return `${overwritten.region} serves a password that lockstep didn't set`

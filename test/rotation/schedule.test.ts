@@ -146,9 +146,10 @@ describe('--due', () => {
     expect(await runJob(world)).toBe('blocked')
   })
 
-  test('a job needs "every", and a state that has a password', async () => {
+  test('a job needs "every", and for the first rotation a secret that has a password', async () => {
     expect(await runJob(new World())).toBe('SETTINGS_INVALID')
-    expect(await runJob(new World(DAILY))).toBe('blocked')
+    expect(await runJob(new World({ ...DAILY, secrets: 'empty' }))).toBe('blocked')
+    expect(await runJobs(new World(DAILY), 2)).toEqual(['done', 'not-due'])
   })
 
   test('a silent Region stops a job until it is skipped', async () => {

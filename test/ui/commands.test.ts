@@ -94,12 +94,13 @@ describe('jobs and notifications', () => {
   }
 
   test('a run notifies once and keeps its exit code, unless it is dry or nothing is due', async () => {
-    expect(await notified('rotate:start --due --dry-run')).toEqual([6])
-    expect(await notified('rotate:start --due')).toEqual([6, 'us-east-1 blocked'])
+    expect(await notified('rotate:start --due --dry-run')).toEqual([0])
     expect(await notified('rotate:rollback')).toEqual([3, 'us-east-1 failed'])
     // Its check finds the cold clone, which these settings don't list.
     expect(await notified('dr:failback')).toEqual([6, 'us-east-1 partial'])
     expect(await notified('rotate:start --due')).toEqual([0])
+    expect(await notified('rotate:resume --pause-before canary')).toEqual([4, 'us-east-1 paused'])
+    expect(await notified('rotate:start --due')).toEqual([6, 'us-east-1 blocked'])
   })
 
   test("a failover doesn't use the lost Region's topic", async () => {
