@@ -42,6 +42,12 @@ export class Cloud {
     return value !== null && 'SecretString' in value ? value.SecretString : null
   }
 
+  /** Returns the values of all versions that a secret still has. */
+  versionsOf(region: string, name: string): unknown[] {
+    const { versions } = this.secrets.get({ account: ACCOUNT, region }, name)
+    return versions.all.map(({ value }) => value)
+  }
+
   /** Overwrites a secret, as another tool would. */
   write(region: string, name: string, text: string): void {
     this.send(region, 'PutSecretValue', { SecretId: name, SecretString: text })
