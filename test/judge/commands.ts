@@ -1,24 +1,31 @@
 import { checkFamily, type FamilyCheck } from '../../src/check/check-family.js'
 import type { LockstepError } from '../../src/common/errors.js'
-import { isHsmId, isRegionName } from '../../src/common/ids.js'
+import { type ClusterId, isHsmId, isRegionName } from '../../src/common/ids.js'
 import type { Login } from '../../src/common/password.js'
 import { failBack } from '../../src/dr/failback.js'
 import { failOver } from '../../src/dr/failover.js'
 import type { OpenFamily } from '../../src/family/family.js'
-import type { ChangeRequest, ChangeResult } from '../../src/rotation/change.js'
+import { rotateAdmins } from '../../src/rotation/admins/rotate-admins.js'
+import type { ChangeRequest, ChangeResult, PlanSummary } from '../../src/rotation/change.js'
 import { runChange } from '../../src/rotation/run-change.js'
+import { rotateIfDue } from '../../src/rotation/schedule.js'
+import { noticeOf } from '../../src/ui/views/results.js'
 import type { Process } from '../world/process.js'
 import type { World } from '../world/world.js'
 import type { Log } from './log.js'
 
 /** A command with its flags. */
 export interface CommandLine extends Pick<ChangeRequest, 'retry' | 'takeOver' | 'pauseBefore'> {
-  readonly command: ChangeRequest['action'] | 'check' | 'failback'
+  /** `job` is `rotate start --due`, and `admin` is `rotate admin`. */
+  readonly command: ChangeRequest['action'] | 'check' | 'failback' | 'job' | 'admin'
   /** For a failover, the Regions among these are the lost ones. */
   readonly skip: readonly string[]
   /** The passwords of `--current-password`. */
   readonly current?: readonly Login[]
   readonly wrongAdmin?: boolean
+  /** These get the admin's first password, by `--admin-password CLUSTER=SOURCE`. */
+  readonly restored?: readonly ClusterId[]
+  readonly adminLogin?: boolean
   /** How long a person looks at the plan. Without it, the command is a job's. */
   readonly answersAfterMs?: number | undefined
 }
@@ -37,6 +44,8 @@ export interface Claims {
   readonly repaired: readonly string[]
   readonly working: readonly string[]
   readonly ready: readonly string[]
+  /** This is what `--json` prints, and what `notify` sends. */
+  readonly shown: unknown
 }
 
 /** Calls the function that the real command calls. */
@@ -45,18 +54,30 @@ export async function runCommand(
   family: OpenFamily,
   line: CommandLine,
 ): Promise<Claims> {
-  const { command, skip, retry, current = [], answersAfterMs } = line
+  const { command, skip, retry, adminLogin, current = [], answersAfterMs } = line
   const request = {
     ...line,
     asksPerson: answersAfterMs !== undefined,
-    confirm: () => family.clock.wait(answersAfterMs ?? 0).then(() => true),
+    confirm: (plan: PlanSummary) =>
+      family.clock.wait(answersAfterMs ?? 0).then(() => world.confirm(plan)),
     currentPasswords: current.map(({ user, password }) => {
       return { user: user.name, source: world.sourceOf(password) }
     }),
   }
   switch (command) {
     case 'check':
-      return claimsOf(null, await checkFamily(family, { skip, retry }))
+      return claimsOf(null, await checkFamily(family, { skip, retry, adminLogin }))
+    case 'admin':
+      return claimsOf(await rotateAdmins(family, request), null)
+    case 'job': {
+      const result = await rotateIfDue(family, request)
+      if (!('reason' in result)) return claimsOf(result, null)
+      return {
+        ...claimsOf(null, null),
+        summary: `${result.outcome}, ${result.reason}`,
+        shown: [result, noticeOf(result)],
+      }
+    }
     case 'failback': {
       const result = await failBack(family, request)
       return claimsOf(result, result.check)
@@ -65,7 +86,14 @@ export async function runCommand(
       const places = { lost: skip.filter(isRegionName), skip: skip.filter(isHsmId) }
       const { done, error, regions } = await failOver(family, { ...request, ...places })
       const working = regions.filter(({ works, hsms }) => works || (done && hsms !== 0)).map(nameOf)
-      return { summary: done ? 'done' : 'not done', error, working, repaired: [], ready: [] }
+      return {
+        summary: done ? 'done' : 'not done',
+        error,
+        working,
+        repaired: [],
+        ready: [],
+        shown: regions,
+      }
     }
     default:
       return claimsOf(await runChange(family, { ...request, action: command }), null)
@@ -84,6 +112,8 @@ export function formatCommand(line: CommandLine, log: Log): string {
     pauseBefore && `--pause-before ${pauseBefore}`,
     line.retry && '--retry',
     line.takeOver && '--take-over',
+    line.adminLogin && '--admin-login',
+    line.restored?.map((clusterId) => `--admin-password ${clusterId}=FIRST`).join(' '),
     line.wrongAdmin && '--admin-password WRONG',
     line.answersAfterMs === undefined && command !== 'check' && '--yes',
   ]
@@ -102,6 +132,7 @@ function claimsOf(change: ChangeResult | null, check: FamilyCheck | null): Claim
     repaired: changed.filter(({ state }) => state !== 'skipped').map(nameOf),
     working: checked.filter(({ works }) => works).map(nameOf),
     ready: checked.filter(({ state }) => state === 'ready').map(nameOf),
+    shown: [check, change, change && noticeOf(change)],
   }
 }
 

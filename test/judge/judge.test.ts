@@ -3,7 +3,7 @@ import { playStory } from './story.js'
 
 const STORIES = 200
 
-test(`${STORIES} random stories keep promises 1 to 5`, async () => {
+test(`${STORIES} random stories keep the promises`, async () => {
   for (let seed = 1; seed <= STORIES; seed++) {
     const { verdict, lines } = await playStory(seed)
     if (verdict !== null) throw new Error([`Story ${seed}:`, ...lines].join('\n'))

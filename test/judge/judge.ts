@@ -5,17 +5,22 @@ import type { Secret } from '../../src/common/secret.js'
 import { hasPassword } from '../../src/simulator/hsm/user.js'
 import { type Call, HSM_WRITES } from '../world/calls.js'
 import type { PlacedHsm } from '../world/hsms.js'
-import { FIRST_PASSWORD, type Layout, STATE, US } from '../world/layout.js'
+import {
+  ADMIN_SECRET,
+  ADMIN_STATE,
+  FIRST_PASSWORD,
+  isAdmin,
+  type Layout,
+  STATE,
+  US,
+} from '../world/layout.js'
 import type { World } from '../world/world.js'
+import { Admins } from './admins.js'
 import type { Claims, Run } from './commands.js'
 import type { Log } from './log.js'
 import { MAX_READ_LAG_MS, Refusals } from './refusals.js'
-
-/** The first promise that a story has broken, by its number in docs/architecture.md. */
-export interface Verdict {
-  readonly promise: 1 | 2 | 3 | 4 | 5
-  readonly reason: string
-}
+import { Schedule } from './schedule.js'
+import type { Verdict } from './verdict.js'
 
 /**
  * Watches every call of a story, and compares what lockstep does and says with what the HSMs have.
@@ -31,7 +36,9 @@ export class Judge {
   readonly #writers = new Map<string, { pid: number; revision: number; at: number }>()
   /** The Regions whose applications lockstep has stopped, and not started again. */
   readonly #stopped = new Set<string>()
+  readonly admins: Admins
   readonly #refusals: Refusals
+  readonly #schedule: Schedule
 
   constructor(
     private readonly world: World,
@@ -39,6 +46,8 @@ export class Judge {
     private readonly log: Log,
   ) {
     this.#refusals = new Refusals(world, (reason) => this.fail(5, reason))
+    this.#schedule = new Schedule(world, (reason) => this.fail('of the schedule', reason))
+    this.admins = new Admins(world, (promise, reason) => this.fail(promise, reason))
   }
 
   /** Records a broken promise. It doesn't throw, because lockstep might catch that. */
@@ -56,11 +65,13 @@ export class Judge {
 
   /** Judges a call right after its effect. */
   arrived(call: Call, run: Run): void {
-    const { name, region = '', outcome } = call
+    const { name, region = '', outcome, user, secret } = call
     if (run.skip.includes(region)) this.fail(1, `run ${call.pid} calls ${region}, which it skips`)
     if (outcome === undefined) return
     this.#refusals.arrived(call, run)
-    if (call.regions) this.#hookRan(call)
+    if (isAdmin(user) || secret === ADMIN_STATE || secret === ADMIN_SECRET)
+      this.admins.arrived(call, run)
+    else if (call.regions) this.#hookRan(call)
     else if (HSM_WRITES.includes(name)) this.#hsmWritten(call, run)
     else if (name === 'PutSecretValue') this.#secretWritten(call, run)
   }
@@ -71,7 +82,7 @@ export class Judge {
     for (const hsmId of event.hsmIds) {
       const last = this.world.calls.all.findLast(
         (call) =>
-          call.pid === pid && `CU:${call.user}` === event.user && call.hsmIds?.includes(hsmId),
+          call.pid === pid && event.user.endsWith(`:${call.user}`) && call.hsmIds?.includes(hsmId),
       )
       if (last?.name === 'login' && last.outcome === 'done') this.#refusals.forget(last)
       else this.fail(3, `run ${pid} calls ${hsmId} ${event.type} without a login`)
@@ -84,6 +95,10 @@ export class Judge {
     if (result instanceof LockstepError) return
     if (result instanceof Error) {
       this.fail(4, `run ${run.process.pid} has crashed: ${result.stack}`)
+      return
+    }
+    if (run.command === 'admin') {
+      for (const region of result.repaired) this.admins.requireRotated(region, run)
       return
     }
     for (const region of result.repaired) this.#requireRepaired(region, run)
@@ -115,14 +130,16 @@ export class Judge {
 
   #hsmWritten({ region = '', hsmIds = [], user = '', pid }: Call, run: Run): void {
     if (run.command === 'check') this.fail(1, `run ${pid} is a check, and changes an HSM`)
-    if (!this.world.settings.users.some(({ name }) => name === user))
-      this.fail(5, `run ${pid} changes ${user}`)
+    if (run.command === 'admin' || !this.world.settings.users.some(({ name }) => name === user))
+      this.fail(6, `run ${pid} changes ${user}`)
     const written = hsmIds.flatMap((hsmId) => this.world.hsms.in(hsmId))
     for (const hsm of written) this.#requireStored(hsm, user)
     this.#inspect(region)
   }
 
-  #secretWritten({ region = '', secret, pid }: Call, run: Run): void {
+  #secretWritten(call: Call, run: Run): void {
+    const { region = '', secret, pid } = call
+    if (secret === STATE) this.#schedule.stateWritten(call, run)
     const revision = this.world.state(region)?.revision ?? 0
     if (secret === STATE && revision !== this.#writers.get(region)?.revision)
       this.#writers.set(region, { pid, revision, at: this.world.time.now() })

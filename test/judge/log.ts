@@ -1,6 +1,6 @@
 import type { Secret } from '../../src/common/secret.js'
 import type { Call } from '../world/calls.js'
-import { FIRST_PASSWORD, STATE } from '../world/layout.js'
+import { ADMIN_STATE, FIRST_PASSWORD, STATE } from '../world/layout.js'
 import { BEGINNING } from '../world/virtual-time.js'
 import type { World } from '../world/world.js'
 
@@ -21,7 +21,9 @@ export class Log {
   /** Adds a call that has arrived, unless it only reads. */
   arrived(call: Call): void {
     if (/^(Get|Describe|list|open|quorum)/.test(call.name)) return
-    const state = call.secret === STATE && call.region ? ` (${this.#formatState(call.region)})` : ''
+    const { region = '', secret } = call
+    const isState = secret === STATE || secret === ADMIN_STATE
+    const state = isState ? ` (${this.#formatState(region, secret)})` : ''
     this.say(`    run ${call.pid}: ${this.formatCall(call)}: ${call.outcome ?? 'lost'}${state}`)
   }
 
@@ -36,8 +38,8 @@ export class Log {
     return `p${numberIn(this.#passwords, password.reveal())}`
   }
 
-  #formatState(region: string): string {
-    const state = this.world.state(region)
+  #formatState(region: string, name: string): string {
+    const state = this.world.state(region, name)
     if (state === null) return 'empty'
     const { decisions, serving, changing, lease, inFlight } = state
     const generations = {

@@ -1,5 +1,6 @@
 import type { PlacedHsm } from '../world/hsms.js'
-import { US } from '../world/layout.js'
+import { ADMIN_SECRET, US } from '../world/layout.js'
+import { WRONG_ADMIN_PASSWORD } from './admins.js'
 import type { Trial } from './trial.js'
 
 /** What people, applications and AWS do to a family, between commands or in the middle of one. */
@@ -7,6 +8,7 @@ export const MISHAPS: readonly ((trial: Trial) => void)[] = [
   changeHsmByHand,
   changeRegionByHand,
   overwriteSecret,
+  spoilAdminSecret,
   lockOrDeleteUser,
   restartApplications,
   restartApplications,
@@ -59,6 +61,13 @@ function overwriteSecret(trial: Trial): string | null {
   return region
 }
 
+function spoilAdminSecret({ world, random, log, judge }: Trial): void {
+  const region = random.pick(world.settings.regions)
+  log.say(`a person puts a wrong password into the admin's secret in ${region}`)
+  world.cloud.write(region, ADMIN_SECRET, WRONG_ADMIN_PASSWORD.reveal())
+  judge.admins.spoiledAt = world.time.now()
+}
+
 /** The first HSM keeps its users, because lockstep takes a user that none has for a typo. */
 function lockOrDeleteUser(trial: Trial): void {
   const { world, random, log, judge } = trial
@@ -102,9 +111,12 @@ function addHsm(trial: Trial): void {
   const readyMs = random.pick([0, 0, 5_000, 300_000])
   log.say(`${added.hsmId} joins ${clusterId}, which takes ${readyMs / 1000} s`)
   judge.excuse(added.hsmId)
+  judge.admins.added(added)
   world.time.after(readyMs, () => activate(trial, added))
   const replaced = random.pick(world.hsms.in(clusterId))
-  if (replaced === added || replaced === world.hsms.all[0] || random.chance(0.5)) return
+  // The new HSM may miss a change of the admins, and then have to be deleted too.
+  const [kept] = world.hsms.in(trial.layout.secondAdmin ? clusterId : undefined)
+  if (replaced === added || replaced === kept || random.chance(0.5)) return
   log.say(`${replaced.hsmId} is deleted`)
   world.hsms.remove(replaced.hsmId)
 }

@@ -1,6 +1,7 @@
 import type { RegionName } from '../../src/common/ids.js'
 import { AP, EU, type Layout, US, USER } from '../world/layout.js'
 import type { Random } from './random.js'
+import { EVERY_MS } from './schedule.js'
 
 const MINUTE_MS = 60_000
 
@@ -9,6 +10,7 @@ export function randomLayout(random: Random): Layout {
   const utility = random.pick(['cmu', 'cloudhsm-cli'])
   const alternate = utility === 'cloudhsm-cli' && random.chance(0.4)
   const otherRegions = random.pick([[EU], [EU], [EU, AP], [EU, AP], [US, EU], [EU, EU]])
+  const secondAdmin = random.chance(0.25) && random.pick([true, true, 'existing'])
   return {
     utility,
     alternate,
@@ -21,11 +23,17 @@ export function randomLayout(random: Random): Layout {
     users: alternate || random.chance(0.25) ? [USER, 'app_second'] : [USER],
     secrets: random.chance(0.6) ? 'regional' : random.pick(['none', 'none', 'empty', 'replicated']),
     hooks: random.chance(0.7),
+    secondAdmin,
+    ...(random.chance(0.1) && { quorum: 2 }),
+    // An admin with MFA isn't rotated.
+    mfa: !secondAdmin && random.chance(0.04),
     settings: {
+      everyMs: random.chance(0.2) ? EVERY_MS : undefined,
       bakeTimeMs: random.pick([0, 0, 0, 2, 20]) * MINUTE_MS,
       waitForLogoutMs: random.pick([0, 0, 12_000]),
     },
     switches: {
+      secretVersionsOverQuota: 'refuse',
       syncUserExisting: random.pick(['overwrite', 'overwrite', 'refuse', 'ignore']),
       syncUserMatches: random.pick(['id', 'name']),
       syncUserOntoLoggedIn: random.pick(['deny', 'allow']),

@@ -1,17 +1,21 @@
 import { LockstepError } from '../../src/common/errors.js'
 import type { Login } from '../../src/common/password.js'
+import { ADMIN_PASSWORD, ADMIN_SECRET, ADMIN_STATE, US } from '../world/layout.js'
 import { RESPONSE_TIMEOUT_MS } from '../world/world.js'
+import { WRONG_ADMIN_PASSWORD } from './admins.js'
 import type { Claims, CommandLine } from './commands.js'
 import { restoreRoutes } from './mishaps.js'
 import { MAX_READ_LAG_MS } from './refusals.js'
+import { EVERY_MS } from './schedule.js'
 import type { Trial } from './trial.js'
 
-/** Ends a story. Promise 4: once the faults are gone, a repair makes every Region right. */
+/** Ends a story. Promise 4: once the faults are gone, `repair` and `rotate admin` make every Region right. */
 export async function recover(trial: Trial): Promise<void> {
-  const { world, random, judge } = trial
+  const { world, layout, random, judge } = trial
   await endFaults(trial)
   if (random.chance(0.3)) await surviveAlone(trial, random.pick(world.hsms.all).region)
-  if (judge.verdict !== null) return
+  const adminsFirst = random.chance(0.5)
+  if (layout.secondAdmin && adminsFirst) await finishAdmins(trial)
 
   const repair = await insist(trial, { command: 'repair', skip: [] })
   if (!repair?.repaired.length) return judge.fail(4, "the last repair doesn't succeed")
@@ -20,15 +24,64 @@ export async function recover(trial: Trial): Promise<void> {
   const refusing = world.hsms.all.find((hsm) => !judge.accepts(hsm, served))
   if (refusing) return judge.fail(4, `${refusing.hsmId} is wrong after the last repair`)
 
-  if (random.chance(0.75)) return
+  if (layout.secondAdmin && !adminsFirst) await finishAdmins(trial)
+  if (random.chance(0.25))
+    await (world.settings.everyMs ? awaitNextRotation(trial) : requireReady(trial))
+  if (layout.secondAdmin) await startColdCluster(trial)
+}
+
+async function requireReady(trial: Trial): Promise<void> {
+  const { world, judge } = trial
   const check = await insist(trial, { command: 'check', skip: [] })
   if (check?.ready.length !== world.settings.regions.length)
     judge.fail(4, "the family isn't ready after the last repair")
 }
 
+/** It takes as long as the rest of a story, so it's mostly left out if there is nothing to finish. */
+async function finishAdmins(trial: Trial): Promise<void> {
+  const { world, random } = trial
+  const isUnfinished = world.settings.regions.some(
+    (region) => world.state(region, ADMIN_STATE)?.changing,
+  )
+  if (!isUnfinished && random.chance(0.7)) return
+  const claims = await insist(trial, { command: 'admin', skip: [] })
+  if (!claims?.repaired.length) trial.judge.fail(4, "the last rotate admin doesn't succeed")
+}
+
+/** A cold cluster starts with the first passwords of all, and one command makes it work. */
+async function startColdCluster(trial: Trial): Promise<void> {
+  const { world, random, judge, log } = trial
+  const cold = world.settings.members.find(({ clusterId }) => world.hsms.in(clusterId).length === 0)
+  if (cold === undefined) return
+  log.say(`${cold.clusterId} starts`)
+  judge.admins.added(world.hsms.add(cold.clusterId))
+  judge.excuse(cold.clusterId)
+  const others = world.settings.regions.filter((region) => region !== cold.region)
+  await attempt(
+    trial,
+    random.pick([
+      { command: 'repair', skip: [] },
+      { command: 'failover', skip: others },
+    ]),
+  )
+  if (!world.hsms.in(cold.region).every((hsm) => judge.accepts(hsm, world.served(cold.region))))
+    judge.fail(4, `one command doesn't make ${cold.clusterId} work`)
+}
+
+/** However often jobs have failed, they go on after a repair, unless a person has rolled back. */
+async function awaitNextRotation(trial: Trial): Promise<void> {
+  const { world, judge } = trial
+  await world.time.pass(EVERY_MS)
+  const isRolledBack = world.state(US)?.decisions.at(-1)?.kind === 'rollback'
+  const result = await attempt(trial, { command: 'job', skip: [] })
+  if (result instanceof Error || (result?.summary !== 'done' && !isRolledBack))
+    judge.fail('of the schedule', "a job doesn't rotate after the last repair")
+}
+
 /** Late commands to HSMs and secrets are still on their way afterward, and killed runs keep their leases. */
 async function endFaults(trial: Trial): Promise<void> {
   const { world, layout, random } = trial
+  world.signingMs = () => 0
   await world.time.pass(0)
   for (const process of world.processes) {
     if (random.chance(0.3)) process.kill()
@@ -39,6 +92,17 @@ async function endFaults(trial: Trial): Promise<void> {
   if (hasLateHook || layout.secrets === 'replicated') await world.time.pass(RESPONSE_TIMEOUT_MS)
   // Exempt: without `before-change`, a person must stop the applications.
   if (!layout.hooks) for (const region of world.settings.regions) world.applications.stop(region)
+  correctAdminSecrets(trial)
+}
+
+/** Once `admin-state` has passwords, lockstep must do without this help. */
+function correctAdminSecrets({ world, layout }: Trial): void {
+  for (const region of world.settings.regions) {
+    const state = layout.secondAdmin ? world.state(region, ADMIN_STATE) : null
+    const isSpoiled = world.cloud.read(region, ADMIN_SECRET) === WRONG_ADMIN_PASSWORD.reveal()
+    if (isSpoiled && !state?.generations.length)
+      world.cloud.write(region, ADMIN_SECRET, ADMIN_PASSWORD.reveal())
+  }
 }
 
 /** Promise 1: a Region that serves passwords of its state can be made to work without any other. */
@@ -67,14 +131,25 @@ function servesStored({ world }: Trial, region: string): boolean {
 
 /** Runs a command, and again with each flag that its error names. It returns null if that doesn't help. */
 async function insist(trial: Trial, line: CommandLine): Promise<Claims | null> {
-  await trial.world.time.pass(MAX_READ_LAG_MS + 1)
-  if (trial.judge.verdict !== null) return null
-  const { end } = await trial.start(line).process.stopped()
-  if (end === null || 'error' in end) return null
-  const error = end.value instanceof Error ? end.value : end.value.error
-  if (error === null) return end.value as Claims
+  const result = await attempt(trial, line)
+  if (result === null) return null
+  const error = result instanceof Error ? result : result.error
+  if (error === null) return result as Claims
   const next = error instanceof LockstepError && followHints(trial, line, error.hints.join(' '))
   return next ? insist(trial, next) : null
+}
+
+/** Runs a command once, after a person has done what `Admins` exempts. It returns null after a verdict. */
+async function attempt(trial: Trial, line: CommandLine): Promise<Claims | Error | null> {
+  const { world, judge } = trial
+  await world.time.pass(MAX_READ_LAG_MS + 1)
+  if (judge.verdict !== null) return null
+  for (const { hsmId } of judge.admins.findStranded()) world.hsms.remove(hsmId)
+  const restored = world.settings.members
+    .filter(({ region, clusterId }) => judge.admins.hasAdoptedWrong(region, clusterId))
+    .map(({ clusterId }) => clusterId)
+  const { end } = await trial.start({ ...line, restored }).process.stopped()
+  return end === null || 'error' in end ? null : end.value
 }
 
 function followHints(trial: Trial, line: CommandLine, hints: string): CommandLine | null {

@@ -1,6 +1,6 @@
 import type { ClusterId } from '../../src/common/ids.js'
 import type { Call } from '../world/calls.js'
-import { ADMIN, STATE } from '../world/layout.js'
+import { ADMIN_STATE, isAdmin, STATE } from '../world/layout.js'
 import type { World } from '../world/world.js'
 import type { Run } from './commands.js'
 
@@ -28,8 +28,9 @@ export class Refusals {
     if (call.outcome === 'login-refused') this.#refused(call, run)
     if (call.outcome !== 'done') return
     if (call.name === 'setPassword') this.forget(call)
-    if (call.name === 'login') this.#open = this.#open.filter((one) => !isSameLogin(one.call, call))
-    if (call.name === 'PutSecretValue' && call.secret === STATE)
+    if (call.name === 'login')
+      this.#open = this.#open.filter((one) => !this.#isSameLogin(one.call, call))
+    if (call.name === 'PutSecretValue' && (call.secret === STATE || call.secret === ADMIN_STATE))
       this.#markKnown((refused) => this.#isInState(refused))
   }
 
@@ -57,7 +58,7 @@ export class Refusals {
       .filter(
         ({ knownAt, call: { pid } }) => knownAt < (pid === call.pid ? Infinity : run.startedAt),
       )
-    const repeated = known.find((one) => isSameLogin(one.call, call))
+    const repeated = known.find((one) => this.#isSameLogin(one.call, call))
     if (repeated)
       this.fail(`run ${call.pid} repeats a login that run ${repeated.call.pid} saw refused`)
     if (known.length + 1 >= this.world.hsms.fleet.lockoutLimit)
@@ -72,17 +73,25 @@ export class Refusals {
   }
 
   #isInState({ region = '', clusterId = '', user, password }: Call): boolean {
-    const users = this.world.state(region)?.clusters[clusterId as ClusterId]?.users ?? {}
-    if (user === ADMIN) return Boolean(users[`CO:${user}`]?.refused.length)
-    return users[`CU:${user}`]?.refused.some((text) => text === password?.reveal()) ?? false
+    const name = isAdmin(user) && this.world.settings.adminState ? ADMIN_STATE : STATE
+    const users = this.world.state(region, name)?.clusters[clusterId as ClusterId]?.users
+    const refused = users?.[`${isAdmin(user) ? 'CO' : 'CU'}:${user}`]?.refused ?? []
+    return refused.some((text) => this.#isUnstored(user) || text === password?.reveal())
+  }
+
+  #isSameLogin(a: Call, b: Call): boolean {
+    return (
+      isSameUser(a, b) &&
+      (this.#isUnstored(a.user) || a.password?.reveal() === b.password?.reveal())
+    )
+  }
+
+  /** The users' state never has an admin's password, so without `admin-state` all of those count as one. */
+  #isUnstored(user: string | undefined): boolean {
+    return isAdmin(user) && !this.world.settings.adminState
   }
 }
 
 function isSameUser(a: Call, b: Call): boolean {
   return a.user === b.user && (a.hsmIds ?? []).some((hsmId) => b.hsmIds?.includes(hsmId))
-}
-
-/** The state never has an admin's password, so all of those count as one. */
-function isSameLogin(a: Call, b: Call): boolean {
-  return isSameUser(a, b) && (a.user === ADMIN || a.password?.reveal() === b.password?.reveal())
 }

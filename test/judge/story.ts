@@ -1,11 +1,13 @@
 import { type Call, type CallPattern, FAULTS, type Fault } from '../world/calls.js'
-import { STATE } from '../world/layout.js'
+import { ADMIN_SECRET, ADMIN_STATE, STATE } from '../world/layout.js'
 import { RESPONSE_TIMEOUT_MS } from '../world/world.js'
-import type { CommandLine } from './commands.js'
-import type { Verdict } from './judge.js'
+import type { CommandLine, Run } from './commands.js'
+import { findLeak } from './leaks.js'
 import { MISHAPS } from './mishaps.js'
 import { recover } from './recovery.js'
+import { EVERY_MS } from './schedule.js'
 import { Trial } from './trial.js'
+import type { Verdict } from './verdict.js'
 
 /** Most stories are short, because those find as much in less time, and are easier to read. */
 const SCENES = [1, 1, 1, 2, 2, 2, 3, 6]
@@ -13,8 +15,16 @@ const SCENES = [1, 1, 1, 2, 2, 2, 3, 6]
 /** They end before or after a stale read, a late command and a lease. */
 const PAUSES_MS = [0, 1000, 6000, 6000, 30_000, 120_000, 20 * 60_000]
 
+/** A job comes at once, after a lease has ended, just before a rotation is due, or after that. */
+const JOB_PAUSES_MS = [0, 30 * 60_000, 30 * 60_000, 0.95 * EVERY_MS, EVERY_MS, 3 * EVERY_MS]
+
+/** Signers answer at once, after a late command, around the end of a token, or after lockstep gives up. */
+const SIGNING_MS = [0, 0, 0, 20_000, 200_000, 200_000, 583_000, 700_000, 3_600_000]
+
+type Moments = readonly (readonly [CallPattern, number])[]
+
 /** The calls at which trouble strikes, each with about how many of them a rotation makes. */
-const MOMENTS: readonly (readonly [CallPattern, number])[] = [
+const MOMENTS: Moments = [
   [{}, 100],
   [{ name: 'PutSecretValue' }, 15],
   [{ name: 'PutSecretValue', secret: STATE }, 10],
@@ -24,6 +34,21 @@ const MOMENTS: readonly (readonly [CallPattern, number])[] = [
   [{ name: 'replicate' }, 3],
   [{ name: 'before-change' }, 1],
   [{ name: 'after-change' }, 1],
+]
+const ADMIN_MOMENTS: Moments = [
+  [{}, 150],
+  [{ name: 'PutSecretValue', secret: ADMIN_STATE }, 20],
+  [{ name: 'PutSecretValue', secret: ADMIN_SECRET }, 5],
+  [{ name: 'login' }, 20],
+  [{ name: 'setPassword' }, 3],
+  [{ name: 'setPassword' }, 8],
+  [{ name: 'createUser' }, 2],
+]
+const SIGNING_MOMENTS: Moments = [
+  [{ name: 'requestApproval' }, 3],
+  [{ name: 'sign' }, 3],
+  [{ name: 'sign' }, 8],
+  [{ name: 'approve' }, 3],
 ]
 
 /** A story that has been played. `verdict` is null if it has kept all promises. */
@@ -36,33 +61,96 @@ export interface Story {
 export async function playStory(seed: number): Promise<Story> {
   const trial = new Trial(seed)
   const { world, random, judge, log } = trial
-  if (random.chance(0.3)) await trial.start({ command: 'rotate', skip: [] }).process.stopped()
-  for (let left = random.pick(SCENES); left > 0 && judge.verdict === null; left--) {
-    await world.time.pass(random.pick(PAUSES_MS))
-    if (random.chance(0.4)) random.pick(MISHAPS)(trial)
-    if (random.chance(0.03)) await retryJob(trial)
-    else if (random.chance(0.12)) await overtake(trial)
-    else await runWithTrouble(trial)
-  }
+  const hasJobs = world.settings.everyMs !== undefined
+  if (random.chance(hasJobs ? 0.9 : 0.3))
+    await trial.start({ command: 'rotate', skip: [] }).process.stopped()
+  if (hasJobs) await world.time.pass(EVERY_MS)
+  if (random.chance(0.7)) world.signingMs = () => random.pick(SIGNING_MS)
+  for (let left = random.pick(SCENES); left > 0 && judge.verdict === null; left--)
+    await playScene(trial)
   if (judge.verdict === null) await recover(trial)
+  const leak = findLeak(world)
+  if (leak !== null) judge.fail(7, leak)
   return { verdict: judge.verdict, lines: log.lines }
+}
+
+async function playScene(trial: Trial): Promise<void> {
+  const { world, random } = trial
+  await world.time.pass(random.pick(PAUSES_MS))
+  if (random.chance(0.4)) random.pick(MISHAPS)(trial)
+  if (random.chance(0.03)) await retryJob(trial)
+  else if (random.chance(0.12)) await overtake(trial)
+  else if (trial.layout.quorum && random.chance(0.25)) await overtakeSigning(trial)
+  else await runWithTrouble(trial)
+  if (world.settings.everyMs) await runJobs(trial)
 }
 
 /** Runs a command until it ends, is killed or is suspended. */
 async function runWithTrouble(trial: Trial, line = randomCommand(trial)): Promise<void> {
-  const { world, random } = trial
+  const { world, layout, random } = trial
+  const moments = [
+    ...(line.command === 'admin' ? ADMIN_MOMENTS : MOMENTS),
+    ...(layout.quorum || layout.mfa ? SIGNING_MOMENTS : []),
+  ]
   const removals = Array.from({ length: random.pick([0, 1, 2, 2, 3, 4]) }, () => {
-    const [pattern, count] = random.pick(MOMENTS)
+    const [pattern, count] = random.pick(moments)
     return world.calls.at(pattern, (call) => makeTrouble(trial, call), random.upTo(count))
   })
+  if (layout.quorum && random.chance(0.15)) removals.push(breakSigners(trial))
+  if (line.command === 'admin' && random.chance(0.15)) {
+    trial.start({ command: random.pick(['rotate', 'repair']), skip: [], takeOver: true })
+    await world.time.pass(random.upTo(3000))
+  }
   await trial.start(line).process.stopped()
   for (const remove of removals) remove()
+}
+
+/** Half of all signatures fail or are wrong, until the returned function is called. */
+function breakSigners(trial: Trial): () => void {
+  const { world, random } = trial
+  function spoil(call: Call): void {
+    if (random.chance(0.5)) injectFault(trial, call, random.pick(['deny', 'partial']))
+  }
+  return world.calls.at({ name: 'sign' }, spoil, 'always')
+}
+
+/** Time passes until the next job. Each Region has a schedule, so a second one may overlap it. */
+async function runJobs(trial: Trial): Promise<void> {
+  const { world, random } = trial
+  const job = { command: 'job', skip: [] } as const
+  await world.time.pass(random.pick(JOB_PAUSES_MS))
+  if (random.chance(0.3)) {
+    trial.start(job)
+    await world.time.pass(random.pick(PAUSES_MS))
+  }
+  await runWithTrouble(trial, job)
+}
+
+/** Another host takes over while a rotation waits for signatures, which then arrive all the same. */
+async function overtakeSigning(trial: Trial): Promise<void> {
+  const { world, random, log } = trial
+  const { signingMs } = world
+  let asked = 0
+  const prompt = random.pick([0, 0, 3, 6])
+  world.signingMs = () => (asked++ < prompt ? 0 : 400_000)
+  const { process } = startRotation(trial)
+  await world.time.passUntil(() => asked > prompt || process.state !== 'running')
+  if (process.state === 'running') log.say(`run ${process.pid} waits for signatures`)
+  world.signingMs = () => 0
+  await runWithTrouble(trial, { ...randomCommand(trial), takeOver: true })
+  await process.stopped()
+  world.signingMs = signingMs
+}
+
+function startRotation(trial: Trial): Run {
+  const isOfAdmins = trial.layout.secondAdmin && trial.random.chance(0.7)
+  return trial.start({ command: isOfAdmins ? 'admin' : 'rotate', skip: [], takeOver: true })
 }
 
 /** A rotation is frozen after its first write, and wakes up when another host has taken one Region. */
 async function overtake(trial: Trial): Promise<void> {
   const { world, random, log } = trial
-  const { process } = trial.start({ command: 'rotate', skip: [], takeOver: true })
+  const { process } = startRotation(trial)
   const { pid } = process
   const nth = random.upTo(random.pick([4, 30]))
   world.calls.at({ pid, name: 'setPassword' }, () => world.calls.at({ pid }, 'suspend', nth))
@@ -118,15 +206,13 @@ function injectFault({ world, random, log }: Trial, call: Call, fault: Fault): v
 
 function randomCommand(trial: Trial, onlyRegion?: string): CommandLine {
   const { world, random, judge } = trial
-  const command = random.pick([
-    ...(['rotate', 'rotate', 'rotate', 'rollback', 'repair', 'repair'] as const),
-    ...(['check', 'failover', 'failover', 'failback'] as const),
-  ])
+  const command = randomName(trial)
   const skip = onlyRegion
     ? world.settings.regions.filter((region) => region !== onlyRegion)
     : randomSkips(trial, command)
-  const line = { command, skip, retry: random.chance(0.1) }
-  if (command === 'check') return line
+  if (command === 'job') return { command, skip }
+  const line = { command, skip: command === 'admin' ? [] : skip, retry: random.chance(0.1) }
+  if (command === 'check') return { ...line, adminLogin: random.chance(0.3) }
   const isStaged = command === 'rotate' || command === 'repair'
   const source = world.settings.regions.find((region) => !line.skip.includes(region))
   const current = {
@@ -136,11 +222,20 @@ function randomCommand(trial: Trial, onlyRegion?: string): CommandLine {
   return {
     ...line,
     takeOver: random.chance(0.65),
-    wrongAdmin: random.chance(0.02),
+    wrongAdmin: random.chance(command === 'admin' ? 0.08 : 0.02),
     answersAfterMs: random.chance(0.15) ? random.pick(PAUSES_MS) : undefined,
     pauseBefore: isStaged && random.chance(0.1) ? random.pick(['canary', 'rollout']) : undefined,
     current: isStaged && random.chance(0.15) ? [current] : [],
   }
+}
+
+function randomName({ world, layout, random }: Trial): CommandLine['command'] {
+  if (layout.secondAdmin && random.chance(0.55)) return 'admin'
+  if (world.settings.everyMs && random.chance(0.45)) return 'job'
+  return random.pick([
+    ...(['rotate', 'rotate', 'rotate', 'rollback', 'repair', 'repair'] as const),
+    ...(['check', 'failover', 'failover', 'failback'] as const),
+  ])
 }
 
 /** Operators mostly skip what doesn't answer, and sometimes what does, as in a split network. */

@@ -2,8 +2,9 @@ import { LockstepError } from '../../src/common/errors.js'
 import type { HsmUserRef } from '../../src/common/hsm-user.js'
 import { Secret } from '../../src/common/secret.js'
 import { firstLine } from '../../src/common/text.js'
-import { type Layout, US } from '../world/layout.js'
+import { ADMIN_PASSWORD, type Layout, US } from '../world/layout.js'
 import { World } from '../world/world.js'
+import { WRONG_ADMIN_PASSWORD } from './admins.js'
 import { type Claims, type CommandLine, formatCommand, type Run, runCommand } from './commands.js'
 import { Judge } from './judge.js'
 import { Log } from './log.js'
@@ -49,7 +50,10 @@ export class Trial {
   /** Starts a command on a host whose clock is up to 5 s off. */
   start(line: CommandLine): Run {
     const { world, judge, log } = this
-    const source = world.sourceOf(new Secret('not-the-admins'))
+    const wrong = { clusterId: null, source: world.sourceOf(WRONG_ADMIN_PASSWORD) }
+    const restored = (line.restored ?? []).map((clusterId) => {
+      return { clusterId, source: world.sourceOf(ADMIN_PASSWORD) }
+    })
     const process = world.start(
       async (family) => {
         const result = await runCommand(world, family, line).catch((error: Error) => error)
@@ -60,7 +64,7 @@ export class Trial {
       },
       {
         skewMs: this.random.pick([-5000, 0, 5000]),
-        adminPasswords: line.wrongAdmin ? [{ clusterId: null, source }] : [],
+        adminPasswords: line.wrongAdmin ? [wrong] : restored,
       },
     )
     const run: Run = { ...line, process, startedAt: world.time.now() }

@@ -13,6 +13,8 @@ export interface Subject {
   /** The user's name, without its type. */
   readonly user?: string
   readonly password?: Secret
+  /** The name of the user who is logged in. */
+  readonly actor?: string | undefined
   /** The Regions that a hook is run for. */
   readonly regions?: readonly string[]
 }
@@ -41,7 +43,7 @@ export const FAULTS = [
   'signal',
   /** The answer is a failure: AWS denies access, the HSMs refuse, or the hook exits with 1. */
   'deny',
-  /** The last HSM of the target refuses a write, and the others take it. */
+  /** The last HSM of the target refuses a write, and the others take it. A signer signs wrongly. */
   'partial',
   /** The connection breaks, and the call has no effect. */
   'drop-before',

@@ -146,6 +146,11 @@ export function settingsOf(layout: Layout): FamilySettings {
   }
 }
 
+/** Tells whether lockstep may act as this user. */
+export function isAdmin(name: string | undefined): boolean {
+  return name === ADMIN || name === SECOND_ADMIN
+}
+
 function usersOf({ users, alternate }: Layout): FamilySettings['users'] {
   const [first, ...others] = users ?? (alternate ? [USER, STANDBY] : [USER])
   return [{ type: 'CU', name: first }, ...others.map((name) => ({ type: 'CU' as const, name }))]

@@ -262,7 +262,7 @@ export class MemorySession implements UtilitySession {
       const where = { ...whereOf(target), hsmIds: connections.map(({ to }) => to.hsmId) }
       await beforeSend?.()
       const answer = await this.process.call(
-        { ...subject, ...where },
+        { ...subject, ...where, actor: connections[0]?.session.user?.name },
         (call) => {
           const reached = connections.filter(({ to }) => to.isReachable)
           const answered = reached.length > 0 ? effect(reached, call) : null

@@ -35,7 +35,8 @@ export async function runSigner(
   const stdout = await process.call({ name: 'sign', user }, (call) => {
     if (call.fault === 'deny') return null
     call.outcome = 'done'
-    return signDigest(keysOf(user).privateKey, input as Uint8Array)
+    const digest = call.fault === 'partial' ? Buffer.alloc(32) : (input as Uint8Array)
+    return signDigest(keysOf(user).privateKey, digest)
   })
   return stdout ? { error: null, stdout } : { error: 'exited with code 1', stdout: Buffer.alloc(0) }
 }

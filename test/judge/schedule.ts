@@ -1,0 +1,60 @@
+import type { Call } from '../world/calls.js'
+import type { World } from '../world/world.js'
+import type { Run } from './commands.js'
+
+/** This is `every` in the stories that have jobs. */
+export const EVERY_MS = 86_400_000
+
+/** The promises assume that two hosts' clocks differ by no more. */
+const MAX_SKEW_MS = 10_000
+const MAX_EARLY_MS = 3_600_000
+
+type State = NonNullable<ReturnType<World['state']>>
+
+/** A job rotates only when that is due, finishes only what jobs have begun, and overrules no person. */
+export class Schedule {
+  /** Each Region's newest revision. */
+  readonly #states = new Map<string, State>()
+  /** The run that has first written each decision. */
+  readonly #deciders = new Map<string, Run>()
+
+  constructor(
+    private readonly world: World,
+    private readonly fail: (reason: string) => void,
+  ) {}
+
+  /** Judges a write to the users' state right after its effect. */
+  stateWritten({ region = '', pid }: Call, run: Run): void {
+    const before = this.#states.get(region)
+    const after = this.world.state(region)
+    if (after === null || after.revision === before?.revision) return
+    this.#states.set(region, after)
+    for (const key of after.decisions.map(keyOf))
+      if (!this.#deciders.has(key)) this.#deciders.set(key, run)
+    const offense = run.command === 'job' ? this.#findOffense(run, before, after) : null
+    if (offense !== null) this.fail(`run ${pid} is a job, and ${offense} in ${region}`)
+  }
+
+  #findOffense(run: Run, before: State | undefined, after: State): string | null {
+    const latest = this.world.time.now() + MAX_SKEW_MS
+    const taken = after.lease?.holder === before?.lease?.holder ? null : before?.lease
+    if (after.lease && taken && Date.parse(taken.until) > latest) return 'takes a running lease'
+
+    const decision = after.decisions.at(-1)
+    if (decision === undefined || after.changing === null) return null
+    const decider = this.#deciders.get(keyOf(decision))
+    if (decider?.command !== 'job') return "goes on with a person's change"
+    if (decider !== run || before?.changing?.generation === decision.generation) return null
+
+    if (before?.changing) return 'makes a second password'
+    if (after.decisions.at(-2)?.kind === 'rollback') return 'rotates after a rollback'
+    const previous = after.generations.find(({ id }) => id === before?.serving)
+    if (previous && latest < Date.parse(previous.createdAt) + EVERY_MS - MAX_EARLY_MS)
+      return 'rotates early'
+    return null
+  }
+}
+
+function keyOf({ at, generation }: State['decisions'][number]): string {
+  return `${at} ${generation}`
+}
