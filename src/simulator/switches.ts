@@ -9,6 +9,7 @@ const HSM_SWITCHES = {
   syncUserOntoLoggedIn: z.enum(['deny', 'allow']).default('deny'),
   syncResetsFailures: z.boolean().default(false),
   userReplicateExisting: z.enum(['overwrite', 'refuse', 'ignore']).default('overwrite'),
+  acceptsSamePassword: z.boolean().default(true),
   loginResetsFailures: z.boolean().default(true),
   loginWithoutSecondFactor: z.enum(['refuse', 'count', 'accept']).default('refuse'),
   quorumGatesOwnPassword: z.boolean().default(false),
@@ -24,6 +25,9 @@ const HSM_SWITCHES = {
 const AWS_SWITCHES = {
   posesAsAws: z.boolean().default(false),
   secretVersionsOverQuota: z.enum(['keep', 'refuse']).default('keep'),
+  repeatedToken: z.enum(['compare', 'overwrite']).default('compare'),
+  putWithoutValue: z.enum(['reject', 'accept']).default('reject'),
+  permissionCheckedFirst: z.boolean().default(true),
   replicasHaveUnlabeled: z.boolean().default(false),
   quickLabelMoveMs: milliseconds.default(10_000),
   promotedListedMs: milliseconds.default(1000),
@@ -80,6 +84,7 @@ const CLI_SWITCHES = {
 const CMU_SWITCHES = {
   unreachableEndsUtility: z.boolean().default(true),
   connectTimeoutMs: milliseconds.default(120_000),
+  listUsersInServerMode: z.boolean().default(true),
   promptStyle: z.enum(['compact', 'spaced', 'wide']).default('compact'),
   successLines: z.boolean().default(true),
   e2eLines: z.boolean().default(true),

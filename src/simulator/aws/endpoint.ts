@@ -7,6 +7,7 @@ import { type AwsCall, AwsError } from './call.js'
 import { CLOUDHSM, type CloudHsmState, listRegions } from './cloudhsm.js'
 import type { AwsFault, AwsFaults } from './faults.js'
 import type { Secrets } from './secrets.js'
+import { valueToPut } from './secrets-input.js'
 import { SECRETS_MANAGER } from './secrets-manager.js'
 import {
   type Accounts,
@@ -142,6 +143,12 @@ async function callJsonService(
       text: '<html><body>Internal Server Error</body></html>',
     }
   }
+  const { switches } = state.secrets
+  if (action === 'PutSecretValue' && !switches.permissionCheckedFirst)
+    valueToPut(
+      { ...authenticate(state, scope, 'secretsmanager'), input: parseInput(body) },
+      switches,
+    )
   if (fault) throwFault(fault, scope.region)
   const service = SERVICES[target]
   const operation = service?.find(action, state)

@@ -82,10 +82,10 @@ export class SecretVersions {
    * Repeating a version with the same value does nothing. The first value always gets AWSCURRENT.
    * Source: AWS Secrets Manager API, `PutSecretValue`.
    */
-  put(version: Version, labels: readonly string[]): void {
+  put(version: Version, labels: readonly string[], overwrites = false): void {
     const { versionId, value } = version
     const existing = this.#versions.get(versionId)
-    if (existing?.value) {
+    if (existing?.value && !overwrites) {
       if (JSON.stringify(existing.value) === JSON.stringify(value)) return
       const message = `A resource with the ID you requested already exists: version ${versionId} has another value.`
       throw new AwsError('ResourceExistsException', message)

@@ -1,6 +1,13 @@
 import { randomUUID } from 'node:crypto'
+import type { Switches } from '../switches.js'
 import { type AwsCall, optional, validationError } from './call.js'
-import { CURRENT, invalidParameter, MAX_LABELS, type Value } from './secret-versions.js'
+import {
+  CURRENT,
+  invalidParameter,
+  invalidRequest,
+  MAX_LABELS,
+  type Value,
+} from './secret-versions.js'
 
 // The fields of a call to Secrets Manager. Source of the limits: its API reference.
 
@@ -17,6 +24,14 @@ export function valueIn(call: AwsCall): Value | null {
   if (SecretString === null) return null
   if (SecretString.length <= MAX_VALUE_LENGTH) return { SecretString }
   throw validationError('secretString', `at most ${MAX_VALUE_LENGTH} characters`)
+}
+
+/** Source of the error: moto, and what Terraform's users report of AWS. */
+export function valueToPut(call: AwsCall, { putWithoutValue }: Switches): Value {
+  const value = valueIn(call)
+  if (value !== null) return value
+  if (putWithoutValue === 'accept') return { SecretString: '' }
+  throw invalidRequest('You must provide either SecretString or SecretBinary.')
 }
 
 export function versionStages({ input }: AwsCall): readonly string[] {

@@ -13,6 +13,7 @@ import {
   replicasToAdd,
   requestToken,
   valueIn,
+  valueToPut,
   versionStages,
 } from './secrets-input.js'
 
@@ -78,9 +79,7 @@ export const SECRETS_MANAGER: Readonly<Record<string, Operation>> = {
 
   PutSecretValue: (state, call) => {
     const secret = writable(state, call)
-    const value = valueIn(call)
-    if (value === null)
-      throw invalidParameter('You must provide either SecretString or SecretBinary.')
+    const value = valueToPut(call, state.secrets.switches)
     return versionOf(secret, put(state, call, secret, value, versionStages(call)))
   },
 
@@ -184,7 +183,8 @@ function put(
 ): string {
   const versionId = requestToken(call)
   const version = { versionId, value, createdAt: now(state) }
-  state.secrets.write(secret, 'put', (versions) => versions.put(version, labels))
+  const overwrites = state.secrets.switches.repeatedToken === 'overwrite'
+  state.secrets.write(secret, 'put', (versions) => versions.put(version, labels, overwrites))
   return versionId
 }
 

@@ -53,7 +53,7 @@ export class Secrets {
     []
 
   constructor(
-    private readonly switches: Switches,
+    readonly switches: Switches,
     private readonly now = Date.now,
   ) {
     this.#timeline = new Timeline(now)

@@ -6,6 +6,7 @@ import { mask } from './replication.js'
 import { type HsmReply, OK, refused, STATUS } from './status.js'
 import {
   hashPassword,
+  hasPassword,
   isAdmin,
   type Session,
   type User,
@@ -39,6 +40,8 @@ export function changePassword(
     if (!isOwn && hsm.sessionCount(user) > 0) return refused(STATUS.loggedInElsewhere)
     if (mfa && !hsm.verifyChallenge(session, mfa.publicKey, mfa.signature))
       return refused(STATUS.badApproval)
+    if (!hsm.rules.acceptsSamePassword && hasPassword(user, password))
+      return refused(STATUS.invalidInput)
     user.password = hashPassword(password)
     hsm.setFailures(user, 0)
     updateKeys(hsm, user, mfa)

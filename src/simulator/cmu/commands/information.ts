@@ -26,6 +26,8 @@ function formatUser(user: ListedUser): string {
 export const listUsers: Command = {
   name: 'listUsers',
   run: async (program) => {
+    if (program.selected && !program.settings.listUsersInServerMode)
+      return program.printError(ASSUMED.wrongMode('listUsers', 'global'))
     for (const server of program.targets) {
       const reply = await server.send<{ users: readonly ListedUser[] }>({ op: 'list' })
       if (reply.ok) {
