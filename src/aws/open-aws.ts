@@ -1,5 +1,7 @@
 import { once } from 'node:events'
 import { get } from 'node:http'
+import type { SecretsManagerClient } from '@aws-sdk/client-secrets-manager'
+import { cached } from '../common/cached.js'
 import { LockstepError } from '../common/errors.js'
 import { isRegionName, type RegionName } from '../common/ids.js'
 import type { Operator } from '../common/operator.js'
@@ -26,6 +28,7 @@ export function openAws(operator: Operator): Aws {
 
 class SdkAws implements Aws {
   #shared: Promise<{ connections: Connections; signIn: SignIn }> | undefined
+  readonly #secretsClients = new Map<string, SecretsManagerClient>()
 
   constructor(private readonly operator: Operator) {}
 
@@ -38,9 +41,15 @@ class SdkAws implements Aws {
 
   async secretsManager(place: Place) {
     const { SecretsManagerClient } = await import('@aws-sdk/client-secrets-manager')
-    const client = new SecretsManagerClient(await this.#signedOptions('secrets_manager', place))
-    client.middlewareStack.use((await this.#load()).connections.waitReporter(place))
-    return client
+    const options = await this.#signedOptions('secrets_manager', place)
+    const { connections } = await this.#load()
+    // A run makes dozens of these calls, and a new client for each would add a third to their CPU time.
+    const key = JSON.stringify([place.region, place.profile, place.roleArn])
+    return cached(this.#secretsClients, key, () => {
+      const client = new SecretsManagerClient(options)
+      client.middlewareStack.use(connections.waitReporter(place))
+      return client
+    })
   }
 
   async sns(place: Place) {
