@@ -1,20 +1,20 @@
 import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { afterAll, afterEach, beforeEach, expect, test } from '@jest/globals'
+import { openAws } from '../../src/aws/open-aws.js'
+import { systemClock } from '../../src/common/clock.js'
 import type { Diagnosis } from '../../src/doctor/diagnose.js'
+import { diagnoseFamily, diagnoseHost } from '../../src/doctor/diagnose.js'
+import { openFamily } from '../../src/family/open-family.js'
+import { parseSettings } from '../../src/family/settings-file.js'
 import { clusterCertificate } from '../../src/simulator/fleet/cluster-certificate.js'
+import { renderDiagnosis } from '../../src/ui/views/doctor.js'
 import { runUtilitiesInProcess } from '../helpers/in-process-utilities.js'
 import { RecordingOperator } from '../helpers/operator.js'
 import { expectScreen } from '../helpers/screens.js'
 import { fleetFixture, type RunningFleet, simulate } from '../helpers/simulator.js'
 
 afterAll(runUtilitiesInProcess())
-const { openAws } = await import('../../src/aws/open-aws.js')
-const { systemClock } = await import('../../src/common/clock.js')
-const { diagnoseFamily, diagnoseHost } = await import('../../src/doctor/diagnose.js')
-const { openFamily } = await import('../../src/family/open-family.js')
-const { parseSettings } = await import('../../src/family/settings-file.js')
-const { renderDiagnosis } = await import('../../src/ui/views/doctor.js')
 
 const PAYMENTS = {
   source: 'us-east-1/cluster-aaaaaaaaaaa',

@@ -8,7 +8,7 @@ import { run as cloudhsmCli } from '../../src/simulator/cloudhsm-cli/run.js'
 import { run as managementUtility } from '../../src/simulator/cmu/run.js'
 import type { Host } from '../../src/simulator/utility/host.js'
 
-// An import would freeze the exports before they are replaced.
+// The exports of an import can't be replaced.
 const require = createRequire(import.meta.url)
 
 interface FakeTerminalOptions {
@@ -181,7 +181,7 @@ export function simulateWithPipes(
 }
 
 /**
- * Makes lockstep start simulated utilities in this process. Call it before lockstep is loaded.
+ * Makes lockstep start simulated utilities in this process.
  * @returns a function that undoes this
  */
 export function runUtilitiesInProcess(): () => void {

@@ -3,6 +3,9 @@ import { once } from 'node:events'
 import { tmpdir } from 'node:os'
 import { projectPath } from './project.js'
 
+/** Node's arguments for the real program. In so short a run, V8's optimizer only adds CPU time. */
+export const LOCKSTEP = ['--no-opt', projectPath('bin/run.js')]
+
 /** Where and how a program runs. */
 export interface ProgramOptions {
   /** This is the whole environment. Only `PATH` is inherited. */
@@ -31,7 +34,7 @@ export function lockstep(args: readonly string[], options: ProgramOptions = {}):
 
 /** Starts the real program, and doesn't wait for it. */
 export function startLockstep(args: readonly string[], options: ProgramOptions = {}): Started {
-  return startProgram(process.execPath, [projectPath('bin/run.js'), ...args], options)
+  return startProgram(process.execPath, [...LOCKSTEP, ...args], options)
 }
 
 /** Starts any program, and collects its output. */

@@ -2,8 +2,7 @@ import { EventEmitter, once } from 'node:events'
 import { tmpdir } from 'node:os'
 import { spawn } from '@lydell/node-pty'
 import headless from '@xterm/headless'
-import type { ProgramOptions } from './lockstep.js'
-import { projectPath } from './project.js'
+import { LOCKSTEP, type ProgramOptions } from './lockstep.js'
 
 /** A terminal with the real program on it. */
 interface Screen {
@@ -24,7 +23,7 @@ export function lockstepOnScreen(
 ): Screen {
   const size = { cols: columns, rows: 40 }
   const terminal = new headless.Terminal({ ...size, allowProposedApi: true })
-  const pty = spawn(process.execPath, [projectPath('bin/run.js'), ...args], {
+  const pty = spawn(process.execPath, [...LOCKSTEP, ...args], {
     ...size,
     cwd,
     env: { PATH: process.env['PATH'], TERM: 'xterm-256color', LANG: 'C.UTF-8', ...env },

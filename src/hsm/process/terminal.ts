@@ -1,6 +1,6 @@
 import { randomBytes } from 'node:crypto'
 import { existsSync } from 'node:fs'
-import { spawn } from '@lydell/node-pty'
+import nodePty from '@lydell/node-pty'
 import { LockstepError, tryOrNull } from '../../common/errors.js'
 import { terminalDescriptors } from '../../common/shell.js'
 
@@ -117,7 +117,13 @@ function spawnShell(script: string, args: string[], cwd: string) {
   )
   const [shell, ...ownArgs] = shellFor(script)
   try {
-    return spawn(shell, [...ownArgs, ...args], { name: 'dumb', cols: COLUMNS, rows: 50, cwd, env })
+    return nodePty.spawn(shell, [...ownArgs, ...args], {
+      name: 'dumb',
+      cols: COLUMNS,
+      rows: 50,
+      cwd,
+      env,
+    })
   } catch (error) {
     throw new LockstepError(
       'UTILITY_FAILED',

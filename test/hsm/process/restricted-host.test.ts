@@ -4,8 +4,10 @@ import { errorOf } from '../../helpers/errors.js'
 
 jest.unstable_mockModule('node:os', () => ({ ...os, tmpdir: () => '/no/such/folder' }))
 jest.unstable_mockModule('@lydell/node-pty', () => ({
-  spawn() {
-    throw new Error('forkpty(3) failed.')
+  default: {
+    spawn() {
+      throw new Error('forkpty(3) failed.')
+    },
   },
 }))
 
