@@ -73,6 +73,7 @@ const CLI_SWITCHES = {
   cliPartialFailure: z.enum(['one-refusal', 'count']).default('one-refusal'),
   cliLoginRefusedByOne: z.enum(['failure', 'success']).default('failure'),
   cliLostInHsmInfo: z.enum(['left-out', 'listed']).default('left-out'),
+  cliQuorumsNeedEveryHsm: z.boolean().default(true),
   cliReadingLogsIn: z.boolean().default(true),
   cliTokenPath: z.enum(['filepath', 'path']).default('filepath'),
   cliTokenNumbers: z.enum(['plain', 'wrapped']).default('wrapped'),

@@ -4,9 +4,14 @@ import { test } from '@jest/globals'
 
 /** Declares a test that is skipped, with the reason on stderr, unless PATH has a program. */
 export function testWith(program: string, name: string, body: () => Promise<void>): void {
-  const folders = process.env['PATH']?.split(':') ?? []
-  const isInstalled = folders.some((folder) => existsSync(join(folder, program)))
-  if (!isInstalled) process.stderr.write(`Skipped without ${program}: ${name}\n`)
-  const declare = isInstalled ? test : test.skip
+  const declare = isInstalled(program, name) ? test : test.skip
   declare(name, body)
+}
+
+/** Tells whether PATH has a program. If it hasn't, stderr says which tests are skipped. */
+export function isInstalled(program: string, tests: string): boolean {
+  const folders = process.env['PATH']?.split(':') ?? []
+  if (folders.some((folder) => existsSync(join(folder, program)))) return true
+  process.stderr.write(`Skipped without ${program}: ${tests}\n`)
+  return false
 }

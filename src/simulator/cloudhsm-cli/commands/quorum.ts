@@ -22,7 +22,8 @@ export const listQuorumValues: Command = {
       service: SERVICE.userManagement,
     })
     checkNotBusy(replies)
-    checkAllSucceeded(replies, () => TEXTS.disconnected)
+    if (program.settings.cliQuorumsNeedEveryHsm)
+      checkAllSucceeded(replies, () => TEXTS.disconnected)
     return { user: successesIn(replies)[0]?.value || 1, quorum: 1 }
   },
 }

@@ -1,0 +1,60 @@
+import { jest } from '@jest/globals'
+import pLimit from 'p-limit'
+import type { Aws } from '../../src/aws/aws.js'
+import { openAws } from '../../src/aws/open-aws.js'
+import type { UtilityName } from '../../src/clusters/choose-utility.js'
+import type { Switches } from '../../src/simulator/switches.js'
+import { RecordingOperator } from '../helpers/operator.js'
+import { ADMIN, ADMIN_PASSWORD, startFleet } from '../hsm/fleet.js'
+import type { Surroundings } from './belief.js'
+import { findCluster, HsmLab } from './hsm-lab.js'
+import type { Moto } from './moto.js'
+import { SecretLab } from './secret-lab.js'
+
+interface Options {
+  readonly utility?: UtilityName
+  readonly switches?: Partial<Switches> | undefined
+  /** It replaces the simulator's Secrets Manager. */
+  readonly moto?: Moto | undefined
+}
+
+/** What a test gets in place of AWS. */
+export type StandIns = Awaited<ReturnType<typeof startStandIns>>
+
+/** Starts a simulator that ends with the test. Its variables replace the host's, so that no real key is used. */
+export async function startStandIns({ utility = 'cloudhsm-cli', switches, moto }: Options = {}) {
+  const behaviour = { promotedListedMs: 0, removalMs: 0, ...switches }
+  const { sim, client, a, b } = await startFleet(utility, { behaviour })
+  jest.replaceProperty(process, 'env', {
+    ...sim.env,
+    PATH: process.env['PATH'],
+    HOME: sim.dir,
+    AWS_ENDPOINT_URL_SECRETS_MANAGER: (moto ?? sim.ready).endpoint,
+  })
+  const aws = openAws(new RecordingOperator())
+  if (moto) sendInTurn(aws)
+  const surroundings: Surroundings = {
+    aws,
+    wait: async () => undefined,
+    arrange: async (_, fault) => void (await sim.fault(...fault.split(' '))),
+  }
+  async function openHsmLab(password = ADMIN_PASSWORD): Promise<HsmLab> {
+    const clusters = [await findCluster(surroundings, a), await findCluster(surroundings, b)]
+    return new HsmLab(surroundings, client, clusters, { user: ADMIN, password })
+  }
+  return { sim, aws, secrets: new SecretLab(surroundings, a.region, b.region), openHsmLab }
+}
+
+/** moto's threads look a token up and store it without a lock, so two racing puts can both succeed. */
+function sendInTurn(aws: Aws): void {
+  const inTurn = pLimit(1)
+  const open = aws.secretsManager.bind(aws)
+  aws.secretsManager = async (place) => {
+    const client = await open(place)
+    client.middlewareStack.add((next) => (args) => inTurn(() => next(args)), {
+      name: 'inTurn',
+      override: true,
+    })
+    return client
+  }
+}
