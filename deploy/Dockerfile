@@ -1,14 +1,11 @@
 # This folder needs lockstep's tarball, customerCA.crt and lockstep.yaml. The image has no password.
 
-# To replace only the settings, without a download from another Region, set BASE to an image that you have pushed.
-ARG BASE=programs
-
 FROM node:24-bookworm-slim AS package
 COPY cloudhsm-lockstep-*.tgz /tmp/lockstep.tgz
 RUN npm install --global --offline --prefix /opt/lockstep /tmp/lockstep.tgz
 
 # AWS builds CloudHSM CLI for Ubuntu, but not for Debian.
-FROM ubuntu:24.04 AS programs
+FROM ubuntu:24.04
 # Source: https://docs.aws.amazon.com/cloudhsm/latest/userguide/latest-releases.html
 ARG CLI_URL=https://s3.amazonaws.com/cloudhsmv2-software/CloudHsmClient/Noble/cloudhsm-cli_5.18.1-1_u24.04_amd64.deb
 ARG CLI_SHA256=58632028fc690ef588b3893513989dc705812bcf820aa69a0db3eb3a177f62c9
@@ -34,7 +31,6 @@ RUN /opt/cloudhsm/bin/cloudhsm-cli --version && lockstep --version
 # tini passes SIGTERM to lockstep alone, so AWS's utility can finish its command.
 ENTRYPOINT ["tini", "--", "lockstep"]
 
-FROM ${BASE}
 # If your clusters have several CAs, put their certificates and your cloudhsm-cli.cfg into this folder too.
 COPY --chmod=644 customerCA.crt *.crt *.cfg /opt/cloudhsm/etc/
 COPY --chmod=644 lockstep.yaml /etc/lockstep/

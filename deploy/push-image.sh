@@ -1,9 +1,12 @@
 #!/usr/bin/env bash
 # Builds the image in this folder, and pushes it to each named Region's repository.
-# With BASE_REGION, it replaces only the settings in that Region's image, and needs no other download.
+# With BASE_REGION, it replaces only lockstep.yaml in that Region's image, and needs no other download.
 set -euo pipefail
 cd "$(dirname "$0")"
-: "${1:?name the Regions, such as us-east-1 eu-west-1}"
+if [[ $# == 0 ]]; then
+  echo "Usage: $0 REGION..." >&2
+  exit 2
+fi
 
 # Logs in to a Region's registry, and sets $image.
 log_in() {
@@ -15,9 +18,13 @@ log_in() {
 options=(--pull --platform linux/amd64 --tag lockstep)
 if [[ -n ${BASE_REGION:-} ]]; then
   log_in "$BASE_REGION"
-  options+=(--build-arg "BASE=$image")
+  docker build "${options[@]}" --file - . << END
+FROM $image
+COPY --chmod=644 lockstep.yaml /etc/lockstep/
+END
+else
+  docker build "${options[@]}" .
 fi
-docker build "${options[@]}" .
 
 for region in "$@"; do
   log_in "$region"

@@ -27,7 +27,7 @@ type Job = 'Check' | 'Rotate'
 const HOME = '111122223333'
 const MEMBER = '444455556666'
 const [US, EU] = ['us-east-1', 'eu-west-1']
-const [A, B, C] = ['a', 'b', 'c'].map((letter) => `cluster-${letter.repeat(11)}`)
+const [A, B, C] = ['cluster-aaaaaaaaaaa', 'cluster-bbbbbbbbbbb', 'cluster-ccccccccccc']
 const [OLD, ADMIN] = ['TEST-old-1', 'TEST-officer-1']
 const users = [
   { type: 'CO', name: 'admin', password: ADMIN },
@@ -56,7 +56,6 @@ const env = {
   AWS_ENDPOINT_URL: recorder.url,
   AWS_MAX_ATTEMPTS: '1',
   LOCKSTEP_FILE: join(fleet.dir, 'lockstep.yaml'),
-  OLD,
 }
 const stack = stackIn(HOME)
 let restore: () => void
@@ -80,8 +79,9 @@ beforeAll(async () => {
   for (const region of [US, EU]) await createSecrets(HOME, region, names)
   await createSecrets(MEMBER, EU, ['lockstep/signing', 'hsm-admin/signing', 'prod/pin'])
   Object.assign(process.env, env)
-  for (const family of ['payments', 'signing'])
-    await succeed(`repair ${family} --yes --current-password env:OLD`)
+  await fleet.fault('logged-in', '--cluster', A, '--user', 'CU:app_crypto')
+  for (const family of ['payments', 'signing']) await succeed(`repair ${family} --yes`)
+  await fleet.fault('logged-in', '--cluster', A, '--user', 'CU:app_crypto', '--off')
   restore = fleet.snapshot()
 })
 afterEach(() => {
@@ -243,16 +243,19 @@ async function succeed(line: string) {
   return ended
 }
 
-function lockUserIn(clusterId = ''): Promise<unknown> {
+function lockUserIn(clusterId: string): Promise<unknown> {
   return fleet.fault('failures', '--count', '5', '--cluster', clusterId, '--user', 'CU:app_crypto')
 }
 
-/** Only an admin's secret gets a value. */
+/** The states stay empty. */
 async function createSecrets(account: string, region: string, names: string[]): Promise<void> {
   const credentials = { accessKeyId: `AKIA${account}`, secretAccessKey: 'simulated' }
   const client = new SecretsManagerClient({ ...accessTo(fleet, region), credentials })
   for (const Name of names) {
-    const SecretString = /^hsm-admin\/\w+$/.test(Name) ? ADMIN : undefined
+    let SecretString: string | undefined
+    if (/^hsm-admin\/\w+$/.test(Name)) SecretString = ADMIN
+    if (/^(hsm|prod)\//.test(Name))
+      SecretString = JSON.stringify({ username: 'app_crypto', password: OLD })
     await client.send(new CreateSecretCommand({ Name, SecretString }))
   }
 }
