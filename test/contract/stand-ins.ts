@@ -45,7 +45,10 @@ export async function startStandIns({ utility = 'cloudhsm-cli', switches, moto }
   return { sim, aws, secrets: new SecretLab(surroundings, a.region, b.region), openHsmLab }
 }
 
-/** moto's threads look a token up and store it without a lock, so two racing puts can both succeed. */
+/**
+ * moto's threads share a secret without a lock. On 5.1.22, each of 600 real races had one winner,
+ * but in four a put got HTTP 500. So racing calls reach it one at a time.
+ */
 function sendInTurn(aws: Aws): void {
   const inTurn = pLimit(1)
   const open = aws.secretsManager.bind(aws)
