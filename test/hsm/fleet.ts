@@ -9,7 +9,6 @@ import {
   type UtilitySession,
 } from '../../src/hsm/hsm-client.js'
 import { LOCATIONS } from '../../src/hsm/installation.js'
-import { openClient } from '../../src/hsm/open-client.js'
 import { type Target, targetsOf } from '../../src/hsm/target.js'
 import { RecordingOperator } from '../helpers/operator.js'
 import { simulate } from '../helpers/simulator.js'
@@ -110,8 +109,9 @@ export async function startFleet(utility: UtilityName, options: FleetOptions = {
   }
 }
 
-/** Opens a client that knows no clusters. */
-export function clientOf(utility: UtilityName, options: Partial<ClientOptions>) {
+/** Opens a client that knows no clusters. It's loaded late, so that a test can replace terminals. */
+export async function clientOf(utility: UtilityName, options: Partial<ClientOptions>) {
+  const { openClient } = await import('../../src/hsm/open-client.js')
   return openClient({ utility, operator: new RecordingOperator(), listed: () => [], ...options })
 }
 
