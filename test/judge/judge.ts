@@ -20,6 +20,7 @@ import type { Claims, Run } from './commands.js'
 import type { Log } from './log.js'
 import { MAX_READ_LAG_MS, Refusals } from './refusals.js'
 import { Schedule } from './schedule.js'
+import { Takeovers } from './takeovers.js'
 import type { Verdict } from './verdict.js'
 
 /**
@@ -38,6 +39,7 @@ export class Judge {
   readonly #stopped = new Set<string>()
   readonly admins: Admins
   readonly #refusals: Refusals
+  readonly #takeovers: Takeovers
   readonly #schedule: Schedule
 
   constructor(
@@ -47,6 +49,7 @@ export class Judge {
   ) {
     this.#refusals = new Refusals(world, (reason) => this.fail(5, reason))
     this.#schedule = new Schedule(world, (reason) => this.fail('of the schedule', reason))
+    this.#takeovers = new Takeovers(world, (reason) => this.fail(1, reason))
     this.admins = new Admins(world, (promise, reason) => this.fail(promise, reason))
   }
 
@@ -68,6 +71,7 @@ export class Judge {
     const { name, region = '', outcome, user, secret } = call
     if (run.skip.includes(region)) this.fail(1, `run ${call.pid} calls ${region}, which it skips`)
     if (outcome === undefined) return
+    this.#takeovers.arrived(call)
     this.#refusals.arrived(call, run)
     if (isAdmin(user) || secret === ADMIN_STATE || secret === ADMIN_SECRET)
       this.admins.arrived(call, run)
