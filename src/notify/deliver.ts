@@ -1,6 +1,5 @@
 import type { Place } from '../aws/aws.js'
 import { awsError } from '../aws/errors.js'
-import { Secret } from '../common/secret.js'
 import { firstLine } from '../common/text.js'
 import type { OpenFamily, Receiver } from '../family/family.js'
 import { readSource } from '../family/password-source.js'
@@ -97,7 +96,7 @@ async function post({
 async function pipe({ family, receiver, message, signal }: Delivery): Promise<string | null> {
   const { error } = await family.runCommand(receiver.value, {
     variables: { LOCKSTEP_OUTCOME: message.outcome, LOCKSTEP_TEXT: message.text },
-    input: new Secret(`${JSON.stringify(message)}\n`),
+    input: Buffer.from(`${JSON.stringify(message)}\n`),
     signal,
   })
   return error && `it ${error}`

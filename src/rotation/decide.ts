@@ -108,6 +108,7 @@ async function decideGeneration(deciding: Deciding, regions: readonly Region[]):
       const canAdopt = unknown.length > 0 && emptySlots(settings, current).length === 0
       if (canAdopt && (await sourceAccepts(deciding, unknown)))
         want('adopt', newGeneration(current, clock.now()))
+      if (request.job && history.decisions.length === 0) throw noRollbackError(deciding)
       want('rotate', newGeneration(newLogins(settings, current, given.next), clock.now()))
       break
     }
@@ -125,6 +126,14 @@ async function decideGeneration(deciding: Deciding, regions: readonly Region[]):
     }
   }
   return history
+}
+
+function noRollbackError({ plan: { family } }: Deciding): LockstepError {
+  return new LockstepError(
+    'PASSWORD_UNKNOWN',
+    "a job makes no first rotation that you couldn't roll back",
+    { hints: adoptionHints(family, family.settings.users[0]) },
+  )
 }
 
 /** A rotation goes on without a served password that is refused, but not without one that a person gave. */

@@ -152,6 +152,13 @@ describe('--due', () => {
     expect(await runJobs(new World(DAILY), 2)).toEqual(['done', 'not-due'])
   })
 
+  test("a job makes no first rotation if the secret's password is refused", async () => {
+    const world = new World(DAILY)
+    world.overwriteSecret(US, new Secret('a-placeholder'))
+    expect(await runJob(world)).toBe('PASSWORD_UNKNOWN')
+    expect(world.calls.hsmWrites).toEqual([])
+  })
+
   test('a silent Region stops a job until it is skipped', async () => {
     const world = await due()
     world.setLost(US)

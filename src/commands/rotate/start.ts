@@ -44,11 +44,11 @@ export default class Start extends ChangeCommand {
     ...changeFlags,
     due: Flags.boolean({
       summary: 'Rotate only if "every" has passed, or finish what a job began',
-      exclusive: FOR_ONE_ROTATION,
+      relationships: [{ type: 'none', flags: FOR_ONE_ROTATION }],
     }),
     all: Flags.boolean({
       summary: 'Take every family; needs --yes or --dry-run',
-      exclusive: [...FOR_ONE_ROTATION, 'admin-password'],
+      relationships: [{ type: 'none', flags: [...FOR_ONE_ROTATION, 'admin-password'] }],
     }),
     'new-password': userPasswordFlag({
       summary: 'Read the new password from here instead of generating it, e.g. prompt',
