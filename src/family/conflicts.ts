@@ -23,7 +23,7 @@ interface Use {
 }
 
 const SHARING_RULE =
-  'Families share rotated admins only if they have the same source, admin, admin-password, second-admin and admin-state.'
+  'Families share rotated admins only if they have the same clusters, admin, admin-password, second-admin and admin-state.'
 
 /** Finds the first conflict within a family, or between it and the file's other families. */
 export function findConflict(
@@ -113,7 +113,7 @@ function listRegionUses(family: FamilySettings): Use[] {
   if (state.kind === 'file') uses.push({ key: 'state', thing: state.value })
   if (adminState?.kind === 'file') uses.push({ key: 'admin-state', thing: adminState.value, group })
   for (const region of family.regions) {
-    const account = accountOf(placeOf(family, region))
+    const account = accountOrProfile(placeOf(family, region))
     if (state.kind === 'secretsmanager') {
       uses.push({ key: 'state', thing: `${state.value} in ${region}`, account })
     }
@@ -148,7 +148,7 @@ function listClusterUses(family: FamilySettings): Use[] {
     uses.push({
       key: 'admin-password',
       thing: `${name} in ${source.region ?? region}`,
-      account: source.region ? undefined : accountOf(identity),
+      account: source.region ? undefined : accountOrProfile(identity),
       group,
     })
   }
@@ -156,17 +156,14 @@ function listClusterUses(family: FamilySettings): Use[] {
 }
 
 /** A family that didn't know of `rotate admin` would log in with an outdated password, or another's. */
-function adminGroup({ members: [source], secondAdmin, adminState }: FamilySettings): string {
+function adminGroup({ members, secondAdmin, adminState }: FamilySettings): string {
   if (adminState === undefined) return 'never rotated'
-  return JSON.stringify([
-    source.clusterId,
-    source.admin,
-    source.adminPassword,
-    secondAdmin,
-    adminState,
-  ])
+  const clusters = members.map(({ clusterId, admin, adminPassword }) =>
+    JSON.stringify([clusterId, admin, adminPassword]),
+  )
+  return JSON.stringify([clusters.sort(), secondAdmin, adminState])
 }
 
-function accountOf({ roleArn, profile }: Identity): string | undefined {
+function accountOrProfile({ roleArn, profile }: Identity): string | undefined {
   return roleArn?.split(':')[4] ?? profile
 }

@@ -7,12 +7,13 @@ import type { Operator } from '../common/operator.js'
 import type { Login } from '../common/password.js'
 import type { Secret } from '../common/secret.js'
 import type { OpenFamily } from '../family/family.js'
-import type { HsmSession } from '../hsm/hsm-client.js'
+import type { HsmSession, Listing } from '../hsm/hsm-client.js'
 import type { Target } from '../hsm/target.js'
 import { ADMIN_PASSWORD, setRefused, wasRefused } from '../state/document.js'
 import type { StoredState } from '../state/stored-state.js'
 import { adminLogins, type ClusterWithState, readAdminState } from './admins/admin-state.js'
 import { logIn, refusedError, remember } from './login.js'
+import { listedFault } from './obstacles.js'
 import { includesLogin } from './slots.js'
 
 const ADMIN_HINTS = [
@@ -50,11 +51,14 @@ export class AdminGuard {
       return { user: cluster.admin, password }
     }
 
+    const listings: Listing[] = []
+    for (const target of targets) listings.push({ target, users: await session.listUsers(target) })
     for await (const login of adminLogins(family, cluster, adminState)) {
+      // An admin whom one HSM has locked might log in, and then change only the others.
+      if (listedFault(listings, login.user)) continue
       if (await this.#tryLogin(session, cluster, { targets, login, adminState })) return login
     }
-    // This is for `check` and `status`, which don't read `admin-state`.
-    await rememberAdmin(cluster, true)
+
     throw noAdminError(family, cluster)
   }
 
@@ -94,6 +98,7 @@ export class AdminGuard {
     } else if (targets.length === cluster.targets.length) {
       if (isRemembered)
         await adminState.amend((draft) => setRefused(draft, clusterId, login, false))
+      // The family's own state may have a refusal from a run without `admin-state`.
       await rememberAdmin(cluster, false)
     }
     return refusing === null

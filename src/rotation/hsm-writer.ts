@@ -116,6 +116,7 @@ export class HsmWriter {
       for (const target of targets) await this.#changePassword({ session, cluster, target, login })
     }
     await swapAdmins({
+      family: this.family,
       cluster,
       session,
       guard: this.guard.admins,

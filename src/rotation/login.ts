@@ -8,7 +8,7 @@ import { formatWhere, type Target, whereOf } from '../hsm/target.js'
 import { setRefused, wasRefused } from '../state/document.js'
 import type { StoredState } from '../state/stored-state.js'
 
-/** Sends one login, and returns whether it was accepted. If there is a state, `remember` a refusal. */
+/** Sends one login, and returns whether it was accepted. The caller must `remember` a refusal. */
 export async function logIn(
   operator: Operator,
   session: HsmSession,

@@ -30,7 +30,9 @@ export function requireAdmin(
   }
   if (isLocked(listing, admin)) {
     throw new LockstepError('ADMIN_REFUSED', `${userKey(admin)} is locked on ${where}`, {
-      hints: ["Another admin can unlock it by setting its password with AWS's utility."],
+      hints: [
+        'Another admin can unlock it: second-admin in "rotate admin", or a person with AWS\'s utility.',
+      ],
     })
   }
   const needs = [mfaNeed(listing, admin, signers), quorumNeed(listing, quorum, signers)]

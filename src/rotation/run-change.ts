@@ -4,7 +4,7 @@ import type { Secret } from '../common/secret.js'
 import type { OpenFamily } from '../family/family.js'
 import { SessionPool } from '../hsm/session-pool.js'
 import { MAX_REASON_LENGTH } from '../state/document.js'
-import { readFirstAdminLogin } from './admins/admin-state.js'
+import { readAdminPasswords } from './admins/admin-state.js'
 import type { ChangeRequest, ChangeResult } from './change.js'
 import { converge } from './converge.js'
 import type { GivenPasswords } from './decide.js'
@@ -56,15 +56,15 @@ async function readPasswords(plan: Plan): Promise<GivenPasswords> {
   const { family, regions } = plan
   const region = regions[0]?.region.name
   const changed = regions.filter(({ expected }) => expected.length > 0)
-  const ofAdmins: Secret[] = []
+  const adminPasswords: Secret[] = []
   for (const cluster of changed.flatMap(({ clusters }) => clusters))
-    ofAdmins.push((await readFirstAdminLogin(family, cluster)).password)
+    adminPasswords.push(...(await readAdminPasswords(family, cluster)))
   const current = await readLogins(family, plan.currentSources, 'current', region)
   const next = await readLogins(family, plan.newSources, 'new', region)
 
   // The prompts follow each other, and the state keeps what is given here, even if it's refused.
   const mistaken = [...current, ...next].find(({ password }) =>
-    ofAdmins.some((admin) => admin.equals(password)),
+    adminPasswords.some((admin) => admin.equals(password)),
   )
   if (mistaken) {
     throw new LockstepError(

@@ -1,5 +1,6 @@
 import { applyEdits, modify } from 'jsonc-parser'
 import { LockstepError } from '../common/errors.js'
+import { isTypable } from '../common/password.js'
 import { Secret } from '../common/secret.js'
 import { parseObject, type SecretFormat } from './secret-text.js'
 
@@ -21,10 +22,13 @@ export function adminFormat(named: readonly (string | undefined)[]): SecretForma
           'SECRET_UNUSABLE',
           `${label} isn't a JSON object, so it has no keys`,
         )
-      const [password] = json
-        ? keys.map((key) => json[key])
-        : (FIRST_LINE.exec(text.reveal()) ?? [])
-      return user && typeof password === 'string' ? { user, password: new Secret(password) } : null
+      const values = json ? keys.map((key) => json[key]) : (FIRST_LINE.exec(text.reveal()) ?? [])
+      const value = values.find((one) => typeof one === 'string')
+      if (!user || !value) return null
+      const password = new Secret(value.replace(/^\ufeff/, ''))
+      if (isTypable(password)) return { user, password }
+      // It may be JSON with a typo, whose other keys a new password would replace.
+      throw new LockstepError('SECRET_UNUSABLE', `${label} has a password that no HSM could have`)
     },
 
     update(text, old, next) {

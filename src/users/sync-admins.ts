@@ -14,7 +14,7 @@ import {
   requireNoAdminRefusal,
   sendAdminLogins,
 } from '../rotation/admin-guard.js'
-import { readFirstAdminLogin } from '../rotation/admins/admin-state.js'
+import { readAdminPasswords } from '../rotation/admins/admin-state.js'
 import { readValidState } from '../rotation/region.js'
 import { ifRunning } from '../state/document.js'
 import type { StoredState } from '../state/stored-state.js'
@@ -98,7 +98,7 @@ export class SyncAdmins {
   async readPassword(target: Target): Promise<void> {
     const cluster = this.#withState(target)
     const family = this.#withAdminState
-    await (family ? readFirstAdminLogin(family, cluster) : this.#passwords.read(cluster))
+    await (family ? readAdminPasswords(family, cluster) : this.#passwords.read(cluster))
   }
 
   /** Logs in on targets that `checkStates` has allowed, and stops at the first refusal. */
@@ -108,9 +108,7 @@ export class SyncAdmins {
     for (const targets of groupBy(allowed, ({ clusterId }) => clusterId).values()) {
       const cluster = this.#withState(targets[0])
       if (this.#withAdminState) {
-        // The plan has shown that refusal to a person.
-        const retry = describeAdminRefusal(cluster) !== null
-        await new AdminGuard(this.#withAdminState, retry).logIn(session, cluster, targets)
+        await new AdminGuard(this.#withAdminState, false).logIn(session, cluster, targets)
       } else {
         const password = await this.#passwords.read(cluster)
         await sendAdminLogins(operator, session, cluster, { targets, password }, hints)

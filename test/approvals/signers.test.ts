@@ -16,6 +16,7 @@ import { errorOf } from '../helpers/errors.js'
 import { RecordingOperator } from '../helpers/operator.js'
 import { expectScreen } from '../helpers/screens.js'
 import { tempFolders } from '../helpers/temp-folder.js'
+import { lockstepOnScreen } from '../helpers/terminal.js'
 import { APP, idsOf, NEW, OLD, SEND, startFleet } from '../hsm/fleet.js'
 import { keysOf } from '../world/signers.js'
 
@@ -104,6 +105,16 @@ test.each<[string, (path: string) => unknown]>([
 })
 
 describe('approve', () => {
+  test('the command signs after a yes on the terminal', async () => {
+    await plantRequest({})
+    const screen = lockstepOnScreen(['approve', folder, '--as', 'alice', '--key', key])
+    await screen.until(/Sign it\?/)
+    screen.type('y\r')
+    expect(await screen.ended).toBe(0)
+    const answer = await readFile(pathsOf(folder, 'alice', REQUEST).answer, 'utf8')
+    expect(Buffer.from(answer, 'base64')).toEqual(SIGNATURE)
+  })
+
   test('a request says that a signature allows any one change, and a no writes nothing', async () => {
     await plantRequest({})
     await approve(async (request) => {

@@ -196,6 +196,11 @@ describe('several families', () => {
       'users: [b]',
     ],
     ["a cluster's user", '', 'users: [APP]'],
+    [
+      'rotated admins, if one has a further cluster',
+      ROTATED_ADMINS.replace(', ', '\n    '),
+      `users: [b], cold: [eu-north-1/cluster-ddddddddddd], ${ROTATED_ADMINS}`,
+    ],
     ['an admin whom only one rotates', '', `users: [b], ${ROTATED_ADMINS}`],
     [
       "a rotated admin's secret for other clusters",

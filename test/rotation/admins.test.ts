@@ -176,6 +176,47 @@ describe('rotate admin', () => {
     expect(await check()).toMatchObject({ state: 'ready' })
   })
 
+  test('leaves an admin that an HSM which has joined meanwhile accepts', async () => {
+    const world = new World({ utility: 'cmu', secondAdmin: true })
+    world.calls.at({ name: 'setPassword' }, () => world.hsms.add(B))
+    expect(await start(world).result()).toMatchObject({ outcome: 'paused' })
+    await start(world).result()
+    await expectRotated(world)
+    expect(failedLogins(world)).toBe(0)
+  })
+
+  test("doesn't act as an admin whom one HSM has locked, even if a login would succeed", async () => {
+    const world = await withRotatedAdmins({ switches: { cliLoginRefusedByOne: 'success' } })
+    world.hsms.lock(ADMIN, world.hsms.in(US)[1]?.hsmId)
+    await start(world).result()
+    await expectRotated(world)
+  })
+
+  test("keeps the password that it replaces in the admin's secret, and replaces nothing else", async () => {
+    const world = await withRotatedAdmins()
+    world.cloud.write(EU, ADMIN_SECRET, '{"password": "with-a-typo", "other": "key",}')
+    expect(await errorOf(start(world).result())).toMatchObject({ code: 'SECRET_UNUSABLE' })
+    world.cloud.write(EU, ADMIN_SECRET, OTHER.reveal())
+    await start(world).result()
+    expect(world.cloud.read(EU, ADMIN_STATE)?.includes(OTHER.reveal())).toBe(true)
+  })
+
+  test("updates each cluster's key of a replicated secret", async () => {
+    const world = new World({ secondAdmin: true })
+    const { members } = world.settings
+    const keys = members.map(({ region }) => [region, ADMIN_PASSWORD.reveal()])
+    world.cloud.send(US, 'CreateSecret', {
+      Name: 'shared',
+      AddReplicaRegions: [{ Region: EU }, { Region: AP }],
+    })
+    world.cloud.write(US, 'shared', JSON.stringify(Object.fromEntries(keys)))
+    for (const { region, adminPassword } of members)
+      Object.assign(adminPassword, { value: `shared#${region}` })
+    await start(world).result()
+    const replica = JSON.parse(world.cloud.read(EU, 'shared') ?? '')
+    expect(world.hsms.accept(ADMIN, new Secret(replica[EU]))).toBe(true)
+  })
+
   test('needs second-admin and admin-state', async () => {
     expect(await errorOf(start(new World()).result())).toMatchObject({ code: 'SETTINGS_INVALID' })
   })
@@ -237,6 +278,26 @@ describe('after the admins were rotated', () => {
     expect(await errorOf(start(world).result())).toMatchObject({ code: 'STATE_UNUSABLE' })
     await start(world, { takeOver: true }).result()
     await expectRotated(world)
+  })
+
+  test("a cluster's own --admin-password gets past an admin-state that can't be read", async () => {
+    const world = await withRotatedAdmins()
+    const adminPasswords = [{ clusterId: B, source: world.sourceOf(await adminPassword(world)) }]
+    world.calls.at({ secret: ADMIN_STATE, region: EU }, 'deny', 'always')
+    expect(await errorOf(world.change('repair'))).toMatchObject({ code: 'AWS_DENIED' })
+    const repair = world.run(
+      (family) => runChange(family, { action: 'repair', confirm: world.confirm }),
+      { adminPasswords },
+    )
+    expect(await repair).toMatchObject({ outcome: 'done' })
+  })
+
+  test("an admin's earlier password isn't taken for a user's", async () => {
+    const world = await withRotatedAdmins()
+    const currentPasswords = [{ user: null, source: world.sourceOf(ADMIN_PASSWORD) }]
+    expect(await errorOf(world.change('repair', { currentPasswords }))).toMatchObject({
+      code: 'PASSWORD_UNUSABLE',
+    })
   })
 
   test('users sync logs in with the stored password, and refuses to copy the second admin', async () => {

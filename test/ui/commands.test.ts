@@ -82,6 +82,21 @@ describe('a change', () => {
   })
 })
 
+test("after rotate admin, password get --admin --at delivers that time's password", async () => {
+  const file = await settingsWith(
+    'second-admin: admin2\n    admin-state: secretsmanager:hsm-admin/payments/state',
+  )
+  const path = join(fleet.dir, 'old-admin')
+  const get = (at: string) =>
+    run(`password:get payments --admin --at ${at} --file`, file, '--to', `file:${path}`)
+  expect((await run('rotate:admin payments -y --file', file)).exitCode).toBe(0)
+  expect((await get('yesterday')).exitCode).toBe(2)
+  await get('2020-09-30T14:05:00.123000+02:00')
+  expect(await readFile(path, 'utf8')).toBe('TEST-officer-1')
+  await get('2999-01-01T14:05Z')
+  expect(await readFile(path, 'utf8')).not.toBe('TEST-officer-1')
+})
+
 describe('jobs and notifications', () => {
   /** Returns the exit code, and then where and what a topic was told. Another receiver fails. */
   async function notified(line: string): Promise<unknown[]> {

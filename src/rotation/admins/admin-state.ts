@@ -2,6 +2,7 @@ import { LockstepError } from '../../common/errors.js'
 import type { HsmUserRef } from '../../common/hsm-user.js'
 import type { ClusterId } from '../../common/ids.js'
 import type { Login } from '../../common/password.js'
+import type { Secret } from '../../common/secret.js'
 import type { AdminCluster } from '../../family/admin-passwords.js'
 import type { OpenFamily } from '../../family/family.js'
 import { type RegionState, stateKey, userRecord } from '../../state/document.js'
@@ -31,18 +32,26 @@ export function requireAdmins({ admins, settings }: OpenFamily): OpenFamily {
 /**
  * Reads a Region's `admin-state` for a login, and tests that a refusal could be written to it. Read it
  * anew for each login: a run that changes users has no lease on it, so `rotate admin` may be at work.
- * @returns null if the family has none. A damaged one counts as none, so that it can't block a failover.
+ * @returns null if the family has none. So that it can't block a failover, one counts as none if it's
+ *   damaged, or if it can't be used and a person has given this cluster's password.
  */
 export async function readAdminState(
-  { admins, settings }: OpenFamily,
+  family: OpenFamily,
   cluster: ClusterWithState,
 ): Promise<StoredState | null> {
-  if (admins === null) return null
-  if (settings.ofAdmins) return cluster.state
-  const state = await readState(admins, cluster.region)
-  if (state.damage) return null
-  await state.requireWritable()
-  return state
+  if (family.admins === null) return null
+  if (family.settings.ofAdmins) return cluster.state
+  try {
+    const state = await readState(family.admins, cluster.region)
+    await state.requireWritable()
+    return state.damage ? null : state
+  } catch (error) {
+    if (!(error instanceof LockstepError)) throw error
+    if (family.wasGivenAdminPassword(cluster.clusterId)) return null
+    throw error.withHints(
+      `To make a change without admin-state, add --admin-password ${cluster.clusterId}=prompt.`,
+    )
+  }
 }
 
 /**
@@ -76,12 +85,23 @@ function knownLogins(
   })
 }
 
-/** Returns the first of `adminLogins`. A run calls it early, so that any prompt comes before its leases. */
-export async function readFirstAdminLogin(
+/** Returns the first of `adminLogins`. */
+export async function firstAdminLogin(
   family: OpenFamily,
-  cluster: ClusterWithState,
+  cluster: AdminCluster,
+  adminState: StoredState | null,
 ): Promise<Login> {
-  const adminState = await readAdminState(family, cluster)
   const { value } = await adminLogins(family, cluster, adminState).next()
   return value
+}
+
+/** Returns the password with which an admin will act on a cluster, and all that `admin-state` has. */
+export async function readAdminPasswords(
+  family: OpenFamily,
+  cluster: ClusterWithState,
+): Promise<Secret[]> {
+  const adminState = await readAdminState(family, cluster)
+  const { password } = await firstAdminLogin(family, cluster, adminState)
+  const generations = adminState?.document.generations ?? []
+  return [password, ...generations.flatMap(({ passwords }) => Object.values(passwords))]
 }

@@ -13,7 +13,7 @@ import { newLogins, unfinishedAdmins } from '../intent.js'
 import type { Plan, RegionPlan } from '../plan.js'
 import { historyOf } from '../region.js'
 import { loginsOf } from '../slots.js'
-import { readFirstAdminLogin } from './admin-state.js'
+import { firstAdminLogin } from './admin-state.js'
 
 /**
  * Takes the place of `decide` for the admins. It finds one that can log in on each cluster, and adopts
@@ -29,6 +29,10 @@ export async function decideAdmins(plan: Plan, guard: AdminGuard): Promise<Chang
   const logins = loginsOf(settings, generation)
 
   let history = historyOf(regions)
+  function adopt(login: Login): void {
+    history = withAdopted(history, login, by, Date.parse(generation.createdAt))
+  }
+
   const goals: Goal[] = []
   for (const planned of plan.regions) {
     const { region, clusters } = planned
@@ -36,9 +40,11 @@ export async function decideAdmins(plan: Plan, guard: AdminGuard): Promise<Chang
     const working = []
     for (const member of settings.members.filter((one) => one.region === region.name)) {
       const login = await findLogin(plan, guard, planned, member)
-      history = withAdopted(history, login, by, Date.parse(generation.createdAt))
+      adopt(login)
       working.push({ clusterId: member.clusterId, login })
     }
+    // Publishing replaces these, and a backup may need one that a person has set.
+    for (const login of region.secrets.flatMap((secret) => secret.login ?? [])) adopt(login)
     goals.push({ region, clusters, generation, logins, served: [], before, stops: false, working })
   }
   const decision = { kind: 'rotate', by, reason: plan.request.reason } as const
@@ -57,7 +63,7 @@ async function findLogin(
   member: Member,
 ): Promise<Login> {
   const cluster = clusters.find(({ clusterId }) => clusterId === member.clusterId)
-  if (cluster === undefined) return readFirstAdminLogin(family, { ...member, state: region.state })
+  if (cluster === undefined) return firstAdminLogin(family, member, region.state)
   const session = await sessions.get('admin', cluster.targets)
   const login = await guard.logIn(session, cluster)
   await session.prepareWrites?.(cluster.targets[0])

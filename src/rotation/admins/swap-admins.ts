@@ -1,6 +1,10 @@
+import { showCluster } from '../../clusters/cluster.js'
+import { LockstepError } from '../../common/errors.js'
 import { sameUser } from '../../common/hsm-user.js'
 import type { Login } from '../../common/password.js'
+import type { OpenFamily } from '../../family/family.js'
 import type { HsmSession } from '../../hsm/hsm-client.js'
+import { whereOf } from '../../hsm/target.js'
 import { setUserRecord } from '../../state/document.js'
 import { generationWith } from '../../state/history.js'
 import type { AdminGuard } from '../admin-guard.js'
@@ -8,6 +12,7 @@ import type { RunningCluster } from '../targets.js'
 
 /** The change of both admins on one cluster. */
 interface Swap {
+  readonly family: OpenFamily
   readonly cluster: RunningCluster
   readonly session: HsmSession
   readonly guard: AdminGuard
@@ -25,6 +30,7 @@ export async function swapAdmins(swap: Swap): Promise<void> {
   const { cluster, session, guard } = swap
   const first = await guard.logIn(session, cluster)
   const second = await setOtherAdmin(swap, first)
+  await requireNoNewHsm(swap)
   await guard.logInAs(session, cluster, second)
   await setOtherAdmin(swap, second)
 }
@@ -45,4 +51,18 @@ async function setOtherAdmin(
   // HSMs refuse to change a user who is logged in.
   await session.logout()
   return other
+}
+
+/** An HSM that has joined may lack the password that was just set, so the first admin must keep its own. */
+async function requireNoNewHsm({ family, cluster }: Swap): Promise<void> {
+  const known = cluster.targets.flatMap((target) => whereOf(target).hsmIds)
+  const listed = await family.listClusters(cluster.region)
+  const hsms = listed.find(({ clusterId }) => clusterId === cluster.clusterId)?.hsms ?? []
+  const added = hsms.find(({ hsmId }) => !known.includes(hsmId))
+  if (added === undefined) return
+  throw new LockstepError(
+    'CLUSTER_UNUSABLE',
+    `AWS has added ${added.hsmId} to ${showCluster(cluster)}`,
+    { hints: ['Go on once it is ACTIVE.'] },
+  )
 }
