@@ -10,7 +10,8 @@ export function randomLayout(random: Random): Layout {
   const utility = random.pick(['cmu', 'cloudhsm-cli'])
   const alternate = utility === 'cloudhsm-cli' && random.chance(0.4)
   const otherRegions = random.pick([[EU], [EU], [EU, AP], [EU, AP], [US, EU], [EU, EU]])
-  const secondAdmin = random.chance(0.25) && random.pick([true, true, 'existing'])
+  // Admins, signers and jobs each make a story about twice as long, so most stories have none.
+  const secondAdmin = random.chance(0.15) && random.pick([true, true, 'existing'])
   return {
     utility,
     alternate,
@@ -24,11 +25,11 @@ export function randomLayout(random: Random): Layout {
     secrets: random.chance(0.6) ? 'regional' : random.pick(['none', 'none', 'empty', 'replicated']),
     hooks: random.chance(0.7),
     secondAdmin,
-    ...(random.chance(0.1) && { quorum: 2 }),
+    ...(random.chance(0.06) && { quorum: 2 }),
     // An admin with MFA isn't rotated.
-    mfa: !secondAdmin && random.chance(0.04),
+    mfa: !secondAdmin && random.chance(0.02),
     settings: {
-      everyMs: random.chance(0.2) ? EVERY_MS : undefined,
+      everyMs: random.chance(0.15) ? EVERY_MS : undefined,
       bakeTimeMs: random.pick([0, 0, 0, 2, 20]) * MINUTE_MS,
       waitForLogoutMs: random.pick([0, 0, 12_000]),
     },

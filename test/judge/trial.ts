@@ -89,7 +89,9 @@ export class Trial {
 }
 
 function formatResult(result: Claims | Error): string {
-  if (result instanceof LockstepError) return `${result.code}: ${firstLine(result.message)}`
+  // A lease's holder has a random name, and a seed must always give the same lines.
+  if (result instanceof LockstepError)
+    return `${result.code}: ${firstLine(result.message).replace(/(in use) by .*/, '$1')}`
   if (result instanceof Error) return result.message
   return result.error ? `${result.summary}, ${formatResult(result.error)}` : result.summary
 }

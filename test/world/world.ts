@@ -1,4 +1,5 @@
 import type { UtilityName } from '../../src/clusters/choose-utility.js'
+import { cached } from '../../src/common/cached.js'
 import { userKey } from '../../src/common/hsm-user.js'
 import type { RunEvent } from '../../src/common/operator.js'
 import type { Login } from '../../src/common/password.js'
@@ -67,7 +68,7 @@ export class World {
   /** What the commands of `sourceOf` print. */
   readonly #printed = new Map<string, Secret>()
   /** The judge looks at the same state many times. */
-  #parsed = { text: '', state: null }
+  readonly #parsed = new Map<string, Stored<RegionState> | null>()
 
   constructor(layout: Layout = {}) {
     this.settings = settingsOf(layout)
@@ -135,8 +136,7 @@ export class World {
   /** Returns what a Region's state, or its `ADMIN_STATE`, really has, with its passwords as plain text. */
   state(region: string, name = STATE): Stored<RegionState> | null {
     const text = this.cloud.read(region, name) ?? 'null'
-    if (this.#parsed.text !== text) this.#parsed = { text, state: JSON.parse(text) }
-    return this.#parsed.state
+    return cached(this.#parsed, text, () => JSON.parse(text))
   }
 
   /** Returns the name of a user's secret. */
