@@ -39,7 +39,7 @@ spec:
               # The metrics report the result, so the Job fails only if curl does. PUT replaces all earlier metrics.
               args:
                 - >-
-                  lockstep check --role-name lockstep-check --format prometheus |
+                  lockstep check --keys --role-name lockstep-check --format prometheus |
                   curl --fail --silent --show-error --retry 3 --request PUT --data-binary @-
                   "$PUSHGATEWAY/metrics/job/lockstep"
               env:

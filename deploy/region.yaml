@@ -234,7 +234,7 @@ Resources:
         - Name: lockstep
           Image: !Sub ${Repository.RepositoryUri}${ImageVersion}
           # CloudWatch Logs turns the output into metrics.
-          Command: [check, --role-name, lockstep-check, --format, emf]
+          Command: [check, --keys, --role-name, lockstep-check, --format, emf]
           ReadonlyRootFilesystem: true
           MountPoints: [{ SourceVolume: scratch, ContainerPath: /scratch }]
           LogConfiguration:

@@ -230,11 +230,13 @@ function compareOtherUsers(family: OpenFamily, probes: readonly Probe[], finding
       listings.some((listing) => lacksUser(listing.users, user) || isLocked(listing, user)),
     )
   if (differing.length === 0) return
+  const { secondAdmin } = family.settings
+  const hasSecondAdmin = differing.some((user) => secondAdmin && sameUser(user, secondAdmin))
   findings.add(
     'note',
     'USERS_DIFFER',
     `other users are missing or locked on some HSMs: ${cutShort(differing.map(userKey))}`,
-    [family.commandLine('users list')],
+    [family.commandLine(hasSecondAdmin ? 'rotate admin' : 'users list')],
   )
 }
 

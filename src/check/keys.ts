@@ -1,5 +1,6 @@
 import { showCluster } from '../clusters/cluster.js'
 import { groupBy } from '../common/group-by.js'
+import { userName } from '../common/hsm-user.js'
 import { counted, cutShort, shellWord } from '../common/text.js'
 import type { TokenKey } from '../hsm/hsm-client.js'
 import type { KeyListing, Probe } from './probe.js'
@@ -63,12 +64,23 @@ function replicationHints(
     return [
       'Another key there has the same label or reference. Compare them with key list --verbose before you copy any.',
     ]
+  const name = userName(from.user)
   const commands = missing.map(
     ({ reference }) =>
       `cloudhsm-cli key replicate --filter key-reference=${shellWord(reference)} --source-cluster-id ${from.cluster.clusterId} --destination-cluster-id ${to.cluster.clusterId} --config clones.cfg`,
   )
   return [
-    "Unless a key was deleted on purpose, copy it. Export its owner's CLOUDHSM_ROLE and CLOUDHSM_PIN, also with the prefix DESTINATION_, and run:",
+    'Unless a key was deleted on purpose, copy it. If this user owns it, run these, and then delete app-password:',
+    probe.family.commandLine(
+      'password get',
+      '--user',
+      name,
+      '--region',
+      to.cluster.region,
+      '--to',
+      'file:app-password',
+    ),
+    `export {,DESTINATION_}CLOUDHSM_ROLE=crypto-user {,DESTINATION_}CLOUDHSM_PIN="${name}:$(cat app-password)"`,
     probe.commandLine('config generate', '--out', 'clones.cfg'),
     ...commands.slice(0, SHOWN_COMMANDS),
   ]

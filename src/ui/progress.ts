@@ -116,8 +116,8 @@ export class Progress {
   }
 
   #summarize(step: Step, mark: string): string[] {
-    const { ok, failed, warning, unknown } = marks()
-    const markOf = { write: unknown, verified: ok, accepted: warning, refused: failed }
+    const { ok, failed, unknown } = marks()
+    const markOf = { write: unknown, verified: ok, accepted: ok, refused: failed }
     const targets = [...this.#latest.values()].map((event) => {
       const result = event.type === 'write' ? 'password not known' : RESULTS[event.type]
       return `  ${markOf[event.type]} ${this.#describe(event, result)}`

@@ -72,10 +72,7 @@ beforeAll(async () => {
   }
   await writeFile(env.LOCKSTEP_FILE, JSON.stringify(settings))
   const guide = await readFile(projectPath('docs/production.md'), 'utf8')
-  const names = [
-    ...(/NewSecrets=(\S+)/.exec(guide)?.[1] ?? '').split(','),
-    'hsm-admin/payments/state',
-  ]
+  const names = (/NewSecrets=(\S+)/.exec(guide)?.[1] ?? '').split(',')
   for (const region of [US, EU]) await createSecrets(HOME, region, names)
   await createSecrets(MEMBER, EU, ['lockstep/signing', 'hsm-admin/signing', 'prod/pin'])
   Object.assign(process.env, env)

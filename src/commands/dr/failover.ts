@@ -2,7 +2,7 @@ import { type Failover, failOver } from '../../dr/failover.js'
 import { ChangeCommand, type ChangeOutput, EXIT_CODES } from '../../ui/change-command.js'
 import { exitCodeOf } from '../../ui/errors.js'
 import { changeFlags, familyArg, regionFlag } from '../../ui/flags.js'
-import { renderFailover, renderRemainingRegion } from '../../ui/views/failover.js'
+import { renderFailover, renderRemainingRegion, renderVerdict } from '../../ui/views/failover.js'
 
 export default class FailOver extends ChangeCommand {
   static override summary = 'Find out which Regions work without a lost one, and repair the others.'
@@ -33,10 +33,10 @@ export default class FailOver extends ChangeCommand {
 
     await this.operator.endProgress()
     this.operator.note('')
-    const screen = renderFailover(failover)
-    this.log(screen)
+    this.log(renderFailover(failover))
     const outcome = outcomeOf(failover)
-    this.outbox.send({ outcome, code: error?.code ?? null, lines: [screen] })
+    const lines = [...renderVerdict(failover), ...(error ? [error.message] : [])]
+    this.outbox.send({ outcome, code: error?.code ?? null, lines })
     process.exitCode = outcome === 'failed' ? exitCodeOf(error) : EXIT_CODES[outcome]
     return failover
   }

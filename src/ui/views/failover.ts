@@ -37,7 +37,8 @@ export function renderFailover(failover: Failover): string {
     .join('\n\n')
 }
 
-function renderVerdict(failover: Failover): string[] {
+/** Says whether a failover is complete, and which Regions can be used. */
+export function renderVerdict(failover: Failover): string[] {
   const { family, done, lost, regions } = failover
   if (done)
     return [

@@ -63,7 +63,8 @@ export function failureNotice(error: unknown): Notice {
 
 function adviceOn({ regions, next }: Status): string[] {
   const stopped = formatList(regions.filter((one) => one.stopped).map(({ region }) => region))
-  return renderHints(stopped ? [`Applications may be stopped in ${stopped}.`, ...next] : next)
+  const warning = `Until the change ends, applications may be stopped or refused in ${stopped}.`
+  return renderHints(stopped ? [warning, ...next] : next)
 }
 
 function describeIdle(result: FamilyResult): string[] {
