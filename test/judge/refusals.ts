@@ -28,8 +28,7 @@ export class Refusals {
     if (call.outcome === 'login-refused') this.#refused(call, run)
     if (call.outcome !== 'done') return
     if (call.name === 'setPassword') this.forget(call)
-    if (call.name === 'login')
-      this.#open = this.#open.filter((one) => !this.#isSameLogin(one.call, call))
+    if (call.name === 'login') this.#accepted(call, run)
     if (call.name === 'PutSecretValue' && (call.secret === STATE || call.secret === ADMIN_STATE))
       this.#markKnown((refused) => this.#isInState(refused))
   }
@@ -47,6 +46,13 @@ export class Refusals {
   /** Forgets a user's refusals on the HSMs where this call has set or verified it. */
   forget(call: Call): void {
     this.#open = this.#open.filter((one) => !isSameUser(one.call, call))
+  }
+
+  /** Exempt: a skipped HSM's refusal is forgotten once the rest of its cluster accepts that password. */
+  #accepted(call: Call, { skip }: Run): void {
+    const siblings = this.world.hsms.in(call.clusterId).map(({ hsmId }) => hsmId)
+    const hsmIds = siblings.filter((id) => call.hsmIds?.includes(id) || skip.includes(id))
+    this.#open = this.#open.filter((one) => !this.#isSameLogin(one.call, { ...call, hsmIds }))
   }
 
   #refused(call: Call, run: Run): void {
