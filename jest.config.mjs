@@ -10,7 +10,8 @@ export default {
   },
   setupFiles: ['<rootDir>/test/support/console.mjs'],
   setupFilesAfterEnv: ['<rootDir>/test/support/network.mjs'],
-  // For two cores: some tests wait for programs.
+  // For two cores: some tests wait for programs. The workers inherit the larger young heap that
+  // package.json asks for, so they collect garbage less often.
   maxWorkers: 3,
   // Tests wait for events, not for time. This is only the upper bound on a busy machine.
   testTimeout: 300_000,

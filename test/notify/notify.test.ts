@@ -63,7 +63,7 @@ test("a topic's name gets one message, in the account of the family's role", asy
 })
 
 test("the next Region's topic and secret stand in for those that don't answer", async () => {
-  await fleet.fault('region-lost', '--region=us-east-1')
+  await fleet.fault('region-lost', '--region=us-east-1', '--fast')
   expect(await send(['sns:ops', 'webhook:secretsmanager:slack'])).toEqual([])
   expect(await published()).toMatchObject([{ region: 'eu-west-1' }])
   expect(posted).toMatchObject([{ text: TEXT.replace('<', '&lt;') }])
