@@ -106,10 +106,12 @@ async function carryOut(run: Run): Promise<void> {
 }
 
 /** A write that arrives late would undo this run's, unless it has the same password. */
-async function awaitLateWrites({ family, request, regions }: Plan): Promise<void> {
+async function awaitLateWrites({ family, request, regions, sessions }: Plan): Promise<void> {
   const history = historyOf(regions.map(({ region }) => region))
   const decidesNothing = request.action === 'repair' && !request.currentPasswords?.length
-  const own = decidesNothing ? wantedGeneration(history) : undefined
+  // A late `syncUser` brings what its source has by then, which this run doesn't set if it's skipped.
+  const maySkipSource = sessions.client.utility === 'cmu' && Boolean(request.skip?.length)
+  const own = decidesNothing && !maySkipSource ? wantedGeneration(history) : undefined
   const ends = regions
     .flatMap(({ region }) => region.state.document.inFlight ?? [])
     .filter(({ generation }) => generation !== own?.id)

@@ -556,3 +556,13 @@ describe('with alternate', () => {
     expect(world.served(EU)[0]?.user.name).toBe(USER)
   })
 })
+
+test('a repair that skips the source of a late syncUser waits for it', async () => {
+  const world = await rotated({ utility: 'cmu' })
+  world.calls.at({ name: 'replicate', region: EU }, 'drop-late')
+  await world.change('rotate')
+  world.hsms.setPassword(USER, OTHER, US)
+  await world.change('repair', { skip: [US] })
+  await world.time.pass(MINUTE)
+  expect(working(world)).toEqual([EU, AP])
+})
