@@ -2,7 +2,7 @@ import { showCluster } from '../clusters/cluster.js'
 import { hasCode, LockstepError, orError } from '../common/errors.js'
 import { findUser, type HsmUserRef, sameUser, userKey } from '../common/hsm-user.js'
 import type { Login } from '../common/password.js'
-import type { HsmClient, Listing } from '../hsm/hsm-client.js'
+import { type HsmClient, readListings } from '../hsm/hsm-client.js'
 import { SessionPool } from '../hsm/session-pool.js'
 import { formatWhere, whereOf } from '../hsm/target.js'
 import { AdminGuard, requireNoAdminRefusal } from '../rotation/admin-guard.js'
@@ -92,9 +92,7 @@ async function tryCluster(visit: Visit, cluster: GuardedCluster): Promise<boolea
 async function tryLogins(visit: Visit, cluster: GuardedCluster): Promise<boolean> {
   const { probe, sessions, logins } = visit
   const session = await sessions.get('user', cluster.targets)
-  const listings: Listing[] = []
-  for (const target of cluster.targets)
-    listings.push({ target, users: await session.listUsers(target) })
+  const listings = await readListings(session, cluster.targets)
   probe.listings.push(...listings)
 
   let works = true

@@ -138,6 +138,16 @@ export interface UtilitySession extends HsmSession {
   ): Promise<Answer>
 }
 
+/** Lists the users of these targets in turn. It throws as `listUsers` does. */
+export async function readListings(
+  session: HsmSession,
+  targets: readonly Target[],
+): Promise<Listing[]> {
+  const listings: Listing[] = []
+  for (const target of targets) listings.push({ target, users: await session.listUsers(target) })
+  return listings
+}
+
 /** These options apply to one login. */
 export interface CommandOptions {
   /**

@@ -7,7 +7,7 @@ import type { Operator } from '../common/operator.js'
 import type { Login } from '../common/password.js'
 import type { Secret } from '../common/secret.js'
 import type { OpenFamily } from '../family/family.js'
-import type { HsmSession, Listing } from '../hsm/hsm-client.js'
+import { type HsmSession, readListings } from '../hsm/hsm-client.js'
 import type { Target } from '../hsm/target.js'
 import { ADMIN_PASSWORD, setRefused, wasRefused } from '../state/document.js'
 import type { StoredState } from '../state/stored-state.js'
@@ -51,8 +51,7 @@ export class AdminGuard {
       return { user: cluster.admin, password }
     }
 
-    const listings: Listing[] = []
-    for (const target of targets) listings.push({ target, users: await session.listUsers(target) })
+    const listings = await readListings(session, targets)
     for await (const login of adminLogins(family, cluster, adminState)) {
       // An admin whom one HSM has locked might log in, and then change only the others.
       if (listedFault(listings, login.user)) continue

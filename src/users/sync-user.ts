@@ -4,7 +4,7 @@ import { LockstepError, orError, throwIfInterrupted } from '../common/errors.js'
 import { type HsmUser, type HsmUserRef, isReserved, sameName, userKey } from '../common/hsm-user.js'
 import type { OpenFamily } from '../family/family.js'
 import { describeNeeds, type Need } from '../hsm/approvals/needs.js'
-import type { HsmSession, Listing } from '../hsm/hsm-client.js'
+import { type HsmSession, readListings } from '../hsm/hsm-client.js'
 import { SessionPool } from '../hsm/session-pool.js'
 import { formatWhere, type Target, type TargetId, whereOf } from '../hsm/target.js'
 import { lacksUser, requireAdmin } from '../rotation/obstacles.js'
@@ -106,8 +106,7 @@ async function planSync(
   requireOrdinaryUser(request.user, acting)
 
   const session = await sessions.get('admin', targets)
-  const listings: Listing[] = []
-  for (const target of targets) listings.push({ target, users: await session.listUsers(target) })
+  const listings = await readListings(session, targets)
   const { from, row } = findOrigin(
     listings.filter(({ target }) => origins.includes(target)),
     request.user,

@@ -1,8 +1,8 @@
 import type { Login } from '../../common/password.js'
 import type { Member } from '../../family/family.js'
 import {
-  generationWith,
   type History,
+  isKnown,
   mergeHistories,
   newGeneration,
   withDecision,
@@ -73,7 +73,7 @@ async function findLogin(
 
 /** The first password of all is a decision too, so that `password get --at` finds it. */
 function withAdopted(history: History, login: Login, by: string, now: number): History {
-  if (generationWith(history, [login])) return history
+  if (isKnown(history, login)) return history
   const adopted = newGeneration([login], now)
   if (history.decisions.length === 0)
     return withDecision(history, adopted, { kind: 'adopt', by }, now)
