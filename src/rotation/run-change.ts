@@ -7,12 +7,12 @@ import { MAX_REASON_LENGTH } from '../state/document.js'
 import { readAdminPasswords } from './admins/admin-state.js'
 import type { ChangeRequest, ChangeResult } from './change.js'
 import { converge } from './converge.js'
-import type { GivenPasswords } from './decide.js'
-import { type Plan, planChange } from './plan.js'
-import { summarizePlan } from './plan-summary.js'
-import { readLogins } from './read-logins.js'
-import { readableRegions, type Survey, surveyRegions } from './region.js'
+import { readLogins } from './plan/given-passwords.js'
+import { type Plan, planChange } from './plan/plan.js'
+import { summarizePlan } from './plan/plan-summary.js'
+import { readableRegions, type Survey, surveyRegions } from './regions/region.js'
 import { statusOf } from './status.js'
+import type { GivenPasswords } from './steps/decide.js'
 
 /**
  * Plans a change of passwords, asks, and carries it out.

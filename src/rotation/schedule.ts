@@ -4,7 +4,7 @@ import type { OpenFamily } from '../family/family.js'
 import { skipFlags } from '../family/skip.js'
 import type { RegionState } from '../state/document.js'
 import type { ChangeRequest, ChangeResult } from './change.js'
-import { readableRegions, surveyRegions } from './region.js'
+import { readableRegions, surveyRegions } from './regions/region.js'
 import { runChange } from './run-change.js'
 import { type Status, statusOf } from './status.js'
 

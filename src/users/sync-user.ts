@@ -5,9 +5,9 @@ import { type HsmUser, type HsmUserRef, isReserved, sameName, userKey } from '..
 import type { OpenFamily } from '../family/family.js'
 import { describeNeeds, type Need } from '../hsm/approvals/needs.js'
 import { type HsmSession, readListings } from '../hsm/hsm-client.js'
+import { lacksUser, requireAdmin } from '../hsm/listed-users.js'
 import { SessionPool } from '../hsm/session-pool.js'
 import { formatWhere, type Target, type TargetId, whereOf } from '../hsm/target.js'
-import { lacksUser, requireAdmin } from '../rotation/obstacles.js'
 import type { Clones } from './clones.js'
 import { type AdminOptions, SyncAdmins } from './sync-admins.js'
 import {

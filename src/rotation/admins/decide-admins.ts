@@ -7,12 +7,12 @@ import {
   newGeneration,
   withDecision,
 } from '../../state/history.js'
-import type { AdminGuard } from '../admin-guard.js'
-import type { Change, Goal } from '../decide.js'
-import { newLogins, unfinishedAdmins } from '../intent.js'
-import type { Plan, RegionPlan } from '../plan.js'
-import { historyOf } from '../region.js'
-import { loginsOf } from '../slots.js'
+import type { AdminGuard } from '../logins/admin-guard.js'
+import { newLogins, unfinishedAdmins } from '../plan/intent.js'
+import type { Plan, RegionPlan } from '../plan/plan.js'
+import { historyOf } from '../regions/region.js'
+import { loginsOf } from '../regions/slots.js'
+import type { Change, Goal } from '../steps/decide.js'
 import { firstAdminLogin } from './admin-state.js'
 
 /**

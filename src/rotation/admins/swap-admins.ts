@@ -7,8 +7,8 @@ import type { HsmSession } from '../../hsm/hsm-client.js'
 import { whereOf } from '../../hsm/target.js'
 import { setUserRecord } from '../../state/document.js'
 import { generationWith } from '../../state/history.js'
-import type { AdminGuard } from '../admin-guard.js'
-import type { RunningCluster } from '../targets.js'
+import type { AdminGuard } from '../logins/admin-guard.js'
+import type { RunningCluster } from '../regions/targets.js'
 
 /** The change of both admins on one cluster. */
 interface Swap {

@@ -1,9 +1,9 @@
 import { LockstepError } from '../common/errors.js'
 import { findUser, type HsmUser, type HsmUserRef, sameName, userKey } from '../common/hsm-user.js'
 import { formatList, nearest } from '../common/text.js'
-import { mfaNeed, type Need, quorumNeed, type Signers } from '../hsm/approvals/needs.js'
-import type { Listing } from '../hsm/hsm-client.js'
-import { formatWhere, whereOf } from '../hsm/target.js'
+import { mfaNeed, type Need, quorumNeed, type Signers } from './approvals/needs.js'
+import type { Listing } from './hsm-client.js'
+import { formatWhere, whereOf } from './target.js'
 
 /** A write creates a user on the HSMs that lack it, and unlocks it. */
 const FIXED_BY_A_WRITE = ['cluster-coverage', 'locked']

@@ -1,10 +1,10 @@
-import { showCluster } from '../clusters/cluster.js'
-import { allSettled } from '../common/all-settled.js'
-import { LockstepError } from '../common/errors.js'
-import { userKey } from '../common/hsm-user.js'
-import type { ClusterId } from '../common/ids.js'
-import type { Login } from '../common/password.js'
-import type { Decision, Generation, RegionState } from '../state/document.js'
+import { showCluster } from '../../clusters/cluster.js'
+import { allSettled } from '../../common/all-settled.js'
+import { LockstepError } from '../../common/errors.js'
+import { userKey } from '../../common/hsm-user.js'
+import type { ClusterId } from '../../common/ids.js'
+import type { Login } from '../../common/password.js'
+import type { Decision, Generation, RegionState } from '../../state/document.js'
 import {
   generationById,
   generationWith,
@@ -14,7 +14,8 @@ import {
   newGeneration,
   wantedGeneration,
   withDecision,
-} from '../state/history.js'
+} from '../../state/history.js'
+import type { LoginGuard } from '../logins/login-guard.js'
 import {
   adoptionHints,
   currentLogins,
@@ -24,12 +25,11 @@ import {
   newLogins,
   requireRepairable,
   requireRollbackTarget,
-} from './intent.js'
-import type { LoginGuard } from './login-guard.js'
-import type { Plan, RegionPlan } from './plan.js'
-import { historyOf, type Region, servedLogins } from './region.js'
-import { emptySlots, includesLogin, loginFor, loginsOf, slotsOf } from './slots.js'
-import type { RunningCluster } from './targets.js'
+} from '../plan/intent.js'
+import type { Plan, RegionPlan } from '../plan/plan.js'
+import { historyOf, type Region, servedLogins } from '../regions/region.js'
+import { emptySlots, includesLogin, loginFor, loginsOf, slotsOf } from '../regions/slots.js'
+import type { RunningCluster } from '../regions/targets.js'
 
 /** The passwords of `--current-password` and `--new-password`. */
 export interface GivenPasswords {

@@ -1,53 +1,17 @@
-import { LockstepError } from '../common/errors.js'
-import { type HsmUserRef, sameName, sameUser, userKey, userName } from '../common/hsm-user.js'
-import { generatePassword, type Login } from '../common/password.js'
-import { formatList } from '../common/text.js'
-import type { FamilySettings, OpenFamily, PasswordSource } from '../family/family.js'
-import type { Listing } from '../hsm/hsm-client.js'
-import type { Generation } from '../state/document.js'
-import { type History, hasLogin, rollbackTarget, wantedGeneration } from '../state/history.js'
-import type { ChangeRequest, UserPasswordSource } from './change.js'
-import { listedFault } from './obstacles.js'
-import { historyOf, type Region, refusesAny, servedLogins } from './region.js'
-import { emptySlots, includesLogin, loginsOf, oneForEachSlot } from './slots.js'
+import { LockstepError } from '../../common/errors.js'
+import { type HsmUserRef, sameUser, userKey } from '../../common/hsm-user.js'
+import { generatePassword, type Login } from '../../common/password.js'
+import type { FamilySettings, OpenFamily } from '../../family/family.js'
+import type { Listing } from '../../hsm/hsm-client.js'
+import { listedFault } from '../../hsm/listed-users.js'
+import type { Generation } from '../../state/document.js'
+import { type History, hasLogin, rollbackTarget, wantedGeneration } from '../../state/history.js'
+import type { ChangeRequest } from '../change.js'
+import { historyOf, type Region, refusesAny, servedLogins } from '../regions/region.js'
+import { emptySlots, includesLogin, loginsOf, oneForEachSlot } from '../regions/slots.js'
 
 // These rules say which passwords a command wants. They do no I/O, so the plan shows by them what
 // `converge` will decide by them.
-
-/** A flag's password, and the user that it's for. */
-export interface UserSource {
-  readonly user: HsmUserRef
-  readonly source: PasswordSource
-}
-
-/**
- * Finds the user of each `[USER=]SOURCE`.
- * @param users those that the flag may name
- * @param implied those that a flag without a name can mean
- * @throws {LockstepError} `USAGE`
- */
-export function matchUsers(
-  flag: string,
-  given: readonly UserPasswordSource[],
-  users: readonly HsmUserRef[],
-  implied: readonly HsmUserRef[] = users,
-): UserSource[] {
-  return given.flatMap(({ user: typed, source }) => {
-    const matches =
-      typed === null ? implied : users.filter(({ name }) => sameName(name, userName(typed)))
-    // A prompt says whose password it wants. Any other source would give all users the same one.
-    if (matches.length === 1 || (matches.length > 1 && source.kind === 'prompt'))
-      return matches.map((user) => ({ user, source }))
-    throw new LockstepError('USAGE', `${flag} has to say which user it's for`, {
-      hints: [
-        `Write USER=SOURCE, where USER is ${formatList(
-          users.map(({ name }) => name),
-          'or',
-        )}.`,
-      ],
-    })
-  })
-}
 
 /**
  * Returns the passwords that count as the current ones. Those that a person has given come first.

@@ -1,12 +1,12 @@
-import { LockstepError, throwIfInterrupted } from '../common/errors.js'
-import { userKey } from '../common/hsm-user.js'
-import type { ClusterId } from '../common/ids.js'
-import type { Operator } from '../common/operator.js'
-import type { Login } from '../common/password.js'
-import type { HsmSession } from '../hsm/hsm-client.js'
-import { formatWhere, type Target, whereOf } from '../hsm/target.js'
-import { setRefused, wasRefused } from '../state/document.js'
-import type { StoredState } from '../state/stored-state.js'
+import { LockstepError, throwIfInterrupted } from '../../common/errors.js'
+import { userKey } from '../../common/hsm-user.js'
+import type { ClusterId } from '../../common/ids.js'
+import type { Operator } from '../../common/operator.js'
+import type { Login } from '../../common/password.js'
+import type { HsmSession } from '../../hsm/hsm-client.js'
+import { formatWhere, type Target, whereOf } from '../../hsm/target.js'
+import { setRefused, wasRefused } from '../../state/document.js'
+import type { StoredState } from '../../state/stored-state.js'
 
 /** Sends one login, and returns whether it was accepted. The caller must `remember` a refusal. */
 export async function logIn(

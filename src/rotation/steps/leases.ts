@@ -1,12 +1,12 @@
 import { randomBytes } from 'node:crypto'
 import { hostname } from 'node:os'
 import pLimit from 'p-limit'
-import { allSettled } from '../common/all-settled.js'
-import { isoTime } from '../common/clock.js'
-import { LockstepError, orError, throwIfInterrupted } from '../common/errors.js'
-import type { OpenFamily } from '../family/family.js'
-import { ifRunning, type RegionState } from '../state/document.js'
-import type { StoredState } from '../state/stored-state.js'
+import { allSettled } from '../../common/all-settled.js'
+import { isoTime } from '../../common/clock.js'
+import { LockstepError, orError, throwIfInterrupted } from '../../common/errors.js'
+import type { OpenFamily } from '../../family/family.js'
+import { ifRunning, type RegionState } from '../../state/document.js'
+import type { StoredState } from '../../state/stored-state.js'
 
 /** A lease lasts this long plus the response timeout, so no command is under way when it expires. */
 const LEASE_MS = 15 * 60_000

@@ -1,31 +1,27 @@
-import { findCaller } from '../aws/caller.js'
-import { requireClones } from '../clusters/clones.js'
-import { requireDistinctAddresses } from '../clusters/cluster.js'
-import { allSettled } from '../common/all-settled.js'
-import { hasCode, LockstepError, orError } from '../common/errors.js'
-import type { RegionName } from '../common/ids.js'
-import { generatePassword, type Login } from '../common/password.js'
-import { formatMinute } from '../common/text.js'
-import type { OpenFamily } from '../family/family.js'
-import { requireSkippableHsms } from '../family/skip.js'
-import type { Need } from '../hsm/approvals/needs.js'
-import type { Listing } from '../hsm/hsm-client.js'
-import type { SessionPool } from '../hsm/session-pool.js'
-import { ifRunning } from '../state/document.js'
-import { hasUser, rollbackTarget } from '../state/history.js'
-import { requireNoAdminRefusal } from './admin-guard.js'
-import { readAdminState } from './admins/admin-state.js'
-import type { ChangeRequest } from './change.js'
+import { findCaller } from '../../aws/caller.js'
+import { requireClones } from '../../clusters/clones.js'
+import { requireDistinctAddresses } from '../../clusters/cluster.js'
+import { allSettled } from '../../common/all-settled.js'
+import { hasCode, LockstepError, orError } from '../../common/errors.js'
+import type { RegionName } from '../../common/ids.js'
+import { generatePassword, type Login } from '../../common/password.js'
+import { formatMinute } from '../../common/text.js'
+import type { OpenFamily } from '../../family/family.js'
+import { requireSkippableHsms } from '../../family/skip.js'
+import type { Need } from '../../hsm/approvals/needs.js'
+import type { Listing } from '../../hsm/hsm-client.js'
 import {
-  currentLogins,
-  failoverMustSet,
-  matchUsers,
-  newLogins,
-  requireRepairable,
-  requireRollbackTarget,
-  type UserSource,
-} from './intent.js'
-import { likelyAdmin, requireAdmin, requireListed, requireRotatable } from './obstacles.js'
+  likelyAdmin,
+  requireAdmin,
+  requireListed,
+  requireRotatable,
+} from '../../hsm/listed-users.js'
+import type { SessionPool } from '../../hsm/session-pool.js'
+import { ifRunning } from '../../state/document.js'
+import { hasUser, rollbackTarget } from '../../state/history.js'
+import { readAdminState } from '../admins/admin-state.js'
+import type { ChangeRequest } from '../change.js'
+import { requireNoAdminRefusal } from '../logins/admin-guard.js'
 import {
   damageError,
   historyOf,
@@ -33,9 +29,17 @@ import {
   readableRegions,
   type Survey,
   servedLogins,
-} from './region.js'
-import { loginsOf } from './slots.js'
-import { type RunningCluster, runningClusters } from './targets.js'
+} from '../regions/region.js'
+import { loginsOf } from '../regions/slots.js'
+import { type RunningCluster, runningClusters } from '../regions/targets.js'
+import { matchUsers, type UserSource } from './given-passwords.js'
+import {
+  currentLogins,
+  failoverMustSet,
+  newLogins,
+  requireRepairable,
+  requireRollbackTarget,
+} from './intent.js'
 
 /** What a command asks for, and what it has to work with. */
 interface Job {

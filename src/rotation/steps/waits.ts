@@ -1,6 +1,6 @@
-import { isoTime } from '../common/clock.js'
-import { throwIfInterrupted } from '../common/errors.js'
-import type { OpenFamily } from '../family/family.js'
+import { isoTime } from '../../common/clock.js'
+import { throwIfInterrupted } from '../../common/errors.js'
+import type { OpenFamily } from '../../family/family.js'
 
 interface Wait {
   /** It completes "Waiting for …". */

@@ -1,10 +1,10 @@
-import { showCluster } from '../clusters/cluster.js'
-import { LockstepError } from '../common/errors.js'
-import { sameName, sameUser, userKey } from '../common/hsm-user.js'
-import { counted, cutShort, shellWord } from '../common/text.js'
-import type { TokenKey } from '../hsm/hsm-client.js'
+import { showCluster } from '../../clusters/cluster.js'
+import { LockstepError } from '../../common/errors.js'
+import { sameName, sameUser, userKey } from '../../common/hsm-user.js'
+import { counted, cutShort, shellWord } from '../../common/text.js'
+import type { TokenKey } from '../../hsm/hsm-client.js'
+import type { LoginGuard } from '../logins/login-guard.js'
 import type { Goal } from './decide.js'
-import type { LoginGuard } from './login-guard.js'
 
 const SHOWN_COMMANDS = 10
 

@@ -1,8 +1,8 @@
 import { applyEdits, modify } from 'jsonc-parser'
-import { LockstepError } from '../common/errors.js'
-import { isTypable } from '../common/password.js'
-import { Secret } from '../common/secret.js'
-import { parseObject, type SecretFormat } from './secret-text.js'
+import { LockstepError } from '../../common/errors.js'
+import { isTypable } from '../../common/password.js'
+import { Secret } from '../../common/secret.js'
+import { parseObject, type SecretFormat } from '../regions/secret-text.js'
 
 const FIRST_LINE = /^.*/
 

@@ -1,0 +1,60 @@
+import { LockstepError } from '../../common/errors.js'
+import { type HsmUserRef, sameName, userKey, userName } from '../../common/hsm-user.js'
+import type { Login } from '../../common/password.js'
+import { formatList } from '../../common/text.js'
+import type { OpenFamily, PasswordSource } from '../../family/family.js'
+import type { UserPasswordSource } from '../change.js'
+
+/** A flag's password, and the user that it's for. */
+export interface UserSource {
+  readonly user: HsmUserRef
+  readonly source: PasswordSource
+}
+
+/**
+ * Finds the user of each `[USER=]SOURCE`.
+ * @param users those that the flag may name
+ * @param implied those that a flag without a name can mean
+ * @throws {LockstepError} `USAGE`
+ */
+export function matchUsers(
+  flag: string,
+  given: readonly UserPasswordSource[],
+  users: readonly HsmUserRef[],
+  implied: readonly HsmUserRef[] = users,
+): UserSource[] {
+  return given.flatMap(({ user: typed, source }) => {
+    const matches =
+      typed === null ? implied : users.filter(({ name }) => sameName(name, userName(typed)))
+    // A prompt says whose password it wants. Any other source would give all users the same one.
+    if (matches.length === 1 || (matches.length > 1 && source.kind === 'prompt'))
+      return matches.map((user) => ({ user, source }))
+    throw new LockstepError('USAGE', `${flag} has to say which user it's for`, {
+      hints: [
+        `Write USER=SOURCE, where USER is ${formatList(
+          users.map(({ name }) => name),
+          'or',
+        )}.`,
+      ],
+    })
+  })
+}
+
+/**
+ * Reads the passwords of `--current-password` or `--new-password` in turn.
+ * @param region is where the name of a secret is looked up
+ */
+export async function readLogins(
+  family: OpenFamily,
+  sources: readonly UserSource[],
+  which: 'current' | 'new',
+  region = family.settings.members[0].region,
+): Promise<Login[]> {
+  const logins: Login[] = []
+  for (const { user, source } of sources) {
+    const label = `the ${which} password of ${userKey(user)}`
+    const password = await family.readPassword(source, { label, region, isNew: which === 'new' })
+    logins.push({ user, password })
+  }
+  return logins
+}
