@@ -1,33 +1,21 @@
-import { requireDistinctAddresses } from '../clusters/cluster.js'
 import { allSettled } from '../common/all-settled.js'
-import { isoTime } from '../common/clock.js'
-import { LockstepError, orError, throwIfInterrupted } from '../common/errors.js'
+import { type LockstepError, orError, throwIfInterrupted } from '../common/errors.js'
 import { groupBy } from '../common/group-by.js'
-import type { Step } from '../common/operator.js'
 import type { HookName } from '../family/family.js'
-import { type RegionState, setRefused, setUserRecord } from '../state/document.js'
-import { generationWith, pruneHistory, wantedGeneration } from '../state/history.js'
+import { wantedGeneration } from '../state/history.js'
+import { AdminWriter } from './admins/admin-writer.js'
 import { decideAdmins } from './admins/decide-admins.js'
 import { LoginGuard } from './logins/login-guard.js'
-import { bakeTimeOf } from './plan/intent.js'
 import type { Plan } from './plan/plan.js'
-import { historyOf } from './regions/region.js'
-import { partsWith, runningClusters, type StagePart, stagesOf } from './regions/targets.js'
-import { type Change, decide, type GivenPasswords, type Goal } from './steps/decide.js'
+import { historyOf, type Region } from './regions/region.js'
+import { decide, type GivenPasswords, type Goal } from './steps/decide.js'
 import { HsmWriter } from './steps/hsm-writer.js'
-import { requireSameKeys } from './steps/keys.js'
 import { Leases } from './steps/leases.js'
 import { publish } from './steps/publish.js'
+import { recordBegin, recordEnd } from './steps/records.js'
+import { inStep, type Run } from './steps/run.js'
+import { setInStages } from './steps/stages.js'
 import { waitFor } from './steps/waits.js'
-
-/** A change that is under way. */
-interface Run extends Plan, Change {
-  readonly leases: Leases
-  readonly guard: LoginGuard
-  readonly writer: HsmWriter
-  /** The goals whose Regions serve their passwords, and have had their `after-change`. */
-  readonly reached: Set<Goal>
-}
 
 /**
  * Sets the wanted passwords on every cluster of the plan, whatever the state says. Every command that
@@ -39,104 +27,70 @@ export async function converge(plan: Plan, given: GivenPasswords): Promise<Locks
   const leases = new Leases(plan.family, plan.sessions.client.responseTimeoutMs)
   try {
     const run = await inStep(plan, 'prepare', () => prepare(plan, given, leases))
-    const error = (await orError(carryOut(run))) ?? null
-    const [notReleased] = await leases.release((draft, { region }) => {
-      const goal = run.goals.find((one) => one.region.name === region)
-      if (goal) recordEnd(draft, run, goal, error)
-    })
-    return error ?? notReleased ?? null
+    const pause = (await orError(carryOut(run))) ?? null
+    const notRecorded = await recordEnd(run, pause)
+    return pause ?? notRecorded
   } finally {
+    // The leases are still held only if `prepare` has failed, or after a bug.
     await leases.release()
   }
 }
 
-/** Does all that can fail without stopping an application. */
+/** Does all that can fail without stopping an application or changing an HSM. */
 async function prepare(plan: Plan, given: GivenPasswords, leases: Leases): Promise<Run> {
   const { family, request, sessions } = plan
   const regions = plan.regions.map(({ region }) => region)
-  await leases.take(
-    regions.map(({ state }) => state),
-    request.job?.attempt,
-  )
-  await awaitLateWrites(plan)
+
+  // No other run may write from here on, not even by a command that is still on its way.
+  await leases.take(regions, request.job?.attempt)
+  await awaitLateWrites(plan, regions)
   // The last holder may have published since the plan was made.
   await allSettled(regions.flatMap(({ secrets }) => secrets).map((secret) => secret.refresh()))
 
+  // Deciding tries what each Region serves, so that applications that work needn't stop.
+  const { ofAdmins } = family.settings
   const guard = new LoginGuard(family, sessions, request.retry ?? false)
-  const change = await (family.settings.ofAdmins
+  const change = await (ofAdmins
     ? decideAdmins(plan, guard.admins)
-    : decide({ plan, given, guard }))
-  const writer = new HsmWriter(family, change.goals, sessions, guard, leases)
+    : decide({ ...plan, given, guard }))
+
+  const Writer = ofAdmins ? AdminWriter : HsmWriter
+  const writer = new Writer(family, change.goals, sessions, guard, leases)
   await writer.logInAdmins(change.goals.flatMap(({ clusters }) => clusters))
   throwIfInterrupted(family.operator.signal)
-  return { ...plan, ...change, leases, guard, writer, reached: new Set() }
+  return { ...plan, ...change, leases, guard, writer, reached: [] }
 }
 
+/** Makes the change. Every state gets the passwords before any HSM, and every HSM before any secret. */
 async function carryOut(run: Run): Promise<void> {
-  const { goals } = run
-  const { source, canary, rollout } = stagesOf(
-    run.family.settings,
-    goals.flatMap(({ clusters }) => clusters),
-  )
-
-  // Every state has the passwords before any HSM does.
-  await allSettled(
-    goals.map((goal) => goal.region.state.update((draft) => recordBegin(draft, run, goal))),
-  )
-  await runHook(run, 'before-change', goals)
-
-  await setStage(run, 'source', source)
-  pauseIfAsked(run, 'canary')
-  await setStage(run, 'canary', canary)
-  await bake(run, [...source, ...canary])
-  pauseIfAsked(run, 'rollout')
-  await setStage(run, 'rollout', rollout)
-  await setNewHsms(run)
-
+  await recordBegin(run)
+  await runHook(run, 'before-change', run.goals)
+  await setInStages(run)
+  const { published, error } = await publish(run)
   // A Region whose secret lags or fails doesn't keep the others' applications stopped.
-  const published = new Set<Goal>()
-  const error = await orError(inStep(run, 'publish', () => publishAll(run, published)))
-  await runHook(
-    run,
-    'after-change',
-    goals.filter((goal) => published.has(goal)),
-  )
-  for (const goal of published) run.reached.add(goal)
+  await runHook(run, 'after-change', published)
+  run.reached = published
   if (error) throw error
 }
 
 /** A write that arrives late would undo this run's, unless it has the same password. */
-async function awaitLateWrites({ family, request, regions, sessions }: Plan): Promise<void> {
-  const history = historyOf(regions.map(({ region }) => region))
+async function awaitLateWrites(
+  { family, request, sessions }: Plan,
+  regions: readonly Region[],
+): Promise<void> {
   const decidesNothing = request.action === 'repair' && !request.currentPasswords?.length
   // A late `syncUser` brings what its source has by then, which this run doesn't set if it's skipped.
   const maySkipSource = sessions.client.utility === 'cmu' && Boolean(request.skip?.length)
-  const own = decidesNothing && !maySkipSource ? wantedGeneration(history) : undefined
+  const harmless =
+    decidesNothing && !maySkipSource ? wantedGeneration(historyOf(regions)) : undefined
   const ends = regions
-    .flatMap(({ region }) => region.state.document.inFlight ?? [])
-    .filter(({ generation }) => generation !== own?.id)
+    .flatMap(({ state }) => state.document.inFlight ?? [])
+    .filter(({ generation }) => generation !== harmless?.id)
     .map(({ until }) => Date.parse(until))
   await waitFor(family, {
     what: 'commands of an earlier run that may still arrive',
     limitMs: Math.max(0, ...ends) - family.clock.now(),
   })
-}
-
-function recordBegin(draft: RegionState, { family, history, firstAdopted }: Run, goal: Goal): void {
-  draft.generations = history.generations
-  draft.decisions = history.decisions
-  draft.serving ??= firstAdopted?.id ?? null
-  draft.changing = { generation: goal.generation.id, stopped: goal.stops }
-  // With `alternate`, this lets a rollback return to a user whose applications are still logged in.
-  for (const { clusterId, login } of goal.working) {
-    const generation = generationWith(history, [login])?.id ?? null
-    setUserRecord(draft, clusterId, login.user, { generation })
-  }
-  // One admin has to stay known, so `swapAdmins` marks each just before it's set.
-  if (family.settings.ofAdmins) return
-  for (const { clusterId } of goal.region.clusters) {
-    for (const { user } of goal.logins) setUserRecord(draft, clusterId, user, { generation: null })
-  }
 }
 
 /** Runs a hook for the stopped Regions among these, once for each generation. */
@@ -152,95 +106,4 @@ async function runHook(run: Run, name: HookName, goals: readonly Goal[]): Promis
       await family.runHook(name, { regions, users, generation })
     }
   })
-}
-
-async function setStage(run: Run, step: Step, parts: readonly StagePart[]): Promise<void> {
-  if (parts.length > 0) await inStep(run, step, () => run.writer.setStage(parts))
-}
-
-function pauseIfAsked({ request }: Run, stage: Step): void {
-  if (request.pauseBefore === stage)
-    throw new LockstepError('INTERRUPTED', `you asked to stop before the ${stage}`)
-}
-
-/** An application that wasn't stopped locks the user meanwhile, which then keeps the change from spreading. */
-async function bake(run: Run, done: readonly StagePart[]): Promise<void> {
-  const { family, request, sessions, writer } = run
-  const limitMs = bakeTimeOf(family.settings, request)
-  if (limitMs === 0) return
-  await inStep(run, 'bake', async () => {
-    // An idle connection may be dropped, and no admin should stay logged in for that long.
-    await sessions.close()
-    await waitFor(family, { what: 'the bake time to end', limitMs })
-    for (const part of done) await writer.verifyAgain(part)
-  })
-}
-
-/** AWS adds and replaces HSMs at any time, from a backup that may have the old password. */
-async function setNewHsms(run: Run): Promise<void> {
-  const { family, request, sessions, goals, writer } = run
-  for (;;) {
-    await allSettled(
-      goals.map(async (goal) => {
-        const { region } = goal
-        region.clusters = await family.listClusters(region.name)
-        goal.clusters = runningClusters(
-          family.settings,
-          region,
-          sessions.client.utility,
-          request.skip ?? [],
-        )
-      }),
-    )
-    const clusters = goals.flatMap((goal) => goal.clusters)
-    const parts = partsWith(clusters, (target) => writer.verifiedAt([target]) === null)
-    if (parts.length === 0) return
-    requireDistinctAddresses(goals.flatMap(({ region }) => region.clusters))
-    await setStage(run, 'rollout', parts)
-  }
-}
-
-async function publishAll(run: Run, published: Set<Goal>): Promise<void> {
-  const { family, request, goals, history, leases, guard } = run
-  if (family.settings.alternate && history.decisions.at(-1)?.kind !== 'rollback')
-    await allSettled(goals.map((goal) => requireSameKeys(goal, guard)))
-  await allSettled(
-    goals.map(async (goal) => {
-      const secrets = request.action === 'failover' ? [] : goal.region.secrets
-      await publish(family, leases, goal, secrets)
-      published.add(goal)
-    }),
-  )
-}
-
-function recordEnd(draft: RegionState, run: Run, goal: Goal, error: LockstepError | null): void {
-  for (const { clusterId, targets, isWhole } of goal.clusters) {
-    const verifiedAt = run.writer.verifiedAt(targets)
-    if (verifiedAt === null) continue
-    for (const login of goal.logins) setRefused(draft, clusterId, login, false)
-    if (!isWhole) continue
-    for (const { user } of goal.logins) {
-      const record = setUserRecord(draft, clusterId, user, {
-        generation: goal.generation.id,
-        refused: [],
-      })
-      record.verifiedAt = isoTime(verifiedAt)
-      Object.assign(record, run.writer.recordOf(targets))
-    }
-  }
-  if (run.reached.has(goal)) {
-    draft.changing = null
-    draft.attempts = 0
-    // A cluster that is restored from a backup needs the admin's password of that day.
-    if (!run.family.settings.ofAdmins) pruneHistory(draft)
-  } else if (draft.changing) {
-    draft.changing.error = error?.code
-  }
-}
-
-async function inStep<T>({ family }: Plan, step: Step, work: () => Promise<T>): Promise<T> {
-  family.operator.report({ type: 'step-started', step })
-  const result = await work()
-  family.operator.report({ type: 'step-ended', step })
-  return result
 }

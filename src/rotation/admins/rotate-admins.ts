@@ -13,7 +13,8 @@ export type AdminRequest = Pick<
 
 /**
  * Gives `admin` and `second-admin` new passwords on every cluster, or finishes a run that has stopped.
- * The result's status is that of `admin-state`.
+ * It's an ordinary change of `family.admins`, whose status is the result's. `ofAdmins` marks all that
+ * differs: `decideAdmins` and `AdminWriter` do the work, no application stops, and nothing is pruned.
  * @throws {LockstepError} `SETTINGS_INVALID` without those keys, or as `runChange` does
  */
 export async function rotateAdmins(

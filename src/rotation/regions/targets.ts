@@ -10,7 +10,7 @@ import type { Region } from './region.js'
 /** A cluster with the targets that a command can work on. */
 export interface ActiveCluster extends Member {
   readonly targets: readonly [Target, ...Target[]]
-  /** It's false if one of its HSMs is left out. */
+  /** Whether the targets reach every HSM of the cluster. */
   readonly isWhole: boolean
 }
 
@@ -36,7 +36,7 @@ export function runningClusters(
   { members }: FamilySettings,
   { clusters, state }: Pick<Region, 'clusters' | 'state'>,
   utility: UtilityName,
-  skip: readonly string[],
+  skip: readonly string[] = [],
 ): RunningCluster[] {
   requireChangeable(members, clusters, skip)
   return activeClusters(members, clusters, utility, skip).map((cluster) => ({ ...cluster, state }))
@@ -77,7 +77,7 @@ export function activeClusters(
   })
 }
 
-/** The source is the first target. The canary is one of the next cluster, if there is such a cluster. */
+/** Divides targets into stages. The first is the source, and the canary is in the next cluster, if any. */
 export function stagesOf(
   { ofAdmins }: FamilySettings,
   clusters: readonly RunningCluster[],

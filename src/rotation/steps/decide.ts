@@ -40,7 +40,7 @@ export interface GivenPasswords {
 /** What a run has decided, before any of it is written. */
 export interface Change {
   readonly history: History
-  /** This generation was adopted into an empty state. It fills each Region's `serving`. */
+  /** The generation that was adopted into an empty state, which fills each Region's `serving`. */
   readonly firstAdopted: Generation | undefined
   readonly goals: readonly Goal[]
 }
@@ -48,13 +48,14 @@ export interface Change {
 /** What is to be set in one Region. */
 export interface Goal {
   readonly region: Region
-  /** They're replaced when AWS's list is read again. */
+  /** The Region's clusters, as AWS has last listed them. */
   clusters: readonly RunningCluster[]
   readonly generation: Generation
   /** The generation's passwords. */
   readonly logins: readonly Login[]
-  /** What the Region served when the run began, and its state at that time. */
+  /** What the Region served when the run began. */
   readonly served: readonly Login[]
+  /** The Region's state before this run marked its clusters as unknown. */
   readonly before: RegionState
   /** Whether its applications must stop first. */
   readonly stops: boolean
@@ -62,8 +63,7 @@ export interface Goal {
   readonly working: readonly { readonly clusterId: ClusterId; readonly login: Login }[]
 }
 
-interface Deciding {
-  readonly plan: Plan
+interface Context extends Plan {
   readonly given: GivenPasswords
   readonly guard: LoginGuard
 }
@@ -73,31 +73,30 @@ interface Deciding {
  * writes only refusals.
  * @throws {LockstepError} `PASSWORD_UNKNOWN`, `LOGIN_REFUSED`
  */
-export async function decide(deciding: Deciding): Promise<Change> {
-  const { plan } = deciding
-  const regions = plan.regions.map(({ region }) => region)
-  const history = await decideGeneration(deciding, regions)
+export async function decide(context: Context): Promise<Change> {
+  const regions = context.regions.map(({ region }) => region)
+  const history = await decideGeneration(context, regions)
   const [first] = history.decisions
   const isFirstAdoption = historyOf(regions).decisions.length === 0 && first?.kind === 'adopt'
   const firstAdopted = isFirstAdoption ? generationById(history, first.generation) : undefined
 
-  const chosen = plan.regions.map((region) =>
-    chooseGoal(deciding, region, { history, firstAdopted }),
+  const chosen = context.regions.map((region) =>
+    chooseGoal(context, region, { history, firstAdopted }),
   )
   const goals = (await allSettled(chosen)).filter((goal) => goal !== null)
+  // A failover may have made a generation for a Region.
   const generations = goals.map(({ generation }) => generation)
   return { history: mergeHistories([history, { generations, decisions: [] }]), firstAdopted, goals }
 }
 
-async function decideGeneration(deciding: Deciding, regions: readonly Region[]): Promise<History> {
-  const { plan, given } = deciding
-  const { family, request } = plan
+async function decideGeneration(context: Context, regions: readonly Region[]): Promise<History> {
+  const { family, request, given } = context
   const { settings, clock } = family
   const current = currentLogins(settings, request.action, regions, given.current)
   let history = historyOf(regions)
 
   function want(kind: Decision['kind'], generation: Generation): void {
-    const by = plan.regions[0]?.callerArn ?? ''
+    const by = context.regions[0]?.callerArn ?? ''
     const reason = kind === 'adopt' ? undefined : request.reason
     history = withDecision(history, generation, { kind, by, reason }, clock.now())
   }
@@ -106,15 +105,15 @@ async function decideGeneration(deciding: Deciding, regions: readonly Region[]):
   switch (request.action) {
     case 'rotate': {
       const canAdopt = unknown.length > 0 && emptySlots(settings, current).length === 0
-      if (canAdopt && (await sourceAccepts(deciding, unknown)))
+      if (canAdopt && (await sourceAccepts(context, unknown)))
         want('adopt', newGeneration(current, clock.now()))
-      if (request.job && history.decisions.length === 0) throw noRollbackError(deciding)
+      if (request.job && history.decisions.length === 0) throw noRollbackError(context)
       want('rotate', newGeneration(newLogins(settings, current, given.next), clock.now()))
       break
     }
     case 'repair':
       requireRepairable(family, current)
-      for (const login of unknown) await requireAdoptable(deciding, login)
+      for (const login of unknown) await requireAdoptable(context, login)
       want('adopt', generationWith(history, current) ?? newGeneration(current, clock.now()))
       break
     case 'rollback':
@@ -128,7 +127,7 @@ async function decideGeneration(deciding: Deciding, regions: readonly Region[]):
   return history
 }
 
-function noRollbackError({ plan: { family } }: Deciding): LockstepError {
+function noRollbackError({ family }: Context): LockstepError {
   return new LockstepError(
     'PASSWORD_UNKNOWN',
     "a job makes no first rotation that you couldn't roll back",
@@ -138,10 +137,10 @@ function noRollbackError({ plan: { family } }: Deciding): LockstepError {
 
 /** A rotation goes on without a served password that is refused, but not without one that a person gave. */
 async function sourceAccepts(
-  { plan, given, guard }: Deciding,
+  { family, regions, given, guard }: Context,
   current: readonly Login[],
 ): Promise<boolean> {
-  const [source] = plan.regions.flatMap(({ clusters }) => clusters)
+  const [source] = regions.flatMap(({ clusters }) => clusters)
   if (source === undefined) return false
   for (const login of current) {
     const { accepted } = await guard.tryPassword(source, login)
@@ -154,7 +153,7 @@ async function sourceAccepts(
         ],
       })
     }
-    plan.family.operator.report({
+    family.operator.report({
       type: 'warning',
       message: `${refusal}, so you can't roll back to it.`,
     })
@@ -167,8 +166,8 @@ async function sourceAccepts(
  * A repair adopts a password only if two of these agree on it: a person, a secret and an HSM. So
  * neither a typo nor a write to the secret chooses the HSMs' password.
  */
-async function requireAdoptable({ plan, given, guard }: Deciding, login: Login): Promise<void> {
-  const { family, regions } = plan
+async function requireAdoptable(context: Context, login: Login): Promise<void> {
+  const { family, regions, given, guard } = context
   const served = regions.flatMap(({ region }) => servedLogins(family.settings, region))
   if (includesLogin(given.current, login) && includesLogin(served, login)) return
   for (const cluster of regions.flatMap(({ clusters }) => clusters)) {
@@ -186,32 +185,24 @@ async function requireAdoptable({ plan, given, guard }: Deciding, login: Login):
 
 /** Returns null if a failover has nothing to do in the Region, or no password to do it with. */
 async function chooseGoal(
-  deciding: Deciding,
+  context: Context,
   planned: RegionPlan,
   { history, firstAdopted }: Omit<Change, 'goals'>,
 ): Promise<Goal | null> {
-  const { family, request } = deciding.plan
+  const { family, request } = context
   const { settings } = family
   const { region, clusters } = planned
   const before = region.state.document
+  // Without a secret, a Region serves its `serving`, which a first adoption is about to fill.
   const servesAdopted = firstAdopted !== undefined && settings.secret === undefined
   const served = servesAdopted ? loginsOf(settings, firstAdopted) : servedLogins(settings, region)
 
-  // In a stopped Region, a change has probably replaced a known password, and trying it would count.
-  const toTry = served.filter((login) => !before.changing?.stopped || !isKnown(history, login))
-  const attempts = clusters.flatMap((cluster) => toTry.map((login) => ({ cluster, login })))
-  const working = []
-  for (const { cluster, login } of attempts) {
-    const { works, accepted } = await deciding.guard.tryPassword(cluster, login)
-    if (works && cluster.isWhole) working.push({ clusterId: cluster.clusterId, login })
-    if (accepted.length > 0 && !isKnown(history, login))
-      requireNotSetByHand(deciding, cluster, login)
-  }
+  const working = await tryServed(context, planned, history, served)
 
   const isFailover = request.action === 'failover'
   if (isFailover && !failoverMustSet(region, served)) return null
   const generation = isFailover
-    ? servedGeneration(deciding, history, served)
+    ? servedGeneration(context, history, served)
     : wantedGeneration(history)
   if (generation === undefined) return null
   const logins = loginsOf(settings, generation)
@@ -219,13 +210,35 @@ async function chooseGoal(
   return { region, clusters, generation, logins, served, before, stops, working }
 }
 
+/** Tries what a Region serves on each of its clusters, and returns what works where. */
+async function tryServed(
+  context: Context,
+  { region, clusters }: RegionPlan,
+  history: History,
+  served: readonly Login[],
+): Promise<Goal['working']> {
+  // In a stopped Region, a change has probably replaced a known password, and trying it would count.
+  const isStopped = region.state.document.changing?.stopped
+  const toTry = served.filter((login) => !isStopped || !isKnown(history, login))
+  const working = []
+  for (const cluster of clusters) {
+    for (const login of toTry) {
+      const { works, accepted } = await context.guard.tryPassword(cluster, login)
+      if (works && cluster.isWhole) working.push({ clusterId: cluster.clusterId, login })
+      if (accepted.length > 0 && !isKnown(history, login))
+        requireNotSetByHand(context, cluster, login)
+    }
+  }
+  return working
+}
+
 /** A failover sets only passwords of the state. Otherwise a write to a secret could choose them. */
 function servedGeneration(
-  { plan }: Deciding,
+  { family }: Context,
   history: History,
   served: readonly Login[],
 ): Generation | undefined {
-  const { settings, clock } = plan.family
+  const { settings, clock } = family
   const known = served.filter((login) => isKnown(history, login))
   if (emptySlots(settings, known).length > 0) return undefined
   // A run that stopped between two users' secrets has left a mix that no generation has.
@@ -234,11 +247,11 @@ function servedGeneration(
 
 /** A repair doesn't undo a password that a person may have set after a leak, unless a person says so. */
 function requireNotSetByHand(
-  { plan, given }: Deciding,
+  { family, request, given }: Context,
   cluster: RunningCluster,
   login: Login,
 ): void {
-  const { family, request } = plan
+  // Without `verifiedAt`, the password predates lockstep, and a first rotation must be repairable.
   const { verifiedAt } = cluster.state.document.clusters[cluster.clusterId] ?? {}
   const isChosen = slotsOf(family.settings).some(
     (slot) => loginFor(slot, [login]) && loginFor(slot, given.current),

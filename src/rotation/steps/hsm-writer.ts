@@ -14,9 +14,8 @@ import {
 import { canSyncUser, lacksUser } from '../../hsm/listed-users.js'
 import type { SessionPool } from '../../hsm/session-pool.js'
 import { formatWhere, type Target, type TargetId, whereOf } from '../../hsm/target.js'
-import { type ClusterRecord, userRecord, wasRefused } from '../../state/document.js'
+import { userRecord, wasRefused } from '../../state/document.js'
 import { wasVerified } from '../../state/history.js'
-import { swapAdmins } from '../admins/swap-admins.js'
 import { refusedError } from '../logins/login.js'
 import type { LoginGuard } from '../logins/login-guard.js'
 import { includesLogin } from '../regions/slots.js'
@@ -44,10 +43,10 @@ export class HsmWriter {
   readonly #loggedIn = new WeakSet<HsmSession>()
 
   constructor(
-    private readonly family: OpenFamily,
+    protected readonly family: OpenFamily,
     private readonly goals: readonly Goal[],
-    private readonly sessions: SessionPool,
-    private readonly guard: LoginGuard,
+    protected readonly sessions: SessionPool,
+    protected readonly guard: LoginGuard,
     private readonly leases: Leases,
   ) {}
 
@@ -59,24 +58,20 @@ export class HsmWriter {
     return times.every((time) => time !== undefined) ? Math.max(...times) : null
   }
 
-  /** Returns what the state keeps of a verified cluster: its HSMs, and who has signed its writes. */
-  recordOf(targets: readonly Target[]): Pick<ClusterRecord, 'hsms' | 'approvedBy'> {
+  /** Returns who has signed the writes on these targets, or undefined if there was no quorum. */
+  approvedBy(targets: readonly Target[]): string[] | undefined {
     const names = new Set(targets.flatMap(({ id }) => this.#approvedBy.get(id) ?? []))
-    return {
-      hsms: targets.flatMap((target) => whereOf(target).hsmIds),
-      approvedBy: names.size > 0 ? [...names].sort() : undefined,
-    }
+    return names.size > 0 ? [...names].sort() : undefined
   }
 
   /** Connects to all clusters at once. It logs in one at a time, so that a wrong password counts once. */
   async logInAdmins(clusters: readonly RunningCluster[]): Promise<void> {
-    // Admins who are changed take turns, so they log in and out in `swapAdmins`.
-    if (this.family.settings.ofAdmins) return
     await allSettled(clusters.map((cluster) => this.#adminSession(cluster)))
     for (const cluster of clusters) {
       const session = await this.#adminSession(cluster)
       if (this.#loggedIn.has(session)) continue
       await this.guard.admins.logIn(session, cluster)
+      // `syncUser` needs the admin on both of its HSMs.
       const origin = this.#originOf(cluster)
       if (origin !== cluster) await this.guard.admins.logIn(session, origin, [origin.targets[0]])
       await session.prepareWrites?.(cluster.targets[0])
@@ -87,14 +82,13 @@ export class HsmWriter {
   /** Sets and verifies a stage: its clusters at once, and the targets of each in turn. */
   async setStage(parts: readonly StagePart[]): Promise<void> {
     await this.logInAdmins(parts.map(({ cluster }) => cluster))
-    const { ofAdmins } = this.family.settings
-    await allSettled(parts.map((part) => (ofAdmins ? this.#setAdmins(part) : this.#setPart(part))))
+    await allSettled(parts.map((part) => this.setPart(part)))
   }
 
   /** @throws {LockstepError} `LOGIN_REFUSED` if a verified target no longer accepts its passwords */
   async verifyAgain({ cluster, targets }: StagePart): Promise<void> {
     for (const target of targets) {
-      for (const login of this.#goalOf(cluster).logins) {
+      for (const login of this.goalOf(cluster).logins) {
         if (await this.guard.verify(cluster, target, login)) continue
         for (const { hsmId } of target.hsms) this.#verifiedAt.delete(hsmId)
         throw refusedError(target, login)
@@ -102,34 +96,19 @@ export class HsmWriter {
     }
   }
 
-  async #setPart({ cluster, targets }: StagePart): Promise<void> {
+  protected async setPart({ cluster, targets }: StagePart): Promise<void> {
     const session = await this.#adminSession(cluster)
     for (const target of targets) {
-      for (const login of this.#goalOf(cluster).logins) {
+      for (const login of this.goalOf(cluster).logins) {
         const write = { session, cluster, target, login }
-        if (!(await this.#syncUser(write))) await this.#changePassword(write)
+        if (!(await this.#syncUser(write))) await this.changePassword(write)
       }
-      for (const { hsmId } of target.hsms) this.#verifiedAt.set(hsmId, this.family.clock.now())
+      this.markVerified(target)
     }
   }
 
-  /** It takes the whole cluster, even if the part has only an HSM that has joined. */
-  async #setAdmins({ cluster }: StagePart): Promise<void> {
-    const { targets } = cluster
-    const session = await this.sessions.get('admin', targets)
-    const set = async (login: Login) => {
-      for (const target of targets) await this.#changePassword({ session, cluster, target, login })
-    }
-    await swapAdmins({
-      family: this.family,
-      cluster,
-      session,
-      guard: this.guard.admins,
-      logins: this.#goalOf(cluster).logins,
-      set,
-    })
-    for (const { hsmId } of targets.flatMap(({ hsms }) => hsms))
-      this.#verifiedAt.set(hsmId, this.family.clock.now())
+  protected markVerified({ hsms }: Target): void {
+    for (const { hsmId } of hsms) this.#verifiedAt.set(hsmId, this.family.clock.now())
   }
 
   /** Copies the user from a verified HSM. It returns false if that isn't safe, or didn't bring the password. */
@@ -151,19 +130,20 @@ export class HsmWriter {
     return failure === null && this.#verify(write, 'verified')
   }
 
-  async #changePassword(write: Write): Promise<void> {
+  /** Sets a password, and returns only if the target has then accepted a login with it. */
+  protected async changePassword(write: Write): Promise<void> {
     let failure = await this.#setOrCreate(write)
     // A write that fails proves nothing: a logged-in application also blocks one that changes nothing.
     if (failure && this.#isLikelyThere(write) && (await this.#verify(write, 'accepted'))) return
     if (isLoggedIn(failure)) {
-      const isOver = async () => {
-        failure = await this.#setOrCreate(write)
-        return !isLoggedIn(failure)
-      }
       await waitFor(this.family, {
         what: `${userKey(write.login.user)} to log out of ${formatWhere(whereOf(write.target))}`,
         limitMs: this.family.settings.waitForLogoutMs,
-        poll: { everyMs: LOGOUT_POLL_MS, isOver },
+        pollMs: LOGOUT_POLL_MS,
+        isOver: async () => {
+          failure = await this.#setOrCreate(write)
+          return !isLoggedIn(failure)
+        },
       })
     }
     if (failure) throw writeError(write, failure)
@@ -171,46 +151,45 @@ export class HsmWriter {
   }
 
   async #setOrCreate(write: Write): Promise<Failure | null> {
-    const { session, target } = write
-    const { user, password } = write.login
-    const set = () =>
-      this.#send(write, (options) => session.setPassword(target, user, password, options))
-    const failure = await set()
-    if (failure === null || !lacksUser(await session.listUsers(target), user)) return failure
-    const notCreated = await this.#send(write, (options) =>
-      session.createUser(target, user, password, options),
+    const { session, target, login } = write
+    const failure = await this.#sendPassword(write, 'setPassword')
+    if (failure === null || !lacksUser(await session.listUsers(target), login.user)) return failure
+    const notCreated = await this.#sendPassword(write, 'createUser')
+    // Creating the user doesn't change it on those HSMs of the cluster that had it.
+    return notCreated ?? this.#sendPassword(write, 'setPassword')
+  }
+
+  #sendPassword(write: Write, command: 'setPassword' | 'createUser'): Promise<Failure | null> {
+    const { session, target, login } = write
+    return this.#send(write, (options) =>
+      session[command](target, login.user, login.password, options),
     )
-    // HSMs of the cluster that had the user keep it as it is.
-    return notCreated ?? set()
   }
 
   /** A login with any other password would probably fail, and repeated runs would lock the user. */
   #isLikelyThere({ cluster, login }: Write): boolean {
-    const { served, before } = this.#goalOf(cluster)
+    const { served, before } = this.goalOf(cluster)
     if (wasRefused(cluster.state.document, cluster.clusterId, login)) return false
     return includesLogin(served, login) || wasVerified(before, cluster.clusterId, login)
   }
 
-  /** Sends one command. It returns null for success, and throws if the command may still arrive. */
+  /** Sends one command, under the leases. It returns null for success, and throws without an answer. */
   async #send(
     write: Write,
     send: (options: WriteOptions) => Promise<Answer>,
   ): Promise<Failure | null> {
     const { operator, clock } = this.family
+    const { target, login } = write
     let sentAt: number | undefined
-    const beforeSend = async (command: string, approvedBy: readonly string[] = []) => {
-      await this.leases.confirm()
-      sentAt = clock.now()
-      cached(this.#approvedBy, write.target.id, () => []).push(...approvedBy)
-      operator.report({
-        type: 'write',
-        command,
-        user: userKey(write.login.user),
-        ...whereOf(write.target),
-      })
-    }
     try {
-      const answer = await send({ beforeSend })
+      const answer = await send({
+        beforeSend: async (command, approvedBy = []) => {
+          await this.leases.confirm()
+          sentAt = clock.now()
+          cached(this.#approvedBy, target.id, () => []).push(...approvedBy)
+          operator.report({ type: 'write', command, user: userKey(login.user), ...whereOf(target) })
+        },
+      })
       if (answer.kind === 'unknown') throw writeError(write, answer)
       return answer.kind === 'done' ? null : answer
     } catch (error) {
@@ -238,12 +217,12 @@ export class HsmWriter {
   /** Returns the cluster from whose first HSM `syncUser` copies: the first that gets the same passwords. */
   #originOf(cluster: RunningCluster): RunningCluster {
     if (this.sessions.client.utility !== 'cmu') return cluster
-    const { id } = this.#goalOf(cluster).generation
+    const { id } = this.goalOf(cluster).generation
     const alike = this.goals.filter(({ generation }) => generation.id === id)
     return alike.flatMap(({ clusters }) => clusters)[0] ?? cluster
   }
 
-  #goalOf(cluster: RunningCluster): Goal {
+  protected goalOf(cluster: RunningCluster): Goal {
     const goal = this.goals.find(({ region }) => region.name === cluster.region)
     if (goal === undefined) throw new Error(`${cluster.region} isn't part of this change`)
     return goal

@@ -1,24 +1,32 @@
 import { showCluster } from '../../clusters/cluster.js'
+import { allSettled } from '../../common/all-settled.js'
 import { LockstepError } from '../../common/errors.js'
 import { sameName, sameUser, userKey } from '../../common/hsm-user.js'
 import { counted, cutShort, shellWord } from '../../common/text.js'
 import type { TokenKey } from '../../hsm/hsm-client.js'
 import type { LoginGuard } from '../logins/login-guard.js'
 import type { Goal } from './decide.js'
+import type { Run } from './run.js'
 
 const SHOWN_COMMANDS = 10
 
 /**
- * Checks, for `alternate`, that a Region's next user sees every key that its served one sees. A cluster
- * that refuses the served password is left out: applications have nothing to lose there.
+ * Checks, for `alternate`, that each Region's next user sees every key that its served one sees. A
+ * rollback isn't checked, so that a new key can't block the way back.
  * @throws {LockstepError} `KEYS_MISSING`
  */
-export async function requireSameKeys(goal: Goal, guard: LoginGuard): Promise<void> {
+export async function requireSameKeys({ family, history, goals, guard }: Run): Promise<void> {
+  if (!family.settings.alternate || history.decisions.at(-1)?.kind === 'rollback') return
+  await allSettled(goals.map((goal) => compareKeys(goal, guard)))
+}
+
+async function compareKeys(goal: Goal, guard: LoginGuard): Promise<void> {
   const [served] = goal.served
   const [next] = goal.logins
   if (served === undefined || next === undefined || sameUser(served.user, next.user)) return
   const { name } = next.user
   for (const cluster of goal.clusters) {
+    // Applications have nothing to lose on a cluster that refuses them.
     if (!(await guard.tryPassword(cluster, served)).works) continue
     const needed = await guard.listKeys(cluster, served)
     const usable = (await guard.listKeys(cluster, next)).filter((key) => isUsableBy(name, key))

@@ -4,9 +4,11 @@ import pLimit from 'p-limit'
 import { allSettled } from '../../common/all-settled.js'
 import { isoTime } from '../../common/clock.js'
 import { LockstepError, orError, throwIfInterrupted } from '../../common/errors.js'
+import type { RegionName } from '../../common/ids.js'
 import type { OpenFamily } from '../../family/family.js'
 import { ifRunning, type RegionState } from '../../state/document.js'
 import type { StoredState } from '../../state/stored-state.js'
+import type { Region } from '../regions/region.js'
 
 /** A lease lasts this long plus the response timeout, so no command is under way when it expires. */
 const LEASE_MS = 15 * 60_000
@@ -14,7 +16,7 @@ const RENEW_AFTER_MS = 7 * 60_000
 const CONFIRMED_FOR_MS = 5_000
 const CONFIRM_ATTEMPTS = 3
 
-/** This covers the age of a confirmation (5 s), a stale read (5 s) and clocks that differ (10 s). */
+/** The margin of `inFlight` covers the age of a confirmation (5 s), a stale read (5 s) and clocks that differ (10 s). */
 const MARGIN_MS = 20_000
 
 /** One run's right to change a family's Regions. Call `release` in the end, even if `take` has failed. */
@@ -39,10 +41,10 @@ export class Leases {
    * @param attempt is a job's. It's in the run's first write, so it counts however the run ends.
    * @throws {LockstepError} `IN_USE` if a state has changed since
    */
-  async take(states: readonly StoredState[], attempt = 0): Promise<void> {
+  async take(regions: readonly Region[], attempt = 0): Promise<void> {
     const { clock } = this.family
     this.#renewedAt = clock.now()
-    for (const state of states.toSorted((a, b) => (a.region < b.region ? -1 : 1))) {
+    for (const { state } of regions.toSorted((a, b) => (a.name < b.name ? -1 : 1))) {
       await state.update((draft) => {
         if (ifRunning(draft.lease, clock.now())) this.#setInFlight(draft, clock.now())
         this.#setLease(draft)
@@ -62,6 +64,7 @@ export class Leases {
   async confirm(): Promise<void> {
     const { clock, operator } = this.family
     await this.#inTurn(async () => {
+      // A confirmation dates from its request, so a slow answer is outdated when it arrives.
       for (let attempt = 0; clock.now() - this.#confirmedAt > CONFIRMED_FOR_MS; attempt++) {
         if (attempt === CONFIRM_ATTEMPTS)
           throw new LockstepError(
@@ -81,22 +84,22 @@ export class Leases {
 
   /**
    * Writes each state a last time, without its lease.
-   * @returns the errors of the Regions whose lease remains, as after a kill
+   * @returns the error of the first Region whose lease remains, as after a kill
    */
   async release(
-    change?: (draft: RegionState, state: StoredState) => void,
-  ): Promise<LockstepError[]> {
+    change?: (draft: RegionState, region: RegionName) => void,
+  ): Promise<LockstepError | null> {
     this.#released.abort()
     await this.#renewals
     const writes = this.#held.splice(0).map((state) =>
       state.update((draft) => {
-        change?.(draft, state)
+        change?.(draft, state.region)
         this.#setInFlight(draft, this.#unansweredAt)
         draft.lease = null
       }),
     )
     const results = await Promise.all(writes.map(orError))
-    return results.filter((result) => result instanceof LockstepError)
+    return results.find((result) => result instanceof LockstepError) ?? null
   }
 
   async #keepRenewing(): Promise<void> {

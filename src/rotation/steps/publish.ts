@@ -1,53 +1,67 @@
 import { allSettled } from '../../common/all-settled.js'
-import { hasCode, LockstepError } from '../../common/errors.js'
+import { hasCode, LockstepError, orError } from '../../common/errors.js'
 import type { Login } from '../../common/password.js'
 import { formatList } from '../../common/text.js'
 import type { OpenFamily } from '../../family/family.js'
 import type { ServedSecret } from '../regions/served-secret.js'
 import { loginFor } from '../regions/slots.js'
 import type { Goal } from './decide.js'
-import type { Leases } from './leases.js'
+import { requireSameKeys } from './keys.js'
+import { inStep, type Run } from './run.js'
 import { waitFor } from './waits.js'
 
 const VISIBLE_WITHIN_MS = 60_000
 const POLL_MS = 500
 
-/** Gives a Region's applications the passwords that were set: first in the state, then in these secrets. */
+/**
+ * Gives applications the passwords that were set, in all Regions at once.
+ * @returns the goals whose Regions serve them, and the first error of the others
+ */
 export async function publish(
-  family: OpenFamily,
-  leases: Leases,
-  { region: { state }, generation, logins }: Goal,
-  secrets: readonly ServedSecret[],
-): Promise<void> {
+  run: Run,
+): Promise<{ published: Goal[]; error: LockstepError | null }> {
+  const done = new Set<Goal>()
+  const step = inStep(run, 'publish', async () => {
+    await requireSameKeys(run)
+    await allSettled(run.goals.map((goal) => publishRegion(run, goal).then(() => done.add(goal))))
+  })
+  const error = (await orError(step)) ?? null
+  return { published: run.goals.filter((goal) => done.has(goal)), error }
+}
+
+async function publishRegion(run: Run, { region, generation, logins }: Goal): Promise<void> {
+  const { family, request } = run
+  const { state } = region
+  const secrets = request.action === 'failover' ? [] : region.secrets
   // Another tool may have edited a secret's other keys since the run began.
   await allSettled(secrets.map((secret) => secret.refresh()))
   const outdated = secrets.filter((secret) => !secret.servesOneOf(logins))
   if (outdated.length === 0 && state.document.serving === generation.id) return
 
-  // This comes first, so that a run that follows a kill knows that applications must be restarted.
+  // The state comes first, so that a run after a kill restarts the applications. Admins have none.
   await state.update((draft) => {
     draft.serving = generation.id
     draft.changing = { generation: generation.id, stopped: !family.settings.ofAdmins }
   })
-  await allSettled(
-    outdated.map(async (served) => {
-      const login = loginFor(served.slot, logins)
-      if (login === undefined) return
-      if (served.description.primaryRegion === null)
-        await writeSecret(family, leases, served, login)
-      else await awaitLogin(family, served, login)
-      family.operator.report({
-        type: 'published',
-        region: state.region,
-        secret: served.secret.name,
-      })
-    }),
-  )
+  await allSettled(outdated.map((served) => publishSecret(run, served, logins)))
+}
+
+async function publishSecret(
+  run: Run,
+  served: ServedSecret,
+  logins: readonly Login[],
+): Promise<void> {
+  const { name, place } = served.secret
+  const login = loginFor(served.slot, logins)
+  if (login === undefined) return
+  // Only AWS writes a replica.
+  if (served.description.primaryRegion === null) await writeSecret(run, served, login)
+  else await awaitLogin(run.family, served, login)
+  run.family.operator.report({ type: 'published', region: place.region, secret: name })
 }
 
 async function writeSecret(
-  family: OpenFamily,
-  leases: Leases,
+  { family, leases }: Run,
   served: ServedSecret,
   login: Login,
 ): Promise<void> {
@@ -60,6 +74,7 @@ async function writeSecret(
     }
     await awaitLogin(family, served, login)
   } catch (error) {
+    // Unless AWS has denied the put, it may still take effect, and undo the next run's.
     if (!hasCode(error, 'AWS_DENIED')) leases.expectLateWrite(family.clock.now())
     throw error
   }
@@ -72,11 +87,7 @@ async function awaitLogin(family: OpenFamily, served: ServedSecret, login: Login
     await served.refresh()
     return served.servesOneOf([login])
   }
-  const wait = {
-    what: secret.label,
-    limitMs: VISIBLE_WITHIN_MS,
-    poll: { everyMs: POLL_MS, isOver },
-  }
+  const wait = { what: secret.label, limitMs: VISIBLE_WITHIN_MS, pollMs: POLL_MS, isOver }
   if ((await isOver()) || (await waitFor(family, wait))) return
   throw new LockstepError(
     'SECRET_UNUSABLE',

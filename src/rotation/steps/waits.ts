@@ -3,11 +3,12 @@ import { throwIfInterrupted } from '../../common/errors.js'
 import type { OpenFamily } from '../../family/family.js'
 
 interface Wait {
-  /** It completes "Waiting for …". */
+  /** The words that complete "Waiting for …". */
   readonly what: string
   readonly limitMs: number
-  /** This condition ends the wait early. */
-  readonly poll?: { readonly everyMs: number; isOver(): Promise<boolean> }
+  readonly pollMs?: number
+  /** Tells, every `pollMs`, whether the wait can end early. */
+  isOver?(): Promise<boolean>
 }
 
 /**
@@ -17,16 +18,16 @@ interface Wait {
  */
 export async function waitFor(
   { clock, operator }: OpenFamily,
-  { what, limitMs, poll }: Wait,
+  { what, limitMs, pollMs = limitMs, isOver }: Wait,
 ): Promise<boolean> {
   if (limitMs <= 0) return false
   const end = clock.now() + limitMs
   operator.report({ type: 'wait-started', what, until: isoTime(end) })
   try {
     while (clock.now() < end) {
-      await clock.wait(Math.min(end - clock.now(), poll?.everyMs ?? limitMs), operator.signal)
+      await clock.wait(Math.min(end - clock.now(), pollMs), operator.signal)
       throwIfInterrupted(operator.signal)
-      if (await poll?.isOver()) return true
+      if (await isOver?.()) return true
     }
     return false
   } finally {

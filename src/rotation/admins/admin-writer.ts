@@ -1,0 +1,62 @@
+import { showCluster } from '../../clusters/cluster.js'
+import { LockstepError } from '../../common/errors.js'
+import { sameUser } from '../../common/hsm-user.js'
+import type { Login } from '../../common/password.js'
+import type { OpenFamily } from '../../family/family.js'
+import type { HsmSession } from '../../hsm/hsm-client.js'
+import { whereOf } from '../../hsm/target.js'
+import { setUserRecord } from '../../state/document.js'
+import { generationWith } from '../../state/history.js'
+import type { RunningCluster, StagePart } from '../regions/targets.js'
+import { HsmWriter } from '../steps/hsm-writer.js'
+
+/**
+ * Lets two admins set each other's password. An admin never sets its own: if that reached only some
+ * HSMs, no admin could log in. This way the state always knows one, wherever the run stops.
+ */
+export class AdminWriter extends HsmWriter {
+  override async logInAdmins(): Promise<void> {
+    // `decideAdmins` has tried the logins, and each admin logs in when its turn comes.
+  }
+
+  /** Sets the whole cluster, even if the part has only an HSM that has joined. */
+  protected override async setPart({ cluster }: StagePart): Promise<void> {
+    const session = await this.sessions.get('admin', cluster.targets)
+    const first = await this.guard.admins.logIn(session, cluster)
+    const second = await this.#setOtherAdmin(session, cluster, first)
+    await requireNoNewHsm(this.family, cluster)
+    await this.guard.admins.logInAs(session, cluster, second)
+    await this.#setOtherAdmin(session, cluster, second)
+    for (const target of cluster.targets) this.markVerified(target)
+  }
+
+  /** Returns the other admin's new login. `actor` is logged in before, and logged out after. */
+  async #setOtherAdmin(session: HsmSession, cluster: RunningCluster, actor: Login): Promise<Login> {
+    const { state, clusterId, targets } = cluster
+    const login = this.goalOf(cluster).logins.find(({ user }) => !sameUser(user, actor.user))
+    if (login === undefined) throw new Error('a generation of the admins lacks one of them')
+    await state.update((draft) => {
+      const generation = generationWith(draft, [actor])?.id ?? null
+      setUserRecord(draft, clusterId, actor.user, { generation })
+      setUserRecord(draft, clusterId, login.user, { generation: null })
+    })
+    for (const target of targets) await this.changePassword({ session, cluster, target, login })
+    // HSMs refuse to change a user who is logged in.
+    await session.logout()
+    return login
+  }
+}
+
+/** An HSM that has joined may lack the password that was just set, so the first admin must keep its own. */
+async function requireNoNewHsm(family: OpenFamily, cluster: RunningCluster): Promise<void> {
+  const known = cluster.targets.flatMap((target) => whereOf(target).hsmIds)
+  const listed = await family.listClusters(cluster.region)
+  const hsms = listed.find(({ clusterId }) => clusterId === cluster.clusterId)?.hsms ?? []
+  const added = hsms.find(({ hsmId }) => !known.includes(hsmId))
+  if (added === undefined) return
+  throw new LockstepError(
+    'CLUSTER_UNUSABLE',
+    `AWS has added ${added.hsmId} to ${showCluster(cluster)}`,
+    { hints: ['Go on once it is ACTIVE.'] },
+  )
+}
