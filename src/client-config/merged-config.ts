@@ -32,7 +32,7 @@ interface GenerateOptions {
 /**
  * This is an HSM of a merged config. For CMU, `serverId` is its place in the file, counted from 0.
  */
-export interface Server extends HsmEndpoint, RoutedHsm, Pick<Cluster, 'clusterId' | 'region'> {
+interface Server extends HsmEndpoint, RoutedHsm, Pick<Cluster, 'clusterId' | 'region'> {
   readonly serverId: number
 }
 

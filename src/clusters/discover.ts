@@ -26,7 +26,7 @@ export interface RegionFailure {
 }
 
 /** A cluster that was cloned from one which the search couldn't have listed. */
-export interface UnseenOrigin {
+interface UnseenOrigin {
   readonly clusterId: ClusterId
   readonly region: RegionName
   /** The cluster that it was cloned from is null if AWS doesn't list the backup. */

@@ -34,7 +34,7 @@ import {
 import { placeKey, placeOf, settingsOfAdmins } from './settings.js'
 
 /** The ways in which a family reaches the world. Tests replace them. */
-export interface Services {
+interface Services {
   readonly aws: Aws
   readonly clock: Clock
   readonly openClient: typeof openClient

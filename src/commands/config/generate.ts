@@ -36,7 +36,7 @@ export default class ConfigGenerate extends ClustersCommand {
     file: fileFlag,
   }
 
-  async run() {
+  async run(): Promise<object> {
     const { args, flags } = await this.parse(ConfigGenerate)
     const from = await this.openClusters(args.family, flags)
     const result = await writeConfig(from, flags)

@@ -45,7 +45,7 @@ export function renderClusters(discovery: Discovery, verbose: boolean): string {
 }
 
 /** Returns the JSON of `clusters list`. */
-export function clustersJson(discovery: Discovery) {
+export function clustersJson(discovery: Discovery): object {
   return {
     ...discovery,
     clusters: discovery.clusters.map(({ certificate: _, ...cluster }) => cluster),
