@@ -1,39 +1,35 @@
+// Words numbers, lists and times for people. A time that is passed in is UTC, ISO 8601.
 import { distance } from 'fastest-levenshtein'
+import prettyMs from 'pretty-ms'
 
-/** `1 HSM`, `5 HSMs`. */
+export { quote as shellWord } from 'shlex'
+
+/** Writes `1 HSM` or `5 HSMs`. */
 export function counted(count: number, noun: string): string {
   return `${count.toLocaleString('en-US')} ${noun}${count === 1 ? '' : 's'}`
 }
 
-/** `a, b, c, d, e and 7 more`. */
+/** Writes a long list as `a, b, c, d, e and 7 more`. */
 export function cutShort(items: readonly string[], between = ', ', shown = 5): string {
   return items.length <= shown + 1
     ? items.join(between)
     : `${items.slice(0, shown).join(between)} and ${items.length - shown} more`
 }
 
+/** Ends a text with `...` after `length` characters. */
 export function truncate(text: string, length: number): string {
   return text.length > length ? `${text.slice(0, length)}...` : text
 }
 
-/** Shows the two largest units: `45 s`, `2 min 14 s`, `1 h 5 min`. */
+/** Writes the two largest units, which are those of lockstep.yaml: `45s`, `2m 14s`, `1h 5m`. */
 export function formatDuration(ms: number): string {
   const seconds = Math.round(ms / 1000)
-  if (seconds < 60) return `${seconds} s`
-  const parts = [
-    { count: Math.floor(seconds / 86_400), unit: 'd' },
-    { count: Math.floor(seconds / 3_600) % 24, unit: 'h' },
-    { count: Math.floor(seconds / 60) % 60, unit: 'min' },
-    { count: seconds % 60, unit: 's' },
-  ]
-  const largest = parts.findIndex(({ count }) => count > 0)
-  const shown = parts.slice(largest, largest + 2).filter(({ count }) => count > 0)
-  return shown.map(({ count, unit }) => `${count} ${unit}`).join(' ')
+  return seconds > 0 ? prettyMs(seconds * 1000, { unitCount: 2 }) : '0s'
 }
 
 /**
- * Candidates for "Did you mean", nearest first. Ignores case, and allows two wrong characters or a
- * third of them.
+ * Returns the candidates for "Did you mean", nearest first. It ignores case, and allows two wrong
+ * characters or a third of them.
  */
 export function nearest(typed: string, known: readonly string[], count = 3): string[] {
   const tolerance = Math.max(2, typed.length / 3)
@@ -45,39 +41,28 @@ export function nearest(typed: string, known: readonly string[], count = 3): str
     .map(({ name }) => name)
 }
 
-/** Quotes `text` for a shell if it has to be quoted. */
-export function shellWord(text: string): string {
-  return /^[\w@%+=:,./-]+$/.test(text) ? text : `'${text.replaceAll("'", "'\\''")}'`
+/** Writes `a, b and c`. The American locale would put a comma before `and`. */
+export function formatList(items: readonly string[], word: 'and' | 'or' = 'and'): string {
+  const type = word === 'and' ? 'conjunction' : 'disjunction'
+  return new Intl.ListFormat('en-GB', { type }).format(items)
 }
 
-/** `a, b and c`. */
-export function formatList(items: readonly string[], conjunction: 'and' | 'or' = 'and'): string {
-  return items.length < 2
-    ? items.join('')
-    : `${items.slice(0, -1).join(', ')} ${conjunction} ${items.at(-1)}`
-}
-
-/** An ISO 8601 time without its milliseconds. */
-export function formatTime(at: string): string {
-  return at.replace(/\.\d+/, '')
-}
-
-/** The first line of a text. */
+/** Returns the first line of a text. */
 export function firstLine(text: string): string {
   return text.split('\n')[0] as string
 }
 
-/** `2026-12-02`, from a time in UTC, ISO 8601. */
+/** Writes a time as `2026-12-02`. */
 export function formatDay(at: string): string {
   return at.slice(0, 10)
 }
 
-/** `2026-12-02 03:15 UTC`, from a time in UTC, ISO 8601. */
+/** Writes a time as `2026-12-02 03:15 UTC`. */
 export function formatMinute(at: string): string {
   return `${formatDay(at)} ${at.slice(11, 16)} UTC`
 }
 
-/** `2026-12-02 03:15:00`, from a time in UTC, ISO 8601. */
+/** Writes a time as `2026-12-02 03:15:00`. */
 export function formatSecond(at: string): string {
   return `${formatDay(at)} ${at.slice(11, 19)}`
 }

@@ -141,7 +141,7 @@ export class Progress {
 }
 
 function describeWait(what: string, until: number): string {
-  return printable(`Waiting for ${what} (${formatDuration(Math.max(0, until - Date.now()))} left)`)
+  return printable(`Waiting for ${what} (${formatDuration(until - Date.now())} left)`)
 }
 
 function isHook(step: Step): boolean {

@@ -1,5 +1,6 @@
-import { stripVTControlCharacters } from 'node:util'
+import { stripVTControlCharacters, styleText } from 'node:util'
 import stringWidth from 'fast-string-width'
+import { wrapAnsi } from 'fast-wrap-ansi'
 import { printable } from '../common/printable.js'
 
 /** What matters here of stdout or stderr. */
@@ -11,13 +12,20 @@ interface Stream {
 /** How good something is. It chooses the mark and the color, on the screen and in HTML. */
 export type Tone = 'ok' | 'warning' | 'failed' | 'unknown'
 
-/** These are ANSI SGR parameters. A color only repeats what the words say. */
-const STYLES = { ok: 32, warning: 33, failed: 31, unknown: 35, heading: 1, detail: 2 } as const
+/** A color only repeats what the words say. */
+const STYLES = {
+  ok: 'green',
+  warning: 'yellow',
+  failed: 'red',
+  unknown: 'magenta',
+  heading: 'bold',
+  detail: 'dim',
+} as const
 
-const PAINTED = new RegExp(
-  `(\u001b\\[(?:${Object.values(STYLES).join('|')})m[^\\p{C}]*\u001b\\[0m)`,
-  'u',
-)
+/** Painted text lies between the ANSI codes that turn one of the `STYLES` on and off. */
+const COLORED = String.raw`\x1b\[3[1235]m\P{C}*\x1b\[39m`
+const BOLD_OR_DIM = String.raw`\x1b\[[12]m\P{C}*\x1b\[22m`
+const PAINTED = new RegExp(`(${COLORED}|${BOLD_OR_DIM})`, 'u')
 
 /** Text is wrapped only if it has at least this many columns. */
 export const READABLE = 24
@@ -25,13 +33,13 @@ export const READABLE = 24
 /** Returns text as it's written to a stream: escaped, wrapped, and with a final newline. */
 export function formatFor(stream: Stream, text: string): string {
   const lines = text.split('\n').map(escapeLine)
-  const wrapped = lines.flatMap((line) => wrap(line, widthOf(stream))).join('\n')
+  const wrapped = lines.map((line) => wrap(line, widthOf(stream))).join('\n')
   return `${hasColor(stream) ? wrapped : stripVTControlCharacters(wrapped)}\n`
 }
 
 /** Colors part of a line. `formatFor` removes the color for a stream that has none. */
 export function paint(style: keyof typeof STYLES, text: string): string {
-  return isPainting() ? `\u001b[${STYLES[style]}m${printable(text)}\u001b[0m` : text
+  return isPainting() ? styleText(STYLES[style], printable(text), { validateStream: false }) : text
 }
 
 /** Returns the marks that begin a verdict. They're words if the locale isn't UTF-8. */
@@ -70,7 +78,7 @@ function isPainting(): boolean {
   return hasColor(process.stdout) || hasColor(process.stderr)
 }
 
-/** Follows no-color.org and force-color.org. */
+/** Follows no-color.org and force-color.org. Node's `hasColors` exists only on a terminal. */
 function hasColor(stream: Stream): boolean {
   const { NO_COLOR, FORCE_COLOR, TERM } = process.env
   if (NO_COLOR) return false
@@ -82,18 +90,13 @@ function hasColor(stream: Stream): boolean {
  * Wraps a sentence below its first word, and a row below its last column. An indented command is
  * left to the terminal, which copies it in one piece.
  */
-function wrap(line: string, width: number): string[] {
-  if (stringWidth(line) <= width) return [line]
+function wrap(line: string, width: number): string {
+  if (stringWidth(line) <= width) return line
   const [columns = ''] = /^.*\S {2,}/.exec(line) ?? []
-  if (columns === '' && /^ +[a-z/].*[^.:]$/.test(line)) return [line]
+  if (columns === '' && /^ +[a-z/].*[^.:]$/.test(line)) return line
   const [indentAndMark = ''] = /^ *(\S*[*✔✖!?]\S* )?/.exec(line) ?? []
   const start = columns !== '' && width - stringWidth(columns) >= READABLE ? columns : indentAndMark
-  const [first, ...words] = line.slice(start.length).split(' ')
-  const lines = [`${start}${first}`]
-  for (const word of words) {
-    const longer = `${lines.at(-1)} ${word}`
-    if (stringWidth(longer) <= width) lines[lines.length - 1] = longer
-    else lines.push(' '.repeat(stringWidth(start)) + word)
-  }
-  return lines
+  const indent = ' '.repeat(stringWidth(start))
+  const rest = wrapAnsi(line.slice(start.length), width - indent.length)
+  return start + rest.replaceAll('\n', `\n${indent}`)
 }

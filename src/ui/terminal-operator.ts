@@ -1,7 +1,6 @@
 import { EventEmitter, setMaxListeners } from 'node:events'
 import type { Operator, RunEvent } from '../common/operator.js'
 import type { Secret } from '../common/secret.js'
-import { formatTime } from '../common/text.js'
 import { renderHints } from './errors.js'
 import { Progress } from './progress.js'
 import { askSecret, askYesNo } from './prompts.js'
@@ -36,7 +35,7 @@ export class TerminalOperator
     else if (this.#isLive) this.note(...this.progress.lastingLines(event))
     else {
       const line = this.progress.logLine(event, this.verbose)
-      if (line !== null) this.note(`${formatTime(new Date().toISOString())} ${line}`)
+      if (line !== null) this.note(`${timestamp()} ${line}`)
     }
   }
 
@@ -51,7 +50,7 @@ export class TerminalOperator
         progress.apply(event)
         this.progress.hasBegun ||= progress.hasBegun
         const line = announcementOf(event) ?? progress.logLine(event, this.verbose)
-        if (line !== null) this.note(`${formatTime(new Date().toISOString())} ${family}: ${line}`)
+        if (line !== null) this.note(`${timestamp()} ${family}: ${line}`)
       },
     }
   }
@@ -100,4 +99,8 @@ function announcementOf(event: RunEvent): string | null {
   if (event.type === 'warning') return `Warning: ${event.message}`
   if (event.type !== 'signatures-needed') return null
   return [event.message, ...renderHints(event.next)].join('\n')
+}
+
+function timestamp(): string {
+  return new Date().toISOString().replace(/\.\d+/, '')
 }

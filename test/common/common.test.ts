@@ -79,7 +79,7 @@ describe('text', () => {
   })
 
   test('a duration shows its two largest units', () => {
-    expect([45_000, 134_000, 3_605_000].map(formatDuration)).toEqual(['45 s', '2 min 14 s', '1 h'])
+    expect([-900, 44_900, 3_905_000].map(formatDuration)).toEqual(['0s', '45s', '1h 5m'])
   })
 
   test('JSON that is nested too deeply counts as damaged', () => {

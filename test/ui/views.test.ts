@@ -75,9 +75,9 @@ describe('screens', () => {
     const progress = new Progress()
     const wait: RunEvent = { type: 'wait-started', what: 'hsm-a', until: '1970-01-01T00:02:00Z' }
     progress.apply(wait)
-    expect(progress.logLine(wait, false)).toBe('Waiting for hsm-a (2 min left)')
+    expect(progress.logLine(wait, false)).toBe('Waiting for hsm-a (2m left)')
     now.mockReturnValue(75_000)
-    expect(progress.runningLines()).toEqual(['Waiting for hsm-a (45 s left)'])
+    expect(progress.runningLines()).toEqual(['Waiting for hsm-a (45s left)'])
     progress.apply({ type: 'wait-ended', what: 'hsm-a' })
     expect(progress.isBusy).toBe(false)
   })
@@ -94,7 +94,7 @@ describe('text', () => {
 
   test("only lockstep's own colors reach a terminal, and none with NO_COLOR", () => {
     process.env['FORCE_COLOR'] = '1'
-    expect(formatFor(TERMINAL, `${paint('ok', 'a')}\x1b[2J`)).toBe('\x1b[32ma\x1b[0m\\x1b[2J\n')
+    expect(formatFor(TERMINAL, `${paint('ok', 'a')}\x1b[2J`)).toBe('\x1b[32ma\x1b[39m\\x1b[2J\n')
     process.env['NO_COLOR'] = '1'
     expect(formatFor(TERMINAL, `${paint('ok', 'a')}\x1b[2J`)).toBe('a\\x1b[2J\n')
   })

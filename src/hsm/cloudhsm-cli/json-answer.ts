@@ -1,3 +1,4 @@
+import { visit } from 'jsonc-parser'
 import * as z from 'zod'
 import { parseJson } from '../../common/errors.js'
 import { NotUnderstood, understood } from '../hsm-client.js'
@@ -18,8 +19,6 @@ const ANSWER = z.looseObject({ error_code: z.int(), data: z.unknown() })
 const MORE = /^[ \t]*[{[]|\berror\b|\bfailed\b/im
 /** The deepest answer that is known has four levels. */
 const MAX_DEPTH = 64
-/** This matches strings (and whether they are keys), brackets, and an unclosed quote. */
-const TOKENS = /"[^"\\\n]*(?:\\[^\n][^"\\\n]*)*"(\s*:)?|"|[{}[\]]/g
 
 /**
  * Reads one command's output. The JSON begins at the first `{` that begins a line.
@@ -31,7 +30,6 @@ export function parseAnswer(printed: string, verbatim = printed): CliAnswer {
   const start = printed.search(/^\{/m)
   if (start < 0) return { kind: 'plain', text: errorLine(printed) }
   const length = documentLength(printed.slice(start))
-  if (length === null) throw new NotUnderstood('the JSON of the answer ends too early')
   if (MORE.test(printed.slice(start + length)))
     throw new NotUnderstood('more follows after the JSON of the answer')
   const text = printed.slice(start, start + length)
@@ -39,8 +37,6 @@ export function parseAnswer(printed: string, verbatim = printed): CliAnswer {
     throw new NotUnderstood('the JSON of the answer has control characters')
   const document = parseJson(text)
   if (document === null) throw new NotUnderstood("the answer isn't valid JSON")
-  // Of two values for one key, the parser would silently take the second.
-  if (keysWritten(text) !== keysIn(document)) throw new NotUnderstood('the answer has a key twice')
   const answer = understood(ANSWER, document, 'the answer has no "error_code", or no "data"')
   return { kind: 'answered', errorCode: answer.error_code, data: answer.data }
 }
@@ -71,27 +67,31 @@ function startIn(verbatim: string, before: string): number {
 }
 
 /**
- * Returns the length of the JSON object that `text` begins with, or null if it doesn't end or is
- * nested too deeply.
+ * Returns the length of the object that `text` begins with, which may still be invalid JSON.
+ * @throws {NotUnderstood} for a repeated key, of which `JSON.parse` would take the last value
  */
-function documentLength(text: string): number | null {
-  let depth = 0
-  for (const { 0: token, index } of text.matchAll(TOKENS)) {
-    if (token === '"') return null
-    if (token === '{' || token === '[') depth += 1
-    if (token === '}' || token === ']') depth -= 1
-    if (depth === 0) return index + 1
-    if (depth > MAX_DEPTH) return null
+function documentLength(text: string): number {
+  const keysByLevel: Set<string>[] = []
+  let length = 0
+
+  function enter(): void {
+    keysByLevel.push(new Set())
+    if (keysByLevel.length > MAX_DEPTH) throw new NotUnderstood('the answer is nested too deeply')
   }
-  return null
-}
-
-function keysWritten(text: string): number {
-  return [...text.matchAll(TOKENS)].filter(([, colon]) => colon !== undefined).length
-}
-
-function keysIn(value: unknown): number {
-  if (typeof value !== 'object' || value === null) return 0
-  const inside = Object.values(value).reduce((sum: number, inner) => sum + keysIn(inner), 0)
-  return inside + (Array.isArray(value) ? 0 : Object.keys(value).length)
+  function leave(offset: number): void {
+    keysByLevel.pop()
+    length = offset + 1
+  }
+  visit(text, {
+    onObjectBegin: enter,
+    onObjectEnd: leave,
+    onArrayBegin: enter,
+    onArrayEnd: leave,
+    onObjectProperty(key) {
+      const keys = keysByLevel.at(-1)
+      if (keys?.has(key)) throw new NotUnderstood('the answer has a key twice')
+      keys?.add(key)
+    },
+  })
+  return length
 }
