@@ -4,7 +4,8 @@ import { LockstepError } from '../common/errors.js'
 
 /**
  * Chooses the proxy for an HTTPS request as the AWS CLI does: `HTTPS_PROXY`, unless `NO_PROXY`
- * matches the host. A lower-case variable overrides the upper-case one, even if it's empty.
+ * matches the host. A lower-case variable overrides the upper-case one, even if it's empty. The
+ * package proxy-from-env, which proxy-agent uses, exempts no subdomain for `NO_PROXY=amazonaws.com`.
  * @throws {LockstepError} `USAGE`, without the variable's value, which may contain a password
  */
 export function proxyFor(hostname: string, port = 443): URL | null {

@@ -1,6 +1,6 @@
 import { formatDuration } from '../common/text.js'
 
-/** Returns a signal that ends a call with its retries and pages, as a Region that doesn't answer. */
+/** Ends a call with its retries and pages. The error of `AbortSignal.timeout` wouldn't name the limit. */
 export function timeoutSignal(ms: number): AbortSignal {
   const controller = new AbortController()
   setTimeout(() => controller.abort(timeoutError(ms)), ms).unref()

@@ -36,7 +36,8 @@ export function decodeText(bytes: Uint8Array): string | null {
 
 /**
  * Writes a file so that readers see the old content or the new, even after a crash. It refuses to
- * replace a link, a device, or an age file such as a state.
+ * replace a link, a device, or an age file such as a state. The packages write-file-atomic and
+ * atomically follow a link, don't flush the folder, and have no exclusive write.
  * @param options.mode is that of the new file. Without it, a replaced file keeps its mode and, if
  *   this account may set it, its owner.
  * @param options.exclusive makes it fail with the `errnoOf` EEXIST if the file exists

@@ -1,4 +1,4 @@
-/** `Map.groupBy`, which Node 20 lacks. Groups and items keep their order. */
+/** Stands in for `Map.groupBy`, which Node 20 lacks. Groups and items keep their order. */
 export function groupBy<Key, Item>(
   items: Iterable<Item>,
   keyOf: (item: Item) => Key,

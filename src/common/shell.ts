@@ -38,7 +38,8 @@ export interface ShellResult {
 
 /**
  * Runs a command with `/bin/sh -c`, until the shell exits. An application that it starts in the
- * background keeps running, also after lockstep has ended.
+ * background keeps running, also after lockstep has ended. The package execa would wait until that
+ * application closes its output.
  */
 export async function runShell(command: string, options: ShellOptions): Promise<ShellResult> {
   const { variables, cwd, input, showOutput, signal } = options

@@ -119,7 +119,7 @@ function formatSettings(users: readonly string[], file: string): string[] {
   ]
 }
 
-/** It inserts lines, so that the rest of the file stays as it was written. */
+/** Inserts lines. Writing the package yaml's document would reformat the rest of a person's file. */
 function appendFamily(text: string, family: readonly string[]): string {
   const families = parseDocument(text).get('families', true)
   const start = (isMap(families) && families.range?.[0]) || text.length

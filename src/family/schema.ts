@@ -176,6 +176,7 @@ function parseAdmin(input: string): HsmUserRef | null {
   return readUserRef(input.startsWith('CO:') ? input : `CO:${input}`)
 }
 
+/** The package ms would take `30` for milliseconds, and `3M` for minutes. */
 function parseDuration(input: string): number | null {
   const [, count, unit] = /^(\d{1,5})([smhd])$/.exec(input) ?? []
   return unit === undefined ? null : Number(count) * UNIT_MS[unit as keyof typeof UNIT_MS]

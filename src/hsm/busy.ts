@@ -26,7 +26,8 @@ interface Wait {
 
 /**
  * Repeats an attempt while it throws a `busy` failure, or `wasBusy` says so of its result. After
- * the last pause or the signal, the next outcome stands.
+ * the last pause or the signal, the next outcome stands. After a signal, the package p-retry would
+ * discard the result of a write that has succeeded.
  */
 export async function retryWhileBusy<T>(
   attempt: () => Promise<T>,

@@ -84,7 +84,7 @@ function describeMistake(error: Error, { flags = {}, args }: Command.Class): str
   return needed === null ? 'a flag is missing or wrong' : `${needed[1]} needs ${needed[2]}`
 }
 
-/** Returns the error for words that name no command. It repeats only a topic's name. */
+/** Returns the error for words that name no command. oclif's plugin-not-found would repeat them. */
 export function unknownCommand([first = '', second]: string[], config: Config): LockstepError {
   const names = config.commandIDs.map((id) => id.replace(':', ' '))
   const inTopic = names.filter((name) => name.startsWith(`${first} `))

@@ -41,6 +41,7 @@ export function markup(parts: TemplateStringsArray, ...values: readonly Content[
   return new Markup(String.raw({ raw: parts }, ...values.map(escaped)))
 }
 
+/** `Mustache.escape` encodes `/` and `=` too, so a search of the file wouldn't find an ARN. */
 function escaped(content: Content): string {
   if (content === false) return ''
   if (content instanceof Markup) return content.text

@@ -5,7 +5,10 @@ type Row = readonly string[]
 
 const GAP = '  '
 
-/** Renders a table for stdout. The columns that don't fit move to a second, indented line. */
+/**
+ * Renders a table for stdout. The columns that don't fit move to a second, indented line, so that
+ * IDs stay whole. To fit a width, the package cli-table3 would cut or break them.
+ */
 export function renderTable(
   head: Row,
   rows: readonly Row[],
