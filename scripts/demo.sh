@@ -4,6 +4,7 @@ set -euo pipefail
 source "$(dirname "$0")/sandbox.sh"
 
 say() { printf '\n# %s\n' "$1"; }
+# Shows a command as if it had been typed, and runs it.
 run() { echo "\$ $1"; eval "$1"; }
 
 say '1. Find the clones. AWS and its HSMs are simulated.'

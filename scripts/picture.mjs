@@ -3,17 +3,19 @@ import { writeFileSync } from 'node:fs'
 import { spawn } from '@lydell/node-pty'
 import headless from '@xterm/headless'
 
+/** The repair stores the current password, so the picture shows a routine rotation, not the first. */
+const SETUP = 'source scripts/sandbox.sh; lockstep repair payments --yes &> /dev/null'
 const COMMAND = 'lockstep rotate start payments'
-const SIZE = { cols: 92, rows: 100 }
+const QUESTION = '(y/N)'
+const SIZE = { cols: 80, rows: 100 }
 
-// These are in pixels.
-const CELL = { width: 8.4, height: 19 }
-const MARGIN = 20
+const CELL_PX = { width: 8.4, height: 19 }
+const MARGIN_PX = 24
 
 const BACKGROUND = '#14181f'
+const BORDER = '#3d444d'
 const FOREGROUND = '#e4e8ee'
-/** These are in the order of the eight ANSI colors. */
-const COLORS = [
+const ANSI_COLORS = [
   '#98a1ad',
   '#ff8078',
   '#5fd07f',
@@ -24,13 +26,13 @@ const COLORS = [
   FOREGROUND,
 ]
 
-writeFileSync('docs/terminal.svg', draw(await runCommand()))
+writeFileSync('docs/terminal.svg', drawScreen(await runCommand()))
 
 /** Runs the command on a terminal, answers its question with yes, and returns the screen. */
 async function runCommand() {
   const terminal = new headless.Terminal({ ...SIZE, allowProposedApi: true })
-  terminal.write(`\x1b[34m$\x1b[0m \x1b[1m${COMMAND}\x1b[0m\r\n`)
-  const shell = spawn('bash', ['-ec', `source scripts/sandbox.sh; ${COMMAND}`], {
+  terminal.write(`\x1b[1;34m$ ${COMMAND}\x1b[0m\r\n\r\n`)
+  const shell = spawn('bash', ['-ec', `${SETUP}; ${COMMAND}`], {
     ...SIZE,
     name: 'xterm-256color',
     env: { PATH: process.env.PATH, LANG: 'C.UTF-8' },
@@ -38,44 +40,47 @@ async function runCommand() {
   let output = ''
   shell.onData((text) => {
     terminal.write(text)
-    const wasAsked = output.includes('(y/N)')
+    const wasAsked = output.includes(QUESTION)
     output += text
-    if (!wasAsked && output.includes('(y/N)')) shell.write('y\r')
+    if (!wasAsked && output.includes(QUESTION)) shell.write('y\r')
   })
   const { exitCode } = await new Promise((resolve) => shell.onExit(resolve))
-  if (exitCode !== 0) throw new Error(`${COMMAND} exited with ${exitCode}:\n${output}`)
+  if (exitCode !== 0) throw new Error(`${COMMAND} or its setup exited with ${exitCode}:\n${output}`)
+  // The terminal parses its input later, and calls back once it has caught up.
   await new Promise((resolve) => terminal.write('', resolve))
   return terminal.buffer.active
 }
 
-function styleOf(cell) {
-  return [
-    cell.isFgPalette() ? ` fill="${COLORS[cell.getFgColor() % 8]}"` : '',
-    cell.isBold() ? ' font-weight="bold"' : '',
-    cell.isDim() ? ' fill-opacity=".65"' : '',
-  ].join('')
-}
-
-/** Each word gets its own place, so that columns line up in whatever font the reader has. */
-function drawLine(line, row) {
-  const words = [...line.translateToString().matchAll(/\S+/g)].map(({ 0: word, index }) => {
-    const x = (MARGIN + index * CELL.width).toFixed(1)
-    const text = word.replaceAll('&', '&amp;').replaceAll('<', '&lt;')
-    return `<tspan x="${x}"${styleOf(line.getCell(index))}>${text}</tspan>`
-  })
-  return `<text y="${MARGIN + (row + 0.75) * CELL.height}">${words.join(' ')}</text>`
-}
-
-function draw(screen) {
+/** Returns the lines above the cursor as SVG. The border sets them off from a dark page. */
+function drawScreen(screen) {
   const lines = Array.from({ length: screen.cursorY }, (_, row) => screen.getLine(row))
-  const width = 2 * MARGIN + SIZE.cols * CELL.width
-  const height = 2 * MARGIN + lines.length * CELL.height
+  const width = 2 * MARGIN_PX + SIZE.cols * CELL_PX.width
+  const height = 2 * MARGIN_PX + lines.length * CELL_PX.height
   return `<svg xmlns="http://www.w3.org/2000/svg" width="${width}" height="${height}" viewBox="0 0 ${width} ${height}">
 <title>${COMMAND}</title>
-<rect width="100%" height="100%" rx="8" fill="${BACKGROUND}"/>
+<rect x=".5" y=".5" width="${width - 1}" height="${height - 1}" rx="8" fill="${BACKGROUND}" stroke="${BORDER}"/>
 <g fill="${FOREGROUND}" font-size="14" font-family="Menlo, 'DejaVu Sans Mono', Consolas, monospace">
 ${lines.map(drawLine).join('\n')}
 </g>
 </svg>
 `
+}
+
+/** Each word gets its own place, so that columns line up in whatever font the reader has. */
+function drawLine(line, row) {
+  const words = [...line.translateToString().matchAll(/\S+/g)].map((match) => {
+    const x = (MARGIN_PX + match.index * CELL_PX.width).toFixed(1)
+    const text = match[0].replaceAll('&', '&amp;').replaceAll('<', '&lt;')
+    return `<tspan x="${x}"${styleOf(line.getCell(match.index))}>${text}</tspan>`
+  })
+  const baseline = MARGIN_PX + (row + 0.75) * CELL_PX.height
+  return `<text y="${baseline}">${words.join(' ')}</text>`
+}
+
+function styleOf(cell) {
+  return [
+    cell.isFgPalette() ? ` fill="${ANSI_COLORS[cell.getFgColor() % ANSI_COLORS.length]}"` : '',
+    cell.isBold() ? ' font-weight="bold"' : '',
+    cell.isDim() ? ' fill-opacity=".65"' : '',
+  ].join('')
 }
