@@ -125,6 +125,25 @@ describe('dr failover', () => {
     expect(world.calls.hsmWrites).toEqual([])
   })
 
+  test("a failover's plan stops no applications for a password that it won't set", async () => {
+    const world = await rotated()
+    world.overwriteSecret(EU, OTHER)
+    world.hsms.lock(USER, AP)
+    await loseSource(world)
+    expect(world.plans.at(-1)).toMatchObject({
+      regions: [{ stops: false }, { stops: false }, { stops: true }],
+      stages: [{ region: AP }],
+    })
+  })
+
+  test("applications that a paused rotation hasn't reached can stay logged in during a failover", async () => {
+    const world = await rotated()
+    world.applications.start(AP, world.served(AP))
+    await world.change('rotate', { pauseBefore: 'rollout' })
+    expect((await loseSource(world)).done).toBe(true)
+    expect([world.works(EU), world.works(AP)]).toEqual([true, true])
+  })
+
   test("cold Regions get AWS's commands, and a repair once one has started", async () => {
     const world = await rotated(COLD)
     const failover = await loseSource(world)

@@ -5,7 +5,13 @@ import type { FamilySettings, OpenFamily } from '../../family/family.js'
 import type { Listing } from '../../hsm/hsm-client.js'
 import { listedFault } from '../../hsm/listed-users.js'
 import type { Generation } from '../../state/document.js'
-import { type History, hasLogin, rollbackTarget, wantedGeneration } from '../../state/history.js'
+import {
+  type History,
+  hasLogin,
+  isKnown,
+  rollbackTarget,
+  wantedGeneration,
+} from '../../state/history.js'
 import type { ChangeRequest } from '../change.js'
 import { historyOf, type Region, refusesAny, servedLogins } from '../regions/region.js'
 import { emptySlots, includesLogin, loginsOf, oneForEachSlot } from '../regions/slots.js'
@@ -108,9 +114,19 @@ export function failoverRollback(
   return isRotating && isStillServed ? previous : undefined
 }
 
-/** Tells whether a failover has to set what a Region serves. */
-export function failoverMustSet(region: Region, served: readonly Login[]): boolean {
-  return region.state.document.changing !== null || refusesAny(region, served)
+/**
+ * Returns what a failover sets in a Region: what it serves, if it's changing or refuses that. The state
+ * must have all those passwords. Otherwise a write to a secret could choose them.
+ */
+export function failoverLogins(
+  settings: FamilySettings,
+  history: History,
+  region: Region,
+): Login[] {
+  const served = servedLogins(settings, region)
+  const known = served.filter((login) => isKnown(history, login))
+  if (emptySlots(settings, known).length > 0) return []
+  return region.state.document.changing || refusesAny(region, served) ? served : []
 }
 
 /** Tells whether a Region's applications must stop before these passwords are set. */
@@ -119,6 +135,7 @@ export function mustStop(
   served: readonly Login[],
   next: readonly Login[],
 ): boolean {
+  if (next.length === 0) return false
   if (region.state.document.changing?.stopped) return true
   const isReplaced = served.some(
     (login) => next.some(({ user }) => sameUser(user, login.user)) && !includesLogin(next, login),

@@ -28,14 +28,13 @@ import {
   type Region,
   readableRegions,
   type Survey,
-  servedLogins,
 } from '../regions/region.js'
 import { loginsOf } from '../regions/slots.js'
 import { type RunningCluster, runningClusters } from '../regions/targets.js'
 import { matchUsers, type UserSource } from './given-passwords.js'
 import {
   currentLogins,
-  failoverMustSet,
+  failoverLogins,
   newLogins,
   requireRepairable,
   requireRollbackTarget,
@@ -64,7 +63,7 @@ export interface RegionPlan {
   readonly callerArn: string
   readonly clusters: readonly RunningCluster[]
   readonly listings: readonly Inspection[]
-  /** The passwords to be set, as in `Forecast`. A failover has none for a Region that seems to work. */
+  /** The passwords to be set, as in `Forecast`. A failover has none for a Region that it leaves alone. */
   readonly expected: readonly Login[]
 }
 
@@ -148,7 +147,8 @@ async function planRegion(job: Job, region: Region, forecast: Forecast): Promise
     request.skip ?? [],
   )
 
-  const expected = isFailover ? expectedInFailover(family, region) : forecast.expected
+  const history = historyOf(readableRegions(job.survey))
+  const expected = isFailover ? failoverLogins(family.settings, history, region) : forecast.expected
 
   const listings = allSettled(clusters.map((cluster) => inspectCluster(job, cluster, expected)))
   const callerArn = findCaller(family.aws, family.placeOf(region.name))
@@ -185,11 +185,6 @@ function requireNoTakeover({ family, request }: Job, { state }: Region): void {
       ],
     })
   }
-}
-
-function expectedInFailover({ settings }: OpenFamily, region: Region): Login[] {
-  const served = servedLogins(settings, region)
-  return failoverMustSet(region, served) ? served : []
 }
 
 async function inspectCluster(

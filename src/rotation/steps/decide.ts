@@ -19,7 +19,7 @@ import type { LoginGuard } from '../logins/login-guard.js'
 import {
   adoptionHints,
   currentLogins,
-  failoverMustSet,
+  failoverLogins,
   failoverRollback,
   mustStop,
   newLogins,
@@ -199,11 +199,10 @@ async function chooseGoal(
 
   const working = await tryServed(context, planned, history, served)
 
-  const isFailover = request.action === 'failover'
-  if (isFailover && !failoverMustSet(region, served)) return null
-  const generation = isFailover
-    ? servedGeneration(context, history, served)
-    : wantedGeneration(history)
+  const generation =
+    request.action === 'failover'
+      ? failoverGeneration(context, history, region)
+      : wantedGeneration(history)
   if (generation === undefined) return null
   const logins = loginsOf(settings, generation)
   const stops = mustStop(planned, served, logins)
@@ -232,15 +231,13 @@ async function tryServed(
   return working
 }
 
-/** A failover sets only passwords of the state. Otherwise a write to a secret could choose them. */
-function servedGeneration(
-  { family }: Context,
+function failoverGeneration(
+  { family: { settings, clock } }: Context,
   history: History,
-  served: readonly Login[],
+  region: Region,
 ): Generation | undefined {
-  const { settings, clock } = family
-  const known = served.filter((login) => isKnown(history, login))
-  if (emptySlots(settings, known).length > 0) return undefined
+  const served = failoverLogins(settings, history, region)
+  if (served.length === 0) return undefined
   // A run that stopped between two users' secrets has left a mix that no generation has.
   return generationWith(history, served) ?? newGeneration(served, clock.now())
 }

@@ -94,12 +94,17 @@ function consequencesOf(
   return rows
 }
 
-function describeDowntime({ regions, ofAdmins }: PlanSummary, hooks: Settings['hooks']): string {
+function describeDowntime(
+  { action, regions, ofAdmins }: PlanSummary,
+  hooks: Settings['hooks'],
+): string {
   if (ofAdmins) return "none for applications. Don't log in as either admin until it has ended."
   const stopping = namesOf(regions.filter(({ stops, state }) => stops && state === 'running'))
   if (stopping === '') return "none, unless a cluster refuses the applications' password"
-  if (hooks['before-change'] === undefined) return `stop the applications in ${stopping} first`
-  return `before-change stops the applications in ${stopping}`
+  if (hooks['before-change']) return `before-change stops the applications in ${stopping}`
+  // A failover sets what is served, so a login decides where applications block the write.
+  if (action === 'failover') return `stop the applications in ${stopping} first, unless they work`
+  return `stop the applications in ${stopping} first`
 }
 
 function namesOf(regions: readonly RegionSummary[]): string {
