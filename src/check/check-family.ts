@@ -9,18 +9,19 @@ import { type ClusterId, isRegionName, type RegionName } from '../common/ids.js'
 import { cutShort, formatDay, formatList } from '../common/text.js'
 import type { OpenFamily } from '../family/family.js'
 import { includedRegions } from '../family/skip.js'
-import { isLocked, lacksUser } from '../hsm/listed-users.js'
+import { lacksUser } from '../hsm/listed-users.js'
 import type { UserPasswordSource } from '../rotation/change.js'
 import { matchUsers, readLogins } from '../rotation/plan/given-passwords.js'
 import { historyOf } from '../rotation/regions/region.js'
 import { type Status, statusOf } from '../rotation/status.js'
+import { rowsByUser } from '../users/list-users.js'
 import { checkBackups, type RestorePoint } from './backups.js'
 import { type Finding, Findings, type Readiness, readinessOf, worstFirst } from './findings.js'
 import { checkKeys } from './keys.js'
-
 import type { Probe, ProbeOptions } from './probe.js'
 import { probeRegion } from './probe-region.js'
 import { checkSecrets } from './secrets.js'
+import { checkTrials } from './trials.js'
 
 /** What `check` was asked to do. */
 export interface CheckOptions extends ProbeOptions {
@@ -134,6 +135,7 @@ export async function checkFamily(
     ),
   )
   throwIfInterrupted(operator.signal)
+  await checkTrials(probes, skip)
 
   const regions = probes.flatMap(({ region }) => region ?? [])
   const status = statusOf(family, new Map(regions.map((region) => [region.name, region])))
@@ -222,12 +224,13 @@ function checkAge(family: OpenFamily, { state, dueAt, regions }: Status, finding
 /** A difference can be right: `kmsuser` belongs to the one cluster that backs a key store. */
 function compareOtherUsers(family: OpenFamily, probes: readonly Probe[], findings: Findings): void {
   const listings = probes.flatMap((probe) => probe.listings)
-  const all = new Map(listings.flatMap(({ users }) => users).map((user) => [userKey(user), user]))
-  const differing = [...all.values()]
-    .filter((user) => !family.settings.users.some((own) => sameUser(own, user)))
-    .filter((user) =>
-      listings.some((listing) => lacksUser(listing.users, user) || isLocked(listing, user)),
+  const differing = rowsByUser(listings)
+    .filter(
+      (rows) =>
+        rows.length < listings.length || rows.some((row) => row.locked || lacksUser([row], row)),
     )
+    .map(([user]) => user)
+    .filter((user) => !family.settings.users.some((own) => sameUser(own, user)))
   if (differing.length === 0) return
   const { secondAdmin } = family.settings
   const hasSecondAdmin = differing.some((user) => secondAdmin && sameUser(user, secondAdmin))

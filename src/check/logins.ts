@@ -2,6 +2,7 @@ import { showCluster } from '../clusters/cluster.js'
 import { hasCode, LockstepError, orError } from '../common/errors.js'
 import { findUser, type HsmUserRef, sameUser, userKey } from '../common/hsm-user.js'
 import type { Login } from '../common/password.js'
+import { cutShort } from '../common/text.js'
 import { type HsmClient, readListings } from '../hsm/hsm-client.js'
 import { listedFault, requireAdmin, requireRotatable } from '../hsm/listed-users.js'
 import { SessionPool } from '../hsm/session-pool.js'
@@ -107,12 +108,19 @@ async function tryLogins(visit: Visit, cluster: GuardedCluster): Promise<boolean
     if (withMfa) requireRotatable(withMfa, user)
     const attempt = await tryPassword(visit, cluster, login)
     const fault = listedFault(listings, user) ?? describeRefusal(cluster, user, attempt)
-    if (fault === null) continue
-    works = false
-    probe.findings.add('error', 'LOGIN_REFUSED', fault, [
-      'To set the current password, which also unlocks or creates the user:',
-      probe.commandLine('repair'),
-    ])
+    if (fault !== null) works = false
+    if (!includesLogin(visit.served, login)) {
+      const wrong = listings.filter(
+        (listing) => attempt.refused.includes(listing.target) || listedFault([listing], user),
+      )
+      const right = listings.filter((listing) => !wrong.includes(listing))
+      probe.trials.push({ user, utility: sessions.client.utility, right, wrong, fault })
+    } else if (fault !== null) {
+      probe.findings.add('error', 'LOGIN_REFUSED', fault, [
+        'To set the current password, which also unlocks or creates the user:',
+        probe.commandLine('repair'),
+      ])
+    }
   }
   return works
 }
@@ -198,8 +206,8 @@ function describeRefusal(
   { works, accepted, refused }: Attempt,
 ): string | null {
   if (works) return null
-  const where =
-    accepted.length === 0 ? showCluster(cluster) : refused.map(whereOf).map(formatWhere).join(', ')
+  const isOfCluster = accepted.length === 0 && refused.length !== 1
+  const where = isOfCluster ? showCluster(cluster) : cutShort(refused.map(whereOf).map(formatWhere))
   const refusal = `${where} refused the password of ${userKey(user)}`
   if (refused.length > 0) return refusal
   return `${refusal}\nThat was an earlier login. Failed logins lock a user, so only --retry makes another.`

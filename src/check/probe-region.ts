@@ -90,7 +90,7 @@ async function logIn(
   const servesAny = served.length > 0 || family.settings.secret !== undefined
   if (!servesAny || given.every((login) => includesLogin(served, login)))
     probe.works = probe.accepted
-  else if (served.length > 0) {
+  else if (served.length > 0 && probe.accepted !== false) {
     findings.add('unknown', 'NOT_CHECKED', `${name} serves another password than you gave`, [
       'To make yours the one that every Region has and serves:',
       probe.commandLine('repair', '--current-password', 'prompt'),
@@ -114,6 +114,7 @@ function emptyProbe(
     accepted: null,
     works: null,
     listings: [],
+    trials: [],
     keys: [],
     commandLine: (command, ...flags) => family.commandLine(command, ...flags, ...skipFlags(skip)),
   }

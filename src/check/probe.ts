@@ -1,4 +1,6 @@
+import type { UtilityName } from '../clusters/choose-utility.js'
 import type { Cluster } from '../clusters/cluster.js'
+import type { HsmUserRef } from '../common/hsm-user.js'
 import type { ClusterId, RegionName } from '../common/ids.js'
 import type { Member, OpenFamily } from '../family/family.js'
 import type { Listing, TokenKey } from '../hsm/hsm-client.js'
@@ -21,6 +23,7 @@ export interface Probe {
   /** It's the same, but for the passwords that the Region serves. */
   works: boolean | null
   readonly listings: Listing[]
+  readonly trials: Trial[]
   readonly keys: KeyListing[]
   /** Writes a command to paste that skips what this run skips. */
   commandLine(command: string, ...flags: string[]): string
@@ -37,6 +40,17 @@ export interface ProbeOptions {
   readonly adminLogin?: boolean | undefined
   /** These clusters have refused their admin in this run. Families that share one share this set. */
   readonly refusedAdmins?: Set<ClusterId>
+}
+
+/** What one cluster said to a password that a person gave, and that its Region doesn't serve. */
+export interface Trial {
+  readonly user: HsmUserRef
+  readonly utility: UtilityName
+  /** The targets that accepted the password, and the others. */
+  readonly right: readonly Listing[]
+  readonly wrong: readonly Listing[]
+  /** The message of the finding, or null if all targets accepted it. */
+  readonly fault: string | null
 }
 
 /** The keys that a user, such as `CU:app_crypto`, sees on one cluster. */

@@ -1,5 +1,12 @@
 import { LockstepError } from '../common/errors.js'
-import { findUser, type HsmUser, type HsmUserRef, sameName, userKey } from '../common/hsm-user.js'
+import {
+  adminType,
+  findUser,
+  type HsmUser,
+  type HsmUserRef,
+  sameName,
+  userKey,
+} from '../common/hsm-user.js'
 import { formatList, nearest } from '../common/text.js'
 import { mfaNeed, type Need, quorumNeed, type Signers } from './approvals/needs.js'
 import type { Listing } from './hsm-client.js'
@@ -24,8 +31,9 @@ export function requireAdmin(
   const where = formatWhere(whereOf(target))
   const row = findUser(users, admin)
   if (row === undefined) {
+    const names = users.filter(({ type }) => adminType(type) === 'CO').map(({ name }) => name)
     throw new LockstepError('USER_NOT_FOUND', `${where} has no admin named ${admin.name}`, {
-      hints: similarUsers(admin, users),
+      hints: [`Set "admin" in lockstep.yaml, or a sync's --admin, to ${formatList(names, 'or')}.`],
     })
   }
   if (isLocked(listing, admin)) {

@@ -54,4 +54,15 @@ export abstract class ClustersCommand extends BaseCommand {
     const { operator } = this
     return { aws: openAws(operator), operator, refs: cluster ?? [], profiles: profile }
   }
+
+  /** Opens the families of lockstep.yaml that `openClusters` hasn't, if there is such a file. */
+  protected async openOtherFamilies(
+    opened: OpenFamily | NamedClusters,
+    file: string | undefined,
+  ): Promise<OpenFamily[]> {
+    if (!hasSettingsFile(file)) return []
+    const own = 'settings' in opened ? opened.settings.name : null
+    const names = (await this.familyNames()).filter((name) => name !== own)
+    return Promise.all(names.map((name) => this.openFamily(name)))
+  }
 }

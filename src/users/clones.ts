@@ -1,8 +1,11 @@
 import { inactiveError, inactiveHsms } from '../clusters/active.js'
 import { chooseUtility } from '../clusters/choose-utility.js'
-import type { Cluster } from '../clusters/cluster.js'
+import { type Cluster, showClusterRef } from '../clusters/cluster.js'
 import type { LockstepError } from '../common/errors.js'
+import type { HsmUserRef } from '../common/hsm-user.js'
+import type { ClusterId } from '../common/ids.js'
 import type { Operator } from '../common/operator.js'
+import { shellWord } from '../common/text.js'
 import { chooseClusters, type NamedClusters } from '../family/choose-clusters.js'
 import type { OpenFamily } from '../family/family.js'
 import type { HsmClient } from '../hsm/hsm-client.js'
@@ -12,16 +15,28 @@ import type { Transcript } from '../hsm/transcript.js'
 
 /** The clusters that a `users` command works on, with the utility that reaches them. */
 export interface Clones {
-  /** It's null if flags have named the clusters. */
+  /** The family is null if flags have named the clusters. */
   readonly family: OpenFamily | null
+  /** The families of lockstep.yaml, and their admins. Any of their states may have a user's password. */
+  readonly families: readonly OpenFamily[]
   readonly aws: OpenFamily['aws']
   readonly operator: Operator
   readonly client: HsmClient
-  /** These have HSMs, and the source comes first. */
+  /** The clusters that have HSMs. The source comes first. */
   readonly clusters: readonly [Cluster, ...Cluster[]]
   readonly targets: readonly Target[]
   /** There is an error for each HSM that is neither ACTIVE nor skipped. No target has it. */
   readonly inactive: readonly LockstepError[]
+  /** The Regions and HSMs that `--skip` names. */
+  readonly skip: readonly string[]
+  /** Writes a command to paste that finds the same clusters. */
+  commandLine(command: string, ...flags: string[]): string
+}
+
+interface ClonesOptions {
+  readonly skip?: readonly string[] | undefined
+  readonly transcript?: Transcript | undefined
+  readonly otherFamilies?: readonly OpenFamily[]
 }
 
 /**
@@ -30,10 +45,7 @@ export interface Clones {
  */
 export async function openClones(
   from: OpenFamily | NamedClusters,
-  {
-    skip = [],
-    transcript,
-  }: { skip?: readonly string[] | undefined; transcript?: Transcript | undefined } = {},
+  { skip = [], transcript, otherFamilies = [] }: ClonesOptions = {},
 ): Promise<Clones> {
   const { aws, operator } = from
   const family = 'settings' in from ? from : null
@@ -50,5 +62,22 @@ export async function openClones(
   const inactive = clusters.flatMap((cluster) =>
     inactiveHsms(cluster, skip).map((hsm) => inactiveError(cluster, hsm)),
   )
-  return { family, aws, operator, client, clusters, targets, inactive }
+  const families = [family, ...otherFamilies]
+    .flatMap((each) => [each, each?.admins ?? null])
+    .filter((each) => each !== null)
+
+  function commandLine(command: string, ...flags: string[]): string {
+    if ('settings' in from) return from.commandLine(command, ...flags)
+    const refs = from.refs.map((ref) => `--cluster ${shellWord(showClusterRef(ref))}`)
+    const profiles = (from.profiles ?? []).map((profile) => `--profile ${shellWord(profile)}`)
+    return ['lockstep', command, ...flags, ...refs, ...profiles].join(' ')
+  }
+
+  return { family, families, aws, operator, client, clusters, targets, inactive, skip, commandLine }
+}
+
+/** Returns the admin who acts on a cluster unless `--admin` names another. */
+export function adminOf(family: OpenFamily | null, clusterId: ClusterId): HsmUserRef {
+  const member = family?.settings.members.find((cluster) => cluster.clusterId === clusterId)
+  return member?.admin ?? { type: 'CO', name: 'admin' }
 }

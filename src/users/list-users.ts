@@ -2,10 +2,14 @@ import pLimit from 'p-limit'
 import { LockstepError, orError, throwIfInterrupted } from '../common/errors.js'
 import { groupBy } from '../common/group-by.js'
 import { type HsmUser, userKey } from '../common/hsm-user.js'
-import type { HsmClient } from '../hsm/hsm-client.js'
+import type { HsmClient, Listing } from '../hsm/hsm-client.js'
 import { type Target, type Where, whereOf } from '../hsm/target.js'
 import { stateKey } from '../state/document.js'
 import type { Clones } from './clones.js'
+import { suggestForListings } from './fixes.js'
+
+/** One run suggests fixes for at most this many users. */
+export const MAX_FIXES = 10
 
 const UTILITIES_AT_ONCE = 8
 
@@ -13,25 +17,23 @@ const UTILITIES_AT_ONCE = 8
 export interface UserReport {
   /** CloudHSM CLI gives one listing for each cluster, and CMU one for each HSM. */
   readonly listings: readonly (Where & { readonly users: readonly HsmUser[] })[]
-  /** These users, such as `CU:app_crypto`, are missing or different on some of the listed HSMs. */
+  /** The users, such as `CU:app_crypto`, who are missing or different on some of the listed HSMs. */
   readonly differing: readonly string[]
-  /** These say why other HSMs aren't listed. */
+  /** The errors say why other HSMs aren't listed. */
   readonly errors: readonly LockstepError[]
+  /** What fixes the differences, in the form of an error's hints. */
+  readonly next: readonly string[]
 }
 
 /**
  * Lists the users without a login. Each target has its own session, so a silent one hides no other.
  * @throws {LockstepError} the first error, if no target answers
  */
-export async function listUsers({
-  client,
-  operator,
-  targets,
-  inactive,
-}: Clones): Promise<UserReport> {
+export async function listUsers(clones: Clones): Promise<UserReport> {
+  const { client, operator, targets, inactive } = clones
   const results = await pLimit(UTILITIES_AT_ONCE).map(targets, async (target) => {
     const users = await orError(readUsers(client, target, operator.signal))
-    return users instanceof LockstepError ? users : { ...whereOf(target), users }
+    return users instanceof LockstepError ? users : { target, users }
   })
   throwIfInterrupted(operator.signal)
   const listings = results.flatMap((result) => (result instanceof LockstepError ? [] : [result]))
@@ -40,8 +42,13 @@ export async function listUsers({
 
   const differing = rowsByUser(listings)
     .filter((rows) => rows.length < listings.length || !areAlike(rows))
-    .map(([first]) => userKey(first))
-  return { listings, differing, errors }
+    .map(([first]) => first)
+  return {
+    listings: listings.map(({ target, users }) => ({ ...whereOf(target), users })),
+    differing: differing.map(userKey),
+    errors,
+    next: await suggestFixes(clones, differing.slice(0, MAX_FIXES), listings),
+  }
 }
 
 /** Starts the utility for one target, lists its users, and ends the utility. */
@@ -55,9 +62,27 @@ export async function readUsers(
 }
 
 /** Returns the rows that the listings have for each user. A name with another role is another user. */
-export function rowsByUser(listings: UserReport['listings']): (readonly [HsmUser, ...HsmUser[]])[] {
+export function rowsByUser(
+  listings: readonly Pick<Listing, 'users'>[],
+): (readonly [HsmUser, ...HsmUser[]])[] {
   const rows = listings.flatMap(({ users }) => users)
   return [...groupBy(rows, stateKey).values()]
+}
+
+/** A name with two roles gets one fix, and so do the users whom one repair sets. */
+async function suggestFixes(
+  clones: Clones,
+  users: readonly HsmUser[],
+  listings: readonly Listing[],
+): Promise<string[]> {
+  const scope = { ...clones, utility: clones.client.utility }
+  const fixes = new Map<string, string[]>()
+  for (const [user] of groupBy(users, ({ name }) => name.toLowerCase()).values()) {
+    const hints = await suggestForListings(scope, user, listings)
+    fixes.set(hints.join(), hints)
+  }
+  // Remarks without a command come first, so that a command ends the screen.
+  return [...fixes.values()].sort((a, b) => Number(a.length > 1) - Number(b.length > 1)).flat()
 }
 
 /** Failed logins count as a difference, because they are all that CMU shows of a lock. */

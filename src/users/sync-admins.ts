@@ -18,7 +18,7 @@ import {
 import { readValidState } from '../rotation/regions/region.js'
 import { ifRunning } from '../state/document.js'
 import type { StoredState } from '../state/stored-state.js'
-import type { Clones } from './clones.js'
+import { adminOf, type Clones } from './clones.js'
 
 const PROMPT: PasswordSource = { kind: 'prompt', value: '' }
 const LOCK_HINT = 'A few more failed logins would lock the admin, so correct its password first.'
@@ -26,7 +26,7 @@ const RETRY_HINT = 'To try once more, leave out --yes and answer the question.'
 
 /** Who acts in a sync, if that isn't the admin of lockstep.yaml. */
 export interface AdminOptions {
-  /** Without a family, it's `admin` by default. */
+  /** The default is the family's admin, or `admin`. */
   readonly admin?: HsmUserRef | undefined
   /** Without one, the password comes from lockstep.yaml if the admin does, or else from a prompt. */
   readonly adminPasswords?: readonly AdminPassword[] | undefined
@@ -63,7 +63,7 @@ export class SyncAdmins {
     const { clusters, family } = this.clones
     const listed = clusters.find((cluster) => cluster.clusterId === clusterId)
     const member = family?.settings.members.find((cluster) => cluster.clusterId === clusterId)
-    const admin = this.options.admin ?? member?.admin ?? { type: 'CO', name: 'admin' }
+    const admin = this.options.admin ?? adminOf(family, clusterId)
     const adminPassword = member?.admin.name === admin.name ? member.adminPassword : PROMPT
     const identity = { profile: listed?.profile ?? undefined, roleArn: listed?.roleArn }
     return { clusterId, region, ...identity, admin, adminPassword }
@@ -76,14 +76,18 @@ export class SyncAdmins {
   async checkStates(targets: readonly Target[]): Promise<string[]> {
     const { family } = this.clones
     if (family === null) return []
+    const { settings } = family
+    const asksPassphrase = settings.state.kind === 'file' && settings.stateKey.kind === 'prompt'
     for (const region of new Set(targets.map((target) => target.region))) {
       const state = await readValidState(family, region)
       const lease = ifRunning(state.document.lease, family.clock.now())
       if (lease) {
-        throw new LockstepError('IN_USE', `${family.settings.name} is in use by ${lease.holder}`, {
+        throw new LockstepError('IN_USE', `${settings.name} is in use by ${lease.holder}`, {
           hints: [family.commandLine('status')],
         })
       }
+      // A mistyped password shouldn't make a person choose a passphrase, and no job could give one.
+      if (asksPassphrase && state.document.revision === 0) continue
       await state.requireWritable()
       this.#states.set(region, state)
     }
@@ -103,8 +107,8 @@ export class SyncAdmins {
 
   /** Logs in on targets that `checkStates` has allowed, and stops at the first refusal. */
   async logIn(session: HsmSession, allowed: readonly Target[]): Promise<void> {
-    const { operator, family } = this.clones
-    const hints = family ? [LOCK_HINT, RETRY_HINT] : [LOCK_HINT]
+    const { operator } = this.clones
+    const hints = [LOCK_HINT, 'If only that HSM has another one, name another admin with --admin.']
     for (const targets of groupBy(allowed, ({ clusterId }) => clusterId).values()) {
       const cluster = this.#withState(targets[0])
       if (this.#withAdminState) {

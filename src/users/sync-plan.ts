@@ -16,7 +16,7 @@ import type { Clones } from './clones.js'
 /** What a sync would do to one target. */
 export interface SyncDestination {
   readonly target: Target
-  /** It's `keep` for a cluster that has the user: AWS doesn't say what `user replicate` does then. */
+  /** The action is `keep` for a cluster that has the user: AWS doesn't say what `user replicate` does then. */
   readonly action: 'create' | 'overwrite' | 'keep'
 }
 
@@ -117,7 +117,7 @@ export function planDestination(
 export async function requireUnmanaged(
   family: OpenFamily,
   user: HsmUserRef,
-  from: Target,
+  from: Target | undefined,
   to: readonly SyncDestination[],
 ): Promise<void> {
   const { name, users, members, regions } = family.settings
@@ -128,7 +128,7 @@ export async function requireUnmanaged(
 
   for (const region of regions) {
     const actions = own.filter(({ target }) => target.region === region).map(({ action }) => action)
-    if (actions.length === 0 && region !== from.region) continue
+    if (actions.length === 0 && region !== from?.region) continue
     const state = await readValidState(family, region)
     const isStored = hasUser(state.document, user)
     // Before the first rotation, only a secret says which password applications use.

@@ -2,7 +2,6 @@ import { isDeepStrictEqual } from 'node:util'
 import { accountOf, findCaller } from '../aws/caller.js'
 import { LockstepError, orError, throwIfInterrupted } from '../common/errors.js'
 import { type HsmUser, type HsmUserRef, isReserved, sameName, userKey } from '../common/hsm-user.js'
-import type { OpenFamily } from '../family/family.js'
 import { describeNeeds, type Need } from '../hsm/approvals/needs.js'
 import { type HsmSession, readListings } from '../hsm/hsm-client.js'
 import { lacksUser, requireAdmin } from '../hsm/listed-users.js'
@@ -22,10 +21,8 @@ import {
 export interface SyncRequest extends AdminOptions {
   readonly user: HsmUserRef
   readonly from: string
-  /** By default, these are all other targets. */
+  /** The destinations are by default all other targets. */
   readonly to?: readonly string[] | undefined
-  /** These further families of lockstep.yaml may have the user's password too. */
-  readonly otherFamilies?: readonly OpenFamily[] | undefined
   /** Shows the plan, and returns whether to carry it out. */
   confirm(plan: SyncPlan): Promise<boolean>
 }
@@ -33,11 +30,11 @@ export interface SyncRequest extends AdminOptions {
 /** What a person is shown before a sync. */
 export interface SyncPlan {
   readonly command: 'syncUser' | 'user replicate'
-  /** This is the user's row on `from`. */
+  /** The user's row on `from`. */
   readonly user: HsmUser
   readonly from: Target
   readonly to: readonly SyncDestination[]
-  /** This is the AWS account of `from`, or null if STS didn't say. */
+  /** The AWS account of `from`, or null if STS didn't say. */
   readonly account: string | null
   readonly simulated: boolean
   readonly notes: readonly string[]
@@ -48,7 +45,7 @@ export interface SyncResult {
   readonly outcome: 'done' | 'partial' | 'declined'
   readonly plan: SyncPlan
   /**
-   * This has the targets that the command was sent to. One is `confirmed` if the utility reported
+   * The targets that the command was sent to. One is `confirmed` if the utility reported
    * success and then listed the user. That doesn't prove that the password came along.
    */
   readonly sent: Record<TargetId, 'confirmed' | 'unknown'>
@@ -114,10 +111,7 @@ async function planSync(
   const to = listings
     .filter(({ target }) => target !== from && destinations.includes(target))
     .map((listing) => planDestination(clones, listing, row))
-  for (const family of [clones.family, ...(request.otherFamilies ?? [])]) {
-    if (family) await requireUnmanaged(family, row, from, to)
-    if (family?.admins) await requireUnmanaged(family.admins, row, from, to)
-  }
+  for (const family of clones.families) await requireUnmanaged(family, row, from, to)
   requireWork(to, request)
 
   const used = [from, ...writtenTargets(to)]

@@ -7,7 +7,8 @@ import { listUsers, type UserReport } from '../../users/list-users.js'
 
 export default class UsersList extends ClustersCommand {
   static override summary = 'List the users of cloned clusters, and mark what differs between HSMs.'
-  static override description = 'It needs no password and no lockstep.yaml, and changes nothing.'
+  static override description =
+    'It ends with the commands that fix the differences. It needs no login and no lockstep.yaml, and changes nothing.'
   static override examples = [
     'lockstep users list payments',
     'lockstep users list --cluster us-east-1/cluster-aaaaaaaaaaa',
@@ -23,8 +24,10 @@ export default class UsersList extends ClustersCommand {
   async run(): Promise<UserReport> {
     const { args, flags } = await this.parse(UsersList)
     const from = await this.openClusters(args.family, flags)
+    // Other families only choose the fix, so a mistake in one doesn't stop the list.
+    const otherFamilies = await this.openOtherFamilies(from, flags.file).catch(() => [])
     const report = await listUsers(
-      await openClones(from, { skip: flags.skip, transcript: this.transcript }),
+      await openClones(from, { skip: flags.skip, transcript: this.transcript, otherFamilies }),
     )
     this.log(renderUsers(report))
     if (report.errors.length > 0) process.exitCode = EXIT.doneWithIssues

@@ -1,8 +1,6 @@
 import { Flags } from '@oclif/core'
 import { EXIT, LockstepError } from '../../common/errors.js'
 import { type HsmUserRef, readUserRef } from '../../common/hsm-user.js'
-import type { OpenFamily } from '../../family/family.js'
-import { hasSettingsFile } from '../../family/settings-file.js'
 import { ClustersCommand, clusterFlags } from '../../ui/clusters-command.js'
 import { renderError } from '../../ui/errors.js'
 import {
@@ -60,7 +58,9 @@ export default class UsersSync extends ClustersCommand {
     const { args, flags } = await this.parse(UsersSync)
     const adminPasswords = flags['admin-password']
     const from = await this.openClusters(args.family, flags, { adminPasswords })
-    const clones = await openClones(from, { transcript: this.transcript })
+    // A family with a mistake stops the command, because its state may have the user's password.
+    const otherFamilies = await this.openOtherFamilies(from, flags.file)
+    const clones = await openClones(from, { transcript: this.transcript, otherFamilies })
     const result = await syncUser(clones, {
       user: flags.user,
       from: flags.from,
@@ -68,7 +68,6 @@ export default class UsersSync extends ClustersCommand {
       admin: flags.admin && { type: 'CO', name: flags.admin.name },
       adminPasswords,
       asksPerson: !flags.yes,
-      otherFamilies: hasSettingsFile(flags.file) ? await this.#openOthers(clones.family) : [],
       confirm: async (plan) => {
         if (flags['dry-run']) return false
         this.operator.note(renderSyncPlan(plan), '')
@@ -87,11 +86,5 @@ export default class UsersSync extends ClustersCommand {
       process.exitCode = EXIT.doneWithIssues
     }
     return result
-  }
-
-  /** A family with a mistake stops the command, because its state may have the user's password. */
-  async #openOthers(own: OpenFamily | null): Promise<OpenFamily[]> {
-    const names = (await this.familyNames()).filter((name) => name !== own?.settings.name)
-    return Promise.all(names.map((name) => this.openFamily(name)))
   }
 }

@@ -30,7 +30,7 @@ export const SEVERITIES: Record<Finding['severity'], Tone> = {
 /** Renders one family in detail, or a line for each of several. With `verbose`, all have their details. */
 export function renderCheck({ checkedAt, families }: CheckReport, verbose = false): string {
   const when = `(checked ${formatMinute(checkedAt)})`
-  const details = families.map((family) => renderFamilyCheck(family, when))
+  const details = families.map((family) => renderFamilyCheck(family, when, verbose))
   if (families.length === 1) return details.join('')
 
   // Of many rows, only the last stay on the screen.
@@ -52,7 +52,7 @@ export function renderCheck({ checkedAt, families }: CheckReport, verbose = fals
 }
 
 /** Renders the verdict, the table of Regions and the findings of one family. */
-export function renderFamilyCheck(check: FamilyCheck, when = ''): string {
+export function renderFamilyCheck(check: FamilyCheck, when = '', verbose = false): string {
   const { state, regions, findings, password, notChecked } = check
   const lines = [`${marks()[READINESS[state].tone]} ${headlineOf(check)} ${when}`.trimEnd()]
   const working = workingRegions(check)
@@ -67,7 +67,14 @@ export function renderFamilyCheck(check: FamilyCheck, when = ''): string {
     lines.push(renderTable(['REGION', 'STATE', 'HSMS', 'LOGIN', 'KEYS', 'BACKUP'], rows))
   if (password !== null) lines.push(`The password is ${describePassword(password)}.`)
   if (notChecked.length > 0) lines.push(`Not checked: ${notChecked.join(', ')}`)
-  if (findings.length > 0) lines.push('', ...renderFindings(findings))
+
+  // A refused login is an outage, so notes can wait, and its fix ends the screen.
+  const refusals = findings.filter(({ code }) => code === 'LOGIN_REFUSED')
+  const notes = findings.filter(({ severity }) => severity === 'note')
+  const hidden = refusals.length > 0 && !verbose ? notes : []
+  const others = findings.filter((finding) => ![...refusals, ...hidden].includes(finding))
+  if (hidden.length > 0) lines.push('Not shown: notes (--verbose)')
+  if (findings.length > 0) lines.push('', ...renderFindings([...others, ...refusals]))
   return lines.join('\n')
 }
 

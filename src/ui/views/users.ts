@@ -2,7 +2,8 @@ import { groupBy } from '../../common/group-by.js'
 import { findUser, type HsmUser, userKey } from '../../common/hsm-user.js'
 import { counted, cutShort } from '../../common/text.js'
 import type { Target } from '../../hsm/target.js'
-import { rowsByUser, type UserReport } from '../../users/list-users.js'
+import { stateKey } from '../../state/document.js'
+import { MAX_FIXES, rowsByUser, type UserReport } from '../../users/list-users.js'
 import { type SyncPlan, type SyncResult, writtenTargets } from '../../users/sync-user.js'
 import { renderHints } from '../errors.js'
 import { marks, paint } from '../style.js'
@@ -11,26 +12,21 @@ import { columns, renderTable } from '../table.js'
 type Listings = UserReport['listings']
 
 /** Renders a row for each user and a column for each cluster. HSMs that disagree are named below. */
-export function renderUsers({ listings, differing, errors }: UserReport): string {
+export function renderUsers({ listings, differing, errors, next }: UserReport): string {
   const clusters = [...groupBy(listings, ({ clusterId }) => clusterId).values()]
   const sharesRegions = new Set(listings.map(({ region }) => region)).size < clusters.length
   const titles = clusters.map(([{ region, clusterId }]) => (sharesRegions ? clusterId : region))
-  const details: string[][] = []
-  const rows = rowsByUser(listings).map(([user]) => {
-    const name = userKey(user)
-    const cells = clusters.map((cluster) => {
-      const variants = groupBy(cluster, ({ users }) => describeUser(findUser(users, user)))
-      if (variants.size === 1) return [...variants.keys()].join()
-      for (const [text, alike] of variants)
-        details.push([name, cluster[0].region, text, cutShort(hsmIdsOf(alike))])
-      return paint('warning', 'HSMs differ')
-    })
-    return [`${differing.includes(name) ? marks().warning : ' '} ${name}`, ...cells]
-  })
-  const verdict =
-    differing.length === 0
-      ? `${marks().ok} These HSMs list the same users.`
-      : `${marks().warning} The HSMs differ in ${counted(differing.length, 'user')}.`
+  const cells = clusters.map(describeCluster)
+  const users = rowsByUser(listings).map(([user]) => user)
+  const marked = new Set(differing)
+  const rows = users.map((user) => [
+    `${marked.has(userKey(user)) ? marks().warning : ' '} ${userKey(user)}`,
+    ...cells.map((cluster) => cluster.get(stateKey(user)) ?? describeUser(undefined)),
+  ])
+  const details = users
+    .filter((user) => marked.has(userKey(user)))
+    .slice(0, MAX_FIXES)
+    .flatMap((user) => clusters.flatMap((cluster) => variantRows(cluster, user)))
   return [
     paint(
       'heading',
@@ -45,13 +41,15 @@ export function renderUsers({ listings, differing, errors }: UserReport): string
     ),
     '',
     renderTable(['  USER', ...titles], rows),
+    'A listing doesn\'t show passwords. "lockstep check" tries them.',
     '',
-    `${verdict} A listing doesn't show passwords.`,
-    ...columns(details),
     ...errors.map(
       ({ message }) => `${marks().failed} Not listed: ${message.replaceAll('\n', '\n  ')}`,
     ),
     ...renderHints([...new Set(errors.flatMap(({ hints }) => hints))]),
+    verdictOn(differing),
+    ...columns(details),
+    ...renderHints(next),
   ].join('\n')
 }
 
@@ -112,6 +110,35 @@ export function renderSyncResult({ plan, sent, error }: SyncResult): string {
     ...columns(rows),
     "No login has verified the user's password.",
   ].join('\n')
+}
+
+function verdictOn({ length }: readonly string[]): string {
+  if (length === 0) return `${marks().ok} These HSMs list the same users.`
+  const verdict = `${marks().warning} The HSMs differ in ${counted(length, 'user')}.`
+  return length > MAX_FIXES ? `${verdict} Fix these ${MAX_FIXES}, and list again.` : verdict
+}
+
+/** Returns a cluster's cell for each of its users, by `stateKey`. */
+function describeCluster(cluster: Listings): Map<string, string> {
+  const cells = new Map<string, string>()
+  for (const rows of rowsByUser(cluster)) {
+    const text = describeUser(rows[0])
+    const agree = rows.length === cluster.length && rows.every((row) => describeUser(row) === text)
+    cells.set(stateKey(rows[0]), agree ? text : paint('warning', 'HSMs differ'))
+  }
+  return cells
+}
+
+/** Says which HSMs of a cluster list a user in which way, unless they all agree. */
+function variantRows(cluster: Listings, user: HsmUser): string[][] {
+  const variants = groupBy(cluster, ({ users }) => describeUser(findUser(users, user)))
+  if (variants.size === 1) return []
+  return [...variants].map(([text, alike]) => [
+    userKey(user),
+    alike[0].region,
+    text,
+    cutShort(hsmIdsOf(alike)),
+  ])
 }
 
 /** CloudHSM CLI merges a cluster's HSMs into one row, and doesn't show which of them differ. */

@@ -1,0 +1,51 @@
+import { groupBy } from '../common/group-by.js'
+import { findUser, userKey } from '../common/hsm-user.js'
+import { similarUsers } from '../hsm/listed-users.js'
+import { promptFlag, suggestFix } from '../users/fixes.js'
+import type { Probe, Trial } from './probe.js'
+
+/**
+ * Adds a finding for each cluster that has refused a `--current-password` which it doesn't serve. The
+ * fix depends on which HSMs have accepted that password, so it needs the probes of all Regions.
+ */
+export async function checkTrials(
+  probes: readonly Probe[],
+  skip: readonly string[],
+): Promise<void> {
+  const all = probes.flatMap((probe) => probe.trials.map((trial) => ({ ...trial, probe })))
+  for (const trials of groupBy(all, ({ user }) => userKey(user)).values()) {
+    if (trials.every(({ fault }) => fault === null)) continue
+    const next = await suggestForTrials(trials[0].probe, trials, skip)
+    for (const { probe, fault } of trials)
+      if (fault) probe.findings.add('error', 'LOGIN_REFUSED', fault, next)
+  }
+}
+
+async function suggestForTrials(
+  probe: Probe,
+  trials: readonly [Trial, ...Trial[]],
+  skip: readonly string[],
+): Promise<string[]> {
+  const { family } = probe
+  const [{ user, utility }] = trials
+  const right = trials.flatMap((trial) => trial.right)
+  const wrong = trials.flatMap((trial) => trial.wrong)
+  if (right.length > 0) {
+    const commandLine = family.commandLine.bind(family)
+    const scope = { family, families: [family], skip, utility, commandLine }
+    return suggestFix(scope, { user, right, wrong })
+  }
+
+  if (!wrong.some(({ users }) => findUser(users, user)))
+    return [...similarUsers(user, wrong[0]?.users ?? []), 'Check "users" in lockstep.yaml.']
+  const retype = [
+    'If you may have mistyped it, try again. A few failed logins lock a user:',
+    probe.commandLine('check', promptFlag(family, user)),
+  ]
+  const set = [
+    "If you're sure of the password, set it on every HSM:",
+    probe.commandLine('rotate start', '--new-password', 'prompt'),
+  ]
+  // The likelier cure comes last. With CloudHSM CLI, one HSM is enough to make its cluster refuse.
+  return wrong.length > 1 ? [...set, ...retype] : [...retype, ...set]
+}

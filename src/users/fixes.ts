@@ -1,0 +1,220 @@
+import type { UtilityName } from '../clusters/choose-utility.js'
+import { orError } from '../common/errors.js'
+import {
+  adminType,
+  findUser,
+  type HsmUser,
+  type HsmUserRef,
+  isReserved,
+  sameName,
+  sameUser,
+} from '../common/hsm-user.js'
+import { cutShort, shellWord } from '../common/text.js'
+import type { OpenFamily } from '../family/family.js'
+import { skipFlags } from '../family/skip.js'
+import type { Listing } from '../hsm/hsm-client.js'
+import { canSyncUser, isLocked, lacksUser } from '../hsm/listed-users.js'
+import { adminOf, type Clones } from './clones.js'
+import { requireUnmanaged } from './sync-plan.js'
+
+/**
+ * CMU shows no lock, only failed logins. From this many on, the next one may lock the user.
+ * Source: AWS CloudHSM User Guide, `loginLogout`.
+ */
+const NEARLY_LOCKED = 4
+
+/** What a fix needs to know of the command that has found the difference. */
+export interface FixScope extends Pick<Clones, 'family' | 'families' | 'skip' | 'commandLine'> {
+  readonly utility: UtilityName
+}
+
+/** A user, with the targets on which it seems right and those on which it doesn't. */
+interface Difference {
+  readonly user: HsmUserRef
+  readonly right: readonly Listing[]
+  readonly wrong: readonly Listing[]
+}
+
+/** Returns hints that end with the command for a user whose rows differ between these listings. */
+export async function suggestForListings(
+  scope: FixScope,
+  user: HsmUser,
+  listings: readonly Listing[],
+): Promise<string[]> {
+  const { name } = user
+  if (isReserved(user)) return [`AWS manages ${name}, so leave it as it is.`]
+
+  function whereRow(test: (row: HsmUser) => unknown): Listing[] {
+    return listings.filter(({ users }) =>
+      users.some((row) => sameName(row.name, name) && test(row)),
+    )
+  }
+
+  const otherRole = whereRow((row) => !sameUser(row, user))
+  if (otherRole.length > 0) {
+    const namesake = { name, type: user.type === 'CU' ? 'CO' : 'CU' } as const
+    return byHand(
+      scope,
+      'delete',
+      namesake,
+      otherRole,
+      `lockstep can't change the role of ${name}.`,
+    )
+  }
+
+  const wrong = listings.filter((listing) => !canLogIn(listing, user))
+  const right = listings.filter((listing) => !wrong.includes(listing))
+  if (wrong.length > 0) return suggestFix(scope, { user, right, wrong })
+
+  const otherId = whereRow((row) => row.userId !== user.userId)
+  if (otherId.length > 0) {
+    const reason = `lockstep can't change the ID of ${name}, and rotates it by name anyway.`
+    return byHand(scope, 'delete', user, otherId, reason)
+  }
+  if (whereRow((row) => row.loginFailureCount).length > 0) {
+    const reason = `An HSM that counts failed logins of ${name} may have another password.`
+    const commands = withPassword(scope, 'check', user, listings)
+    if (commands) return [`${reason} To find out:`, ...commands]
+    return [`${reason} A login with AWS's utility would tell.`]
+  }
+  const commands =
+    scope.utility === 'cmu'
+      ? 'changePswd -2fa or registerQuorumPubKey'
+      : 'user change-mfa or user change-quorum'
+  return [`lockstep can't change the MFA or quorum key of ${name}. Use AWS's ${commands}.`]
+}
+
+/**
+ * Returns hints that end with the command for a user who is missing, locked or refused. That is the
+ * first of these that can work: a repair, a sync, a repair with a typed password, and AWS's own command.
+ */
+export async function suggestFix(scope: FixScope, difference: Difference): Promise<string[]> {
+  const { user, right, wrong } = difference
+  const to = wrong.map(({ target }) => ({ target, action: 'overwrite' as const }))
+  for (const family of scope.families) {
+    if (!(await orError(requireUnmanaged(family, user, right[0]?.target, to)))) continue
+    const command = family.settings.ofAdmins
+      ? family.commandLine('rotate admin')
+      : family.commandLine('repair', ...skipFlags(scope.skip))
+    return ['To set the stored password, which also unlocks or creates the user:', command]
+  }
+
+  const sync = syncCommand(scope, difference)
+  if (sync) return [`To copy ${user.name}, unless it was deleted or changed on purpose:`, sync]
+
+  // A repair adopts only a password that some target accepts.
+  const repair = right.length > 0 && withPassword(scope, 'repair', user, [...right, ...wrong])
+  if (repair)
+    return ["A sync can't fix that. To set the password on every HSM, and store it:", ...repair]
+
+  const reason = `A sync can't fix ${user.name}.`
+  const lacking = wrong.filter(({ users }) => lacksUser(users, user))
+  if (lacking.length > 0) return byHand(scope, 'create', user, lacking, reason)
+  return byHand(scope, 'change-password', user, wrong, reason)
+}
+
+/** Writes the `users sync` from a right target to the wrong ones, or returns null if that can't fix them. */
+function syncCommand(scope: FixScope, { user, right, wrong }: Difference): string | null {
+  // Clones may have different passwords, so an HSM of the same cluster is the safer source.
+  const sibling = right.find(({ target }) => target.clusterId === wrong[0]?.target.clusterId)
+  const from = sibling ?? right[0]
+  const row = from && findUser(from.users, user)
+  if (!row || !wrong.every((listing) => canReceive(scope.utility, listing, row))) return null
+
+  const flags = [
+    `--user ${shellWord(user.type === 'CU' ? user.name : `CO:${user.name}`)}`,
+    `--from ${from.target.id}`,
+    `--to ${wrong.map(({ target }) => target.id).join(',')}`,
+  ]
+  const used = [from, ...wrong]
+  if (!hasUsualAdmin(scope.family, user, used)) {
+    const admin = from.users
+      .filter((other) => adminType(other.type) === 'CO' && !other.mfa)
+      .find((other) => other !== row && used.every((listing) => canLogIn(listing, other)))
+    if (admin === undefined) return null
+    flags.push(`--admin ${shellWord(admin.name)}`)
+  }
+  return scope.commandLine('users sync', ...flags)
+}
+
+/** AWS doesn't say that a copy unlocks a user, or that `user replicate` changes a password. */
+function canReceive(utility: UtilityName, listing: Listing, row: HsmUser): boolean {
+  if (mayBeLocked(listing, row)) return false
+  if (utility !== 'cmu') return lacksUser(listing.users, row)
+  return canSyncUser(row, listing.users) && !row.mfa && !row.mofnPubKey
+}
+
+/** Writes a command that asks for the user's password, or returns null if no family could run it. */
+function withPassword(
+  { family, families, skip, commandLine }: FixScope,
+  command: 'check' | 'repair',
+  user: HsmUserRef,
+  listings: readonly Listing[],
+): string[] | null {
+  if (family?.settings.users.some((own) => sameUser(own, user)))
+    return [family.commandLine(command, promptFlag(family, user), ...skipFlags(skip))]
+  if (families.length > 0 || user.type !== 'CU' || !hasUsualAdmin(null, user, listings)) return null
+  const name = shellWord(user.name)
+  return [
+    commandLine('init', name, '--user', name),
+    [`lockstep ${command} ${name} --current-password prompt`, ...skipFlags(skip)].join(' '),
+  ]
+}
+
+/** Writes the flag that asks for a family's passwords. Of two users who alternate, it must name one. */
+export function promptFlag({ settings }: OpenFamily, { name }: HsmUserRef): string {
+  return `--current-password ${settings.alternate ? `${name}=` : ''}prompt`
+}
+
+/** Returns hints with the command of AWS's utility for these targets. */
+function byHand(
+  { utility }: FixScope,
+  action: 'create' | 'change-password' | 'delete',
+  user: HsmUserRef,
+  listings: readonly Listing[],
+  reason: string,
+): string[] {
+  const ids = listings.map(({ target }) => target.id)
+  const name = shellWord(user.name)
+  const purpose = {
+    create: 'To create it',
+    'change-password': 'To reset it',
+    delete: 'If the other copy is wrong and owns no keys, delete it before a sync',
+  }[action]
+  if (utility === 'cmu') {
+    const who = `${adminType(user.type)} ${name}`
+    const command = {
+      create: `createUser ${who} -hpswd`,
+      'change-password': `changePswd ${who} -hpswd`,
+      delete: `deleteUser ${who}`,
+    }[action]
+    return [reason, `${purpose}, as an admin in CMU's server mode on ${cutShort(ids)}:`, command]
+  }
+  const role = user.type === 'CU' ? 'crypto-user' : 'admin'
+  return [
+    reason,
+    `${purpose}, as an admin in CloudHSM CLI:`,
+    ...ids.map((id) => `user ${action} --username ${name} --role ${role} --cluster-id ${id}`),
+  ]
+}
+
+/** Tells whether the admin who acts without `--admin` can change this user on all of these targets. */
+function hasUsualAdmin(
+  family: OpenFamily | null,
+  user: HsmUserRef,
+  listings: readonly Listing[],
+): boolean {
+  return listings.every((listing) => {
+    const admin = adminOf(family, listing.target.clusterId)
+    return !sameUser(admin, user) && canLogIn(listing, admin)
+  })
+}
+
+function canLogIn(listing: Listing, user: HsmUserRef): boolean {
+  return !lacksUser(listing.users, user) && !mayBeLocked(listing, user)
+}
+
+function mayBeLocked(listing: Listing, user: HsmUserRef): boolean {
+  const failures = findUser(listing.users, user)?.loginFailureCount ?? 0
+  return isLocked(listing, user) || failures >= NEARLY_LOCKED
+}

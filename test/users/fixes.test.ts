@@ -1,0 +1,178 @@
+import { existsSync } from 'node:fs'
+import { join } from 'node:path'
+import { afterAll, afterEach, describe, expect, jest, test } from '@jest/globals'
+import { Secret } from '../../src/common/secret.js'
+import { TerminalOperator } from '../../src/ui/terminal-operator.js'
+import { run } from '../helpers/in-process-command.js'
+import { runUtilitiesInProcess } from '../helpers/in-process-utilities.js'
+import { expectScreen } from '../helpers/screens.js'
+import { type RunningFleet, simulate } from '../helpers/simulator.js'
+import { A, B, EU, US } from '../world/layout.js'
+
+const CMU = 'hsm1.medium'
+const CLI = 'hsm2m.medium'
+const HSMS = ['hsm-aaaaaaaaaa2', 'hsm-aaaaaaaaaa3', 'hsm-bbbbbbbbbb2', 'hsm-bbbbbbbbbb3']
+const CLUSTERS = `--cluster ${US}/${A} --cluster ${EU}/${B}`
+const CHECK = 'check --current-password prompt'
+
+const APP = { type: 'CU', name: 'app', password: 'TEST-app-1' }
+const BATCH = { type: 'CU', name: 'batch', password: 'TEST-batch-1' }
+const ADMIN = { type: 'CO', name: 'admin', password: 'TEST-admin-1' }
+const OFFICER = { type: 'CO', name: 'officer', password: 'TEST-officer-1' }
+const USERS = [ADMIN, OFFICER, APP, BATCH]
+
+const MISSING = { ...APP, absent: true }
+const LOCKED = { ...APP, failures: 5 }
+const CHANGED = { ...APP, password: 'TEST-other-1' }
+const NO_ADMIN = { ...ADMIN, absent: true }
+
+/** What differs from `USERS` on each of `HSMS`, by its index. */
+type Drift = Record<number, object[]>
+
+let fleet: RunningFleet
+const home = process.cwd()
+jest.spyOn(TerminalOperator.prototype, 'askYesNo').mockResolvedValue(true)
+const askSecret = jest.spyOn(TerminalOperator.prototype, 'askSecret').mockImplementation(answer)
+
+afterAll(runUtilitiesInProcess())
+afterEach(async () => {
+  process.chdir(home)
+  await fleet.stop()
+})
+
+describe('users list', () => {
+  test.each<[string, string, Drift]>([
+    ['a user that the first HSM lacks', CMU, { 0: [MISSING] }],
+    ['a user that one HSM lacks', CLI, { 3: [MISSING] }],
+    ['a user that only the clone has', CLI, { 0: [MISSING], 1: [MISSING] }],
+    ['a user and the admin that a clone lacks', CMU, { 2: [MISSING, NO_ADMIN], 3: [MISSING] }],
+    ['a user that one HSM has locked', CMU, { 1: [LOCKED] }],
+  ])('without lockstep.yaml, its commands fix %s (%s)', async (_, hsmType, drift) => {
+    await start(hsmType, drift)
+    await paste(await lockstep(`users list ${CLUSTERS}`))
+    expect(await wrongHsms()).toEqual([])
+    expect(await lockstep(`users list ${CLUSTERS}`)).toMatch(/the same users\.$/)
+  })
+
+  test('a missing user is copied from its own cluster, whose password may differ', async () => {
+    await start(CMU, { 0: [CHANGED], 1: [CHANGED], 3: [MISSING] })
+    await paste(await lockstep(`users list ${CLUSTERS}`))
+    expect(await wrongHsms()).toEqual(HSMS.slice(0, 2))
+  })
+
+  test('if a state has the password, the printed command works, also with --cluster', async () => {
+    await start(CMU, {})
+    await lockstep(`init main --user app ${CLUSTERS}`)
+    await lockstep('repair --current-password prompt')
+    await fleet.fault('missing-user', '--user', 'CU:app', '--region', EU)
+    await paste(await lockstep(`users list ${CLUSTERS}`))
+    expect(await wrongHsms()).toEqual([])
+  })
+
+  test.each([
+    ['cmu', CMU],
+    ['cloudhsm-cli', CLI],
+  ])("what lockstep can't fix gets the commands of %s", async (utility, hsmType) => {
+    const clone = [
+      { ...ADMIN, failures: 5 },
+      { ...OFFICER, twoFactor: true },
+      { ...BATCH, id: 9 },
+      MISSING,
+      { ...APP, type: 'CO' },
+      { ...APP, name: 'kmsuser' },
+    ]
+    await start(hsmType, { 2: clone, 3: clone })
+    expectScreen(`users-by-hand-${utility}.txt`, await lockstep(`users list ${CLUSTERS}`))
+  })
+})
+
+describe('check --current-password after init', () => {
+  test('a sync fixes the first HSM, and neither it nor a mistyped admin creates a state', async () => {
+    await start(CMU, { 0: [CHANGED] })
+    await lockstep(`init main --user app ${CLUSTERS} --file own.yaml`)
+    const screen = await lockstep(`${CHECK} --file own.yaml`)
+    expectScreen(
+      'check-desynchronized.txt',
+      screen.replaceAll(/\d{4}-[\d-]+( \d\d:\d\d)?/g, 'DATE'),
+    )
+    askSecret.mockResolvedValueOnce(new Secret('TEST-mistyped'))
+    await expect(paste(screen)).rejects.toThrow('ADMIN_REFUSED')
+    await paste(screen)
+    expect(await wrongHsms()).toEqual([])
+    expect(existsSync(join(fleet.dir, 'main.state'))).toBe(false)
+  })
+
+  test.each<[string, string, Drift]>([
+    ['two users', CMU, { 0: [CHANGED], 1: [CHANGED], 3: [{ ...BATCH, absent: true }] }],
+    ['a password under another ID', CMU, { 2: [{ ...CHANGED, id: 9 }] }],
+    ['a user whom the check itself locks', CMU, { 2: [{ ...CHANGED, failures: 4 }] }],
+    ["one HSM's password", CLI, { 0: [CHANGED] }],
+  ])('its commands fix %s (%s)', async (_, hsmType, drift) => {
+    await start(hsmType, drift)
+    await lockstep(`init main --user app,batch ${CLUSTERS}`)
+    await paste(await lockstep(CHECK))
+    expect(await wrongHsms()).toEqual([])
+    expect(await lockstep(CHECK)).toContain('main is ready')
+  })
+
+  test('the last command fixes an only cluster, which CloudHSM CLI sees refuse as a whole', async () => {
+    await start(CLI, { 0: [CHANGED] })
+    await lockstep(`init main --user app ${CLUSTERS}`)
+    await lockstep(commandsOf(await lockstep(`${CHECK} --skip ${EU}`)).at(-1) ?? '')
+    expect(await wrongHsms()).toEqual([])
+  })
+
+  test('after a typo, the last command only checks again', async () => {
+    await start(CMU, {})
+    await lockstep(`init main --user app ${CLUSTERS}`)
+    askSecret.mockResolvedValueOnce(new Secret('TEST-mistyped'))
+    expect(await lockstep(commandsOf(await lockstep(CHECK)).at(-1) ?? '')).toContain(
+      'main is ready',
+    )
+  })
+})
+
+/** Starts two clones with two HSMs each, and moves to a folder without lockstep.yaml. */
+async function start(hsmType: string, drift: Drift): Promise<void> {
+  const hsms = HSMS.map((hsmId, index) => ({ hsmId, users: drift[index] }))
+  const clusters = [
+    { clusterId: A, region: US, hsmType, hsms: hsms.slice(0, 2) },
+    { clusterId: B, region: EU, hsmType, hsms: hsms.slice(2), clonedFrom: A },
+  ]
+  fleet = await simulate({ version: 1, families: [{ name: 'main', users: USERS, clusters }] })
+  Object.assign(process.env, fleet.env, { LC_ALL: 'C.UTF-8' })
+  process.chdir(fleet.dir)
+}
+
+/** Answers a prompt as a person who knows the passwords. */
+async function answer(question: string): Promise<Secret> {
+  const user = USERS.find(({ name }) => question.includes(name))
+  return new Secret(user?.password ?? 'TEST-passphrase-1')
+}
+
+/** Runs a command, and returns its screen. It throws unless the command did its work. */
+async function lockstep(line: string): Promise<string> {
+  const { exitCode, stdout, stderr } = await run(line.replace(/^(users|rotate) /, '$1:'))
+  if (exitCode !== 0 && exitCode !== 6) throw new Error(stdout + stderr)
+  return stdout.trimEnd()
+}
+
+/** Runs all commands of a screen as they are printed. */
+async function paste(screen: string): Promise<void> {
+  for (const command of commandsOf(screen)) await lockstep(command)
+}
+
+/** Returns the commands of a screen, which must end with one. */
+function commandsOf(screen: string): string[] {
+  expect(screen).toMatch(/\n +lockstep .*$/)
+  return screen.match(/(?<=^ +lockstep ).*/gm) ?? []
+}
+
+/** Asks the simulator which HSMs lack one of the passwords of `USERS`. */
+async function wrongHsms(): Promise<string[]> {
+  const checks = await Promise.all(
+    USERS.map(({ type, name, password }) => fleet.check(`${type}:${name}`, password)),
+  )
+  const hsms = checks.flatMap((check) => check.hsms)
+  return hsms.filter(({ match }) => !match).map(({ hsmId }) => hsmId)
+}
