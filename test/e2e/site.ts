@@ -1,6 +1,5 @@
 import { mkdir, readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { GetSecretValueCommand, SecretsManagerClient } from '@aws-sdk/client-secrets-manager'
 import { jest } from '@jest/globals'
 import { generateX25519Identity } from 'age-encryption'
 import type { UtilityName } from '../../src/clusters/choose-utility.js'
@@ -8,7 +7,8 @@ import type { RunEvent } from '../../src/common/operator.js'
 import type { Operation } from '../../src/simulator/hsm/protocol.js'
 import { ConnectionFaults } from '../../src/simulator/server/connection-faults.js'
 import { type Ended, type Started, startLockstep } from '../helpers/lockstep.js'
-import { accessTo, type RunningFleet, simulate } from '../helpers/simulator.js'
+import { readSecret } from '../helpers/read-secret.js'
+import { type RunningFleet, simulate } from '../helpers/simulator.js'
 
 /** Nothing else looks like any eight characters of these, and each needs escaping somewhere. */
 export const PASSWORDS = {
@@ -132,14 +132,8 @@ export class Site implements AsyncDisposable {
     await this.fleet.stop()
   }
 
-  async #readSecrets(SecretId: string): Promise<Record<string, unknown>[]> {
-    const values = []
-    for (const region of REGIONS) {
-      const client = new SecretsManagerClient(accessTo(this.fleet, region))
-      const { SecretString = '' } = await client.send(new GetSecretValueCommand({ SecretId }))
-      values.push(JSON.parse(SecretString))
-    }
-    return values
+  #readSecrets(name: string): Promise<Record<string, unknown>[]> {
+    return Promise.all(REGIONS.map((region) => readSecret(this.fleet, region, name)))
   }
 }
 

@@ -1,0 +1,324 @@
+// `npm run bench` times the real program on the simulator, and prints each figure beside its bar.
+// A missed bar is only printed. It throws if a run fails, or the simulator doesn't show the run's work.
+import { deepEqual, equal, ok } from 'node:assert/strict'
+import { spawnSync } from 'node:child_process'
+import { randomBytes } from 'node:crypto'
+import { readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { setTimeout } from 'node:timers/promises'
+import { type Started, startProgram } from './helpers/lockstep.js'
+import { projectPath } from './helpers/project.js'
+import { readSecret } from './helpers/read-secret.js'
+import { type RunningFleet, simulate } from './helpers/simulator.js'
+
+const HSM_MS = 100
+const AWS_MS = 50
+const REGIONS = ['us-east-1', 'eu-west-1', 'ap-southeast-2']
+const ROUNDS = 3
+
+/** The shortest downtime is a change and a login in each of three stages, and one write of the secret. */
+const DOWNTIME_LIMIT_MS = 3 * 2 * HSM_MS + AWS_MS
+
+/** The bar is set for Debian's package, which an `aws` earlier on the PATH would hide. */
+const AWS_CLI = process.env['AWS_CLI'] ?? '/usr/bin/aws'
+
+const ADMIN_PASSWORD = 'TEST-admin-1'
+const OLD_PASSWORD = 'TEST-old-1'
+const ROTATE = 'rotate start --yes --new-password env:NEW'
+
+/**
+ * An operator would write this script instead of lockstep. It calls AWS in all Regions at once. It takes no
+ * lock, and can't resume. Debian's AWS CLI doesn't read `AWS_ENDPOINT_URL` by itself.
+ */
+const SCRIPT = String.raw`
+aws="${AWS_CLI} --endpoint-url $AWS_ENDPOINT_URL --output text"
+put="$aws secretsmanager put-secret-value --secret-id hsm/family0 --secret-string file://new.json"
+user="--username app0 --role crypto-user --password $NEW"
+in_each_region() { printf '%s\n' ${REGIONS.join(' ')} | xargs -P 0 -n 1 "$@" --region; }
+
+test "$(in_each_region $aws cloudhsmv2 describe-clusters --query 'Clusters[].State' | uniq)" = ACTIVE
+printf '{"username":"app0","password":"%s"}' "$NEW" > new.json
+$put --region us-east-1 --version-stages AWSPENDING
+touch stopped
+for cluster in $CLUSTERS; do
+  CLOUDHSM_ROLE=admin CLOUDHSM_PIN=admin:$ADMIN ./cloudhsm-cli user change-password $user --cluster-id $cluster
+  ./cloudhsm-cli login $user --cluster-id $cluster
+done
+in_each_region $put
+touch started`
+
+/** Node preloads this module into lockstep. The peak that it saves doesn't include AWS's utilities. */
+const SAVE_MEMORY = `data:text/javascript,import fs from 'node:fs';
+process.on('exit', () => fs.writeFileSync('memory', fs.readFileSync('/proc/self/status')))`
+
+process.env['AWS_SDK_JS_NODE_VERSION_SUPPORT_WARNING_DISABLED'] = 'true'
+console.log(`Three Regions, ${HSM_MS} ms for an HSM operation, ${AWS_MS} ms for an AWS call\n`)
+const calmMs = await benchRotation()
+await benchFailover(calmMs)
+await benchResume(calmMs)
+await benchCheck()
+await benchUsersList()
+
+/** Returns the time of a calm rotation. */
+async function benchRotation(): Promise<number> {
+  const awsVersion = spawnSync(AWS_CLI, ['--version'], { encoding: 'utf8' }).stdout?.split(' ')[0]
+  await using ours = await openFleet()
+  await using theirs = await openFleet()
+  const [rotations, downtimes, scripts]: [number[], number[], number[]] = [[], [], []]
+  // They take turns, so that other work on this host slows both.
+  for (let round = 0; round < ROUNDS; round++) {
+    rotations.push(await timeRotation(ours))
+    downtimes.push(takeHookTime(ours, 'started') - takeHookTime(ours, 'stopped'))
+    if (awsVersion) scripts.push(await timeScript(theirs))
+  }
+  if (awsVersion)
+    printSpeed(
+      `rotation, against a script with ${awsVersion}`,
+      median(rotations),
+      median(scripts),
+      1.5,
+    )
+  else console.log(`rotation: not measured, because ${AWS_CLI} doesn't run. Set AWS_CLI.`)
+  printTime('downtime, against the limit', median(downtimes), DOWNTIME_LIMIT_MS, 1.7)
+  return median(rotations)
+}
+
+async function benchFailover(calmMs: number): Promise<void> {
+  await using calm = await openFleet()
+  await timeRotation(calm)
+  printTime('failover, against a calm rotation', await timeFailover(calm), calmMs, 1)
+
+  // This failover waits out the killed run's commands, by default for over three minutes.
+  await using killed = await openFleet({ responseTimeout: '10s' })
+  await killRotation(killed)
+  printTime('  after a kill, with response-timeout: 10s', await timeFailover(killed), calmMs, 1)
+}
+
+async function benchResume(calmMs: number): Promise<void> {
+  await using fleet = await openFleet()
+  const password = await killRotation(fleet)
+  const startedAt = Date.now()
+  await time(startLockstep(fleet, 'rotate resume --yes --take-over'))
+  await requirePassword(fleet, password)
+  const ms = takeHookTime(fleet, 'started') - startedAt
+  printTime('resume until after-change, against a calm rotation', ms, calmMs, 1.5)
+}
+
+/** The families are alike, so the checks of a few stand for all 50 in turn. */
+async function benchCheck(): Promise<void> {
+  await using fleet = await openFleet({ families: 50 })
+  const singles = []
+  for (let round = 0; round < ROUNDS; round++)
+    singles.push(await timeLogins(fleet, `check family${round}`, 6))
+  const ms = await timeLogins(fleet, 'check', 50 * 6)
+  printSpeed('check of 50 families, against 50 times one', ms, 50 * median(singles), 4)
+  printMemory(fleet, 300)
+}
+
+/** CMU, the utility of `hsm1.medium`, is the harder case: it prints a list for each HSM. */
+async function benchUsersList(): Promise<void> {
+  // The admin and AWS's appliance user make it 1,024. A cluster has at most 28 HSMs.
+  const size = { users: 1022, clusters: 4, hsmType: 'hsm1.medium' }
+  await using small = await openFleet({ ...size, hsms: 7 })
+  await using large = await openFleet({ ...size, hsms: 28 })
+  const name = 'users list of 1,024 on 112 HSMs, against 28 HSMs'
+  printTime(name, await timeUsersList(large), await timeUsersList(small), 4)
+  printMemory(large, 250)
+}
+
+async function timeRotation(fleet: RunningFleet): Promise<number> {
+  const NEW = newPassword()
+  const ms = await time(startLockstep(fleet, ROTATE, { NEW }))
+  await requirePassword(fleet, NEW)
+  return ms
+}
+
+async function timeScript(fleet: RunningFleet): Promise<number> {
+  const NEW = newPassword()
+  const CLUSTERS = REGIONS.map((_, index) => clusterId(0, index)).join(' ')
+  const ms = await time(start(fleet, 'sh', ['-euc', SCRIPT], { NEW, CLUSTERS }))
+  await requirePassword(fleet, NEW)
+  return ms
+}
+
+/** The source's Region goes silent, and the four other HSMs must then accept what was served. */
+async function timeFailover(fleet: RunningFleet): Promise<number> {
+  const { password } = await readSecret(fleet, 'us-east-1', 'hsm/family0')
+  await fleet.fault('region-lost', '--region=us-east-1')
+  const ms = await timeLogins(fleet, 'dr failover --lost us-east-1 --yes', 4)
+  await requirePassword(fleet, String(password), REGIONS.slice(1))
+  return ms
+}
+
+/** Times a command, during which this many HSMs must accept a login of the user. */
+async function timeLogins(fleet: RunningFleet, line: string, hsms: number): Promise<number> {
+  const before = await countLogins(fleet)
+  const ms = await time(startLockstep(fleet, line))
+  const after = await countLogins(fleet)
+  equal(after.filter((count, index) => count !== before[index]).length, hsms)
+  return ms
+}
+
+async function timeUsersList(fleet: RunningFleet): Promise<number> {
+  const run = startLockstep(fleet, 'users list')
+  const ms = await time(run)
+  const words = new Set((await run.ended).stdout.split(/\W+/))
+  for (const { operations, users } of (await fleet.state({ counters: true })).hsms)
+    ok(operations?.list && users.every(({ name }) => words.has(name)), 'the list is incomplete')
+  return ms
+}
+
+/** Sends SIGKILL once the canary has the new password, and hasn't answered. It returns that password. */
+async function killRotation(fleet: RunningFleet): Promise<string> {
+  await fleet.fault('die-after', '--region=eu-west-1')
+  const NEW = newPassword()
+  const { child, ended } = startLockstep(fleet, ROTATE, { NEW })
+  while (child.exitCode === null && (await findRegionsWith(fleet, NEW)).length < 2)
+    await setTimeout(HSM_MS)
+  child.kill('SIGKILL')
+  equal((await ended).exitCode, null)
+  deepEqual(await findRegionsWith(fleet, NEW), REGIONS.slice(0, 2))
+  await fleet.fault('die-after', '--off')
+  return NEW
+}
+
+/** Throws unless every HSM and the secret in these Regions have the password. */
+async function requirePassword(
+  fleet: RunningFleet,
+  password: string,
+  regions = REGIONS,
+): Promise<void> {
+  const found = await findRegionsWith(fleet, password)
+  for (const region of regions) {
+    const secret = await readSecret(fleet, region, 'hsm/family0')
+    ok(found.includes(region) && secret['password'] === password, `${region} lacks the password`)
+  }
+}
+
+async function findRegionsWith(fleet: RunningFleet, password: string): Promise<string[]> {
+  const { hsms } = await fleet.check('CU:app0', password)
+  const lacking = hsms.filter(({ match }) => !match).map((hsm) => hsm.clusterId)
+  return REGIONS.filter((_, index) => !lacking.includes(clusterId(0, index)))
+}
+
+async function countLogins(fleet: RunningFleet): Promise<number[]> {
+  const { hsms } = await fleet.state({ counters: true })
+  return hsms.map(({ logins }) => logins?.['CU:app0']?.ok ?? 0)
+}
+
+/** Starts a simulator, and writes lockstep.yaml to its folder. `hsms` is for each cluster. */
+async function openFleet({
+  families = 1,
+  clusters = 3,
+  hsms = 2,
+  users = 1,
+  hsmType = 'hsm2m.medium',
+  responseTimeout = '3m',
+} = {}): Promise<RunningFleet> {
+  const simulated = range(families).map((family) => ({
+    name: `family${family}`,
+    users: [
+      { type: 'CO', name: 'admin', password: ADMIN_PASSWORD },
+      ...range(users).map((user) => ({ type: 'CU', name: `app${user}`, password: OLD_PASSWORD })),
+    ],
+    clusters: range(clusters).map((index) => ({
+      region: REGIONS[index % REGIONS.length],
+      clusterId: clusterId(family, index),
+      clonedFrom: index > 0 ? clusterId(family, 0) : undefined,
+      hsms,
+      hsmType,
+    })),
+  }))
+  const secrets = []
+  const named: Record<string, object> = {}
+  for (const { name, clusters } of simulated) {
+    const [source, ...destinations] = clusters.map((one) => `${one.region}/${one.clusterId}`)
+    named[name] = { source, destinations }
+    const value = { username: 'app0', password: OLD_PASSWORD }
+    for (const region of REGIONS)
+      secrets.push({ region, name: `lockstep/${name}` }, { region, name: `hsm/${name}`, value })
+  }
+  const defaults = {
+    users: ['app0'],
+    'admin-password': 'env:ADMIN',
+    state: 'secretsmanager:lockstep/{family}',
+    secret: 'hsm/{family}',
+    'before-change': 'touch stopped',
+    'after-change': 'touch started',
+    'response-timeout': responseTimeout,
+  }
+  const latencies = { latencyMs: HSM_MS, awsDelayMs: AWS_MS }
+  const fleet = await simulate({ version: 1, families: simulated, secrets, ...latencies })
+  const settings = JSON.stringify({ version: 2, defaults, families: named })
+  writeFileSync(join(fleet.dir, 'lockstep.yaml'), settings, { mode: 0o600 })
+  return fleet
+}
+
+/** An ID can't have every digit, so letters stand for them. */
+function clusterId(family: number, index: number): string {
+  const digits = `${family}${index}`.padStart(11, '0')
+  return `cluster-${digits.replaceAll(/\d/g, (digit) => 'abcdefghij'.charAt(Number(digit)))}`
+}
+
+function startLockstep(fleet: RunningFleet, line: string, env = {}): Started {
+  const args = ['--import', SAVE_MEMORY, projectPath('bin/run.js'), ...line.split(' ')]
+  return start(fleet, process.execPath, args, env)
+}
+
+function start(fleet: RunningFleet, program: string, args: string[], env: object): Started {
+  const host = { HOME: fleet.dir, TMPDIR: fleet.dir, ADMIN: ADMIN_PASSWORD }
+  return startProgram(program, args, { cwd: fleet.dir, env: { ...fleet.env, ...host, ...env } })
+}
+
+/** Returns the milliseconds until a program that has just started exits with 0. */
+async function time({ ended }: Started): Promise<number> {
+  const startedAt = performance.now()
+  const { exitCode, stdout, stderr } = await ended
+  equal(exitCode, 0, stdout + stderr)
+  return performance.now() - startedAt
+}
+
+/** Returns when a hook has touched its file, and removes that for the next run. */
+function takeHookTime({ dir }: RunningFleet, file: 'stopped' | 'started'): number {
+  const { mtimeMs } = statSync(join(dir, file))
+  rmSync(join(dir, file))
+  return mtimeMs
+}
+
+function printSpeed(name: string, ms: number, otherMs: number, bar: number): void {
+  const ratio = otherMs / ms
+  const figure = `${ratio.toFixed(2)} × as fast ${formatTimes(ms, otherMs)}`
+  printRow(name, figure, `≥ ${bar} ×`, ratio >= bar)
+}
+
+function printTime(name: string, ms: number, otherMs: number, bar: number): void {
+  const ratio = ms / otherMs
+  const figure = `${ratio.toFixed(2)} × as long ${formatTimes(ms, otherMs)}`
+  printRow(name, figure, `≤ ${bar} ×`, ratio <= bar)
+}
+
+function printMemory({ dir }: RunningFleet, bar: number): void {
+  const kibibytes = /VmHWM:\s*(\d+)/.exec(readFileSync(join(dir, 'memory'), 'utf8'))?.[1]
+  const megabytes = Math.round((Number(kibibytes) * 1024) / 1e6)
+  printRow('  memory, without the utilities', `${megabytes} MB`, `< ${bar} MB`, megabytes < bar)
+}
+
+function printRow(name: string, figure: string, bar: string, isMet: boolean): void {
+  console.log(name.padEnd(51), figure.padEnd(35), bar.padEnd(9), isMet ? 'met' : 'MISSED')
+}
+
+function formatTimes(...times: number[]): string {
+  return `(${times.map((ms) => `${(ms / 1000).toFixed(2)} s`).join(', ')})`
+}
+
+function newPassword(): string {
+  return `TEST-${randomBytes(8).toString('hex')}`
+}
+
+function median(values: readonly number[]): number {
+  return values.toSorted((a, b) => a - b)[Math.floor(values.length / 2)] ?? Number.NaN
+}
+
+function range(length: number): number[] {
+  return [...Array(length).keys()]
+}
