@@ -2,106 +2,207 @@ import * as z from 'zod'
 
 export const milliseconds = z.number().min(0).max(3_600_000)
 
-/** These switches change what an HSM does. */
+/** The switches that change what an HSM does. */
 const HSM_SWITCHES = {
+  /** What `syncUser` does to an existing user. */
   syncUserExisting: z.enum(['overwrite', 'refuse', 'ignore']).default('overwrite'),
+  /** How `syncUser` finds an existing user. */
   syncUserMatches: z.enum(['id', 'name']).default('id'),
+  /** Whether either command overwrites a logged-in user. */
   syncUserOntoLoggedIn: z.enum(['deny', 'allow']).default('deny'),
+  /** Whether overwriting a user resets its failed logins and unlocks it. */
   syncResetsFailures: z.boolean().default(false),
+  /**
+   * What `user replicate` does to a user that differs only in its password. `ignore` reports
+   * success.
+   */
   userReplicateExisting: z.enum(['overwrite', 'refuse', 'ignore']).default('overwrite'),
+  /** Whether a user's password can be set to the one that it has. */
   acceptsSamePassword: z.boolean().default(true),
+  /** Whether a successful login resets failed logins. */
   loginResetsFailures: z.boolean().default(true),
+  /**
+   * The result of a CMU login without `-2fa` for a user with MFA. `count` makes it a failed login.
+   */
   loginWithoutSecondFactor: z.enum(['refuse', 'count', 'accept']).default('refuse'),
+  /** Whether changing your own password needs approvals. */
   quorumGatesOwnPassword: z.boolean().default(false),
+  /** Whether a quorum blocks `user replicate`, which accepts no approval. */
   quorumGatesReplicate: z.boolean().default(true),
+  /** Whether a password change drops the MFA and quorum keys. */
   changeDropsRegistrations: z.boolean().default(true),
+  /** How long a quorum token is valid. */
   tokenSeconds: z.number().min(0).max(86_400).default(600),
+  /**
+   * Whether an admin's quorum token keeps other admins from generating one with CloudHSM CLI. AWS's
+   * pages differ.
+   */
   tokenLimit: z.enum(['per-service', 'per-user']).default('per-service'),
+  /** Whether an added HSM gets the cluster's current users or those of the fleet file. */
   addedHsmUsers: z.enum(['sibling', 'original']).default('sibling'),
+  /** Whether `key list --verbose` shows a key's owner and shares to other users than the owner. */
   sharedUserSeesUsers: z.boolean().default(true),
 }
 
-/** These switches change AWS's APIs. */
+/** The switches that change AWS's APIs. */
 const AWS_SWITCHES = {
+  /**
+   * Whether the endpoint hides that it's the simulator. Only for tests of production: lockstep then
+   * lets it overwrite a real `file:` state.
+   */
   posesAsAws: z.boolean().default(false),
+  /** What happens to a secret's 101st version if none is old enough to be deleted. */
   secretVersionsOverQuota: z.enum(['keep', 'refuse']).default('keep'),
+  /**
+   * Whether a put with a used `ClientRequestToken` is compared with that version, or replaces it.
+   * AWS documents the first, but says nothing of races.
+   */
   repeatedToken: z.enum(['compare', 'overwrite']).default('compare'),
+  /** Whether `PutSecretValue` without a value fails, or stores an empty text. */
   putWithoutValue: z.enum(['reject', 'accept']).default('reject'),
+  /** Whether `action-denied` is reported before that missing value. */
   permissionCheckedFirst: z.boolean().default(true),
+  /** Whether a replica has the versions that have no label. */
   replicasHaveUnlabeled: z.boolean().default(false),
-  quickLabelMoveMs: milliseconds.default(10_000),
+  /**
+   * How long the old primary still lists a promoted replica, with its last status. Tests against
+   * AWS allow 60 to 180 s.
+   */
   promotedListedMs: milliseconds.default(1000),
+  /** Whether it lists it for good if its Region was lost during the promotion. */
   promotedListedAfterOutage: z.boolean().default(true),
-  addListedRegion: z.enum(['refuse', 'accept']).default('refuse'),
+  /** What `RemoveRegionsFromReplication` does with a Region that isn't listed. */
   removeUnlistedRegion: z.enum(['refuse', 'ignore']).default('refuse'),
+  /** Whether it deletes a promoted copy that is still listed. */
   removalDeletesPromoted: z.boolean().default(true),
+  /**
+   * How long a removed replica still exists. If you add its Region meanwhile, that turns `Failed`.
+   * AWS takes 40 to 90 s.
+   */
   removalMs: milliseconds.default(1000),
-  overwritesOthersReplica: z.boolean().default(false),
-  overwritesPrimary: z.boolean().default(false),
-  overwritesPromoted: z.boolean().default(true),
-  overwriteLeavesGap: z.boolean().default(true),
-  overwriteMs: milliseconds.default(1000),
+  /**
+   * How long it takes to create or delete an HSM, create a cluster, or copy a backup. AWS takes
+   * over five minutes for an HSM.
+   */
   provisionMs: milliseconds.default(1000),
+  /** The state of a cluster whose only HSMs are being created. */
   startingClusterState: z.enum(['ACTIVE', 'UPDATE_IN_PROGRESS']).default('ACTIVE'),
+  /** Whether `CreateHsm` works while the cluster is creating another HSM. */
   createsHsmsAtOnce: z.boolean().default(false),
+  /** Whether `CreateHsm` uses a deleted backup. If not, it takes an older one, or refuses. */
   restoresDeletedBackup: z.boolean().default(false),
+  /** How many HSMs an account can have in a Region before `CreateHsm` refuses. */
   hsmQuota: z.int().min(0).default(6),
 }
 
-/** These switches change both utilities. */
+/** The switches that change both utilities. */
 const UTILITY_SWITCHES = {
+  /**
+   * `nonsense` replaces each line of every error message by the same meaningless words. Prompts,
+   * JSON and the codes of `syncUser` stay.
+   */
   errorTexts: z.enum(['known', 'nonsense']).default('known'),
+  /**
+   * Whether a missing `owner_cert_path` puts CMU in limited commands mode. CloudHSM CLI then also
+   * needs `hsm_ca_file`.
+   */
   ownerCertificateChecked: z.boolean().default(false),
 }
 
-/** These switches change CloudHSM CLI. */
+/** The switches that change CloudHSM CLI. */
 const CLI_SWITCHES = {
+  /** `user replicate` needs 5.15.0, `--cluster-id` 5.12.0, and `quorum` in listings 5.8.0. */
   cliVersion: z
     .string()
     .regex(/^\d+\.\d+\.\d+$/, 'must be a version such as 5.17.1')
     .default('5.17.1'),
+  /** The exit code of a command that prints JSON. */
   cliExitStatus: z.enum(['error-code', 'zero']).default('error-code'),
+  /** Where password prompts go. The last two read from standard input. */
   cliPromptStream: z.enum(['terminal', 'stdout', 'stderr']).default('terminal'),
+  /** Whether `--config` exists. */
   cliConfigOption: z.boolean().default(true),
+  /** Whether the help lists it, if it exists. */
   cliConfigInHelp: z.boolean().default(false),
+  /**
+   * `asks-cursor` asks the terminal for the cursor's position before each command prompt, exits
+   * after 2 s without an answer, and repaints the line as you type. It's the worse answer, but not
+   * the default: scripts that drive the utility with `expect` don't answer.
+   */
   cliLineEditor: z.enum(['plain', 'asks-cursor']).default('plain'),
+  /** Whether the prompt shows all logins with commas, or only the default cluster's. */
   cliTwoLoginsPrompt: z.enum(['both', 'default']).default('both'),
+  /**
+   * Whether `cluster hsm-info` shows one serial number for all HSMs, as shared hardware might. That
+   * is the worse answer, but not the default: lockstep notices a replaced HSM only by its number,
+   * so the fault `replaced` would go unseen.
+   */
   cliSerialNumbers: z.enum(['distinct', 'equal']).default('distinct'),
+  /** With `one-hsm`, a login begins on a random HSM, and ends there if that one rejects it. */
   cliWrongPasswordCounts: z.enum(['every-hsm', 'one-hsm']).default('every-hsm'),
+  /** Whether one HSM in the config leads to the rest of its cluster. */
   cliDiscovery: z.boolean().default(true),
+  /** What happens if an HSM is unreachable at startup. */
   cliUnreachable: z.enum(['skip', 'fail']).default('skip'),
+  /**
+   * What a write shows if only some HSMs refuse it: the reason of one of them, or "failed on 1 of 3
+   * connections". With `one-refusal`, one busy HSM also hides that others rejected a login. `user
+   * replicate` always counts.
+   */
   cliPartialFailure: z.enum(['one-refusal', 'count']).default('one-refusal'),
+  /** The result of a login that only some HSMs accept. */
   cliLoginRefusedByOne: z.enum(['failure', 'success']).default('failure'),
+  /** Whether `cluster hsm-info` lists an HSM whose connection was lost. */
   cliLostInHsmInfo: z.enum(['left-out', 'listed']).default('left-out'),
+  /** Whether `quorum token-sign list-quorum-values` fails if an HSM's connection was lost. */
   cliQuorumsNeedEveryHsm: z.boolean().default(true),
+  /** Whether commands that need no login still use `CLOUDHSM_PIN`. */
   cliReadingLogsIn: z.boolean().default(true),
+  /** The JSON key in the output of `quorum token-sign generate`. */
   cliTokenPath: z.enum(['filepath', 'path']).default('filepath'),
+  /** Whether `quorum token-sign list` wraps its numbers in objects. */
   cliTokenNumbers: z.enum(['plain', 'wrapped']).default('wrapped'),
+  /** How many log lines appear in the middle of each piece of output. */
   cliLogNoise: z.int().min(0).default(0),
+  /** How long it waits for an HSM. */
   cliTimeoutMs: milliseconds.default(87_200),
 }
 
-/** These switches change CMU. */
+/** The switches that change CMU. */
 const CMU_SWITCHES = {
+  /** Whether CMU exits if an HSM is unreachable at startup. */
   unreachableEndsUtility: z.boolean().default(true),
+  /** How long it waits for a connection. */
   connectTimeoutMs: milliseconds.default(120_000),
+  /** Whether `listUsers` works in server mode. */
   listUsersInServerMode: z.boolean().default(true),
+  /** `server0>`, `server 0> ` or `server 0 >`. */
   promptStyle: z.enum(['compact', 'spaced', 'wide']).default('compact'),
+  /** Whether `changePswd` and `createUser` print success lines. AWS's samples have none. */
   successLines: z.boolean().default(true),
+  /** Whether the banner has `E2E enabled …`. */
   e2eLines: z.boolean().default(true),
+  /** Whether the banner has `Ignoring E2E …`. */
   ignoringE2eLine: z.boolean().default(false),
+  /** The word in `Server is in '…' mode...`. */
   modeText: z.enum(['E2', 'E2E']).default('E2'),
+  /** The wording of the caution before a change. */
   cautionWording: z.enum(['aws', 'cav']).default('aws'),
+  /** Whether a blank line precedes it. */
   cautionBlankLine: z.boolean().default(false),
+  /** `createUser success on server …` or `creating user on server … success`. */
   createUserWording: z.enum(['command', 'sentence']).default('command'),
+  /** `syncUser success` or `User sync Success`. */
   syncUserWording: z.enum(['aws', 'sibling']).default('aws'),
+  /** Whether a failed `syncUser` prints a reason. */
   syncRefusalLine: z.boolean().default(true),
+  /** Whether `syncUser` needs the same admin on both servers. */
   syncUserOfficers: z.enum(['any', 'same']).default('any'),
 }
 
 /**
- * The fleet file's `behaviour`: what AWS doesn't publish about real HSMs and utilities. README.md
- * explains each switch. The utilities import only the type, so that they start without loading zod.
+ * The fleet file's `behaviour`: what AWS doesn't publish about real HSMs and utilities. The
+ * utilities import only the type, so that they start without loading zod.
  */
 export const SWITCHES = {
   ...HSM_SWITCHES,

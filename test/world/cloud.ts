@@ -39,7 +39,7 @@ export class Cloud {
     const { versions } = this.secrets.get({ account: ACCOUNT, region }, name)
     if (versions.holderOf(CURRENT) === undefined) return null
     const { value } = versions.get(null, CURRENT)
-    return value !== null && 'SecretString' in value ? value.SecretString : null
+    return 'SecretString' in value ? value.SecretString : null
   }
 
   /** Returns the values of all versions that a secret still has. */

@@ -1,7 +1,7 @@
 import type { FleetBackup, FleetCluster } from '../fleet/fleet.js'
 import { deriveHexId } from '../fleet/ids.js'
-import { type AwsCall, AwsError, partitionOf } from './call.js'
-import { applyFilters, invalidRequest, paginate } from './filters-and-pages.js'
+import { type AwsCall, partitionOf } from './call.js'
+import { applyFilters, paginate } from './filters-and-pages.js'
 
 // Source: the service model of the CloudHSM v2 API, 2017-04-28. Undefined fields aren't sent.
 
@@ -32,10 +32,6 @@ export interface CloudHsmState {
   backups(): readonly ReportedBackup[]
 }
 
-const CLUSTER_ID = /^cluster-[2-7a-zA-Z]{11,16}$/
-const BACKUP_ID = /^backup-[2-7a-zA-Z]{11,16}$/
-const STATE = /^[A-Z_]+$/
-
 type Owner = Pick<AwsCall, 'account' | 'region'>
 
 /** Keeps the resources of the caller's account and Region. */
@@ -47,11 +43,10 @@ export function ownedBy<T extends Owner>(caller: Owner, resources: readonly T[])
 
 function describeClusters(state: CloudHsmState, call: AwsCall): object {
   const clusters = applyFilters(ownedBy(call, state.clusters()), call, {
-    clusterIds: [CLUSTER_ID, ({ clusterId }) => clusterId],
-    vpcIds: [/^vpc-[0-9a-fA-F]+$/, vpcOf],
-    states: [STATE, (cluster) => cluster.state],
+    clusterIds: ({ clusterId }) => clusterId,
+    states: (cluster) => cluster.state,
   })
-  const { page, NextToken } = paginate(clusters, call, 'clusters', 25)
+  const { page, NextToken } = paginate(clusters, call, 25)
   return { Clusters: page.map(toClusterRecord), NextToken }
 }
 
@@ -67,31 +62,18 @@ function describeBackups(state: CloudHsmState, call: AwsCall): object {
         )
     : ownedBy(call, state.backups())
   const backups = applyFilters(visible, call, {
-    backupIds: [BACKUP_ID, ({ backupId }) => backupId],
-    sourceBackupIds: [BACKUP_ID, ({ copy }) => copy?.backupId],
-    clusterIds: [CLUSTER_ID, ({ clusterId }) => clusterId],
-    states: [STATE, (backup) => backup.state],
-    neverExpires: [/^(true|false)$/, () => 'false'],
+    backupIds: ({ backupId }) => backupId,
+    sourceBackupIds: ({ copy }) => copy?.backupId,
+    clusterIds: ({ clusterId }) => clusterId,
+    states: (backup) => backup.state,
   }).sort((a, b) => (a.createdAt - b.createdAt) * order)
-  const { page, NextToken } = paginate(backups, call, ['backups', shared, order], 50)
+  const { page, NextToken } = paginate(backups, call, 50)
   return { Backups: page.map(toBackupRecord), NextToken }
 }
 
-function listTags(state: CloudHsmState, call: AwsCall): object {
-  const id = String(call.input['ResourceId'])
-  if (!CLUSTER_ID.test(id) && !BACKUP_ID.test(id)) throw invalidRequest(`Invalid ResourceId: ${id}`)
-  const cluster = ownedBy(call, state.clusters()).find(({ clusterId }) => clusterId === id)
-  const backup = ownedBy(call, state.backups()).find(({ backupId }) => backupId === id)
-  if (!cluster && !backup)
-    throw new AwsError('CloudHsmResourceNotFoundException', `Resource ${id} was not found`)
-  const { page, NextToken } = paginate(toTagList(cluster?.tags ?? {}), call, ['tags', id], 100)
-  return { TagList: page, NextToken }
-}
-
-export const CLOUDHSM: Readonly<Record<string, typeof listTags>> = {
+export const CLOUDHSM: Readonly<Record<string, typeof describeClusters>> = {
   DescribeClusters: describeClusters,
   DescribeBackups: describeBackups,
-  ListTags: listTags,
 }
 
 /**
@@ -108,14 +90,6 @@ export function listRegions(state: CloudHsmState, caller: Owner): object {
       RegionOptStatus: 'ENABLED',
     })),
   }
-}
-
-function vpcOf({ account, region }: Owner): string {
-  return deriveHexId('vpc', account, region)
-}
-
-function toTagList(tags: FleetCluster['tags']) {
-  return Object.entries(tags).map(([Key, Value]) => ({ Key, Value }))
 }
 
 /** An account has one subnet in each Availability Zone. */
@@ -157,9 +131,9 @@ export function toClusterRecord(cluster: ReportedCluster): object {
     SourceBackupId: cluster.sourceBackupId ?? undefined,
     State: cluster.state,
     SubnetMapping: Object.fromEntries(zones.map((zone) => [zone, subnetOf(account, zone)])),
-    VpcId: vpcOf(cluster),
+    VpcId: deriveHexId('vpc', account, cluster.region),
     Certificates: { ClusterCertificate: cluster.certificate ?? undefined },
-    TagList: toTagList(cluster.tags),
+    TagList: Object.entries(cluster.tags).map(([Key, Value]) => ({ Key, Value })),
   }
 }
 

@@ -1,5 +1,6 @@
 import { randomUUID } from 'node:crypto'
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http'
+import { text as readBody } from 'node:stream/consumers'
 import { addressOfHost, splitAccessKey } from '../faults/hosts.js'
 import type { Outages } from '../faults/outages.js'
 import { delay } from '../network.js'
@@ -19,7 +20,7 @@ import {
 
 const JSON_TYPE = 'application/x-amz-json-1.1'
 const XML_TYPE = 'text/xml'
-const MAX_BODY_BYTES = 1024 * 1024
+
 /** Source: AWS Identity and Access Management User Guide, Signature Version 4. */
 const MAX_CLOCK_SKEW_MS = 5 * 60_000
 const CREDENTIAL =
@@ -136,13 +137,6 @@ async function callJsonService(
     /^(\w+)\.(\w+)$/.exec(String(request.headers['x-amz-target'])) ?? []
   const fault = state.awsFaults.trigger(scope.region, action)
   if (fault?.kind === 'aws-reset') return null
-  if (fault?.kind === 'aws-html') {
-    return {
-      status: 500,
-      type: 'text/html',
-      text: '<html><body>Internal Server Error</body></html>',
-    }
-  }
   const { switches } = state.secrets
   if (action === 'PutSecretValue' && !switches.permissionCheckedFirst)
     valueToPut(
@@ -159,8 +153,7 @@ async function callJsonService(
     )
   }
   const caller = authenticate(state, scope, service.signingName)
-  const whole = JSON.stringify(await operation(state, { ...caller, input: parseInput(body) }))
-  const text = fault?.kind === 'aws-truncated' ? whole.slice(0, whole.length / 2) : whole
+  const text = JSON.stringify(await operation(state, { ...caller, input: parseInput(body) }))
   return { status: 200, type: JSON_TYPE, text }
 }
 
@@ -257,16 +250,4 @@ function parseInput(body: string): AwsCall['input'] {
     // Invalid JSON gets the same error as JSON of another type.
   }
   throw new AwsError('SerializationException', 'The request body is not a JSON object')
-}
-
-async function readBody(request: IncomingMessage): Promise<string> {
-  const chunks: Buffer[] = []
-  let size = 0
-  for await (const chunk of request as AsyncIterable<Buffer>) {
-    chunks.push(chunk)
-    size += chunk.length
-    if (size > MAX_BODY_BYTES)
-      throw new AwsError('RequestEntityTooLargeException', 'The request is too large', 413)
-  }
-  return Buffer.concat(chunks).toString()
 }

@@ -2,8 +2,6 @@ import type { SecretVersions } from './secret-versions.js'
 
 /** The versions of a primary after one write. */
 interface Change {
-  /** A `move` is a call of `UpdateSecretVersionStage`. */
-  readonly kind: 'put' | 'move'
   readonly versions: SecretVersions
   /** Milliseconds since 1970. */
   readonly sentAt: number
@@ -15,25 +13,13 @@ export class Replication {
   /** The status that AWS reports for good. It's null while replication works. */
   #stoppedAs: string | null = null
 
-  /** @param quickMoveMs how soon after another one a move of a label stops replication */
-  constructor(private readonly quickMoveMs: number) {}
-
   /** As `DescribeSecret` reports it. */
   get status(): string {
     return this.#stoppedAs ?? (this.#onTheWay.length > 0 ? 'InProgress' : 'InSync')
   }
 
-  /**
-   * A move that follows one that hasn't arrived leaves the replica stuck.
-   * Source: square/password-rotation-lambda, pull request 12 (2023).
-   */
   send(change: Change): void {
-    if (this.#stoppedAs !== null) return
-    const followsMove = this.#onTheWay.some(
-      ({ kind, sentAt }) => kind === 'move' && change.sentAt - sentAt < this.quickMoveMs,
-    )
-    if (change.kind === 'move' && followsMove) this.stop('InProgress')
-    else this.#onTheWay = [...this.#onTheWay, change]
+    if (this.#stoppedAs === null) this.#onTheWay = [...this.#onTheWay, change]
   }
 
   /** Removes and returns the changes that were sent by this time. */

@@ -1,11 +1,9 @@
 import { AwsError } from './call.js'
 
 export const CURRENT = 'AWSCURRENT'
-export const PENDING = 'AWSPENDING'
 const PREVIOUS = 'AWSPREVIOUS'
 
 // Source: AWS Secrets Manager User Guide, "Quotas".
-export const MAX_LABELS = 20
 const MAX_VERSIONS = 100
 const KEPT_SECONDS = 24 * 60 * 60
 
@@ -21,17 +19,13 @@ export function notFound(what: string): AwsError {
     `Secrets Manager can't find the specified ${what}`,
   )
 }
-function overLimit(what: string): AwsError {
-  return new AwsError('LimitExceededException', `A secret has at most ${what}.`)
-}
 
 /** A binary value is in base64. */
 export type Value = { readonly SecretString: string } | { readonly SecretBinary: string }
 
 interface Version {
   readonly versionId: string
-  /** Null until the function of AWS's own rotation has written it. */
-  readonly value: Value | null
+  readonly value: Value
   /** Seconds since 1970. */
   readonly createdAt: number
 }
@@ -85,18 +79,15 @@ export class SecretVersions {
   put(version: Version, labels: readonly string[], overwrites = false): void {
     const { versionId, value } = version
     const existing = this.#versions.get(versionId)
-    if (existing?.value && !overwrites) {
+    if (existing && !overwrites) {
       if (JSON.stringify(existing.value) === JSON.stringify(value)) return
       const message = `A resource with the ID you requested already exists: version ${versionId} has another value.`
       throw new AwsError('ResourceExistsException', message)
     }
     const current = this.#labels.get(CURRENT)
     if (existing === undefined) this.#makeRoom(version.createdAt)
-    this.#attach(current === undefined && value !== null ? [...labels, CURRENT] : labels, versionId)
+    this.#attach(current === undefined ? [...labels, CURRENT] : labels, versionId)
     this.#versions.set(versionId, version)
-    // Source: recordings of emulator projects. AWS takes it for the end of a rotation.
-    if (labels.includes(CURRENT) && this.#labels.get(PENDING) === current)
-      this.#labels.delete(PENDING)
   }
 
   /** If both the ID and the label are given, they must name the same version. */
@@ -105,7 +96,7 @@ export class SecretVersions {
     const version = this.#versions.get(versionId ?? labeled ?? '')
     const wanted =
       versionId === null ? `staging label: ${label ?? CURRENT}` : `VersionId: ${versionId}`
-    if (!version?.value) throw notFound(`secret value for ${wanted}`)
+    if (!version) throw notFound(`secret value for ${wanted}`)
     if (label !== null && labeled !== version.versionId)
       throw invalidRequest(`${wanted} doesn't have ${label}.`)
     return version
@@ -143,14 +134,11 @@ export class SecretVersions {
   }
 
   #attach(labels: readonly string[], versionId: string): void {
-    const after = new Map(this.#labels)
     for (const label of labels) {
-      const before = after.get(label)
-      if (label === CURRENT && before && before !== versionId) after.set(PREVIOUS, before)
-      after.set(label, versionId)
+      const before = this.#labels.get(label)
+      if (label === CURRENT && before && before !== versionId) this.#labels.set(PREVIOUS, before)
+      this.#labels.set(label, versionId)
     }
-    if (after.size > MAX_LABELS) throw overLimit(`${MAX_LABELS} staging labels`)
-    this.#labels = after
   }
 
   /** AWS deletes only versions that have no label and are older than a day. */
@@ -162,6 +150,6 @@ export class SecretVersions {
         this.#versions.delete(versionId)
     }
     if (this.#versions.size >= MAX_VERSIONS && this.overQuota === 'refuse')
-      throw overLimit(`${MAX_VERSIONS} versions`)
+      throw new AwsError('LimitExceededException', `A secret has at most ${MAX_VERSIONS} versions.`)
   }
 }

@@ -1,17 +1,12 @@
 import { randomUUID } from 'node:crypto'
 import type { Switches } from '../switches.js'
 import { type AwsCall, optional, validationError } from './call.js'
-import {
-  CURRENT,
-  invalidParameter,
-  invalidRequest,
-  MAX_LABELS,
-  type Value,
-} from './secret-versions.js'
+import { CURRENT, invalidParameter, invalidRequest, type Value } from './secret-versions.js'
 
 // The fields of a call to Secrets Manager. Source of the limits: its API reference.
 
 const MAX_VALUE_LENGTH = 65_536
+const MAX_LABELS = 20
 
 export function valueIn(call: AwsCall): Value | null {
   const [SecretString, SecretBinary] = [
@@ -52,9 +47,8 @@ export function regionsToRemove({ input }: AwsCall): readonly string[] {
   return [input['RemoveReplicaRegions'] ?? []].flat().map(String)
 }
 
-export function replicasToAdd({ input }: AwsCall) {
-  return [input['AddReplicaRegions'] ?? []].flat().map((item) => {
-    const { Region, KmsKeyId } = item as Record<string, unknown>
-    return { region: String(Region), kmsKeyId: KmsKeyId?.toString() }
-  })
+export function regionsToAdd({ input }: AwsCall): readonly string[] {
+  if (input['ForceOverwriteReplicaSecret'])
+    throw invalidParameter("This simulator doesn't overwrite a secret with a replica.")
+  return [input['AddReplicaRegions'] ?? []].flat().map((replica) => String(Object(replica).Region))
 }

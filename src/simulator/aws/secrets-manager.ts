@@ -1,16 +1,10 @@
 import { type AwsCall, optional, required, validationError } from './call.js'
 import type { AwsFaults } from './faults.js'
-import {
-  CURRENT,
-  invalidParameter,
-  invalidRequest,
-  PENDING,
-  type Value,
-} from './secret-versions.js'
+import { CURRENT, invalidParameter, invalidRequest, type Value } from './secret-versions.js'
 import type { Secret, Secrets } from './secrets.js'
 import {
+  regionsToAdd,
   regionsToRemove,
-  replicasToAdd,
   requestToken,
   valueIn,
   valueToPut,
@@ -34,11 +28,11 @@ export const SECRETS_MANAGER: Readonly<Record<string, Operation>> = {
     if (!/^[\w/+=.@-]{1,512}$/.test(name))
       throw validationError('name', 'letters, digits and /_+=.@-')
     const value = valueIn(call)
+    const regions = regionsToAdd(call)
     const secret = state.secrets.create(call, name)
-    return {
-      ...update(state, call, secret, value),
-      ReplicationStatus: replicate(state, call, secret),
-    }
+    const created = update(state, call, secret, value)
+    state.secrets.replicate(secret, regions)
+    return { ...created, ReplicationStatus: replicationOf(secret) }
   },
 
   UpdateSecret: (state, call) => update(state, call, writable(state, call), valueIn(call)),
@@ -87,7 +81,7 @@ export const SECRETS_MANAGER: Readonly<Record<string, Operation>> = {
     const secret = writable(state, call)
     const [from, to] = [optional(call, 'RemoveFromVersionId'), optional(call, 'MoveToVersionId')]
     const label = required(call, 'VersionStage')
-    state.secrets.write(secret, 'move', (versions) => versions.move(label, from, to))
+    state.secrets.write(secret, (versions) => versions.move(label, from, to))
     return namesOf(secret)
   },
 
@@ -112,16 +106,11 @@ export const SECRETS_MANAGER: Readonly<Record<string, Operation>> = {
     return namesOf(secret)
   },
 
-  /** No function runs, so the pending version stays without a value. */
+  /** The call only turns rotation on. No function runs. */
   RotateSecret: (state, call) => {
     const secret = writable(state, call)
-    const pending = secret.versions.holderOf(PENDING)
-    if (pending !== undefined && pending !== secret.versions.holderOf(CURRENT)) {
-      throw invalidRequest("A previous rotation isn't complete.")
-    }
     secret.rotationEnabled = true
-    if (call.input['RotateImmediately'] === false) return namesOf(secret)
-    return { ...namesOf(secret), VersionId: put(state, call, secret, null, [PENDING]) }
+    return namesOf(secret)
   },
 
   CancelRotateSecret: (state, call) => {
@@ -132,7 +121,8 @@ export const SECRETS_MANAGER: Readonly<Record<string, Operation>> = {
 
   ReplicateSecretToRegions: (state, call) => {
     const secret = writable(state, call)
-    return { ARN: secret.arn, ReplicationStatus: replicate(state, call, secret) }
+    state.secrets.replicate(secret, regionsToAdd(call))
+    return { ARN: secret.arn, ReplicationStatus: replicationOf(secret) }
   },
 
   RemoveRegionsFromReplication: (state, call) => {
@@ -178,28 +168,21 @@ function put(
   state: State,
   call: AwsCall,
   secret: Secret,
-  value: Value | null,
+  value: Value,
   labels: readonly string[],
 ): string {
   const versionId = requestToken(call)
   const version = { versionId, value, createdAt: now(state) }
   const overwrites = state.secrets.switches.repeatedToken === 'overwrite'
-  state.secrets.write(secret, 'put', (versions) => versions.put(version, labels, overwrites))
+  state.secrets.write(secret, (versions) => versions.put(version, labels, overwrites))
   return versionId
 }
 
 function update(state: State, call: AwsCall, secret: Secret, value: Value | null) {
-  secret.kmsKeyId = optional(call, 'KmsKeyId') ?? secret.kmsKeyId
   return {
     ...namesOf(secret),
     VersionId: value === null ? undefined : put(state, call, secret, value, [CURRENT]),
   }
-}
-
-function replicate({ secrets }: State, call: AwsCall, secret: Secret) {
-  const overwrites = call.input['ForceOverwriteReplicaSecret'] === true
-  secrets.replicate(secret, replicasToAdd(call), overwrites)
-  return replicationOf(secret)
 }
 
 function namesOf({ arn, name }: Secret) {
@@ -217,7 +200,6 @@ function versionOf(secret: Secret, VersionId: string, versions = secret.versions
 function detailsOf(secret: Secret) {
   return {
     ...namesOf(secret),
-    KmsKeyId: secret.kmsKeyId,
     RotationEnabled: secret.rotationEnabled,
     CreatedDate: secret.createdAt,
     DeletedDate: secret.deletedAt,
@@ -226,9 +208,8 @@ function detailsOf(secret: Secret) {
 }
 
 function replicationOf({ replicas }: Secret) {
-  const all = [...replicas].map(([Region, { kmsKeyId, replication, failure }]) => ({
+  const all = [...replicas].map(([Region, { replication, failure }]) => ({
     Region,
-    KmsKeyId: kmsKeyId,
     Status: replication.status,
     StatusMessage: failure,
   }))

@@ -1,4 +1,3 @@
-import type { NewReplica } from '../fleet/fleet.js'
 import { deriveId } from '../fleet/ids.js'
 import type { Switches } from '../switches.js'
 import { type AwsCall, AwsError, partitionOf } from './call.js'
@@ -7,8 +6,6 @@ import { invalidParameter, invalidRequest, notFound, SecretVersions } from './se
 import { Timeline } from './timeline.js'
 
 type Owner = Pick<AwsCall, 'account' | 'region'>
-
-const DEFAULT_KEY = 'alias/aws/secretsmanager'
 
 /** One secret in one Region. */
 export interface Secret extends Owner {
@@ -25,10 +22,7 @@ export interface Secret extends Owner {
   readonly createdAt: number
   /** Seconds since 1970. */
   deletedAt?: number | undefined
-  /** Its Region was removed from replication, and AWS hasn't deleted it yet. */
-  isBeingRemoved: boolean
   rotationEnabled: boolean
-  kmsKeyId?: string | undefined
 }
 
 /** A Region that a primary lists. */
@@ -37,7 +31,6 @@ export interface Replica {
   secret: Secret | null
   /** Why it couldn't be created. */
   failure?: string
-  readonly kmsKeyId: string
   readonly replication: Replication
 }
 
@@ -59,20 +52,12 @@ export class Secrets {
     this.#timeline = new Timeline(now)
   }
 
-  /** @returns a function that restores the current secrets, with their replicas in sync */
+  /** Returns a function that removes all later secrets, and restores the versions of the others. */
   snapshot(): () => void {
-    const saved = this.#all.map((secret) => ({ secret, ...secret, replicas: [...secret.replicas] }))
+    const saved = new Map(this.#all.map((secret) => [secret, secret.versions]))
     return () => {
-      this.#timeline.clear()
-      this.#all = saved.map(({ secret }) => secret)
-      for (const { secret, versions, primary, replicas } of saved) {
-        secret.versions = versions
-        secret.primary = primary
-        secret.replicas = new Map(replicas)
-        secret.isBeingRemoved = false
-      }
-      this.restartReplicas(null)
-      for (const secret of this.#all) secret.outdated = []
+      this.#all = [...saved.keys()]
+      for (const [secret, versions] of saved) secret.versions = versions
     }
   }
 
@@ -92,7 +77,7 @@ export class Secrets {
         `The operation failed because the secret ${name} already exists.`,
       )
     }
-    const suffix = suffixOf(primary?.arn ?? deriveId('secret', account, region, name))
+    const suffix = (primary?.arn ?? deriveId('secret', account, region, name)).slice(-6)
     const secret = {
       account,
       region,
@@ -103,7 +88,6 @@ export class Secrets {
       primary,
       replicas: new Map(),
       createdAt: this.now() / 1000,
-      isBeingRemoved: false,
       rotationEnabled: false,
     }
     this.#all.push(secret)
@@ -124,32 +108,33 @@ export class Secrets {
   }
 
   /** Changes the versions of a primary, and sends them to its replicas. */
-  write(secret: Secret, kind: 'put' | 'move', change: (versions: SecretVersions) => void): void {
+  write(secret: Secret, change: (versions: SecretVersions) => void): void {
     const versions = secret.versions.copy()
     change(versions)
     this.#replace(secret, versions, this.now())
-    for (const [region, { replication }] of secret.replicas) {
-      // Moves that wait for a lost Region don't leave its replica stuck.
-      const isCut = this.#timeline.isAnyLost([region])
-      replication.send({ kind: isCut ? 'put' : kind, versions, sentAt: this.now() })
-    }
+    for (const { replication } of secret.replicas.values())
+      replication.send({ versions, sentAt: this.now() })
     this.#deliver(secret)
   }
 
-  remove(secret: Secret | null | undefined): void {
+  remove(secret: Secret): void {
     this.#all = this.#all.filter((other) => other !== secret)
   }
 
-  /** Lists the Regions at once. If a replica can't be created, its status turns `Failed` later. */
-  replicate(primary: Secret, replicas: readonly NewReplica[], overwrites: boolean): void {
-    for (const { region } of replicas) this.#checkCanAdd(primary, region)
-    for (const { region, kmsKeyId = DEFAULT_KEY } of replicas) {
-      const replication = new Replication(this.switches.quickLabelMoveMs)
-      replication.stop('InProgress')
-      const replica = { secret: null, kmsKeyId, replication }
+  /** Lists the Regions at once. Assumed: a lost Region gets its replica when it's back. */
+  replicate(primary: Secret, regions: readonly string[]): void {
+    for (const region of regions) {
+      if (region === primary.region)
+        throw invalidParameter("A replica can't be in the Region of its primary.")
+      if (primary.replicas.has(region))
+        throw invalidParameter(`The secret is already replicated to ${region}.`)
+    }
+    for (const region of regions) {
+      const replica = { secret: null, replication: new Replication() }
+      replica.replication.stop('InProgress')
       primary.replicas.set(region, replica)
-      this.#whileListed(primary, region, 0, () =>
-        this.#createReplica(primary, region, replica, overwrites),
+      this.#whileListed(primary, region, 0, (at) =>
+        this.#createReplica(primary, region, replica, at),
       )
     }
   }
@@ -160,15 +145,12 @@ export class Secrets {
     const unlisted = regions.find((region) => !primary.replicas.has(region))
     if (unlisted !== undefined && removeUnlistedRegion === 'refuse')
       throw invalidParameter(`The secret isn't replicated to ${unlisted}.`)
-    const isDeleted = (copy: Secret) => copy.primary === primary || removalDeletesPromoted
     for (const region of regions) {
       const copy = primary.replicas.get(region)?.secret
       primary.replicas.delete(region)
-      if (!copy || !isDeleted(copy)) continue
-      copy.isBeingRemoved = true
+      if (!copy) continue
       this.#timeline.after(removalMs, [region], () => {
-        copy.isBeingRemoved = false
-        if (isDeleted(copy)) this.remove(copy)
+        if (copy.primary === primary || removalDeletesPromoted) this.remove(copy)
       })
     }
   }
@@ -223,42 +205,17 @@ export class Secrets {
     }
   }
 
-  #checkCanAdd(primary: Secret, region: string): void {
-    if (region === primary.region)
-      throw invalidParameter("A replica can't be in the Region of its primary.")
-    const listed = primary.replicas.get(region)
-    const wasPromoted = listed?.secret?.primary === null
-    if (listed && !(wasPromoted && this.switches.addListedRegion === 'accept'))
-      throw invalidParameter(`The secret is already replicated to ${region}.`)
-  }
-
-  /** Creates a replica, after overwriting the secret that has its name. */
-  #createReplica(primary: Secret, region: string, replica: Replica, overwrites: boolean): void {
+  #createReplica(primary: Secret, region: string, replica: Replica, at: number): void {
     const owner = { account: primary.account, region }
-    const existing = this.#find(owner, primary.name)
-    const findObstacle = () => {
-      const other = this.#find(owner, primary.name)
-      if (other === undefined) return null
-      return overwrites
-        ? obstacleToOverwrite(other, primary, this.switches)
-        : `A secret with this name already exists in ${region}.`
+    if (this.#find(owner, primary.name)) {
+      replica.failure = `A secret with this name already exists in ${region}.`
+      replica.replication.stop('Failed')
+      return
     }
-    const obstacle = findObstacle()
-    if (obstacle === null && this.switches.overwriteLeavesGap) this.remove(existing)
-    this.#whileListed(primary, region, existing ? this.switches.overwriteMs : 0, (at) => {
-      const failure = obstacle ?? findObstacle()
-      if (failure !== null) {
-        replica.failure = failure
-        replica.replication.stop('Failed')
-        return
-      }
-      this.remove(this.#find(owner, primary.name))
-      replica.secret = this.create(owner, primary.name, primary)
-      replica.secret.kmsKeyId = replica.kmsKeyId
-      replica.replication.restart()
-      replica.replication.send({ kind: 'put', versions: primary.versions, sentAt: at })
-      this.#deliver(primary)
-    })
+    replica.secret = this.create(owner, primary.name, primary)
+    replica.replication.restart()
+    replica.replication.send({ versions: primary.versions, sentAt: at })
+    this.#deliver(primary)
   }
 
   /** Runs a step later, unless the Region is removed from the primary's list first. */
@@ -308,24 +265,4 @@ export class Secrets {
   #find(owner: Owner, id: string): Secret | undefined {
     return this.list(owner).find(({ arn, name }) => [name, arn, arn.slice(0, -7)].includes(id))
   }
-}
-
-function suffixOf(arn: string): string {
-  return arn.slice(-6)
-}
-
-/** Says why `ForceOverwriteReplicaSecret` fails, or returns null if it works. */
-function obstacleToOverwrite(other: Secret, primary: Secret, switches: Switches): string | null {
-  const { name, region } = other
-  const hasSameSuffix = suffixOf(other.arn) === suffixOf(primary.arn)
-  if (other.isBeingRemoved) return `The secret ${name} in ${region} is being deleted.`
-  if (other.primary !== null) {
-    if (hasSameSuffix && switches.overwritesOthersReplica) return null
-    return `The secret ${name} is currently replicated to ${region} with a different arn.`
-  }
-  if (other.replicas.size > 0 && !switches.overwritesPrimary)
-    return `The secret ${name} in ${region} still has replicas.`
-  if (hasSameSuffix && !switches.overwritesPromoted)
-    return `A secret with this ARN already exists in ${region}.`
-  return null
 }

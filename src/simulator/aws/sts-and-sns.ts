@@ -43,10 +43,10 @@ export class Accounts {
 export function callSts(accounts: Accounts, call: QueryCall, requestId: string): string {
   const { account, accessKeyId, input } = call
   const { Action = '' } = input
-  const respond = (result: Xml): string => formatResponse(STS_NAMESPACE, Action, requestId, result)
-  if (Action === 'AssumeRole') return respond(assumeRole(accounts, call))
+  if (Action === 'AssumeRole')
+    return formatResponse(STS_NAMESPACE, Action, requestId, assumeRole(accounts, call))
   if (Action !== 'GetCallerIdentity') throw invalidAction(Action)
-  return respond({
+  return formatResponse(STS_NAMESPACE, Action, requestId, {
     Arn: `arn:${partitionOf(call.region)}:iam::${account}:user/simulated`,
     UserId: accessKeyId,
     Account: account,
@@ -93,24 +93,13 @@ export interface SnsMessage {
   readonly attributes: Readonly<Record<string, string>>
 }
 
-/** Every topic exists. Source: Amazon SNS API, `Publish` and `GetTopicAttributes`. */
+/** Every topic exists. Source: Amazon SNS API, `Publish`. */
 export function callSns(messages: SnsMessage[], call: QueryCall, requestId: string): string {
   const { region, input } = call
-  const {
-    Action = '',
-    TopicArn: to = '',
-    Subject: subject = '',
-    MessageGroupId,
-    MessageDeduplicationId,
-  } = input
-  const respond = (result: Xml): string => formatResponse(SNS_NAMESPACE, Action, requestId, result)
+  const { Action = '', TopicArn: to = '', Subject: subject = '' } = input
   if (to.split(':')[3] !== region) throw invalidParameter('TopicArn')
-  if (Action === 'GetTopicAttributes') return respond({ Attributes: {} })
   if (Action !== 'Publish') throw invalidAction(Action)
   if (subject.length >= 100) throw invalidParameter('Subject')
-  if (to.endsWith('.fifo') && !(MessageGroupId && MessageDeduplicationId)) {
-    throw invalidParameter('The MessageGroupId parameter is required for FIFO topics')
-  }
   messages.push({
     service: 'sns',
     region,
@@ -119,7 +108,7 @@ export function callSns(messages: SnsMessage[], call: QueryCall, requestId: stri
     message: defaultMessage(call),
     attributes: attributesOf(call),
   })
-  return respond({ MessageId: randomUUID() })
+  return formatResponse(SNS_NAMESPACE, Action, requestId, { MessageId: randomUUID() })
 }
 
 /** The structure `json` has one message per delivery protocol. */

@@ -46,10 +46,6 @@ export class Timeline {
     return regions.some((region) => this.#lost.has(region))
   }
 
-  clear(): void {
-    this.#steps = []
-  }
-
   #next(): Step | undefined {
     return this.#steps
       .filter(({ dueAt, regions }) => dueAt <= this.now() && !this.isAnyLost(regions))

@@ -16,18 +16,14 @@ import { BOOLEAN, formatTable, parseFlags, print, readPassword, required, TEXT }
 
 // Each command returns its exit code.
 
-/**
- * Runs a fleet until SIGTERM, SIGINT or SIGHUP. With `--ends-with-stdin`, it can't outlive its
- * parent.
- */
+/** Runs a fleet until SIGTERM, SIGINT or SIGHUP. */
 export async function start(args: readonly string[]): Promise<number> {
-  const { values } = parseFlags(args, { fleet: TEXT, 'ends-with-stdin': BOOLEAN })
+  const { values } = parseFlags(args, { fleet: TEXT })
   const dir = resolve(required(values.dir, 'dir'))
   const fleet = await loadFleet(findFleet(values.fleet ?? 'two-regions'))
   const { runSimulator } = await import('../run-simulator.js')
   const stopped = new Promise((stop) => {
     for (const signal of ['SIGTERM', 'SIGINT', 'SIGHUP']) process.once(signal, stop)
-    if (values['ends-with-stdin']) process.stdin.on('end', stop).on('error', stop).resume()
   })
   const running = await runSimulator(fleet, dir)
   try {
@@ -36,8 +32,6 @@ export async function start(args: readonly string[]): Promise<number> {
   } finally {
     await running.stop()
   }
-  // An open standard input would keep the process alive.
-  process.stdin.destroy()
   return 0
 }
 

@@ -10,7 +10,6 @@ COMMANDS
   start                 Run a fleet and print a line of JSON when it's ready
     --fleet FILE|NAME   Or two-regions (default), cmu-two-regions, drill,
                         alternate, quorum
-    --ends-with-stdin   Stop when standard input closes
   env                   Print the variables that point a shell at the simulator
     --wait              Wait up to 30 s for the simulator to start
     --host NAME         Act as another host, for the fault region-cut-off

@@ -1,7 +1,7 @@
 import { execFileSync } from 'node:child_process'
+import { readFileSync } from 'node:fs'
 import { type ParseArgsConfig, parseArgs } from 'node:util'
 import { SimulatorError, usageError } from '../errors.js'
-import { readText } from '../files.js'
 
 export const TEXT = { type: 'string' } as const
 export const BOOLEAN = { type: 'boolean' } as const
@@ -56,7 +56,7 @@ export function readPassword(secret: string): string {
   try {
     const text =
       kind === 'file'
-        ? readText(source)
+        ? readFileSync(source, 'utf8')
         : execFileSync('/bin/sh', ['-c', source], {
             encoding: 'utf8',
             stdio: ['ignore', 'pipe', 'inherit'],

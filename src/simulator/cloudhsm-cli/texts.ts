@@ -9,7 +9,6 @@ export const TEXTS = {
   enterPassword: 'Enter password:',
   confirmPassword: 'Confirm password:',
   signedTokenFile: 'Enter signed token file path (press enter if same as the unsigned token file):',
-  publicKeyFile: 'Enter public key PEM file path:',
   tokensDeleted: 'Deletion of quorum token(s) successful',
   quorumFailed: 'Quorum Failed',
   badApproval: 'Invalid username-signature pair for quorum authorization',
@@ -79,7 +78,6 @@ export const ASSUMED = {
   /** Its last three words have a source. */
   severalKeys: (count: number): string =>
     `${count} keys match the filter. Refine selection criteria`,
-  dataNeeded: 'Provide --data, or a readable file in --data-path',
   notSimulated: 'This command is not available in the simulator',
 } as const
 

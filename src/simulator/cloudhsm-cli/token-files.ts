@@ -22,23 +22,6 @@ interface MfaFile {
   readonly tokens?: readonly { readonly unsigned: string; readonly signed: string }[]
 }
 
-/** @throws {CommandFailed} if reading or parsing fails */
-export function readFile<T>({ host }: Program, path: string, parse: (text: string) => T): T {
-  try {
-    return parse(readHostFile(host, path).toString())
-  } catch {
-    throw new CommandFailed(ASSUMED.tokenUnreadable(path))
-  }
-}
-
-function writeTokenFile({ host }: Program, path: string, content: object): void {
-  try {
-    writeHostFile(host, path, `${JSON.stringify({ version: '2.0', ...content }, null, 2)}\n`)
-  } catch {
-    throw new CommandFailed(ASSUMED.tokenUnwritable(path))
-  }
-}
-
 /** @param records one from each HSM, in base64 */
 export function writeQuorumFile(
   program: Program,
@@ -66,11 +49,7 @@ export async function submitApproval(
   path?: string,
 ): Promise<void> {
   if (path === undefined) return
-  const { approval_data: data = '', signatures = [] } = readFile<QuorumFile>(
-    program,
-    path,
-    JSON.parse,
-  )
+  const { approval_data: data = '', signatures = [] } = readTokenFile<QuorumFile>(program, path)
   const approvals = signatures.map(({ username, role, signature }) => {
     if (!isRole(role)) throw new CommandFailed(ASSUMED.tokenUnreadable(path))
     return { type: ROLE_TYPES[role][0], name: username, signature }
@@ -89,6 +68,22 @@ export async function askMfaSignatures(program: Program, cluster: ClusterConnect
   const digests = successesIn(replies).map(({ digest }) => digest)
   writeTokenFile(program, path, { tokens: digests.map((unsigned) => ({ unsigned, signed: '' })) })
   const signedPath = (await program.prompts.path(TEXTS.signedTokenFile)) || path
-  const { tokens = [] } = readFile<MfaFile>(program, signedPath, JSON.parse)
+  const { tokens = [] } = readTokenFile<MfaFile>(program, signedPath)
   return digests.map((digest) => tokens.find(({ unsigned }) => unsigned === digest)?.signed ?? '')
+}
+
+function readTokenFile<T>({ host }: Program, path: string): T {
+  try {
+    return JSON.parse(readHostFile(host, path).toString())
+  } catch {
+    throw new CommandFailed(ASSUMED.tokenUnreadable(path))
+  }
+}
+
+function writeTokenFile({ host }: Program, path: string, content: object): void {
+  try {
+    writeHostFile(host, path, `${JSON.stringify({ version: '2.0', ...content }, null, 2)}\n`)
+  } catch {
+    throw new CommandFailed(ASSUMED.tokenUnwritable(path))
+  }
 }

@@ -40,26 +40,19 @@ export async function readNewPassword(program: Program, argument: string): Promi
 
 /** Source: AWS CloudHSM User Guide, `reference-2fa`. */
 interface MfaFile {
-  readonly PublicKey?: string
   readonly Data?: readonly { readonly Digest: string; readonly Signature: string }[]
-}
-
-interface MfaSignatures {
-  /** PEM. Empty unless a key is being registered. */
-  readonly publicKey: string
-  /** Base64. */
-  readonly signatures: ReadonlyMap<Server, string>
 }
 
 /**
  * Handles `-2fa PATH`: writes a digest for each server, asks for the signed file, and reads it.
- * @returns undefined without `-2fa`, and null if it fails
+ * @returns the signatures in base64, which are none without `-2fa`, or null if it fails
  */
 export async function askMfa(
   program: Program,
   args: readonly string[],
-): Promise<MfaSignatures | null | undefined> {
-  if (!args.includes('-2fa')) return undefined
+): Promise<ReadonlyMap<Server, string> | null> {
+  const signatures = new Map<Server, string>()
+  if (!args.includes('-2fa')) return signatures
   const path = args[args.indexOf('-2fa') + 1] ?? ''
   const digests: [Server, string][] = []
   for (const server of program.targets) {
@@ -81,15 +74,12 @@ export async function askMfa(
   if (answer === null) return null
   const signedPath = answer.trim() || path
   try {
-    const { PublicKey = '', Data = [] }: MfaFile = JSON.parse(
-      readHostFile(program.host, signedPath).toString(),
-    )
-    const signatureOf = (digest: string): string =>
-      Data.find(({ Digest }) => Digest === digest)?.Signature ?? ''
-    return {
-      publicKey: PublicKey,
-      signatures: new Map(digests.map(([server, digest]) => [server, signatureOf(digest)])),
+    const { Data = [] }: MfaFile = JSON.parse(readHostFile(program.host, signedPath).toString())
+    for (const [server, digest] of digests) {
+      const signature = Data.find(({ Digest }) => Digest === digest)?.Signature
+      if (signature) signatures.set(server, signature)
     }
+    return signatures
   } catch (error) {
     program.printError(ASSUMED.unreadable(signedPath, (error as Error).message))
     return null

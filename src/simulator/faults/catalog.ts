@@ -138,8 +138,6 @@ export const FAULTS = {
 
   throttle: { ...aws, summary: 'Throttle calls', optional: ['times'] },
   'aws-error': { ...aws, summary: 'Fail calls with an internal error', optional: ['times'] },
-  'aws-html': { ...aws, summary: 'Respond with status 500 and an HTML page', optional: ['times'] },
-  'aws-truncated': { ...aws, summary: 'Cut responses in half', optional: ['times'] },
   'aws-reset': { ...aws, summary: 'Reset connections', optional: ['times'] },
   'aws-delay': { ...aws, summary: 'Delay every call', required: ['ms'] },
   'expired-credentials': {

@@ -93,14 +93,7 @@ export interface FleetBackup
 export interface FleetSecret extends Pick<FleetCluster, 'account' | 'region'> {
   readonly name: string
   readonly value?: string | undefined
-  readonly kmsKeyId?: string | undefined
-  readonly replicas: readonly NewReplica[]
-}
-
-/** A replica gets AWS's own key unless it names one. */
-export interface NewReplica {
-  readonly region: string
-  readonly kmsKeyId?: string | undefined
+  readonly replicas: readonly { readonly region: string }[]
 }
 
 /** The secret access key is never checked. */

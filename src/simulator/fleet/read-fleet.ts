@@ -1,7 +1,7 @@
+import { readFileSync } from 'node:fs'
 import { dirname } from 'node:path'
 import { parse } from 'yaml'
 import type * as z from 'zod'
-import { readText } from '../files.js'
 import { buildFleet } from './build-fleet.js'
 import { type Fleet, FleetError } from './fleet.js'
 import { fleetFile } from './schema.js'
@@ -10,10 +10,9 @@ import { fleetFile } from './schema.js'
 export function readFleet(path: string): Fleet {
   let text: string
   try {
-    text = readText(path)
+    text = readFileSync(path, 'utf8')
   } catch (error) {
-    const reason =
-      error instanceof TypeError ? 'not UTF-8 or UTF-16' : (error as NodeJS.ErrnoException).code
+    const reason = (error as NodeJS.ErrnoException).code
     throw new FleetError('', `can't read the fleet file (${reason})`)
   }
   return parseFleet(text, dirname(path))
@@ -24,7 +23,7 @@ export function parseFleet(text: string, folder = '.'): Fleet {
   let document: unknown
   try {
     // JSON is valid YAML, but JSON.parse is much faster for a thousand users.
-    document = text.trimStart().startsWith('{') ? JSON.parse(text) : parse(text)
+    document = text.startsWith('{') ? JSON.parse(text) : parse(text)
   } catch (error) {
     throw new FleetError('', `not YAML or JSON: ${(error as Error).message.split('\n')[0]}`)
   }

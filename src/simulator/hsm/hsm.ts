@@ -2,7 +2,7 @@ import { randomBytes } from 'node:crypto'
 import type { Switches } from '../switches.js'
 import type { LoginRequest } from './protocol.js'
 import { type HsmReply, OK, refused, STATUS } from './status.js'
-import type { TokenKey } from './token-key.js'
+import type { ListedKey } from './token-key.js'
 import { isSignedBy, Tokens } from './tokens.js'
 import {
   hasPassword,
@@ -55,7 +55,7 @@ export class Hsm {
   /** By `keyOf`. */
   readonly logins = new Map<string, LoginCounts>()
   /** By reference, the oldest first. */
-  keys = new Map<string, TokenKey>()
+  keys = new Map<string, ListedKey>()
   readonly #users = new Map<string, User>()
   readonly #sessions = new Set<Session>()
 
@@ -160,7 +160,7 @@ export class Hsm {
 
   #checkMfa(session: Session, user: User, signature: string | undefined): HsmReply {
     if (signature !== undefined) {
-      return this.verifyChallenge(session, user.mfaKey, signature) ? OK : this.failLogin(user)
+      return this.#verifyChallenge(session, user.mfaKey, signature) ? OK : this.failLogin(user)
     }
     if (session.sdk5) return refused(STATUS.mfaMissing)
     if (this.rules.loginWithoutSecondFactor === 'count') return this.failLogin(user)
@@ -189,7 +189,7 @@ export class Hsm {
   }
 
   /** A challenge can be used once. */
-  verifyChallenge(session: Session, publicKey: string | undefined, signature: string): boolean {
+  #verifyChallenge(session: Session, publicKey: string | undefined, signature: string): boolean {
     const { challenge } = session
     session.challenge = null
     return challenge !== null && isSignedBy(publicKey, challenge, signature)

@@ -1,9 +1,8 @@
-import { sign } from 'node:crypto'
 import { isDeepStrictEqual } from 'node:util'
 import type { Hsm } from './hsm.js'
 import type { KeyRequest } from './protocol.js'
 import { type HsmReply, OK, refused, STATUS } from './status.js'
-import { type ListedKey, MAX_SHARED_USERS, type TokenKey } from './token-key.js'
+import { type ListedKey, MAX_SHARED_USERS } from './token-key.js'
 import { isAdmin, type Session } from './user.js'
 
 /** A shared user can use a key. Only its owner can share, unshare or delete it. */
@@ -22,11 +21,10 @@ function handleAsCryptoUser(
   const name = user.name.toLowerCase()
   if (request.op === 'list-keys') return listKeys(hsm, name, request.filter)
   if (request.op === 'describe-keys') return describeKeys(hsm, name, request.references)
-  if (request.op === 'create-keys') return putKeys(hsm, request.keys)
+  if (request.op === 'create-key') return putKey(hsm, request.key)
 
   const key = hsm.keys.get(request.reference)
   if (!key || !isVisible(key, name)) return refused(STATUS.noSuchKey)
-  if (request.op === 'sign') return signWith(key, request)
   if (key.owner !== name) return refused(STATUS.notOwner)
   if (request.op === 'delete-key') {
     hsm.keys.delete(key.reference)
@@ -36,10 +34,10 @@ function handleAsCryptoUser(
   const other = request.name.toLowerCase()
   if (other === name) return refused(STATUS.invalidInput)
   const rest = withoutShare(key, other)
+  if (request.op === 'share')
+    return putKey(hsm, { ...rest, sharedWith: [...rest.sharedWith, other] })
   hsm.keys.set(key.reference, rest)
-  return request.op === 'share'
-    ? putKeys(hsm, [{ ...rest, sharedWith: [...rest.sharedWith, other] }])
-    : OK
+  return OK
 }
 
 /** A new user with the name of a deleted one doesn't get its shares. */
@@ -47,24 +45,24 @@ export function removeShares({ keys }: Hsm, name: string): void {
   for (const key of keys.values()) keys.set(key.reference, withoutShare(key, name.toLowerCase()))
 }
 
-function withoutShare(key: TokenKey, name: string): TokenKey {
+function withoutShare(key: ListedKey, name: string): ListedKey {
   return {
     ...key,
     sharedWith: key.sharedWith.filter((user) => user !== name),
   }
 }
 
-function isVisible({ owner, sharedWith, attributes }: TokenKey, name: string): boolean {
+function isVisible({ owner, sharedWith, attributes }: ListedKey, name: string): boolean {
   return owner === name || sharedWith.includes(name) || attributes['class'] === 'public-key'
 }
 
-function toMatcher(condition: string): (key: TokenKey) => boolean {
+function toMatcher(condition: string): (key: ListedKey) => boolean {
   const [, attribute, value] = /^attr\.([^=]+)=(.*)$/s.exec(condition) ?? []
   if (attribute !== undefined) return ({ attributes }) => String(attributes[attribute]) === value
   return ({ reference }) => BigInt(reference) === BigInt(condition.replace('key-reference=', ''))
 }
 
-function keysMatching({ keys }: Hsm, filter: readonly string[]): TokenKey[] {
+function keysMatching({ keys }: Hsm, filter: readonly string[]): ListedKey[] {
   const matchers = filter.map(toMatcher)
   return [...keys.values()].filter((key) => matchers.every((matches) => matches(key)))
 }
@@ -83,7 +81,7 @@ function extractKeys(
   hsm: Hsm,
   { user }: Session,
   filter: readonly string[],
-): HsmReply<{ keys: TokenKey[] }> {
+): HsmReply<{ keys: ListedKey[] }> {
   if (user === null) return refused(STATUS.cryptoUserNeeded)
   const name = user.name.toLowerCase()
   const keys = keysMatching(hsm, filter).filter((key) => isAdmin(user) || isVisible(key, name))
@@ -92,11 +90,11 @@ function extractKeys(
 }
 
 /** The destination's half. A key that is there already keeps its shares. */
-function insertKey(hsm: Hsm, { user }: Session, key: TokenKey): HsmReply {
+function insertKey(hsm: Hsm, { user }: Session, key: ListedKey): HsmReply {
   if (user?.name.toLowerCase() !== key.owner && !isAdmin(user)) return refused(STATUS.notOwner)
   if (!hsm.find({ type: 'CU', name: key.owner ?? '' })) return refused(STATUS.noSuchUser)
   const existing = hsm.keys.get(key.reference)
-  if (existing === undefined) return putKeys(hsm, [key])
+  if (existing === undefined) return putKey(hsm, key)
   return isDeepStrictEqual(existing.attributes, key.attributes) ? OK : refused(STATUS.invalidInput)
 }
 
@@ -108,7 +106,7 @@ function describeKeys(
   const keys = references
     .flatMap((reference) => hsm.keys.get(reference) ?? [])
     .filter((key) => isVisible(key, name))
-    .map(({ privateKey: _, ...key }) =>
+    .map((key) =>
       key.owner === name || hsm.rules.sharedUserSeesUsers
         ? key
         : { ...key, owner: null, sharedWith: [] },
@@ -116,29 +114,10 @@ function describeKeys(
   return { ok: true, keys }
 }
 
-function putKeys(hsm: Hsm, keys: readonly TokenKey[]): HsmReply {
-  for (const { sharedWith } of keys) {
-    if (sharedWith.length > MAX_SHARED_USERS) return refused(STATUS.tooManyShares)
-    if (sharedWith.some((name) => !hsm.find({ type: 'CU', name })))
-      return refused(STATUS.noSuchUser)
-  }
-  for (const key of keys) hsm.keys.set(key.reference, key)
+function putKey(hsm: Hsm, key: ListedKey): HsmReply {
+  if (key.sharedWith.length > MAX_SHARED_USERS) return refused(STATUS.tooManyShares)
+  if (key.sharedWith.some((name) => !hsm.find({ type: 'CU', name })))
+    return refused(STATUS.noSuchUser)
+  hsm.keys.set(key.reference, key)
   return OK
-}
-
-/**
- * An ECDSA signature is r and s, joined. Source: AWS CloudHSM User Guide,
- * `cloudhsm_cli-crypto-sign-ecdsa`.
- */
-function signWith(
-  { privateKey, attributes }: TokenKey,
-  { keyType, hashFunction, data }: KeyRequest & { op: 'sign' },
-): HsmReply<{ signature: string }> {
-  if (privateKey === null || !attributes['sign'] || attributes['key-type'] !== keyType)
-    return refused(STATUS.cannotSign)
-  const signature = sign(hashFunction, Buffer.from(data, 'base64'), {
-    key: privateKey,
-    dsaEncoding: 'ieee-p1363',
-  })
-  return { ok: true, signature: signature.toString('base64') }
 }

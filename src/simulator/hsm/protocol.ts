@@ -1,4 +1,4 @@
-import type { TokenKey } from './token-key.js'
+import type { ListedKey } from './token-key.js'
 import type { User, UserName } from './user.js'
 
 // What the simulated utilities and HSMs send each other. The real protocol isn't documented.
@@ -30,15 +30,6 @@ export interface Approval extends UserName {
   readonly signature: string
 }
 
-/** An MFA key that is registered together with a new password. */
-export interface MfaRegistration {
-  /** PEM. */
-  readonly publicKey: string
-  /** Over the session's challenge, in base64. */
-  readonly signature: string
-  readonly isQuorumKey: boolean
-}
-
 export interface LoginRequest extends UserName {
   readonly password: string
   /** For MFA: over the session's challenge, in base64. */
@@ -47,21 +38,17 @@ export interface LoginRequest extends UserName {
 
 export interface PasswordRequest extends UserName {
   readonly password: string
-  readonly mfa?: MfaRegistration | undefined
 }
 
-/** A filter has CloudHSM CLI's form. `data` is in base64. */
+/** A filter has CloudHSM CLI's form. */
 export type KeyRequest =
   | { readonly op: 'list-keys'; readonly filter: readonly string[] }
   | { readonly op: 'extract-keys'; readonly filter: readonly string[] }
   | { readonly op: 'describe-keys'; readonly references: readonly string[] }
-  | { readonly op: 'create-keys'; readonly keys: readonly TokenKey[] }
-  | { readonly op: 'insert-key'; readonly key: TokenKey }
+  | { readonly op: 'create-key'; readonly key: ListedKey }
+  | { readonly op: 'insert-key'; readonly key: ListedKey }
   | { readonly op: 'delete-key'; readonly reference: string }
   | { readonly op: 'share' | 'unshare'; readonly reference: string; readonly name: string }
-  | ({ readonly op: 'sign' } & Readonly<
-      Record<'reference' | 'keyType' | 'hashFunction' | 'data', string>
-    >)
 
 export type HsmRequest =
   | KeyRequest
@@ -98,13 +85,12 @@ export const OPERATIONS = [
   'e2e',
   'list-keys',
   'describe-keys',
-  'create-keys',
+  'create-key',
   'extract-keys',
   'insert-key',
   'delete-key',
   'share',
   'unshare',
-  'sign',
 ] as const
 export type Operation = (typeof OPERATIONS)[number]
 

@@ -66,5 +66,4 @@ export const STATUS = {
   noSuchKey: { code: 0xe7, text: 'The key does not exist' },
   notOwner: { code: 0xe8, text: 'Only the owner of the key can perform this operation' },
   tooManyShares: { code: 0xe9, text: 'The key is shared with too many users' },
-  cannotSign: { code: 0xea, text: 'The key cannot sign with this mechanism' },
 } as const satisfies Record<string, HsmStatus>

@@ -1,6 +1,6 @@
 import type { Hsm } from './hsm.js'
 import { removeShares } from './key-management.js'
-import { type MfaRegistration, type PasswordRequest, SERVICE } from './protocol.js'
+import { type PasswordRequest, SERVICE } from './protocol.js'
 import { withApproval } from './quorum.js'
 import { mask } from './replication.js'
 import { type HsmReply, OK, refused, STATUS } from './status.js'
@@ -27,7 +27,7 @@ function hasValidLength(password: string): boolean {
 export function changePassword(
   hsm: Hsm,
   session: Session,
-  { password, mfa, ...name }: PasswordRequest,
+  { password, ...name }: PasswordRequest,
 ): HsmReply {
   const user = hsm.find(name)
   const isOwn = session.user === user
@@ -36,29 +36,23 @@ export function changePassword(
   if (!user) return refused(STATUS.noSuchUser)
   if (!hasValidLength(password)) return refused(STATUS.passwordLength)
   if (hsm.conditions.limitedWrite) return refused(STATUS.limitedWrite)
-  const change = (): HsmReply => {
+  if (isOwn && !hsm.rules.quorumGatesOwnPassword) return setPassword(hsm, user, password)
+  return withApproval(hsm, session, SERVICE.userManagement, () => {
     if (!isOwn && hsm.sessionCount(user) > 0) return refused(STATUS.loggedInElsewhere)
-    if (mfa && !hsm.verifyChallenge(session, mfa.publicKey, mfa.signature))
-      return refused(STATUS.badApproval)
-    if (!hsm.rules.acceptsSamePassword && hasPassword(user, password))
-      return refused(STATUS.invalidInput)
-    user.password = hashPassword(password)
-    hsm.setFailures(user, 0)
-    updateKeys(hsm, user, mfa)
-    // The first password change activates the first admin.
-    if (user.type === 'PRECO') hsm.rename(user, { type: 'CO', name: user.name })
-    return OK
-  }
-  if (isOwn && !hsm.rules.quorumGatesOwnPassword) return change()
-  return withApproval(hsm, session, SERVICE.userManagement, change)
+    return setPassword(hsm, user, password)
+  })
 }
 
-function updateKeys({ rules }: Hsm, user: User, mfa: MfaRegistration | undefined): void {
-  if (rules.changeDropsRegistrations) {
+function setPassword(hsm: Hsm, user: User, password: string): HsmReply {
+  if (!hsm.rules.acceptsSamePassword && hasPassword(user, password))
+    return refused(STATUS.invalidInput)
+  user.password = hashPassword(password)
+  hsm.setFailures(user, 0)
+  if (hsm.rules.changeDropsRegistrations)
     Object.assign(user, { mofnPubKey: false, quorumKey: undefined, mfa: false, mfaKey: undefined })
-  }
-  if (mfa) Object.assign(user, { mfa: true, mfaKey: mfa.publicKey })
-  if (mfa?.isQuorumKey) Object.assign(user, { mofnPubKey: true, quorumKey: mfa.publicKey })
+  // The first password change activates the first admin.
+  if (user.type === 'PRECO') hsm.rename(user, { type: 'CO', name: user.name })
+  return OK
 }
 
 export function createUser(

@@ -35,8 +35,6 @@ export interface FleetState {
     readonly users: readonly (Pick<User, 'id' | 'type' | 'name' | 'failures' | 'locked'> & {
       sessions: number
     })[]
-    /** Active quorum tokens; omitted if there are none. */
-    readonly openApprovals?: number
     /** By `TYPE:name`; only with counters. */
     readonly logins?: Readonly<Record<string, LoginCounts>>
     /** Only with counters. */
@@ -111,7 +109,6 @@ function stateOf({ servers, messages }: Simulator, counters: boolean): FleetStat
         const { id, type, name, failures, locked } = user
         return { id, type, name, failures, locked, sessions: hsm.sessionCount(user) }
       }),
-      ...(hsm.tokens.active.length > 0 && { openApprovals: hsm.tokens.active.length }),
       ...(counters && {
         logins: Object.fromEntries([...hsm.logins].sort()),
         operations: Object.fromEntries([...operationCounts].sort()),

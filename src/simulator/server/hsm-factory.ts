@@ -1,10 +1,10 @@
-import { createPublicKey, generateKeyPairSync, type KeyObject, randomBytes } from 'node:crypto'
+import { createPublicKey, generateKeyPairSync, randomBytes } from 'node:crypto'
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { SimulatorError } from '../errors.js'
 import type { Fleet, FleetCluster, FleetHsm, FleetKey, FleetUser } from '../fleet/fleet.js'
 import { Hsm } from '../hsm/hsm.js'
-import { aesKey, generateEc, keyPair, type TokenKey } from '../hsm/token-key.js'
+import { createKey, type ListedKey } from '../hsm/token-key.js'
 import { hashPassword, type PasswordHash, type User } from '../hsm/user.js'
 
 function cached<Key, Value>(cache: Map<Key, Value>, key: Key, create: () => Value): Value {
@@ -22,8 +22,7 @@ export class HsmFactory {
   readonly #hashes = new Map<string, PasswordHash>()
   readonly #publicKeys = new Map<string, string>()
   readonly #userLists = new Map<readonly FleetUser[], readonly User[]>()
-  readonly #privateKeys = new Map<string, KeyObject>()
-  readonly #keyLists = new Map<readonly FleetKey[], readonly TokenKey[]>()
+  readonly #keyLists = new Map<readonly FleetKey[], readonly ListedKey[]>()
 
   /** @param keysFolder for generated key pairs */
   constructor(
@@ -41,17 +40,10 @@ export class HsmFactory {
     const hsm = new Hsm(maskingKey, { ...switches, lockoutLimit }, hsmUsers, hsmType)
     Object.assign(hsm.conditions, { quorum, cloningQuorum })
     const tokenKeys = cached(this.#keyLists, keys, () =>
-      keys.flatMap((key) => this.#createKeys(family, key)),
+      keys.flatMap((key) => createKeys(family, key)),
     )
     for (const key of tokenKeys) hsm.keys.set(key.reference, key)
     return hsm
-  }
-
-  #createKeys(family: string, { label, type, ...users }: FleetKey): TokenKey[] {
-    const key = { ...users, seed: `${family} ${label}`, attributes: { label, sign: true } }
-    if (type === 'aes') return [aesKey(key)]
-    const material = cached(this.#privateKeys, key.seed, () => generateEc('prime256v1'))
-    return keyPair(material, key, { label: `${label}-public` })
   }
 
   #createUser({ password, quorumKey, mfaKey, ...user }: FleetUser): User {
@@ -75,6 +67,14 @@ export class HsmFactory {
     const name = userName.toLowerCase()
     return cached(this.#publicKeys, `generate ${name}`, () => generateKey(this.keysFolder, name))
   }
+}
+
+function createKeys(family: string, { type, ...fleetKey }: FleetKey): ListedKey[] {
+  const key = { ...fleetKey, seed: `${family} ${fleetKey.label}` }
+  if (type === 'aes') return [createKey('secret-key', key)]
+  // A public key needs no shares, because every crypto user sees it.
+  const publicKey = { ...key, label: `${key.label}-public`, sharedWith: [] }
+  return [createKey('public-key', publicKey), createKey('private-key', key)]
 }
 
 /** @param source PEM text, or a path relative to `folder` */

@@ -9,7 +9,7 @@ import {
 } from '../faults/options.js'
 import { deriveId } from '../fleet/ids.js'
 import { KEY_USAGE, SERVICE } from '../hsm/protocol.js'
-import { aesKey } from '../hsm/token-key.js'
+import { createKey } from '../hsm/token-key.js'
 import { hashPassword, keyOf, type User } from '../hsm/user.js'
 import type { ConnectionFault } from './connection-faults.js'
 import type { HsmServer } from './hsm-server.js'
@@ -112,7 +112,7 @@ export const HSM_FAULTS: Record<FaultOf<'hsm'>, Toggle> = {
   'extra-key': userFault(({ hsm, cluster }, { name }, _options, on) => {
     const label = `made-in-${cluster.region}`
     const [seed, owner] = [`${cluster.clusterId} ${name}`, name.toLowerCase()]
-    const key = aesKey({ seed, owner, sharedWith: [], attributes: { label } })
+    const key = createKey('secret-key', { seed, label, owner, sharedWith: [] })
     if (on) hsm.keys.set(key.reference, key)
     else hsm.keys.delete(key.reference)
   }),

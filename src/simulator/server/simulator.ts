@@ -169,16 +169,18 @@ export class Simulator implements AwsState {
     }
   }
 
-  #createSecret({ name, value, kmsKeyId, replicas, ...owner }: FleetSecret): void {
+  #createSecret({ name, value, replicas, ...owner }: FleetSecret): void {
     const secret = this.secrets.create(owner, name)
-    secret.kmsKeyId = kmsKeyId
     if (value !== undefined) {
       const { createdAt } = secret
       secret.versions.put({ versionId: randomUUID(), value: { SecretString: value }, createdAt }, [
         CURRENT,
       ])
     }
-    this.secrets.replicate(secret, replicas, false)
+    this.secrets.replicate(
+      secret,
+      replicas.map(({ region }) => region),
+    )
   }
 
   #nextZone(cluster: FleetCluster): string {

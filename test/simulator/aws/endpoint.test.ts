@@ -6,7 +6,6 @@ import {
   type DescribeBackupsCommandInput,
   DescribeClustersCommand,
   type DescribeClustersCommandInput,
-  ListTagsCommand,
   paginateDescribeBackups,
   paginateDescribeClusters,
 } from '@aws-sdk/client-cloudhsm-v2'
@@ -159,21 +158,6 @@ describe('DescribeClusters', () => {
     expect(backups).toEqual([20, 10])
   })
 
-  test('DescribeClusters rejects the NextToken of another query', async () => {
-    const first = await client('us-west-2').send(new DescribeClustersCommand({ MaxResults: 5 }))
-    const NextToken = first.NextToken ?? ''
-    expect(NextToken).not.toBe('')
-    expect(NextToken.length).toBeLessThanOrEqual(256)
-    const elsewhere = client('us-east-1').send(new DescribeClustersCommand({ NextToken }))
-    expect(await refusal(elsewhere)).toBe('CloudHsmInvalidRequestException: Invalid NextToken')
-    const filtered = client('us-west-2').send(
-      new DescribeClustersCommand({ NextToken, Filters: { states: ['ACTIVE'] } }),
-    )
-    expect(await refusal(filtered)).toBe('CloudHsmInvalidRequestException: Invalid NextToken')
-    const made = client('us-west-2').send(new DescribeClustersCommand({ NextToken: 'NQ' }))
-    expect(await refusal(made)).toBe('CloudHsmInvalidRequestException: Invalid NextToken')
-  })
-
   test('DescribeClusters applies filters, and rejects invalid filters and page sizes', async () => {
     const wanted = `cluster-many${'c'.repeat(7)}`
     const ask = (input: DescribeClustersCommandInput) =>
@@ -187,9 +171,6 @@ describe('DescribeClusters', () => {
     const invalid = 'CloudHsmInvalidRequestException: '
     expect(await refusal(ask({ Filters: { names: ['x'] } }))).toBe(
       `${invalid}Invalid filter name: names`,
-    )
-    expect(await refusal(ask({ Filters: { clusterIds: ['x'] } }))).toBe(
-      `${invalid}Invalid value for filter clusterIds: x`,
     )
     expect(await refusal(ask({ MaxResults: 26 }))).toBe(
       `${invalid}MaxResults must be between 1 and 25`,
@@ -244,16 +225,6 @@ describe('DescribeBackups', () => {
     })
     expect((await client('eu-west-2').send(new DescribeClustersCommand({}))).Clusters).toEqual([])
   })
-})
-
-test("ListTags returns tags only for a cluster of the caller's account", async () => {
-  const ask = (ResourceId: string) => client('us-east-1').send(new ListTagsCommand({ ResourceId }))
-  expect((await ask('cluster-aaaaaaaaaaa')).TagList).toEqual([
-    { Key: 'stage', Value: 'production' },
-  ])
-  expect(await refusal(ask('cluster-bbbbbbbbbbb'))).toBe(
-    'CloudHsmResourceNotFoundException: Resource cluster-bbbbbbbbbbb was not found',
-  )
 })
 
 describe('credentials', () => {
@@ -350,12 +321,8 @@ describe('AWS faults', () => {
     expect(await refusal(ask('eu-west-1'))).toBe('answered')
   })
 
-  test.each([
-    'aws-html',
-    'aws-truncated',
-    'aws-reset',
-  ])('%s makes a call of the SDK fail', async (kind) => {
-    await sim.fault(kind, '--times', '1')
+  test('aws-reset makes a call of the SDK fail', async () => {
+    await sim.fault('aws-reset', '--times', '1')
     expect(await refusal(ask())).not.toBe('answered')
     expect(await refusal(ask())).toBe('answered')
   })

@@ -8,10 +8,7 @@ import {
   UpdateSecretVersionStageCommand,
 } from '@aws-sdk/client-secrets-manager'
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals'
-import * as z from 'zod'
 import { SecretVersions } from '../../../src/simulator/aws/secret-versions.js'
-import { Secrets } from '../../../src/simulator/aws/secrets.js'
-import { SWITCHES } from '../../../src/simulator/switches.js'
 import { accessTo, fleetFixture, type RunningFleet, simulate } from '../../helpers/simulator.js'
 
 const ID = 'hsm/payments'
@@ -81,19 +78,6 @@ describe('the simulated Secrets Manager', () => {
     expect(await labels(client)).toEqual({ [T1]: ['AWSPENDING', 'AWSCURRENT'] })
   })
 
-  test('PutSecretValue with a repeated token does nothing, or fails if the value differs', async () => {
-    const client = fresh()
-    await client.send(
-      new CreateSecretCommand({ Name: ID, SecretString: 'zero', ClientRequestToken: T1 }),
-    )
-    await put(client, T2, 'one', 'AWSPENDING')
-    await put(client, T2, 'one', 'OTHER')
-    expect(await labels(client)).toEqual({ [T1]: ['AWSCURRENT'], [T2]: ['AWSPENDING'] })
-    await expect(put(client, T2, 'two', 'AWSPENDING')).rejects.toMatchObject({
-      name: 'ResourceExistsException',
-    })
-  })
-
   test('moving AWSCURRENT requires the version that has it, which then gets AWSPREVIOUS', async () => {
     const client = fresh()
     await client.send(
@@ -125,27 +109,6 @@ describe('the simulated Secrets Manager', () => {
     await expect(client.send(both)).rejects.toMatchObject({ name: 'InvalidRequestException' })
   })
 
-  test('a new AWSCURRENT removes AWSPENDING only if that was on the current version', async () => {
-    const client = fresh()
-    await client.send(new CreateSecretCommand({ Name: ID }))
-    await put(client, T1, 'one', 'AWSPENDING')
-    await put(client, T2, 'two', 'AWSCURRENT')
-    expect(await labels(client)).toEqual({ [T1]: ['AWSPREVIOUS'], [T2]: ['AWSCURRENT'] })
-    await move(client, 'AWSPENDING', undefined, T1)
-    await put(client, T3, 'three', 'AWSCURRENT')
-    expect((await labels(client))[T1]).toEqual(['AWSPENDING'])
-  })
-
-  test('a secret has room for 20 labels over all its versions', async () => {
-    const client = fresh()
-    await client.send(new CreateSecretCommand({ Name: ID }))
-    await put(client, T1, 'one', ...Array.from({ length: 19 }, (_, index) => `L${index}`))
-    await expect(put(client, T2, 'two', 'ANOTHER')).rejects.toMatchObject({
-      name: 'LimitExceededException',
-    })
-    await put(client, T2, 'two', 'L0')
-  })
-
   test("a replica refuses writes, and its primary can't be deleted", async () => {
     const [primary, replica] = [fresh(), fresh()]
     await primary.send(
@@ -175,62 +138,4 @@ test('beyond 100 versions, a secret deletes those without a label that are a day
   expect(() => put(100, 86_399)).toThrow('at most 100 versions')
   put(100, 86_400)
   expect(versions.all.map(({ versionId }) => versionId).slice(0, 2)).toEqual(['v0', 'v2'])
-})
-
-describe('a secret with a replica', () => {
-  const open = (switches = {}) => {
-    const clock = { now: 0 }
-    const secrets = new Secrets(z.object(SWITCHES).parse(switches), () => clock.now)
-    const primary = secrets.create({ account: '111122223333', region: 'us-east-1' }, ID)
-    secrets.replicate(primary, [{ region: 'eu-west-1' }], false)
-    const put = (versionId: string, label = 'AWSCURRENT') =>
-      secrets.write(primary, 'put', (versions) =>
-        versions.put({ versionId, value: { SecretString: '' }, createdAt: 0 }, [label]),
-      )
-    const move = (label: string, from: string | null, to: string) =>
-      secrets.write(primary, 'move', (versions) => versions.move(label, from, to))
-    const seenIn = (region: string) => secrets.visible(secrets.get({ ...primary, region }, ID))
-    const replica = () =>
-      `${seenIn('eu-west-1').holderOf('AWSCURRENT')} ${primary.replicas.get('eu-west-1')?.replication.status}`
-    put('one')
-    return { clock, secrets, put, move, seenIn, replica }
-  }
-
-  test('a replica that lags is in progress until the change arrives', () => {
-    const { clock, secrets, put, replica } = open()
-    secrets.setDelay('replica-lag', 'eu-west-1', 500)
-    put('two')
-    expect(replica()).toBe('one InProgress')
-    clock.now = 500
-    expect(replica()).toBe('two InSync')
-  })
-
-  test.each([
-    [{}, 'one InProgress'],
-    [{ quickLabelMoveMs: 0 }, 'two InSync'],
-  ])('with the switches %j, two quick moves leave a replica at "%s"', (switches, result) => {
-    const { clock, secrets, put, move, replica } = open(switches)
-    put('two', 'NEW')
-    secrets.setDelay('replica-lag', null, 500)
-    move('AWSPENDING', null, 'two')
-    move('AWSCURRENT', 'one', 'two')
-    clock.now = 3_600_000
-    expect(replica()).toBe(result)
-  })
-
-  test('a replica lacks the versions without a label', () => {
-    const { put, seenIn } = open()
-    put('two')
-    put('three')
-    expect(seenIn('eu-west-1').all.map(({ versionId }) => versionId)).toEqual(['two', 'three'])
-  })
-
-  test('a stale read returns the labels from before a change, for a while', () => {
-    const { clock, secrets, put, seenIn } = open()
-    secrets.setDelay('stale-reads', 'us-east-1', 500)
-    put('two')
-    expect(seenIn('us-east-1').holderOf('AWSCURRENT')).toBe('one')
-    clock.now = 500
-    expect(seenIn('us-east-1').holderOf('AWSCURRENT')).toBe('two')
-  })
 })

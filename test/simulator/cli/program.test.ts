@@ -138,24 +138,6 @@ describe('start', () => {
     expect(await ended).toBe(0)
     expect(await readdir(dir)).toEqual([])
   })
-
-  test('start with --ends-with-stdin exits when standard input closes', async () => {
-    const args = [
-      'start',
-      '--fleet',
-      fleetFixture('two-hsms.yaml'),
-      '--dir',
-      join(home, 'stdin'),
-      '--ends-with-stdin',
-    ]
-    const child = spawn(process.execPath, [PROGRAM, ...args], {
-      stdio: ['pipe', 'pipe', 'inherit'],
-    })
-    await new Promise((resolve) => child.stdout.once('data', resolve))
-    const ended = new Promise((resolve) => child.once('exit', (code) => resolve(code)))
-    child.stdin.end()
-    expect(await ended).toBe(0)
-  })
 })
 
 describe('state and check', () => {

@@ -1,4 +1,3 @@
-import { createPublicKey, verify } from 'node:crypto'
 import { afterEach, expect, test } from '@jest/globals'
 import { parseFleet } from '../../../src/simulator/fleet/read-fleet.js'
 import { type RunningFleet, simulate } from '../../helpers/simulator.js'
@@ -6,8 +5,7 @@ import { A, ADMIN, B, cliFleet, runProgram, writeCliConfig } from '../support/cl
 
 const PASSWORDS = { app_crypto: 'TEST-old-1', app_batch: 'TEST-old-2' }
 const SIGNING = { label: 'signing', owner: 'app_crypto' }
-const SIGN =
-  'crypto sign ecdsa --key-filter attr.label=signing --hash-function sha256 --data aGVsbG8='
+
 const TO_BATCH = '--filter attr.label=signing --username app_batch --role crypto-user'
 
 function fleetWith(keys: readonly object[], behaviour = {}) {
@@ -22,11 +20,10 @@ afterEach(async () => {
 })
 
 /** Runs a command without a client config. @returns its `data` */
-// biome-ignore lint/suspicious/noExplicitAny: each test asserts the shape that it expects
-async function as(user: keyof typeof PASSWORDS, line: string, clusterId = A): Promise<any> {
+async function as(user: keyof typeof PASSWORDS, line: string, clusterId = A) {
   const env = { CLOUDHSM_ROLE: 'crypto-user', CLOUDHSM_PIN: `${user}:${PASSWORDS[user]}` }
   const args = [...line.split(' '), '--cluster-id', clusterId]
-  return (await runProgram(sim?.ready.cloudhsmCli ?? '', args, env)).answer?.data
+  return JSON.parse((await runProgram(sim?.ready.cloudhsmCli ?? '', args, env)).stdout).data
 }
 
 async function labelsOf(user: keyof typeof PASSWORDS, clusterId = A): Promise<string[]> {
@@ -38,31 +35,18 @@ async function infoOf(user: keyof typeof PASSWORDS) {
   return (await as(user, 'key list --filter attr.label=signing -v')).matched_keys[0]['key-info']
 }
 
-test('a user signs only while the key is shared with it, and only in that cluster', async () => {
+test('a user sees a private key only while it is shared with it, and only in that cluster', async () => {
   sim = await simulate(fleetWith([SIGNING]))
-  const refusal = 'No key matches the filter'
-  expect(await as('app_batch', SIGN)).toBe(refusal)
+  expect(await labelsOf('app_batch')).toEqual(['signing-public'])
   expect(await as('app_crypto', `key share ${TO_BATCH}`)).toEqual({
     message: 'Key shared successfully',
   })
-  expect(await as('app_batch', SIGN)).toHaveProperty('signature')
-  expect(await as('app_batch', SIGN, B)).toBe(refusal)
+  expect(await labelsOf('app_batch')).toContain('signing')
+  expect(await labelsOf('app_batch', B)).toEqual(['signing-public'])
   expect(await as('app_crypto', `key unshare ${TO_BATCH}`)).toEqual({
     message: 'Key unshared successfully',
   })
-  expect(await as('app_batch', SIGN)).toBe(refusal)
-})
-
-test("a clone's signature verifies with the public key that any user of the source sees", async () => {
-  sim = await simulate(fleetWith([SIGNING]))
-  const [{ attributes }] = (await as('app_batch', 'key list --verbose')).matched_keys
-  const point = Buffer.from(attributes['ec-point'].slice(4), 'hex')
-  const [x, y] = [point.toString('base64url', 0, 32), point.toString('base64url', 32)]
-  const key = createPublicKey({ format: 'jwk', key: { kty: 'EC', crv: 'P-256', x, y } })
-  const signature = Buffer.from((await as('app_crypto', SIGN, B)).signature, 'base64')
-  expect(
-    verify('sha256', Buffer.from('hello'), { key, dsaEncoding: 'ieee-p1363' }, signature),
-  ).toBe(true)
+  expect(await labelsOf('app_batch')).toEqual(['signing-public'])
 })
 
 test('only the owner shares or deletes, one key at a time, and only with a crypto user that exists', async () => {
@@ -115,22 +99,14 @@ test('key list has pages of ten', async () => {
   })
 })
 
-test('generated keys belong to their creator and their cluster, and sign only with sign=true', async () => {
+test('a generated key has its shares, and exists only in its cluster', async () => {
   sim = await simulate(fleetWith([]))
-  const pair = (type: string, label: string) =>
-    `key generate-asymmetric-pair ${type} --public-label ${label}-public --private-label ${label}`
   await as(
     'app_batch',
     'key generate-symmetric aes --label data --key-length-bytes 32 --share-crypto-users app_crypto',
   )
-  await as('app_batch', `${pair('ec', 'signing')} --curve secp384r1`)
-  const size = '--modulus-size-bits 2048 --public-exponent 65537'
-  await as('app_batch', `${pair('rsa', 'tls')} --private-attributes id=0x01 sign=true ${size}`)
-  expect(await labelsOf('app_crypto')).toEqual(['data', 'signing-public', 'tls-public'])
+  expect(await labelsOf('app_crypto')).toEqual(['data'])
   expect(await labelsOf('app_batch', B)).toEqual([])
-  expect(await as('app_batch', SIGN)).toMatch(/cannot sign/)
-  const signRsa = SIGN.replace('ecdsa', 'rsa-pkcs').replace('signing', 'tls')
-  expect(await as('app_batch', signRsa)).toHaveProperty('signature')
 })
 
 test('a share that fails on one HSM is inconsistent until it is repeated, and an added HSM gets it', async () => {

@@ -3,19 +3,9 @@ import { ROLE_TYPES } from '../cluster-connection.js'
 import { CommandFailed } from '../errors.js'
 import type { Command, Program } from '../program.js'
 import { checkAllSucceeded, failureFor, refusalsIn } from '../replies.js'
-import { ASSUMED, TEXTS } from '../texts.js'
-import { askMfaSignatures, readFile, submitApproval } from '../token-files.js'
-import {
-  APPROVAL,
-  CLUSTER_ID,
-  optional,
-  PASSWORD,
-  ROLE,
-  TOKEN,
-  USERNAME,
-  userOf,
-  userResponse,
-} from './options.js'
+import { ASSUMED } from '../texts.js'
+import { submitApproval } from '../token-files.js'
+import { APPROVAL, CLUSTER_ID, PASSWORD, ROLE, USERNAME, userOf, userResponse } from './options.js'
 
 async function readNewPassword(
   { prompts }: Program,
@@ -72,39 +62,6 @@ export const changePassword: Command = {
       name,
       password,
     }))
-    checkChanged(program, 'User change password', replies)
-    return userResponse(values)
-  },
-}
-
-/** Sets a password and registers an MFA key. Deregistering isn't simulated. */
-export const changeMfa: Command = {
-  name: 'user change-mfa token-sign',
-  about: 'Register or Deregister a public key using token-sign mfa strategy',
-  options: [
-    CLUSTER_ID,
-    USERNAME,
-    ROLE,
-    optional('change-password', 'Optional: plaintext password; asked for where absent'),
-    TOKEN,
-    APPROVAL,
-    { name: 'change-quorum', about: 'Change the Quorum public key along with the MFA key' },
-  ],
-  run: async (program, values) => {
-    const cluster = await program.connectLoggedIn(values['cluster-id'])
-    const password = await readNewPassword(program, values['change-password'])
-    const { name, role } = userOf(values)
-    const signatures = await askMfaSignatures(program, cluster, values['token'] ?? '')
-    const publicKey = readFile(program, await program.prompts.path(TEXTS.publicKeyFile), String)
-    await submitApproval(program, cluster, values['approval'])
-    const replies = await cluster.sendForRole(role, (type, index) => {
-      const mfa = {
-        publicKey,
-        signature: signatures[index] ?? '',
-        isQuorumKey: 'change-quorum' in values,
-      }
-      return { op: 'change', type, name, password, mfa }
-    })
     checkChanged(program, 'User change password', replies)
     return userResponse(values)
   },

@@ -1,17 +1,9 @@
 import { CommandFailed } from '../errors.js'
 import type { Command } from '../program.js'
 import { ASSUMED } from '../texts.js'
-import { changeMfa, changePassword, createUser, deleteUser } from './change-users.js'
-import { generateAes, generateEcPair, generateRsaPair } from './generate-keys.js'
-import {
-  deleteKey,
-  listKeys,
-  replicateKey,
-  shareKey,
-  signEcdsa,
-  signRsa,
-  unshareKey,
-} from './keys.js'
+import { changePassword, createUser, deleteUser } from './change-users.js'
+import { generateAes } from './generate-key.js'
+import { deleteKey, listKeys, replicateKey, shareKey, unshareKey } from './keys.js'
 import { listUsers, replicateUser } from './list-and-replicate.js'
 import { CLUSTER_ID } from './options.js'
 import { deleteTokens, generateToken, listQuorumValues, listTokens } from './quorum.js'
@@ -35,7 +27,7 @@ const COMMANDS: readonly Command[] = [
   changePassword,
   deleteUser,
   replicateUser,
-  changeMfa,
+  notSimulated('user change-mfa'),
   notSimulated('user change-quorum'),
   hsmInfo,
   notSimulated('cluster activate'),
@@ -53,10 +45,8 @@ const COMMANDS: readonly Command[] = [
   unshareKey,
   deleteKey,
   generateAes,
-  generateEcPair,
-  generateRsaPair,
-  signEcdsa,
-  signRsa,
+  notSimulated('key generate-asymmetric-pair'),
+  notSimulated('crypto'),
 ]
 
 /** Selects interactive mode. Its `run` is never called. */

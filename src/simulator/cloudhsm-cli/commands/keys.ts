@@ -1,7 +1,5 @@
-import { readFileSync } from 'node:fs'
-import { resolve } from 'node:path'
 import type { KeyRequest } from '../../hsm/protocol.js'
-import type { ListedKey, TokenKey } from '../../hsm/token-key.js'
+import type { ListedKey } from '../../hsm/token-key.js'
 import type { ClusterConnection } from '../cluster-connection.js'
 import { listOf, type Option } from '../command-line.js'
 import { CommandFailed, fatal } from '../errors.js'
@@ -18,7 +16,7 @@ import {
 import { ASSUMED, TEXTS } from '../texts.js'
 import { CLUSTER_ID, list, optional, ROLE, required, USERNAME, userOf } from './options.js'
 
-// Source: AWS CloudHSM User Guide, `cloudhsm_cli-key-*` and `cloudhsm_cli-crypto-sign-*`.
+// Source: AWS CloudHSM User Guide, `cloudhsm_cli-key-*`.
 
 const FILTER = list('filter', 'key-reference=0xabc, or conditions such as attr.label=NAME')
 const ONE_KEY: Option = { ...FILTER, required: true }
@@ -196,9 +194,12 @@ export const replicateKey: Command = {
   },
 }
 
-async function extractOne(source: ClusterConnection, filter: readonly string[]): Promise<TokenKey> {
+async function extractOne(
+  source: ClusterConnection,
+  filter: readonly string[],
+): Promise<ListedKey> {
   checkFilter(filter)
-  const lists = await read<{ keys: TokenKey[] }>(source, { op: 'extract-keys', filter })
+  const lists = await read<{ keys: ListedKey[] }>(source, { op: 'extract-keys', filter })
   const copies = lists.flatMap(({ keys }) => keys)
   const count = new Set(copies.map(({ reference }) => reference)).size
   if (copies[0] === undefined) throw new CommandFailed(ASSUMED.noSuchKey)
@@ -206,49 +207,3 @@ async function extractOne(source: ClusterConnection, filter: readonly string[]):
   if (copies.length < lists.length) throw new CommandFailed(TEXTS.keyInconsistent)
   return copies[0]
 }
-
-function readData(path: string): string {
-  try {
-    return readFileSync(path, 'base64')
-  } catch {
-    throw new CommandFailed(ASSUMED.dataNeeded)
-  }
-}
-
-function signing(mechanism: string, keyType: string): Command {
-  return {
-    name: `crypto sign ${mechanism}`,
-    about: `Sign with a private ${keyType.toUpperCase()} key`,
-    options: [
-      CLUSTER_ID,
-      { ...list('key-filter', FILTER.about), required: true },
-      required('hash-function', 'Applied to the data', [
-        'sha1',
-        'sha224',
-        'sha256',
-        'sha384',
-        'sha512',
-      ]),
-      optional('data', 'What to sign, in base64'),
-      optional('data-path', 'A file to sign'),
-    ],
-    run: async (program, values) => {
-      const { 'hash-function': hashFunction = '', 'data-path': path = '' } = values
-      const data = values['data'] ?? readData(resolve(program.host.cwd, path))
-      const cluster = await program.connectLoggedIn(values['cluster-id'])
-      const reference = await findOne(cluster, values['key-filter'])
-      const reply = await cluster.sendToFirst<{ signature: string }>({
-        op: 'sign',
-        reference,
-        keyType,
-        hashFunction,
-        data,
-      })
-      if (!reply.ok) throw failureFor(reply.status)
-      return { 'key-reference': reference, signature: reply.signature }
-    },
-  }
-}
-
-export const signEcdsa = signing('ecdsa', 'ec')
-export const signRsa = signing('rsa-pkcs', 'rsa')

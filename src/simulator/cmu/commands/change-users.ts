@@ -1,6 +1,6 @@
 import { type HsmReply, refused, STATUS } from '../../hsm/status.js'
 import type { Command, Program } from '../program.js'
-import { askMfa, choose, confirm, readNewPassword } from '../prompts.js'
+import { choose, confirm, readNewPassword } from '../prompts.js'
 import type { Server } from '../servers.js'
 import { ASSUMED, TEXTS } from '../texts.js'
 
@@ -30,19 +30,14 @@ async function changeEachServer(
 
 export const changePassword: Command = {
   name: 'changePswd',
-  syntax: '<user-type> <user-name> <new-password | -hpswd> [-2fa </path/to/authdata>]',
-  argumentCount: [3, 5],
-  run: async (program, args) => {
-    const [type = '', name = '', argument = ''] = args
+  syntax: '<user-type> <user-name> <new-password | -hpswd>',
+  argumentCount: [3, 3],
+  run: async (program, [type = '', name = '', argument = '']) => {
     const password = await readNewPassword(program, argument)
     if (password === null || !(await confirm(program))) return
     program.print(`Changing password for ${name}(${type}) on ${program.targets.length} nodes\n`)
-    const signed = await askMfa(program, args)
-    if (signed === null) return
     await changeEachServer(program, ABORT_MENU, async (server) => {
-      const signature = signed?.signatures.get(server) ?? ''
-      const mfa = signed && { publicKey: signed.publicKey, signature, isQuorumKey: false }
-      const reply = await server.send({ op: 'change', type, name, password, mfa })
+      const reply = await server.send({ op: 'change', type, name, password })
       if (!reply.ok) {
         program.printError(
           `changePswd failed: ${reply.status.text}\nChanging password on node ${server.name} failed\n`,
@@ -55,13 +50,10 @@ export const changePassword: Command = {
 
 export const createUser: Command = {
   name: 'createUser',
-  syntax: '<user-type> <user-name> <password | -hpswd> [-2fa </path/to/authdata>]',
-  argumentCount: [3, 5],
-  run: async (program, args) => {
-    const [type = '', name = '', argument = ''] = args
+  syntax: '<user-type> <user-name> <password | -hpswd>',
+  argumentCount: [3, 3],
+  run: async (program, [type = '', name = '', argument = '']) => {
     const { successLines, createUserWording } = program.settings
-    if (args.includes('-2fa'))
-      return program.printError(ASSUMED.notSimulated('createUser with -2fa'))
     const password = await readNewPassword(program, argument)
     if (password === null || !(await confirm(program))) return
     program.print(`Creating User ${name}(${type}) on ${program.targets.length} nodes\n`)

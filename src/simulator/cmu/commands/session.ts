@@ -14,10 +14,10 @@ export const login: Command = {
         ? await program.terminal.askHidden(TEXTS.enterPassword)
         : argument
     if (password === null) return
-    const mfa = await askMfa(program, args)
-    if (mfa === null) return
+    const signatures = await askMfa(program, args)
+    if (signatures === null) return
     for (const server of program.targets) {
-      const signature = mfa?.signatures.get(server) || undefined
+      const signature = signatures.get(server)
       const reply = await server.send({ op: 'login', type, name, password, signature })
       if (reply.ok) server.loggedInUser = `${name}(${type})`
       program.printResult('loginHSM', server, reply, !program.selected)
