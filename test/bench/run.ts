@@ -6,10 +6,10 @@ import { randomBytes } from 'node:crypto'
 import { readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout } from 'node:timers/promises'
-import { type Started, startProgram } from './helpers/lockstep.js'
-import { projectPath } from './helpers/project.js'
-import { readSecret } from './helpers/read-secret.js'
-import { type RunningFleet, simulate } from './helpers/simulator.js'
+import { type Started, startProgram } from '../helpers/lockstep.js'
+import { projectPath } from '../helpers/project.js'
+import { readSecret } from '../helpers/read-secret.js'
+import { type RunningFleet, simulate } from '../helpers/simulator.js'
 
 const HSM_MS = 100
 const AWS_MS = 50
