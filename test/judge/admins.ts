@@ -16,7 +16,7 @@ const ADMINS = [ADMIN, SECOND_ADMIN]
 
 /** Judges the promises for the two admins, by `admin-state`, the admin's secret and the HSMs. */
 export class Admins {
-  /** These have joined a cluster, and missed a change of its admins. */
+  /** The HSMs that have joined a cluster, and missed a change of its admins. */
   readonly #strays = new Set<PlacedHsm>()
   /** When a person last put a wrong password into the admin's secret. */
   spoiledAt = 0

@@ -23,7 +23,7 @@ export interface CommandLine extends Pick<ChangeRequest, 'retry' | 'takeOver' | 
   /** The passwords of `--current-password`. */
   readonly current?: readonly Login[]
   readonly wrongAdmin?: boolean
-  /** These get the admin's first password, by `--admin-password CLUSTER=SOURCE`. */
+  /** The clusters that get the admin's first password, by `--admin-password CLUSTER=SOURCE`. */
   readonly restored?: readonly ClusterId[]
   readonly adminLogin?: boolean
   /** How long a person looks at the plan. Without it, the command is a job's. */
@@ -44,7 +44,7 @@ export interface Claims {
   readonly repaired: readonly string[]
   readonly working: readonly string[]
   readonly ready: readonly string[]
-  /** This is what `--json` prints, and what `notify` sends. */
+  /** What `--json` prints, and what `notify` sends. */
   readonly shown: unknown
 }
 

@@ -93,7 +93,7 @@ test.each(
   const users = world.hsms.all.flatMap(({ hsm }) => hsm.users)
   expect(users.filter(({ locked }) => locked).map(({ name }) => name)).toEqual([])
   expect(Math.max(...countVersions(world))).toBeLessThan(MAX_VERSIONS / 2)
-  // They are for the first password, the person's rotation, and the jobs' rotation.
+  // The decisions are for the first password, the person's rotation, and the jobs' rotation.
   expect(world.state(EU)?.decisions.length).toBeLessThanOrEqual(3)
 })
 
@@ -136,7 +136,7 @@ function always(pattern: CallPattern, fault: Fault): Cause {
   return (world) => world.calls.at(pattern, fault, 'always')
 }
 
-/** It kills only the jobs, which take turns with the checks after the first rotation. */
+/** Kills only the jobs, which take turns with the checks after the first rotation. */
 function killAt(pattern: CallPattern): Cause {
   return (world) =>
     world.calls.at(

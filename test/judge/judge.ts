@@ -29,7 +29,7 @@ import type { Verdict } from './verdict.js'
  */
 export class Judge {
   verdict: Verdict | null = null
-  /** lockstep didn't choose these, so its state needn't have them. */
+  /** The passwords that people have chosen, which the state needn't have. */
   readonly handMade: Secret[] = [FIRST_PASSWORD]
   /** When others last meddled with an HSM or its Region's secret, unless a repair has followed. */
   readonly #meddledAt = new Map<PlacedHsm, number>()

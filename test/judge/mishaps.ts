@@ -101,7 +101,7 @@ function loseHsm({ world, random, log }: Trial): void {
   world.hsms.setReachable(hsmId, false)
 }
 
-/** It starts a cold cluster, joins a running one, or replaces an HSM. */
+/** Adds an HSM, which starts a cold cluster, joins a running one, or replaces an HSM. */
 function addHsm(trial: Trial): void {
   const { world, random, log, judge } = trial
   const { members } = world.settings

@@ -23,7 +23,7 @@ export class Random {
     return items[this.upTo(items.length) - 1] as Item
   }
 
-  /** This is the linear congruential generator of Numerical Recipes. */
+  /** Steps the linear congruential generator of Numerical Recipes. */
   #next(): number {
     this.#state = (Math.imul(this.#state, 1_664_525) + 1_013_904_223) >>> 0
     return this.#state / 2 ** 32

@@ -37,7 +37,7 @@ async function requireReady(trial: Trial): Promise<void> {
     judge.fail(4, "the family isn't ready after the last repair")
 }
 
-/** It takes as long as the rest of a story, so it's mostly left out if there is nothing to finish. */
+/** `rotate admin` doubles a story's time, so it's mostly left out if there is nothing to finish. */
 async function finishAdmins(trial: Trial): Promise<void> {
   const { world, random } = trial
   const isUnfinished = world.settings.regions.some(

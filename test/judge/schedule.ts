@@ -2,7 +2,7 @@ import type { Call } from '../world/calls.js'
 import type { World } from '../world/world.js'
 import type { Run } from './commands.js'
 
-/** This is `every` in the stories that have jobs. */
+/** The setting `every` in the stories that have jobs. */
 export const EVERY_MS = 86_400_000
 
 /** The promises assume that two hosts' clocks differ by no more. */

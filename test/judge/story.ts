@@ -12,7 +12,7 @@ import type { Verdict } from './verdict.js'
 /** Most stories are short, because those find as much in less time, and are easier to read. */
 const SCENES = [1, 1, 1, 2, 2, 2, 3, 6]
 
-/** They end before or after a stale read, a late command and a lease. */
+/** Pauses end before or after a stale read, a late command and a lease. */
 const PAUSES_MS = [0, 1000, 6000, 6000, 30_000, 120_000, 20 * 60_000]
 
 /** A job comes at once, after a lease has ended, just before a rotation is due, or after that. */

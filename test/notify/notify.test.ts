@@ -20,7 +20,7 @@ const OTHER_ACCOUNT = '444455556666'
 const TEXT = 'SIMULATOR lockstep repair payments: paused\n<!channel>\\x07'
 
 const posted: unknown[] = []
-/** It answers with the status that its path begins with. */
+/** The webhook answers with the status that its path begins with. */
 const webhook = await listen(
   createServer(async (request, response) => {
     posted.push(await json(request))

@@ -66,8 +66,12 @@ async function expectRotated(world: World): Promise<void> {
     )
 }
 
+function check(world: World, skip: string[] = []) {
+  return world.run((family) => checkFamily(family, { adminLogin: true, skip }))
+}
+
 async function findingsOf(world: World, skip: string[] = []): Promise<string[]> {
-  const { findings } = await world.run((family) => checkFamily(family, { adminLogin: true, skip }))
+  const { findings } = await check(world, skip)
   return findings.map(({ severity, code }) => `${severity} ${code}`)
 }
 
@@ -168,12 +172,11 @@ describe('rotate admin', () => {
   ])('restores an admin that was %s, which check reports and a repair survives', async (_, damage) => {
     const world = await withRotatedAdmins({ utility: 'cmu' })
     damage(world)
-    const check = () => world.run((family) => checkFamily(family, { adminLogin: true }))
-    expect(await check()).toMatchObject({ state: 'not-ready' })
+    expect(await check(world)).toMatchObject({ state: 'not-ready' })
     expect(await world.change('repair')).toMatchObject({ outcome: 'done' })
     await start(world).result()
     await expectRotated(world)
-    expect(await check()).toMatchObject({ state: 'ready' })
+    expect(await check(world)).toMatchObject({ state: 'ready' })
   })
 
   test('leaves an admin that an HSM which has joined meanwhile accepts', async () => {
@@ -238,7 +241,7 @@ describe('after the admins were rotated', () => {
   test("a restored cluster takes the password of its backup's time, however old", async () => {
     const world = await withRotatedAdmins()
     const ofBackup = await adminPassword(world)
-    const at = await world.run(async ({ clock }) => clock.now())
+    const at = world.time.now()
     for (let rotation = 0; rotation < 6; rotation++) await start(world).result()
     world.hsms.setPassword(ADMIN, ofBackup, B)
     world.hsms.setPassword(SECOND_ADMIN, OTHER, B)

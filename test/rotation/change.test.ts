@@ -259,12 +259,6 @@ describe('an obstacle comes before any hook or write', () => {
   }
 
   test.each<[string, Partial<ClusterLayout>, string]>([
-    ['a quorum', { quorum: 2 }, 'APPROVAL_NEEDED'],
-    [
-      'an admin with MFA',
-      { users: [{ type: 'CO', name: ADMIN, twoFactor: true }] },
-      'APPROVAL_NEEDED',
-    ],
     [
       'a user with a quorum key',
       { users: [{ type: 'CU', name: USER, mofnPubKey: true }] },

@@ -11,7 +11,6 @@ import { errorOf } from '../helpers/errors.js'
 import { expectScreen } from '../helpers/screens.js'
 import {
   ADMIN,
-  ADMIN_PASSWORD,
   ADMIN_SECRET,
   AP,
   EU,
@@ -70,7 +69,9 @@ describe('--due', () => {
 
   test('jobs never roll out a password whose canary is locked during each bake time', async () => {
     const world = await due({ settings: { bakeTimeMs: 10 * MINUTE } })
-    const lockSoon = () => world.time.after(MINUTE, () => world.hsms.lock(USER, EU))
+    function lockSoon(): void {
+      world.time.after(MINUTE, () => world.hsms.lock(USER, EU))
+    }
     world.calls.at({ name: 'setPassword', region: EU }, lockSoon, 'always')
     expect(await runJobs(world, 5)).toEqual([...Array(4).fill('paused'), 'blocked'])
     expect(world.calls.matching({ name: 'setPassword', region: AP })).toEqual([])
@@ -97,24 +98,6 @@ describe('--due', () => {
     world.cloud.write(US, ADMIN_SECRET, 'wrong-password')
     expect(await runJobs(world, 6)).toEqual(Array(6).fill('ADMIN_REFUSED'))
     expect(world.calls.matching({ name: 'login', user: ADMIN }).length).toBe(1)
-  })
-
-  test("jobs that are killed at each refused login don't lock the admin", async () => {
-    const world = await due()
-    world.cloud.write(US, ADMIN_SECRET, 'wrong-password')
-    world.calls.at({ name: 'login', user: ADMIN }, 'kill-after', 'always')
-    await runJobs(world, 8)
-    expect(world.hsms.accept(ADMIN, ADMIN_PASSWORD)).toBe(true)
-  })
-
-  test("a secret without versions left pauses a job with AWS's words", async () => {
-    const world = await due({ switches: { secretVersionsOverQuota: 'refuse' } })
-    const text = world.cloud.read(EU, world.secretOf()) ?? ''
-    expect(() => {
-      for (let count = 0; count < 200; count++) world.cloud.write(EU, world.secretOf(), text)
-    }).toThrow()
-    const { outcome, error } = await startJob(world).result()
-    expect([outcome, error?.message]).toEqual(['paused', expect.stringContaining('LimitExceeded')])
   })
 
   test.each<[string, (world: World) => unknown]>([

@@ -26,7 +26,7 @@ export interface Call extends Subject {
   /** Milliseconds since 1970. */
   readonly sentAt: number
   fault?: Fault | undefined
-  /** It's set when the call has arrived: `done`, an HSM's reason, or the name of AWS's error. */
+  /** The answer, once the call has arrived: `done`, an HSM's reason, or the name of AWS's error. */
   outcome?: string
 }
 
@@ -50,7 +50,7 @@ export const FAULTS = [
   'drop-after',
   /** The connection breaks, and the call takes effect after `lateMs`. */
   'drop-late',
-  /** It's the same, but a write to an HSM gets the answer `unknown`, and the session goes on. */
+  /** Like `drop-late`, but a write to an HSM gets the answer `unknown`, and the session goes on. */
   'unsure-late',
 ] as const
 
@@ -73,7 +73,7 @@ export class Calls {
   latencyMs = (_call: Call): number => 50
   /** How long a late call takes to arrive. It must be less than the response timeout. */
   lateMs = 20_000
-  /** It's called right after a call has arrived and had its effect. */
+  /** Gets each call right after it has arrived and had its effect. */
   onArrived = (_call: Call): void => undefined
   readonly #listeners = new Set<(call: Call) => void>()
 

@@ -24,7 +24,7 @@ const DAY_SECONDS = 86_400
 /** The fleet's HSMs and backups. A `place` is a Region, a cluster's ID or an HSM's ID; by default all. */
 export class Hsms implements CloudHsmState {
   all: readonly PlacedHsm[] = []
-  /** They are a day old when the world begins. */
+  /** The backups are a day old when the world begins. */
   allBackups: readonly ReportedBackup[]
   readonly #factory: HsmFactory
   #created = 0

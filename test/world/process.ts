@@ -11,7 +11,7 @@ export class Process<Result = unknown> implements Clock, Operator {
   /** What the command has returned or thrown, once it has ended. */
   end: { readonly value: Result } | { readonly error: unknown } | null = null
   readonly events: RunEvent[] = []
-  /** It's called with each event, as the run reports it. */
+  /** Gets each event, as the run reports it. */
   onEvent = (_event: RunEvent): void => undefined
   /** The open sessions with HSMs, which a kill closes. */
   readonly sessions = new Set<{ close(): unknown }>()
@@ -126,7 +126,7 @@ export class Process<Result = unknown> implements Clock, Operator {
     return fault.startsWith('drop') ? null : answer
   }
 
-  /** It never returns in a run that has been killed or has ended. */
+  /** Waits while the run is suspended, and forever if it has been killed or has ended. */
   async #whileStopped(): Promise<void> {
     if (this.state !== 'running') await new Promise<void>((thaw) => this.#frozen.push(thaw))
   }

@@ -56,7 +56,7 @@ export class World {
   readonly hsms: Hsms
   readonly cloud: Cloud
   readonly applications: Applications
-  /** Replace them to edit lockstep.yaml. */
+  /** Replace the settings to edit lockstep.yaml. */
   settings: FamilySettings
   readonly processes: Process[] = []
   /** The plans that `confirm` has been shown. */
@@ -187,7 +187,7 @@ export class World {
     this.hsms.setReachable(region, !isLost)
   }
 
-  /** There is one for each secret. */
+  /** The logins that applications begin with, one for each secret. */
   get #firstLogins(): Login[] {
     const { users, alternate } = this.settings
     return (alternate ? [users[0]] : users).map((user) => ({ user, password: FIRST_PASSWORD }))
