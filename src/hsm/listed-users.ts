@@ -77,9 +77,7 @@ export function requireRotatable({ target, users }: Listing, user: HsmUserRef): 
     throw new LockstepError(
       'USER_NOT_ROTATABLE',
       `${who} is inconsistent: ${formatList(differences)}`,
-      {
-        hints: ["Repair the user with AWS's utility first."],
-      },
+      { hints: ["Repair the user with AWS's utility first."] },
     )
   }
 }

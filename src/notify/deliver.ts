@@ -6,7 +6,7 @@ import { readSource } from '../family/password-source.js'
 
 /** What a receiver gets as JSON. */
 export interface Message {
-  /** This is the whole message for people, under the key that Slack shows. */
+  /** The whole message for people, under the key that Slack shows. */
   readonly text: string
   readonly family: string
   /** For example `rotate start`. */
@@ -31,7 +31,7 @@ interface Delivery {
 /** Source: Amazon SNS API, `Publish`. */
 const MAX_SUBJECT_LENGTH = 99
 
-/** Sends a message to one receiver. It returns null after success, and returns or throws the failure. */
+/** Sends a message to one receiver. It returns null, or the receiver's refusal, and may also throw. */
 export function deliver(delivery: Delivery): Promise<string | null> {
   return { sns: publish, webhook: post, command: pipe }[delivery.receiver.kind](delivery)
 }

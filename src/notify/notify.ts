@@ -8,7 +8,7 @@ import { deliver, type Message } from './deliver.js'
 
 /** What a command has to say. Like an error, it never has a password. */
 export interface Notice extends Pick<Message, 'outcome' | 'code'> {
-  /** They follow the headline. */
+  /** The lines that follow the headline. */
   readonly lines: readonly string[]
 }
 

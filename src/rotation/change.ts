@@ -27,7 +27,7 @@ export interface ChangeRequest {
   readonly newPasswords?: readonly UserPasswordSource[] | undefined
   readonly pauseBefore?: 'canary' | 'rollout' | undefined
   readonly reason?: string | undefined
-  /** Only `rotateIfDue` sets it. `attempt` counts from 1, and `bakes` gives a resume the bake time. */
+  /** A job of `rotateIfDue`. `attempt` counts from 1, and `bakes` gives a resume the bake time. */
   readonly job?: { readonly attempt: number; readonly bakes: boolean }
   /** Shows the plan, and returns whether to carry it out. A plan with an obstacle never is. */
   confirm(plan: PlanSummary): Promise<boolean>
@@ -82,7 +82,7 @@ export interface StageSummary {
 
 /** How a change has ended. An error before anything has changed is thrown instead. */
 export interface ChangeResult {
-  /** It's `partial` if a Region or an HSM was skipped, and `declined` if `confirm` said no. */
+  /** A change is `partial` if a Region or an HSM was skipped, and `declined` if `confirm` said no. */
   readonly outcome: 'done' | 'partial' | 'paused' | 'declined'
   /** Why it has paused. */
   readonly error: LockstepError | null

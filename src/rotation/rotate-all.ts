@@ -11,7 +11,7 @@ import { readStatus } from './status.js'
 /** What `rotate start --all` was asked to do. `skip` has Regions, which a family needn't have. */
 export interface AllRequest extends JobRequest {
   readonly due?: boolean | undefined
-  /** It's called as soon as a family's run has ended. After a signal, no further one starts. */
+  /** Gets a family's result as soon as its run has ended. After a signal, no further one starts. */
   onEnd?(result: FamilyResult): void
 }
 
@@ -54,16 +54,15 @@ export async function rotateAll(
 
 /** Families that share a cluster usually share its admin, whom a failed login for each would lock. */
 async function rotateInTurn(group: OpenFamily[], request: AllRequest): Promise<FamilyResult[]> {
-  /** This names the family whose admin was refused. The states are only read once one is due. */
-  let refusedIn: Promise<string | null> | undefined
+  /** The family whose admin was refused. It's undefined until one is due, and the states are read. */
+  let refusedIn: string | null | undefined
 
   async function confirm(plan: PlanSummary): Promise<boolean> {
     if (plan.obstacle) return request.confirm(plan)
     const others = group.filter(({ settings }) => settings.name !== plan.family)
-    refusedIn ??= findRefusedAdmin(others, request)
-    const other = await refusedIn
-    if (other === null) return request.confirm(plan)
-    throw new LockstepError('ADMIN_REFUSED', `a cluster refused the admin of family ${other}`, {
+    if (refusedIn === undefined) refusedIn = await findRefusedAdmin(others, request)
+    if (refusedIn === null) return request.confirm(plan)
+    throw new LockstepError('ADMIN_REFUSED', `a cluster refused the admin of family ${refusedIn}`, {
       hints: ['The families share clusters, so correct that one first.'],
     })
   }
@@ -73,8 +72,7 @@ async function rotateInTurn(group: OpenFamily[], request: AllRequest): Promise<F
     const { name } = family.settings
     const starts = !family.operator.signal.aborted
     const result = resultOf(name, await orError(rotateOne(family, { ...request, confirm })))
-    if (result.error?.code === 'ADMIN_REFUSED' && !(await refusedIn))
-      refusedIn = Promise.resolve(name)
+    if (result.error?.code === 'ADMIN_REFUSED') refusedIn ??= name
     if (starts) request.onEnd?.(result)
     results.push(result)
   }
@@ -111,15 +109,15 @@ async function findRefusedAdmin(
 function groupByClusters(families: readonly OpenFamily[]): OpenFamily[][] {
   let groups: OpenFamily[][] = []
   for (const family of families) {
-    const own = family.settings.members.map(({ clusterId }) => clusterId)
-    const joined = groups.filter((group) =>
-      group
-        .flatMap(({ settings }) => settings.members)
-        .some(({ clusterId }) => own.includes(clusterId)),
-    )
+    const joined = groups.filter((group) => group.some((other) => shareCluster(family, other)))
     groups = [...groups.filter((group) => !joined.includes(group)), [...joined.flat(), family]]
   }
   return groups
+}
+
+function shareCluster(one: OpenFamily, other: OpenFamily): boolean {
+  const ids = one.settings.members.map(({ clusterId }) => clusterId)
+  return other.settings.members.some(({ clusterId }) => ids.includes(clusterId))
 }
 
 function skippedIn({ settings }: OpenFamily, { skip = [] }: AllRequest): string[] {

@@ -14,7 +14,7 @@ export type JobRequest = Pick<ChangeRequest, 'skip' | 'reason' | 'confirm'>
 /** The end of a job that has written nothing. If it's `blocked`, `status.next` says what a person can do. */
 export interface IdleResult {
   readonly outcome: 'not-due' | 'blocked'
-  /** It says why, as a fragment without a full stop. */
+  /** Why the job has done nothing, as a fragment without a full stop. */
   readonly reason: string
   readonly error: null
   readonly status: Status

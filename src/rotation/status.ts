@@ -29,7 +29,7 @@ import { emptySlots, includesLogin, loginsOf } from './regions/slots.js'
 /** What the states and secrets say about a family. It has no password. Times are UTC, ISO 8601. */
 export interface Status {
   readonly family: string
-  /** It's that of the worst Region that wasn't skipped. */
+  /** The state of the worst Region that wasn't skipped. */
   readonly state: Exclude<RegionStatus['state'], 'skipped'>
   readonly wanted: GenerationStatus | null
   /** When `every` has passed for the wanted generation. */
@@ -51,7 +51,7 @@ export interface GenerationStatus {
 
 /** Who has made which generation the wanted one. */
 export interface DecisionStatus {
-  /** It's null for a first adoption whose generation is no longer kept. */
+  /** The time is null for a first adoption whose generation is no longer kept. */
   readonly at: string | null
   readonly kind: 'adopt' | 'rotate' | 'rollback'
   readonly generation: string
@@ -62,11 +62,11 @@ export interface DecisionStatus {
 /** One Region of a status. */
 export interface RegionStatus {
   readonly region: RegionName
-  /** It's `empty` while no generation is wanted, and `unknown` if the Region couldn't be read. */
+  /** A Region is `empty` while no generation is wanted, and `unknown` if it couldn't be read. */
   readonly state: 'current' | 'empty' | 'behind' | 'changing' | 'unknown' | 'skipped'
   /** Why it's `unknown`. */
   readonly error: LockstepError | null
-  /** It's `other` for passwords that no generation has, and null if the Region serves none. */
+  /** What applications get: `other` if no generation has it, and null if there is nothing. */
   readonly serves: GenerationStatus | 'other' | null
   /** Whether `after-change` is owed. */
   readonly stopped: boolean
@@ -82,12 +82,12 @@ export interface ClusterStatus {
   readonly role: Member['role']
   /** The HSMs that AWS lists now. A cold cluster has none. */
   readonly hsms: readonly HsmId[]
-  /** It's null while the password isn't known. */
+  /** What logins have verified, or null while the password isn't known. */
   readonly verified: {
     readonly generation: GenerationStatus
     readonly at: string
     readonly hsms: readonly HsmId[]
-    /** It's there only if the cluster has a quorum. */
+    /** Who has signed, if the cluster has a quorum. */
     readonly approvedBy?: readonly string[] | undefined
   } | null
   /** The users, also the admin, for whom it has refused a password. */

@@ -4,7 +4,7 @@ import type { Secret } from '../common/secret.js'
 export interface Version {
   /** The back end's name for it. Before the first write, it names the empty place. */
   readonly id: string
-  /** It's null before the first write. */
+  /** The text is null before the first write. */
   readonly text: Secret | null
 }
 

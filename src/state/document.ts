@@ -8,9 +8,6 @@ import { Secret } from '../common/secret.js'
 /** A decision's `reason` has at most this many characters, so that 50 of them fit into a secret. */
 export const MAX_REASON_LENGTH = 200
 
-/** This stands for an admin's password among the refused ones, because the state never has that. */
-export const ADMIN_PASSWORD = new Secret('other')
-
 const DAY_MS = 24 * 60 * 60 * 1000
 
 const id = z.string().regex(/^\w[\w-]{0,63}$/)
@@ -32,15 +29,15 @@ const decisionSchema = z.strictObject({
   at: time,
   kind: z.enum(['adopt', 'rotate', 'rollback']),
   generation: id,
-  /** This generation was wanted before. */
+  /** The generation that was wanted before. */
   previous: id.optional(),
-  /** This is the caller's ARN. */
+  /** The caller's ARN. */
   by: z.string(),
   reason: z.string().optional(),
 })
 
 const userRecordSchema = z.strictObject({
-  /** It's null while the user's password isn't known on every HSM of the cluster. */
+  /** The generation that every HSM of the cluster has for the user, or null if that isn't known. */
   generation: id.nullable(),
   refused: z.array(secret),
 })

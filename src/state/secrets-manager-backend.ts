@@ -52,9 +52,7 @@ export class SecretsManagerBackend implements StateBackend {
     throw new LockstepError(
       'STATE_UNUSABLE',
       `${this.secret.label} has a newer version than AWSCURRENT`,
-      {
-        hints: ['If that label was moved by hand, move it back to the newest version.'],
-      },
+      { hints: ['If that label was moved by hand, move it back to the newest version.'] },
     )
   }
 }

@@ -9,7 +9,7 @@ import { copyState, emptyState, formatState, parseState, type RegionState } from
 export class StoredState {
   /** A damaged state counts as an empty one, which the first update writes over it. */
   document: RegionState
-  /** It says in a sentence why the document isn't valid, and is null if it is. */
+  /** A sentence that says why the document isn't valid, or null if it is. */
   damage: string | null
   /** This run's name in the lease, once it has taken that. */
   holder: string | null = null
@@ -87,9 +87,7 @@ export class StoredState {
       throw new LockstepError(
         'IN_USE',
         `another run has just written the state in ${this.region}`,
-        {
-          hints: ['Try again.'],
-        },
+        { hints: ['Try again.'] },
       )
     }
     throw new LockstepError('IN_USE', `another run has taken over in ${this.region}`)

@@ -12,7 +12,7 @@ import * as cmu from '../cmu/tokens.js'
 import { pathsOf, readUntrusted, requestSchema, type SigningRequest } from './folder.js'
 import { readPrivateKey, signDigest } from './rsa.js'
 
-/** This is CloudHSM CLI's token for a change to users. Older releases don't name the service. */
+/** CloudHSM CLI's token for a change to users. Older releases don't name the service. */
 const USER_TOKEN = z.object({
   service: z.literal('user-management').optional(),
   approval_data: z.base64(),
@@ -44,9 +44,7 @@ export async function approveRequests(
       throw new LockstepError(
         'FILE_UNUSABLE',
         `${paths.request} has another kind of token than it says`,
-        {
-          hints: ['Tell the operator, and remove the file.'],
-        },
+        { hints: ['Tell the operator, and remove the file.'] },
       )
     }
     const { publicKey } = request
@@ -77,7 +75,7 @@ async function readRequests(folder: string, name: string) {
   })
 }
 
-/** It hashes a quorum token's records itself, so that no other digest can be passed off as one. */
+/** Returns what to sign. A quorum token is hashed here, so that no other digest can pass for one. */
 function digestsOf({ kind, token }: SigningRequest): readonly Uint8Array[] | null {
   const file = Buffer.from(token, 'base64')
   if (kind === 'mfa')

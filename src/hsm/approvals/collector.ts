@@ -21,7 +21,7 @@ interface Question {
   readonly signal: AbortSignal
 }
 
-/** Returns a valid signature for each digest, or throws. After the signal, neither counts. */
+/** Returns a valid signature for each digest, or throws. After the signal, its result is ignored. */
 type Sign = (question: Question) => Promise<Buffer[]>
 
 /** Collects the signatures of one run. The methods throw `LockstepError`. */
@@ -73,7 +73,7 @@ export class SignatureCollector {
     const signal = AbortSignal.any([over.signal, operator.signal])
     const signed = new Map<string, Buffer[]>()
     const failures: string[] = []
-    const spare = need.signers.length - need.count
+    const maxFailures = need.signers.length - need.count
 
     this.#notifyPeople(need, request)
     const answers = need.signers.map(async (signer) => {
@@ -86,14 +86,17 @@ export class SignatureCollector {
       if (signal.aborted) return
       if (answer instanceof LockstepError) {
         failures.push(`${signer.name} can't sign: ${answer.message}`)
-      } else signed.set(signer.name, answer)
-      if (signed.size === need.count || failures.length > spare) over.abort()
+      } else {
+        signed.set(signer.name, answer)
+      }
+      if (signed.size === need.count || failures.length > maxFailures) over.abort()
     })
     const timeout = clock.wait(until - clock.now(), signal).then(() => over.abort())
     await Promise.all([timeout, ...answers]).finally(() => over.abort())
 
     throwIfInterrupted(operator.signal)
-    if (failures.length > spare) throw new LockstepError('APPROVAL_NEEDED', failures.join('\n'))
+    if (failures.length > maxFailures)
+      throw new LockstepError('APPROVAL_NEEDED', failures.join('\n'))
     for (const message of failures) operator.report({ type: 'warning', message })
     return signed.size === need.count ? signed : null
   }

@@ -8,7 +8,7 @@ import { sha256Of } from '../../common/sha256.js'
 
 const MAX_FILE_BYTES = 65_536
 
-/** This is a request's file. `token` is the utility's own file, and `publicKey` the signer's. */
+/** A request's file. `token` is the utility's own file, and `publicKey` the signer's. */
 export const requestSchema = z.object({
   kind: z.enum(['quorum', 'mfa']),
   purpose: z.string(),

@@ -8,10 +8,10 @@ import { formatWhere, whereOf } from '../target.js'
 /** One name of `approvers` or `admin-mfa` in lockstep.yaml. Paths are absolute. */
 export interface Signer {
   readonly name: string
-  /** This is a path, or the key itself in PEM. */
+  /** The key's path, or the key itself in PEM. */
   readonly publicKey: string
   readonly kind: 'dir' | 'file' | 'command'
-  /** This is a person's folder, a private key's path, or a shell command. */
+  /** A person's folder, a private key's path, or a shell command. */
   readonly value: string
 }
 

@@ -15,7 +15,7 @@ import type { Signer } from './needs.js'
 /** Every signature has this length. */
 export const SIGNATURE_BYTES = 256
 
-/** This precedes a SHA-256 digest in a signature. Source: RFC 8017, section 9.2, note 1. */
+/** The bytes before a SHA-256 digest in a signature. Source: RFC 8017, section 9.2, note 1. */
 const DIGEST_INFO = Buffer.from('3031300d060960864801650304020105000420', 'hex')
 
 /** Signs as `openssl pkeyutl -sign -pkeyopt digest:sha256` does. */

@@ -76,7 +76,7 @@ class ApprovingSession implements HsmSession {
     return cached(this.#quorums, target.id, () => this.session.quorum(target))
   }
 
-  /** It looks up an admin's MFA each time, because a login without it may count as failed. */
+  /** An admin's MFA is looked up each time, because a login without it may count as failed. */
   async login(target: Target, user: HsmUserRef, password: Secret, options: CommandOptions) {
     const { session, collector } = this
     if (user.type === 'CU') return session.login(target, user, password, options)
@@ -85,12 +85,10 @@ class ApprovingSession implements HsmSession {
     if (need === null) return session.login(target, user, password, options)
 
     const purpose = this.#purposeOf(target, 'log in')
-    const signMfa = async (token: UnsignedToken) => {
-      const signed = await collector.collect(need, purpose, token, collector.clock.now() + WAIT_MS)
-      if (signed === null) throw notSigned(need)
-      return [...signed.values()].flat()
-    }
-    return session.login(target, user, password, { ...options, signMfa })
+    return session.login(target, user, password, {
+      ...options,
+      signMfa: (token) => this.#signLogin(need, purpose, token),
+    })
   }
 
   async prepareWrites(target: Target) {
@@ -135,6 +133,13 @@ class ApprovingSession implements HsmSession {
 
   close() {
     return this.session.close()
+  }
+
+  async #signLogin(need: Need, purpose: string, token: UnsignedToken): Promise<Buffer[]> {
+    const { collector } = this
+    const signed = await collector.collect(need, purpose, token, collector.clock.now() + WAIT_MS)
+    if (signed === null) throw notSigned(need)
+    return [...signed.values()].flat()
   }
 
   async #write(service: keyof Quorum, write: Write): Promise<Answer> {
@@ -190,11 +195,8 @@ class ApprovingSession implements HsmSession {
 
   async #needOf(target: Target, count: number): Promise<Need | null> {
     if (count <= 1) return null
-    return quorumNeed(
-      { target, users: await this.listUsers(target) },
-      count,
-      this.collector.signers,
-    )
+    const users = await this.listUsers(target)
+    return quorumNeed({ target, users }, count, this.collector.signers)
   }
 
   #purposeOf(target: Target, action: string): string {

@@ -29,10 +29,6 @@ export async function decideAdmins(plan: Plan, guard: AdminGuard): Promise<Chang
   const logins = loginsOf(settings, generation)
 
   let history = historyOf(regions)
-  function adopt(login: Login): void {
-    history = withAdopted(history, login, by, Date.parse(generation.createdAt))
-  }
-
   const goals: Goal[] = []
   for (const planned of plan.regions) {
     const { region, clusters } = planned
@@ -40,11 +36,12 @@ export async function decideAdmins(plan: Plan, guard: AdminGuard): Promise<Chang
     const working = []
     for (const member of settings.members.filter((one) => one.region === region.name)) {
       const login = await findLogin(plan, guard, planned, member)
-      adopt(login)
       working.push({ clusterId: member.clusterId, login })
     }
     // Publishing replaces these, and a backup may need one that a person has set.
-    for (const login of region.secrets.flatMap((secret) => secret.login ?? [])) adopt(login)
+    const published = region.secrets.flatMap((secret) => secret.login ?? [])
+    for (const login of [...working.map((found) => found.login), ...published])
+      history = withAdopted(history, login, by, Date.parse(generation.createdAt))
     goals.push({ region, clusters, generation, logins, served: [], before, stops: false, working })
   }
   const decision = { kind: 'rotate', by, reason: plan.request.reason } as const

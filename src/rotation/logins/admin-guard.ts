@@ -5,16 +5,19 @@ import { userKey } from '../../common/hsm-user.js'
 import type { ClusterId } from '../../common/ids.js'
 import type { Operator } from '../../common/operator.js'
 import type { Login } from '../../common/password.js'
-import type { Secret } from '../../common/secret.js'
+import { Secret } from '../../common/secret.js'
 import type { OpenFamily } from '../../family/family.js'
 import { type HsmSession, readListings } from '../../hsm/hsm-client.js'
 import { listedFault } from '../../hsm/listed-users.js'
 import type { Target } from '../../hsm/target.js'
-import { ADMIN_PASSWORD, setRefused, wasRefused } from '../../state/document.js'
+import { setRefused, wasRefused } from '../../state/document.js'
 import type { StoredState } from '../../state/stored-state.js'
 import { adminLogins, type ClusterWithState, readAdminState } from '../admins/admin-state.js'
 import { includesLogin } from '../regions/slots.js'
 import { logIn, refusedError, remember } from './login.js'
+
+/** The users' state must never have an admin's password, so this word stands for a refused one. */
+const STAND_IN = new Secret('other')
 
 const ADMIN_HINTS = [
   "A few more failed logins would lock the admin, so lockstep doesn't try again by itself.",
@@ -55,7 +58,7 @@ export class AdminGuard {
     for await (const login of adminLogins(family, cluster, adminState)) {
       // An admin whom one HSM has locked might log in, and then change only the others.
       if (listedFault(listings, login.user)) continue
-      if (await this.#tryLogin(session, cluster, { targets, login, adminState })) return login
+      if (await this.#tryLogin(session, cluster, targets, login, adminState)) return login
     }
 
     throw noAdminError(family, cluster)
@@ -63,6 +66,7 @@ export class AdminGuard {
 
   /**
    * Logs in on a whole cluster with a password that was just verified there, and stays logged in.
+   * Only `rotate admin` may call this, since a refusal puts the password itself into the cluster's state.
    * @throws {LockstepError} `LOGIN_REFUSED`
    */
   async logInAs(session: HsmSession, cluster: AdminScope, login: Login): Promise<void> {
@@ -76,11 +80,9 @@ export class AdminGuard {
   async #tryLogin(
     session: HsmSession,
     cluster: AdminScope,
-    {
-      targets,
-      login,
-      adminState,
-    }: { targets: readonly Target[]; login: Login; adminState: StoredState },
+    targets: readonly Target[],
+    login: Login,
+    adminState: StoredState,
   ): Promise<boolean> {
     const { clusterId } = cluster
     const refused = cached(this.#refused, clusterId, () => [])
@@ -148,7 +150,7 @@ export function requireNoAdminRefusal(cluster: AdminScope, hints = ADMIN_HINTS):
 /** Says that a cluster has refused its admin, or returns null if no state remembers that. */
 export function describeAdminRefusal(cluster: AdminScope): string | null {
   const { state, clusterId, admin } = cluster
-  const standIn = { user: admin, password: ADMIN_PASSWORD }
+  const standIn = { user: admin, password: STAND_IN }
   if (state === null || !wasRefused(state.document, clusterId, standIn)) return null
   return `${showCluster(cluster)} refused the last login of ${userKey(admin)}`
 }
@@ -171,7 +173,6 @@ function noAdminError(family: OpenFamily, cluster: AdminScope): LockstepError {
   )
 }
 
-/** The users' state never has an admin's password, so a word stands for it. */
 function rememberAdmin(cluster: AdminScope, isRefused: boolean): Promise<void> {
-  return remember(cluster, { user: cluster.admin, password: ADMIN_PASSWORD }, isRefused)
+  return remember(cluster, { user: cluster.admin, password: STAND_IN }, isRefused)
 }

@@ -29,13 +29,9 @@ export function matchUsers(
     // A prompt says whose password it wants. Any other source would give all users the same one.
     if (matches.length === 1 || (matches.length > 1 && source.kind === 'prompt'))
       return matches.map((user) => ({ user, source }))
+    const names = users.map(({ name }) => name)
     throw new LockstepError('USAGE', `${flag} has to say which user it's for`, {
-      hints: [
-        `Write USER=SOURCE, where USER is ${formatList(
-          users.map(({ name }) => name),
-          'or',
-        )}.`,
-      ],
+      hints: [`Write USER=SOURCE, where USER is ${formatList(names, 'or')}.`],
     })
   })
 }

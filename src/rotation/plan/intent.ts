@@ -16,8 +16,7 @@ import type { ChangeRequest } from '../change.js'
 import { historyOf, type Region, refusesAny, servedLogins } from '../regions/region.js'
 import { emptySlots, includesLogin, loginsOf, oneForEachSlot } from '../regions/slots.js'
 
-// These rules say which passwords a command wants. They do no I/O, so the plan shows by them what
-// `converge` will decide by them.
+// The rules for which passwords a command wants. They do no I/O, so the plan and `decide` share them.
 
 /**
  * Returns the passwords that count as the current ones. Those that a person has given come first.
@@ -56,7 +55,7 @@ export function unfinishedAdmins(
   const wanted = wantedGeneration(historyOf(regions))
   const isUnfinished = regions.some(({ state }) => state.document.changing)
   const hasBoth = emptySlots(settings, loginsOf(settings, wanted)).length === 0
-  return settings.ofAdmins && isUnfinished && hasBoth ? wanted : undefined
+  return isUnfinished && hasBoth ? wanted : undefined
 }
 
 /** @throws {LockstepError} `PASSWORD_UNKNOWN` unless a repair has a password for every user */
@@ -142,6 +141,7 @@ export function mustStop(
   )
   const isRefused =
     refusesAny(region, served) || served.some(({ user }) => listedFault(listings, user))
+  // If a user's password isn't served, its applications have one that lockstep doesn't know.
   return isReplaced || isRefused || served.length < next.length
 }
 

@@ -1,6 +1,6 @@
 import { accountOf } from '../../aws/caller.js'
 import { userKey } from '../../common/hsm-user.js'
-import type { RegionName } from '../../common/ids.js'
+import type { ClusterId, RegionName } from '../../common/ids.js'
 import { cutShort } from '../../common/text.js'
 import { describeNeeds } from '../../hsm/approvals/needs.js'
 import { lacksUser } from '../../hsm/listed-users.js'
@@ -71,42 +71,40 @@ function summarizeRegion(plan: Plan, name: RegionName): RegionSummary {
   }
 }
 
-function summarizeStages({ family: { settings }, regions, sessions }: Plan): StageSummary[] {
-  const changed = regions.filter(({ expected }) => expected.length > 0)
-  const stages = stagesOf(
-    settings,
-    changed.flatMap(({ clusters }) => clusters),
-  )
-  const withQuorum = regions
-    .flatMap(({ listings }) => listings)
-    .filter(({ needs }) => needs.some(({ kind }) => kind === 'quorum'))
-    .map(({ target }) => target.clusterId)
+function summarizeStages(plan: Plan): StageSummary[] {
+  const changed = plan.regions.filter(({ expected }) => expected.length > 0)
+  const clusters = changed.flatMap((region) => region.clusters)
+  const stages = stagesOf(plan.family.settings, clusters)
   return (['source', 'canary', 'rollout'] as const).flatMap((stage) =>
     stages[stage].map(({ cluster: { region, clusterId }, targets }) => ({
       stage,
       region,
       clusterId,
       hsmIds: targets.flatMap((target) => whereOf(target).hsmIds),
-      command: usualCommand(
-        sessions.client.utility,
-        stage !== 'source' && !settings.ofAdmins && !withQuorum.includes(clusterId),
-      ),
+      command: usualCommand(plan, stage, clusterId),
     })),
   )
 }
 
-function usualCommand(utility: PlanSummary['utility'], maySync: boolean): string {
-  if (utility === 'cloudhsm-cli') return 'user change-password'
-  return maySync ? 'syncUser' : 'changePswd'
+function usualCommand(plan: Plan, stage: StageSummary['stage'], clusterId: ClusterId): string {
+  if (plan.sessions.client.utility === 'cloudhsm-cli') return 'user change-password'
+  if (stage === 'source' || plan.family.settings.ofAdmins) return 'changePswd'
+  const needs = plan.regions
+    .flatMap(({ listings }) => listings)
+    .filter(({ target }) => target.clusterId === clusterId)
+    .flatMap((listing) => listing.needs)
+  return needs.some(({ kind }) => kind === 'quorum') ? 'changePswd' : 'syncUser'
 }
 
 function notesOnRollback({ family: { settings }, request, survey, current }: Plan): string[] {
   const regions = readableRegions(survey)
   if (request.action === 'failover' && failoverRollback(settings, regions))
     return ['This rolls the unfinished rotation back.']
-  if (unfinishedAdmins(settings, regions))
-    return ['This finishes an earlier run, with the passwords that it has generated.']
-  if (settings.ofAdmins) return ['There is no rollback. If it stops, run it again.']
+  if (settings.ofAdmins) {
+    return unfinishedAdmins(settings, regions)
+      ? ['This finishes an earlier run, with the passwords that it has generated.']
+      : ['There is no rollback. If it stops, run it again.']
+  }
   if (request.action !== 'rotate') return []
   if (emptySlots(settings, current).length > 0)
     return [

@@ -6,7 +6,7 @@ import { hasCode, LockstepError, orError } from '../../common/errors.js'
 import type { RegionName } from '../../common/ids.js'
 import { generatePassword, type Login } from '../../common/password.js'
 import { formatMinute } from '../../common/text.js'
-import type { OpenFamily } from '../../family/family.js'
+import type { FamilySettings, OpenFamily } from '../../family/family.js'
 import { requireSkippableHsms } from '../../family/skip.js'
 import type { Need } from '../../hsm/approvals/needs.js'
 import type { Listing } from '../../hsm/hsm-client.js'
@@ -41,7 +41,7 @@ import {
 } from './intent.js'
 
 /** What a command asks for, and what it has to work with. */
-interface Job {
+interface PlanInput {
   readonly family: OpenFamily
   readonly request: ChangeRequest
   readonly survey: Survey
@@ -49,7 +49,7 @@ interface Job {
 }
 
 /** What a command would do. Only one without an obstacle may be given to `converge`. */
-export interface Plan extends Job, Forecast {
+export interface Plan extends PlanInput, Forecast {
   /** The Regions that have no obstacle. */
   readonly regions: readonly RegionPlan[]
   readonly obstacles: ReadonlyMap<RegionName, LockstepError>
@@ -72,7 +72,7 @@ interface Inspection extends Listing {
   readonly needs: readonly Need[]
 }
 
-/** The plan comes before any prompt, so random passwords stand in for those that a person will give. */
+/** The passwords that a plan expects. It precedes any prompt, so random ones stand in for a person's. */
 interface Forecast {
   readonly current: readonly Login[]
   /** The passwords to be set. A failover has none that all Regions share. */
@@ -85,36 +85,35 @@ interface Forecast {
  * Looks at the HSMs' users, and finds what is in the way. It changes nothing, and logs in nowhere.
  * @throws {LockstepError} `USAGE`, or `CLUSTER_UNUSABLE` and `NOT_A_CLONE` for clusters that don't fit together
  */
-export async function planChange(job: Job): Promise<Plan> {
-  const readable = readableRegions(job.survey)
+export async function planChange(input: PlanInput): Promise<Plan> {
+  const readable = readableRegions(input.survey)
   const clusters = readable.flatMap((region) => region.clusters)
-  const isComplete = readable.length === job.family.settings.regions.length
-  requireSkippableHsms(clusters, job.request.skip ?? [], { isComplete })
+  const isComplete = readable.length === input.family.settings.regions.length
+  requireSkippableHsms(clusters, input.request.skip ?? [], { isComplete })
   requireClones(clusters)
   requireDistinctAddresses(clusters)
 
-  const forecast = forecastPasswords(job)
-  const results = [...job.survey].map(async ([name, region]) => ({
+  const forecast = forecastPasswords(input)
+  const results = [...input.survey].map(async ([name, region]) => ({
     name,
     result:
-      region instanceof LockstepError ? region : await orError(planRegion(job, region, forecast)),
+      region instanceof LockstepError ? region : await orError(planRegion(input, region, forecast)),
   }))
   const regions: RegionPlan[] = []
   const obstacles = new Map<RegionName, LockstepError>()
   for (const { name, result } of await allSettled(results)) {
-    if (result instanceof LockstepError) obstacles.set(name, withSkipHint(job, name, result))
+    if (result instanceof LockstepError) obstacles.set(name, withSkipHint(input, name, result))
     else regions.push(result)
   }
   const [first] = obstacles.values()
-  const obstacle = first ?? (await orError(requireFamilyReady(job, regions, forecast))) ?? null
-  return { ...job, ...forecast, regions, obstacles, obstacle }
+  const obstacle = first ?? (await orError(requireFamilyReady(input, regions, forecast))) ?? null
+  return { ...input, ...forecast, regions, obstacles, obstacle }
 }
 
-function forecastPasswords({ family: { settings }, request, survey }: Job): Forecast {
+function forecastPasswords({ family: { settings }, request, survey }: PlanInput): Forecast {
   const { action, currentPasswords = [], newPasswords = [] } = request
   const regions = readableRegions(survey)
-  const [active] = currentLogins(settings, 'rotate', regions, [])
-  const implied = settings.alternate ? [active?.user ?? settings.users[0]] : settings.users
+  const implied = usersInUse(settings, currentLogins(settings, 'rotate', regions, []))
   const currentSources = matchUsers('--current-password', currentPasswords, settings.users, implied)
   const standIns = currentSources.map(({ user }) => ({ user, password: generatePassword() }))
   const current = currentLogins(settings, action, regions, standIns)
@@ -124,38 +123,34 @@ function forecastPasswords({ family: { settings }, request, survey }: Job): Fore
     repair: current,
     failover: [],
   }[action]
-  const newSources = matchUsers(
-    '--new-password',
-    newPasswords,
-    expected.map(({ user }) => user),
-  )
+  const nextUsers = expected.map(({ user }) => user)
+  const newSources = matchUsers('--new-password', newPasswords, nextUsers)
   return { current, expected, currentSources, newSources }
 }
 
-/** It throws the Region's first obstacle. */
-async function planRegion(job: Job, region: Region, forecast: Forecast): Promise<RegionPlan> {
-  const { family, request, sessions } = job
+/** Plans one Region, or throws its first obstacle. */
+async function planRegion(
+  input: PlanInput,
+  region: Region,
+  forecast: Forecast,
+): Promise<RegionPlan> {
+  const { family, request, sessions } = input
   const isFailover = request.action === 'failover'
   const damage = damageError(family, region.state)
   // A failover would leave the state empty, since it writes only where something is to be set.
   if (damage && (isFailover || !request.takeOver)) throw damage
-  if (!request.takeOver) requireNoTakeover(job, region)
-  const clusters = runningClusters(
-    family.settings,
-    region,
-    sessions.client.utility,
-    request.skip ?? [],
-  )
+  if (!request.takeOver) requireIdle(input, region)
+  const clusters = runningClusters(family.settings, region, sessions.client.utility, request.skip)
 
-  const history = historyOf(readableRegions(job.survey))
+  const history = historyOf(readableRegions(input.survey))
   const expected = isFailover ? failoverLogins(family.settings, history, region) : forecast.expected
 
-  const listings = allSettled(clusters.map((cluster) => inspectCluster(job, cluster, expected)))
+  const listings = allSettled(clusters.map((cluster) => inspectCluster(input, cluster, expected)))
   const callerArn = findCaller(family.aws, family.placeOf(region.name))
   await allSettled<unknown>([
     listings,
     callerArn,
-    requirePublishable(job, region, forecast.expected),
+    requirePublishable(input, region, forecast.expected),
   ])
   return {
     region,
@@ -167,7 +162,7 @@ async function planRegion(job: Job, region: Region, forecast: Forecast): Promise
 }
 
 /** Throws if the Region has something that only `--take-over` may override. */
-function requireNoTakeover({ family, request }: Job, { state }: Region): void {
+function requireIdle({ family, request }: PlanInput, { state }: Region): void {
   const lease = ifRunning(state.document.lease, family.clock.now())
   if (lease && !request.asksPerson && request.action !== 'failover') {
     throw new LockstepError('IN_USE', `${family.settings.name} is in use by ${lease.holder}`, {
@@ -176,6 +171,7 @@ function requireNoTakeover({ family, request }: Job, { state }: Region): void {
       ],
     })
   }
+  // Otherwise a retried command would make a second password. `rotate admin` finishes its earlier run.
   if (state.document.changing && request.action === 'rotate' && !family.settings.ofAdmins) {
     throw new LockstepError('UNFINISHED_CHANGE', "an earlier change hasn't ended", {
       hints: [
@@ -188,7 +184,7 @@ function requireNoTakeover({ family, request }: Job, { state }: Region): void {
 }
 
 async function inspectCluster(
-  { family, request, sessions }: Job,
+  { family, request, sessions }: PlanInput,
   cluster: RunningCluster,
   expected: readonly Login[],
 ): Promise<Inspection[]> {
@@ -210,7 +206,7 @@ async function inspectCluster(
 }
 
 async function requirePublishable(
-  { survey, request }: Job,
+  { survey, request }: PlanInput,
   region: Region,
   expected: readonly Login[],
 ): Promise<void> {
@@ -223,18 +219,16 @@ async function requirePublishable(
 
 /** Throws an obstacle that no single Region has. It's only known once all of them were read. */
 async function requireFamilyReady(
-  job: Job,
+  input: PlanInput,
   plans: readonly RegionPlan[],
   { current }: Forecast,
 ): Promise<void> {
-  const { family, request } = job
+  const { family, request } = input
   if (request.action === 'failover') return
 
   const { settings } = family
-  const regions = plans.map(({ region }) => region)
-  const history = historyOf(regions)
-  const hsms = regions.flatMap(({ clusters }) => clusters).flatMap((cluster) => cluster.hsms)
-  if (hsms.length === 0)
+  const history = historyOf(plans.map(({ region }) => region))
+  if (plans.every(({ clusters }) => clusters.length === 0))
     throw new LockstepError(
       'CLUSTER_UNUSABLE',
       'only cold Regions are left, so no login could verify a password',
@@ -245,15 +239,19 @@ async function requireFamilyReady(
   if (request.action === 'repair') requireRepairable(family, current)
 
   // The standby of `alternate`, and a user whose password is stored, are created if they're missing.
-  const inUse = settings.alternate ? [current[0]?.user ?? settings.users[0]] : settings.users
   const listings = plans.flatMap((plan) => plan.listings)
-  for (const user of inUse) {
+  for (const user of usersInUse(settings, current)) {
     if (!hasUser(history, user)) requireListed(listings, user)
   }
 }
 
+/** Returns the family's users, without the standby of `alternate`. */
+function usersInUse({ alternate, users }: FamilySettings, [current]: readonly Login[]) {
+  return alternate ? [current?.user ?? users[0]] : users
+}
+
 function withSkipHint(
-  { family, survey }: Job,
+  { family, survey }: PlanInput,
   region: RegionName,
   error: LockstepError,
 ): LockstepError {

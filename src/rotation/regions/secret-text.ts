@@ -4,7 +4,7 @@ import { type HsmUserRef, sameName } from '../../common/hsm-user.js'
 import { isTypable, type Login } from '../../common/password.js'
 import { Secret } from '../../common/secret.js'
 
-/** These keys have a user's name and password. AWS's samples for Java read the second pair. */
+/** The keys of a user's name and password. AWS's samples for Java read the second pair. */
 const LOGIN_KEYS = [
   ['username', 'password'],
   ['HSM_USER', 'HSM_PASSWORD'],
@@ -16,7 +16,7 @@ export interface SecretFormat {
   readonly update: typeof updateSecretText
 }
 
-/** This is the format of what applications read. */
+/** The format of what applications read. */
 export const APPLICATION_FORMAT: SecretFormat = { parse: parseSecretText, update: updateSecretText }
 
 /**
@@ -76,6 +76,7 @@ export function updateSecretText(
     if (!isSameUser) ownKeys.set(nameKey, username)
   }
 
+  /** Returns a value's replacement, or undefined if it stays. */
   function follow(path: string, value: string): string | undefined {
     if (ownKeys.has(path)) return ownKeys.get(path)
     if (value === oldPassword) return password

@@ -41,7 +41,7 @@ export function secretsOf(
 
 /** A secret that applications read, as this run has last seen it. The methods throw `LockstepError`. */
 export class ServedSecret {
-  /** It's null while the secret is empty. */
+  /** What the secret serves, or null while it's empty. */
   login: Login | null = null
   #version: SecretVersion | null = null
 
@@ -101,9 +101,7 @@ export class ServedSecret {
       throw new LockstepError(
         'SECRET_UNUSABLE',
         `AWS can't replicate ${secret.name} to ${failed.region}`,
-        {
-          hints: ["For AWS's reason:", secret.commandLine('describe-secret')],
-        },
+        { hints: ["For AWS's reason:", secret.commandLine('describe-secret')] },
       )
     }
     if (primaryRegion === null) await secret.requireWritable(this.#version)

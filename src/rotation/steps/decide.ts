@@ -177,9 +177,7 @@ async function requireAdoptable(context: Context, login: Login): Promise<void> {
   throw new LockstepError(
     'LOGIN_REFUSED',
     `every cluster has refused the current password of ${userKey(login.user)}`,
-    {
-      hints: ['To try the same one again, add --retry.', ...adoptionHints(family, login.user)],
-    },
+    { hints: ['To try the same one again, add --retry.', ...adoptionHints(family, login.user)] },
   )
 }
 
