@@ -6,11 +6,11 @@ export interface Belief<Lab> {
   readonly fact: string
   /** "Seen" means in what others have published about the real thing. */
   readonly basis: `${'documented' | 'seen' | 'assumed'}: ${string}`
-  /** This part of lockstep rests on it. */
+  /** This part of lockstep rests on the belief. */
   readonly neededBy: string
   /** On a simulator with these switches, the belief must fail. */
   readonly failsWith?: Partial<Switches>
-  /** It says why moto can't try the belief. */
+  /** For this reason, moto can't try the belief. */
   readonly motoLacks?: string
   /** Throws an `AssertionError` if the belief is false. Any other error leaves the question open. */
   check(lab: Lab): Promise<void>

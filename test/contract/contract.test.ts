@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals'
 import { UTILITIES } from '../../src/clusters/choose-utility.js'
-import { isInstalled } from '../deploy/programs.js'
 import { runUtilitiesInProcess } from '../helpers/in-process-utilities.js'
+import { isInstalled } from '../helpers/installed.js'
 import { OLD } from '../hsm/fleet.js'
 import { testState } from '../state/in-secrets-manager.js'
 import type { Belief } from './belief.js'

@@ -14,17 +14,6 @@ import { Skipped, type Surroundings } from './belief.js'
 /** A command with these options is sent at once. */
 export const SEND = { beforeSend: async () => undefined }
 
-/** Returns what AWS lists for a cluster now. */
-export async function findCluster(
-  { aws }: Surroundings,
-  wanted: Pick<Cluster, 'region' | 'clusterId'>,
-): Promise<Cluster> {
-  const listed = await describeClusters(aws, { region: wanted.region })
-  const cluster = listed.find(({ clusterId }) => clusterId === wanted.clusterId)
-  if (cluster === undefined) throw new Error(`AWS doesn't list ${wanted.clusterId}.`)
-  return cluster
-}
-
 /** Makes throwaway users through lockstep's own drivers. The admin changes no other user. */
 export class HsmLab {
   /** The names of this lab's users begin with this. */
@@ -48,7 +37,7 @@ export class HsmLab {
     return target
   }
 
-  /** This is the first target of the clone. */
+  /** Returns the first target of the clone, and skips the belief if there is none. */
   get clone(): Target {
     const clone = this.#targets.find(({ clusterId }) => clusterId !== this.target.clusterId)
     if (clone === undefined) throw new Skipped('It needs a clone as a second --cluster.')
@@ -131,6 +120,17 @@ export class HsmLab {
   async #listOwnUsers(session: HsmSession, target: Target): Promise<HsmUserRef[]> {
     return (await session.listUsers(target)).filter(({ name }) => name.startsWith(this.prefix))
   }
+}
+
+/** Returns what AWS lists for a cluster now. */
+export async function findCluster(
+  { aws }: Surroundings,
+  wanted: Pick<Cluster, 'region' | 'clusterId'>,
+): Promise<Cluster> {
+  const listed = await describeClusters(aws, { region: wanted.region })
+  const cluster = listed.find(({ clusterId }) => clusterId === wanted.clusterId)
+  if (cluster === undefined) throw new Error(`AWS doesn't list ${wanted.clusterId}.`)
+  return cluster
 }
 
 /** Logs in, or throws. */

@@ -149,7 +149,7 @@ export const SECRET_BELIEFS: readonly Belief<SecretLab>[] = [
   },
 ]
 
-/** Its ID is a hash, as in the state, and not the UUID that AWS recommends. */
+/** The version's ID is a hash, as in the state, and not the UUID that AWS recommends. */
 function version(token: number, text: string): SecretVersion {
   return { id: sha256Of(String(token)), text: new Secret(text) }
 }

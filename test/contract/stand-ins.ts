@@ -14,7 +14,7 @@ import { SecretLab } from './secret-lab.js'
 interface Options {
   readonly utility?: UtilityName
   readonly switches?: Partial<Switches> | undefined
-  /** It replaces the simulator's Secrets Manager. */
+  /** A running moto replaces the simulator's Secrets Manager. */
   readonly moto?: Moto | undefined
 }
 
@@ -36,7 +36,9 @@ export async function startStandIns({ utility = 'cloudhsm-cli', switches, moto }
   const surroundings: Surroundings = {
     aws,
     wait: async () => undefined,
-    arrange: async (_, fault) => void (await sim.fault(...fault.split(' '))),
+    async arrange(_, fault) {
+      await sim.fault(...fault.split(' '))
+    },
   }
   async function openHsmLab(password = ADMIN_PASSWORD): Promise<HsmLab> {
     const clusters = [await findCluster(surroundings, a), await findCluster(surroundings, b)]

@@ -1,7 +1,7 @@
 import { expect, test } from '@jest/globals'
+import { testWith } from '../helpers/installed.js'
 import { startProgram } from '../helpers/lockstep.js'
 import { projectPath } from '../helpers/project.js'
-import { testWith } from './programs.js'
 import { allows, grantsOf, readDeployFile, readTemplate } from './template.js'
 
 const { Resources, Mappings } = readTemplate('region.yaml', {
@@ -28,7 +28,8 @@ test('the stack gives a secret no value, and keeps it when it is removed or repl
 
 test('no two jobs start in the same minute', () => {
   const minutes = Object.values<object>(Mappings.Minutes).flatMap(Object.values).join().split(',')
-  expect(new Set(minutes).size).toBe(15)
+  expect(minutes).toHaveLength(15)
+  expect([...new Set(minutes)]).toEqual(minutes)
 })
 
 test.each([

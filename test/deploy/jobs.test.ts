@@ -8,10 +8,10 @@ import { parse, parseAllDocuments } from 'yaml'
 import { systemClock } from '../../src/common/clock.js'
 import { run } from '../helpers/in-process-command.js'
 import { runUtilitiesInProcess } from '../helpers/in-process-utilities.js'
+import { testWith } from '../helpers/installed.js'
 import { startProgram } from '../helpers/lockstep.js'
 import { projectPath } from '../helpers/project.js'
 import { accessTo, simulate } from '../helpers/simulator.js'
-import { testWith } from './programs.js'
 import { type RecordedCall, startRecorder } from './recorder.js'
 import {
   allows,
@@ -76,6 +76,7 @@ beforeAll(async () => {
   for (const region of [US, EU]) await createSecrets(HOME, region, names)
   await createSecrets(MEMBER, EU, ['lockstep/signing', 'hsm-admin/signing', 'prod/pin'])
   Object.assign(process.env, env)
+  // The guide's set-up has to work while applications run.
   await fleet.fault('logged-in', '--cluster', A, '--user', 'CU:app_crypto')
   for (const family of ['payments', 'signing']) await succeed(`repair ${family} --yes`)
   await fleet.fault('logged-in', '--cluster', A, '--user', 'CU:app_crypto', '--off')
@@ -89,6 +90,21 @@ afterAll(recorder.stop)
 afterAll(fleet.stop)
 
 describe('the policies', () => {
+  test.each<Job>([
+    'Check',
+    'Rotate',
+  ])("the other account's %s role has that job's policy, and trusts no other job", (job) => {
+    const { ManagedPolicyArns, AssumeRolePolicyDocument } = memberRoleOf(job)
+    const { ManagedPolicyName } = stackIn(MEMBER)[`${job}Policy`].Properties
+    expect(ManagedPolicyArns).toEqual([`arn:aws:iam::${MEMBER}:policy/${ManagedPolicyName}`])
+
+    const pattern = AssumeRolePolicyDocument.Statement[0].Condition.ArnLike['aws:PrincipalArn']
+    const trusted = ['Check', 'Rotate', 'Launch'].filter((name) =>
+      matches(pattern, `arn:aws:iam::${HOME}:role/${stack[`${name}Role`].Properties.RoleName}`),
+    )
+    expect(trusted).toEqual([job])
+  })
+
   test("a check makes exactly the calls that its role and the other account's allow", async () => {
     recorder.calls.length = 0
     await succeed(commandOf('Check'))
@@ -177,21 +193,17 @@ function stackIn(account: string) {
   return readTemplate('region.yaml', { 'AWS::AccountId': account, OtherSecrets }).Resources
 }
 
+function memberRoleOf(job: Job) {
+  const values = { 'AWS::AccountId': MEMBER, JobAccount: HOME }
+  return readTemplate('member-role.yaml', values).Resources[`${job}Role`].Properties
+}
+
 /** Returns the recorded calls that IAM would deny, and what the job's policy allows that none needed. */
 function compareWithPolicies(job: Job) {
-  const { RoleName, ManagedPolicyArns } = stack[`${job}Role`].Properties
+  const { ManagedPolicyArns } = stack[`${job}Role`].Properties
   const own: Statement[] = stack[ManagedPolicyArns[0]].Properties.PolicyDocument.Statement
-  const values = { 'AWS::AccountId': MEMBER, JobAccount: HOME }
-  const member = readTemplate('member-role.yaml', values).Resources[`${job}Role`].Properties
-  const { ManagedPolicyName, PolicyDocument } = stackIn(MEMBER)[`${job}Policy`].Properties
-  expect(member.ManagedPolicyArns).toEqual([`arn:aws:iam::${MEMBER}:policy/${ManagedPolicyName}`])
-  const trusted = member.AssumeRolePolicyDocument.Statement[0].Condition.ArnLike['aws:PrincipalArn']
-  const callers = ['Check', 'Rotate', 'Launch'].map(
-    (name) => stack[`${name}Role`].Properties.RoleName,
-  )
-  expect(callers.filter((name) => matches(trusted, `arn:aws:iam::${HOME}:role/${name}`))).toEqual([
-    RoleName,
-  ])
+  const member = memberRoleOf(job)
+  const { PolicyDocument } = stackIn(MEMBER)[`${job}Policy`].Properties
 
   function isAllowed(call: RecordedCall): boolean {
     if (call.role === null) return allows(own, call)
@@ -244,7 +256,7 @@ function lockUserIn(clusterId: string): Promise<unknown> {
   return fleet.fault('failures', '--count', '5', '--cluster', clusterId, '--user', 'CU:app_crypto')
 }
 
-/** The states stay empty. */
+/** Creates the admins' and the applications' secrets with their passwords, and the states empty. */
 async function createSecrets(account: string, region: string, names: string[]): Promise<void> {
   const credentials = { accessKeyId: `AKIA${account}`, secretAccessKey: 'simulated' }
   const client = new SecretsManagerClient({ ...accessTo(fleet, region), credentials })

@@ -28,7 +28,9 @@ export function readTemplate(name: string, given: Record<string, string> = {}) {
   const values = new Map(
     Object.entries({ 'AWS::Partition': 'aws', 'AWS::Region': 'us-east-1', ...given }),
   )
-  const lookUp = (key: string) => values.get(key) ?? key
+  function lookUp(key: string): string {
+    return values.get(key) ?? key
+  }
   const document = parseDocument(readDeployFile(name))
   visit(document, {
     Seq: (_, node) => (node.tag === '!If' ? document.createNode(node.items[1]) : undefined),

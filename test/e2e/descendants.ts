@@ -7,17 +7,8 @@ interface VisibleProcess {
   readonly environ: string
 }
 
-function read(path: string): string {
-  try {
-    return readFileSync(path, 'latin1')
-  } catch {
-    // The process has just exited.
-    return ''
-  }
-}
-
 /**
- * The descendants of `pid`. It omits forks that haven't called exec yet, because they still show
+ * Lists the descendants of `pid`, without forks that haven't called exec yet, because they still show
  * the arguments and the environment of their parent.
  */
 export function descendantsOf(pid: number): VisibleProcess[] {
@@ -26,7 +17,7 @@ export function descendantsOf(pid: number): VisibleProcess[] {
     const parent = /\) \S (\d+) /.exec(read(`/proc/${name}/stat`))?.[1]
     if (/^\d+$/.test(name) && parent !== undefined) parents.set(Number(name), Number(parent))
   }
-  const isBelow = (child: number): boolean => {
+  function isBelow(child: number): boolean {
     const parent = parents.get(child)
     return parent !== undefined && (parent === pid || isBelow(parent))
   }
@@ -37,4 +28,13 @@ export function descendantsOf(pid: number): VisibleProcess[] {
     const environ = read(`/proc/${child}/environ`)
     return cmdline === own ? [] : [{ pid: child, cmdline, environ }]
   })
+}
+
+function read(path: string): string {
+  try {
+    return readFileSync(path, 'latin1')
+  } catch {
+    // The process has just exited.
+    return ''
+  }
 }

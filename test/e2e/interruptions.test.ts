@@ -85,7 +85,7 @@ async function killDuringFirstWrite(site: Site): Promise<void> {
   expect(await site.passwords()).toEqual(SOURCE_CHANGED)
 }
 
-/** This is what `systemctl stop` does. The shell's `kill` goes on after a process that has ended. */
+/** Acts as `systemctl stop` does. The shell's `kill` goes on after a process that has ended. */
 function signalEveryProcess(pid: number, signal: string): void {
   const pids = [pid, ...descendantsOf(pid).map((child) => child.pid)]
   spawnSync('sh', ['-c', `kill -${signal} ${pids.join(' ')}`])

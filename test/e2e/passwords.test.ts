@@ -18,7 +18,7 @@ test.each([
     'before-change': 'env > hook.env',
     notify: ['command:(cat; env) >> messages.txt'],
   })
-  /** This has all that other accounts and programs on the host could have seen. */
+  // The list gets all that other accounts and programs on the host could have seen.
   const seen: { place: string; text: string }[] = []
   let pid = 0
   site.onRequest(() => {

@@ -3,39 +3,9 @@ import { stripVTControlCharacters } from 'node:util'
 /** Any piece of this length counts as a leak, because an echo can be cut and a line can wrap. */
 const PIECE_LENGTH = 8
 
-/** The encodings of a secret. Base64 omits the ends, which depend on the surrounding bytes. */
-function formsOf(secret: string): string[] {
-  const bytes = Buffer.from(secret)
-  const hex = bytes.toString('hex')
-  const encoded = (each: (code: number) => string) => [...bytes].map(each).join('')
-  const twoDigits = (code: number) => code.toString(16).padStart(2, '0')
-  const base64 = [0, 1, 2].map((offset) =>
-    Buffer.concat([Buffer.alloc(offset), bytes])
-      .toString('base64')
-      .replace(/=+$/, '')
-      .slice(Math.ceil((offset * 4) / 3), -1),
-  )
-  return [
-    secret,
-    [...secret].reverse().join(''),
-    ...base64,
-    ...base64.map((text) => text.replaceAll('+', '-').replaceAll('/', '_')),
-    hex,
-    hex.toUpperCase(),
-    encoded((code) => `${twoDigits(code)} `).trimEnd(),
-    encodeURIComponent(secret),
-    encoded((code) => `%${twoDigits(code)}`),
-    encoded((code) => `%${twoDigits(code).toUpperCase()}`),
-    encoded((code) => `\\u00${twoDigits(code)}`),
-    JSON.stringify(secret).slice(1, -1),
-    [...secret].join('\0'),
-  ]
-}
-
 /**
- * Finds secrets in a text, even if they are encoded, partial, or split by control characters or
- * escape sequences.
- * @returns the forms that were found
+ * Returns a function that lists the forms of these secrets in a text, even if they are encoded, partial,
+ * or split by control characters or escape sequences.
  */
 export function secretFinder(secrets: readonly string[]): (text: string) => string[] {
   const forms = [...new Set(secrets.flatMap(formsOf))]
@@ -51,4 +21,31 @@ export function secretFinder(secrets: readonly string[]): (text: string) => stri
       ...pieces.filter((piece) => joined.includes(piece)),
     ]
   }
+}
+
+/** Returns the encodings of a secret. Base64 omits the ends, which depend on the surrounding bytes. */
+function formsOf(secret: string): string[] {
+  const bytes = Buffer.from(secret)
+  const hex = bytes.toString('hex')
+  const base64 = [0, 1, 2].map((offset) =>
+    Buffer.concat([Buffer.alloc(offset), bytes])
+      .toString('base64')
+      .replace(/=+$/, '')
+      .slice(Math.ceil((offset * 4) / 3), -1),
+  )
+  return [
+    secret,
+    [...secret].reverse().join(''),
+    ...base64,
+    ...base64.map((text) => text.replaceAll('+', '-').replaceAll('/', '_')),
+    hex,
+    hex.toUpperCase(),
+    hex.replaceAll(/../g, '$& ').trimEnd(),
+    encodeURIComponent(secret),
+    hex.replaceAll(/../g, '%$&'),
+    hex.toUpperCase().replaceAll(/../g, '%$&'),
+    hex.replaceAll(/../g, '\\u00$&'),
+    JSON.stringify(secret).slice(1, -1),
+    [...secret].join('\0'),
+  ]
 }

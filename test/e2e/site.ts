@@ -10,7 +10,7 @@ import { type Ended, type Started, startLockstep } from '../helpers/lockstep.js'
 import { readSecret } from '../helpers/read-secret.js'
 import { type RunningFleet, simulate } from '../helpers/simulator.js'
 
-/** Nothing else looks like any eight characters of these, and each needs escaping somewhere. */
+/** Nothing else looks like any eight characters of these passwords, and each needs escaping somewhere. */
 export const PASSWORDS = {
   new: 'nQ7+w/Vx3"Kd&9zR%new1',
   old: 'oT4=m?Jb8<Lc$2sY%old2',
@@ -28,7 +28,7 @@ const SECRET = 'hsm/payments'
 
 /** A host with a lockstep.yaml, and a simulator of two clones with one HSM each. */
 export class Site implements AsyncDisposable {
-  /** This is the program's working, home and temporary folder, inside the simulator's. */
+  /** The program's working, home and temporary folder is inside the simulator's. */
   readonly folder: string
   readonly #runs: Started[] = []
 
@@ -36,7 +36,7 @@ export class Site implements AsyncDisposable {
     this.folder = join(fleet.dir, 'host')
   }
 
-  /** @param settings further keys of the family in lockstep.yaml */
+  /** Starts the simulator, and writes the host's files. `settings` are further keys of the family. */
   static async open(utility: UtilityName, settings: object = {}): Promise<Site> {
     const site = new Site(await simulate(fleetFor(utility)))
     const payments = {
@@ -71,6 +71,7 @@ export class Site implements AsyncDisposable {
     return run
   }
 
+  /** Runs the real program to its end. */
   run(line: string, env: Readonly<Record<string, string>> = {}): Promise<Ended> {
     return this.start(line, env).ended
   }

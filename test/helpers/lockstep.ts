@@ -8,7 +8,7 @@ export const LOCKSTEP = ['--no-opt', projectPath('bin/run.js')]
 
 /** Where and how a program runs. */
 export interface ProgramOptions {
-  /** This is the whole environment. Only `PATH` is inherited. */
+  /** The program gets these variables, and inherits only `PATH`. */
   readonly env?: Readonly<Record<string, string>>
   readonly cwd?: string
   readonly stdin?: string

@@ -12,16 +12,16 @@ interface Screen {
   until(pattern: RegExp): Promise<string>
   /** Enter is `\r`, and Ctrl-C is `\x03`. */
   type(keys: string): void
-  /** This resolves with the exit code, once all output is on the screen. */
+  /** The promise resolves with the exit code, once all output is on the screen. */
   readonly ended: Promise<number>
 }
 
 /** Starts the real program on a pseudo-terminal. */
 export function lockstepOnScreen(
   args: readonly string[],
-  { env, cwd = tmpdir(), columns = 100 }: Omit<ProgramOptions, 'stdin'> & { columns?: number } = {},
+  { env, cwd = tmpdir() }: Omit<ProgramOptions, 'stdin'> = {},
 ): Screen {
-  const size = { cols: columns, rows: 40 }
+  const size = { cols: 100, rows: 40 }
   const terminal = new headless.Terminal({ ...size, allowProposedApi: true })
   const pty = spawn(process.execPath, [...LOCKSTEP, ...args], {
     ...size,

@@ -6,21 +6,16 @@ import { afterEach } from '@jest/globals'
 for (const name of Object.keys(process.env))
   if (/^(https?|no)_proxy$/i.test(name)) delete process.env[name]
 
-// Blocks all connections except to loopback. The symbol prevents a second patch, because Jest
-// shares Node's modules between test files.
-const REFUSES = Symbol.for('lockstep: refuses to leave this machine')
+// Blocks all connections except to loopback. Jest shares Node's modules between test files, so an
+// earlier file may have done that.
 const { connect } = net.Socket.prototype
-if (!connect[REFUSES]) {
-  net.Socket.prototype.connect = Object.assign(
-    function (...args) {
-      const [{ host, path } = {}] = Array.isArray(args[0]) ? args[0] : args
-      const isHere =
-        path !== undefined || host === undefined || /^(127\.|localhost$|::1$)/.test(host)
-      if (!isHere) throw new Error(`a test wants to reach ${host}`)
-      return connect.apply(this, args)
-    },
-    { [REFUSES]: true },
-  )
+if (connect.name !== connectLocally.name) net.Socket.prototype.connect = connectLocally
+
+function connectLocally(...args) {
+  const [{ host, path } = {}] = Array.isArray(args[0]) ? args[0] : args
+  const isLocal = path !== undefined || host === undefined || /^(127\.|localhost$|::1$)/.test(host)
+  if (!isLocal) throw new Error(`a test wants to reach ${host}`)
+  return connect.apply(this, args)
 }
 
 afterEach(() => {
