@@ -28,6 +28,7 @@ export { type AllRequest, type FamilyResult, rotateAll } from './rotation/rotate
 export { runChange } from './rotation/run-change.js'
 export { type IdleResult, type JobRequest, rotateIfDue } from './rotation/schedule.js'
 export { readStatus, type Status } from './rotation/status.js'
+export { readStatusReport, type StatusReport } from './rotation/status-report.js'
 export { openClones } from './users/clones.js'
 export { deliverPassword, getPassword } from './users/get-password.js'
 export { listUsers, type UserReport } from './users/list-users.js'

@@ -30,3 +30,8 @@ export interface Aws {
    */
   isSimulated(place: Place): Promise<boolean>
 }
+
+/** Returns a text that is the same for places with the same Region and identity. */
+export function placeKey({ region, profile, roleArn }: Place): string {
+  return JSON.stringify([region, profile, roleArn])
+}

@@ -33,7 +33,7 @@ export function awsError(error: unknown, action: string, place: Place): Lockstep
   const { region } = place
 
   function failure(errorCode: ErrorCode, headline: string, ...hints: string[]): LockstepError {
-    return new LockstepError(errorCode, `${headline}\n${wordsOf(error)}`, { hints, cause: error })
+    return new LockstepError(errorCode, `${headline}\n${messageOf(error)}`, { hints, cause: error })
   }
 
   if (DENIED.test(name)) {
@@ -68,7 +68,7 @@ export function mayBeDisabled({ cause }: LockstepError): boolean {
 }
 
 /** Returns the words of an error of the SDK on one line. */
-export function wordsOf(error: unknown): string {
+export function messageOf(error: unknown): string {
   const { name, message, code, $metadata } = error as SdkError
   // The parser's error quotes the response, which may be a secret.
   if (name === 'SyntaxError' || name === 'Unknown') {

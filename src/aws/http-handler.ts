@@ -1,10 +1,10 @@
 import { readFile } from 'node:fs/promises'
-import { homedir } from 'node:os'
 import { type ConnectionOptions, createSecureContext } from 'node:tls'
 import type { HttpRequest } from '@smithy/core/protocols'
 import { NodeHttpHandler } from '@smithy/node-http-handler'
 import type { HttpHandlerOptions } from '@smithy/types'
 import { LockstepError } from '../common/errors.js'
+import { resolvePath } from '../common/files.js'
 import type { Identity } from './aws.js'
 import { readProfile } from './profiles.js'
 import { openTunnel, proxyFor } from './proxy.js'
@@ -75,7 +75,7 @@ function limitRequest(interrupt: AbortSignal): { signal: AbortSignal; clear(): v
 async function readCaBundle(identity: Identity): Promise<ConnectionOptions> {
   const path = process.env['AWS_CA_BUNDLE'] || (await readProfile(identity))['ca_bundle']
   if (!path) return {}
-  const ca = await readFile(path.replace(/^~(?=\/)/, homedir()), 'utf8').catch(() => '')
+  const ca = await readFile(resolvePath(path), 'utf8').catch(() => '')
   if (ca.includes('CERTIFICATE-----')) return { secureContext: createSecureContext({ ca }) }
   throw new LockstepError('FILE_UNUSABLE', `can't read certificates from the CA bundle ${path}`, {
     hints: ["Correct AWS_CA_BUNDLE or the profile's ca_bundle."],

@@ -5,7 +5,7 @@ import { cached } from '../common/cached.js'
 import { LockstepError } from '../common/errors.js'
 import { isRegionName, type RegionName } from '../common/ids.js'
 import type { Operator } from '../common/operator.js'
-import type { Aws, Place } from './aws.js'
+import { type Aws, type Place, placeKey } from './aws.js'
 import type { Connections } from './connections.js'
 import { awsError } from './errors.js'
 import { findEndpoint, type Service } from './profiles.js'
@@ -44,8 +44,7 @@ class SdkAws implements Aws {
     const options = await this.#signedOptions('secrets_manager', place)
     const { connections } = await this.#load()
     // A run makes dozens of these calls, and a new client for each would add a third to their CPU time.
-    const key = JSON.stringify([place.region, place.profile, place.roleArn])
-    return cached(this.#secretsClients, key, () => {
+    return cached(this.#secretsClients, placeKey(place), () => {
       const client = new SecretsManagerClient(options)
       client.middlewareStack.use(connections.waitReporter(place))
       return client
@@ -102,14 +101,11 @@ class SdkAws implements Aws {
       response.resume()
       return SIMULATOR_HEADER in response.headers
     } catch (cause) {
-      throw new LockstepError(
-        'AWS_UNREACHABLE',
-        `the endpoint ${new URL(endpoint).origin} doesn't answer`,
-        {
-          hints: ['Start lockstep-sim, or unset AWS_ENDPOINT_URL.'],
-          cause,
-        },
-      )
+      const { origin } = new URL(endpoint)
+      throw new LockstepError('AWS_UNREACHABLE', `the endpoint ${origin} doesn't answer`, {
+        hints: ['Start lockstep-sim, or unset AWS_ENDPOINT_URL.'],
+        cause,
+      })
     }
   }
 

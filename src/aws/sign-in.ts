@@ -12,7 +12,7 @@ import type { Operator } from '../common/operator.js'
 import { nearest } from '../common/text.js'
 import type { Place } from './aws.js'
 import type { Connections } from './connections.js'
-import { awsError, isOutage, signInHints, wordsOf } from './errors.js'
+import { awsError, isOutage, messageOf, signInHints } from './errors.js'
 import { profileName, readProfiles } from './profiles.js'
 
 const RENEW_BEFORE_MS = 60_000
@@ -136,7 +136,7 @@ function signInError(error: unknown, place: Place): LockstepError {
     ? `can't assume ${place.roleArn}`
     : `can't sign in to AWS with the profile "${profileName(place)}"`
   // The SDK repeats the command and its output, which may contain keys. So the error has no cause.
-  const words = wordsOf(error).replace(/Command failed: .*/, 'Its credential_process failed.')
+  const words = messageOf(error).replace(/Command failed: .*/, 'Its credential_process failed.')
   return new LockstepError('AWS_SIGN_IN_FAILED', `${headline}\n${words}`, {
     hints: signInHints(place),
   })

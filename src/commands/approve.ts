@@ -24,13 +24,14 @@ export default class Approve extends BaseCommand {
   async run(): Promise<void> {
     const { args, flags } = await this.parse(Approve)
     if (!hasTerminal()) throw new LockstepError('USAGE', 'approve needs a terminal to ask you')
-    const confirm = (request: SigningRequest) => {
-      this.operator.note(renderRequest(request))
-      return this.operator.askYesNo('Sign it?')
-    }
-    const approver = { name: flags.as, key: flags.key, confirm }
+    const approver = { name: flags.as, key: flags.key, confirm: this.#confirm.bind(this) }
     const written = await approveRequests(args.folder, approver, this.operator)
     if (written.length === 0) throw new LockstepError('INTERRUPTED', 'canceled; nothing was signed')
     for (const path of written) this.log(`${marks().ok} Wrote ${path}`)
+  }
+
+  #confirm(request: SigningRequest): Promise<boolean> {
+    this.operator.note(renderRequest(request))
+    return this.operator.askYesNo('Sign it?')
   }
 }

@@ -110,11 +110,14 @@ export function tryOrNull<T>(call: () => T): T | null {
   }
 }
 
-/**
- * JSON that is nested thousands of levels deep overflows the stack of whatever compares or writes
- * it.
- */
+/** JSON that is thousands of levels deep overflows the stack of whatever compares or writes it. */
 const MAX_JSON_DEPTH = 64
+
+/** Returns null for invalid or too deep JSON. The parser's own error would quote the text. */
+export function parseJson(text: string): unknown {
+  const json: unknown = tryOrNull(() => JSON.parse(text))
+  return isWithinDepth(json, MAX_JSON_DEPTH) ? json : null
+}
 
 function isWithinDepth(json: unknown, depth: number): boolean {
   return (
@@ -122,13 +125,4 @@ function isWithinDepth(json: unknown, depth: number): boolean {
     json === null ||
     (depth > 0 && Object.values(json).every((value) => isWithinDepth(value, depth - 1)))
   )
-}
-
-/**
- * Null if the text isn't JSON, or is nested too deeply. The parser's error is dropped because it
- * quotes the text.
- */
-export function parseJson(text: string): unknown {
-  const json: unknown = tryOrNull(() => JSON.parse(text))
-  return isWithinDepth(json, MAX_JSON_DEPTH) ? json : null
 }

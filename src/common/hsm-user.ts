@@ -1,4 +1,3 @@
-import type { Branded } from './ids.js'
 import { counted } from './text.js'
 
 /** The utility's codes. Source: AWS CloudHSM User Guide, `manage-hsm-users-cmu`. */
@@ -9,9 +8,6 @@ export interface HsmUserRef {
   readonly type: HsmUserType
   readonly name: string
 }
-
-/** `CU:app_crypto`: how a user is written in every output. */
-type UserKey = Branded<string, 'UserKey'>
 
 /** One row of a user listing. */
 export interface HsmUser extends HsmUserRef {
@@ -33,8 +29,8 @@ export interface HsmUser extends HsmUserRef {
 /** This is among a user's `inconsistent` attributes if one of them has an unknown value. */
 export const UNREADABLE = 'unreadable'
 
-export function userKey(user: HsmUserRef): UserKey {
-  return `${user.type}:${user.name}` as UserKey
+export function userKey(user: HsmUserRef): string {
+  return `${user.type}:${user.name}`
 }
 
 /** `app_crypto` for `CU:app_crypto`. */

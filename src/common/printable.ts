@@ -7,10 +7,7 @@ const SHORT: Readonly<Record<string, string>> = { '\n': '\\n', '\r': '\\r', '\t'
  * terminal.
  */
 export function printable(text: string): string {
-  return text.replace(
-    UNPRINTABLE,
-    (character) => SHORT[character] ?? escaped(character.codePointAt(0) ?? 0),
-  )
+  return text.replace(UNPRINTABLE, (character) => SHORT[character] ?? escaped(character))
 }
 
 /** Like `printable`, but keeps the line breaks. */
@@ -25,15 +22,16 @@ export function printableLines(text: string): string {
 export function formatJson(document: object): string {
   const json = `${JSON.stringify(document, null, 2)}\n`
   if (!/[^\n -~]/.test(json)) return json
-  return json.replace(UNPRINTABLE, (character) => (character < ' ' ? character : utf16(character)))
+  return json.replace(UNPRINTABLE, (character) =>
+    character < ' ' ? character : jsonEscaped(character),
+  )
 }
 
-function escaped(code: number): string {
-  if (code <= 0xff) return `\\x${code.toString(16).padStart(2, '0')}`
-  return code <= 0xffff ? `\\u${code.toString(16).padStart(4, '0')}` : `\\u{${code.toString(16)}}`
+function escaped(character: string): string {
+  return jsonEscaped(character).replace('\\u00', '\\x')
 }
 
-function utf16(character: string): string {
+function jsonEscaped(character: string): string {
   return character
     .split('')
     .map((unit) => `\\u${unit.charCodeAt(0).toString(16).padStart(4, '0')}`)

@@ -7,7 +7,7 @@ import { isReserved, readUserRef, userKey } from '../common/hsm-user.js'
 import { shellWord } from '../common/text.js'
 import { type ChosenClusters, chooseClusters, type NamedClusters } from './choose-clusters.js'
 import { FAMILY_NAME } from './schema.js'
-import { parseSettings, readSettingsFile, SETTINGS_FILE } from './settings-file.js'
+import { namedFile, parseSettings, readSettingsFile, SETTINGS_FILE } from './settings-file.js'
 
 /** What `init` has written. */
 export interface AddedFamily {
@@ -44,7 +44,7 @@ export async function addFamily(search: NamedClusters, family: NewFamily): Promi
   if (!FAMILY_NAME.test(name)) {
     throw new LockstepError('USAGE', "a family's name must be up to 64 letters, digits, - and _")
   }
-  const path = file || process.env['LOCKSTEP_FILE'] || SETTINGS_FILE
+  const path = namedFile(file) || SETTINGS_FILE
   const isNewFile = !existsSync(path)
   if (!isNewFile && (await readSettingsFile(file)).names.includes(name)) {
     throw new LockstepError('USAGE', `${path} already has a family named ${name}`, {
@@ -57,7 +57,7 @@ export async function addFamily(search: NamedClusters, family: NewFamily): Promi
   const before = isNewFile ? HEADER : await readText(path)
   const keys = [...formatClusters(chosen), ...formatSettings(users, before)]
   const text = appendFamily(before, [`${toYaml(name)}:`, ...keys.map((line) => `  ${line}`)])
-  checkResult(text, path, family)
+  requireUsable(text, path, family)
   await writeFileAtomically(path, text, isNewFile ? { mode: 0o644, exclusive: true } : {})
 
   const clusters = [...chosen.clusters, ...chosen.cold]
@@ -122,20 +122,15 @@ function formatSettings(users: readonly string[], file: string): string[] {
 /** Inserts lines. Writing the package yaml's document would reformat the rest of a person's file. */
 function appendFamily(text: string, family: readonly string[]): string {
   const families = parseDocument(text).get('families', true)
-  const start = (isMap(families) && families.range?.[0]) || text.length
+  const [start, , end] = (isMap(families) && families.range) || []
   const indent = / +$/.exec(text.slice(0, start))?.[0] ?? '  '
-  const lines = text.trimEnd().split('\n')
-  const firstLine = text.slice(0, start).split('\n').length - 1
-  const nextKey = lines.findIndex((line, index) => index > firstLine && /^[^\s#]/.test(line))
-  let end = nextKey < 0 ? lines.length : nextKey
-  // Comments and empty lines above the file's next key belong to that key.
-  while (end > firstLine && /^(#|\s*$)/.test(lines[end - 1] ?? '')) end -= 1
-  lines.splice(end, 0, ...family.map((line) => indent + line))
-  return `${lines.join('\n')}\n`
+  const before = text.slice(0, end).trimEnd()
+  const lines = family.map((line) => `\n${indent}${line}`)
+  return before + lines.join('') + (text.slice(before.length) || '\n')
 }
 
 /** A family that shares a user with another one would make both unusable. */
-function checkResult(text: string, path: string, { name, users }: NewFamily): void {
+function requireUsable(text: string, path: string, { name, users }: NewFamily): void {
   try {
     const file = parseSettings(text, path)
     if (users.length > 0) file.family(name)

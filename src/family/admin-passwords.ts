@@ -1,9 +1,9 @@
+import { placeKey } from '../aws/aws.js'
 import { cached } from '../common/cached.js'
 import type { Secret } from '../common/secret.js'
 import { cutShort } from '../common/text.js'
 import type { Member, PasswordSource } from './family.js'
 import { type AdminPassword, type ReadOptions, readPassword } from './password-source.js'
-import { placeKey } from './settings.js'
 
 /** A cluster with its admin. It needn't belong to a family. */
 export type AdminCluster = Omit<Member, 'role'>

@@ -14,11 +14,11 @@ interface Conflict {
 /** One use of a secret, a folder or an HSM user. What lockstep changes can have no other use. */
 interface Use {
   readonly key: keyof FamilyEntry
-  /** It's equal for two uses of the same thing, and fit to be shown. */
-  readonly thing: string
-  /** Uses with the same key and group may share the thing. */
+  /** The resource's name for people, which is the same in all of its uses. */
+  readonly resource: string
+  /** Uses with the same key and group may share the resource. */
   readonly group?: string
-  /** This is the account of a secret's role, or else its profile, if the settings have one. */
+  /** The account of a secret's role, or else its profile. Production and staging may share names. */
   readonly account?: string | undefined
 }
 
@@ -61,11 +61,8 @@ function findContradiction(family: FamilySettings): Conflict | null {
   return null
 }
 
-function findAdminContradiction({
-  members,
-  secondAdmin,
-  adminState,
-}: FamilySettings): Conflict | null {
+function findAdminContradiction(family: FamilySettings): Conflict | null {
+  const { members, secondAdmin, adminState } = family
   if (secondAdmin === undefined)
     return adminState ? { key: 'admin-state', message: 'admin-state needs second-admin' } : null
   const key = 'second-admin'
@@ -92,13 +89,14 @@ function findCollision(family: FamilySettings, all: readonly FamilySettings[]): 
 function describeCollision(own: Use, use: Use, other: FamilySettings | null): Conflict {
   const otherKey = other ? `${use.key} of family ${other.name}` : use.key
   const rule = own.group && own.key === use.key ? `\n${SHARING_RULE}` : ''
-  return { key: own.key, message: `${own.key} and ${otherKey} can't share ${own.thing}${rule}` }
+  return { key: own.key, message: `${own.key} and ${otherKey} can't share ${own.resource}${rule}` }
 }
 
 function collide(a: Use, b: Use): boolean {
-  if (a === b || a.thing !== b.thing || (a.group && a.group === b.group && a.key === b.key))
-    return false
-  return a.account === undefined || b.account === undefined || a.account === b.account
+  if (a === b || a.resource !== b.resource) return false
+  const mayShare = a.group !== undefined && a.group === b.group && a.key === b.key
+  const mayBeOneAccount = !a.account || !b.account || a.account === b.account
+  return mayBeOneAccount && !mayShare
 }
 
 function listUses(family: FamilySettings): Use[] {
@@ -110,17 +108,24 @@ function listRegionUses(family: FamilySettings): Use[] {
   const group = adminGroup(family)
   const uses: Use[] = []
   const secrets = new Set(users.flatMap(({ name }) => secret?.replaceAll('{user}', name) ?? []))
-  if (state.kind === 'file') uses.push({ key: 'state', thing: state.value })
-  if (adminState?.kind === 'file') uses.push({ key: 'admin-state', thing: adminState.value, group })
+  if (state.kind === 'file') uses.push({ key: 'state', resource: state.value })
+  if (adminState?.kind === 'file')
+    uses.push({ key: 'admin-state', resource: adminState.value, group })
   for (const region of family.regions) {
     const account = accountOrProfile(placeOf(family, region))
     if (state.kind === 'secretsmanager') {
-      uses.push({ key: 'state', thing: `${state.value} in ${region}`, account })
+      uses.push({ key: 'state', resource: `${state.value} in ${region}`, account })
     }
     if (adminState?.kind === 'secretsmanager') {
-      uses.push({ key: 'admin-state', thing: `${adminState.value} in ${region}`, account, group })
+      uses.push({
+        key: 'admin-state',
+        resource: `${adminState.value} in ${region}`,
+        account,
+        group,
+      })
     }
-    for (const name of secrets) uses.push({ key: 'secret', thing: `${name} in ${region}`, account })
+    for (const name of secrets)
+      uses.push({ key: 'secret', resource: `${name} in ${region}`, account })
   }
   return uses
 }
@@ -131,13 +136,13 @@ function listClusterUses(family: FamilySettings): Use[] {
   const uses: Use[] = []
   for (const { clusterId, region, admin, adminPassword, ...identity } of family.members) {
     for (const { name } of users) {
-      uses.push({ key: 'users', thing: `${name.toLowerCase()} on ${clusterId}` })
+      uses.push({ key: 'users', resource: `${name.toLowerCase()} on ${clusterId}` })
     }
-    uses.push({ key: 'admin', thing: `${admin.name.toLowerCase()} on ${clusterId}`, group })
+    uses.push({ key: 'admin', resource: `${admin.name.toLowerCase()} on ${clusterId}`, group })
     if (secondAdmin) {
       uses.push({
         key: 'second-admin',
-        thing: `${secondAdmin.name.toLowerCase()} on ${clusterId}`,
+        resource: `${secondAdmin.name.toLowerCase()} on ${clusterId}`,
         group,
       })
     }
@@ -147,7 +152,7 @@ function listClusterUses(family: FamilySettings): Use[] {
     const name = source.id.replace(/^arn:.*:secret:(.+?)(-\w{6})?$/, '$1')
     uses.push({
       key: 'admin-password',
-      thing: `${name} in ${source.region ?? region}`,
+      resource: `${name} in ${source.region ?? region}`,
       account: source.region ? undefined : accountOrProfile(identity),
       group,
     })

@@ -48,9 +48,9 @@ export interface Receiver {
 export interface FamilySettings {
   readonly name: string
   /** This is the path of lockstep.yaml. Hooks run in its folder. */
-  readonly file?: string | undefined
+  readonly file: string
   /** This signs the requests to a Region that has only backups. */
-  readonly identity?: Identity | undefined
+  readonly identity: Identity
   /** The source comes first, then the destinations, then the cold clusters. */
   readonly members: readonly [Member, ...Member[]]
   /** The members' Regions in their order, then the Regions that have only backups. */

@@ -1,5 +1,5 @@
 import { dirname, join } from 'node:path'
-import type { Aws, Identity, Place } from '../aws/aws.js'
+import { type Aws, type Identity, type Place, placeKey } from '../aws/aws.js'
 import { openAws } from '../aws/open-aws.js'
 import { AwsSecret } from '../aws/secret.js'
 import { chooseUtility } from '../clusters/choose-utility.js'
@@ -31,7 +31,7 @@ import {
   readPassword,
   readSource,
 } from './password-source.js'
-import { placeKey, placeOf, settingsOfAdmins } from './settings.js'
+import { placeOf, settingsOfAdmins } from './settings.js'
 
 /** The ways in which a family reaches the world. Tests replace them. */
 interface Services {
@@ -206,7 +206,7 @@ class Family implements OpenFamily {
       if (kind === 'env') variables[value] = undefined
     }
     const run = this.options.services?.runShell ?? runShell
-    return run(command, { ...options, variables, cwd: file && dirname(file) })
+    return run(command, { ...options, variables, cwd: dirname(file) })
   }
 
   commandLine(command: string, ...flags: string[]): string {
@@ -230,11 +230,8 @@ class Family implements OpenFamily {
   async #findFileKey(place: Place): Promise<FileKey> {
     const { state, stateKey } = this.settings
     // A rehearsal may use the real lockstep.yaml, so its state gets a folder of its own.
-    const path = join(
-      state.value,
-      (await this.aws.isSimulated(place)) ? 'simulated' : '',
-      'key.age',
-    )
+    const subfolder = (await this.aws.isSimulated(place)) ? 'simulated' : ''
+    const path = join(state.value, subfolder, 'key.age')
     // All Regions share one prompt, but each reads its own secret, so that it needs no other.
     const sharedBy = stateKey.kind === 'secretsmanager' ? place.region : path
     return cached(
@@ -265,7 +262,7 @@ function withRoleName(settings: FamilySettings, roleName: string | undefined): F
   const [source, ...others] = settings.members
   return {
     ...settings,
-    identity: rename(settings.identity ?? {}),
+    identity: rename(settings.identity),
     members: [rename(source), ...others.map(rename)],
   }
 }

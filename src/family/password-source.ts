@@ -50,8 +50,7 @@ export function parsePasswordSource(text: string, folder?: string): PasswordSour
       hints: [`Use ${SOURCE_FORMS}.`, "If you typed a password, your shell's history has it."],
     })
   }
-  const kind = text.split(':')[0] as PasswordSource['kind']
-  const value = text.slice(kind.length + 1)
+  const { kind, value } = splitKind<PasswordSource['kind']>(text)
   if (kind === 'file') return { kind, value: resolvePath(value, folder) }
   return kind === 'command' ? { kind, value, folder } : { kind, value }
 }
@@ -64,6 +63,12 @@ export function parseAdminPassword(text: string): AdminPassword {
   const [, prefix = '', rest = ''] = /^([\w/-]+)=(.*)$/s.exec(text) ?? []
   const clusterId = readClusterRef(prefix)?.clusterId ?? null
   return { clusterId, source: parsePasswordSource(clusterId === null ? text : rest) }
+}
+
+/** Splits a `KIND:VALUE` whose form has been checked. */
+export function splitKind<Kind extends string>(text: string): { kind: Kind; value: string } {
+  const [kind, value = ''] = text.split(/:(.*)/s)
+  return { kind: kind as Kind, value }
 }
 
 /** Splits what follows `secretsmanager:`. Only an ARN has a `region`. */

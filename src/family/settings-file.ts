@@ -44,7 +44,7 @@ const outlineSchema = fileSchema.extend({
  * @throws {LockstepError} `SETTINGS_INVALID`
  */
 export async function readSettingsFile(path?: string): Promise<SettingsFile> {
-  const named = path || process.env['LOCKSTEP_FILE']
+  const named = namedFile(path)
   const file = named || SETTINGS_FILE
   const text = await readText(file).catch(({ message, cause }: LockstepError) => {
     const hints = ['Name your settings with --file, or create them:', 'lockstep init NAME']
@@ -54,9 +54,14 @@ export async function readSettingsFile(path?: string): Promise<SettingsFile> {
   return parseSettings(text, file)
 }
 
+/** Returns the path of `--file`, or else that of LOCKSTEP_FILE. */
+export function namedFile(path?: string): string | undefined {
+  return path || process.env['LOCKSTEP_FILE']
+}
+
 /** Tells whether a file is named, or the current folder has a lockstep.yaml. */
 export function hasSettingsFile(path?: string): boolean {
-  return Boolean(path || process.env['LOCKSTEP_FILE']) || existsSync(SETTINGS_FILE)
+  return Boolean(namedFile(path)) || existsSync(SETTINGS_FILE)
 }
 
 /**
@@ -121,8 +126,8 @@ function explain(
   parent: KeyPath,
   yaml: YamlFile,
 ): LockstepError {
-  const issue = (issues.find(({ code }) => code === 'unrecognized_keys') ??
-    issues[0]) as z.core.$ZodIssue
+  const unknownKey = issues.find(({ code }) => code === 'unrecognized_keys')
+  const issue = unknownKey ?? (issues[0] as z.core.$ZodIssue)
   const path = [...parent, ...issue.path]
   if (issue.code === 'invalid_union' && hasKeys(issue.input)) {
     // The last form of a cluster is the one with keys.
@@ -185,8 +190,8 @@ class YamlFile {
     message: string,
     hint = `The keys are described in ${REFERENCE}`,
   ): LockstepError {
-    const offset = this.#offsetOf(keys) ?? this.#offsetOf(['defaults', ...keys.slice(2)])
     if (keys.length === 0) return this.#mistake(0, message, hint)
+    const offset = this.#offsetOf(keys) ?? this.#offsetOf(['defaults', ...keys.slice(2)])
     if (offset === undefined) return this.mistakeAt(keys.slice(0, -1), message, hint)
     return this.#mistake(offset, message, hint)
   }

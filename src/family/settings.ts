@@ -4,8 +4,14 @@ import { resolvePath } from '../common/files.js'
 import type { RegionName } from '../common/ids.js'
 import type { Signer } from '../hsm/approvals/needs.js'
 import type { FamilySettings, Member, PasswordSource, Receiver, StateLocation } from './family.js'
-import { parsePasswordSource } from './password-source.js'
+import { parsePasswordSource, splitKind } from './password-source.js'
 import type { ClusterEntry, FamilyEntry } from './schema.js'
+
+/** The name that replaces `{family}`, and the folder that paths are relative to. */
+interface Scope {
+  readonly name: string
+  readonly folder: string
+}
 
 /**
  * Completes a family's entry: it replaces `{family}`, makes paths absolute, and gives each cluster
@@ -14,14 +20,9 @@ import type { ClusterEntry, FamilyEntry } from './schema.js'
  */
 export function toSettings(name: string, entry: FamilyEntry, file: string): FamilySettings {
   const folder = dirname(file)
-  const adminPassword = toSource(entry['admin-password'])
-  const coldClusters = entry.cold.filter((cold) => typeof cold !== 'string')
+  const scope = { name, folder }
+  const members = toMembers(entry, scope)
   const coldRegions = entry.cold.filter((cold) => typeof cold === 'string')
-  const members: FamilySettings['members'] = [
-    toMember(entry.source, 'source'),
-    ...entry.destinations.map((cluster) => toMember(cluster, 'destination')),
-    ...coldClusters.map((cluster) => toMember(cluster, 'cold')),
-  ]
   return {
     name,
     file,
@@ -30,60 +31,28 @@ export function toSettings(name: string, entry: FamilyEntry, file: string): Fami
     regions: [...new Set([...members.map(({ region }) => region), ...coldRegions])],
     // The schema allows neither an empty list, nor another kind of state.
     users: entry.users as [...FamilySettings['users']],
-    state: toSource(entry.state) as StateLocation,
+    state: toSource(entry.state, scope) as StateLocation,
     secondAdmin: entry['second-admin'],
     adminState: entry['admin-state']
-      ? (toSource(entry['admin-state']) as StateLocation)
+      ? (toSource(entry['admin-state'], scope) as StateLocation)
       : undefined,
-    stateKey: toSource(entry['state-key']),
+    stateKey: toSource(entry['state-key'], scope),
     alternate: entry.alternate,
     secret: entry.secret?.replaceAll('{family}', name),
     hooks: { 'before-change': entry['before-change'], 'after-change': entry['after-change'] },
     everyMs: entry.every,
-    notify: entry.notify?.map(toReceiver),
+    notify: entry.notify?.map((text) => toReceiver(text, scope)),
     bakeTimeMs: entry['bake-time'],
     waitForLogoutMs: entry['wait-for-logout'],
-    signers: { approvers: toSigners(entry.approvers), adminMfa: toSigners(entry['admin-mfa']) },
+    signers: {
+      approvers: toSigners(entry.approvers, scope),
+      adminMfa: toSigners(entry['admin-mfa'], scope),
+    },
     responseTimeoutMs: entry['response-timeout'],
     searchRegions: entry['search-regions'],
     utility: entry.alternate ? (entry.utility ?? 'cloudhsm-cli') : entry.utility,
     utilityPath: entry['utility-path'] && resolvePath(entry['utility-path'], folder),
     clientConfig: entry['client-config'] && resolvePath(entry['client-config'], folder),
-  }
-
-  function toSource(text: string): PasswordSource {
-    return parsePasswordSource(text.replaceAll('{family}', name), folder)
-  }
-
-  function toSigners(entries: FamilyEntry['approvers'] = {}): Signer[] {
-    return Object.entries(entries).map(([admin, { 'public-key': key, signer }]) => {
-      const kind = signer.split(':')[0] as Signer['kind']
-      const value = signer.slice(kind.length + 1).replaceAll('{family}', name)
-      return {
-        name: admin,
-        publicKey: key.startsWith('-----') ? key : resolvePath(key, folder),
-        kind,
-        value: kind === 'command' ? value : resolvePath(value, folder),
-      }
-    })
-  }
-
-  function toReceiver(text: string): Receiver {
-    const kind = text.split(':')[0] as Receiver['kind']
-    const value = text.slice(kind.length + 1).replaceAll('{family}', name)
-    const hasSource = kind === 'webhook' && !value.startsWith('http')
-    return { kind, value, urlSource: hasSource ? toSource(value) : undefined }
-  }
-
-  function toMember(own: ClusterEntry, role: Member['role']): Member {
-    return {
-      ...own.cluster,
-      role,
-      profile: own.profile ?? entry.profile,
-      roleArn: own['role-arn'] ?? entry['role-arn'],
-      admin: own.admin ?? entry.admin,
-      adminPassword: own['admin-password'] ? toSource(own['admin-password']) : adminPassword,
-    }
   }
 }
 
@@ -117,10 +86,50 @@ export function adminPlaces(
 /** Returns the identity for a Region's state and secrets: its first cluster's, or else the family's. */
 export function placeOf(settings: FamilySettings, region: RegionName): Place {
   const identity = settings.members.find((member) => member.region === region) ?? settings.identity
-  return { region, profile: identity?.profile, roleArn: identity?.roleArn }
+  return { region, profile: identity.profile, roleArn: identity.roleArn }
 }
 
-/** Returns a text that is the same for places with the same Region and identity. */
-export function placeKey({ region, profile, roleArn }: Place): string {
-  return JSON.stringify([region, profile, roleArn])
+function toMembers(entry: FamilyEntry, scope: Scope): FamilySettings['members'] {
+  // Clusters that share this object share one prompt.
+  const shared = toSource(entry['admin-password'], scope)
+
+  function toMember(own: ClusterEntry, role: Member['role']): Member {
+    return {
+      ...own.cluster,
+      role,
+      profile: own.profile ?? entry.profile,
+      roleArn: own['role-arn'] ?? entry['role-arn'],
+      admin: own.admin ?? entry.admin,
+      adminPassword: own['admin-password'] ? toSource(own['admin-password'], scope) : shared,
+    }
+  }
+
+  const coldClusters = entry.cold.filter((cold) => typeof cold !== 'string')
+  return [
+    toMember(entry.source, 'source'),
+    ...entry.destinations.map((cluster) => toMember(cluster, 'destination')),
+    ...coldClusters.map((cluster) => toMember(cluster, 'cold')),
+  ]
+}
+
+function toSource(text: string, { name, folder }: Scope): PasswordSource {
+  return parsePasswordSource(text.replaceAll('{family}', name), folder)
+}
+
+function toSigners(entries: FamilyEntry['approvers'], { name, folder }: Scope): Signer[] {
+  return Object.entries(entries ?? {}).map(([admin, { 'public-key': key, signer }]) => {
+    const { kind, value } = splitKind<Signer['kind']>(signer.replaceAll('{family}', name))
+    return {
+      name: admin,
+      publicKey: key.startsWith('-----') ? key : resolvePath(key, folder),
+      kind,
+      value: kind === 'command' ? value : resolvePath(value, folder),
+    }
+  })
+}
+
+function toReceiver(text: string, scope: Scope): Receiver {
+  const { kind, value } = splitKind<Receiver['kind']>(text.replaceAll('{family}', scope.name))
+  const hasSource = kind === 'webhook' && !value.startsWith('http')
+  return { kind, value, urlSource: hasSource ? toSource(value, scope) : undefined }
 }

@@ -5,7 +5,7 @@ import { writeFileAtomically } from '../common/files.js'
 import type { Operator } from '../common/operator.js'
 import { formatJson, printableLines } from '../common/printable.js'
 import type { OpenFamily } from '../family/family.js'
-import { openFamily } from '../family/open-family.js'
+import { type OpenOptions, openFamily } from '../family/open-family.js'
 import { readSettingsFile, type SettingsFile } from '../family/settings-file.js'
 import { Transcript } from '../hsm/transcript.js'
 import { exitCodeOf, renderError, reportOf, usageError } from './errors.js'
@@ -14,7 +14,6 @@ import { formatFor } from './style.js'
 import { TerminalOperator } from './terminal-operator.js'
 
 type Values = Record<string, unknown>
-type FamilyOptions = Parameters<typeof openFamily>[2]
 type Format = 'table' | 'json' | 'html' | 'prometheus' | 'emf'
 
 /** These flags take effect in every command that declares them. */
@@ -80,7 +79,7 @@ export abstract class BaseCommand extends Command {
   /** Opens the named family, or the only one. */
   protected async openFamily(
     name?: string,
-    options?: FamilyOptions,
+    options?: OpenOptions,
     operator: Operator = this.operator,
   ): Promise<OpenFamily> {
     const settings = (await this.readSettings()).family(name)
@@ -139,16 +138,15 @@ export abstract class BaseCommand extends Command {
   }
 
   async #openFiles({ events, transcript, out }: SharedFlags): Promise<void> {
-    const warn = (message: string) => this.operator.report({ type: 'warning', message })
     if (out !== undefined && 'format' in this.ctor.flags) await requireOutputPath(out)
     if (events !== undefined) {
-      this.#eventsFile = await openLogFile(events, warn)
+      this.#eventsFile = await openLogFile(events, this.operator)
       this.operator.on('event', (event) => {
         this.#eventsFile?.append(`${JSON.stringify({ at: new Date(), ...event })}\n`)
       })
     }
     if (transcript !== undefined) {
-      this.#transcriptFile = await openLogFile(transcript, warn)
+      this.#transcriptFile = await openLogFile(transcript, this.operator)
       this.transcript = new Transcript()
     }
   }

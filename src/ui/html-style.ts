@@ -19,8 +19,8 @@ body {
 }
 main { max-width: 61rem; margin: 0 auto; padding: 2.5rem 1.5rem 5rem; }
 code { font-family: ui-monospace, "SF Mono", "Cascadia Mono", Menlo, Consolas, "Liberation Mono", monospace; font-size: .9em; }
-p, ul, ol, dl, dd { margin: 0; padding: 0; }
-ul, ol { list-style: none; }
+p, ul, dl, dd { margin: 0; padding: 0; }
+ul { list-style: none; }
 
 .simulator { margin-bottom: 1.25rem; padding: .5rem .8rem; border: 2px solid; color: var(--work); font-weight: 600; }
 .over { color: var(--soft); font-size: .8667rem; }
@@ -62,8 +62,7 @@ svg { overflow: visible; }
 
 a { color: inherit; text-underline-offset: .15em; }
 .glance { overflow-wrap: normal; }
-.glance tbody th { overflow-wrap: anywhere; }
-.glance tbody th { min-width: 9.5rem; }
+.glance tbody th { overflow-wrap: anywhere; min-width: 9.5rem; }
 .glance code { display: block; }
 .glance b:has(.sign), .glance time { white-space: nowrap; }
 .findings li { display: grid; grid-template-columns: 9.5rem minmax(0, 1fr); gap: 1rem; padding: .7rem 0; }

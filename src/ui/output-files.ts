@@ -1,6 +1,7 @@
 import { accessSync, closeSync, constants, openSync, writeFileSync } from 'node:fs'
 import { dirname } from 'node:path'
 import { fileError, requireReplaceable } from '../common/files.js'
+import type { Operator } from '../common/operator.js'
 
 /** The file of `--events` or `--transcript`. */
 export interface LogFile {
@@ -16,7 +17,7 @@ const OWN_DESCRIPTOR = /^\/dev\/(null|fd\/\d+)$/
  * Opens a file to append to. A new one is for this account only.
  * @throws {LockstepError} `FILE_UNUSABLE`
  */
-export async function openLogFile(path: string, warn: (message: string) => void): Promise<LogFile> {
+export async function openLogFile(path: string, operator: Operator): Promise<LogFile> {
   // Under systemd these are sockets, which can't be opened again.
   if (path === '/dev/stdout' || path === '/dev/stderr') {
     const stream = path === '/dev/stdout' ? process.stdout : process.stderr
@@ -30,7 +31,7 @@ export async function openLogFile(path: string, warn: (message: string) => void)
         if (!hasFailed) writeFileSync(fd, text)
       } catch (error) {
         hasFailed = true
-        warn(fileError(error, 'write', path).message)
+        operator.report({ type: 'warning', message: fileError(error, 'write', path).message })
       }
     },
     close: () => closeSync(fd),

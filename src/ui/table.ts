@@ -9,13 +9,9 @@ const GAP = '  '
  * Renders a table for stdout. The columns that don't fit move to a second, indented line, so that
  * IDs stay whole. To fit a width, the package cli-table3 would cut or break them.
  */
-export function renderTable(
-  head: Row,
-  rows: readonly Row[],
-  width = widthOf(process.stdout),
-): string {
+export function renderTable(head: Row, rows: readonly Row[]): string {
   const cells = align([head.map((title) => paint('heading', title)), ...rows])
-  const fitting = countFitting(cells[0] ?? [], width)
+  const fitting = countFitting(cells[0] ?? [], widthOf(process.stdout))
   return cells
     .flatMap((row) => [row.slice(0, fitting), ['', ...row.slice(fitting)]])
     .map((row) => row.join(GAP).trimEnd())

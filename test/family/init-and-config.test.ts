@@ -56,6 +56,13 @@ describe('init', () => {
     expect((await readSettingsFile(file)).family('added').state.value).toBe('lockstep/added')
   })
 
+  test("a second family follows the first one's last comment", async () => {
+    await addFamily(named(), { name: 'first', users: ['a'], file })
+    const first = await readFile(file, 'utf8')
+    await addFamily(named(), { name: 'second', users: ['b'], file })
+    expect(await readFile(file, 'utf8')).toContain(`${first}  second:`)
+  })
+
   test('each cluster keeps the profile that found it', async () => {
     await home.configure(
       ...['one', 'two'].map(

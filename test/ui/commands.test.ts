@@ -87,8 +87,9 @@ test("after rotate admin, password get --admin --at delivers that time's passwor
     'second-admin: admin2\n    admin-state: secretsmanager:hsm-admin/payments/state',
   )
   const path = join(fleet.dir, 'old-admin')
-  const get = (at: string) =>
-    run(`password:get payments --admin --at ${at} --file`, file, '--to', `file:${path}`)
+  function get(at: string) {
+    return run(`password:get payments --admin --at ${at} --file`, file, '--to', `file:${path}`)
+  }
   expect((await run('rotate:admin payments -y --file', file)).exitCode).toBe(0)
   expect((await get('yesterday')).exitCode).toBe(2)
   await get('2020-09-30T14:05:00.123000+02:00')

@@ -108,7 +108,9 @@ describe('text', () => {
   })
 
   test('a table that is too wide moves whole columns to a second line', () => {
-    const table = renderTable(['REGION', 'HSMS', 'CLUSTER'], [[EU, '2', 'cluster-bbbbbbbbbbb']], 30)
+    const narrow = { isTTY: true, columns: 30 } as typeof process.stdout
+    using _stdout = jest.spyOn(process, 'stdout', 'get').mockReturnValue(narrow)
+    const table = renderTable(['REGION', 'HSMS', 'CLUSTER'], [[EU, '2', 'cluster-bbbbbbbbbbb']])
     expect(table).toBe('REGION     HSMS\n  CLUSTER\neu-west-1  2\n  cluster-bbbbbbbbbbb')
   })
 

@@ -121,6 +121,8 @@ export function settingsOf(layout: Layout): FamilySettings {
   const secret = alternate ? 'hsm/payments' : 'hsm/payments/{user}'
   return {
     name: 'payments',
+    file: '/lockstep.yaml',
+    identity: {},
     members: members as [Member, ...Member[]],
     regions: [...new Set([...members.map(({ region }) => region), ...backupRegions])],
     users: usersOf(layout),

@@ -1,9 +1,10 @@
+import { placeKey } from '../../aws/aws.js'
 import { AwsSecret } from '../../aws/secret.js'
 import { groupBy } from '../../common/group-by.js'
 import type { RegionName } from '../../common/ids.js'
 import type { FamilySettings, OpenFamily, PasswordSource } from '../../family/family.js'
 import { parseSecretSource } from '../../family/password-source.js'
-import { adminPlaces, placeKey } from '../../family/settings.js'
+import { adminPlaces } from '../../family/settings.js'
 import type { SecretFormat } from '../regions/secret-text.js'
 import { adminFormat } from './admin-secret-text.js'
 

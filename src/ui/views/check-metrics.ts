@@ -1,7 +1,6 @@
 // The formats that feed alarms. Every series has its family's label, so that separate checks can
 // report to one collector. The alarms in deploy/ use these names.
 import type { FamilyCheck, RegionCheck } from '../../check/check-family.js'
-import type { Finding } from '../../check/findings.js'
 import { printable } from '../../common/printable.js'
 import { type CheckReport, reasonOf } from './check.js'
 
@@ -24,8 +23,6 @@ type Values = Partial<Record<keyof typeof METRICS, number>>
  * refuse samples with timestamps.
  */
 export function renderPrometheus({ checkedAt, families }: CheckReport): string {
-  // JSON's quoting is that of Prometheus too, for a name without control characters.
-  const labelOf = ({ family }: FamilyCheck) => `family=${JSON.stringify(printable(family))}`
   const rows = families.flatMap((check) => [
     { labels: labelOf(check), values: measureFamily(check, checkedAt) },
     ...check.regions.map((region) => ({
@@ -60,12 +57,12 @@ export function renderEmf({ checkedAt, families }: CheckReport): string {
 }
 
 function measureFamily({ state, password, findings }: FamilyCheck, checkedAt: string): Values {
-  const has = (code: Finding['code']) => Number(findings.some((finding) => finding.code === code))
+  const codes = findings.map(({ code }) => code)
   const values: Values = { Ready: Number(state === 'ready') }
   if (password === null) return values
   values.PasswordAge = secondsOf(checkedAt) - secondsOf(password.createdAt)
-  values.Overdue = has('OVERDUE')
-  values.RotationOpen = has('UNFINISHED_CHANGE')
+  values.Overdue = Number(codes.includes('OVERDUE'))
+  values.RotationOpen = Number(codes.includes('UNFINISHED_CHANGE'))
   if (password.dueAt !== null)
     values.RotationInterval = secondsOf(password.dueAt) - secondsOf(password.createdAt)
   return values
@@ -75,6 +72,11 @@ function measureRegion({ state, works }: RegionCheck): Values {
   const values: Values = { RegionReady: Number(state === 'ready') }
   if (works !== null) values.RegionWorks = Number(works)
   return values
+}
+
+/** JSON's quoting is that of Prometheus too, for a name without control characters. */
+function labelOf({ family }: FamilyCheck): string {
+  return `family=${JSON.stringify(printable(family))}`
 }
 
 function renderGauge(suffix: string, help: string, samples: readonly string[]): string {

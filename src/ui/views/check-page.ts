@@ -106,16 +106,15 @@ ${notChecked.length > 0 && markup`<p class="note">Not checked: ${notChecked.join
 
 function findingList(findings: readonly Finding[]): Content {
   if (findings.length === 0) return markup`<p>None in what was checked.</p>`
-  const items = groupFindings(findings).map(
-    ({
-      severity,
-      code,
-      headlines,
-      details,
-      next,
-    }) => markup`<li><div>${label(SEVERITIES[severity], severity)}</div>
-<div>${headlines.map((line) => markup`<p><b>${line}</b></p>`)}${details.map((line) => markup`<p>${line}</p>`)}${hintList(next)}<p class="note">${code}</p></div></li>\n`,
-  )
+  const items = groupFindings(findings).map(({ severity, code, headlines, details, next }) => {
+    const paragraphs = [
+      headlines.map((line) => markup`<p><b>${line}</b></p>`),
+      details.map((line) => markup`<p>${line}</p>`),
+      hintList(next),
+      markup`<p class="note">${code}</p>`,
+    ]
+    return markup`<li><div>${label(SEVERITIES[severity], severity)}</div>\n<div>${paragraphs}</div></li>\n`
+  })
   return markup`<ul class="findings">${items}</ul>`
 }
 

@@ -1,7 +1,7 @@
-import type { LockstepError } from '../../common/errors.js'
 import { formatDay, formatMinute, formatSecond } from '../../common/text.js'
 import { VERSION } from '../../common/version.js'
 import type { RegionStatus, Status } from '../../rotation/status.js'
+import type { StatusReport } from '../../rotation/status-report.js'
 import {
   type Content,
   type Fact,
@@ -22,15 +22,6 @@ import {
   verdictOn,
   verdictOnCluster,
 } from './status.js'
-
-/** What `status` has read. `readAt` is UTC, ISO 8601. */
-export interface StatusReport {
-  readonly readAt: string
-  readonly simulated: boolean
-  readonly families: readonly Status[]
-  /** There is one for each family that couldn't be opened. */
-  readonly errors: readonly LockstepError[]
-}
 
 const TERMS: readonly Fact[] = [
   [
