@@ -67,7 +67,7 @@ export function mayBeDisabled({ cause }: LockstepError): boolean {
   return UNKNOWN_KEYS.test((cause as SdkError | undefined)?.name ?? '')
 }
 
-/** Returns the words of an error of the SDK on one line. */
+/** Returns the name and message of an error of the SDK on one line. */
 export function messageOf(error: unknown): string {
   const { name, message, code, $metadata } = error as SdkError
   // The parser's error quotes the response, which may be a secret.

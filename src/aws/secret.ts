@@ -13,9 +13,9 @@ import { awsError } from './errors.js'
 /** What `DescribeSecret` says. */
 export interface SecretDescription {
   readonly arn: string
-  /** It's null unless this secret is a replica. */
+  /** Only a replica has a primary Region. */
   readonly primaryRegion: string | null
-  /** Only a primary lists them. `status` is `InSync`, `InProgress` or `Failed`. */
+  /** Only a primary lists replicas. `status` is `InSync`, `InProgress` or `Failed`. */
   readonly replicas: readonly { readonly region: string; readonly status: string }[]
   /** Whether AWS's own rotation is on. */
   readonly rotationEnabled: boolean
@@ -37,7 +37,7 @@ export class AwsSecret {
     readonly name: string,
   ) {}
 
-  /** Names it in a sentence, for example `the secret hsm/app in eu-west-1`. */
+  /** Names the secret in a sentence, for example `the secret hsm/app in eu-west-1`. */
   get label(): string {
     return `the secret ${this.name} in ${this.place.region}`
   }

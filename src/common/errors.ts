@@ -56,7 +56,7 @@ interface ErrorOptions {
  */
 export class LockstepError extends Error {
   override readonly name: string = 'LockstepError'
-  /** Each is one line: a sentence, or a whole command that begins with a lower-case letter. */
+  /** A hint is one line: a sentence, or a whole command that begins with a lower-case letter. */
   readonly hints: readonly string[]
 
   constructor(
@@ -101,7 +101,7 @@ export function throwIfInterrupted(signal: AbortSignal): void {
   if (signal.aborted) throw new LockstepError('INTERRUPTED', 'interrupted by a signal')
 }
 
-/** For a call whose error doesn't matter, or must not be shown. */
+/** Returns null in place of an error that doesn't matter, or must not be shown. */
 export function tryOrNull<T>(call: () => T): T | null {
   try {
     return call()

@@ -6,10 +6,10 @@ import { dirname, join, resolve } from 'node:path'
 import { getSystemErrorMap } from 'node:util'
 import { LockstepError, tryOrNull } from './errors.js'
 
-/** This matches the files of a `file:` state, and the identity that opens them. */
+/** The files of a `file:` state, and the identity that opens them, have such a line. */
 const AGE_FILE = /^(age-encryption\.org\/|AGE-SECRET-KEY-)/m
 
-/** These mean that data may be lost. A share that lacks an operation answers with other codes. */
+/** A disk error means that data may be lost. A share that lacks an operation answers with other codes. */
 const DISK_ERRORS = ['EIO', 'ENOSPC', 'EDQUOT']
 
 /**

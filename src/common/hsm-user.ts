@@ -1,6 +1,6 @@
 import { counted } from './text.js'
 
-/** The utility's codes. Source: AWS CloudHSM User Guide, `manage-hsm-users-cmu`. */
+/** A user's type, as CMU writes it. Source: AWS CloudHSM User Guide, `manage-hsm-users-cmu`. */
 export type HsmUserType = 'CO' | 'CU' | 'AU' | 'PCO' | 'PRECO'
 
 /** Identifies a user across HSMs. Compare with `sameUser`. */
@@ -11,13 +11,14 @@ export interface HsmUserRef {
 
 /** One row of a user listing. */
 export interface HsmUser extends HsmUserRef {
-  /** Assigned per HSM; null if the utility doesn't show it. */
+  /** Each HSM assigns its own IDs. It's null if the utility doesn't show it. */
   readonly userId: number | null
+  /** Whether the user has registered a quorum key. */
   readonly mofnPubKey: boolean
   /** Consecutive failed logins on this HSM; null if the utility doesn't show them. */
   readonly loginFailureCount: number | null
   readonly mfa: boolean
-  /** Null if the utility shows a failure count instead. */
+  /** Whether the user is locked, or null if the utility shows a failure count instead. */
   readonly locked: boolean | null
   /**
    * The attributes that differ between a cluster's HSMs, if the utility shows one row for all of
@@ -26,14 +27,15 @@ export interface HsmUser extends HsmUserRef {
   readonly inconsistent: readonly string[]
 }
 
-/** This is among a user's `inconsistent` attributes if one of them has an unknown value. */
+/** A user's `inconsistent` has this word if an attribute has an unknown value. */
 export const UNREADABLE = 'unreadable'
 
+/** Writes a user as every output shows it: `CU:app_crypto`. */
 export function userKey(user: HsmUserRef): string {
   return `${user.type}:${user.name}`
 }
 
-/** `app_crypto` for `CU:app_crypto`. */
+/** Returns `app_crypto` for `CU:app_crypto`. */
 export function userName(user: string): string {
   return user.slice(user.indexOf(':') + 1)
 }
@@ -43,20 +45,22 @@ export function sameName(a: string, b: string): boolean {
   return a.toLowerCase() === b.toLowerCase()
 }
 
+/** Compares users by type and name, as an HSM does. */
 export function sameUser(a: HsmUserRef, b: HsmUserRef): boolean {
   return adminType(a.type) === adminType(b.type) && sameName(a.name, b.name)
 }
 
+/** Finds a user's row in a listing. */
 export function findUser(users: readonly HsmUser[], ref: HsmUserRef): HsmUser | undefined {
   return users.find((user) => sameUser(user, ref))
 }
 
-/** Treats a PCO as a CO. */
+/** Returns CO for a PCO, which is a cluster's first admin, and any other type as it is. */
 export function adminType(type: HsmUserType): HsmUserType {
   return type === 'PCO' ? 'CO' : type
 }
 
-/** One or two users by name, and more by their number. */
+/** Names one or two users, and counts more. */
 export function formatUsers(users: readonly string[]): string {
   return users.length > 2 ? counted(users.length, 'user') : users.join(' and ')
 }
@@ -75,7 +79,7 @@ const TYPES: Readonly<Record<string, HsmUserType>> = {
 }
 
 /**
- * Whether a text can name a user: at most 31 characters, `_` the only special one.
+ * Tells whether a text can name a user: at most 31 characters, `_` the only special one.
  * Source: AWS CloudHSM User Guide, `createUser`.
  */
 export function isUserName(text: string): boolean {

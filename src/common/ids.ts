@@ -7,7 +7,7 @@ export type Branded<T, Name extends string> = T & { readonly __brand: Name }
  */
 export type ClusterId = Branded<string, 'ClusterId'>
 
-/** `hsm-…`. Changes whenever the service replaces an HSM. Source: CloudHSM v2 API model. */
+/** An HSM's ID changes whenever AWS replaces the HSM. Source: CloudHSM v2 API model. */
 export type HsmId = Branded<string, 'HsmId'>
 
 /** The address of an HSM's network interface: IPv4, or IPv6 in its shortest form. */
@@ -23,15 +23,17 @@ const CLUSTER_ID = /^cluster-([2-7a-zA-Z]{11,16}|[0-9a-zA-Z]{17,40})$/
 const HSM_ID = /^hsm-([2-7a-zA-Z]{11,16}|[0-9a-zA-Z]{17,40})$/
 const REGION = /^[a-z]{2,4}(-[a-z]+)+-\d+$/
 
+/** Tells whether a text has the form of a cluster's ID. */
 export function isClusterId(text: string): text is ClusterId {
   return CLUSTER_ID.test(text)
 }
 
+/** Tells whether a text has the form of an HSM's ID. */
 export function isHsmId(text: string): text is HsmId {
   return HSM_ID.test(text)
 }
 
-/** Checks the form only: the Region may not exist. */
+/** Tells whether a text has the form of a Region's name. The Region may not exist. */
 export function isRegionName(text: string): text is RegionName {
   return REGION.test(text)
 }

@@ -3,9 +3,9 @@ import type { Secret } from './secret.js'
 
 /** All that lockstep's functions know of the person or job that runs them. */
 export interface Operator {
-  /** Once it aborts, waits end, and a change pauses after the current write. */
+  /** Once the signal aborts, waits end, and a change pauses after the current write. */
   readonly signal: AbortSignal
-  /** It must neither throw nor block. */
+  /** Receives an event. It must neither throw nor block. */
   report(event: RunEvent): void
   /**
    * Asks for a password, a passphrase or an MFA code without showing it.

@@ -2,22 +2,19 @@
 const UNPRINTABLE = /[\p{Cc}\p{Cf}\p{Zl}\p{Zp}\p{Co}\p{Cs}]/gu
 const SHORT: Readonly<Record<string, string>> = { '\n': '\\n', '\r': '\\r', '\t': '\\t' }
 
-/**
- * One line with escapes such as `\x1b`, so that text from AWS, an HSM or a file can't control the
- * terminal.
- */
+/** Returns one line with escapes such as `\x1b`, so that foreign text can't control the terminal. */
 export function printable(text: string): string {
   return text.replace(UNPRINTABLE, (character) => SHORT[character] ?? escaped(character))
 }
 
-/** Like `printable`, but keeps the line breaks. */
+/** Works like `printable`, but keeps the line breaks. */
 export function printableLines(text: string): string {
   return text.split('\n').map(printable).join('\n')
 }
 
 /**
- * Indented JSON with a final newline, safe for a terminal. `JSON.stringify` alone escapes only the
- * control characters below U+0020.
+ * Writes indented JSON with a final newline, safe for a terminal. `JSON.stringify` alone escapes
+ * only the control characters below U+0020.
  */
 export function formatJson(document: object): string {
   const json = `${JSON.stringify(document, null, 2)}\n`

@@ -1,11 +1,12 @@
 import { createHash } from 'node:crypto'
 import type { Sha256 } from './ids.js'
 
+/** Returns the 32 bytes of a SHA-256 hash. */
 export function sha256(bytes: Uint8Array | string): Buffer {
   return createHash('sha256').update(bytes).digest()
 }
 
-/** In hexadecimal, as `sha256sum` prints it. */
+/** Returns a SHA-256 hash in hexadecimal, as `sha256sum` prints it. */
 export function sha256Of(bytes: Uint8Array | string): Sha256 {
   return sha256(bytes).toString('hex') as Sha256
 }

@@ -13,16 +13,16 @@ import { Secret } from './secret.js'
  */
 export const terminalDescriptors = new Set<number>()
 
-/** This is how long output may still arrive after a command has exited. */
+/** How long output may still arrive after a command has exited. */
 const LAST_OUTPUT_MS = 100
 
 /** How one of the operator's commands is run. */
 export interface ShellOptions {
-  /** These are added to lockstep's environment. An undefined value removes a variable. */
+  /** Additions to lockstep's environment. An undefined value removes a variable. */
   readonly variables?: NodeJS.ProcessEnv
   readonly cwd?: string | undefined
   readonly input?: Secret | Uint8Array
-  /** It copies stdout and stderr to lockstep's stderr. Otherwise nothing is shown. */
+  /** Whether stdout and stderr are copied to lockstep's stderr. Otherwise nothing is shown. */
   readonly showOutput?: boolean
   /** The shell gets SIGTERM when this aborts. */
   readonly signal?: AbortSignal
@@ -30,9 +30,9 @@ export interface ShellOptions {
 
 /** How a command has ended. */
 export interface ShellResult {
-  /** It's null after success, and otherwise continues "the command …". It never has any output. */
+  /** The error continues "the command …", and never quotes output. It's null after success. */
   readonly error: string | null
-  /** It's empty with `showOutput`. */
+  /** The output is empty with `showOutput`. */
   readonly stdout: Buffer
 }
 

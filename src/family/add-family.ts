@@ -16,13 +16,13 @@ export interface AddedFamily {
   readonly name: string
   /** The source comes first, and the cold ones last. */
   readonly clusters: readonly Cluster[]
-  /** These are hints, as in an error. */
+  /** The next steps have the form of an error's hints. */
   readonly next: readonly string[]
 }
 
 interface NewFamily {
   readonly name: string
-  /** Without any, a person must complete the family. */
+  /** Without users, a person must complete the family. */
   readonly users: readonly string[]
   readonly file?: string | undefined
 }
@@ -101,7 +101,7 @@ function formatClusters({ clusters, cold }: ChosenClusters): string[] {
   return lines
 }
 
-/** It leaves out what the file's `defaults` have. */
+/** Returns the usual keys, without those that the file's `defaults` have. */
 function formatSettings(users: readonly string[], file: string): string[] {
   const document = parseDocument(file)
   const usual = [

@@ -22,19 +22,19 @@ export interface NamedClusters {
   /** One stands for itself and its clones, several for themselves, and none for the only group of clones. */
   readonly refs: readonly ClusterRef[]
   readonly profiles?: readonly string[] | undefined
-  /** Only these are searched, beside the Regions of `refs`. */
+  /** Only these Regions are searched, beside those of `refs`. */
   readonly regions?: readonly RegionName[] | undefined
 }
 
 /** The clones that a command works on. */
 export interface ChosenClusters {
-  /** These have HSMs, and the source comes first. They are as AWS lists them, with the skipped HSMs. */
+  /** The clusters with HSMs, source first. Skipped HSMs are still listed. */
   readonly clusters: readonly [Cluster, ...Cluster[]]
-  /** These have no HSMs. */
+  /** The clusters without HSMs. */
   readonly cold: readonly Cluster[]
-  /** These are cold, or in a skipped Region. */
+  /** The clusters that are cold, or in a skipped Region. */
   readonly omitted: readonly ClusterId[]
-  /** These are all that were seen. An unrelated one may have the same addresses. */
+  /** All clusters that were seen. An unrelated one may have the same addresses. */
   readonly listed: readonly Cluster[]
 }
 

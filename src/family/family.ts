@@ -47,25 +47,25 @@ export interface Receiver {
 /** One family of lockstep.yaml, with its defaults applied, `{family}` replaced and paths absolute. */
 export interface FamilySettings {
   readonly name: string
-  /** This is the path of lockstep.yaml. Hooks run in its folder. */
+  /** The absolute path of lockstep.yaml. Hooks run in its folder. */
   readonly file: string
-  /** This signs the requests to a Region that has only backups. */
+  /** The family's own identity signs the requests to a Region that has only backups. */
   readonly identity: Identity
   /** The source comes first, then the destinations, then the cold clusters. */
   readonly members: readonly [Member, ...Member[]]
   /** The members' Regions in their order, then the Regions that have only backups. */
   readonly regions: readonly RegionName[]
-  /** None is reserved, or an acting admin unless `ofAdmins`. With `alternate` there are two. */
+  /** No user is reserved, or an acting admin unless `ofAdmins`. With `alternate` there are two. */
   readonly users: readonly [HsmUserRef, ...HsmUserRef[]]
   readonly alternate: boolean
   readonly state: StateLocation
-  /** These two come together. With them, all clusters have the same `admin`. */
+  /** `secondAdmin` and `adminState` come together. Then all clusters have the same `admin`. */
   readonly secondAdmin?: HsmUserRef | undefined
   readonly adminState?: StateLocation | undefined
-  /** It's true in the settings of `OpenFamily.admins`, whose `users` are the two admins. */
+  /** Marks the settings of `OpenFamily.admins`, whose `users` are the two admins. */
   readonly ofAdmins?: boolean
   readonly stateKey: PasswordSource
-  /** It has `{user}` if several users rotate together, and never with `alternate`. */
+  /** The secret's name has `{user}` if several users rotate together, and never with `alternate`. */
   readonly secret?: string | undefined
   readonly hooks: Readonly<Record<HookName, string | undefined>>
   readonly everyMs?: number | undefined

@@ -43,10 +43,10 @@ interface Services {
 
 /** What concerns one run, and so isn't in lockstep.yaml. */
 export interface OpenOptions {
-  /** This is the `--file` that commands to paste need. */
+  /** The `--file` that commands to paste need. */
   readonly file?: string | undefined
   readonly adminPasswords?: readonly AdminPassword[] | undefined
-  /** This replaces the name in each `role-arn`. */
+  /** `--role-name` replaces the name in each `role-arn`. */
   readonly roleName?: string | undefined
   readonly transcript?: Transcript | undefined
   readonly services?: Partial<Services> | undefined
@@ -79,9 +79,9 @@ class Family implements OpenFamily {
   readonly #fileKeys = new Map<string, FileKey>()
   readonly #adminPasswords: AdminPasswords
   readonly #signatures: SignatureCollector
-  /** These are AWS's last answers by `placeKey`, with the clusters of other families too. */
+  /** AWS's last answers by `placeKey`, with the clusters of other families too. */
   readonly #listings = new Map<string, readonly Cluster[]>()
-  /** Hooks don't get the variables of these. */
+  /** Hooks don't get the variables that these sources name. */
   readonly #passwordSources: PasswordSource[]
 
   constructor(

@@ -13,11 +13,11 @@ import { runShell } from '../common/shell.js'
 import { firstLine, shellWord } from '../common/text.js'
 import type { PasswordSource } from './family.js'
 
-/** This matches the text of a source. A password itself is never a setting or a flag. */
+/** The form of a source. A password itself is never a setting or a flag. */
 export const PASSWORD_SOURCE =
   /^(prompt|env:\w+|file:.+|command:[\s\S]+|secretsmanager:([\w/+=.@:-]|\{family\})+(#.+)?)$/
 
-/** This lists the forms of a source for people. */
+/** The forms of a source, as errors list them. */
 export const SOURCE_FORMS = 'prompt, env:NAME, file:PATH, command:CMD or secretsmanager:NAME[#KEY]'
 
 /** One `--admin-password`. Without a cluster, it's for all that have no flag of their own. */
@@ -28,7 +28,7 @@ export interface AdminPassword {
 
 /** What it takes to read from a source. */
 export interface ReadOptions {
-  /** It names the password in prompts and errors, for example `the password of admin`. */
+  /** The label names the password in prompts and errors, for example `the password of admin`. */
   readonly label: string
   /** A new password is asked for twice, and has stricter rules. */
   readonly isNew?: boolean

@@ -32,7 +32,7 @@ const user = parsed(readUserRef, 'NAME or CU:NAME, of up to 31 letters, digits a
   "can't have kmsuser or app_user, whose passwords AWS manages",
 )
 
-/** This is one name of `approvers` or `admin-mfa`. */
+/** One entry of `approvers` or `admin-mfa`. */
 export const signerSchema = z
   .strictObject({
     // An error about a path would show a private key that was pasted here.
@@ -46,7 +46,7 @@ export const signerSchema = z
 
 const signers = z.record(z.string().refine(isUserName), signerSchema).optional()
 
-/** This is a cluster with settings of its own. */
+/** A cluster with settings of its own. */
 export const clusterSchema = z
   .strictObject({
     cluster: location,
@@ -63,7 +63,7 @@ export type ClusterEntry = z.output<typeof clusterSchema>
 const bareCluster = location.transform((cluster): ClusterEntry => ({ cluster }))
 const cluster = z.union([bareCluster, clusterSchema], `must be ${CLUSTER_FORM}`)
 
-/** This is a family after `defaults` have been added to it. */
+/** A family after `defaults` have been added to it. */
 export const familySchema = z.strictObject({
   source: cluster.describe('The cluster that changes first, as `REGION/CLUSTER-ID`.'),
   destinations: z.array(cluster).default([]).describe('Its clones. The first is the canary.'),
@@ -140,13 +140,13 @@ export const familySchema = z.strictObject({
 /** One family of lockstep.yaml. Durations are milliseconds, and paths are as they were written. */
 export type FamilyEntry = z.output<typeof familySchema>
 
-/** This matches the name of a family, which becomes a part of paths, commands and secrets' names. */
+/** The name of a family becomes a part of paths, commands and secrets' names. */
 export const FAMILY_NAME = /^[A-Za-z0-9][\w.-]{0,63}$/
 
 /** In the file, a family may lack any key, since `defaults` may have it. */
 const partialFamily = familySchema.partial().meta({ id: 'family' })
 
-/** This is the whole file. */
+/** The whole of lockstep.yaml. */
 export const fileSchema = z.strictObject({
   version: z.literal(2, 'must be 2'),
   defaults: partialFamily.optional().describe('Keys for each family that lacks them.'),

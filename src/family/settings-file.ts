@@ -19,7 +19,7 @@ const REFERENCE = fileURLToPath(new URL('../../../docs/settings.md', import.meta
 
 /** The families of a lockstep.yaml. A mistake in one of them doesn't stop the others. */
 export interface SettingsFile {
-  /** There is at least one. */
+  /** A file has at least one family. */
   readonly names: readonly string[]
   /**
    * Returns a family. Its name can be left out if the file has only one.
@@ -31,7 +31,7 @@ export interface SettingsFile {
 /** The keys and list positions that lead to a value. */
 type KeyPath = readonly PropertyKey[]
 
-/** This leaves the values in each family and in `defaults` to be checked with that family. */
+/** The outline leaves the values in each family and in `defaults` to be checked with that family. */
 const outlineSchema = fileSchema.extend({
   defaults: z.looseObject({}).optional(),
   families: z

@@ -40,7 +40,7 @@ export abstract class BaseCommand extends Command {
 
   readonly #stop = new AbortController()
   protected readonly operator = new TerminalOperator(this.#stop.signal)
-  /** It's there after `parse`, if `--transcript` was given. */
+  /** The transcript exists after `parse`, if `--transcript` was given. */
   protected transcript: Transcript | undefined
   #flags: SharedFlags = {}
   #settingsFile: Promise<SettingsFile> | undefined

@@ -16,7 +16,7 @@ type ChangeFlags = Interfaces.InferredFlags<typeof changeFlags>
 /** What `--json` prints after a change, or after `--dry-run`. */
 export type ChangeOutput = ChangeResult | { readonly plan: PlanSummary }
 
-/** This has the exit code of each outcome that isn't thrown. */
+/** The exit code of each outcome that isn't thrown. */
 export const EXIT_CODES = {
   done: EXIT.done,
   'not-due': EXIT.done,

@@ -1,4 +1,4 @@
-/** This is the style sheet of both pages. Their security policy has its hash, and allows no other. */
+/** The style sheet of both pages. Their security policy has its hash, and allows no other. */
 export const STYLE = `
 :root {
   color-scheme: light dark;

@@ -79,7 +79,7 @@ export function hintList(hints: readonly string[]): Content {
   )
 }
 
-/** Each has its own shape, so that color isn't needed to tell them apart. Its name is its CSS class. */
+/** Each sign has its own shape, so that it needs no color. Its name is its CSS class. */
 const SIGNS = {
   ok: markup`<circle cx="16" cy="16" r="15" class="fill"/><path d="M9 16.6l4.8 4.8L23.4 11" class="cut"/>`,
   warning: markup`<path d="M16 2L31 29H1z" class="fill"/><path d="M16 11v9m0 3.6v.4" class="cut"/>`,

@@ -5,12 +5,12 @@ import type { Operator } from '../common/operator.js'
 
 /** The file of `--events` or `--transcript`. */
 export interface LogFile {
-  /** It never throws, since a full disk must not stop a change. It warns once instead. */
+  /** Appends text. After an error it warns once, since a full disk must not stop a change. */
   append(text: string): void
   close(): void
 }
 
-/** These are the process's own descriptors, such as a shell makes for `>(jq)`. */
+/** The process's own descriptors, such as a shell makes for `>(jq)`. */
 const OWN_DESCRIPTOR = /^\/dev\/(null|fd\/\d+)$/
 
 /**

@@ -31,11 +31,11 @@ export class Progress {
   #upcoming: readonly Step[] = []
   #namesUser = true
   #step: Step | null = null
-  /** These two have the step's last event and last command for each user and target. */
+  /** The two maps have the step's last event and last command for each user and target. */
   readonly #latest = new Map<string, HsmEvent>()
   readonly #commands = new Map<string, string>()
   #published: string[] = []
-  /** This has the end of each wait, in milliseconds since 1970. */
+  /** The end of each wait, in milliseconds since 1970. */
   readonly #waits = new Map<string, number>()
 
   /** Whether there is something to animate. A hook needs the terminal for its own output. */
@@ -49,6 +49,7 @@ export class Progress {
     this.#namesUser = users.length > 1
   }
 
+  /** Records an event. Call it before asking for that event's lines. */
   apply(event: RunEvent): void {
     if ('hsmIds' in event) this.#latest.set(this.#subjectOf(event), event)
     switch (event.type) {
@@ -102,6 +103,7 @@ export class Progress {
     return [TITLES[this.#step], ...details.slice(-8), ...waits]
   }
 
+  /** Returns the titles of the stages that haven't started. */
   upcomingTitles(): string[] {
     return this.#upcoming.map((step) => TITLES[step])
   }

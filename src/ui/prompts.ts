@@ -10,7 +10,7 @@ export function hasTerminal(): boolean {
   return process.stdin.isTTY === true && process.stderr.isTTY === true
 }
 
-/** @throws {LockstepError} `USAGE` without a terminal, `INTERRUPTED` at Ctrl-C */
+/** Asks a question whose default is no. It throws as `askSecret` does. */
 export async function askYesNo(message: string, signal: AbortSignal): Promise<boolean> {
   requireTerminal(message, 'To go on without the question, add --yes.')
   const { default: confirm } = await import('@inquirer/confirm')
@@ -20,7 +20,10 @@ export async function askYesNo(message: string, signal: AbortSignal): Promise<bo
   })
 }
 
-/** @throws {LockstepError} `USAGE` without a terminal, `INTERRUPTED` at Ctrl-C */
+/**
+ * Asks without an echo, until the answer isn't empty and, with `twice`, has been repeated.
+ * @throws {LockstepError} `USAGE` without a terminal, `INTERRUPTED` at Ctrl-C
+ */
 export async function askSecret(
   question: string,
   twice: boolean,

@@ -24,7 +24,7 @@ interface AllOutput {
   readonly plans?: readonly PlanSummary[]
 }
 
-/** These are a person's decision about one rotation, so nothing may repeat them. */
+/** These flags are a person's decision about one rotation, so nothing may repeat them. */
 const FOR_ONE_ROTATION = ['new-password', 'current-password', 'pause-before', 'retry', 'take-over']
 
 const WORST_FIRST = [EXIT.paused, EXIT.usage, EXIT.nothingChanged, EXIT.doneWithIssues, EXIT.inUse]

@@ -19,7 +19,7 @@ export interface Verdict {
   readonly text: string
 }
 
-/** This has the tone of each state of a Region. */
+/** The tone of each state of a Region. */
 export const TONES: Record<RegionStatus['state'], Tone> = {
   current: 'ok',
   empty: 'warning',
