@@ -2,6 +2,7 @@ import type { MetadataBearer } from '@smithy/types'
 import { type ErrorCode, LockstepError } from '../common/errors.js'
 import { shellWord, truncate } from '../common/text.js'
 import type { Identity, Place } from './aws.js'
+import { ProxyError } from './proxy.js'
 
 type SdkError = NodeJS.ErrnoException & Partial<MetadataBearer>
 
@@ -49,17 +50,20 @@ export function awsError(error: unknown, action: string, place: Place): Lockstep
   }
   if (UNTRUSTED.test(code)) {
     const hint = 'Set AWS_CA_BUNDLE to a PEM file with the CA of your proxy or endpoint.'
-    return failure('AWS_UNREACHABLE', `can't verify the TLS certificate of AWS in ${region}`, hint)
+    return failure('AWS_FAILED', "this host can't verify the TLS certificate of AWS", hint)
+  }
+  if (error instanceof ProxyError) {
+    const hint = 'Check the address and the login in HTTPS_PROXY.'
+    return failure('AWS_FAILED', "this host can't use its proxy", hint)
   }
   if (isOutage(error)) return failure('AWS_UNREACHABLE', `${region} doesn't answer ${action}`)
   return failure('AWS_FAILED', `${action} failed in ${region}`)
 }
 
-/** Tells whether an error of the SDK means that a Region is silent or broken. A refusal is an answer. */
-export function isOutage(error: unknown): boolean {
-  const { name, code = '', $metadata } = error as SdkError
-  const status = $metadata?.httpStatusCode ?? 0
-  return name === 'TimeoutError' || NO_CONNECTION.test(code) || status >= 500
+/** Tells whether an error of the SDK is an outage, or a fault of this host's proxy or CA bundle. */
+export function isNetworkError(error: unknown): boolean {
+  const { code = '' } = error as SdkError
+  return isOutage(error) || error instanceof ProxyError || UNTRUSTED.test(code)
 }
 
 /** Tells whether a Region answered as it does if the account hasn't enabled it. */
@@ -85,4 +89,11 @@ export function messageOf(error: unknown): string {
 export function signInHints({ profile }: Identity): string[] {
   const flag = profile === undefined ? '' : ` --profile ${shellWord(profile)}`
   return ['To test your credentials:', `aws sts get-caller-identity${flag}`]
+}
+
+/** Tells whether an error of the SDK means that a Region is silent or broken. A refusal is an answer. */
+function isOutage(error: unknown): boolean {
+  const { name, code = '', $metadata } = error as SdkError
+  const status = $metadata?.httpStatusCode ?? 0
+  return name === 'TimeoutError' || NO_CONNECTION.test(code) || status >= 500
 }

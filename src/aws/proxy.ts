@@ -2,6 +2,16 @@ import type { Agent, ClientRequest } from 'node:http'
 import type { ConnectionOptions } from 'node:tls'
 import { LockstepError } from '../common/errors.js'
 
+/** A fault of this host's proxy, and not of a Region. The SDK retries by the system's `code`. */
+export class ProxyError extends Error {
+  constructor(
+    message: string,
+    readonly code?: string,
+  ) {
+    super(message)
+  }
+}
+
 /**
  * Chooses the proxy for an HTTPS request as the AWS CLI does: `HTTPS_PROXY`, unless `NO_PROXY`
  * matches the host. A lower-case variable overrides the upper-case one, even if it's empty. The
@@ -41,10 +51,17 @@ export async function openTunnel(
       request.once('proxyConnect', (response: { statusCode: number }) => {
         status = response.statusCode
       })
-      const socket = await super.connect(request, { ...tls, ...options })
+      const socket = await super.connect(request, { ...tls, ...options }).catch((error) => {
+        throw new ProxyError(
+          `The proxy ${proxy.host} failed: ${error.code ?? error.message}`,
+          error.code,
+        )
+      })
       if (status === 200) return socket
       socket.destroy()
       const message = `The proxy ${proxy.host} refused ${options.host} (HTTP ${status}).`
+      // Status 407 asks for the proxy's login. Any other may concern only this Region.
+      if (status === 407) throw new ProxyError(message)
       throw Object.assign(new Error(message), { code: 'ECONNABORTED' })
     }
   }

@@ -12,7 +12,7 @@ import type { Operator } from '../common/operator.js'
 import { nearest } from '../common/text.js'
 import type { Place } from './aws.js'
 import type { Connections } from './connections.js'
-import { awsError, isOutage, messageOf, signInHints } from './errors.js'
+import { awsError, isNetworkError, messageOf, signInHints } from './errors.js'
 import { profileName, readProfiles } from './profiles.js'
 
 const RENEW_BEFORE_MS = 60_000
@@ -130,7 +130,7 @@ function expiresSoon({ expiration }: Credentials): boolean {
 }
 
 function signInError(error: unknown, place: Place): LockstepError {
-  if (error instanceof LockstepError || isOutage(error))
+  if (error instanceof LockstepError || isNetworkError(error))
     return awsError(error, 'the sign-in', place)
   const headline = place.roleArn
     ? `can't assume ${place.roleArn}`

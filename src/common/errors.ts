@@ -19,7 +19,7 @@ export const ERROR_CODES = {
   AWS_SIGN_IN_FAILED: "There are no valid AWS credentials, or a role can't be assumed.",
   AWS_DENIED: 'A permission is missing.',
   AWS_UNREACHABLE: "A Region doesn't answer.",
-  AWS_FAILED: 'AWS answered with another error.',
+  AWS_FAILED: 'AWS answered with another error, or the proxy or CA bundle is wrong.',
   CLUSTER_NOT_FOUND: "AWS doesn't list a cluster.",
   CLUSTER_UNUSABLE: "A cluster or one of its HSMs isn't active, or two HSMs share an address.",
   NOT_A_CLONE: "The clusters aren't clones of each other.",

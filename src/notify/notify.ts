@@ -1,4 +1,5 @@
 import { stripVTControlCharacters } from 'node:util'
+import { ProxyError } from '../aws/proxy.js'
 import { isoTime } from '../common/clock.js'
 import { LockstepError } from '../common/errors.js'
 import type { RegionName } from '../common/ids.js'
@@ -75,7 +76,7 @@ async function tryToDeliver(
         .then(() => `no answer within ${ANSWER_WITHIN_S} s`),
     ])
   } catch (error) {
-    if (error instanceof LockstepError) return error.message
+    if (error instanceof LockstepError || error instanceof ProxyError) return error.message
     // Node's own messages may quote the URL.
     const { code, name } = error as NodeJS.ErrnoException
     return code ?? name

@@ -290,7 +290,10 @@ describe('a proxy and a CA bundle', () => {
       NO_PROXY: '*',
       AWS_ENDPOINT_URL: `https://127.0.0.1:${proxy.awsPort}`,
     })
-    expect((await errorOf(describeClusters(aws, EU))).message).toContain('TLS certificate')
+    expect(await errorOf(describeClusters(aws, EU))).toMatchObject({
+      code: 'AWS_FAILED',
+      message: expect.stringContaining('TLS certificate'),
+    })
     process.env['AWS_CA_BUNDLE'] = home.path('missing.pem')
     expect((await errorOf(describeClusters(openAws(operator), EU))).code).toBe('FILE_UNUSABLE')
     process.env['AWS_CA_BUNDLE'] = home.path('ca.pem')
@@ -301,10 +304,23 @@ describe('a proxy and a CA bundle', () => {
     using _proxy = await startProxy('TEST-SECRET-wrong')
     const error = await errorOf(describeClusters(aws, EU))
     expect(error).toMatchObject({
-      code: 'AWS_UNREACHABLE',
+      code: 'AWS_FAILED',
       message: expect.stringMatching(/proxy.*407/),
     })
     expect(inspect(error)).not.toContain('TEST-SECRET')
+  })
+
+  test.each([
+    ['a call', EU],
+    ['a sign-in', { ...EU, roleArn: ROLE }],
+  ])('%s blames the Region if a proxy says 503, but not if the proxy is down', async (_, place) => {
+    nock.restore()
+    using proxy = await listen(createServer())
+    proxy.server.on('connect', (_request, socket) => socket.end('HTTP/1.1 503 No\r\n\r\n'))
+    process.env['HTTPS_PROXY'] = proxy.url
+    expect((await errorOf(describeClusters(aws, place))).code).toBe('AWS_UNREACHABLE')
+    proxy.server.close()
+    expect((await errorOf(describeClusters(aws, place))).code).toBe('AWS_FAILED')
   })
 
   test.each([
