@@ -1,5 +1,5 @@
 /** Keeps values of the same shape apart: an `HsmId` can't be passed as an `EniIp`. */
-export type Branded<T, Name extends string> = T & { readonly __brand: Name }
+type Branded<T, Name extends string> = T & { readonly __brand: Name }
 
 /**
  * `cluster-` and 11 to 16 characters of base 32 (no 0, 1, 8, 9). Source: CloudHSM v2 API model.

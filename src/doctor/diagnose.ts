@@ -88,7 +88,7 @@ async function observeRegion(
   const checks = [identity]
   if (clusters.code !== identity.code) checks.push({ topic: 'route', region, ...clusters.toJSON() })
   // After one of these errors, each secret would only repeat it.
-  if (!hasCode(clusters, 'AWS_UNREACHABLE', 'AWS_SIGN_IN_FAILED'))
+  if (!hasCode(clusters, 'AWS_UNREACHABLE', 'AWS_SIGN_IN_FAILED', 'AWS_FAILED'))
     checks.push(...(await observeSecrets(family, region)))
   return { checks, clusters: [] }
 }
