@@ -124,7 +124,8 @@ function appendFamily(text: string, family: readonly string[]): string {
   const families = parseDocument(text).get('families', true)
   const [start, , end] = (isMap(families) && families.range) || []
   const indent = / +$/.exec(text.slice(0, start))?.[0] ?? '  '
-  const before = text.slice(0, end).trimEnd()
+  // Comments and empty lines above the file's next key belong to that key.
+  const before = text.slice(0, end).replace(/(\n(#.*)?)+$/, '')
   const lines = family.map((line) => `\n${indent}${line}`)
   return before + lines.join('') + (text.slice(before.length) || '\n')
 }
