@@ -1,7 +1,11 @@
 import { X509Certificate } from 'node:crypto'
-import { readFileSync } from 'node:fs'
+import { accessSync, constants, existsSync, readFileSync } from 'node:fs'
+import { dirname } from 'node:path'
 import type { Cluster } from '../clusters/cluster.js'
-import { tryOrNull } from '../common/errors.js'
+import { isoTime } from '../common/clock.js'
+import { LockstepError, tryOrNull } from '../common/errors.js'
+import { fileError } from '../common/files.js'
+import { formatDay } from '../common/text.js'
 
 /** Both utilities have this default. Source: AWS CloudHSM User Guide, `activate-cluster`. */
 export const DEFAULT_CA_FILE = '/opt/cloudhsm/etc/customerCA.crt'
@@ -9,19 +13,82 @@ export const DEFAULT_CA_FILE = '/opt/cloudhsm/etc/customerCA.crt'
 const PEM =
   /-----BEGIN (?:TRUSTED |X509 )?CERTIFICATE-----[^-]+-----END (?:TRUSTED |X509 )?CERTIFICATE-----/g
 
-/**
- * Tells whether a CA file issued a cluster's certificate. It returns null if either can't be read.
- */
+/** A utility connects to a cluster with these files. Their paths are absolute. */
+export interface Certificates {
+  /** The CA file has the issuer of the cluster's certificate. */
+  readonly caFile: string
+  /** The other files, such as a key for mutual TLS, are by their key in the client config. */
+  readonly files: Readonly<Record<string, string>>
+}
+
+/** The function makes a path of a client config absolute. */
+export type LocateFile = (path: string) => string
+
+/** Returns the files that the matching keys of a client config name. */
+export function filesIn(settings: object, keys: RegExp, locate: LocateFile): Certificates['files'] {
+  const files: Record<string, string> = {}
+  for (const [key, path] of Object.entries(settings)) {
+    if (keys.test(key) && typeof path === 'string' && path !== '') files[key] = locate(path)
+  }
+  return files
+}
+
+/** Returns the first fault of the files with which this host connects to a cluster, if any. */
+export function findCertificateFault(
+  { caFile, files }: Certificates,
+  cluster: Cluster | undefined,
+  now: number,
+): LockstepError | null {
+  for (const path of [caFile, ...Object.values(files)].filter(isOnThisHost)) {
+    try {
+      accessSync(path, constants.R_OK)
+    } catch (error) {
+      return fileError(error, 'read', path).withHints(
+        "The utility needs this file. If it's elsewhere, correct its path in the host's client config.",
+      )
+    }
+  }
+  if (!isOnThisHost(caFile)) return null
+  const expiry = readExpiry(caFile)
+  if (expiry === null) return wrongCa(`${caFile} has no PEM certificate`)
+  if (checkIssuer(caFile, cluster) === false) {
+    return wrongCa(`${caFile} didn't issue the certificate of ${cluster?.clusterId}`)
+  }
+  return Date.parse(expiry) <= now ? wrongCa(`${caFile} expired on ${formatDay(expiry)}`) : null
+}
+
+/** Returns the ISO time at which a CA file's first certificate expires, or null if it has none. */
+export function readExpiry(path: string): string | null {
+  const times = readChain(path).map(({ validTo }) => Date.parse(validTo))
+  return times.length === 0 ? null : isoTime(Math.min(...times))
+}
+
+/** Tells whether a CA file issued a cluster's certificate. It's null if either can't be read. */
 export function checkIssuer(path: string, cluster: Cluster | undefined): boolean | null {
   const certificate = cluster?.certificate
   if (certificate === undefined) return null
-  const chain = tryOrNull(() => parseChain(readFileSync(path, 'utf8')))
-  return chain?.length ? hasIssued(chain, certificate) : null
+  const chain = readChain(path)
+  return chain.length > 0 ? hasIssued(chain, certificate) : null
 }
 
-/** Parses the certificates of a CA file. It throws if one is damaged. */
-export function parseChain(text: string): readonly X509Certificate[] {
-  return (text.match(PEM) ?? []).map((pem) => new X509Certificate(pem))
+/** Without AWS's folder, the utility is the simulator's, or runs in a container or elsewhere. */
+function isOnThisHost(path: string): boolean {
+  const folder = dirname(DEFAULT_CA_FILE)
+  return dirname(path) !== folder || existsSync(folder)
+}
+
+function wrongCa(message: string): LockstepError {
+  return new LockstepError('CLIENT_CONFIG_UNUSABLE', message, {
+    hints: [
+      "It must be the certificate of the CA that signed the source cluster's request (customerCA.crt).",
+    ],
+  })
+}
+
+/** A file that is missing or damaged has no certificates. */
+function readChain(path: string): readonly X509Certificate[] {
+  const pems = tryOrNull(() => readFileSync(path, 'utf8').match(PEM)) ?? []
+  return tryOrNull(() => pems.map((pem) => new X509Certificate(pem))) ?? []
 }
 
 /** Tells whether a chain has the issuer of a cluster's certificate, or that certificate itself. */

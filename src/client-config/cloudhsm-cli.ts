@@ -1,21 +1,36 @@
-import { type Cluster, hasAddress, shortAddress } from '../clusters/cluster.js'
+import * as z from 'zod'
+import { hasAddress, shortAddress } from '../clusters/cluster.js'
 import { hostnameOf, isHostname, type RoutedHsm } from './addresses.js'
-import { DEFAULT_CA_FILE } from './certificates.js'
-import { type Inheritance, inherit, type KnownClusters, type RoutedCluster } from './inheritance.js'
-import type { CliConfigDocument } from './schemas.js'
+import { DEFAULT_CA_FILE, filesIn, type LocateFile } from './certificates.js'
+import type { Entry, KnownClusters, RoutedCluster } from './inheritance.js'
+import { PORTS } from './installation.js'
 
-type CliCluster = CliConfigDocument['clusters'][number]
-type CliSettings = CliCluster['cluster']
-type CliServer = CliSettings['servers'][number]
+/** A server without `enable` is enabled. */
+const serverSchema = z.looseObject({ hostname: z.string(), enable: z.boolean().optional() })
+type CliServer = z.infer<typeof serverSchema>
 
-/** CloudHSM CLI connects to this port. Source: AWS CloudHSM User Guide, `choose-client-sdk`. */
-export const CLI_PORT = 2223
+const elementSchema = z.looseObject({
+  type: z.string(),
+  cluster: z.looseObject({
+    cluster_id: z.string().optional(),
+    hsm_ca_file: z.string().optional(),
+    options: z.looseObject({}).nullish(),
+    servers: z.array(serverSchema),
+  }),
+})
+type CliElement = z.infer<typeof elementSchema>
+
+/** The schema checks `cloudhsm-cli.cfg`. */
+export const cliSchema = z.looseObject({ clusters: z.array(elementSchema) })
+
+/** `cloudhsm-cli.cfg` has an element for each cluster. */
+export type CliDocument = z.infer<typeof cliSchema>
 
 /**
- * AWS's configure tool writes this on Linux. Users report `hsm1` as the type of hsm2m.medium
- * clusters too. Source of the paths: AWS CloudHSM User Guide, `configure-tool-params5`.
+ * AWS's configure tool writes these settings on Linux. Users report `hsm1` as the type of
+ * hsm2m.medium clusters too. Source of the path: AWS CloudHSM User Guide, `configure-tool-params5`.
  */
-const CLI_DEFAULTS = {
+const DEFAULTS = {
   type: 'hsm1',
   logging: {
     log_type: 'file',
@@ -23,109 +38,101 @@ const CLI_DEFAULTS = {
     log_level: 'info',
     log_interval: 'daily',
   },
-} as const
+}
 
-/** Finds the element whose settings a cluster gets. */
-export function inheritFromCli(
-  base: CliConfigDocument | undefined,
-  member: RoutedCluster | Cluster,
-  known: KnownClusters,
-): Inheritance<CliCluster> {
-  const entries = (base?.clusters ?? []).map((element) => ({
-    element,
-    clusterId: element.cluster.cluster_id,
-    hostnames: element.cluster.servers.map(({ hostname }) => hostname),
-    caFile: element.cluster.hsm_ca_file ?? DEFAULT_CA_FILE,
-    keyFile: element.cluster.client_key_hsm_tls_path,
-  }))
-  return inherit(entries, member, known)
+/** The keys for mutual TLS, such as `client_cert_hsm_tls_path`, differ between versions. */
+const FILE_KEYS = /_(path|file)$/
+
+/** Returns an entry for each cluster. */
+export function cliEntries({ clusters }: CliDocument, locate: LocateFile): Entry[] {
+  return clusters.map(({ type, cluster }, position) => {
+    const { cluster_id: clusterId, hsm_ca_file: caFile, servers, ...settings } = cluster
+    const enabled = servers.filter(({ enable }) => enable !== false)
+    return {
+      position,
+      clusterId,
+      type,
+      hostnames: enabled.map(({ hostname }) => hostname).filter(isHostname),
+      caFile: locate(caFile || DEFAULT_CA_FILE),
+      files: filesIn(settings, FILE_KEYS, locate),
+      settings,
+    }
+  })
 }
 
 /**
- * Returns one element of `clusters`, with exactly these HSMs, all enabled.
- * @param base supplies the settings
+ * Returns the clusters of a session's client config. It turns off the check with which the program
+ * refuses to list the keys of a cluster with one HSM. That protects new keys, and a session creates
+ * none. Source: AWS CloudHSM User Guide, `troubleshoot-key-availability-check`.
  */
-export function clusterElement(
-  { clusterId, hsms }: RoutedCluster,
-  base: CliConfigDocument | undefined,
-  known: KnownClusters,
-): CliCluster {
-  const { from, element: template, caFile } = inheritFromCli(base, { clusterId, hsms }, known)
-  const own = from === 'own' ? template : undefined
-  const { cluster_id: _, servers, ...settings }: CliSettings = template?.cluster ?? { servers: [] }
+export function cliSessionClusters(members: readonly RoutedCluster[]): CliElement[] {
+  return members.map(newElement).map(({ type, cluster }) => {
+    const options = { ...cluster.options, disable_key_availability_check: true }
+    return { type, cluster: { ...cluster, options } }
+  })
+}
+
+/**
+ * Returns a client config that has only these clusters.
+ * @param host supplies the logging, since this account may not write AWS's default log
+ */
+export function newCliConfig(members: readonly RoutedCluster[], host?: CliDocument): CliDocument {
+  return { clusters: members.map(newElement), logging: host?.['logging'] ?? DEFAULTS.logging }
+}
+
+/**
+ * Returns a client config with the current HSMs of these clusters, whose entries are from that
+ * file. Its unrelated clusters stay, because other programs may use them.
+ */
+export function updatedCliConfig(
+  members: readonly RoutedCluster[],
+  { family }: KnownClusters,
+  existing: CliDocument,
+): CliDocument {
+  const added = new Set(members)
+  const kept: CliElement[] = []
+  for (const [position, element] of existing.clusters.entries()) {
+    const owner = members.find(({ entry }) => entry.from === 'own' && entry.position === position)
+    if (owner !== undefined) {
+      added.delete(owner)
+      kept.push(updatedElement(element, owner))
+    } else if (isUnrelated(element, family)) kept.push(element)
+  }
+  return { ...existing, clusters: [...kept, ...[...added].map(newElement)] }
+}
+
+/** A cold or skipped member's addresses lead nowhere, and a new installation has only a placeholder. */
+function isUnrelated({ cluster }: CliElement, family: readonly string[]): boolean {
+  if (cluster.cluster_id !== undefined) return !family.includes(cluster.cluster_id)
+  return cluster.servers.some(({ hostname }) => isHostname(hostname))
+}
+
+function newElement({ clusterId, hsms, entry }: RoutedCluster): CliElement {
+  // A clone may have HSMs of another type.
+  const ownType = entry.from === 'own' ? entry.type : undefined
   return {
-    ...template,
-    type: own?.type ?? CLI_DEFAULTS.type,
+    type: ownType ?? DEFAULTS.type,
     cluster: {
       cluster_id: clusterId,
-      ...settings,
-      hsm_ca_file: caFile,
-      servers: hsms.map((hsm) => serverElement(hsm, servers)),
+      hsm_ca_file: entry.caFile,
+      ...entry.settings,
+      ...entry.files,
+      servers: hsms.map(newServer),
     },
   }
 }
 
-/**
- * Turns off the check with which the program refuses to list the keys of a cluster with one HSM.
- * Source: AWS CloudHSM User Guide, `troubleshoot-key-availability-check`.
- */
-export function withoutKeyAvailabilityCheck(element: CliCluster): CliCluster {
-  const options = { ...element.cluster.options, disable_key_availability_check: true }
-  return { ...element, cluster: { ...element.cluster, options } }
-}
-
-/**
- * Returns the client config with the current HSMs of these clusters. Its other clusters stay,
- * because other programs may use them.
- * @param existing without it, AWS's defaults apply
- */
-export function updatedCliConfig(
-  members: readonly RoutedCluster[],
-  known: KnownClusters,
-  existing: CliConfigDocument = { clusters: [], logging: CLI_DEFAULTS.logging },
-): CliConfigDocument {
-  // The addresses of the family's cold or skipped clusters lead nowhere.
-  const omitted = known.family.filter((id) => !members.some(({ clusterId }) => clusterId === id))
-  const clusters = existing.clusters.filter(
-    ({ cluster }) => !omitted.some((id) => id === cluster.cluster_id),
+/** A server stays as it's written, unless its HSM is gone or now uses its other address. */
+function updatedElement(element: CliElement, { clusterId, hsms }: RoutedCluster): CliElement {
+  const addresses: string[] = hsms.map(hostnameOf)
+  const kept = element.cluster.servers.filter(({ hostname }) =>
+    addresses.includes(shortAddress(hostname)),
   )
-  for (const { clusterId, hsms } of members) {
-    const { from, element } = inheritFromCli(existing, { clusterId, hsms }, known)
-    // An earlier cluster may have taken an element without an ID.
-    if (element && clusters.includes(element) && (from === 'own' || isPlaceholder(element))) {
-      const servers = updatedServers(element.cluster.servers, hsms)
-      const cluster = { ...element.cluster, cluster_id: clusterId, servers }
-      clusters[clusters.indexOf(element)] = { ...element, cluster }
-    } else clusters.push(clusterElement({ clusterId, hsms }, existing, known))
-  }
-  return { ...existing, clusters: clusters.filter((element) => !isPlaceholder(element)) }
+  const added = hsms.filter((hsm) => !kept.some(({ hostname }) => hasAddress(hsm, hostname)))
+  const servers = [...kept, ...added.map(newServer)]
+  return { ...element, cluster: { cluster_id: clusterId, ...element.cluster, servers } }
 }
 
-/** A server keeps its place and the spelling of its address, unless the other one was chosen. */
-function updatedServers(old: readonly CliServer[], hsms: readonly RoutedHsm[]): CliServer[] {
-  const addresses = old.map(({ hostname }) => shortAddress(hostname))
-  const kept = old.flatMap((server) => {
-    const hsm = hsms.find((listed) => hasAddress(listed, server.hostname))
-    if (hsm === undefined) return []
-    const hostname = hostnameOf(hsm)
-    return [addresses.includes(hostname) ? server : { ...server, hostname }]
-  })
-  const added = hsms.filter((hsm) => !addresses.some((address) => hasAddress(hsm, address)))
-  return [...kept, ...added.map((hsm) => serverElement(hsm, old))]
-}
-
-function isPlaceholder({ cluster }: CliCluster): boolean {
-  return (
-    cluster.cluster_id === undefined &&
-    cluster.servers.every(({ hostname }) => !isHostname(hostname))
-  )
-}
-
-function serverElement(hsm: RoutedHsm, existing: readonly CliServer[]): CliServer {
-  return {
-    ...(existing.find(({ hostname }) => hasAddress(hsm, hostname)) ?? existing[0]),
-    hostname: hostnameOf(hsm),
-    port: CLI_PORT,
-    enable: true,
-  }
+function newServer(hsm: RoutedHsm): CliServer {
+  return { hostname: hostnameOf(hsm), port: PORTS['cloudhsm-cli'], enable: true }
 }

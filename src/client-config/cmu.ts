@@ -1,87 +1,112 @@
-import { type Cluster, hasAddress, shortAddress } from '../clusters/cluster.js'
+import * as z from 'zod'
+import { hasAddress, shortAddress } from '../clusters/cluster.js'
 import { hostnameOf, isHostname } from './addresses.js'
-import { checkIssuer, DEFAULT_CA_FILE } from './certificates.js'
-import { type Inheritance, inherit, type KnownClusters, type RoutedCluster } from './inheritance.js'
-import type { CmuConfigDocument } from './schemas.js'
+import { checkIssuer, DEFAULT_CA_FILE, filesIn, type LocateFile } from './certificates.js'
+import type { Entry, KnownClusters, RoutedCluster } from './inheritance.js'
+import { PORTS } from './installation.js'
 
-type CmuServer = CmuConfigDocument['servers'][number]
+const serverSchema = z.looseObject({
+  hostname: z.string(),
+  name: z.unknown().optional(),
+  enable: z.unknown().optional(),
+  e2e_encryption: z.looseObject({ owner_cert_path: z.string().optional() }).optional(),
+})
+type CmuServer = z.infer<typeof serverSchema>
 
-/** CMU connects to this port. */
-export const CMU_PORT = 2225
+/** The schema checks `cloudhsm_mgmt_util.cfg`. */
+export const cmuSchema = z.looseObject({ servers: z.array(serverSchema) })
 
-/**
- * AWS's configure tool writes this on Linux, for one server. The keys come from files that it
- * wrote. Source of the paths: AWS CloudHSM User Guide, `cloudhsm_mgmt_util-getting-started`.
- */
-export const CMU_DEFAULTS: CmuConfigDocument = {
-  scard: { certificate: 'cert-sc', enable: 'no', pkey: 'pkey-sc', port: CMU_PORT },
-  servers: [
-    {
-      CAfile: '',
-      CApath: '/opt/cloudhsm/etc/certs',
-      certificate: '/opt/cloudhsm/etc/client.crt',
-      e2e_encryption: { enable: 'yes', owner_cert_path: DEFAULT_CA_FILE },
-      enable: 'yes',
-      hostname: '',
-      name: '',
-      pkey: '/opt/cloudhsm/etc/client.key',
-      port: CMU_PORT,
-      server_ssl: 'yes',
-      ssl_ciphers: '',
-    },
-  ],
-}
-
-/** Finds the server whose settings a cluster's unlisted HSMs get. */
-export function inheritFromCmu(
-  base: CmuConfigDocument,
-  member: RoutedCluster | Cluster,
-  known: KnownClusters,
-): Inheritance<CmuServer> {
-  const entries = base.servers.map((element) => ({
-    element,
-    hostnames: [element.hostname],
-    caFile: caFileOf(element),
-    keyFile: element.pkey,
-  }))
-  const found = inherit(entries, member, known)
-  const own = base.servers
-    .map(({ hostname }) => hostname)
-    .filter((hostname) => member.hsms.some((hsm) => hasAddress(hsm, hostname)))
-  return { ...found, hostnames: [...own, ...found.hostnames] }
-}
+/** In `cloudhsm_mgmt_util.cfg`, a server's position is its server ID. */
+export type CmuDocument = z.infer<typeof cmuSchema>
 
 /**
- * Returns a session's client config. Addresses have one spelling, because CMU's output is searched
- * for them.
+ * AWS's configure tool writes these settings on Linux, as files that it wrote show.
+ * Source of the paths: AWS CloudHSM User Guide, `cloudhsm_mgmt_util-getting-started`.
  */
-export function cmuSessionConfig(
-  base: CmuConfigDocument,
+const DEFAULTS = {
+  scard: { certificate: 'cert-sc', enable: 'no', pkey: 'pkey-sc', port: PORTS.cmu },
+  server: {
+    CAfile: '',
+    CApath: '/opt/cloudhsm/etc/certs',
+    certificate: '/opt/cloudhsm/etc/client.crt',
+    pkey: '/opt/cloudhsm/etc/client.key',
+    server_ssl: 'yes',
+    ssl_ciphers: '',
+  },
+}
+
+const FILE_KEYS = /^(CAfile|CApath|certificate|pkey)$/
+
+/** Returns an entry for each enabled server. A disabled one may have outdated certificates. */
+export function cmuEntries({ servers }: CmuDocument, locate: LocateFile): Entry[] {
+  return servers.flatMap((server, position) => {
+    const { hostname, name: _name, port: _port, enable, e2e_encryption, ...settings } = server
+    if (enable === 'no') return []
+    return {
+      position,
+      hostnames: [hostname].filter(isHostname),
+      caFile: locate(e2e_encryption?.owner_cert_path || DEFAULT_CA_FILE),
+      files: filesIn(settings, FILE_KEYS, locate),
+      settings,
+    }
+  })
+}
+
+/**
+ * Returns the hostnames by server ID. The list ends before the first disabled server, because AWS
+ * doesn't say whether CMU counts that one.
+ */
+export function numberedServers({ servers }: CmuDocument): string[] {
+  const end = servers.findIndex(({ enable }) => enable === 'no')
+  return servers.slice(0, end < 0 ? undefined : end).map(({ hostname }) => hostname)
+}
+
+/** Returns a session's client config, which has exactly these HSMs, in their order. */
+export function cmuSessionConfig(members: readonly RoutedCluster[]): CmuDocument {
+  return { scard: DEFAULTS.scard, servers: members.flatMap(serversOf) }
+}
+
+/**
+ * Returns a client config with the current HSMs of these clusters. Scripts name HSMs by server ID,
+ * so each one that `entries` has keeps its place, and a new one first takes a place that is free.
+ * @param existing is the file of `entries`, if its servers are to stay as they are written
+ */
+export function mergedCmuConfig(
   members: readonly RoutedCluster[],
   known: KnownClusters,
-): CmuConfigDocument {
-  return {
-    ...base,
-    servers: members
-      .flatMap((member) => serversOf(base, member, known))
-      // A session needs each of its HSMs, at the server ID of its position.
-      .map((server) => (server.enable === 'no' ? { ...server, enable: 'yes' as const } : server))
-      .map((server) => atAddress(server, shortAddress(server.hostname))),
+  entries: readonly Entry[],
+  existing?: CmuDocument,
+): CmuDocument {
+  const hsms = members.flatMap((member) => member.hsms)
+  const unplaced = new Map(members.flatMap(serversOf).map((server) => [server.hostname, server]))
+  const places: (CmuServer | undefined)[] = []
+  for (const entry of entries) {
+    const old = existing?.servers[entry.position ?? -1]
+    const hsm = hsms.find((listed) => entry.hostnames.some((name) => hasAddress(listed, name)))
+    const server = hsm && unplaced.get(hostnameOf(hsm))
+    if (server === undefined) {
+      places.push(isUnrelated(entry, members, known) ? old : undefined)
+      continue
+    }
+    unplaced.delete(server.hostname)
+    places.push(old && shortAddress(old.hostname) === server.hostname ? old : server)
   }
+  const added = [...unplaced.values()]
+  const placed = places.flatMap((server) => server ?? added.shift() ?? [])
+  return { ...(existing ?? { scard: DEFAULTS.scard }), servers: [...placed, ...added] }
 }
 
-/**
- * Returns the client config with the current HSMs of these clusters, and then the unrelated
- * servers.
- */
-export function updatedCmuConfig(
-  members: readonly RoutedCluster[],
-  known: KnownClusters,
-  existing = CMU_DEFAULTS,
-): CmuConfigDocument {
-  const own = members.flatMap((member) => serversOf(existing, member, known))
-  const others = existing.servers.filter((server) => isUnrelated(server, own, known))
-  return { ...existing, servers: [...own, ...others] }
+/** CMU's results show a server's name, and sessions look for its address there. */
+function serversOf({ hsms, entry }: RoutedCluster): CmuServer[] {
+  return hsms.map(hostnameOf).map((hostname) => ({
+    name: hostname,
+    hostname,
+    port: PORTS.cmu,
+    enable: 'yes',
+    ...(entry.from === 'defaults' ? DEFAULTS.server : entry.settings),
+    ...entry.files,
+    e2e_encryption: { enable: 'yes', owner_cert_path: entry.caFile },
+  }))
 }
 
 /**
@@ -89,43 +114,19 @@ export function updatedCmuConfig(
  * server from an HSM that the family once had.
  */
 function isUnrelated(
-  server: CmuServer,
-  own: readonly CmuServer[],
+  { hostnames: [hostname], caFile }: Entry,
+  members: readonly RoutedCluster[],
   { family, listed }: KnownClusters,
 ): boolean {
+  if (hostname === undefined) return false
   const member = listed.find(({ clusterId }) => family.includes(clusterId))
-  const owners = listed.filter(({ hsms }) => hsms.some((hsm) => hasAddress(hsm, server.hostname)))
+  const owners = listed.filter(({ hsms }) => hsms.some((hsm) => hasAddress(hsm, hostname)))
   if (owners.length > 0) {
     return owners.every(
       ({ clusterId, certificateFingerprint }) =>
         !family.includes(clusterId) && certificateFingerprint !== member?.certificateFingerprint,
     )
   }
-  const caFile = caFileOf(server)
-  if (!isHostname(server.hostname) || own.map(caFileOf).includes(caFile)) return false
+  if (members.some(({ entry }) => entry.caFile === caFile)) return false
   return checkIssuer(caFile, member) !== true
-}
-
-function caFileOf(server: CmuServer): string {
-  return server.e2e_encryption?.owner_cert_path ?? DEFAULT_CA_FILE
-}
-
-function serversOf(base: CmuConfigDocument, member: RoutedCluster, known: KnownClusters) {
-  const { element, caFile } = inheritFromCmu(base, member, known)
-  const e2e_encryption = { enable: 'yes' as const, owner_cert_path: caFile }
-  const template = element ?? { ...CMU_DEFAULTS.servers[0], e2e_encryption, port: CMU_PORT }
-  return member.hsms.map((hsm): CmuServer => {
-    const hostname = hostnameOf(hsm)
-    const own = base.servers.find((server) => hasAddress(hsm, server.hostname))
-    if (own === undefined) return { ...template, hostname, name: hostname }
-    return shortAddress(own.hostname) === hostname ? own : atAddress(own, hostname)
-  })
-}
-
-function atAddress(server: CmuServer, hostname: string): CmuServer {
-  return {
-    ...server,
-    hostname,
-    name: server.name === server.hostname ? hostname : server.name,
-  }
 }

@@ -1,42 +1,43 @@
 import { requireActive } from '../clusters/active.js'
-import { chooseUtility, type UtilityName } from '../clusters/choose-utility.js'
+import type { UtilityName } from '../clusters/choose-utility.js'
 import {
   activeHsms,
   type Cluster,
   type HsmEndpoint,
+  hasAddress,
   othersAt,
   requireDistinctAddresses,
   showCluster,
 } from '../clusters/cluster.js'
-import { LockstepError } from '../common/errors.js'
 import type { ClusterId } from '../common/ids.js'
 import { CONNECT_MS, chooseAddresses, hostnameOf, isHostname, type RoutedHsm } from './addresses.js'
-import { updatedCliConfig } from './cloudhsm-cli.js'
-import { updatedCmuConfig } from './cmu.js'
-import { type ClientConfig, inheritFrom, PORTS } from './config-file.js'
-import type { KnownClusters } from './inheritance.js'
+import { type CliDocument, newCliConfig, updatedCliConfig } from './cloudhsm-cli.js'
+import { type CmuDocument, mergedCmuConfig } from './cmu.js'
+import type { ClientConfig, HostConfig } from './host-config.js'
+import { inherit, type KnownClusters, type RoutedCluster } from './inheritance.js'
+import { PORTS } from './installation.js'
 
 interface GenerateOptions {
-  /** The new config keeps this one's settings and its unrelated clusters. */
-  readonly base: ClientConfig | null
-  /** By default, it's the utility of `base`, or else the one that fits the clusters. */
-  readonly utility?: UtilityName | undefined
-  /** These are all clusters that AWS has listed, in any family. */
-  readonly listed?: readonly Cluster[]
+  readonly utility: UtilityName
+  /** The certificates, keys and server IDs come from this client config of that utility. */
+  readonly base: HostConfig
+  /** An update also keeps the rest of `base`, such as its unrelated clusters. */
+  readonly isUpdate: boolean
+  /** AWS has listed these clusters, of any family. */
+  readonly listed: readonly Cluster[]
   /** These members of the family are cold or skipped. The new config doesn't have them. */
-  readonly omitted?: readonly ClusterId[]
+  readonly omitted: readonly ClusterId[]
   /** The new config doesn't have these HSMs either. Each cluster must keep one. */
-  readonly skip?: readonly string[]
+  readonly skip: readonly string[]
 }
 
-/**
- * This is an HSM of a merged config. For CMU, `serverId` is its place in the file, counted from 0.
- */
-interface Server extends HsmEndpoint, RoutedHsm, Pick<Cluster, 'clusterId' | 'region'> {
-  readonly serverId: number
+/** A server is an HSM in a merged config. */
+export interface Server extends HsmEndpoint, RoutedHsm, Pick<Cluster, 'clusterId' | 'region'> {
+  /** CMU's server ID is the place in the file, counted from 0. CloudHSM CLI has none. */
+  readonly serverId: number | null
 }
 
-/** This is a merged client config, with what it lists. Each warning is a sentence or two. */
+/** A generated config comes with the HSMs that it lists. Each warning is a sentence or two. */
 export interface GeneratedConfig {
   readonly config: ClientConfig
   readonly servers: readonly Server[]
@@ -44,96 +45,76 @@ export interface GeneratedConfig {
 }
 
 /**
- * Returns the merged client config that lists every HSM of these clones, in their order.
- * @throws {LockstepError} `CLUSTER_UNUSABLE`, `CLIENT_CONFIG_UNUSABLE`
+ * Returns the merged client config that lists every HSM of these clones.
+ * @throws {LockstepError} `CLUSTER_UNUSABLE`
  */
 export async function generateConfig(
   clones: readonly Cluster[],
-  { base, utility: choice, listed = clones, omitted = [], skip = [] }: GenerateOptions,
+  options: GenerateOptions,
 ): Promise<GeneratedConfig> {
+  const { utility, base, listed, omitted, skip } = options
   for (const cluster of clones) requireActive(cluster, skip)
   const clusters = clones.map((cluster) => ({
     ...cluster,
     hsms: cluster.hsms.filter(({ hsmId }) => !skip.includes(hsmId)),
   }))
   requireDistinctAddresses(clusters)
-  const utility = chooseUtility(choice ?? base?.utility, clusters)
-  if (base !== null) requireUsable(base, utility)
 
   const known = { family: [...clusters.map(({ clusterId }) => clusterId), ...omitted], listed }
   const members = await Promise.all(
     clusters.map(async (cluster) => {
-      const { hostnames } = inheritFrom(base, cluster, known)
-      // A file must not change only because an address was slow once.
-      const options = { port: PORTS[utility], hostnames, listed, headStartMs: CONNECT_MS }
-      return { ...cluster, hsms: await chooseAddresses(activeHsms(cluster), options) }
+      const entry = inherit(base.entries, cluster, known)
+      const hsms = await chooseAddresses(activeHsms(cluster), {
+        port: PORTS[utility],
+        hostnames: entry.hostnames,
+        listed,
+        // A file must not change only because an address was slow once.
+        headStartMs: CONNECT_MS,
+      })
+      return { ...cluster, hsms, entry }
     }),
   )
-  const config: ClientConfig =
-    utility === 'cmu'
-      ? {
-          utility,
-          document: updatedCmuConfig(
-            members,
-            known,
-            base?.utility === utility ? base.document : undefined,
-          ),
-        }
-      : {
-          utility,
-          document: updatedCliConfig(
-            members,
-            known,
-            base?.utility === utility ? base.document : undefined,
-          ),
-        }
-  // HSMs are sorted by ID, so adding or removing one never reorders the others.
+  const config = merge(members, known, options)
   const servers = members
-    .flatMap(({ hsms, clusterId, region }) => hsms.map((hsm) => ({ ...hsm, clusterId, region })))
-    .map((server, serverId) => ({ serverId, ...server }))
+    .flatMap(({ hsms, clusterId, region }) =>
+      hsms.map((hsm) => ({ serverId: serverIdIn(config, hsm), ...hsm, clusterId, region })),
+    )
+    .sort((a, b) => (a.serverId ?? 0) - (b.serverId ?? 0))
   const warnings = [
-    ...inheritanceWarnings(base, clusters, known),
+    ...inheritanceWarnings(base, members),
     ...servers.flatMap((server) => sharingWarnings(server, listed)),
-    ...leftoverWarnings(config, servers),
+    ...(config.utility === 'cmu'
+      ? cmuWarnings(config.document, servers, base)
+      : cliWarnings(config.document, servers, options)),
   ]
   return { config, servers, warnings }
 }
 
-function requireUsable(base: ClientConfig, utility: UtilityName): void {
-  if (base.utility !== utility) {
-    throw new LockstepError(
-      'CLIENT_CONFIG_UNUSABLE',
-      `the file is a client config of ${base.utility}, not of ${utility}`,
-      { hints: ['Name another file.'] },
-    )
+function merge(
+  members: readonly RoutedCluster[],
+  known: KnownClusters,
+  { utility, base: { entries, content }, isUpdate }: GenerateOptions,
+): ClientConfig {
+  if (utility === 'cmu') {
+    const existing = isUpdate && content?.utility === utility ? content.document : undefined
+    return { utility, document: mergedCmuConfig(members, known, entries, existing) }
   }
-  // A wrong server ID is the wrong HSM.
-  const disabled =
-    base.utility === 'cmu' && base.document.servers.find(({ enable }) => enable === 'no')
-  if (!disabled) return
-  throw new LockstepError(
-    'CLIENT_CONFIG_UNUSABLE',
-    `the file has "enable": "no" for ${disabled.hostname}`,
-    {
-      hints: [
-        "AWS doesn't document how CMU numbers the servers of such a file. Enable or remove that server.",
-      ],
-    },
-  )
+  const old = content?.utility === utility ? content.document : undefined
+  if (isUpdate && old) return { utility, document: updatedCliConfig(members, known, old) }
+  return { utility, document: newCliConfig(members, old) }
+}
+
+function serverIdIn({ utility, document }: ClientConfig, hsm: HsmEndpoint): number | null {
+  if (utility !== 'cmu') return null
+  return document.servers.findIndex(({ hostname }) => hasAddress(hsm, hostname))
 }
 
 /** If one cluster finds nothing of the family in the file, none does. */
-function inheritanceWarnings(
-  base: ClientConfig | null,
-  [cluster]: readonly Cluster[],
-  known: KnownClusters,
-): string[] {
-  if (base === null || cluster === undefined) return []
-  const { from, hostnames, caFile } = inheritFrom(base, cluster, known)
-  const isUnsure = from === 'defaults' || (from === 'unidentified' && hostnames.some(isHostname))
-  if (!isUnsure) return []
+function inheritanceWarnings(base: HostConfig, [member]: readonly RoutedCluster[]): string[] {
+  const hasServers = base.entries.some(({ hostnames }) => hostnames.length > 0)
+  if (!hasServers || !member || ['own', 'clone'].includes(member.entry.from)) return []
   return [
-    `The client config had none of these clusters. Check their CA file, ${caFile}, and their key for mutual TLS.`,
+    `${base.path} had none of these HSMs. Check their CA certificate, ${member.entry.caFile}, and their key for mutual TLS.`,
   ]
 }
 
@@ -146,24 +127,49 @@ function sharingWarnings(server: Server, listed: readonly Cluster[]): string[] {
   )
 }
 
-function leftoverWarnings(config: ClientConfig, servers: readonly Server[]): string[] {
-  if (config.utility === 'cmu') {
-    return config.document.servers
-      .slice(servers.length)
-      .map(
-        ({ hostname }) =>
-          `The file also lists ${hostname}, which isn't in these clusters. In global mode, CMU changes users there too.`,
+function cmuWarnings(document: CmuDocument, own: readonly Server[], base: HostConfig): string[] {
+  const former = base.content?.utility === 'cmu' ? base.content.document.servers : []
+  const warnings: string[] = []
+  for (const [serverId, { hostname }] of document.servers.entries()) {
+    const hsm = own.find((server) => server.serverId === serverId)
+    if (hsm === undefined) {
+      warnings.push(
+        `Server ${serverId} is ${hostname}, which isn't in these clusters. In global mode, CMU changes users there too.`,
       )
-  }
-  return config.document.clusters.flatMap(({ cluster }) => {
-    if (!servers.some(({ clusterId }) => clusterId === cluster.cluster_id)) {
-      return `The file also lists ${cluster.cluster_id ?? 'a cluster without an ID'}, which wasn't checked or changed.`
     }
-    return cluster.servers
-      .filter(({ enable }) => enable === false)
-      .map(
-        ({ hostname }) =>
-          `${hostname} has "enable": false, so changes made with this file may miss that HSM.`,
+    const was = former[serverId]?.hostname ?? hostname
+    const isSame = hsm ? hasAddress(hsm, was) : was === hostname
+    if (isSame || !isHostname(was)) continue
+    warnings.push(
+      `Server ${serverId} was ${was} in ${base.path}, and is ${hostname} in the new config. Check scripts that use this server ID.`,
+    )
+  }
+  return warnings
+}
+
+function cliWarnings(
+  { clusters }: CliDocument,
+  own: readonly Server[],
+  { base, isUpdate }: GenerateOptions,
+): string[] {
+  const warnings: string[] = []
+  for (const { cluster } of clusters) {
+    if (!own.some(({ clusterId }) => clusterId === cluster.cluster_id)) {
+      const name = cluster.cluster_id ?? "a cluster without an ID, which --cluster-id can't choose"
+      warnings.push(`The file also lists ${name}. It wasn't checked or changed.`)
+      continue
+    }
+    for (const { hostname } of cluster.servers.filter(({ enable }) => enable === false)) {
+      warnings.push(
+        `${hostname} has "enable": false, so changes made with this file may miss that HSM.`,
       )
-  })
+    }
+  }
+  if (isUpdate && base.entries.length === 1 && clusters.length > 1) {
+    const id = clusters[0]?.cluster.cluster_id ?? 'ID'
+    warnings.push(
+      `With several clusters in the file, every call of CloudHSM CLI needs --cluster-id. Add --cluster-id ${id} to the scripts that use it.`,
+    )
+  }
+  return warnings
 }

@@ -1,24 +1,23 @@
-import { existsSync } from 'node:fs'
 import type { Aws, Place } from '../aws/aws.js'
 import { defaultPlace } from '../aws/regions.js'
-import { PORTS } from '../client-config/config-file.js'
-import { chooseUtility, UTILITIES, type UtilityName } from '../clusters/choose-utility.js'
+import { chooseUtility, isInstalled, PORTS } from '../client-config/installation.js'
+import { UTILITIES, type UtilityName } from '../clusters/choose-utility.js'
 import { activeHsms, type Cluster } from '../clusters/cluster.js'
 import { hasCode, LockstepError, orError, throwIfInterrupted } from '../common/errors.js'
+import { groupBy } from '../common/group-by.js'
 import { formatUsers, userKey } from '../common/hsm-user.js'
 import type { RegionName } from '../common/ids.js'
 import type { Operator } from '../common/operator.js'
-import { counted } from '../common/text.js'
+import { counted, firstLine } from '../common/text.js'
 import type { OpenFamily } from '../family/family.js'
 import { readPublicKey } from '../hsm/approvals/rsa.js'
 import type { HsmClient, Listing } from '../hsm/hsm-client.js'
-import { programPath } from '../hsm/installation.js'
 import { requireListed } from '../hsm/listed-users.js'
 import { openClient } from '../hsm/open-client.js'
 import { findUnreachable } from '../hsm/reachability.js'
 import { activeTargets } from '../hsm/target.js'
 import { readUsers } from '../users/list-users.js'
-import { checkCertificate } from './certificates.js'
+import { observeHostConfig } from './host-config.js'
 import { type Observation, observe } from './observation.js'
 import { observeSecrets } from './secrets.js'
 
@@ -42,18 +41,18 @@ export async function diagnoseFamily(family: OpenFamily): Promise<Diagnosis> {
     ofHost.push(await observe('admin', null, look))
   }
   throwIfInterrupted(family.operator.signal)
-  // Clusters usually share their CA file and their admin's secret.
+  // Clusters share their files and their admin's secret, and each session repeats a file's fault.
   const all = [...regions.flatMap(({ checks }) => checks), ...ofHost]
-  const distinct = new Map(all.map((check) => [JSON.stringify(check), check]))
+  const alike = groupBy(all, ({ region, message }) => `${region} ${firstLine(message)}`)
   return {
-    checks: [...distinct.values()],
+    checks: [...alike.values()].map(([first]) => first),
     next: ['No login was tried. To see whether each Region works:', family.commandLine('check')],
   }
 }
 
 /** Checks what can be checked without lockstep.yaml: the installed utilities and the AWS identity. */
 export async function diagnoseHost(aws: Aws, operator: Operator): Promise<Diagnosis> {
-  const utilities = UTILITIES.filter((utility) => existsSync(programPath(utility)))
+  const utilities = UTILITIES.filter(isInstalled)
   if (utilities.length === 0) utilities.push('cloudhsm-cli')
   const clients = utilities.map((utility) => openClient({ utility, operator, listed: () => [] }))
   const checks = await Promise.all([
@@ -97,18 +96,33 @@ async function observeClusters(
   family: OpenFamily,
   clusters: readonly Cluster[],
 ): Promise<Observation[]> {
-  const utility = chooseUtility(family.settings.utility, clusters)
+  const utility = chooseUtility(family.settings, clusters)
   const opening = family.openClient(clusters)
   const installed = await observe('utility', null, opening.then(checkUtility))
   const client = installed.code === null ? await opening : null
   const listings: Listing[] = []
-  const others = clusters.flatMap((cluster) => [
-    observe('certificate', null, checkCertificate(family, utility, cluster, clusters)),
-    observe('route', cluster.region, checkRoute(family, utility, client, cluster, listings)),
-  ])
-  const checks = [installed, ...(await Promise.all(others))]
-  if (listings.length > 0) checks.push(await observe('users', null, checkUsers(family, listings)))
-  return checks
+  const routes = await Promise.all(
+    clusters.map((cluster) =>
+      observe('route', cluster.region, checkRoute(family, utility, client, cluster, listings)),
+    ),
+  )
+  const checks = [...(await observeHostConfig(family, utility, clusters)), ...routes]
+  const [reached] = listings
+  if (client === null || reached === undefined) return [installed, ...checks]
+
+  // CMU shows what it can do only once it has reached an HSM.
+  const prompt = Promise.resolve(
+    client.requirePasswordPrompt?.(reached.target, family.operator.signal),
+  )
+  return [
+    await observe(
+      'utility',
+      null,
+      prompt.then(() => installed.message),
+    ),
+    ...checks,
+    await observe('users', null, checkUsers(family, listings)),
+  ]
 }
 
 /** Finds a typo in lockstep.yaml. The standby of `alternate` needn't exist yet. */

@@ -5,6 +5,7 @@ import type { RegionName } from '../common/ids.js'
 export interface Observation {
   readonly topic:
     | 'utility'
+    | 'config'
     | 'certificate'
     | 'identity'
     | 'route'
@@ -20,6 +21,13 @@ export interface Observation {
   readonly hints: readonly string[]
 }
 
+/** These errors are faults of this host, in whichever Region they were met. */
+const HOST_FAULTS: readonly ErrorCode[] = [
+  'FILE_UNUSABLE',
+  'CLIENT_CONFIG_UNUSABLE',
+  'UTILITY_FAILED',
+]
+
 /** Turns what a look has seen, or its error, into an observation, so that one problem hides no other. */
 export async function observe(
   topic: Observation['topic'],
@@ -27,6 +35,7 @@ export async function observe(
   look: Promise<string>,
 ): Promise<Observation> {
   const seen = await orError(look)
-  if (seen instanceof LockstepError) return { topic, region, ...seen.toJSON() }
-  return { topic, region, code: null, message: seen, hints: [] }
+  if (!(seen instanceof LockstepError))
+    return { topic, region, code: null, message: seen, hints: [] }
+  return { topic, region: HOST_FAULTS.includes(seen.code) ? null : region, ...seen.toJSON() }
 }

@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs'
 import { createRequire } from 'node:module'
 import { dirname, join } from 'node:path'
 import Mustache from 'mustache'
-import { chooseUtility } from '../clusters/choose-utility.js'
+import { chooseUtility } from '../client-config/installation.js'
 import type { Cluster } from '../clusters/cluster.js'
 import { isoTime } from '../common/clock.js'
 import { LockstepError, orError, throwIfInterrupted } from '../common/errors.js'
@@ -30,7 +30,7 @@ export async function buildRunbook(family: OpenFamily): Promise<string> {
     family: settings.name,
     day: formatDay(isoTime(family.clock.now())),
     simulated: await family.aws.isSimulated(family.placeOf(clusters[0].region)),
-    cmu: chooseUtility(settings.utility, clusters) === 'cmu',
+    cmu: chooseUtility(settings, clusters) === 'cmu',
     regions,
     places,
     hasOneRegion: regions.length === 1,

@@ -2,7 +2,7 @@ import { dirname, join } from 'node:path'
 import { type Aws, type Identity, type Place, placeKey } from '../aws/aws.js'
 import { openAws } from '../aws/open-aws.js'
 import { AwsSecret } from '../aws/secret.js'
-import { chooseUtility } from '../clusters/choose-utility.js'
+import { chooseUtility } from '../client-config/installation.js'
 import { type Cluster, showCluster } from '../clusters/cluster.js'
 import { describeClusters } from '../clusters/describe.js'
 import { cached } from '../common/cached.js'
@@ -146,10 +146,10 @@ class Family implements OpenFamily {
   }
 
   async openClient(clusters: readonly Cluster[]): Promise<HsmClient> {
-    const { members, utility, utilityPath, clientConfig, responseTimeoutMs } = this.settings
+    const { members, utilityPath, clientConfig, responseTimeoutMs } = this.settings
     const open = this.options.services?.openClient ?? openClient
     const client = await open({
-      utility: chooseUtility(utility, clusters),
+      utility: chooseUtility(this.settings, clusters),
       operator: this.operator,
       listed: () => this.seenClusters(),
       family: members.map(({ clusterId }) => clusterId),

@@ -1,6 +1,6 @@
 import { addAbortListener, setMaxListeners } from 'node:events'
 import pLimit from 'p-limit'
-import { PORTS } from '../client-config/config-file.js'
+import { PORTS } from '../client-config/installation.js'
 import { Secret } from '../common/secret.js'
 import { truncate } from '../common/text.js'
 import { announceWait, isBusyAnswer, retryWhileBusy } from './busy.js'

@@ -24,6 +24,12 @@ export interface HsmClient<Session = HsmSession> {
    */
   version(): Promise<string | null>
   /**
+   * Checks that CMU, which shows no version, is new enough to ask for a password. It sends no user's
+   * login to the target. Sessions do this themselves, before the first login.
+   * @throws {LockstepError} `UTILITY_FAILED`, and the errors of `open`
+   */
+  requirePasswordPrompt?(target: Target, signal: AbortSignal): Promise<void>
+  /**
    * Connects to these targets and checks that their HSMs are the ones that AWS lists.
    * @param signal ends connecting and any command that only reads, with an `interrupted` failure.
    *   No login or write begins after it. One that was sent ends like that once it's silent.
@@ -273,7 +279,7 @@ const FAILURES = {
   /** The utility ended or lost a connection. A new session may work. */
   disconnected: ['HSM_UNREACHABLE', 'lost the connection to'],
   /** The port accepts connections, but the utility was disconnected before its first answer. */
-  'turned-away': ['HSM_UNREACHABLE', 'the utility was turned away by'],
+  'turned-away': ['CLIENT_CONFIG_UNUSABLE', "this host's utility was turned away by"],
   busy: ['HSM_UNREACHABLE', 'gave up on the busy'],
   /** An address leads to another HSM, or the cluster has more HSMs than AWS listed. */
   'hsms-changed': ['CLUSTER_UNUSABLE', "AWS's list doesn't match what answers for"],
@@ -307,7 +313,7 @@ export class HsmFailure extends LockstepError {
    */
   constructor(
     readonly kind: HsmFailureKind,
-    detail: string,
+    readonly detail: string,
     readonly where: Where,
     hints = HINTS[kind] ?? [],
   ) {

@@ -1,7 +1,7 @@
+import { readHostConfig } from '../client-config/host-config.js'
 import { CliClient } from './cloudhsm-cli/client.js'
 import { CmuClient } from './cmu/client.js'
 import type { ClientOptions, HsmClient, UtilitySession } from './hsm-client.js'
-import { installedConfig } from './installation.js'
 
 /**
  * Returns a client for a utility of this host. It only reads the host's client config, and starts
@@ -9,7 +9,6 @@ import { installedConfig } from './installation.js'
  * @throws {LockstepError} `FILE_UNUSABLE`, `CLIENT_CONFIG_UNUSABLE`
  */
 export async function openClient(options: ClientOptions): Promise<HsmClient<UtilitySession>> {
-  const { utility, clientConfig } = options
-  if (utility === 'cmu') return new CmuClient(options, await installedConfig(utility, clientConfig))
-  return new CliClient(options, await installedConfig(utility, clientConfig))
+  const host = await readHostConfig(options.utility, options)
+  return options.utility === 'cmu' ? new CmuClient(options, host) : new CliClient(options, host)
 }

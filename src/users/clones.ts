@@ -1,5 +1,5 @@
+import { chooseUtility } from '../client-config/installation.js'
 import { inactiveError, inactiveHsms } from '../clusters/active.js'
-import { chooseUtility } from '../clusters/choose-utility.js'
 import { type Cluster, showClusterRef } from '../clusters/cluster.js'
 import type { LockstepError } from '../common/errors.js'
 import type { HsmUserRef } from '../common/hsm-user.js'
@@ -53,7 +53,7 @@ export async function openClones(
   const client = family
     ? await family.openClient(clusters)
     : await openClient({
-        utility: chooseUtility(undefined, clusters),
+        utility: chooseUtility({}, clusters),
         operator,
         listed: () => listed,
         transcript,

@@ -18,11 +18,10 @@ const LOST = 'cluster-ccccccccccc' as ClusterId
 
 function entry(element: string, hostname: string, clusterId?: string) {
   return {
-    element,
-    clusterId,
+    settings: { element }, clusterId,
     hostnames: [hostname],
     caFile: `/certs/${element}.crt`,
-    keyFile: undefined,
+    files: {},
   }
 }
 const ENTRIES = {
@@ -52,8 +51,8 @@ test.each([
   [['unknown', 'replaced'], undefined],
 ] as const)('of the entries %j, in either order, a cluster inherits from %s', (names, expected) => {
   const entries = names.map((name) => ENTRIES[name])
-  expect(ofClone(entries).element).toBe(expected)
-  expect(ofClone(entries.reverse()).element).toBe(expected)
+  expect(ofClone(entries).settings['element']).toBe(expected)
+  expect(ofClone(entries.reverse()).settings['element']).toBe(expected)
 })
 
 async function caFileWith(pem: string) {
@@ -64,14 +63,13 @@ async function caFileWith(pem: string) {
 
 test("an entry whose CA didn't issue the cluster's certificate is unrelated", async () => {
   const caFile = await caFileWith(otherCertificate)
-  expect(ofClone([{ ...ENTRIES.unknown, caFile }, ENTRIES.replaced]).element).toBe('replaced')
+  expect(ofClone([{ ...ENTRIES.unknown, caFile }, ENTRIES.replaced]).settings['element']).toBe('replaced')
 })
 
 test('an unrelated cluster with the same CA supplies only that file', async () => {
   const caFile = await caFileWith(certificate)
   expect(ofClone([{ ...ENTRIES.stranger, caFile }])).toEqual({
     from: 'defaults',
-    hostnames: [],
-    caFile,
+    hostnames: [], caFile, files: {}, settings: {},
   })
 })

@@ -2,7 +2,7 @@
 import { AssertionError } from 'node:assert'
 import { parseArgs } from 'node:util'
 import { openAws } from '../../src/aws/open-aws.js'
-import { chooseUtility } from '../../src/clusters/choose-utility.js'
+import { chooseUtility } from '../../src/client-config/installation.js'
 import { readClusterRef } from '../../src/clusters/cluster.js'
 import { systemClock } from '../../src/common/clock.js'
 import { isRegionName } from '../../src/common/ids.js'
@@ -57,7 +57,7 @@ async function main(): Promise<void> {
 }
 
 async function tryHsms(clusters: HsmLab['clusters'], name: string, only: string): Promise<void> {
-  const utility = chooseUtility(undefined, clusters)
+  const utility = chooseUtility({}, clusters)
   const client = await openClient({ utility, operator, listed: () => clusters })
   const password = await person.askSecret(`The password of ${name}:`)
   requireTypable(password, `the password of ${name}`)

@@ -64,7 +64,7 @@ test("a missing utility doesn't hide a missing route", async () => {
 
 test("an open port doesn't pass for a route if the HSM turns the utility away", async () => {
   await fleet.fault('mtls', '--region', 'eu-west-1')
-  expect(problemsOf(await diagnose())).toEqual(['eu-west-1 route'])
+  expect(problemsOf(await diagnose())).toEqual(['host route'])
 })
 
 test('credentials that a Region refuses are one problem', async () => {

@@ -107,7 +107,7 @@ describe('config generate', () => {
     serve()
     const out = home.path('merged.cfg')
     const result = await writeConfig(family(), { out })
-    expectScreen('config-generate.txt', renderConfig(result, { out: 'my merged.cfg' }))
+    expectScreen('config-generate.txt', renderConfig(result, 'my merged.cfg'))
     expect((await readFile(out, 'utf8')).match(/"10\.[\d.]+"/g)).toHaveLength(5)
     expect(await writeConfig(family(), { out })).toMatchObject({ diff: '', changed: false })
   })
@@ -122,7 +122,7 @@ describe('config generate', () => {
       skip: ['hsm-aaaaaaaaaa4', 'hsm-bbbbbbbbbb2'],
       check: true,
     })
-    expectScreen('config-check.txt', renderConfig(result, { out }).replaceAll(out, 'merged.cfg'))
+    expectScreen('config-check.txt', renderConfig(result, out).replaceAll(out, 'merged.cfg'))
     expect(await readFile(out, 'utf8')).toBe(text)
   })
 

@@ -1,4 +1,5 @@
 import { afterEach } from '@jest/globals'
+import { LOCATIONS } from '../../src/client-config/installation.js'
 import type { UtilityName } from '../../src/clusters/choose-utility.js'
 import type { ClusterId, EniIp, HsmId, RegionName } from '../../src/common/ids.js'
 import { Secret } from '../../src/common/secret.js'
@@ -8,7 +9,6 @@ import {
   HsmFailure,
   type UtilitySession,
 } from '../../src/hsm/hsm-client.js'
-import { LOCATIONS } from '../../src/hsm/installation.js'
 import { type Target, targetsOf } from '../../src/hsm/target.js'
 import { RecordingOperator } from '../helpers/operator.js'
 import { simulate } from '../helpers/simulator.js'

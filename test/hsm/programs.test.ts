@@ -4,7 +4,6 @@ import { readFile, writeFile } from 'node:fs/promises'
 import { join, relative } from 'node:path'
 import { setImmediate } from 'node:timers/promises'
 import { afterEach, describe, expect, jest, test } from '@jest/globals'
-import { clusterElement } from '../../src/client-config/cloudhsm-cli.js'
 import type { UtilityName } from '../../src/clusters/choose-utility.js'
 import type { EniIp, HsmId, RegionName } from '../../src/common/ids.js'
 import { type Target, targetsOf } from '../../src/hsm/target.js'
@@ -30,7 +29,7 @@ import {
 const newFolder = tempFolders()
 afterEach(() => void jest.restoreAllMocks().useRealTimers())
 
-const UNKNOWN = { family: [], listed: [] }
+
 /** No HSM listens there. */
 const CLUSTER: Omit<Target, 'id'> = {
   clusterId: A,
@@ -48,6 +47,11 @@ async function openWith(utility: UtilityName, path: string, options = {}) {
     targetsOf(utility, CLUSTER),
     new AbortController().signal,
   )
+}
+
+function clusterElement({ clusterId, hsms }: Pick<Target, 'clusterId' | 'hsms'>) {
+const servers = hsms.map(({ eniIp }) => ({ hostname: eniIp }))
+return { type: 'hsm1', cluster: { cluster_id: clusterId, servers } }
 }
 
 function setVariables(variables: NodeJS.ProcessEnv) {
@@ -169,7 +173,7 @@ describe('cloudhsm-cli', () => {
       `${path}.installed`,
       JSON.stringify({ ...installed, logging: { log_type: 'term' } }),
     )
-    await failureOf(openWith('cloudhsm-cli', path, { clientConfig: `${path}.installed` }))
+    await errorOf(openWith('cloudhsm-cli', path, { clientConfig: `${path}.installed` }))
     expect(JSON.parse(await readFile(`${path}.cfg`, 'utf8'))).toMatchObject({
       clusters: [
         {
@@ -231,7 +235,7 @@ describe('cloudhsm-cli', () => {
       exec '${sim.env['LOCKSTEP_CLOUDHSM_CLI']}' "$1" "$2" "$3" --config "$0.cfg"`)
     const targets = [{ ...a, hsms: a.hsms.slice(1) }]
     const clusters = targets.map(({ clusterId }) =>
-      clusterElement({ clusterId, hsms: b.hsms }, undefined, UNKNOWN),
+      clusterElement({ clusterId, hsms: b.hsms }),
     )
     await writeFile(`${path}.cfg`, JSON.stringify({ clusters }))
     const client = await clientWith('cloudhsm-cli', path)
@@ -264,7 +268,7 @@ test("a CloudHSM CLI without --config works only if the host's config has AWS's 
   const clientConfig = join(sim.dir, 'cloudhsm-cli.cfg')
   await writeFile(
     clientConfig,
-    JSON.stringify({ clusters: [clusterElement(a, undefined, UNKNOWN)] }),
+    JSON.stringify({ clusters: [clusterElement(a)] }),
   )
   const client = await clientOf('cloudhsm-cli', { utilityPath, clientConfig })
   const { signal } = new AbortController()

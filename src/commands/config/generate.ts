@@ -10,7 +10,7 @@ import { renderConfig } from '../../ui/views/config.js'
 export default class ConfigGenerate extends ClustersCommand {
   static override summary = 'Write the merged client config of cloned clusters.'
   static override description =
-    'An existing file keeps its settings, and its HSMs are updated. Without --out, the config is printed.'
+    'A new file gets the certificates and server IDs of the client config on this host. An existing file keeps its own, and is backed up. Without --out, the config is printed.'
   static override examples = [
     'lockstep config generate payments --out merged.cfg',
     'lockstep config generate payments --out merged.cfg --check',
@@ -24,7 +24,7 @@ export default class ConfigGenerate extends ClustersCommand {
       options: UTILITIES,
     })(),
     base: Flags.string({
-      summary: 'Take certificates and settings from this client config',
+      summary: 'Start from this client config, and leave it unchanged',
       helpValue: 'FILE',
     }),
     out: outFlag,
@@ -40,11 +40,13 @@ export default class ConfigGenerate extends ClustersCommand {
     const { args, flags } = await this.parse(ConfigGenerate)
     const from = await this.openClusters(args.family, flags)
     const result = await writeConfig(from, flags)
-    const { config, servers, warnings, diff, changed } = result
+    const { config, servers, warnings, diff, changed, backup } = result
     const utilityPath = 'settings' in from ? from.settings.utilityPath : undefined
     if (flags.out === undefined) await this.writeDocument(formatJson(config.document))
-    else this.log(renderConfig(result, flags, utilityPath))
+    else this.log(renderConfig(result, flags.out, utilityPath))
+    // They come last, because the difference can fill the screen.
+    for (const message of warnings) this.operator.report({ type: 'warning', message })
     if (flags.check && diff !== '') process.exitCode = EXIT.doneWithIssues
-    return { path: flags.out ?? null, ...config, servers, warnings, diff, changed }
+    return { path: flags.out ?? null, ...config, servers, warnings, diff, changed, backup }
   }
 }

@@ -33,6 +33,7 @@ export function withApprovals(
     utility: client.utility,
     responseTimeoutMs: client.responseTimeoutMs,
     version: () => client.version(),
+    requirePasswordPrompt: async (target, signal) => client.requirePasswordPrompt?.(target, signal),
     open: async (targets, signal) =>
       new ApprovingSession(await client.open(targets, signal), collector),
   }

@@ -1,5 +1,5 @@
-import { clusterElement, withoutKeyAvailabilityCheck } from '../../client-config/cloudhsm-cli.js'
-import type { ClientConfig } from '../../client-config/config-file.js'
+import { cliSessionClusters } from '../../client-config/cloudhsm-cli.js'
+import type { HostConfig } from '../../client-config/host-config.js'
 import { retryWhileBusy } from '../busy.js'
 import { Dialog, SILENT_AFTER_MS } from '../dialog.js'
 import {
@@ -8,10 +8,10 @@ import {
   HsmFailure,
   type UtilitySession,
 } from '../hsm-client.js'
-import { configPath } from '../installation.js'
+
 import { notStarted, startProgram } from '../process/program.js'
 import { SessionFolder } from '../process/session-folder.js'
-import { knownClusters, routeTargets } from '../routes.js'
+import { explainFailedStart, type RoutedTarget, routeTargets } from '../routes.js'
 import type { Target } from '../target.js'
 import { oneWord } from '../typable.js'
 import { type CliDialog, findPrompt } from './commands.js'
@@ -38,7 +38,7 @@ const CONFIG_PLACES = ['after-interactive', 'before-interactive'] as const
 interface Start {
   readonly program: CliProgram
   readonly place: (typeof CONFIG_PLACES)[number] | undefined
-  readonly targets: readonly Target[]
+  readonly targets: readonly RoutedTarget[]
   readonly signal: AbortSignal
 }
 
@@ -55,7 +55,7 @@ export class CliClient implements HsmClient {
 
   constructor(
     private readonly options: ClientOptions,
-    private readonly hostConfig: Extract<ClientConfig, { utility: 'cloudhsm-cli' }> | null,
+    private readonly host: HostConfig,
   ) {
     this.responseTimeoutMs = options.responseTimeoutMs ?? RESPONSE_MS
   }
@@ -65,24 +65,13 @@ export class CliClient implements HsmClient {
   }
 
   async open(targets: readonly Target[], signal: AbortSignal): Promise<UtilitySession> {
-    const { options, hostConfig } = this
+    const { options } = this
     // Every command names its cluster.
     for (const { clusterId } of targets) oneWord(clusterId)
     const program = await this.#inspect()
     const [place] = this.#places
-    if (place === undefined) {
-      requireFixedConfig(
-        hostConfig?.document,
-        configPath(this.utility, options.clientConfig),
-        targets,
-      )
-    }
-    const start = {
-      program,
-      place,
-      targets: await routeTargets(targets, hostConfig, options),
-      signal,
-    }
+    if (place === undefined) requireFixedConfig(this.host, targets)
+    const start = { program, place, targets: await routeTargets(targets, this.host, options), signal }
     try {
       return await retryWhileBusy(() => this.#connect(start), {
         operator: options.operator,
@@ -90,8 +79,8 @@ export class CliClient implements HsmClient {
         signal,
       })
     } catch (error) {
-      if (place === undefined || this.#places.has(place)) throw error
-      return this.open(targets, signal)
+      if (place !== undefined && !this.#places.has(place)) return this.open(targets, signal)
+      throw explainFailedStart(error, start.targets, options)
     }
   }
 
@@ -166,16 +155,14 @@ export class CliClient implements HsmClient {
 
   #start(
     { program, place, targets, signal }: Start,
-    configured: readonly Target[],
+    configured: readonly RoutedTarget[],
     timeoutMs: number,
   ): CliDialog {
-    const base = this.hostConfig?.document
-    // That check protects new keys, and a session creates none.
-    const clusters = configured.map((target) =>
-      withoutKeyAvailabilityCheck(clusterElement(target, base, knownClusters(this.options))),
-    )
     const folder = new SessionFolder()
-    const config = { ...base, clusters, logging: sessionLogging(folder.path) }
+    const config = {
+      clusters: cliSessionClusters(configured),
+      logging: sessionLogging(folder.path),
+    }
     const option = ['--config', folder.write('session.cfg', JSON.stringify(config, null, 2))]
     const args = ['interactive', '--cluster-id', targets[0]?.clusterId ?? '']
     if (place === 'after-interactive') args.push(...option)

@@ -1,4 +1,4 @@
-import type { CliConfigDocument } from '../../client-config/schemas.js'
+import type { HostConfig } from '../../client-config/host-config.js'
 import { hasAddress, showCluster } from '../../clusters/cluster.js'
 import { LockstepError } from '../../common/errors.js'
 import { shellWord } from '../../common/text.js'
@@ -10,12 +10,11 @@ import type { Target } from '../target.js'
  * @throws {LockstepError} `CLIENT_CONFIG_UNUSABLE`
  */
 export function requireFixedConfig(
-  config: CliConfigDocument | undefined,
-  path: string,
+  { path, entries }: HostConfig,
   targets: readonly Target[],
 ): void {
   for (const target of targets) {
-    const difference = findDifference(config, target)
+    const difference = findDifference(entries, target)
     if (difference === null) continue
     throw new LockstepError(
       'CLIENT_CONFIG_UNUSABLE',
@@ -31,14 +30,11 @@ export function requireFixedConfig(
 }
 
 function findDifference(
-  config: CliConfigDocument | undefined,
+  entries: HostConfig['entries'],
   { clusterId, hsms, ignored }: Target,
 ): string | null {
-  const entry = config?.clusters.find(({ cluster }) => cluster.cluster_id === clusterId)
-  if (entry === undefined) return "That file lacks the cluster's ID."
-  const enabled = entry.cluster.servers
-    .filter(({ enable }) => enable !== false)
-    .map(({ hostname }) => hostname)
+  const enabled = entries.find((entry) => entry.clusterId === clusterId)?.hostnames
+  if (enabled === undefined) return "That file lacks the cluster's ID."
   const missing = hsms.find((hsm) => !enabled.some((hostname) => hasAddress(hsm, hostname)))
   if (missing !== undefined) return `That file lacks or disables ${missing.eniIp}.`
   const others = enabled.filter((hostname) => !hsms.some((hsm) => hasAddress(hsm, hostname)))

@@ -1,10 +1,11 @@
-import { CMU_DEFAULTS, cmuSessionConfig } from '../../client-config/cmu.js'
-import type { ClientConfig } from '../../client-config/config-file.js'
+import { cmuSessionConfig } from '../../client-config/cmu.js'
+import type { HostConfig } from '../../client-config/host-config.js'
+import { LockstepError } from '../../common/errors.js'
 import { Dialog } from '../dialog.js'
 import type { ClientOptions, HsmClient, UtilitySession } from '../hsm-client.js'
 import { findProgram, notStarted, startProgram } from '../process/program.js'
 import { SessionFolder } from '../process/session-folder.js'
-import { knownClusters, routeTargets } from '../routes.js'
+import { explainFailedStart, routeTargets } from '../routes.js'
 import type { Target } from '../target.js'
 import { findPrompt } from './screens.js'
 import { type CmuDialog, Servers } from './servers.js'
@@ -15,15 +16,18 @@ const OWN_OUTPUT = /Connect(?:ing|ed|ion) to (?:the )?server|aws-cloudhsm ?>/
 /** CMU itself waits this long for a connection. */
 const CONNECT_MS = 120_000
 const RESPONSE_MS = 30_000
+/** No HSM has this user, so its login can lock no one. */
+const TRIAL_LOGIN = 'loginHSM CU lockstep_no_such_user -hpswd'
 
 /** This client runs one `cloudhsm_mgmt_util` for each session. */
 export class CmuClient implements HsmClient {
   readonly utility = 'cmu'
   readonly responseTimeoutMs: number
+  #asksForPasswords = false
 
   constructor(
     private readonly options: ClientOptions,
-    private readonly hostConfig: Extract<ClientConfig, { utility: 'cmu' }> | null,
+    private readonly host: HostConfig,
   ) {
     this.responseTimeoutMs = options.responseTimeoutMs ?? RESPONSE_MS
   }
@@ -33,15 +37,45 @@ export class CmuClient implements HsmClient {
     return null
   }
 
+  /**
+   * A CMU before 3.2.0 may send `-hpswd` as the password, so that a few runs would lock a user. A
+   * newer one asks, and is ended before it has sent anything.
+   * Source of the version: AWS CloudHSM User Guide, `client-history`.
+   */
+  async requirePasswordPrompt(target: Target, signal: AbortSignal): Promise<void> {
+    if (this.#asksForPasswords) return
+    const { dialog } = await this.#connect([target], signal)
+    const { prompt } = await dialog
+      .read([target], () =>
+        dialog.enter({ line: TRIAL_LOGIN }, ['password', 'global', 'retryIgnoreAbort']),
+      )
+      .finally(() => dialog.close())
+    this.#asksForPasswords = prompt === 'password'
+    if (this.#asksForPasswords) return
+    throw new LockstepError(
+      'UTILITY_FAILED',
+      "this host's CMU doesn't prompt after loginHSM -hpswd",
+      {
+        hints: [
+          'That needs version 3.2.0 or newer. Upgrade cloudhsm_mgmt_util, or use CloudHSM CLI.',
+        ],
+      },
+    )
+  }
+
   async open(targets: readonly Target[], signal: AbortSignal): Promise<UtilitySession> {
+    const { dialog, servers } = await this.#connect(targets, signal)
+    return new CmuSession(dialog, servers, (target) => this.requirePasswordPrompt(target, signal))
+  }
+
+  async #connect(
+    targets: readonly Target[],
+    signal: AbortSignal,
+  ): Promise<{ dialog: CmuDialog; servers: Servers }> {
     const { options } = this
     const program = await findProgram(options)
-    const routed = await routeTargets(targets, this.hostConfig, options)
-    const config = cmuSessionConfig(
-      this.hostConfig?.document ?? CMU_DEFAULTS,
-      routed,
-      knownClusters(options),
-    )
+    const routed = await routeTargets(targets, this.host, options)
+    const config = cmuSessionConfig(routed)
     const folder = new SessionFolder()
     const driver = startProgram(
       program,
@@ -64,12 +98,12 @@ export class CmuClient implements HsmClient {
     const servers = new Servers(dialog, routed)
     try {
       await servers.connect()
-      return new CmuSession(dialog, servers)
+      return { dialog, servers }
     } catch (error) {
       const failure =
         signal.aborted || OWN_OUTPUT.test(driver.history()) ? error : notStarted(program, driver)
       await dialog.close()
-      throw failure
+      throw explainFailedStart(failure, routed, options)
     }
   }
 }

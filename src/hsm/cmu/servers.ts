@@ -39,10 +39,7 @@ export class Servers {
           'CMU runs in limited commands mode. Check owner_cert_path in its client config.',
         )
       if (missing !== undefined)
-        throw (
-          (await dialog.probe(targets)) ??
-          dialog.failure('unreachable', "CMU couldn't connect to it.", [missing])
-        )
+        throw await dialog.diagnose('not-responding', "CMU couldn't connect to it.", [missing])
     })
     for (const target of targets) await dialog.read([target], () => this.#identify(target))
   }

@@ -41,6 +41,7 @@ export class CmuSession implements UtilitySession {
   constructor(
     private readonly dialog: CmuDialog,
     private readonly servers: Servers,
+    private readonly beforeLogin: (target: Target) => Promise<void>,
   ) {
     this.#folder = dialog.options.folder
   }
@@ -71,6 +72,7 @@ export class CmuSession implements UtilitySession {
     password: Secret,
     { signMfa, beforeSend }: CommandOptions,
   ): Promise<Answer> {
+    await this.beforeLogin(target)
     const token = this.#folder.newTokenName()
     const line = `loginHSM ${userWords(user)} -hpswd${signMfa ? ` -2fa ${token}` : ''}`
     const questions: Question<CmuPrompt>[] = [{ prompts: ['password'], answer: password }]

@@ -2,7 +2,6 @@
 // None is a recording. A name in parentheses is a page of the AWS CloudHSM User Guide, or a public
 // repository.
 import { describe, expect, test } from '@jest/globals'
-import { cliSchema } from '../../../src/client-config/schemas.js'
 import { findPrompt } from '../../../src/hsm/cloudhsm-cli/commands.js'
 import { parseHsmInfo } from '../../../src/hsm/cloudhsm-cli/hsm-check.js'
 import { failureText, parseAnswer } from '../../../src/hsm/cloudhsm-cli/json-answer.js'
@@ -86,12 +85,7 @@ describe('whole answers', () => {
     expect(parseQuorumValues({ user: 3, quorum: 4, cluster: 2 })).toBe(3)
   })
 
-  test("the package's client config has a placeholder for the address (pix-proxy-samples)", () => {
-    const servers = [{ hostname: '%%HSM_IP_ADDRESS%%', port: 2223, enable: true }]
-    expect(
-      cliSchema.safeParse({ clusters: [{ type: 'hsm1', cluster: { servers } }] }).success,
-    ).toBe(true)
-  })
+
 
   test('key tokens in the token list have no timeout (cloudhsm_cli-qm-token-list)', () => {
     const ofAdmin = {

@@ -1,0 +1,96 @@
+import { existsSync } from 'node:fs'
+import { dirname, resolve } from 'node:path'
+import { toDotPath } from 'zod/v4/core'
+import type { UtilityName } from '../clusters/choose-utility.js'
+import { LockstepError, parseJson } from '../common/errors.js'
+import { readText } from '../common/files.js'
+import { type CliDocument, cliEntries, cliSchema } from './cloudhsm-cli.js'
+import { type CmuDocument, cmuEntries, cmuSchema, numberedServers } from './cmu.js'
+import type { Entry } from './inheritance.js'
+import { configPath, type Installation, LOCATIONS } from './installation.js'
+
+/** A client config's JSON has the format of its utility. */
+export type ClientConfig =
+  | { readonly utility: 'cmu'; readonly document: CmuDocument }
+  | { readonly utility: 'cloudhsm-cli'; readonly document: CliDocument }
+
+/** A host config is what lockstep takes from a client config on this host. */
+export interface HostConfig {
+  readonly path: string
+  /** The entries have the addresses, certificates and keys. */
+  readonly entries: readonly Entry[]
+  /** CMU's server IDs are the indexes of these hostnames. CloudHSM CLI has none. */
+  readonly servers: readonly string[]
+  /** Only `config generate` needs the whole content. It's null if the host has no such file. */
+  readonly content: ClientConfig | null
+}
+
+/**
+ * Reads the client config with which AWS's utility runs on this host. Sessions, `config generate`,
+ * `users sync` and `doctor` all start from it. The file may be missing unless it was named.
+ * @throws {LockstepError} `FILE_UNUSABLE`, `CLIENT_CONFIG_UNUSABLE`
+ */
+export async function readHostConfig(
+  utility: UtilityName,
+  { clientConfig }: Installation = {},
+): Promise<HostConfig> {
+  const path = configPath(utility, clientConfig)
+  if (path === LOCATIONS[utility].config && !existsSync(path)) {
+    return { path, entries: [], servers: [], content: null }
+  }
+  const config = parseHostConfig(path, await readText(path))
+  requireUtility(config, utility)
+  return config
+}
+
+/**
+ * Parses a client config of either utility. Its error shows no value, because the path may name a
+ * file with a password.
+ * @throws {LockstepError} `CLIENT_CONFIG_UNUSABLE`
+ */
+export function parseHostConfig(path: string, text: string): HostConfig {
+  const content = parseContent(path, text)
+  const locate = locateFile.bind(null, dirname(path))
+  if (content.utility === 'cloudhsm-cli') {
+    return { path, entries: cliEntries(content.document, locate), servers: [], content }
+  }
+  const servers = numberedServers(content.document)
+  return { path, entries: cmuEntries(content.document, locate), servers, content }
+}
+
+/** Throws `CLIENT_CONFIG_UNUSABLE` if a client config is that of the other utility. */
+export function requireUtility({ path, content }: HostConfig, utility: UtilityName): void {
+  if (content === null || content.utility === utility) return
+  throw new LockstepError(
+    'CLIENT_CONFIG_UNUSABLE',
+    `${path} is a client config of ${content.utility}, not of ${utility}`,
+    { hints: [`Name another file, or set the utility to ${content.utility}.`] },
+  )
+}
+
+/** AWS publishes no schema, so ours check only what lockstep reads, and let other keys pass. */
+function parseContent(path: string, text: string): ClientConfig {
+  const utility = /"clusters"\s*:/.test(text) ? 'cloudhsm-cli' : 'cmu'
+  const document = parseJson(text)
+  const issue = (utility === 'cmu' ? cmuSchema : cliSchema).safeParse(document).error?.issues[0]
+  // The schema's copy would have its keys in another order.
+  if (issue === undefined) return { utility, document } as ClientConfig
+  const reason =
+    issue.path.length === 0
+      ? "It isn't a JSON object."
+      : `${toDotPath(issue.path)}: ${issue.message}`
+  throw new LockstepError(
+    'CLIENT_CONFIG_UNUSABLE',
+    `${path} isn't a valid client config\n${reason}`,
+    { hints: ['Correct the file, or name another one.'] },
+  )
+}
+
+/**
+ * Makes a path of a client config absolute, because sessions run in another folder. People start
+ * the utility in the config's folder, or where they start lockstep.
+ */
+function locateFile(configFolder: string, path: string): string {
+  const besideConfig = resolve(configFolder, path)
+  return existsSync(besideConfig) ? besideConfig : resolve(path)
+}

@@ -1,0 +1,61 @@
+import {
+  type Certificates,
+  findCertificateFault,
+  readExpiry,
+} from '../client-config/certificates.js'
+import { type HostConfig, readHostConfig } from '../client-config/host-config.js'
+import { inherit } from '../client-config/inheritance.js'
+import type { UtilityName } from '../clusters/choose-utility.js'
+import { type Cluster, hasAddress } from '../clusters/cluster.js'
+import { LockstepError, orError } from '../common/errors.js'
+import { errnoOf } from '../common/files.js'
+import { counted, formatDay } from '../common/text.js'
+import type { OpenFamily } from '../family/family.js'
+import { type Observation, observe } from './observation.js'
+
+/** Reads the host's client config, and checks the certificates that sessions would take from it. */
+export async function observeHostConfig(
+  family: OpenFamily,
+  utility: UtilityName,
+  clusters: readonly Cluster[],
+): Promise<Observation[]> {
+  const { settings, clock } = family
+  const host = await orError(readHostConfig(utility, settings))
+  if (host instanceof LockstepError) return [{ topic: 'config', region: null, ...host.toJSON() }]
+
+  const known = {
+    family: settings.members.map(({ clusterId }) => clusterId),
+    listed: family.seenClusters(),
+  }
+  const certificates = clusters.map((cluster) => {
+    const entry = inherit(host.entries, cluster, known)
+    return observe('certificate', null, checkCertificates(entry, cluster, clock.now()))
+  })
+  return Promise.all([observe('config', null, describeConfig(host, clusters)), ...certificates])
+}
+
+/** Sessions take their HSMs from AWS, so a config that lacks some is no problem. */
+async function describeConfig(
+  { path, entries, content }: HostConfig,
+  clusters: readonly Cluster[],
+): Promise<string> {
+  if (content === null) return `there is no ${path}, so AWS's defaults apply`
+  const hostnames = entries.flatMap((entry) => entry.hostnames)
+  const hsms = clusters.flatMap((cluster) => cluster.hsms)
+  const listed = hsms.filter((hsm) => hostnames.some((hostname) => hasAddress(hsm, hostname)))
+  return `${path} has ${listed.length} of ${counted(hsms.length, 'HSM')}; lockstep uses AWS's list`
+}
+
+async function checkCertificates(
+  certificates: Certificates,
+  cluster: Cluster,
+  now: number,
+): Promise<string> {
+  const fault = findCertificateFault(certificates, cluster, now)
+  // A wrapper with sudo can read more than this account. Otherwise the session names the file.
+  if (fault !== null && errnoOf(fault) !== 'EACCES') throw fault
+  const { caFile } = certificates
+  const expiry = readExpiry(caFile)
+  if (expiry === null) return `${caFile} is left to the utility to check`
+  return `${caFile} expires on ${formatDay(expiry)}`
+}
