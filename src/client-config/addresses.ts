@@ -2,12 +2,12 @@ import { createConnection } from 'node:net'
 import { type Cluster, type HsmAddresses, hasAddress, shortAddress } from '../clusters/cluster.js'
 import type { EniIp } from '../common/ids.js'
 
-/** These say how to look for the address at which an HSM answers. */
+/** The options say how to look for the address at which an HSM answers. */
 interface AddressOptions {
   readonly port: number
-  /** A client config lists these for the cluster, or for a clone. That version of IP goes first. */
+  /** A client config lists these hostnames for the cluster, or for a clone. That version of IP goes first. */
   readonly hostnames?: readonly string[]
-  /** These are all clusters that AWS has listed, in any family. */
+  /** AWS has listed these clusters, of any family. */
   readonly listed?: readonly Pick<Cluster, 'hsms'>[]
   /** The IPv4 address may be silent this long before the other is tried too. */
   readonly headStartMs?: number
@@ -36,7 +36,7 @@ export async function probeHsm(
 ): Promise<{ readonly address: EniIp; readonly failures: readonly string[] }> {
   const [first, second] = inOrder(hsm, hostnames, listed)
   const ended = new AbortController()
-  const attempt = async (address: EniIp) => {
+  async function attempt(address: EniIp): Promise<EniIp> {
     const fault = await connect(address, port, ended.signal)
     return fault === null ? address : Promise.reject(`${address} ${fault}`)
   }
@@ -74,7 +74,7 @@ function inOrder(
   return model?.includes(':') ? [eniIpV6, eniIp] : [eniIp, eniIpV6]
 }
 
-/** This is an HSM with the address that a client config is to list. By default, that is `eniIp`. */
+/** A routed HSM has the address that a client config is to list. By default, that is `eniIp`. */
 export interface RoutedHsm extends HsmAddresses {
   readonly address?: EniIp
 }

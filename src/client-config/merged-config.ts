@@ -32,7 +32,7 @@ interface GenerateOptions {
 }
 
 /** A server is an HSM in a merged config. */
-export interface Server extends HsmEndpoint, RoutedHsm, Pick<Cluster, 'clusterId' | 'region'> {
+interface Server extends HsmEndpoint, RoutedHsm, Pick<Cluster, 'clusterId' | 'region'> {
   /** CMU's server ID is the place in the file, counted from 0. CloudHSM CLI has none. */
   readonly serverId: number | null
 }

@@ -21,10 +21,10 @@ import { observeHostConfig } from './host-config.js'
 import { type Observation, observe } from './observation.js'
 import { observeSecrets } from './secrets.js'
 
-/** What `doctor` has seen. It's about this host, and says nothing about the family's passwords. */
+/** A diagnosis is about this host, and says nothing about the family's passwords. */
 export interface Diagnosis {
   readonly checks: readonly Observation[]
-  /** What to do once nothing is wrong, in the form of an error's hints. */
+  /** These hints say what to do once nothing is wrong. */
   readonly next: readonly string[]
 }
 
@@ -142,7 +142,7 @@ async function checkIdentity(aws: Aws, place: Place): Promise<string> {
   return (await aws.isSimulated(place)) ? `SIMULATOR ${arn}` : arn
 }
 
-/** It adds the cluster's users to `listings`. Without a working utility, it can try only the HSMs' port. */
+/** Adds the cluster's users to `listings`. Without a working utility, it can try only the HSMs' port. */
 async function checkRoute(
   { operator }: OpenFamily,
   utility: UtilityName,

@@ -1,7 +1,7 @@
 import { type ErrorCode, LockstepError, orError } from '../common/errors.js'
 import type { RegionName } from '../common/ids.js'
 
-/** One thing that `doctor` has looked at. */
+/** An observation is one thing that `doctor` has looked at. */
 export interface Observation {
   readonly topic:
     | 'utility'
@@ -13,9 +13,9 @@ export interface Observation {
     | 'state'
     | 'secret'
     | 'admin'
-  /** It's null for what is on this host. */
+  /** The Region is null for what is on this host. */
   readonly region: RegionName | null
-  /** It's null if nothing is wrong. */
+  /** The code is null if nothing is wrong. */
   readonly code: ErrorCode | null
   readonly message: string
   readonly hints: readonly string[]

@@ -17,7 +17,7 @@ const LOST = /\blost\b|disconnect/i
 /** These pauses between attempts add up to 30 s. */
 const PAUSES_MS = [500, 1_000, 2_000, 4_000, 8_000, 14_500]
 
-/** This says who is waited for, who hears of that, and what ends the wait. */
+/** A wait says who is waited for, who hears of that, and what ends the wait. */
 interface Wait {
   readonly targets: readonly Target[]
   readonly operator: Operator

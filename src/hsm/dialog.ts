@@ -68,7 +68,7 @@ const ECHO_OFF_MS = 2
  */
 export class Dialog<Name extends string> {
   readonly #inTurn = pLimit(1)
-  /** These are the targets of the running command. */
+  /** The running command goes to these targets. */
   #targets: readonly Target[] = []
   #promptAt = 0
   /**
@@ -180,7 +180,7 @@ export class Dialog<Name extends string> {
 
   /**
    * Types a command and its answers. It returns the last reply, and how many questions were
-   * answered before it
+   * answered before it.
    */
   async send(
     command: Command<Name>,

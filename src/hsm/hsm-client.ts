@@ -1,3 +1,4 @@
+import type { Installation } from '../client-config/installation.js'
 import type { ZodType } from 'zod'
 import type { UtilityName } from '../clusters/choose-utility.js'
 import type { Cluster } from '../clusters/cluster.js'
@@ -39,8 +40,8 @@ export interface HsmClient<Session = HsmSession> {
   open(targets: readonly Target[], signal: AbortSignal): Promise<Session>
 }
 
-/** These say which utility a client runs, and for whom. */
-export interface ClientOptions {
+/** The options say which utility a client runs, and for whom. */
+export interface ClientOptions extends Installation {
   readonly utility: UtilityName
   readonly operator: Operator
   /**
@@ -50,9 +51,6 @@ export interface ClientOptions {
   /** These clones share their certificates, even if a Region is lost. The source comes first. */
   readonly family?: readonly ClusterId[] | undefined
   readonly responseTimeoutMs?: number | undefined
-  readonly utilityPath?: string | undefined
-  /** This is the path of the host's client config. */
-  readonly clientConfig?: string | undefined
   readonly transcript?: Transcript | undefined
 }
 
@@ -157,7 +155,7 @@ export async function readListings(
 /** These options apply to one login. */
 export interface CommandOptions {
   /**
-   * It's awaited just before the last input of each attempt, which is after any MFA signature.
+   * `beforeSend` is awaited just before the last input of each attempt, after any MFA signature.
    * Until then no HSM has received the command. If it or `signMfa` throws, the session is ended
    * and the error passes through.
    */
@@ -178,23 +176,23 @@ export interface Listing {
   readonly users: readonly HsmUser[]
 }
 
-/** This is a private or secret token key, as one crypto user sees it. */
+/** A token key is a stored private or secret key, as one crypto user sees it. */
 export interface TokenKey {
-  /** This identifies the key within its cluster, e.g. 0x00000000000e0006. */
+  /** The reference identifies the key within its cluster, e.g. 0x00000000000e0006. */
   readonly reference: string
-  /** It has no characters that a terminal would act on or hide. */
+  /** The label has no characters that a terminal would act on or hide. */
   readonly label: string
   /**
-   * It has the key's class, type, check value, label and ID. Unlike the reference, it tells whether
-   * two clones have the same key.
+   * The identity has the key's class, type, check value, label and ID. Unlike the reference, it
+   * tells whether two clones have the same key.
    */
   readonly identity: string
   /** Without one, as for HMAC keys, the identity says nothing about the key's value. */
   readonly hasCheckValue: boolean
-  /** It's false if the listing shows that only some HSMs of the cluster have it. */
+  /** A key is on every HSM unless the listing shows that only some have it. */
   readonly isOnEveryHsm: boolean
   /**
-   * These are the owner and the shared users that the listing shows. `isEverywhere` means that
+   * The users are the owner and those that the key is shared with. `isEverywhere` means that
    * their `key-coverage` is full.
    */
   readonly users: readonly { readonly name: string; readonly isEverywhere: boolean }[]
@@ -204,7 +202,7 @@ export interface TokenKey {
  * A quorum says how many admins must approve an operation. 0 and 1 mean that it needs no approval.
  */
 export interface Quorum {
-  /** This applies to changing a password and creating a user. */
+  /** This number applies to changing a password and creating a user. */
   readonly change: number
   readonly replicate: number
 }
@@ -219,9 +217,9 @@ export interface Quorum {
 export type Answer =
   /** The utility reported success, and was still connected to every HSM of the target. */
   | { readonly kind: 'done' }
-  /** It didn't succeed, for a reason that callers act on. For a write, the reason is only a hint. */
+  /** The command failed, for a reason that callers act on. For a write, that is only a hint. */
   | { readonly kind: 'refused'; readonly reason: RefusalReason; readonly text: string }
-  /** It didn't succeed, for any other reason. */
+  /** The command failed, for any other reason. */
   | { readonly kind: 'failed'; readonly text: string }
   /** The command may have taken effect, and still may. */
   | { readonly kind: 'unknown'; readonly text: string }
@@ -231,7 +229,7 @@ export function isLoggedIn(answer: Answer | null): boolean {
   return answer?.kind === 'refused' && answer.reason === 'user-logged-in'
 }
 
-/** This says what a known message means. */
+/** A reason says what a known message means. */
 export type RefusalReason =
   /** Most likely the password is wrong or the user is locked. It counts as a failed login. */
   | 'login-refused'
@@ -262,7 +260,7 @@ export interface ApprovalToken extends UnsignedToken {
   readonly leftMs: number
 }
 
-/** This is one admin's signature of a token's digest. */
+/** An approver is an admin who signs a token's digest. */
 export interface ApproverSignature {
   readonly name: string
   readonly signature: Uint8Array
@@ -289,7 +287,7 @@ const FAILURES = {
   interrupted: ['INTERRUPTED', 'interrupted while working on'],
 } as const satisfies Record<string, readonly [ErrorCode, string]>
 
-/** This says why a session broke. */
+/** The kind says why a session broke. */
 export type HsmFailureKind = keyof typeof FAILURES
 
 const HINTS: Partial<Record<HsmFailureKind, readonly string[]>> = {

@@ -21,8 +21,9 @@ async function record(utility: UtilityName) {
   start.mockImplementation((path, { args }) => recording(inTerminal(path, args, {}), []))
   const transcript = new Transcript()
   const { b, client } = await startFleet(utility, { transcript })
-  // The first session starts the program more than once.
-  await (await client.open([b], new AbortController().signal)).close()
+  // The first session and the first login start the program more than once.
+await (await client.open([b], new AbortController().signal)).close()
+await client.requirePasswordPrompt?.(b, new AbortController().signal)
   const run = async () => {
     const answers: Answer[] = []
     let failure: Error | null = null

@@ -25,7 +25,7 @@ import { CliSession } from './session.js'
 /** The program retries by itself. A published measurement shows an error only after 87 s. */
 const RESPONSE_MS = 180_000
 
-/** This matches how the program itself reports that it can't start. */
+/** In these ways the program itself reports that it can't start. */
 const OWN_ERROR = /^[ \t]*error:|"error_code"|panicked at/im
 
 /**
@@ -34,7 +34,7 @@ const OWN_ERROR = /^[ \t]*error:|"error_code"|panicked at/im
  */
 const CONFIG_PLACES = ['after-interactive', 'before-interactive'] as const
 
-/** This describes one start of the program. */
+/** A start is one attempt to run the program, with one place for `--config`. */
 interface Start {
   readonly program: CliProgram
   readonly place: (typeof CONFIG_PLACES)[number] | undefined

@@ -5,7 +5,7 @@ import type { Target } from '../target.js'
 import { type CliAnswer, failureText, parseAnswer } from './json-answer.js'
 
 /**
- * These are all known prompts. Each is a whole line, so an incomplete JSON answer never ends in
+ * Each known prompt is a whole line, so an incomplete JSON answer never ends in
  * one. With several clusters the command prompt shows who is logged in. How it joins two logins
  * isn't known.
  * Source: AWS CloudHSM User Guide, pages `cloudhsm_cli-*`. Their examples differ in the blank
@@ -18,7 +18,7 @@ const PROMPTS = {
   tokenFile: /^Enter signed token file path[^\n]*: ?$/i,
 } as const
 
-/** This names a prompt of CloudHSM CLI. */
+/** CloudHSM CLI waits for input at one of these prompts. */
 export type CliPrompt = keyof typeof PROMPTS
 
 const NAMES = Object.keys(PROMPTS) as CliPrompt[]
@@ -31,7 +31,7 @@ export function findPrompt(line: string, isOwnLine: boolean): CliPrompt | null {
   return NAMES.find((name) => PROMPTS[name].test(line) && (name !== 'command' || isOwnLine)) ?? null
 }
 
-/** This is a dialog with CloudHSM CLI. */
+/** A dialog with CloudHSM CLI knows its prompts. */
 export type CliDialog = Dialog<CliPrompt>
 
 const QUORUMS = 'quorum token-sign list-quorum-values'

@@ -9,7 +9,7 @@ import { failureText } from './json-answer.js'
 
 const HSM_INFO = 'cluster hsm-info'
 
-/** This matches a start that failed because of the client config or an option. */
+/** These words mean that a start failed because of the client config or an option. */
 const NOT_ABOUT_HSMS =
   /config|certificate|\bpath\b|cluster.id|argument|option|usage|permission|not found|no such file/i
 

@@ -6,11 +6,10 @@ import { matchLines } from '../process/output.js'
 
 /** An answer is what one command printed. */
 export type CliAnswer =
-  /** It's one JSON document, `{"error_code": …, "data": …}`; only the codes 0 and 1 are known. */
+  /** The JSON is `{"error_code": …, "data": …}`; only the codes 0 and 1 are known. */
   | { readonly kind: 'answered'; readonly errorCode: number; readonly data: unknown }
   /**
-   * It isn't JSON, but `Error: "…"`, a usage text, or nothing. `text` is its error line, or all of
-   * it.
+   * Plain output is `Error: "…"`, a usage text, or nothing. `text` is its error line, or all.
    */
   | { readonly kind: 'plain'; readonly text: string }
 

@@ -5,11 +5,10 @@ import { SessionFolder } from '../process/session-folder.js'
 import type { TerminalDriver } from '../process/terminal-driver.js'
 import { withoutLog } from './log.js'
 
-/** This is a CloudHSM CLI that was seen to start. */
+/** This CloudHSM CLI was seen to start. */
 export interface CliProgram extends Program {
   /**
-   * It's `5.17.1` or the like, or null if the program doesn't print one; then every feature is
-   * tried.
+   * The version is `5.17.1` or the like. If the program prints none, every feature is tried.
    */
   readonly version: string | null
 }

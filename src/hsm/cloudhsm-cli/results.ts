@@ -9,7 +9,7 @@ import { inconsistentKeys, LISTED_USER, sameRole, type TypedUser } from './list-
 /** Source: AWS CloudHSM User Guide, `troubleshoot-sdk5-user-replicate-failures`. */
 const PARTIAL = /failed on \d+ of \d+ connections?\b/i
 /**
- * These are known reasons why an HSM refuses a write. The one about a logged-in user is CMU's; this
+ * An HSM is known to refuse writes for these reasons. The one about a logged-in user is CMU's; this
  * program's isn't known.
  * Source: AWS CloudHSM User Guide, `quorum-auth-chsm-cli-admin`; public measurements.
  */
@@ -24,7 +24,7 @@ const REFUSALS: readonly (readonly [RegExp, RefusalReason])[] = [
   ],
 ]
 /**
- * This matches a wrong password or a locked user. This program's message isn't known.
+ * These words mean a wrong password or a locked user. This program's message isn't known.
  * Source: the same SDK in Java says "Incorrect authentication credentials".
  */
 const LOGIN_REFUSAL = /credential|password|authenticat|login.?failure|\blocked\b/i

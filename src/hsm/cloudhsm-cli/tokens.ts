@@ -60,7 +60,7 @@ const USER_TOKEN = z.object({
 })
 const LIST = z.object({ tokens: entriesLike(USER_TOKEN) })
 
-/** This is an admin's token for a change to users. */
+/** A listed token is an admin's, for a change to users. */
 export type ListedToken = z.infer<typeof USER_TOKEN>
 
 /**

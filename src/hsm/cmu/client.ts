@@ -11,7 +11,7 @@ import { findPrompt } from './screens.js'
 import { type CmuDialog, Servers } from './servers.js'
 import { CmuSession } from './session.js'
 
-/** This matches CMU's prompt, and its banner, which begins before it connects to an HSM. */
+/** CMU is recognized by its prompt, or by its banner, which begins before it connects to an HSM. */
 const OWN_OUTPUT = /Connect(?:ing|ed|ion) to (?:the )?server|aws-cloudhsm ?>/
 /** CMU itself waits this long for a connection. */
 const CONNECT_MS = 120_000

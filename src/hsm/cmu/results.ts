@@ -8,7 +8,7 @@ export interface ServerName {
   readonly label: string
 }
 
-/** These are known reasons why an HSM refuses a command. The first match wins. */
+/** An HSM is known to refuse commands for these reasons. The first match wins. */
 const REASONS: readonly (readonly [RegExp, RefusalReason])[] = [
   [/logged in User is denied/i, 'user-logged-in'],
   [/RET_MXN_AUTH_FAILED/, 'quorum'],
@@ -18,7 +18,7 @@ const FAILURE = /\bfailed\b|HSM Error|\bError:|doesn't exist|already (?:created|
 const LOST = /connection|communication|disconnect|\blost\b/i
 /** The HSM may still be working. */
 const UNFINISHED = /time.?out|timed out|in progress/i
-/** This matches a row of a listing, in which a user may have any name. */
+/** In a row of a listing, a user may have any name. */
 const LISTED_USER = /^\d+\s+[A-Z]+\s/
 /** These lines repeat a user's name. */
 const ANNOUNCEMENT = /^(?:Changing password for|Creating User) \S+ ?\(\w+\) on \d+ nodes$/

@@ -3,7 +3,7 @@ import { NotUnderstood } from '../hsm-client.js'
 import { matchLines } from '../process/output.js'
 
 /**
- * These are all known prompts. Each is a whole line, because its words may also be in an echo, a
+ * Each known prompt is a whole line, because its words may also be in an echo, a
  * reply or a user's name.
  * Source: AWS CloudHSM User Guide (global and server prompts, caution block, menus) and public
  * transcripts.
@@ -20,7 +20,7 @@ const PROMPTS = {
   retryIgnoreAbort: /^\s*Retry\/Ignore\/Abort\?\(R\/I\/A\): ?$/,
 } as const
 
-/** This names a prompt of CMU. */
+/** CMU waits for input at one of these prompts. */
 export type CmuPrompt = keyof typeof PROMPTS
 
 const NAMES = Object.keys(PROMPTS) as CmuPrompt[]
@@ -43,9 +43,9 @@ export function serverOfPrompt(line: string): number | null {
 interface Banner {
   readonly connected: readonly string[]
   readonly failed: readonly string[]
-  /** This is the server that it's still connecting to. It connects to one after the other. */
+  /** CMU connects to one server after the other, and is still waiting for this one. */
   readonly connecting: string | null
-  /** It runs without the secure channel to the HSM. */
+  /** In limited mode, CMU runs without the secure channel to the HSM. */
   readonly limited: boolean
 }
 
@@ -69,7 +69,7 @@ export function parseBanner(text: string): Banner {
   return { connected, failed, connecting, limited: LIMITED.test(text) }
 }
 
-/** This says which HSM answers behind a server ID. */
+/** `info server` says which HSM answers behind a server ID. */
 interface ServerInfo {
   readonly hostname: string
   readonly hsmId: HsmId

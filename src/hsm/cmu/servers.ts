@@ -8,15 +8,15 @@ import { isUserRow, parseListUsers } from './list-users.js'
 import { lostIn, refusalIn, type ServerName } from './results.js'
 import { type CmuPrompt, parseBanner, parseInfoServer, serverOfPrompt } from './screens.js'
 
-/** This is a dialog with CMU. */
+/** A dialog with CMU knows its prompts. */
 export type CmuDialog = Dialog<CmuPrompt>
 
 /**
- * This knows the HSMs of a session, and which of them the next command reaches. The n-th target is
+ * Keeps track of the HSMs of a session, and which of them the next command reaches. The n-th target is
  * server n.
  */
 export class Servers {
-  /** It's null in global mode. */
+  /** The selected server is null in global mode. */
   #current: number | null = null
 
   constructor(
@@ -51,7 +51,7 @@ export class Servers {
     return { serverId, label: addressOf(own) }
   }
 
-  /** Makes the next commands reach only this target, and returns the prompt that ends them */
+  /** Makes the next commands reach only this target, and returns the prompt that ends them. */
   async select(target: Target): Promise<'global' | 'server'> {
     if (this.targets.length === 1) return 'global'
     const { serverId } = this.nameOf(target)
@@ -116,8 +116,8 @@ export class Servers {
     throw await this.dialog.diagnose('disconnected', 'listUsers shows nothing for it.', [target])
   }
 
-  /** Throws an `HsmFailure` if `text` says that an HSM is busy or was lost */
-  async #requireAnswers(text: string): Promise<void> {
+  /** Throws an `HsmFailure` if `text` says that an HSM is busy or was lost. */
+async #requireAnswers(text: string): Promise<void> {
     const refusal = refusalIn(text)
     if (refusal?.reason === 'busy') throw this.dialog.failure('busy', refusal.text)
     const line = lostIn(text)

@@ -57,7 +57,7 @@ export class CmuSession implements UtilitySession {
     }))
   }
 
-  /** It asks in global mode, because the reply in server mode isn't documented. */
+  /** Asks in global mode, because the reply in server mode isn't documented. */
   async #readQuorum(target: Target, service: number): Promise<number> {
     const values = parseMValue(await this.servers.query(`getMValue ${service}`), service)
     const value = values.get(this.servers.nameOf(target).serverId)

@@ -21,9 +21,9 @@ export interface Input {
 export interface Reply<Name extends string> {
   readonly prompt: Name
   readonly promptLine: string
-  /** It has no control characters. */
+  /** The text has no control characters. */
   readonly text: string
-  /** It keeps them, because a name that differs in a control character is another name. */
+  /** The verbatim text keeps them, because a name that differs in one is another name. */
   readonly verbatim: string
 }
 
@@ -33,19 +33,19 @@ export interface Reply<Name extends string> {
  */
 const MAX_REPLY = 32 * 1024 * 1024
 const MAX_LINE = 64 * 1024
-/** This includes all that a line editor draws around a prompt. */
+/** A prompt's length includes all that a line editor draws around it. */
 const MAX_PROMPT = 4 * 1024
 const MAX_TRANSCRIPT = 64 * 1024
 
 /** An output collects what a utility has printed since one input. */
 export class Output<Name extends string> {
-  /** These are whole lines, without log entries. */
+  /** The pieces are whole lines, without log entries. */
   readonly #pieces: string[] = []
   #piecesLength = 0
-  /** This is `#piecesLength` when the last piece was checked for a prompt. */
+  /** The pieces had this length when the last one was checked for a prompt. */
   #checkedAt = 0
   /**
-   * This is the unfinished line: its part before a log entry, and what came since, which may begin
+   * The unfinished line has two parts: what came before a log entry, and the rest, which may begin
    * another entry.
    */
   #line = ''
@@ -67,7 +67,7 @@ export class Output<Name extends string> {
     return this.length > MAX_REPLY || this.#longestLine > MAX_LINE
   }
 
-  /** This is the unfinished line, as far as it can be a prompt. */
+  /** Returns the unfinished line, as far as it can be a prompt. */
   get lastLine(): string {
     return plainText((this.#line + this.#rest).slice(-MAX_PROMPT))
   }
@@ -165,7 +165,7 @@ function withoutEcho(text: string, typed: string | undefined): string {
 
 const ESCAPE = String.raw`\u001b`
 /**
- * This matches control sequences, commands such as a window's title, and short sequences. None
+ * A sequence is a control sequence, a command such as a window's title, or a short one. None
  * spans lines. Node's own pattern takes quadratic time.
  * Source: ECMA-48, sections 5.3 to 5.6.
  */
@@ -183,7 +183,7 @@ export function plainText(text: string): string {
   return text.replace(SEQUENCE, '').replace(/(?![\t\n])\p{Cc}/gu, '')
 }
 
-/** These move the cursor to the first column. */
+/** These sequences move the cursor to the first column. */
 const LINE_START = new RegExp(String.raw`\r|${ESCAPE}\[(?:[01]?G|\d*(?:;1?)?H)`)
 
 /** Returns the text of a line that may have been drawn several times. */

@@ -33,7 +33,7 @@ const TICK_MS = 250
 const FROZEN_MS = 1_000
 
 /**
- * This matches what `sudo`, `su` and `ssh` ask before they start a program. lockstep has no answer
+ * The pattern matches what `sudo`, `su` and `ssh` ask before they start a program. lockstep has no answer
  * to any of it.
  */
 const WRAPPER_QUESTION = /(?:\bpass(?:word|phrase)(?: for .{0,200})?:|\(yes\/no.{0,40}\)\?) ?$/i
@@ -43,7 +43,7 @@ const WRAPPER_QUESTION = /(?:\bpass(?:word|phrase)(?: for .{0,200})?:|\(yes\/no.
  * a utility reads leftover input as the answer to its next question.
  */
 export class TerminalDriver<Name extends string> {
-  /** It resolves to the exit code once the program has ended. */
+  /** The promise resolves to the exit code once the program has ended. */
   readonly ended: Promise<number>
   readonly #redactor = new Redactor()
   #earlier = ''
@@ -75,7 +75,7 @@ export class TerminalDriver<Name extends string> {
     return this.#exitCode !== null
   }
 
-  /** It's null while the program runs. */
+  /** The exit code is null while the program runs. */
   get exitCode(): number | null {
     return this.#exitCode
   }
@@ -128,7 +128,7 @@ export class TerminalDriver<Name extends string> {
     if (!this.hasEnded) this.terminal.type(`${input.line}\r`)
   }
 
-  /** Waits for one of these prompts. It throws `NoPrompt`, or the error of `interrupt` */
+  /** Waits for one of these prompts. It throws `NoPrompt`, or the error of `interrupt`. */
   async expect(
     prompts: readonly Name[],
     { silenceMs, replyMs, notice }: Limits,
@@ -189,7 +189,7 @@ export class TerminalDriver<Name extends string> {
     )
   }
 
-  /** Waits for output, but at most `ms`. @returns the time that counts as waited */
+  /** Waits for output, but at most `ms`, and returns the time that counts as waited. */
   async #tick(ms: number): Promise<number> {
     const startedAt = performance.now()
     let timer: NodeJS.Timeout | undefined

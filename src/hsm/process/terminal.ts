@@ -16,7 +16,7 @@ export interface Terminal {
   onExit(listener: (exitCode: number) => void): void
 }
 
-/** These say how a program is started. */
+/** The options say how a program is started. */
 export interface TerminalOptions {
   readonly args: readonly string[]
   readonly cwd: string
@@ -152,7 +152,7 @@ export class EndMark {
   /** This shell command prints the mark. */
   readonly command: string
   readonly #begin: string
-  /** This is the end of the last piece, if it may be the beginning of the mark. */
+  /** The end of the last piece is held back if it may be the beginning of the mark. */
   #held = ''
 
   /** The number is hexadecimal. */

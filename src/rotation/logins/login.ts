@@ -20,8 +20,8 @@ export async function logIn(
   const answer = await session.login(target, user, password, { beforeSend })
   if (answer.kind === 'done') return true
   if (answer.kind !== 'refused' || answer.reason === 'busy') {
-    throw new LockstepError(
-      'HSM_UNREACHABLE',
+    // A login that has `failed` ended before the password, although every HSM answers.
+throw new LockstepError(answer.kind === 'failed' ? 'UTILITY_FAILED' : 'HSM_UNREACHABLE',
       `${formatWhere(where)} neither accepted nor refused a login\n${answer.text}`,
     )
   }

@@ -15,8 +15,8 @@ describe('with pages of three', () => {
   })
 
   /**
-   * @param states the keys at each command; the last ones stay @param changes replace fields of
-   *   each page
+   * @param states are the keys at each command. The last ones stay.
+   * @param changes replace fields of each page
    */
   const read = (states: readonly (readonly number[])[], changes: object = {}) => {
     let commands = 0

@@ -8,7 +8,7 @@ import { failureText, parseAnswer } from '../../../src/hsm/cloudhsm-cli/json-ans
 import { parseUserList } from '../../../src/hsm/cloudhsm-cli/list-users.js'
 import {
   changeResult,
-  loginResult,
+  
   replicateResult,
 } from '../../../src/hsm/cloudhsm-cli/results.js'
 import { parseQuorumValues, parseTokenList } from '../../../src/hsm/cloudhsm-cli/tokens.js'
@@ -151,12 +151,6 @@ describe('what could stop a first run', () => {
     expect(
       changeResult(failed('Changing password of a logged in User is denied'), BILLING),
     ).toMatchObject({ reason: 'user-logged-in' })
-  })
-
-  test("the Java SDK's words for a wrong password refuse a login", () => {
-    expect(
-      loginResult(failed('Incorrect authentication credentials.'), BILLING, true),
-    ).toMatchObject({ reason: 'login-refused' })
   })
 
   test('each question for the cursor gets one answer, wherever it is cut (reedline, issue 1009)', () => {

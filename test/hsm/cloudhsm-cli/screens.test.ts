@@ -1,3 +1,4 @@
+import { printed } from './printed.js'
 import { expect, test } from '@jest/globals'
 import { findPrompt } from '../../../src/hsm/cloudhsm-cli/commands.js'
 import { failureText, parseAnswer } from '../../../src/hsm/cloudhsm-cli/json-answer.js'
@@ -10,9 +11,6 @@ import {
 import { parseQuorumValues } from '../../../src/hsm/cloudhsm-cli/tokens.js'
 import { NotUnderstood } from '../../../src/hsm/hsm-client.js'
 
-function json(data: unknown, code = 0): string {
-  return JSON.stringify({ error_code: code, data }, null, 2)
-}
 function failed(data: unknown) {
   return { kind: 'answered', errorCode: 1, data } as const
 }
@@ -32,18 +30,18 @@ const ENABLED = [{ strategy: 'token-sign', status: 'enabled' }]
 
 test('an answer is the JSON from the first brace that begins a line, whatever its strings contain', () => {
   const data = { a: 'a "}" \\" { b', c: '"b": 1, "b": 2' }
-  expect(parseAnswer(`noise {"a"\n${json(data)}\n`)).toEqual(done(data))
+  expect(parseAnswer(`noise {"a"\n${printed(data)}\n`)).toEqual(done(data))
 })
 
 test("an answer that is cut anywhere isn't understood", () => {
-  const text = json({ a: ['}{'] })
+  const text = printed({ a: ['}{'] })
   for (let end = 1; end < text.length; end += 1)
     expect(() => parseAnswer(text.slice(0, end))).toThrow(NotUnderstood)
 })
 
 test.each([
-  ['a second document', `${json('a')}\n${json('b')}`],
-  ['an error after it', `${json('a')}\nError: "HSM is disconnected"`],
+  ['a second document', `${printed('a')}\n${printed('b')}`],
+  ['an error after it', `${printed('a')}\nError: "HSM is disconnected"`],
   ['no code', '{"data":1}'],
   ['no data', '{"error_code":0}'],
   ['an inherited code', '{"__proto__":{"error_code":0,"data":1}}'],
@@ -56,7 +54,7 @@ test.each([
 })
 
 test('control characters are allowed before the JSON, but not inside it', () => {
-  const text = json({ username: 'app' })
+  const text = printed({ username: 'app' })
   expect(() => parseAnswer(text, text.replace('app', 'a\u009bpp'))).toThrow(NotUnderstood)
   expect(parseAnswer(text, `\u001b[?2004l${text}`).kind).toBe('answered')
 })
@@ -152,7 +150,7 @@ test.each([
 })
 
 test("a change with an unknown error code isn't done", () => {
-  expect(changeResult(parseAnswer(json(ROW, 2)), APP).kind).toBe('failed')
+  expect(changeResult(parseAnswer(printed(ROW, 2)), APP).kind).toBe('failed')
 })
 
 test('a replication is done only if the user is on all HSMs', () => {
@@ -169,7 +167,7 @@ test("names that look like prompts aren't prompts while their answer arrives", (
     ...ROW,
     username,
   }))
-  const starts = json({ users })
+  const starts = printed({ users })
     .split('\n')
     .flatMap((line) => [...line].map((_, end) => line.slice(0, end + 1)))
   expect(starts.filter((line) => findPrompt(line, true) !== null)).toEqual([])
