@@ -92,5 +92,5 @@ function parseContent(path: string, text: string): ClientConfig {
  */
 function locateFile(configFolder: string, path: string): string {
   const besideConfig = resolve(configFolder, path)
-  return existsSync(besideConfig) ? besideConfig : resolve(path)
+  return [besideConfig, resolve(path)].find(existsSync) ?? besideConfig
 }

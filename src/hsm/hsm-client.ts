@@ -1,5 +1,5 @@
-import type { Installation } from '../client-config/installation.js'
 import type { ZodType } from 'zod'
+import type { Installation } from '../client-config/installation.js'
 import type { UtilityName } from '../clusters/choose-utility.js'
 import type { Cluster } from '../clusters/cluster.js'
 import { type ErrorCode, LockstepError } from '../common/errors.js'

@@ -18,7 +18,8 @@ const LOST = 'cluster-ccccccccccc' as ClusterId
 
 function entry(element: string, hostname: string, clusterId?: string) {
   return {
-    settings: { element }, clusterId,
+    settings: { element },
+    clusterId,
     hostnames: [hostname],
     caFile: `/certs/${element}.crt`,
     files: {},
@@ -63,13 +64,18 @@ async function caFileWith(pem: string) {
 
 test("an entry whose CA didn't issue the cluster's certificate is unrelated", async () => {
   const caFile = await caFileWith(otherCertificate)
-  expect(ofClone([{ ...ENTRIES.unknown, caFile }, ENTRIES.replaced]).settings['element']).toBe('replaced')
+  expect(ofClone([{ ...ENTRIES.unknown, caFile }, ENTRIES.replaced]).settings['element']).toBe(
+    'replaced',
+  )
 })
 
 test('an unrelated cluster with the same CA supplies only that file', async () => {
   const caFile = await caFileWith(certificate)
   expect(ofClone([{ ...ENTRIES.stranger, caFile }])).toEqual({
     from: 'defaults',
-    hostnames: [], caFile, files: {}, settings: {},
+    hostnames: [],
+    caFile,
+    files: {},
+    settings: {},
   })
 })

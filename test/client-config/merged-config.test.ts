@@ -29,7 +29,10 @@ test('a DEGRADED clone gets a config once its failed HSM is skipped', async () =
   expect(servers).toMatchObject(b.hsms.map(({ hsmId }) => ({ hsmId })))
 })
 
-test.each(['TEST-secret', '{"servers": "TEST-secret"}'])("a file that isn't a client config is refused without its text (%#)", async (text) => {
+test.each([
+  'TEST-secret',
+  '{"servers": "TEST-secret"}',
+])("a file that isn't a client config is refused without its text (%#)", async (text) => {
   expect(await errorOf(() => parseHostConfig('host.cfg', text))).toMatchObject({
     code: 'CLIENT_CONFIG_UNUSABLE',
     message: expect.not.stringContaining('TEST-'),
@@ -37,7 +40,11 @@ test.each(['TEST-secret', '{"servers": "TEST-secret"}'])("a file that isn't a cl
 })
 
 describe('for CloudHSM CLI', () => {
-  const SETTINGS = { hsm_ca_file: '/srv/ca.crt', client_key_hsm_tls_path: '/srv/tls.key', options: { retries: 7 } }
+  const SETTINGS = {
+    hsm_ca_file: '/srv/ca.crt',
+    client_key_hsm_tls_path: '/srv/tls.key',
+    options: { retries: 7 },
+  }
   const UNRELATED = element('cluster-ddddddddddd', ['10.4.0.2'], { hsm_ca_file: '/srv/other.crt' })
 
   function element(id: string | undefined, hostnames: string[], settings: object = SETTINGS) {
@@ -48,8 +55,15 @@ describe('for CloudHSM CLI', () => {
   test("without the host's settings, a new config has what AWS's configure tool writes", async () => {
     const { config } = await generate([b], EMPTY, { isUpdate: false })
     expect(config.document).toEqual({
-      clusters: [element(b.clusterId, [B2, B3], { hsm_ca_file: '/opt/cloudhsm/etc/customerCA.crt' })],
-      logging: { log_type: 'file', log_file: '/opt/cloudhsm/run/cloudhsm-cli.log', log_level: 'info', log_interval: 'daily' },
+      clusters: [
+        element(b.clusterId, [B2, B3], { hsm_ca_file: '/opt/cloudhsm/etc/customerCA.crt' }),
+      ],
+      logging: {
+        log_type: 'file',
+        log_file: '/opt/cloudhsm/run/cloudhsm-cli.log',
+        log_level: 'info',
+        log_interval: 'daily',
+      },
     })
   })
 
@@ -58,7 +72,10 @@ describe('for CloudHSM CLI', () => {
     const host = { clusters: [UNRELATED, { ...element(undefined, [A3]), type: 'hsm2m' }], logging }
     const { config, warnings } = await generate([a, b], host, { isUpdate: false })
     expect(config.document).toEqual({
-      clusters: [{ ...element(a.clusterId, [A2, A3, A4]), type: 'hsm2m' }, element(b.clusterId, [B2, B3])],
+      clusters: [
+        { ...element(a.clusterId, [A2, A3, A4]), type: 'hsm2m' },
+        element(b.clusterId, [B2, B3]),
+      ],
       logging,
     })
     expect(warnings).toEqual([])
@@ -72,7 +89,9 @@ describe('for CloudHSM CLI', () => {
   })
 
   test("an update replaces the placeholder of AWS's package, and keeps its settings (pix-proxy-samples)", async () => {
-    const { config } = await generate([b], { clusters: [element(undefined, ['%%HSM_IP_ADDRESS%%'])] })
+    const { config } = await generate([b], {
+      clusters: [element(undefined, ['%%HSM_IP_ADDRESS%%'])],
+    })
     expect(config.document).toEqual({ clusters: [element(b.clusterId, [B2, B3])] })
   })
 
@@ -84,10 +103,19 @@ describe('for CloudHSM CLI', () => {
 
   test("a shared address is trusted if the host's config has it for that cluster", async () => {
     const listed = [a, { ...b, hsms: a.hsms }]
-    const options = { utility: 'cloudhsm-cli', operator: new RecordingOperator(), listed: () => listed } as const
+    const options = {
+      utility: 'cloudhsm-cli',
+      operator: new RecordingOperator(),
+      listed: () => listed,
+    } as const
     const host = parse({ clusters: [element(a.clusterId, [A2, A3, A4])] })
-    const routes = listed.map((cluster) => routeTargets(activeTargets('cloudhsm-cli', cluster), host, options))
-    expect(await Promise.allSettled(routes)).toMatchObject([{ status: 'fulfilled' }, { reason: { kind: 'shared-address' } }])
+    const routes = listed.map((cluster) =>
+      routeTargets(activeTargets('cloudhsm-cli', cluster), host, options),
+    )
+    expect(await Promise.allSettled(routes)).toMatchObject([
+      { status: 'fulfilled' },
+      { reason: { kind: 'shared-address' } },
+    ])
   })
 })
 
@@ -111,17 +139,28 @@ describe('for CMU', () => {
   })
 
   test("a new HSM gets its own cluster's key, but no other server's name or port", async () => {
-    const servers = [{ hostname: A2, pkey: '/a.key' }, { hostname: B2, name: 'second', port: 2, pkey: '/b.key' }]
+    const servers = [
+      { hostname: A2, pkey: '/a.key' },
+      { hostname: B2, name: 'second', port: 2, pkey: '/b.key' },
+    ]
     const { config } = await generate([a, b], { servers })
     expect(config.document).toMatchObject({
-      servers: [...servers, { pkey: '/a.key' }, { pkey: '/a.key' }, { name: B3, port: 2225, pkey: '/b.key' }],
+      servers: [
+        ...servers,
+        { pkey: '/a.key' },
+        { pkey: '/a.key' },
+        { name: B3, port: 2225, pkey: '/b.key' },
+      ],
     })
   })
 
   test('a server of another CA stays in an update, and is left out of a new config', async () => {
     const stranger = { hostname: '192.0.2.1', e2e_encryption: { owner_cert_path: '/other.crt' } }
     const base = { servers: [stranger, { hostname: B2 }] }
-    const [updated, created] = [await generate([b], base), await generate([b], base, { isUpdate: false })]
+    const [updated, created] = [
+      await generate([b], base),
+      await generate([b], base, { isUpdate: false }),
+    ]
     expect(updated.config.document).toMatchObject({ servers: [...base.servers, { hostname: B3 }] })
     expect(created.config.document).toMatchObject({ servers: [{ hostname: B3 }, { hostname: B2 }] })
   })
@@ -131,7 +170,19 @@ function parse(document: object) {
   return parseHostConfig('host.cfg', JSON.stringify(document))
 }
 
-function generate(clones: Cluster[], document: object, options: Partial<Parameters<typeof generateConfig>[1]> = {}) {
+function generate(
+  clones: Cluster[],
+  document: object,
+  options: Partial<Parameters<typeof generateConfig>[1]> = {},
+) {
   const utility = 'servers' in document ? 'cmu' : 'cloudhsm-cli'
-  return generateConfig(clones, { utility, base: parse(document), isUpdate: true, listed: clones, omitted: [], skip: [], ...options })
+  return generateConfig(clones, {
+    utility,
+    base: parse(document),
+    isUpdate: true,
+    listed: clones,
+    omitted: [],
+    skip: [],
+    ...options,
+  })
 }

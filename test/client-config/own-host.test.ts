@@ -1,8 +1,9 @@
 // These hosts were set up by hand, as AWS's pages describe, before lockstep came.
-import type { Diagnosis } from '../../src/doctor/diagnose.js'
+
 import { readFile, rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { afterAll, afterEach, describe, expect, jest, test } from '@jest/globals'
+import type { Diagnosis } from '../../src/doctor/diagnose.js'
 import { clusterCertificate } from '../../src/simulator/fleet/cluster-certificate.js'
 import { run } from '../helpers/in-process-command.js'
 import { runUtilitiesInProcess } from '../helpers/in-process-utilities.js'
@@ -34,7 +35,9 @@ describe('with CMU', () => {
     expect(await run(CHECK)).toMatchObject({ exitCode: 0 })
 
     await run('config:generate --out', path('merged.cfg'))
-    const { stdout } = await startProgram(fleet.env['LOCKSTEP_CMU'] ?? '', [path('merged.cfg')], { stdin: 'listUsers\nquit\n' }).ended
+    const { stdout } = await startProgram(fleet.env['LOCKSTEP_CMU'] ?? '', [path('merged.cfg')], {
+      stdin: 'listUsers\nquit\n',
+    }).ended
     expect(stdout.match(/app_crypto/g)).toHaveLength(4)
     expect(stdout).not.toContain('limited')
   })
@@ -46,7 +49,9 @@ describe('with CMU', () => {
     const { exitCode, stderr } = await run('users:sync --user batch --from 1 --to 0 --yes')
     expect(exitCode).toBe(0)
     const { hsms } = await fleet.check('CU:batch', 'TEST-batch-1')
-    expect(hsms.filter(({ clusterId, match }) => match && clusterId === B)).toMatchObject([{ hsmId: clone.hsmId }])
+    expect(hsms.filter(({ clusterId, match }) => match && clusterId === B)).toMatchObject([
+      { hsmId: clone.hsmId },
+    ])
     expect(stderr).toMatch(new RegExp(`${clone.hsmId}.*server 0`))
     expect(stderr).toMatch(/syncUser \d+ 0/)
   })
@@ -59,10 +64,17 @@ describe('with CMU', () => {
   ])('the server ID of %s is refused', async (_, serverId) => {
     const { source, clone } = await setUp('hsm1.medium')
     const { eniIp: hostname } = clone
-    await writeCmuConfig({ hostname: source.eniIp }, { hostname: '10.0.0.1' }, { hostname, enable: 'no' }, { hostname })
+    await writeCmuConfig(
+      { hostname: source.eniIp },
+      { hostname: '10.0.0.1' },
+      { hostname, enable: 'no' },
+      { hostname },
+    )
     await fleet.fault('missing-user', '--user', 'CU:batch', '--cluster', B)
     const before = await fleet.state()
-    expect(await run('users:sync --user batch --from 0 --yes --to', serverId)).toMatchObject({ exitCode: 2 })
+    expect(await run('users:sync --user batch --from 0 --yes --to', serverId)).toMatchObject({
+      exitCode: 2,
+    })
     expect(await fleet.state()).toEqual(before)
   })
 
@@ -103,7 +115,9 @@ describe('with CloudHSM CLI', () => {
   test("an update of the host's config shows the difference, and says that calls need --cluster-id", async () => {
     await setUpWithMutualTls()
     const { stdout, stderr } = await run('config:generate --out', path('host.cfg'))
-    const screen = (stdout + stderr).replaceAll(fleet.dir, '/srv').replace(/127(\.\d+){2}/g, '10.0.0')
+    const screen = (stdout + stderr)
+      .replaceAll(fleet.dir, '/srv')
+      .replace(/127(\.\d+){2}/g, '10.0.0')
     expectScreen('config-update.txt', screen)
   })
 
@@ -112,7 +126,9 @@ describe('with CloudHSM CLI', () => {
     const versions = new Map<string, string>()
     for (const flags of [['--skip', 'eu-west-1'], [], []]) {
       const text = await readFile(path('host.cfg'), 'utf8')
-      const { backup } = JSON.parse((await run('config:generate --json --out', path('host.cfg'), ...flags)).stdout)
+      const { backup } = JSON.parse(
+        (await run('config:generate --json --out', path('host.cfg'), ...flags)).stdout,
+      )
       if (backup !== null) versions.set(backup, text)
     }
     expect(versions.size).toBe(2)
@@ -161,7 +177,11 @@ async function setUp(hsmType: string) {
   await writeFile(path('lockstep.yaml'), JSON.stringify({ version: 2, families: { payments } }))
   await writeFile(path('ca.crt'), clusterCertificate('payments'))
   environment = jest.replaceProperty(process, 'env', {
-    ...process.env, ...fleet.env, LOCKSTEP_FILE: path('lockstep.yaml'), ADMIN: 'TEST-admin-1', APP: 'TEST-old-1',
+    ...process.env,
+    ...fleet.env,
+    LOCKSTEP_FILE: path('lockstep.yaml'),
+    ADMIN: 'TEST-admin-1',
+    APP: 'TEST-old-1',
   })
   const [source, , , clone] = (await fleet.state()).hsms
   if (!source || !clone) throw new Error('the fleet lacks an HSM')
@@ -179,12 +199,18 @@ async function setUpWithMutualTls(hsmType = 'hsm2m.medium'): Promise<void> {
     client_key_hsm_tls_path: 'tls.key',
     servers: [{ hostname: source.eniIp }],
   }
-  await writeFile(path('host.cfg'), `${JSON.stringify({ clusters: [{ type: 'hsm1', cluster }] }, null, 2)}\n`)
+  await writeFile(
+    path('host.cfg'),
+    `${JSON.stringify({ clusters: [{ type: 'hsm1', cluster }] }, null, 2)}\n`,
+  )
 }
 
 async function writeCmuConfig(...servers: object[]): Promise<void> {
   const usual = { name: 'first', port: 2225, e2e_encryption: { owner_cert_path: path('ca.crt') } }
-  await writeFile(path('host.cfg'), JSON.stringify({ servers: servers.map((server) => ({ ...usual, ...server })) }))
+  await writeFile(
+    path('host.cfg'),
+    JSON.stringify({ servers: servers.map((server) => ({ ...usual, ...server })) }),
+  )
 }
 
 /** `check` can't tell, and `doctor` has one problem, which is this host's. */

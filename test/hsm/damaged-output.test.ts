@@ -22,8 +22,8 @@ async function record(utility: UtilityName) {
   const transcript = new Transcript()
   const { b, client } = await startFleet(utility, { transcript })
   // The first session and the first login start the program more than once.
-await (await client.open([b], new AbortController().signal)).close()
-await client.requirePasswordPrompt?.(b, new AbortController().signal)
+  await (await client.open([b], new AbortController().signal)).close()
+  await client.requirePasswordPrompt?.(b, new AbortController().signal)
   const run = async () => {
     const answers: Answer[] = []
     let failure: Error | null = null

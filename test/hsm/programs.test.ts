@@ -29,7 +29,6 @@ import {
 const newFolder = tempFolders()
 afterEach(() => void jest.restoreAllMocks().useRealTimers())
 
-
 /** No HSM listens there. */
 const CLUSTER: Omit<Target, 'id'> = {
   clusterId: A,
@@ -50,8 +49,8 @@ async function openWith(utility: UtilityName, path: string, options = {}) {
 }
 
 function clusterElement({ clusterId, hsms }: Pick<Target, 'clusterId' | 'hsms'>) {
-const servers = hsms.map(({ eniIp }) => ({ hostname: eniIp }))
-return { type: 'hsm1', cluster: { cluster_id: clusterId, servers } }
+  const servers = hsms.map(({ eniIp }) => ({ hostname: eniIp }))
+  return { type: 'hsm1', cluster: { cluster_id: clusterId, servers } }
 }
 
 function setVariables(variables: NodeJS.ProcessEnv) {
@@ -234,9 +233,7 @@ describe('cloudhsm-cli', () => {
     const path = await script(`[ "$1" = --version ] && exec echo 5.17.1
       exec '${sim.env['LOCKSTEP_CLOUDHSM_CLI']}' "$1" "$2" "$3" --config "$0.cfg"`)
     const targets = [{ ...a, hsms: a.hsms.slice(1) }]
-    const clusters = targets.map(({ clusterId }) =>
-      clusterElement({ clusterId, hsms: b.hsms }),
-    )
+    const clusters = targets.map(({ clusterId }) => clusterElement({ clusterId, hsms: b.hsms }))
     await writeFile(`${path}.cfg`, JSON.stringify({ clusters }))
     const client = await clientWith('cloudhsm-cli', path)
     await expect(client.open(targets, new AbortController().signal)).rejects.toMatchObject({
@@ -266,10 +263,7 @@ test("a CloudHSM CLI without --config works only if the host's config has AWS's 
     behaviour: { cliConfigOption: false },
   })
   const clientConfig = join(sim.dir, 'cloudhsm-cli.cfg')
-  await writeFile(
-    clientConfig,
-    JSON.stringify({ clusters: [clusterElement(a)] }),
-  )
+  await writeFile(clientConfig, JSON.stringify({ clusters: [clusterElement(a)] }))
   const client = await clientOf('cloudhsm-cli', { utilityPath, clientConfig })
   const { signal } = new AbortController()
   await (await client.open([a], signal)).close()

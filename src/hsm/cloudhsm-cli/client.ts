@@ -71,7 +71,12 @@ export class CliClient implements HsmClient {
     const program = await this.#inspect()
     const [place] = this.#places
     if (place === undefined) requireFixedConfig(this.host, targets)
-    const start = { program, place, targets: await routeTargets(targets, this.host, options), signal }
+    const start = {
+      program,
+      place,
+      targets: await routeTargets(targets, this.host, options),
+      signal,
+    }
     try {
       return await retryWhileBusy(() => this.#connect(start), {
         operator: options.operator,

@@ -117,7 +117,7 @@ export class Servers {
   }
 
   /** Throws an `HsmFailure` if `text` says that an HSM is busy or was lost. */
-async #requireAnswers(text: string): Promise<void> {
+  async #requireAnswers(text: string): Promise<void> {
     const refusal = refusalIn(text)
     if (refusal?.reason === 'busy') throw this.dialog.failure('busy', refusal.text)
     const line = lostIn(text)

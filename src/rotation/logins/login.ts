@@ -21,7 +21,8 @@ export async function logIn(
   if (answer.kind === 'done') return true
   if (answer.kind !== 'refused' || answer.reason === 'busy') {
     // A login that has `failed` ended before the password, although every HSM answers.
-throw new LockstepError(answer.kind === 'failed' ? 'UTILITY_FAILED' : 'HSM_UNREACHABLE',
+    throw new LockstepError(
+      answer.kind === 'failed' ? 'UTILITY_FAILED' : 'HSM_UNREACHABLE',
       `${formatWhere(where)} neither accepted nor refused a login\n${answer.text}`,
     )
   }

@@ -6,11 +6,7 @@ import { findPrompt } from '../../../src/hsm/cloudhsm-cli/commands.js'
 import { parseHsmInfo } from '../../../src/hsm/cloudhsm-cli/hsm-check.js'
 import { failureText, parseAnswer } from '../../../src/hsm/cloudhsm-cli/json-answer.js'
 import { parseUserList } from '../../../src/hsm/cloudhsm-cli/list-users.js'
-import {
-  changeResult,
-  
-  replicateResult,
-} from '../../../src/hsm/cloudhsm-cli/results.js'
+import { changeResult, replicateResult } from '../../../src/hsm/cloudhsm-cli/results.js'
 import { parseQuorumValues, parseTokenList } from '../../../src/hsm/cloudhsm-cli/tokens.js'
 import { NotUnderstood } from '../../../src/hsm/hsm-client.js'
 import { cursorAnswers } from '../../../src/hsm/process/terminal.js'
@@ -84,8 +80,6 @@ describe('whole answers', () => {
   test('list-quorum-values of hsm2m has a third service (cloudhsm_cli-qm-token-list-qm)', () => {
     expect(parseQuorumValues({ user: 3, quorum: 4, cluster: 2 })).toBe(3)
   })
-
-
 
   test('key tokens in the token list have no timeout (cloudhsm_cli-qm-token-list)', () => {
     const ofAdmin = {

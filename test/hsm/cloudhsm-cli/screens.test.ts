@@ -1,4 +1,3 @@
-import { printed } from './printed.js'
 import { expect, test } from '@jest/globals'
 import { findPrompt } from '../../../src/hsm/cloudhsm-cli/commands.js'
 import { failureText, parseAnswer } from '../../../src/hsm/cloudhsm-cli/json-answer.js'
@@ -10,6 +9,7 @@ import {
 } from '../../../src/hsm/cloudhsm-cli/results.js'
 import { parseQuorumValues } from '../../../src/hsm/cloudhsm-cli/tokens.js'
 import { NotUnderstood } from '../../../src/hsm/hsm-client.js'
+import { printed } from './printed.js'
 
 function failed(data: unknown) {
   return { kind: 'answered', errorCode: 1, data } as const
