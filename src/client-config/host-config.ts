@@ -2,6 +2,7 @@ import { existsSync } from 'node:fs'
 import { dirname, resolve } from 'node:path'
 import { toDotPath } from 'zod/v4/core'
 import type { UtilityName } from '../clusters/choose-utility.js'
+import { type HsmAddresses, hasAddress } from '../clusters/cluster.js'
 import { LockstepError, parseJson } from '../common/errors.js'
 import { readText } from '../common/files.js'
 import { type CliDocument, cliEntries, cliSchema } from './cloudhsm-cli.js'
@@ -56,6 +57,15 @@ export function parseHostConfig(path: string, text: string): HostConfig {
   }
   const servers = numberedServers(content.document)
   return { path, entries: cmuEntries(content.document, locate), servers, content }
+}
+
+/** Returns the server ID that the host's config gives the HSM of a CMU target, if it has one. */
+export function serverIdOf(
+  { servers }: HostConfig,
+  { hsms }: { readonly hsms: readonly HsmAddresses[] },
+): number | null {
+  const serverId = servers.findIndex((hostname) => hsms.some((hsm) => hasAddress(hsm, hostname)))
+  return serverId < 0 ? null : serverId
 }
 
 /** Throws `CLIENT_CONFIG_UNUSABLE` if a client config is that of the other utility. */

@@ -1,3 +1,4 @@
+import { type HostConfig, readHostConfig } from '../client-config/host-config.js'
 import { chooseUtility } from '../client-config/installation.js'
 import { inactiveError, inactiveHsms } from '../clusters/active.js'
 import { type Cluster, showClusterRef } from '../clusters/cluster.js'
@@ -22,6 +23,8 @@ export interface Clones {
   readonly aws: OpenFamily['aws']
   readonly operator: Operator
   readonly client: HsmClient
+  /** The host's client config says what a server ID means. */
+  readonly host: HostConfig
   /** The clusters that have HSMs. The source comes first. */
   readonly clusters: readonly [Cluster, ...Cluster[]]
   readonly targets: readonly Target[]
@@ -58,6 +61,7 @@ export async function openClones(
         listed: () => listed,
         transcript,
       })
+  const host = await readHostConfig(client.utility, family?.settings)
   const targets = clusters.flatMap((cluster) => activeTargets(client.utility, cluster, skip))
   const inactive = clusters.flatMap((cluster) =>
     inactiveHsms(cluster, skip).map((hsm) => inactiveError(cluster, hsm)),
@@ -73,7 +77,19 @@ export async function openClones(
     return ['lockstep', command, ...flags, ...refs, ...profiles].join(' ')
   }
 
-  return { family, families, aws, operator, client, clusters, targets, inactive, skip, commandLine }
+  return {
+    family,
+    families,
+    aws,
+    operator,
+    client,
+    host,
+    clusters,
+    targets,
+    inactive,
+    skip,
+    commandLine,
+  }
 }
 
 /** Returns the admin who acts on a cluster unless `--admin` names another. */

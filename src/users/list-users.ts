@@ -1,4 +1,5 @@
 import pLimit from 'p-limit'
+import { serverIdOf } from '../client-config/host-config.js'
 import { LockstepError, orError, throwIfInterrupted } from '../common/errors.js'
 import { groupBy } from '../common/group-by.js'
 import { type HsmUser, userKey } from '../common/hsm-user.js'
@@ -16,7 +17,11 @@ const UTILITIES_AT_ONCE = 8
 /** The users of cloned clusters. No listing shows passwords, so those aren't compared. */
 export interface UserReport {
   /** CloudHSM CLI gives one listing for each cluster, and CMU one for each HSM. */
-  readonly listings: readonly (Where & { readonly users: readonly HsmUser[] })[]
+  readonly listings: readonly (Where & {
+    /** CMU's server ID is that of the host's config, or null if that has none. */
+    readonly serverId: number | null
+    readonly users: readonly HsmUser[]
+  })[]
   /** The users, such as `CU:app_crypto`, who are missing or different on some of the listed HSMs. */
   readonly differing: readonly string[]
   /** The errors say why other HSMs aren't listed. */
@@ -44,7 +49,11 @@ export async function listUsers(clones: Clones): Promise<UserReport> {
     .filter((rows) => rows.length < listings.length || !areAlike(rows))
     .map(([first]) => first)
   return {
-    listings: listings.map(({ target, users }) => ({ ...whereOf(target), users })),
+    listings: listings.map(({ target, users }) => ({
+      ...whereOf(target),
+      serverId: serverIdOf(clones.host, target),
+      users,
+    })),
     differing: differing.map(userKey),
     errors,
     next: await suggestFixes(clones, differing.slice(0, MAX_FIXES), listings),

@@ -1,5 +1,6 @@
+import { LOCATIONS } from '../client-config/installation.js'
 import { requireActive } from '../clusters/active.js'
-import { readClusterRef, showCluster } from '../clusters/cluster.js'
+import { hasAddress, readClusterRef, showCluster } from '../clusters/cluster.js'
 import { LockstepError } from '../common/errors.js'
 import { findUser, type HsmUser, type HsmUserRef, sameUser, userKey } from '../common/hsm-user.js'
 import { looksLikePlace } from '../common/ids.js'
@@ -21,13 +22,15 @@ export interface SyncDestination {
 }
 
 /**
- * Returns the targets that a Region, a cluster, or with CMU an HSM stands for.
+ * Returns the targets that a Region, a cluster, or with CMU an HSM or a server ID stands for.
  * @throws {LockstepError} `USAGE` if there is none, `CLUSTER_UNUSABLE` if a write could miss an HSM
  */
-export function findTargets({ client, clusters, targets }: Clones, name: string): Target[] {
+export function findTargets(clones: Clones, name: string): Target[] {
+  const { client, clusters, targets } = clones
   const waitHint = "Wait until it's ACTIVE, or name only the other clusters with --cluster."
   for (const cluster of clusters) requireActive(cluster, [], waitHint)
 
+  if (client.utility === 'cmu' && /^\d{1,4}$/.test(name)) return [findServer(clones, Number(name))]
   const wanted = readClusterRef(name)?.clusterId ?? name
   const found = targets.filter(({ id, clusterId, region }) =>
     [region, clusterId, id].some((place) => place === wanted),
@@ -36,10 +39,29 @@ export function findTargets({ client, clusters, targets }: Clones, name: string)
   const shown = looksLikePlace(name) ? name : 'that place'
   const hints = [`In --from and --to, name one of these: ${cutShort(targets.map(({ id }) => id))}`]
   if (client.utility !== 'cmu') hints.unshift('CloudHSM CLI replicates between whole clusters.')
-  else if (/^\d+$/.test(name))
-    hints.unshift("Server IDs differ between config files, so use the HSM's ID.")
   hints.push("To see each HSM's ID and address:", 'lockstep clusters list --verbose')
   throw new LockstepError('USAGE', `can't replicate from or to ${shown}`, { hints })
+}
+
+/** A server ID is that of the host's config. lockstep never numbers the HSMs itself. */
+function findServer({ host, targets }: Clones, serverId: number): Target {
+  const hostname = host.servers[serverId]
+  const [found, ...others] = targets.filter(({ hsms }) =>
+    hsms.some((hsm) => hasAddress(hsm, hostname ?? '')),
+  )
+  if (found !== undefined && others.length === 0) return found
+
+  let reason = `${host.path} has ${hostname} for it, which isn't the address of one of these HSMs.`
+  if (hostname === undefined)
+    reason = `${host.path} doesn't have it, or disables it or an earlier server.`
+  if (host.content === null) reason = `Server IDs come from ${host.path}, which doesn't exist.`
+  throw new LockstepError('USAGE', `can't tell which HSM is server ${serverId}\n${reason}`, {
+    hints: [
+      `If you start CMU with another file, put its path into ${LOCATIONS.cmu.configVariable}.`,
+      "Or use the HSM's ID. To see each HSM's ID and address:",
+      'lockstep clusters list --verbose',
+    ],
+  })
 }
 
 /**

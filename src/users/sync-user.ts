@@ -1,5 +1,6 @@
 import { isDeepStrictEqual } from 'node:util'
 import { accountOf, findCaller } from '../aws/caller.js'
+import { serverIdOf } from '../client-config/host-config.js'
 import { LockstepError, orError, throwIfInterrupted } from '../common/errors.js'
 import { type HsmUser, type HsmUserRef, isReserved, sameName, userKey } from '../common/hsm-user.js'
 import { describeNeeds, type Need } from '../hsm/approvals/needs.js'
@@ -17,7 +18,7 @@ import {
   type SyncDestination,
 } from './sync-plan.js'
 
-/** What `users sync` was asked to do. A place is a Region, a cluster, or with CMU an HSM. */
+/** What `users sync` was asked to do. A place is a Region, a cluster, or with CMU an HSM or its server ID. */
 export interface SyncRequest extends AdminOptions {
   readonly user: HsmUserRef
   readonly from: string
@@ -34,6 +35,9 @@ export interface SyncPlan {
   readonly user: HsmUser
   readonly from: Target
   readonly to: readonly SyncDestination[]
+  /** The server IDs are those of the host's config at `clientConfig`, or null if it has none. */
+  readonly serverIds: Readonly<Record<TargetId, number | null>>
+  readonly clientConfig: string
   /** The AWS account of `from`, or null if STS didn't say. */
   readonly account: string | null
   readonly simulated: boolean
@@ -134,6 +138,10 @@ async function planSync(
     user: row,
     from,
     to,
+    serverIds: Object.fromEntries(
+      targets.map((target) => [target.id, serverIdOf(clones.host, target)]),
+    ),
+    clientConfig: clones.host.path,
     account: accountOf(await findCaller(clones.aws, place)),
     simulated: await clones.aws.isSimulated(place),
     notes: [...(await admins.checkStates(used)), ...describeNeeds(needs, 1)],

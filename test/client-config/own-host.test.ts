@@ -46,7 +46,9 @@ describe('with CMU', () => {
     const { source, clone } = await setUp('hsm1.medium')
     await writeCmuConfig({ hostname: clone.eniIp }, { hostname: source.eniIp })
     await fleet.fault('missing-user', '--user', 'CU:batch', '--cluster', B)
-    const { exitCode, stderr } = await run('users:sync --user batch --from 1 --to 0 --yes')
+    const { exitCode, stderr } = await run(
+      'users:sync --user batch --from 1 --to 0 --yes --verbose',
+    )
     expect(exitCode).toBe(0)
     const { hsms } = await fleet.check('CU:batch', 'TEST-batch-1')
     expect(hsms.filter(({ clusterId, match }) => match && clusterId === B)).toMatchObject([

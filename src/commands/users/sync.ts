@@ -28,7 +28,7 @@ const userFlag = Flags.custom<HsmUserRef>({
 export default class UsersSync extends ClustersCommand {
   static override summary = 'Replicate one user, with whatever password it has, to other HSMs.'
   static override description =
-    "It runs CMU's syncUser, which also overwrites, or CloudHSM CLI's user replicate, which creates. It needs no lockstep.yaml. A PLACE is a Region or a cluster, and with CMU also an HSM. If lockstep has the user's password, use lockstep repair."
+    "It runs CMU's syncUser, which also overwrites, or CloudHSM CLI's user replicate, which creates. It needs no lockstep.yaml. A PLACE is a Region or a cluster, and with CMU also an HSM, or its server ID in this host's client config. If lockstep has the user's password, use lockstep repair."
   static override examples = [
     'lockstep users sync payments --user app_batch --from us-east-1',
     'lockstep users sync --cluster cluster-aaaaaaaaaaa --user app_batch --from us-east-1 --to hsm-bbbbbbbbbbb',

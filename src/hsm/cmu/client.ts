@@ -65,7 +65,9 @@ export class CmuClient implements HsmClient {
 
   async open(targets: readonly Target[], signal: AbortSignal): Promise<UtilitySession> {
     const { dialog, servers } = await this.#connect(targets, signal)
-    return new CmuSession(dialog, servers, (target) => this.requirePasswordPrompt(target, signal))
+    return new CmuSession(dialog, servers, this.host, (target) =>
+      this.requirePasswordPrompt(target, signal),
+    )
   }
 
   async #connect(

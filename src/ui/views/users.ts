@@ -30,13 +30,13 @@ export function renderUsers({ listings, differing, errors, next }: UserReport): 
   return [
     paint(
       'heading',
-      `${counted(rows.length, 'user')} on ${counted(hsmIdsOf(listings).length, 'HSM')}`,
+      `${counted(rows.length, 'user')} on ${counted(hsmNames(listings).length, 'HSM')}`,
     ),
     ...columns(
       clusters.map((cluster) => [
         cluster[0].region,
         cluster[0].clusterId,
-        counted(hsmIdsOf(cluster).length, 'HSM'),
+        counted(hsmNames(cluster).length, 'HSM'),
       ]),
     ),
     '',
@@ -54,15 +54,9 @@ export function renderUsers({ listings, differing, errors, next }: UserReport): 
 }
 
 /** Renders what a sync will do to each HSM. */
-export function renderSyncPlan({
-  command,
-  user,
-  from,
-  to,
-  account,
-  simulated,
-  notes,
-}: SyncPlan): string {
+export function renderSyncPlan(plan: SyncPlan): string {
+  const { command, user, from, to, account, simulated, notes } = plan
+  const hasServerIds = Object.values(plan.serverIds).some((serverId) => serverId !== null)
   const actions = {
     create: 'create',
     overwrite: paint('warning', 'overwrite'),
@@ -79,12 +73,13 @@ export function renderSyncPlan({
       `${userKey(user)} will be replicated, with its password, to ${counted(hsms.length, 'HSM')}`,
     ),
     ...columns([
-      ...hsmRows(from, 'source'),
-      ...to.flatMap(({ target, action }) => hsmRows(target, actions[action])),
+      ...hsmRows(plan, from, 'source'),
+      ...to.flatMap(({ target, action }) => hsmRows(plan, target, actions[action])),
     ]),
     '',
     ...columns([
       ['Command', command],
+      ...(hasServerIds ? [['Server IDs', `as in ${plan.clientConfig}`]] : []),
       ['At the source', describeUser(user)],
       [
         'Account',
@@ -98,10 +93,10 @@ export function renderSyncPlan({
 /** Renders what a sync has seen. An existing user looks the same whether or not its password was copied. */
 export function renderSyncResult({ plan, sent, error }: SyncResult): string {
   const rows = plan.to.flatMap(({ target, action }) => {
-    if (sent[target.id] === undefined) return hsmRows(target, 'not sent')
+    if (sent[target.id] === undefined) return hsmRows(plan, target, 'not sent')
     if (sent[target.id] === 'unknown')
-      return hsmRows(target, paint('unknown', 'password not known'))
-    return hsmRows(target, action === 'create' ? 'created' : 'success reported')
+      return hsmRows(plan, target, paint('unknown', 'password not known'))
+    return hsmRows(plan, target, action === 'create' ? 'created' : 'success reported')
   })
   return [
     error === null
@@ -137,7 +132,7 @@ function variantRows(cluster: Listings, user: HsmUser): string[][] {
     userKey(user),
     alike[0].region,
     text,
-    cutShort(hsmIdsOf(alike)),
+    cutShort(hsmNames(alike)),
   ])
 }
 
@@ -159,10 +154,15 @@ function describeUser(row: HsmUser | undefined): string {
   return words.join(', ') || 'exists'
 }
 
-function hsmIdsOf(listings: Listings): string[] {
-  return listings.flatMap(({ hsmIds }) => hsmIds)
+function hsmNames(listings: Listings): string[] {
+  return listings.flatMap(({ hsmIds, serverId }) => hsmIds.map((id) => nameHsm(id, serverId)))
 }
 
-function hsmRows({ region, clusterId, hsms }: Target, text: string): string[][] {
-  return hsms.map(({ hsmId }) => [region, clusterId, hsmId, text])
+function hsmRows({ serverIds }: SyncPlan, target: Target, text: string): string[][] {
+  const { id, region, clusterId, hsms } = target
+  return hsms.map(({ hsmId }) => [region, clusterId, nameHsm(hsmId, serverIds[id]), text])
+}
+
+function nameHsm(hsmId: string, serverId: number | null = null): string {
+  return serverId === null ? hsmId : `${hsmId} (server ${serverId})`
 }
