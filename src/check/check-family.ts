@@ -62,7 +62,7 @@ export interface RegionCheck {
   readonly backupAt: string | null
 }
 
-const FAMILIES_AT_ONCE = 4
+const FAMILIES_AT_ONCE = 8
 
 /** A daily job gets this long to rotate a password that is due. */
 const GRACE_MS = 25 * 60 * 60 * 1000

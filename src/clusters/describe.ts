@@ -8,6 +8,7 @@ import type {
 import type { Aws, Place } from '../aws/aws.js'
 import { awsError } from '../aws/errors.js'
 import { timeoutSignal } from '../aws/timeout.js'
+import { cached } from '../common/cached.js'
 import { tryOrNull } from '../common/errors.js'
 import { type EniIp, isClusterId, isHsmId, type RegionName } from '../common/ids.js'
 import { sha256Of } from '../common/sha256.js'
@@ -33,6 +34,9 @@ export interface Backup {
   readonly hsmType?: string | undefined
   readonly mode?: string | undefined
 }
+
+/** Parsing a certificate is slow, and each family's listing has those of all other families. */
+const certificates = new Map<string, ReturnType<typeof readCertificate>>()
 
 /**
  * Lists a Region's clusters, without those that AWS has deleted or is deleting.
@@ -89,6 +93,7 @@ export async function describeBackups(aws: Aws, place: Place, limitMs?: number):
 /** It accepts any state, mode and HSM type, since AWS adds new ones. */
 function toCluster(listed: AwsCluster, place: Place): Cluster {
   const hsms = (listed.Hsms ?? []).map(toHsm).sort((a, b) => (a.hsmId < b.hsmId ? -1 : 1))
+  const pem = listed.Certificates?.ClusterCertificate ?? ''
   const name = listed.TagList?.find(({ Key }) => Key === 'Name')?.Value ?? ''
   return {
     clusterId: requireForm(listed.ClusterId, isClusterId, 'ClusterId'),
@@ -101,7 +106,7 @@ function toCluster(listed: AwsCluster, place: Place): Cluster {
     mode: listed.Mode ?? null,
     // The API accepts a backup's ARN, and might return one.
     sourceBackupId: listed.SourceBackupId?.split('backup/').at(-1) || null,
-    ...readCertificate(listed.Certificates?.ClusterCertificate ?? ''),
+    ...cached(certificates, pem, () => readCertificate(pem)),
     ...(listed.SubnetMapping && { zones: Object.keys(listed.SubnetMapping).sort() }),
     ...(listed.SecurityGroup && { securityGroup: listed.SecurityGroup }),
     ...(/^[a-z][\w-]{0,63}$/i.test(name) && { nameTag: name }),

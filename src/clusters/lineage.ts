@@ -22,6 +22,8 @@ export function groupClones(
   let groups = clusters.map((cluster): CloneGroup => ({ clusters: [cluster], evidence: [] }))
   for (const findLink of [linkByCertificate, linkByBackup]) {
     for (const [first, second] of pairsOf(clusters)) {
+      // This rules out most pairs, and costs less than a search of the backups.
+      if (findDifference(first, second) !== null) continue
       const link = findLink(first, second, backups)
       if (link === null) continue
       const linked = groups.filter(

@@ -3,6 +3,7 @@ import { type Aws, type Identity, type Place, placeKey } from '../aws/aws.js'
 import { openAws } from '../aws/open-aws.js'
 import { AwsSecret } from '../aws/secret.js'
 import { chooseUtility } from '../client-config/installation.js'
+import type { UtilityName } from '../clusters/choose-utility.js'
 import { type Cluster, showCluster } from '../clusters/cluster.js'
 import { describeClusters } from '../clusters/describe.js'
 import { cached } from '../common/cached.js'
@@ -76,6 +77,7 @@ class Family implements OpenFamily {
   readonly clock: Clock
   readonly admins: OpenFamily | null
   readonly #states = new Map<RegionName, StateBackend>()
+  readonly #clients = new Map<UtilityName, Promise<HsmClient>>()
   readonly #fileKeys = new Map<string, FileKey>()
   readonly #adminPasswords: AdminPasswords
   readonly #signatures: SignatureCollector
@@ -146,10 +148,16 @@ class Family implements OpenFamily {
   }
 
   async openClient(clusters: readonly Cluster[]): Promise<HsmClient> {
+    const utility = chooseUtility(this.settings, clusters)
+    // A new client would start the utility again to find out its version and options.
+    return cached(this.#clients, utility, () => this.#openClient(utility))
+  }
+
+  async #openClient(utility: UtilityName): Promise<HsmClient> {
     const { members, utilityPath, clientConfig, responseTimeoutMs } = this.settings
     const open = this.options.services?.openClient ?? openClient
     const client = await open({
-      utility: chooseUtility(this.settings, clusters),
+      utility,
       operator: this.operator,
       listed: () => this.seenClusters(),
       family: members.map(({ clusterId }) => clusterId),

@@ -1,5 +1,8 @@
 import { extname } from 'node:path'
 import { Command, type Interfaces } from '@oclif/core'
+import type { Aws } from '../aws/aws.js'
+import { openAws } from '../aws/open-aws.js'
+import { cached } from '../common/cached.js'
 import { EXIT } from '../common/errors.js'
 import { writeFileAtomically } from '../common/files.js'
 import type { Operator } from '../common/operator.js'
@@ -42,6 +45,8 @@ export abstract class BaseCommand extends Command {
   protected readonly operator = new TerminalOperator(this.#stop.signal)
   /** The transcript exists after `parse`, if `--transcript` was given. */
   protected transcript: Transcript | undefined
+  /** Families with the same operator share one sign-in, and so one MFA code. */
+  readonly #aws = new Map<Operator, Aws>()
   #flags: SharedFlags = {}
   #settingsFile: Promise<SettingsFile> | undefined
   #eventsFile: LogFile | undefined
@@ -84,7 +89,13 @@ export abstract class BaseCommand extends Command {
   ): Promise<OpenFamily> {
     const settings = (await this.readSettings()).family(name)
     const { transcript } = this
-    return openFamily(settings, operator, { file: this.#flags.file, transcript, ...options })
+    const services = { aws: cached(this.#aws, operator, () => openAws(operator)) }
+    return openFamily(settings, operator, {
+      file: this.#flags.file,
+      transcript,
+      services,
+      ...options,
+    })
   }
 
   /** Prints the result for people, unless stdout is for JSON. */
