@@ -55,10 +55,9 @@ export async function runChange(
 async function readPasswords(plan: Plan): Promise<GivenPasswords> {
   const { family, regions } = plan
   const region = regions[0]?.region.name
-  const changed = regions.filter(({ expected }) => expected.length > 0)
   const adminPasswords: Secret[] = []
-  for (const cluster of changed.flatMap(({ clusters }) => clusters))
-    adminPasswords.push(...(await readAdminPasswords(family, cluster)))
+  for (const { cluster, adminState } of regions.flatMap(({ listings }) => listings))
+    adminPasswords.push(...(await readAdminPasswords(family, cluster, adminState)))
   const current = await readLogins(family, plan.currentSources, 'current', region)
   const next = await readLogins(family, plan.newSources, 'new', region)
 

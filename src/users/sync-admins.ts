@@ -8,7 +8,7 @@ import type { OpenFamily, PasswordSource } from '../family/family.js'
 import type { AdminPassword } from '../family/password-source.js'
 import type { HsmSession } from '../hsm/hsm-client.js'
 import type { Target } from '../hsm/target.js'
-import { readAdminPasswords } from '../rotation/admins/admin-state.js'
+import { readAdminPasswords, readAdminState } from '../rotation/admins/admin-state.js'
 import {
   AdminGuard,
   describeAdminRefusal,
@@ -102,7 +102,8 @@ export class SyncAdmins {
   async readPassword(target: Target): Promise<void> {
     const cluster = this.#withState(target)
     const family = this.#withAdminState
-    await (family ? readAdminPasswords(family, cluster) : this.#passwords.read(cluster))
+    if (family) await readAdminPasswords(family, cluster, await readAdminState(family, cluster))
+    else await this.#passwords.read(cluster)
   }
 
   /** Logs in on targets that `checkStates` has allowed, and stops at the first refusal. */

@@ -98,9 +98,9 @@ export async function firstAdminLogin(
 /** Returns the password with which an admin will act on a cluster, and all that `admin-state` has. */
 export async function readAdminPasswords(
   family: OpenFamily,
-  cluster: ClusterWithState,
+  cluster: AdminCluster,
+  adminState: StoredState | null,
 ): Promise<Secret[]> {
-  const adminState = await readAdminState(family, cluster)
   const { password } = await firstAdminLogin(family, cluster, adminState)
   const generations = adminState?.document.generations ?? []
   return [password, ...generations.flatMap(({ passwords }) => Object.values(passwords))]

@@ -19,6 +19,7 @@ import {
 import type { SessionPool } from '../../hsm/session-pool.js'
 import { ifRunning } from '../../state/document.js'
 import { hasUser, rollbackTarget } from '../../state/history.js'
+import type { StoredState } from '../../state/stored-state.js'
 import { readAdminState } from '../admins/admin-state.js'
 import type { ChangeRequest } from '../change.js'
 import { requireNoAdminRefusal } from '../logins/admin-guard.js'
@@ -70,6 +71,9 @@ export interface RegionPlan {
 /** A target's users, and who must sign there. */
 interface Inspection extends Listing {
   readonly needs: readonly Need[]
+  readonly cluster: RunningCluster
+  /** A login reads `admin-state` anew. This copy only decides which password to ask for. */
+  readonly adminState: StoredState | null
 }
 
 /** The passwords that a plan expects. It precedes any prompt, so random ones stand in for a person's. */
@@ -200,7 +204,7 @@ async function inspectCluster(
     const admin = likelyAdmin(listing, cluster.admin, family.settings.secondAdmin)
     const needs = requireAdmin(listing, admin, quorum.change, family.settings.signers)
     for (const { user } of expected) requireRotatable(listing, user)
-    listings.push({ ...listing, needs })
+    listings.push({ ...listing, needs, cluster, adminState })
   }
   return listings
 }

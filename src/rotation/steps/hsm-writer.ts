@@ -66,7 +66,7 @@ export class HsmWriter {
 
   /** Connects to all clusters at once. It logs in one at a time, so that a wrong password counts once. */
   async logInAdmins(clusters: readonly RunningCluster[]): Promise<void> {
-    await allSettled(clusters.map((cluster) => this.#adminSession(cluster)))
+    await allSettled(clusters.map((cluster) => this.#connect(cluster)))
     for (const cluster of clusters) {
       const session = await this.#adminSession(cluster)
       if (this.#loggedIn.has(session)) continue
@@ -206,6 +206,12 @@ export class HsmWriter {
     if (isAccepted)
       this.family.operator.report({ type, user: userKey(login.user), ...whereOf(target) })
     return isAccepted
+  }
+
+  /** A session remembers the quorum, so `prepareWrites` needn't read it for one cluster after another. */
+  async #connect(cluster: RunningCluster): Promise<void> {
+    const session = await this.#adminSession(cluster)
+    await session.quorum(cluster.targets[0])
   }
 
   /** With CMU, the session's config merges the cluster's HSMs with the one that `syncUser` copies from. */
