@@ -1,9 +1,9 @@
 import { readFileSync } from 'node:fs'
 import { connect } from 'node:net'
 import { join } from 'node:path'
+import { quote } from 'shlex'
 import { SimulatorError } from './errors.js'
 import type { FaultReport, FaultRequest } from './faults/catalog.js'
-import { shellQuote } from './files.js'
 import type { UserName } from './hsm/user.js'
 import { readJsonLines, sendJsonLine } from './network.js'
 import type {
@@ -24,22 +24,45 @@ export interface ControlFile {
   readonly token: string
 }
 
+/** Returns the path of a simulator's `ControlFile`. */
 export function controlPath(dir: string): string {
   return join(dir, 'control.json')
 }
 
-function readControlFile(dir: string): ControlFile {
-  try {
-    return JSON.parse(readFileSync(controlPath(dir), 'utf8')) as ControlFile
-  } catch {
-    throw notRunning(dir)
-  }
-}
-
+/** Returns the error for a folder without a running simulator. */
 export function notRunning(dir: string): SimulatorError {
   return new SimulatorError('NOT_RUNNING', `no simulator is running in ${dir}`, [
-    `Start one:\n  lockstep-sim start --dir ${/^[\w./-]+$/.test(dir) ? dir : shellQuote(dir)}`,
+    `Start one:\n  lockstep-sim start --dir ${quote(dir)}`,
   ])
+}
+
+/** Tells whether a simulator answers. One that was killed leaves its files behind. */
+export function isRunning(dir: string): Promise<boolean> {
+  return send<boolean>(dir, { command: 'ping' }).catch(() => false)
+}
+
+/** Asks for the users of every HSM. */
+export function requestState(dir: string, counters = false): Promise<FleetState> {
+  return send(dir, { command: 'state', counters })
+}
+
+/** Asks which HSMs have a password, without a login. */
+export function requestCheck(
+  dir: string,
+  user: UserName,
+  password: string,
+): Promise<PasswordCheck> {
+  return send(dir, { command: 'check', user, password })
+}
+
+/** Resolves once the fault is in effect. */
+export function requestFault(dir: string, request: FaultRequest): Promise<FaultReport> {
+  return send(dir, { command: 'fault', request })
+}
+
+/** Sets a named host up if it's new. Null is the host of the ready line. */
+export function requestShell(dir: string, host: string | null): Promise<Shell> {
+  return send(dir, { command: 'shell', host })
 }
 
 function send<T>(dir: string, request: ControlRequest): Promise<T> {
@@ -58,28 +81,10 @@ function send<T>(dir: string, request: ControlRequest): Promise<T> {
   })
 }
 
-export function isRunning(dir: string): Promise<boolean> {
-  return send<boolean>(dir, { command: 'ping' }).catch(() => false)
-}
-
-export function requestState(dir: string, counters = false): Promise<FleetState> {
-  return send(dir, { command: 'state', counters })
-}
-
-export function requestCheck(
-  dir: string,
-  user: UserName,
-  password: string,
-): Promise<PasswordCheck> {
-  return send(dir, { command: 'check', user, password })
-}
-
-/** Resolves once the fault is in effect. */
-export function requestFault(dir: string, request: FaultRequest): Promise<FaultReport> {
-  return send(dir, { command: 'fault', request })
-}
-
-/** Sets a named host up if it's new. Null is the host of the ready line. */
-export function requestShell(dir: string, host: string | null): Promise<Shell> {
-  return send(dir, { command: 'shell', host })
+function readControlFile(dir: string): ControlFile {
+  try {
+    return JSON.parse(readFileSync(controlPath(dir), 'utf8')) as ControlFile
+  } catch {
+    throw notRunning(dir)
+  }
 }

@@ -18,12 +18,14 @@ export class SimulatorError extends Error {
   }
 }
 
+/** Gives any other error the code `UNEXPECTED`. */
 export function toSimulatorError(error: unknown): SimulatorError {
   return error instanceof SimulatorError
     ? error
     : new SimulatorError('UNEXPECTED', (error as Error).message, [], 1)
 }
 
+/** Returns the error for a wrong command line, with exit code 2. */
 export function usageError(message: string, ...suggestions: readonly string[]): SimulatorError {
   return new SimulatorError('USAGE', message, suggestions, 2)
 }
@@ -35,6 +37,7 @@ export function didYouMean(typed: string, known: readonly string[]): readonly st
   return distance(typed, name) <= Math.max(2, typed.length / 3) ? [`Did you mean ${name}?`] : []
 }
 
+/** Suggests the closest name, and lists all. */
 export function suggestNames(typed: string, known: readonly string[]): readonly string[] {
   return [...didYouMean(typed, known), `Use one of: ${known.join(', ')}.`]
 }

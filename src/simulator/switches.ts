@@ -1,5 +1,6 @@
 import * as z from 'zod'
 
+/** A duration of at most an hour. */
 export const milliseconds = z.number().min(0).max(3_600_000)
 
 /** The switches that change what an HSM does. */
@@ -8,7 +9,7 @@ const HSM_SWITCHES = {
   syncUserExisting: z.enum(['overwrite', 'refuse', 'ignore']).default('overwrite'),
   /** How `syncUser` finds an existing user. */
   syncUserMatches: z.enum(['id', 'name']).default('id'),
-  /** Whether either command overwrites a logged-in user. */
+  /** Whether `syncUser` or `user replicate` overwrites a logged-in user. */
   syncUserOntoLoggedIn: z.enum(['deny', 'allow']).default('deny'),
   /** Whether overwriting a user resets its failed logins and unlocks it. */
   syncResetsFailures: z.boolean().default(false),
@@ -60,7 +61,7 @@ const AWS_SWITCHES = {
   repeatedToken: z.enum(['compare', 'overwrite']).default('compare'),
   /** Whether `PutSecretValue` without a value fails, or stores an empty text. */
   putWithoutValue: z.enum(['reject', 'accept']).default('reject'),
-  /** Whether `action-denied` is reported before that missing value. */
+  /** Whether `action-denied` is reported before a put's missing value. */
   permissionCheckedFirst: z.boolean().default(true),
   /** Whether a replica has the versions that have no label. */
   replicasHaveUnlabeled: z.boolean().default(false),
@@ -69,11 +70,11 @@ const AWS_SWITCHES = {
    * AWS allow 60 to 180 s.
    */
   promotedListedMs: milliseconds.default(1000),
-  /** Whether it lists it for good if its Region was lost during the promotion. */
+  /** Whether a primary that was lost during a promotion lists that replica for good. */
   promotedListedAfterOutage: z.boolean().default(true),
   /** What `RemoveRegionsFromReplication` does with a Region that isn't listed. */
   removeUnlistedRegion: z.enum(['refuse', 'ignore']).default('refuse'),
-  /** Whether it deletes a promoted copy that is still listed. */
+  /** Whether removing a Region deletes a promoted copy that is still listed. */
   removalDeletesPromoted: z.boolean().default(true),
   /**
    * How long a removed replica still exists. If you add its Region meanwhile, that turns `Failed`.
@@ -122,7 +123,7 @@ const CLI_SWITCHES = {
   cliPromptStream: z.enum(['terminal', 'stdout', 'stderr']).default('terminal'),
   /** Whether `--config` exists. */
   cliConfigOption: z.boolean().default(true),
-  /** Whether the help lists it, if it exists. */
+  /** Whether the help lists `--config`, if it exists. */
   cliConfigInHelp: z.boolean().default(false),
   /**
    * `asks-cursor` asks the terminal for the cursor's position before each command prompt, exits
@@ -164,7 +165,7 @@ const CLI_SWITCHES = {
   cliTokenNumbers: z.enum(['plain', 'wrapped']).default('wrapped'),
   /** How many log lines appear in the middle of each piece of output. */
   cliLogNoise: z.int().min(0).default(0),
-  /** How long it waits for an HSM. */
+  /** How long CloudHSM CLI waits for an HSM. */
   cliTimeoutMs: milliseconds.default(87_200),
 }
 
@@ -172,7 +173,7 @@ const CLI_SWITCHES = {
 const CMU_SWITCHES = {
   /** Whether CMU exits if an HSM is unreachable at startup. */
   unreachableEndsUtility: z.boolean().default(true),
-  /** How long it waits for a connection. */
+  /** How long CMU waits for a connection. */
   connectTimeoutMs: milliseconds.default(120_000),
   /** Whether `listUsers` works in server mode. */
   listUsersInServerMode: z.boolean().default(true),
@@ -188,7 +189,7 @@ const CMU_SWITCHES = {
   modeText: z.enum(['E2', 'E2E']).default('E2'),
   /** The wording of the caution before a change. */
   cautionWording: z.enum(['aws', 'cav']).default('aws'),
-  /** Whether a blank line precedes it. */
+  /** Whether a blank line precedes the caution. */
   cautionBlankLine: z.boolean().default(false),
   /** `createUser success on server …` or `creating user on server … success`. */
   createUserWording: z.enum(['command', 'sentence']).default('command'),
@@ -212,4 +213,5 @@ export const SWITCHES = {
   ...CMU_SWITCHES,
 }
 
+/** All switches, with their defaults filled in. */
 export type Switches = Readonly<z.infer<z.ZodObject<typeof SWITCHES>>>

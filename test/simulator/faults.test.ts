@@ -1,3 +1,6 @@
+import { once } from 'node:events'
+import { connect } from 'node:net'
+import { setImmediate } from 'node:timers/promises'
 import { afterAll, afterEach, beforeAll, describe, expect, test } from '@jest/globals'
 import { type RunningFleet, simulate } from '../helpers/simulator.js'
 import { PROMPT, TypedSession, writeConfig } from './support/typed-session.js'
@@ -50,47 +53,7 @@ afterEach(async () => {
 })
 afterAll(() => sim.stop())
 
-/** A CMU session, logged in as admin on both HSMs. */
-async function adminSession(...addresses: readonly string[]): Promise<TypedSession> {
-  const session = await TypedSession.open(
-    sim,
-    addresses.length > 0 ? addresses : [source.address, destination.address],
-  )
-  sessions.push(session)
-  await session.login('CO', 'admin', 'TEST-officer-1')
-  return session
-}
-async function hasPassword(hsm: Hsm, password: string): Promise<boolean | null | undefined> {
-  return (await sim.check('CU:app_crypto', password)).hsms.find(({ hsmId }) => hsmId === hsm.id)
-    ?.match
-}
-async function userAt(hsm: Hsm, name = 'app_crypto') {
-  return (await sim.state()).hsms
-    .find(({ hsmId }) => hsmId === hsm.id)
-    ?.users.find((user) => user.name === name)
-}
-async function startCmu(): Promise<TypedSession> {
-  const session = new TypedSession(sim.ready.managementUtility, [
-    await writeConfig(sim.dir, [source.address, destination.address]),
-  ])
-  sessions.push(session)
-  return session
-}
-function reset(...hsms: readonly Hsm[]): Promise<unknown> {
-  return Promise.all(
-    hsms.map(({ id }) =>
-      sim.fault('set-password', '--hsm', id, '--user', 'CU:app_crypto', '--password', 'env:OLD'),
-    ),
-  )
-}
 const MENU = /\(R\/I\/A\):$/
-
-beforeAll(() => {
-  process.env['OLD'] = 'TEST-old-1'
-})
-afterAll(() => {
-  delete process.env['OLD']
-})
 
 describe('connection faults', () => {
   test('unreachable closes open connections and makes CMU exit at startup', async () => {
@@ -107,6 +70,13 @@ describe('connection faults', () => {
     )
     await sim.fault('unreachable', '--hsm', destination.id, '--off')
     await (await startCmu()).expect(PROMPT)
+  })
+
+  test('an HSM ends a connection that speaks another protocol, and keeps running', async () => {
+    const socket = connect(2225, source.address).resume()
+    socket.write('GET / HTTP/1.1\n')
+    await once(socket, 'close')
+    expect(await (await adminSession()).run('info server 0')).toContain('Logged in')
   })
 
   test('silent makes a new connection time out', async () => {
@@ -211,7 +181,7 @@ describe('refusals', () => {
 })
 
 describe('faults of users and syncUser', () => {
-  const sync = async (): Promise<string> => {
+  async function sync(): Promise<string> {
     const session = await adminSession()
     await session.run('server 0', /server0>$/)
     const { id } = (await userAt(source)) ?? {}
@@ -254,9 +224,7 @@ describe('faults of users and syncUser', () => {
     expect(await userAt(destination)).toMatchObject({ failures: 5, locked: true })
     await sim.fault('failures', ...user, '--off')
     expect(await userAt(destination)).toMatchObject({ failures: 0, locked: false })
-    process.env['HAND'] = 'TEST-by-hand-1'
-    await sim.fault('set-password', ...user, '--password', 'env:HAND')
-    delete process.env['HAND']
+    await sim.fault('set-password', ...user, '--password', 'command:echo TEST-by-hand-1')
     expect(await hasPassword(destination, 'TEST-by-hand-1')).toBe(true)
     await sim.fault('set-password', ...user, '--off')
     expect(await hasPassword(destination, 'TEST-old-1')).toBe(true)
@@ -290,7 +258,7 @@ describe('connection faults during a change', () => {
   })
 
   test('late changes the password after the client disconnects', async () => {
-    await sim.fault('late', '--hsm', source.id, '--ms', '50')
+    await sim.fault('late', '--hsm', source.id)
     const session = await adminSession(source.address)
     await session.change('CU', 'app_crypto', 'TEST-new-1', /on 1 nodes\n$/)
     expect(await hasPassword(source, 'TEST-old-1')).toBe(true)
@@ -301,11 +269,6 @@ describe('connection faults during a change', () => {
     await reset(source)
   })
 })
-
-/** Polls until the result is true, or the test times out. */
-async function until(condition: () => Promise<boolean | null | undefined>): Promise<void> {
-  while (!(await condition())) await new Promise((resolve) => setTimeout(resolve, 5))
-}
 
 describe('replaced and added HSMs', () => {
   test('replaced gives the same address another HSM ID', async () => {
@@ -376,3 +339,54 @@ describe('the scope of a fault', () => {
     expect((await sim.state()).hsms).toHaveLength(2)
   })
 })
+
+/** A CMU session, logged in as admin on both HSMs. */
+async function adminSession(...addresses: readonly string[]): Promise<TypedSession> {
+  const session = await TypedSession.open(
+    sim,
+    addresses.length > 0 ? addresses : [source.address, destination.address],
+  )
+  sessions.push(session)
+  await session.login('CO', 'admin', 'TEST-officer-1')
+  return session
+}
+
+async function hasPassword(hsm: Hsm, password: string): Promise<boolean | null | undefined> {
+  return (await sim.check('CU:app_crypto', password)).hsms.find(({ hsmId }) => hsmId === hsm.id)
+    ?.match
+}
+
+async function userAt(hsm: Hsm, name = 'app_crypto') {
+  return (await sim.state()).hsms
+    .find(({ hsmId }) => hsmId === hsm.id)
+    ?.users.find((user) => user.name === name)
+}
+
+async function startCmu(): Promise<TypedSession> {
+  const session = new TypedSession(sim.ready.managementUtility, [
+    await writeConfig(sim.dir, [source.address, destination.address]),
+  ])
+  sessions.push(session)
+  return session
+}
+
+function reset(...hsms: readonly Hsm[]): Promise<unknown> {
+  return Promise.all(
+    hsms.map(({ id }) =>
+      sim.fault(
+        'set-password',
+        '--hsm',
+        id,
+        '--user',
+        'CU:app_crypto',
+        '--password',
+        'command:echo TEST-old-1',
+      ),
+    ),
+  )
+}
+
+/** Polls until the result is true, or the test times out. */
+async function until(condition: () => Promise<boolean | null | undefined>): Promise<void> {
+  while (!(await condition())) await setImmediate()
+}

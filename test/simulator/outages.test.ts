@@ -37,10 +37,12 @@ function clientOptions(region: string, env = sim.env) {
     maxAttempts: 1,
   }
 }
+
 async function readSecret(region: string, env = sim.env) {
   const client = new SecretsManagerClient(clientOptions(region, env))
   return (await client.send(new GetSecretValueCommand({ SecretId }))).SecretString
 }
+
 async function reaches(clusterId: string, env = sim.env) {
   const args = ['user', 'list', '--cluster-id', clusterId]
   return (await runProgram(env['LOCKSTEP_CLOUDHSM_CLI'] ?? '', args)).code === 0

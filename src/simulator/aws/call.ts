@@ -7,6 +7,7 @@ export interface AwsCall {
   readonly input: Readonly<Record<string, unknown>>
 }
 
+/** An error that the endpoint sends to the caller, with AWS's code. */
 export class AwsError extends Error {
   override readonly name = 'AwsError'
 
@@ -19,11 +20,13 @@ export class AwsError extends Error {
   }
 }
 
+/** Returns the partition that a Region's ARNs name, such as `aws-us-gov`. */
 export function partitionOf(region: string): string {
   if (region.startsWith('us-gov-')) return 'aws-us-gov'
   return region.startsWith('cn-') ? 'aws-cn' : 'aws'
 }
 
+/** Returns AWS's error for a field that breaks a constraint of the API. */
 export function validationError(member: string, constraint: string): AwsError {
   return new AwsError(
     'ValidationException',
@@ -31,12 +34,20 @@ export function validationError(member: string, constraint: string): AwsError {
   )
 }
 
+/**
+ * Returns a text field of a call, or null.
+ * @throws {AwsError} if it has another type
+ */
 export function optional({ input }: AwsCall, key: string): string | null {
   const value = input[key] ?? null
   if (value === null || typeof value === 'string') return value
   throw new AwsError('SerializationException', `${key} is not a string`)
 }
 
+/**
+ * Returns a text field of a call.
+ * @throws {AwsError} if it's missing or empty
+ */
 export function required(call: AwsCall, key: string): string {
   const value = optional(call, key)
   if (!value) throw validationError(key, 'something: it must not be null')

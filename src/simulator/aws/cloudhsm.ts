@@ -27,6 +27,7 @@ export interface ReportedBackup extends FleetBackup {
   readonly state: 'CREATE_IN_PROGRESS' | 'READY' | 'PENDING_DELETION'
 }
 
+/** The clusters and backups of all accounts and Regions. */
 export interface CloudHsmState {
   clusters(): readonly ReportedCluster[]
   backups(): readonly ReportedBackup[]
@@ -34,11 +35,10 @@ export interface CloudHsmState {
 
 type Owner = Pick<AwsCall, 'account' | 'region'>
 
-/** Keeps the resources of the caller's account and Region. */
-export function ownedBy<T extends Owner>(caller: Owner, resources: readonly T[]): T[] {
-  return resources.filter(
-    ({ account, region }) => account === caller.account && region === caller.region,
-  )
+/** The calls of CloudHSM's API that only read. `server/provisioning.ts` has the others. */
+export const CLOUDHSM: Readonly<Record<string, typeof describeClusters>> = {
+  DescribeClusters: describeClusters,
+  DescribeBackups: describeBackups,
 }
 
 function describeClusters(state: CloudHsmState, call: AwsCall): object {
@@ -69,11 +69,6 @@ function describeBackups(state: CloudHsmState, call: AwsCall): object {
   }).sort((a, b) => (a.createdAt - b.createdAt) * order)
   const { page, NextToken } = paginate(backups, call, 50)
   return { Backups: page.map(toBackupRecord), NextToken }
-}
-
-export const CLOUDHSM: Readonly<Record<string, typeof describeClusters>> = {
-  DescribeClusters: describeClusters,
-  DescribeBackups: describeBackups,
 }
 
 /**
@@ -156,4 +151,11 @@ export function toBackupRecord(backup: ReportedBackup) {
     HsmType: backup.hsmType,
     Mode: backup.mode ?? undefined,
   }
+}
+
+/** Keeps the resources of the caller's account and Region. */
+export function ownedBy<T extends Owner>(caller: Owner, resources: readonly T[]): T[] {
+  return resources.filter(
+    ({ account, region }) => account === caller.account && region === caller.region,
+  )
 }

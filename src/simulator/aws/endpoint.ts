@@ -26,6 +26,7 @@ const MAX_CLOCK_SKEW_MS = 5 * 60_000
 const CREDENTIAL =
   /^AWS4-HMAC-SHA256 .*Credential=([^/,\s]+)\/\d{8}\/([a-z0-9-]+)\/([a-z0-9-]+)\/aws4_request/
 
+/** All that the endpoint reads and changes. */
 export interface AwsState extends CloudHsmState {
   readonly posesAsAws: boolean
   readonly accounts: Accounts
@@ -33,8 +34,8 @@ export interface AwsState extends CloudHsmState {
   readonly outages: Outages
   readonly secrets: Secrets
   readonly messages: SnsMessage[]
-  /** Finds a call of CloudHSM's API that changes the fleet. An endpoint without HSMs has none. */
-  findProvisioning?(action: string): Operation | undefined
+  /** Finds a call of CloudHSM's API that changes the fleet. */
+  findProvisioning(action: string): Operation | undefined
 }
 
 type Operation = (state: AwsState, call: AwsCall) => object | Promise<object>
@@ -122,7 +123,7 @@ interface JsonService {
 const SERVICES: Readonly<Record<string, JsonService>> = {
   BaldrApiService: {
     signingName: 'cloudhsm',
-    find: (action, state) => CLOUDHSM[action] ?? state.findProvisioning?.(action),
+    find: (action, state) => CLOUDHSM[action] ?? state.findProvisioning(action),
   },
   secretsmanager: { signingName: 'secretsmanager', find: (action) => SECRETS_MANAGER[action] },
 }

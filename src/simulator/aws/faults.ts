@@ -1,5 +1,6 @@
 import type { FaultOf } from '../faults/catalog.js'
 
+/** A fault of the endpoint that is turned on. */
 export interface AwsFault {
   readonly kind: FaultOf<'aws'>
   /** Null means every Region. */
@@ -10,10 +11,6 @@ export interface AwsFault {
   times: number | null
   /** For `aws-delay` and `aws-clock`. */
   readonly ms: number
-}
-
-function isTiming({ kind }: AwsFault): boolean {
-  return kind === 'aws-delay' || kind === 'aws-clock'
 }
 
 /** The active faults of the AWS endpoint. */
@@ -59,4 +56,8 @@ export class AwsFaults {
   #inRegion(region: string): readonly AwsFault[] {
     return this.#active.filter((fault) => (fault.region ?? region) === region)
   }
+}
+
+function isTiming({ kind }: AwsFault): boolean {
+  return kind === 'aws-delay' || kind === 'aws-clock'
 }

@@ -1,24 +1,12 @@
 import { AwsError } from './call.js'
 
+/** The label of the version that readers get by default. */
 export const CURRENT = 'AWSCURRENT'
 const PREVIOUS = 'AWSPREVIOUS'
 
 // Source: AWS Secrets Manager User Guide, "Quotas".
 const MAX_VERSIONS = 100
 const KEPT_SECONDS = 24 * 60 * 60
-
-export function invalidParameter(message: string): AwsError {
-  return new AwsError('InvalidParameterException', message)
-}
-export function invalidRequest(message: string): AwsError {
-  return new AwsError('InvalidRequestException', message)
-}
-export function notFound(what: string): AwsError {
-  return new AwsError(
-    'ResourceNotFoundException',
-    `Secrets Manager can't find the specified ${what}`,
-  )
-}
 
 /** A binary value is in base64. */
 export type Value = { readonly SecretString: string } | { readonly SecretBinary: string }
@@ -152,4 +140,22 @@ export class SecretVersions {
     if (this.#versions.size >= MAX_VERSIONS && this.overQuota === 'refuse')
       throw new AwsError('LimitExceededException', `A secret has at most ${MAX_VERSIONS} versions.`)
   }
+}
+
+/** Returns Secrets Manager's error for a wrong field. */
+export function invalidParameter(message: string): AwsError {
+  return new AwsError('InvalidParameterException', message)
+}
+
+/** Returns Secrets Manager's error for a call that doesn't fit the secret's state. */
+export function invalidRequest(message: string): AwsError {
+  return new AwsError('InvalidRequestException', message)
+}
+
+/** Returns Secrets Manager's error for a missing secret or version. */
+export function notFound(what: string): AwsError {
+  return new AwsError(
+    'ResourceNotFoundException',
+    `Secrets Manager can't find the specified ${what}`,
+  )
 }

@@ -8,6 +8,7 @@ import { CURRENT, invalidParameter, invalidRequest, type Value } from './secret-
 const MAX_VALUE_LENGTH = 65_536
 const MAX_LABELS = 20
 
+/** Returns the text or binary value of a call, or null if it has neither. */
 export function valueIn(call: AwsCall): Value | null {
   const [SecretString, SecretBinary] = [
     optional(call, 'SecretString'),
@@ -21,7 +22,10 @@ export function valueIn(call: AwsCall): Value | null {
   throw validationError('secretString', `at most ${MAX_VALUE_LENGTH} characters`)
 }
 
-/** Source of the error: moto, and what Terraform's users report of AWS. */
+/**
+ * Returns the value of `PutSecretValue`. Source of the error: moto, and what Terraform's users
+ * report of AWS.
+ */
 export function valueToPut(call: AwsCall, { putWithoutValue }: Switches): Value {
   const value = valueIn(call)
   if (value !== null) return value
@@ -29,6 +33,7 @@ export function valueToPut(call: AwsCall, { putWithoutValue }: Switches): Value 
   throw invalidRequest('You must provide either SecretString or SecretBinary.')
 }
 
+/** Returns the labels for a new version, by default AWSCURRENT. */
 export function versionStages({ input }: AwsCall): readonly string[] {
   const labels = input['VersionStages'] ?? [CURRENT]
   const isList = Array.isArray(labels) && labels.every((label) => typeof label === 'string')
@@ -43,10 +48,12 @@ export function requestToken(call: AwsCall): string {
   return token
 }
 
+/** Returns the Regions that are to lose their replica. */
 export function regionsToRemove({ input }: AwsCall): readonly string[] {
   return [input['RemoveReplicaRegions'] ?? []].flat().map(String)
 }
 
+/** Returns the Regions that are to get a replica. */
 export function regionsToAdd({ input }: AwsCall): readonly string[] {
   if (input['ForceOverwriteReplicaSecret'])
     throw invalidParameter("This simulator doesn't overwrite a secret with a replica.")

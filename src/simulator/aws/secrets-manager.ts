@@ -22,6 +22,7 @@ type Operation = (state: State, call: AwsCall) => object
 
 const DAY_SECONDS = 24 * 60 * 60
 
+/** The calls of Secrets Manager, by their names in the API. The error texts are our own. */
 export const SECRETS_MANAGER: Readonly<Record<string, Operation>> = {
   CreateSecret: (state, call) => {
     const name = optional(call, 'Name') ?? ''
@@ -163,7 +164,7 @@ function writable(state: State, call: AwsCall): Secret {
   return primary(readable(state, call))
 }
 
-/** @returns the ID of the version */
+/** Returns the ID of the version. */
 function put(
   state: State,
   call: AwsCall,

@@ -139,7 +139,7 @@ export class Secrets {
     }
   }
 
-  /** The primary stops listing the Regions at once. Their secrets are deleted later. */
+  /** Assumed: the primary stops listing the Regions at once. Their secrets are deleted later. */
   removeRegions(primary: Secret, regions: readonly string[]): void {
     const { removeUnlistedRegion, removalDeletesPromoted, removalMs } = this.switches
     const unlisted = regions.find((region) => !primary.replicas.has(region))

@@ -40,6 +40,9 @@ export class Accounts {
   }
 }
 
+/**
+ * Answers `AssumeRole` or `GetCallerIdentity` with XML. Every role in the fleet's accounts exists.
+ */
 export function callSts(accounts: Accounts, call: QueryCall, requestId: string): string {
   const { account, accessKeyId, input } = call
   const { Action = '' } = input
@@ -93,7 +96,7 @@ export interface SnsMessage {
   readonly attributes: Readonly<Record<string, string>>
 }
 
-/** Every topic exists. Source: Amazon SNS API, `Publish`. */
+/** Answers `Publish` with XML, and adds to `messages`. Every topic exists. */
 export function callSns(messages: SnsMessage[], call: QueryCall, requestId: string): string {
   const { region, input } = call
   const { Action = '', TopicArn: to = '', Subject: subject = '' } = input
@@ -129,6 +132,7 @@ function attributesOf({ input }: QueryCall): SnsMessage['attributes'] {
 function invalidAction(action: string): AwsError {
   return new AwsError('InvalidAction', `Could not find operation ${action}`)
 }
+
 function invalidParameter(detail: string): AwsError {
   return new AwsError('InvalidParameter', `Invalid parameter: ${detail}`)
 }
@@ -138,6 +142,7 @@ function formatResponse(namespace: string, action: string, RequestId: string, re
   return `<${action}Response xmlns="${namespace}">${content}</${action}Response>`
 }
 
+/** Returns the XML of an error. */
 export function formatQueryError({ code, message }: AwsError, RequestId: string): string {
   return formatXml({
     ErrorResponse: { Error: { Type: 'Sender', Code: code, Message: message }, RequestId },

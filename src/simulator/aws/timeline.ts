@@ -1,7 +1,7 @@
 interface Step {
   /** Milliseconds since 1970. */
   dueAt: number
-  /** It waits while one of these is lost. */
+  /** The step waits while one of these is lost. */
   readonly regions: readonly string[]
   readonly run: (at: number) => void
 }

@@ -1,6 +1,7 @@
 import { existsSync, readdirSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
+import { quote } from 'shlex'
 import {
   isRunning,
   notRunning,
@@ -10,8 +11,8 @@ import {
 } from '../control-client.js'
 import { SimulatorError, suggestNames, usageError } from '../errors.js'
 import { parseUser } from '../faults/options.js'
-import { packageRoot, shellQuote } from '../files.js'
 import { type Fleet, FleetError } from '../fleet/fleet.js'
+import { packageRoot } from '../package-root.js'
 import { BOOLEAN, formatTable, parseFlags, print, readPassword, required, TEXT } from './io.js'
 
 // Each command returns its exit code.
@@ -62,20 +63,20 @@ const WAIT_TIMEOUT_MS = 30_000
 const UNSET_VARIABLES = ['AWS_PROFILE', 'AWS_SESSION_TOKEN']
 
 const posix = {
-  set: (name: string, value: string) => `export ${name}=${shellQuote(value)}`,
+  set: (name: string, value: string) => `export ${name}=${quote(value)}`,
   unset: (name: string) => `unset ${name}`,
-  prependPath: (folder: string) => `export PATH=${shellQuote(folder)}:"$PATH"`,
+  prependPath: (folder: string) => `export PATH=${quote(folder)}:"$PATH"`,
 }
-function fishQuote(word: string): string {
-  return `'${word.replace(/[\\']/g, '\\$&')}'`
-}
+
 const fish: typeof posix = {
   set: (name, value) => `set -gx ${name} ${fishQuote(value)}`,
   unset: (name) => `set -e ${name}`,
   prependPath: (folder) => `set -gx PATH ${fishQuote(folder)} $PATH`,
 }
+
 const SHELLS = new Map(Object.entries({ sh: posix, bash: posix, zsh: posix, fish }))
 
+/** Prints the shell commands that point lockstep and AWS's clients at a running simulator. */
 export async function env(args: readonly string[]): Promise<number> {
   const { values } = parseFlags(args, { host: TEXT, shell: TEXT, wait: BOOLEAN })
   const dir = resolve(required(values.dir, 'dir'))
@@ -98,6 +99,7 @@ export async function env(args: readonly string[]): Promise<number> {
   return 0
 }
 
+/** Prints the users of every HSM, and the messages that SNS has received. */
 export async function state(args: readonly string[]): Promise<number> {
   const { values } = parseFlags(args, { counters: BOOLEAN })
   const result = await requestState(required(values.dir, 'dir'), values.counters)
@@ -121,6 +123,7 @@ export async function state(args: readonly string[]): Promise<number> {
   return 0
 }
 
+/** Prints which HSMs have a password. It doesn't log in, so it can't lock the user. */
 export async function check(args: readonly string[]): Promise<number> {
   const { values } = parseFlags(args, { user: TEXT, password: TEXT })
   const dir = required(values.dir, 'dir')
@@ -140,4 +143,8 @@ export async function check(args: readonly string[]): Promise<number> {
 function formatMatch(match: boolean | null): string {
   if (match === null) return 'no such user'
   return match ? 'yes' : 'no'
+}
+
+function fishQuote(word: string): string {
+  return `'${word.replace(/[\\']/g, '\\$&')}'`
 }

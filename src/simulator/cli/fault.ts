@@ -18,8 +18,10 @@ const SCOPE_FLAGS = {
   aws: ['region'],
   secrets: ['region'],
 }
+
 const SEE_HELP = 'See all faults and their flags:\n  lockstep-sim fault --help'
 
+/** Turns a fault on or off in a running simulator, and returns the exit code. */
 export async function fault(args: readonly string[]): Promise<number> {
   const { dir, json, request } = parseFault(args)
   const report = await requestFault(required(dir, 'dir'), request)

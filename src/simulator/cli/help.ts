@@ -2,6 +2,7 @@ import { FAULTS, type FaultDefinition } from '../faults/catalog.js'
 import { FAULT_FLAGS, type FaultFlag } from '../faults/options.js'
 import { OPERATIONS } from '../hsm/protocol.js'
 
+/** The text of `lockstep-sim --help`. */
 export const HELP = `Simulate AWS and the HSMs of CloudHSM clusters, for tests and game days.
 
   lockstep-sim COMMAND --dir DIR [FLAGS] [--json]
@@ -28,29 +29,8 @@ EXAMPLE
 EXIT CODES  0 done  1 unexpected error  2 invalid input  3 refused
             6 check found an HSM without the password`
 
-function formatFlag(flag: FaultFlag): string {
-  const definition = FAULT_FLAGS[flag]
-  return 'value' in definition ? `--${flag} ${definition.value}` : `--${flag}`
-}
-
-function formatFaults(target: FaultDefinition['target']): string {
-  return Object.entries<FaultDefinition>(FAULTS)
-    .filter(([, fault]) => fault.target === target)
-    .flatMap(([name, { summary, scope, required = [], optional = [] }]) => {
-      const flags = [
-        ...(target === 'aws' && scope === 'required' ? ['--region REGION'] : []),
-        ...required.map(formatFlag),
-        ...optional.map((flag) => `[${formatFlag(flag)}]`),
-      ]
-      return [
-        `  ${name.padEnd(20)} ${summary}`,
-        ...(flags.length > 0 ? [`      ${flags.join(' ')}`] : []),
-      ]
-    })
-    .join('\n')
-}
-
-export const faultHelp = (): string => `Turn a fault on, or off with --off.
+/** The text of `lockstep-sim fault --help`. */
+export const FAULT_HELP = `Turn a fault on, or off with --off.
 
   lockstep-sim fault NAME --dir DIR [FLAGS] [--off] [--json]
 
@@ -85,3 +65,25 @@ FLAGS
 ${OPERATIONS.join(', ').replace(/(.{1,72})(?: |$)/g, '      $1\n')}
 EXAMPLE
   lockstep-sim fault unreachable --dir sim --region eu-west-1`
+
+function formatFaults(target: FaultDefinition['target']): string {
+  return Object.entries<FaultDefinition>(FAULTS)
+    .filter(([, fault]) => fault.target === target)
+    .flatMap(([name, { summary, scope, required = [], optional = [] }]) => {
+      const flags = [
+        ...(target === 'aws' && scope === 'required' ? ['--region REGION'] : []),
+        ...required.map(formatFlag),
+        ...optional.map((flag) => `[${formatFlag(flag)}]`),
+      ]
+      return [
+        `  ${name.padEnd(20)} ${summary}`,
+        ...(flags.length > 0 ? [`      ${flags.join(' ')}`] : []),
+      ]
+    })
+    .join('\n')
+}
+
+function formatFlag(flag: FaultFlag): string {
+  const definition = FAULT_FLAGS[flag]
+  return 'value' in definition ? `--${flag} ${definition.value}` : `--${flag}`
+}

@@ -3,7 +3,10 @@ import { readFileSync } from 'node:fs'
 import { type ParseArgsConfig, parseArgs } from 'node:util'
 import { SimulatorError, usageError } from '../errors.js'
 
+/** A flag with a value. */
 export const TEXT = { type: 'string' } as const
+
+/** A flag without a value. */
 export const BOOLEAN = { type: 'boolean' } as const
 
 const COMMON_FLAGS = { dir: TEXT, json: BOOLEAN }
@@ -30,6 +33,7 @@ export function parseFlags<T extends NonNullable<ParseArgsConfig['options']>>(
   }
 }
 
+/** Returns a flag's value, or throws a usage error. */
 export function required(value: string | undefined, flag: string): string {
   if (!value) throw usageError(`missing flag --${flag}`, SEE_HELP)
   return value
@@ -83,6 +87,7 @@ export async function print(text: string): Promise<void> {
   )
 }
 
+/** Aligns columns. The cells are short and never wrapped, so this needs no library. */
 export function formatTable(
   header: readonly string[],
   rows: readonly (readonly (string | number)[])[],
@@ -91,6 +96,12 @@ export function formatTable(
   const widths = header.map((_, column) =>
     lines.reduce((max, line) => Math.max(max, line[column]?.length ?? 0), 0),
   )
-  const pad = (cell: string, column: number): string => cell.padEnd(widths[column] ?? 0)
-  return lines.map((line) => line.map(pad).join('  ').trimEnd()).join('\n')
+  return lines
+    .map((line) =>
+      line
+        .map((cell, column) => cell.padEnd(widths[column] ?? 0))
+        .join('  ')
+        .trimEnd(),
+    )
+    .join('\n')
 }

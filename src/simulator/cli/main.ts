@@ -1,17 +1,20 @@
 import { suggestNames, toSimulatorError, usageError } from '../errors.js'
 import { check, env, start, state } from './commands.js'
 import { fault } from './fault.js'
-import { faultHelp, HELP } from './help.js'
+import { FAULT_HELP, HELP } from './help.js'
 import { print } from './io.js'
 
 const COMMANDS = new Map(Object.entries({ start, env, state, check, fault }))
 
-/** The program `lockstep-sim`. @returns its exit code */
+/**
+ * The program `lockstep-sim`.
+ * @returns its exit code
+ */
 export async function main(argv: readonly string[]): Promise<number> {
   const [name, ...args] = argv
   try {
     if (name === undefined || name === 'help' || argv.includes('--help') || argv.includes('-h')) {
-      await print((name === 'help' ? args[0] : name) === 'fault' ? faultHelp() : HELP)
+      await print((name === 'help' ? args[0] : name) === 'fault' ? FAULT_HELP : HELP)
       return name === undefined ? 2 : 0
     }
     const command = COMMANDS.get(name)

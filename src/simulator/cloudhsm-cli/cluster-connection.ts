@@ -3,20 +3,19 @@ import { CLIENT_PORT, type Hello, type HsmRequest } from '../hsm/protocol.js'
 import { type HsmReply, refused, STATUS } from '../hsm/status.js'
 import type { UserType } from '../hsm/user.js'
 import type { Host } from '../utility/host.js'
-import { type HsmAddress, HsmConnection } from '../utility/hsm-connection.js'
+import { HsmConnection } from '../utility/hsm-connection.js'
 import type { ConfiguredCluster, Settings } from './config.js'
 import { CommandFailed, fatal } from './errors.js'
-import { checkNotBusy, LOST, refusalsIn } from './replies.js'
+import { checkNotBusy, commonRefusal, LOST, refusalsIn } from './replies.js'
 import { ASSUMED, TEXTS } from './texts.js'
 
 /** The user types that each role can mean, the usual one first. */
 export const ROLE_TYPES = { admin: ['CO', 'PCO', 'PRECO'], 'crypto-user': ['CU'] } as const
+
+/** A value of `--role`. */
 export type Role = keyof typeof ROLE_TYPES
 
-export function isRole(text: string | undefined): text is Role {
-  return Object.hasOwn(ROLE_TYPES, text ?? '')
-}
-
+/** What `login` or the variables of single command mode provide. */
 export interface Login {
   readonly role: Role
   readonly username: string
@@ -30,7 +29,7 @@ const UNKNOWN_USER_CODES: readonly number[] = [STATUS.noSuchUser.code, STATUS.un
 /** The connections to the HSMs of one cluster, and the user that is logged in. */
 export class ClusterConnection {
   user: Pick<Login, 'username' | 'role'> | null = null
-  /** Connections on which a request failed. They stay lost until the program restarts. */
+  /** Connections on which a request failed. Assumed: they stay lost until a restart. */
   readonly #lost = new Set<HsmConnection>()
 
   private constructor(
@@ -39,43 +38,26 @@ export class ClusterConnection {
     private readonly allowsOneHsm: boolean,
   ) {}
 
-  /** Connects to the configured HSMs, and then to those that they report. @throws {PlainOutput} */
+  /**
+   * Connects to the configured HSMs, and then to those that they report.
+   * @throws {PlainOutput}
+   */
   static async open(
     host: Host,
-    { servers, allowsOneHsm, hasClientCertificate }: ConfiguredCluster,
+    cluster: ConfiguredCluster,
     settings: Settings,
   ): Promise<ClusterConnection> {
-    const connect = async (address: HsmAddress): Promise<HsmConnection[]> => {
-      const hsm = await HsmConnection.open(
-        host,
-        address,
-        settings.cliTimeoutMs,
-        settings.hostAddress,
-      )
-      if (typeof hsm !== 'string') {
-        const isRejected = hsm.hello.enforcesMtls && !hasClientCertificate
-        if (!hsm.hello.limited && !isRejected) return [hsm]
-        hsm.close()
-        if (isRejected) throw fatal(TEXTS.disconnected)
-      }
-      if (settings.cliUnreachable === 'fail') throw fatal(TEXTS.cannotConnect)
-      return []
+    const hsms = await connectAll(host, cluster, settings)
+    if (hsms.length === 0) throw fatal(TEXTS.cannotConnect)
+    const peers = new Set(settings.cliDiscovery ? hsms.flatMap(({ hello }) => hello.peers) : [])
+    for (const { hostname } of cluster.servers) peers.delete(hostname)
+    const servers = [...peers].map((hostname) => ({ hostname, port: CLIENT_PORT }))
+    for (const peer of await connectAll(host, { ...cluster, servers }, settings)) {
+      // The config may list an HSM at its other address.
+      if (hsms.some(({ hello }) => hello.hsmId === peer.hello.hsmId)) peer.close()
+      else hsms.push(peer)
     }
-    const configured = (await Promise.all(servers.map(connect))).flat()
-    const peers = new Set(
-      settings.cliDiscovery ? configured.flatMap(({ hello }) => hello.peers) : [],
-    )
-    for (const { hostname } of servers) peers.delete(hostname)
-    const discovered = await Promise.all(
-      [...peers].map((hostname) => connect({ hostname, port: CLIENT_PORT })),
-    )
-    // The config may list an HSM at its other address.
-    const isKnown = ({ hello }: HsmConnection) =>
-      configured.some((hsm) => hsm.hello.hsmId === hello.hsmId)
-    for (const hsm of discovered.flat().filter(isKnown)) hsm.close()
-    const added = discovered.flat().filter((hsm) => !isKnown(hsm))
-    if (configured.length === 0) throw fatal(TEXTS.cannotConnect)
-    return new ClusterConnection([...configured, ...added], settings, allowsOneHsm)
+    return new ClusterConnection(hsms, settings, cluster.allowsOneHsm)
   }
 
   get hellos(): readonly Hello[] {
@@ -122,8 +104,8 @@ export class ClusterConnection {
   }
 
   /**
-   * Logs in to every HSM at once. @throws {CommandFailed} after logging out of the HSMs that
-   * accepted
+   * Logs in to every HSM at once. Assumed: if one rejects the login, the others log out.
+   * @throws {CommandFailed}
    */
   async logIn({ password, role, username: name, signatures }: Login): Promise<void> {
     if (this.user) throw new CommandFailed(ASSUMED.alreadyLoggedIn)
@@ -139,13 +121,13 @@ export class ClusterConnection {
       this.user = { username: name.toLowerCase(), role }
       return
     }
-    const allHave = (code: number): boolean => refusals.every((refusal) => refusal.code === code)
+    const reason = commonRefusal(replies.filter(({ ok }) => !ok))?.code
     if (someAccepted) await this.send({ op: 'logout' })
-    else if (allHave(LOST.code)) throw fatal(TEXTS.disconnected)
-    if (allHave(STATUS.busy.code) || this.settings.cliPartialFailure === 'one-refusal')
+    else if (reason === LOST.code) throw fatal(TEXTS.disconnected)
+    if (reason === STATUS.busy.code || this.settings.cliPartialFailure === 'one-refusal')
       checkNotBusy(replies)
     throw new CommandFailed(
-      allHave(STATUS.mfaMissing.code) ? ASSUMED.mfaMissing : ASSUMED.loginFailed,
+      reason === STATUS.mfaMissing.code ? ASSUMED.mfaMissing : ASSUMED.loginFailed,
     )
   }
 
@@ -171,4 +153,29 @@ export class ClusterConnection {
     if (!reply) this.#lost.add(hsm)
     return reply ?? refused(LOST)
   }
+}
+
+/** Returns the HSMs that answer. Assumed: one in limited commands mode counts as unreachable. */
+async function connectAll(
+  host: Host,
+  { servers, hasClientCertificate }: ConfiguredCluster,
+  settings: Settings,
+): Promise<HsmConnection[]> {
+  const attempts = servers.map(async (address) => {
+    const hsm = await HsmConnection.open(host, address, settings.cliTimeoutMs, settings.hostAddress)
+    if (typeof hsm !== 'string') {
+      const isRejected = hsm.hello.enforcesMtls && !hasClientCertificate
+      if (!hsm.hello.limited && !isRejected) return [hsm]
+      hsm.close()
+      if (isRejected) throw fatal(TEXTS.disconnected)
+    }
+    if (settings.cliUnreachable === 'fail') throw fatal(TEXTS.cannotConnect)
+    return []
+  })
+  return (await Promise.all(attempts)).flat()
+}
+
+/** Tells whether CloudHSM CLI accepts a text as a role. */
+export function isRole(text: string | undefined): text is Role {
+  return Object.hasOwn(ROLE_TYPES, text ?? '')
 }

@@ -1,20 +1,24 @@
+import { split } from 'shlex'
 import { type Feature, type Settings, supports } from './config.js'
 import { PlainOutput } from './errors.js'
 import { ASSUMED } from './texts.js'
 
-// Errors and help have the format of the argument parser that the real program appears to use.
+// Assumed: errors and help have the format of the parser that the real program appears to use.
+// Node's `parseArgs` has neither that format, nor subcommands, nor options with several words.
 
+/** An option of a command. Its name has no leading dashes. */
 export interface Option {
   readonly name: string
   /** The placeholder in the help. An option without one takes no value. */
   readonly value?: string
   readonly required?: boolean
-  /** It takes all words up to the next option. */
+  /** A list takes all words up to the next option. */
   readonly isList?: boolean
   readonly choices?: readonly string[]
   readonly about: string
 }
 
+/** What the parser and the help know of a command. */
 export interface Syntax {
   /** For example `user list`. */
   readonly name: string
@@ -26,17 +30,15 @@ export interface Syntax {
 /** The typed options by name. An option without a value has an empty string. */
 export type Values = Readonly<Record<string, string>>
 
-/** No argument can contain it. */
+/** The character between the words of a list, which no argument can contain. */
 const SEPARATOR = '\0'
-
-/** The words of an option with `isList`. */
-export function listOf(value: string | undefined): readonly string[] {
-  return value?.split(SEPARATOR) ?? []
-}
 
 const CONFIG: Option = { name: 'config', value: 'CONFIG', about: 'Path of the configuration file' }
 
-/** @throws {PlainOutput} for a usage error, the help or the version */
+/**
+ * Finds the command that the arguments name, and reads its options.
+ * @throws {PlainOutput} for a usage error, the help or the version
+ */
 export function parseCommand<T extends Syntax>(
   args: readonly string[],
   commands: readonly T[],
@@ -203,36 +205,26 @@ function groupHelp(path: readonly string[], commands: readonly Syntax[]): string
   const words = new Set(
     commandsBelow(path, commands).map((command) => wordsOf(command)[path.length] ?? ''),
   )
-  const about = (word: string): string =>
-    commands.find(({ name }) => name === [...path, word].join(' '))?.about ?? ''
-  const lines = [...words, 'help'].map((word) => `  ${word.padEnd(20)} ${about(word)}`.trimEnd())
+  const lines = [...words, 'help'].map((word) => {
+    const about = commandAt([...path, word], commands)?.about ?? ''
+    return `  ${word.padEnd(20)} ${about}`.trimEnd()
+  })
   return `${usage(...path, '<COMMAND>')}\n\nCommands:\n${lines.join('\n')}\n\nOptions:\n  -h, --help\n`
 }
 
 /**
- * One piece of a line. A backslash at the very end has nothing to escape, and stands for itself.
- */
-const PIECE = /(?<space>\s+)|'(?<single>[^']*)'|"(?<double>(?:\\.|[^"\\])*)"|(?<open>['"])|\\?./gs
-
-function withoutEscapes(text: string): string {
-  return text.replace(/\\(.)/gs, '$1')
-}
-
-/**
- * Splits a line like a shell, with `'`, `"` and `\`.
+ * Splits a line of interactive mode. Assumed: it's split as in a shell.
  * @throws {PlainOutput} if a quote isn't closed
  */
 export function splitWords(line: string): readonly string[] {
-  const words: string[] = []
-  let isNewWord = true
-  for (const piece of line.matchAll(PIECE)) {
-    const { space, single, double, open } = piece.groups ?? {}
-    if (open !== undefined) throw new PlainOutput('error: a quote is not closed\n', 2)
-    if (space === undefined) {
-      const text = single ?? withoutEscapes(double ?? piece[0])
-      words.push(isNewWord ? text : words.pop() + text)
-    }
-    isNewWord = space !== undefined
+  try {
+    return split(line)
+  } catch {
+    throw new PlainOutput('error: a quote is not closed\n', 2)
   }
-  return words
+}
+
+/** The words of an option with `isList`. */
+export function listOf(value: string | undefined): readonly string[] {
+  return value?.split(SEPARATOR) ?? []
 }

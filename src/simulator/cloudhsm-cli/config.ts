@@ -16,6 +16,7 @@ export interface Settings extends UtilitySettings {
 /** Overrides `cliConfigPath`. */
 export const CONFIG_VARIABLE = 'LOCKSTEP_SIM_CLOUDHSM_CLI_CONFIG'
 
+/** Reads the file that the wrapper script names. */
 export function readSettings(path: string, { env }: Host): Settings {
   const settings = JSON.parse(readFileSync(path, 'utf8')) as Settings
   return { ...settings, cliConfigPath: env[CONFIG_VARIABLE] || settings.cliConfigPath }
@@ -23,16 +24,16 @@ export function readSettings(path: string, { env }: Host): Settings {
 
 /** The first version with each feature. Source: AWS CloudHSM User Guide, client version history. */
 const SINCE = { quorum: '5.8.0', multiCluster: '5.12.0', userReplicate: '5.15.0' }
+
+/** Something that older versions of CloudHSM CLI lack. */
 export type Feature = keyof typeof SINCE
 
+/** Tells whether the simulated version has a feature. */
 export function supports({ cliVersion }: Settings, feature: Feature): boolean {
-  const required = SINCE[feature].split('.').map(Number)
-  const differences = cliVersion
-    .split('.')
-    .map((part, index) => Number(part) - (required[index] ?? 0))
-  return (differences.find((difference) => difference !== 0) ?? 0) >= 0
+  return cliVersion.localeCompare(SINCE[feature], 'en', { numeric: true }) >= 0
 }
 
+/** A cluster of the client config. */
 export interface ConfiguredCluster {
   /** Null if the config was created from an IP address. */
   readonly clusterId: string | null

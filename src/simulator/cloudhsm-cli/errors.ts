@@ -4,8 +4,8 @@ export class CommandFailed extends Error {
 }
 
 /**
- * The program prints plain text instead of JSON: on standard output if `exitCode` is 0, else on
- * standard error.
+ * The program prints plain text instead of JSON. Assumed: it goes to standard error unless
+ * `exitCode` is 0, and doesn't end interactive mode.
  */
 export class PlainOutput extends Error {
   override readonly name = 'PlainOutput'

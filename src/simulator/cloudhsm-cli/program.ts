@@ -6,8 +6,9 @@ import { CommandFailed, fatal } from './errors.js'
 import type { Prompts } from './prompts.js'
 import { ASSUMED, TEXTS } from './texts.js'
 
+/** A command of CloudHSM CLI. */
 export interface Command extends Syntax {
-  /** @returns the `data` of the JSON */
+  /** Returns the `data` of the JSON. */
   readonly run: (program: Program, values: Values) => Promise<unknown>
 }
 
@@ -28,8 +29,8 @@ export class Program {
   ) {}
 
   /**
-   * Connects at the first use. Without an ID, uses the default or the only cluster. @throws
-   * {PlainOutput}
+   * Connects at the first use. Without an ID, uses the default or the only cluster.
+   * @throws {PlainOutput}
    */
   async connect(id = this.defaultClusterId): Promise<ClusterConnection> {
     if (id === undefined && this.clusters.length > 1) throw fatal(TEXTS.severalClusters)

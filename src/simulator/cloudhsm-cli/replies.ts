@@ -24,14 +24,17 @@ const MESSAGES = new Map<number, string>([
   [STATUS.passwordLength.code, ASSUMED.passwordLength],
 ])
 
+/** Returns an HSM's refusal in CloudHSM CLI's words. */
 export function failureFor({ code, text }: HsmStatus): CommandFailed {
   return new CommandFailed(MESSAGES.get(code) ?? text)
 }
 
+/** Returns the reasons of the HSMs that refused. */
 export function refusalsIn(replies: readonly HsmReply[]): HsmStatus[] {
   return replies.flatMap((reply) => (reply.ok ? [] : [reply.status]))
 }
 
+/** Returns the replies of the HSMs that succeeded. */
 export function successesIn<T>(replies: readonly HsmReply<T>[]): T[] {
   return replies.flatMap((reply) => (reply.ok ? [reply] : []))
 }
@@ -44,7 +47,7 @@ export function commonRefusal(replies: readonly HsmReply[]): HsmStatus | undefin
     : undefined
 }
 
-/** A read fails if any HSM is busy, because the others alone don't describe the cluster. */
+/** Assumed: a read fails if any HSM is busy, with the text from AWS's page on throttling. */
 export function checkNotBusy(replies: readonly HsmReply[]): void {
   if (refusalsIn(replies).some(({ code }) => code === STATUS.busy.code))
     throw new CommandFailed(TEXTS.busy)

@@ -13,7 +13,7 @@ import { ASSUMED } from './texts.js'
 
 /**
  * The program `cloudhsm-cli`. Its wrapper passes the settings file before the real program's
- * arguments. It imports only Node's own modules, so that it starts quickly.
+ * arguments. It loads neither zod nor the YAML parser, so that it starts quickly.
  */
 export async function run(
   host: Host,
@@ -32,7 +32,7 @@ export async function run(
   }
 }
 
-/** Empty if the arguments ask for neither. */
+/** Returns the help or the version that the arguments ask for, or an empty text. */
 export function helpOrVersion(args: readonly string[], settings: Settings): string {
   try {
     parseCommand(args, SHELL_COMMANDS, settings)
@@ -46,7 +46,7 @@ export function helpOrVersion(args: readonly string[], settings: Settings): stri
 async function runInteractive(host: Host, settings: Settings, values: Values): Promise<number> {
   const clusters = clustersFor(values, settings)
   const noise = new LogNoise(settings.cliLogNoise)
-  const addNoise = (text: string): string => noise.insertInto(text)
+  const addNoise = noise.insertInto.bind(noise)
   const terminal = new Terminal(host, addNoise)
   const program = new Program(
     host,
@@ -127,13 +127,14 @@ function readLogin({ env }: Host, prefix: string): Login | undefined {
 }
 
 async function toResponse(settings: Settings, runCommand: () => Promise<unknown>) {
-  const response = (errorCode: number, data: unknown) => {
-    return { errorCode, json: `${JSON.stringify({ error_code: errorCode, data }, null, 2)}\n` }
-  }
   try {
     return response(0, await runCommand())
   } catch (error) {
     if (error instanceof CommandFailed) return response(1, errorText(settings, error.message))
     throw error
   }
+}
+
+function response(errorCode: number, data: unknown) {
+  return { errorCode, json: `${JSON.stringify({ error_code: errorCode, data }, null, 2)}\n` }
 }

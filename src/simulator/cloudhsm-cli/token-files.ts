@@ -22,7 +22,10 @@ interface MfaFile {
   readonly tokens?: readonly { readonly unsigned: string; readonly signed: string }[]
 }
 
-/** @param records one from each HSM, in base64 */
+/**
+ * Writes the file that approvers sign.
+ * @param records one from each HSM, in base64
+ */
 export function writeQuorumFile(
   program: Program,
   path: string,
@@ -40,8 +43,8 @@ export function writeQuorumFile(
 }
 
 /**
- * Sends the signatures in the file of `--approval`, if there is one. @throws {CommandFailed} if all
- * HSMs refuse
+ * Sends the signatures in the file of `--approval`, if there is one.
+ * @throws {CommandFailed} if all HSMs refuse
  */
 export async function submitApproval(
   program: Program,

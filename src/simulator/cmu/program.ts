@@ -5,20 +5,17 @@ import type { Terminal } from '../utility/terminal.js'
 import type { Server } from './servers.js'
 import { ASSUMED } from './texts.js'
 
+/** A command of CMU. */
 export interface Command {
   readonly name: string
   /** Its arguments, as the usage line shows them. */
   readonly syntax?: string
   /** Minimum and maximum; none by default. */
   readonly argumentCount?: readonly [number, number]
-  /** By default, it works in both modes. */
+  /** The only mode that has the command, which is assumed. By default, both have it. */
   readonly mode?: 'global' | 'server'
   /** Undefined if the command isn't simulated. Its name still makes abbreviations ambiguous. */
   readonly run?: (program: Program, args: readonly string[]) => Promise<void> | void
-}
-
-export function syntaxOf({ name, syntax }: Command): string {
-  return syntax ? `${name} ${syntax}` : name
 }
 
 /** One run of CMU: its servers and its mode. */
@@ -67,4 +64,9 @@ export class Program {
     if (reply.ok) this.printSuccess(command, server)
     else this.printFailure(command, server, reply, failureNamesServer)
   }
+}
+
+/** Returns a command's usage line. */
+export function syntaxOf({ name, syntax }: Command): string {
+  return syntax ? `${name} ${syntax}` : name
 }

@@ -16,7 +16,10 @@ export async function confirm(program: Program): Promise<boolean> {
   }
 }
 
-/** Shows a menu until one of its letters is typed. @returns null if the input ends */
+/**
+ * Shows a menu until one of its letters is typed.
+ * @returns null if the input ends
+ */
 export async function choose(
   { terminal }: Program,
   menu: string,
@@ -28,7 +31,10 @@ export async function choose(
   }
 }
 
-/** @returns null if the two entries differ or the input ends */
+/**
+ * Returns the argument, or asks twice for `-hpswd`. It's null if the entries differ or the input
+ * ends.
+ */
 export async function readNewPassword(program: Program, argument: string): Promise<string | null> {
   if (argument !== HIDDEN_PASSWORD) return argument
   const first = await program.terminal.askHidden(TEXTS.enterNewPassword)

@@ -17,7 +17,7 @@ interface ServerConfig extends HsmAddress {
 /** An enabled entry of the config, and its connection. */
 export class Server {
   connection: HsmConnection | null = null
-  /** Without end-to-end encryption, only a few commands work. */
+  /** Assumed: without end-to-end encryption, only `listUsers` works. */
   isLimited = false
   /** As `name(type)`. */
   loggedInUser: string | null = null
@@ -49,7 +49,7 @@ export class Server {
 }
 
 /**
- * Entries with `enable: "no"` are skipped and get no server ID.
+ * Reads the config. Assumed: entries with `enable: "no"` get no server ID.
  * @returns the servers, or the error message that CMU prints
  */
 export function readServers(path: string): readonly Server[] | string {
@@ -77,14 +77,21 @@ function parseEntry(entry: Record<string, unknown> | null, index: number): Serve
   ]
 }
 
-/** Connects in the order of the config. @returns false if a failure ends the utility */
+/**
+ * Connects in the order of the config.
+ * @returns false if a failure ends the utility
+ */
 export async function connectServers(
   host: Host,
   settings: UtilitySettings,
   servers: readonly Server[],
 ): Promise<boolean> {
-  const print = (text: string) => host.stdout.write(text)
-  const printError = (text: string) => print(errorText(settings, text))
+  function print(text: string): void {
+    host.stdout.write(text)
+  }
+  function printError(text: string): void {
+    print(errorText(settings, text))
+  }
   print(`${settings.ignoringE2eLine ? TEXTS.ignoringE2e : ''}${TEXTS.banner}`)
   for (const server of servers) {
     const { hostname, label, port, ownerCertificate } = server.config

@@ -41,7 +41,7 @@ Enabling E2E failed
 `,
 } as const
 
-/** The trailing spaces are in the real output. */
+/** Returns the warning before a change. The trailing spaces are in the real output. */
 export function caution({ cautionBlankLine, cautionWording }: Switches): string {
   return [
     ...(cautionBlankLine ? [''] : []),
@@ -56,7 +56,7 @@ export function caution({ cautionBlankLine, cautionWording }: Switches): string 
   ].join('\n')
 }
 
-/** @param serverId undefined in global mode */
+/** Returns the prompt of a server or, without an ID, of global mode. */
 export function prompt({ promptStyle }: Switches, serverId: number | undefined): string {
   const name =
     serverId === undefined

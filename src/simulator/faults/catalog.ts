@@ -1,5 +1,6 @@
 import type { FaultFlag, FaultOptions } from './options.js'
 
+/** What a fault applies to, and which flags it takes. */
 export interface FaultDefinition {
   readonly target: 'hsm' | 'cluster' | 'region' | 'aws' | 'secrets'
   /**
@@ -20,6 +21,7 @@ const aws = { target: 'aws' } as const
 const secrets = { target: 'secrets' } as const
 const CALL_FLAGS = ['operation', 'nth', 'user'] as const
 
+/** Every fault, in the order of the help. `server/apply-fault.ts` carries them out. */
 export const FAULTS = {
   unreachable: { ...hsm, summary: 'Refuse connections and close open ones' },
   silent: { ...hsm, summary: 'Accept connections but never respond' },
@@ -177,6 +179,7 @@ export const FAULTS = {
   },
 } as const satisfies Record<string, FaultDefinition>
 
+/** The argument of `lockstep-sim fault`. */
 export type FaultName = keyof typeof FAULTS
 
 /** The names of the faults of one target. */
@@ -184,10 +187,12 @@ export type FaultOf<Target extends FaultDefinition['target']> = {
   [Name in FaultName]: (typeof FAULTS)[Name]['target'] extends Target ? Name : never
 }[FaultName]
 
+/** Tells whether there is such a fault. */
 export function isFaultName(text: string): text is FaultName {
   return Object.hasOwn(FAULTS, text)
 }
 
+/** A fault to turn on or off. Without HSMs, clusters and Regions, it applies everywhere. */
 export interface FaultRequest {
   readonly kind: FaultName
   readonly off: boolean
@@ -198,6 +203,7 @@ export interface FaultRequest {
   readonly options: FaultOptions
 }
 
+/** The JSON of `lockstep-sim fault`. */
 export interface FaultReport {
   readonly kind: FaultName
   readonly off: boolean

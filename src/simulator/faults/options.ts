@@ -23,8 +23,10 @@ export const FAULT_FLAGS = {
   'aws-too': { type: 'boolean' },
 } as const
 
+/** The name of a fault's flag, without dashes. */
 export type FaultFlag = keyof typeof FAULT_FLAGS
 
+/** The flags as they were typed. Their values haven't been checked yet. */
 export type FaultOptions = {
   readonly [Flag in FaultFlag]?: (typeof FAULT_FLAGS)[Flag]['type'] extends 'string'
     ? string
@@ -34,6 +36,7 @@ export type FaultOptions = {
 // These functions throw a usage error for an invalid value, and return null for a flag that isn't
 // set.
 
+/** Reads a flag with a whole number. */
 export function numberOption(
   options: FaultOptions,
   flag: 'nth' | 'from' | 'ms' | 'count' | 'times',
@@ -46,6 +49,7 @@ export function numberOption(
   throw usageError(`--${flag} must be a whole number of at least ${min}, not "${text}"`)
 }
 
+/** Reads `--operation`. */
 export function operationOption({ operation }: FaultOptions): Operation | null {
   if (operation === undefined) return null
   const known = OPERATIONS.find((name) => name === operation)
@@ -54,11 +58,13 @@ export function operationOption({ operation }: FaultOptions): Operation | null {
   return known
 }
 
+/** Reads `--users`, which says where a new HSM gets its users. */
 export function usersOption({ users }: FaultOptions): 'sibling' | 'original' | null {
   if (users === undefined || users === 'sibling' || users === 'original') return users ?? null
   throw usageError(`--users must be "sibling" or "original", not "${users}"`)
 }
 
+/** Reads a user such as `CU:app_crypto`, which must be given. */
 export function parseUser(text = ''): UserName {
   const [, type, name] = /^(CO|CU|AU|PCO|PRECO):(\w{1,31})$/.exec(text) ?? []
   if (!type || !name)

@@ -42,14 +42,16 @@ export function buildFleet(file: FleetFile, folder: string): Fleet {
   }))
   const clusters = built.map(({ cluster }) => cluster)
   checkUniqueHsms(clusters)
-  const clonesOf = (source: Entry) =>
-    built
-      .filter(({ entry }) => sources.get(entry) === source)
+  const backups = built.flatMap((source) => {
+    const clones = built
+      .filter(({ entry }) => sources.get(entry) === source.entry)
       .map(({ entry, cluster }) => ({ ...cluster, backupGone: entry.backupGone }))
+    return backupsOf(source.cluster, clones)
+  })
   const { awsDelayMs, lockoutLimit } = file
   return {
     clusters,
-    backups: built.flatMap(({ entry, cluster }) => backupsOf(cluster, clonesOf(entry))),
+    backups,
     accounts: listAccounts(file, clusters),
     latencyMs: toLatencies(file.latencyMs),
     awsDelayMs,

@@ -10,26 +10,17 @@ const TAG = {
   sequence: 0x30,
   set: 0x31,
 }
+
 const VERSION_TAG = 0xa0
-
-function der(tag: number, ...parts: readonly (Buffer | string | readonly number[])[]): Buffer {
-  const content = Buffer.concat(parts.map((part) => Buffer.from(part)))
-  return Buffer.concat([Buffer.from([tag, ...derLength(content.length)]), content])
-}
-
-function derLength(length: number): number[] {
-  if (length < 0x80) return [length]
-  if (length < 0x100) return [0x81, length]
-  return [0x82, length >> 8, length & 0xff]
-}
 
 const ED25519 = der(TAG.sequence, der(TAG.objectId, [0x2b, 0x65, 0x70]))
 const COMMON_NAME = der(TAG.objectId, [0x55, 0x04, 0x03])
 const PKCS8_ED25519 = Buffer.from('302e020100300506032b657004220420', 'hex')
 
 /**
- * The self-signed certificate of a family's clusters, in PEM. It depends only on the family's name,
- * because Ed25519 signatures need no random numbers.
+ * Returns the self-signed certificate of a family's clusters, in PEM. It depends only on the
+ * family's name, because Ed25519 signatures need no random numbers. Node can't write certificates,
+ * and a library for this one would be installed on every host that runs lockstep.
  */
 export function clusterCertificate(family: string): string {
   const seed = hash('sha256', `cluster certificate of ${family}`, 'buffer')
@@ -55,4 +46,15 @@ export function clusterCertificate(family: string): string {
   const certificate = der(TAG.sequence, body, ED25519, der(TAG.bits, [0], sign(null, body, key)))
   const lines = certificate.toString('base64').match(/.{1,64}/g) ?? []
   return ['-----BEGIN CERTIFICATE-----', ...lines, '-----END CERTIFICATE-----', ''].join('\n')
+}
+
+function der(tag: number, ...parts: readonly (Buffer | string | readonly number[])[]): Buffer {
+  const content = Buffer.concat(parts.map((part) => Buffer.from(part)))
+  return Buffer.concat([Buffer.from([tag, ...derLength(content.length)]), content])
+}
+
+function derLength(length: number): number[] {
+  if (length < 0x80) return [length]
+  if (length < 0x100) return [0x81, length]
+  return [0x82, length >> 8, length & 0xff]
 }

@@ -17,6 +17,7 @@ export interface Fleet {
   readonly folder: string
 }
 
+/** A cluster as it is when it starts. */
 export interface FleetCluster {
   readonly clusterId: string
   readonly region: string
@@ -57,6 +58,7 @@ export interface FleetKey {
   readonly sharedWith: readonly string[]
 }
 
+/** An HSM as it is when it starts. */
 export interface FleetHsm {
   readonly hsmId: string
   /** If null, the simulator assigns an address. */
@@ -66,6 +68,7 @@ export interface FleetHsm {
   readonly users: readonly FleetUser[]
 }
 
+/** A user of one HSM, with its password in plain text. */
 export interface FleetUser
   extends Readonly<Pick<User, 'id' | 'type' | 'name' | 'mofnPubKey' | 'mfa' | 'failures'>> {
   readonly password: string | null
@@ -74,6 +77,7 @@ export interface FleetUser
   readonly mfaKey: string | null
 }
 
+/** A backup, or its copy in another Region. */
 export interface FleetBackup
   extends Pick<FleetCluster, 'clusterId' | 'region' | 'account' | 'hsmType' | 'mode'> {
   readonly backupId: string
@@ -96,7 +100,7 @@ export interface FleetSecret extends Pick<FleetCluster, 'account' | 'region'> {
   readonly replicas: readonly { readonly region: string }[]
 }
 
-/** The secret access key is never checked. */
+/** An account with its access key. The secret access key is never checked. */
 export interface FleetAccount {
   readonly account: string
   readonly accessKeyId: string

@@ -6,10 +6,6 @@ type Seed = readonly (string | number)[]
 
 const ALPHABET = '234567abcdefghijklmnopqrstuvwxyz'
 
-function digestOf(prefix: string, seed: Seed): Buffer {
-  return hash('sha256', JSON.stringify([prefix, ...seed]), 'buffer')
-}
-
 /** In CloudHSM's format: a prefix such as `hsm-`, then 11 characters without 0, 1, 8 and 9. */
 export function deriveId(prefix: string, ...seed: Seed): string {
   return `${prefix}-${Array.from(digestOf(prefix, seed).subarray(0, 11), (byte) => ALPHABET[byte & 31]).join('')}`
@@ -34,4 +30,8 @@ export function deriveAccessKey(prefix: 'AKIA' | 'ASIA', account: string): strin
 /** Every Region has three Availability Zones. */
 export function zonesOf(region: string): readonly string[] {
   return ['a', 'b', 'c'].map((letter) => region + letter)
+}
+
+function digestOf(prefix: string, seed: Seed): Buffer {
+  return hash('sha256', JSON.stringify([prefix, ...seed]), 'buffer')
 }

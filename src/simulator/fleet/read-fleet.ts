@@ -1,12 +1,15 @@
 import { readFileSync } from 'node:fs'
 import { dirname } from 'node:path'
 import { parse } from 'yaml'
-import type * as z from 'zod'
+import * as z from 'zod'
 import { buildFleet } from './build-fleet.js'
 import { type Fleet, FleetError } from './fleet.js'
 import { fleetFile } from './schema.js'
 
-/** @throws {FleetError} if the file is unreadable or invalid */
+/**
+ * Reads a fleet file.
+ * @throws {FleetError} if it's unreadable or invalid
+ */
 export function readFleet(path: string): Fleet {
   let text: string
   try {
@@ -18,19 +21,19 @@ export function readFleet(path: string): Fleet {
   return parseFleet(text, dirname(path))
 }
 
-/** @param folder paths in the text are relative to it */
+/** Parses the text of a fleet file, whose paths are relative to `folder`. */
 export function parseFleet(text: string, folder = '.'): Fleet {
   let document: unknown
   try {
     // JSON is valid YAML, but JSON.parse is much faster for a thousand users.
-    document = text.startsWith('{') ? JSON.parse(text) : parse(text)
+    document = text.trimStart().startsWith('{') ? JSON.parse(text) : parse(text)
   } catch (error) {
     throw new FleetError('', `not YAML or JSON: ${(error as Error).message.split('\n')[0]}`)
   }
   const parsed = fleetFile.safeParse(document)
   if (parsed.success) return buildFleet(parsed.data, folder)
   const [issue] = parsed.error.issues.flatMap(innermostIssues)
-  throw new FleetError(formatPath(issue?.path ?? []), issue?.message ?? 'is invalid')
+  throw new FleetError(z.core.toDotPath(issue?.path ?? []), issue?.message ?? 'is invalid')
 }
 
 /** For a union, the issue inside the form that almost matches is the most helpful one. */
@@ -41,11 +44,4 @@ function innermostIssues(issue: z.core.$ZodIssue): readonly z.core.$ZodIssue[] {
   return nested.flatMap((inner) =>
     innermostIssues({ ...inner, path: [...issue.path, ...inner.path] }),
   )
-}
-
-function formatPath(keys: readonly PropertyKey[]): string {
-  return keys
-    .map((key) => (typeof key === 'number' ? `[${key}]` : `.${String(key)}`))
-    .join('')
-    .replace(/^\./, '')
 }

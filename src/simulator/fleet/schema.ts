@@ -152,6 +152,7 @@ export const fleetFile = object({
   behaviour: object(SWITCHES).prefault({}),
 })
 
+/** A fleet file that has passed its schema. The types below are its parts. */
 export type FleetFile = z.infer<typeof fleetFile>
 export type FileFamily = z.infer<typeof family>
 export type FileCluster = z.infer<typeof cluster>

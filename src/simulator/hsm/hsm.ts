@@ -14,11 +14,13 @@ import {
   type UserName,
 } from './user.js'
 
+/** What the fleet file says about the behavior of all HSMs. */
 export interface HsmRules extends Switches {
   /** Consecutive failed logins that lock a user. */
   readonly lockoutLimit: number
 }
 
+/** All logins of one user on one HSM. Unlike its failures, they are never reset. */
 export interface LoginCounts {
   ok: number
   failed: number
@@ -145,6 +147,7 @@ export class Hsm {
   login(session: Session, { password, signature, ...name }: LoginRequest): HsmReply {
     const user = this.find(name)
     if (!user) return refused(STATUS.unknownUser)
+    // Assumed: a connection has one user at a time, and a locked user gets no error of its own.
     if (session.user && session.user !== user) return refused(STATUS.sessionBusy)
     if (user.locked || !hasPassword(user, password)) return this.failLogin(user)
     const mfa = user.mfa ? this.#checkMfa(session, user, signature) : OK
@@ -162,13 +165,14 @@ export class Hsm {
     if (signature !== undefined) {
       return this.#verifyChallenge(session, user.mfaKey, signature) ? OK : this.failLogin(user)
     }
+    // Assumed: CloudHSM CLI's login without a signature doesn't count as a failed one.
     if (session.sdk5) return refused(STATUS.mfaMissing)
     if (this.rules.loginWithoutSecondFactor === 'count') return this.failLogin(user)
     if (this.rules.loginWithoutSecondFactor === 'refuse') return refused(STATUS.loginFailure)
     return OK
   }
 
-  /** Counts a failed login. A locked user's count stays at the limit. */
+  /** Counts a failed login. Assumed: a locked user's count stays at the limit. */
   failLogin(user: User): HsmReply {
     this.#countLogin(user, 'failed')
     if (!user.locked) this.setFailures(user, user.failures + 1)

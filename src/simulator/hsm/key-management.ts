@@ -40,7 +40,7 @@ function handleAsCryptoUser(
   return OK
 }
 
-/** A new user with the name of a deleted one doesn't get its shares. */
+/** Assumed: a new user with the name of a deleted one doesn't get its shares. */
 export function removeShares({ keys }: Hsm, name: string): void {
   for (const key of keys.values()) keys.set(key.reference, withoutShare(key, name.toLowerCase()))
 }

@@ -3,13 +3,16 @@ import type { User, UserName } from './user.js'
 
 // What the simulated utilities and HSMs send each other. The real protocol isn't documented.
 
+/** The port that CMU connects to. */
 export const CMU_PORT = 2225
+
+/** The port that CloudHSM CLI connects to. */
 export const CLIENT_PORT = 2223
 
 /** Services that a quorum can protect, by AWS's numbers. */
 export const SERVICE = { cloning: 2, userManagement: 3 } as const
 
-/** This is the service of a crypto user's token for a key. Its number is made up. */
+/** The service of a crypto user's token for a key. Its number is made up. */
 export const KEY_USAGE = 100
 
 /** The first line that an HSM sends. */
@@ -30,17 +33,19 @@ export interface Approval extends UserName {
   readonly signature: string
 }
 
+/** A login to one HSM. */
 export interface LoginRequest extends UserName {
   readonly password: string
   /** For MFA: over the session's challenge, in base64. */
   readonly signature?: string | undefined
 }
 
+/** A user with the password that it's to get. */
 export interface PasswordRequest extends UserName {
   readonly password: string
 }
 
-/** A filter has CloudHSM CLI's form. */
+/** A request about keys. A filter has CloudHSM CLI's form. */
 export type KeyRequest =
   | { readonly op: 'list-keys'; readonly filter: readonly string[] }
   | { readonly op: 'extract-keys'; readonly filter: readonly string[] }
@@ -50,6 +55,7 @@ export type KeyRequest =
   | { readonly op: 'delete-key'; readonly reference: string }
   | { readonly op: 'share' | 'unshare'; readonly reference: string; readonly name: string }
 
+/** One line from a utility to an HSM. An `object` is a masked user. */
 export type HsmRequest =
   | KeyRequest
   | ({ readonly op: 'login' } & LoginRequest)
@@ -92,11 +98,14 @@ export const OPERATIONS = [
   'share',
   'unshare',
 ] as const
+
+/** A value of `--operation`, or a key of `latencyMs`. */
 export type Operation = (typeof OPERATIONS)[number]
 
 /** CloudHSM CLI shows the lock. CMU shows the ID and the failed logins. */
 export type ListedUser = Readonly<Omit<User, 'password' | 'quorumKey' | 'mfaKey'>>
 
+/** A quorum token as one HSM lists it. */
 export interface ListedToken {
   readonly user: string
   readonly service: number

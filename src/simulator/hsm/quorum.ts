@@ -2,7 +2,7 @@ import { hash } from 'node:crypto'
 import type { Hsm } from './hsm.js'
 import { type Approval, type ListedToken, SERVICE } from './protocol.js'
 import { type HsmReply, OK, refused, STATUS } from './status.js'
-import { isSignedBy, RECORD_BYTES, type Token } from './tokens.js'
+import { isSignedBy } from './tokens.js'
 import { isAdmin, type Session } from './user.js'
 
 /** AWS's "M value"; 0 without a quorum. */
@@ -34,7 +34,10 @@ export function createToken(
   return { ok: true, record: token.record.toString('base64') }
 }
 
-/** @param data the records of all HSMs, concatenated, in base64 */
+/**
+ * Adds approvals to the session's token.
+ * @param data the records of all HSMs, concatenated, in base64
+ */
 export function approveToken(
   hsm: Hsm,
   session: Session,
@@ -42,13 +45,9 @@ export function approveToken(
   approvals: readonly Approval[],
 ): HsmReply {
   const bytes = Buffer.from(data, 'base64')
-  const isInData = ({ record }: Token): boolean => {
-    for (let offset = 0; offset < bytes.length; offset += RECORD_BYTES) {
-      if (bytes.subarray(offset, offset + RECORD_BYTES).equals(record)) return true
-    }
-    return false
-  }
-  const token = hsm.tokens.active.find((token) => token.session === session && isInData(token))
+  const token = hsm.tokens.active.find(
+    (token) => token.session === session && bytes.includes(token.record),
+  )
   if (!token) return refused(STATUS.noToken)
   const digest = hash('sha256', bytes, 'buffer')
   for (const { type, name, signature } of approvals) {
@@ -65,6 +64,7 @@ export function approveToken(
   return OK
 }
 
+/** Lists the tokens that haven't expired. It needs no login. */
 export function listTokens(hsm: Hsm): HsmReply<{ tokens: ListedToken[] }> {
   return {
     ok: true,
@@ -78,6 +78,7 @@ export function listTokens(hsm: Hsm): HsmReply<{ tokens: ListedToken[] }> {
   }
 }
 
+/** Deletes the logged-in admin's tokens, or those of all users. */
 export function deleteTokens(hsm: Hsm, session: Session, scope: 'user' | 'all'): HsmReply {
   if (!isAdmin(session.user)) return refused(STATUS.notPermitted)
   hsm.tokens.remove(({ owner }) => scope === 'all' || owner === session.user)
@@ -85,8 +86,8 @@ export function deleteTokens(hsm: Hsm, session: Session, scope: 'user' | 'all'):
 }
 
 /**
- * Runs `operation` if the session has enough approvals. Only a successful operation uses up the
- * token.
+ * Runs `operation` if the session has enough approvals. Assumed: only a successful operation uses
+ * up the token.
  */
 export function withApproval<T>(
   hsm: Hsm,

@@ -10,33 +10,7 @@ import { isAdmin, isSameHash, type Session, type User } from './user.js'
 const NONCE_BYTES = 12
 const HEADER_BYTES = NONCE_BYTES + 16
 
-export function mask({ maskingKey, hsmType }: Hsm, user: User): string {
-  const nonce = randomBytes(NONCE_BYTES)
-  const cipher = createCipheriv('aes-256-gcm', maskingKey, nonce)
-  // Failed logins and the lock belong to one HSM.
-  const content = JSON.stringify({ hsmType, user: { ...user, failures: 0, locked: false } })
-  const ciphertext = Buffer.concat([cipher.update(content), cipher.final()])
-  return Buffer.concat([nonce, cipher.getAuthTag(), ciphertext]).toString('base64')
-}
-
-/**
- * Null if the object is damaged, is from another family, or is from an hsm2m.medium while this HSM
- * is older.
- */
-function unmask(hsm: Hsm, object: string): User | null {
-  const bytes = Buffer.from(object, 'base64')
-  if (bytes.length < HEADER_BYTES) return null
-  const decipher = createDecipheriv('aes-256-gcm', hsm.maskingKey, bytes.subarray(0, NONCE_BYTES))
-  decipher.setAuthTag(bytes.subarray(NONCE_BYTES, HEADER_BYTES))
-  try {
-    const content = Buffer.concat([decipher.update(bytes.subarray(HEADER_BYTES)), decipher.final()])
-    const { hsmType, user } = JSON.parse(content.toString()) as { hsmType: string; user: User }
-    return hsmType === 'hsm2m.medium' && hsm.hsmType !== hsmType ? null : user
-  } catch {
-    return null
-  }
-}
-
+/** The source's half of `syncUser` and of `user replicate`. */
 export function extract(hsm: Hsm, session: Session, userId: number): HsmReply<{ object: string }> {
   if (!isAdmin(session.user)) return refused(STATUS.notPermitted)
   const user = hsm.findById(userId)
@@ -56,7 +30,7 @@ function syncUser(hsm: Hsm, incoming: User): HsmReply {
   if (!existing) return sameNamed ? refused(STATUS.alreadyCreated) : add(hsm, incoming)
   const policy = hsm.conditions.refusesOverwrite ? 'refuse' : hsm.rules.syncUserExisting
   if (policy === 'ignore') return OK
-  // A match by ID must not lead to two users with one name.
+  // Assumed: a match by ID never leads to two users with one name.
   if (policy === 'refuse' || (sameNamed && sameNamed !== existing))
     return refused(STATUS.alreadyCreated)
   const reply = overwrite(hsm, existing, incoming, hsm.sessionCount(existing))
@@ -80,6 +54,7 @@ export function replicate(hsm: Hsm, session: Session, object: string, locked: bo
   })
 }
 
+/** Assumed: the user keeps its ID, and the caller's own session doesn't block the change. */
 function replicateOnto(hsm: Hsm, session: Session, existing: User, incoming: User): HsmReply {
   const attributes = ['type', 'locked', 'mfa', 'mofnPubKey'] as const
   if (attributes.some((key) => existing[key] !== incoming[key]))
@@ -112,7 +87,7 @@ function withUnmasked(
   return hsm.conditions.limitedWrite ? refused(STATUS.limitedWrite) : write(user)
 }
 
-/** The user keeps its ID if that is free. */
+/** Assumed: a new user keeps its ID if that is free. */
 function add(hsm: Hsm, user: User): HsmReply {
   if (hsm.conditions.full) return refused(STATUS.full)
   hsm.put({ ...user, id: hsm.findById(user.id) ? hsm.nextId() : user.id })
@@ -126,4 +101,32 @@ function overwrite(hsm: Hsm, existing: User, incoming: User, otherSessions: numb
   Object.assign(existing, { password, mofnPubKey, mfa, quorumKey, mfaKey })
   if (hsm.rules.syncResetsFailures) hsm.setFailures(existing, 0)
   return OK
+}
+
+/** Encrypts a user, so that only the HSMs of its family can read it. */
+export function mask({ maskingKey, hsmType }: Hsm, user: User): string {
+  const nonce = randomBytes(NONCE_BYTES)
+  const cipher = createCipheriv('aes-256-gcm', maskingKey, nonce)
+  // Assumed: failed logins and the lock stay on one HSM, while MFA and quorum keys move.
+  const content = JSON.stringify({ hsmType, user: { ...user, failures: 0, locked: false } })
+  const ciphertext = Buffer.concat([cipher.update(content), cipher.final()])
+  return Buffer.concat([nonce, cipher.getAuthTag(), ciphertext]).toString('base64')
+}
+
+/**
+ * Returns null if the object is damaged or from another family. Assumed: an hsm1.medium can't read
+ * one from an hsm2m.medium either.
+ */
+function unmask(hsm: Hsm, object: string): User | null {
+  const bytes = Buffer.from(object, 'base64')
+  if (bytes.length < HEADER_BYTES) return null
+  const decipher = createDecipheriv('aes-256-gcm', hsm.maskingKey, bytes.subarray(0, NONCE_BYTES))
+  decipher.setAuthTag(bytes.subarray(NONCE_BYTES, HEADER_BYTES))
+  try {
+    const content = Buffer.concat([decipher.update(bytes.subarray(HEADER_BYTES)), decipher.final()])
+    const { hsmType, user } = JSON.parse(content.toString()) as { hsmType: string; user: User }
+    return hsmType === 'hsm2m.medium' && hsm.hsmType !== hsmType ? null : user
+  } catch {
+    return null
+  }
 }

@@ -7,6 +7,7 @@ import { type HsmReply, OK, refused, STATUS } from './status.js'
 import type { Session, User } from './user.js'
 import { changePassword, createUser, deleteUser } from './user-management.js'
 
+/** Carries out one request on one HSM. A refusal is returned, not thrown. */
 export function handleRequest(hsm: Hsm, session: Session, request: HsmRequest): HsmReply {
   // A busy HSM still ends a session.
   if (request.op !== 'logout' && hsm.conditions.busyRequests > 0) {

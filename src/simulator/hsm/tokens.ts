@@ -4,8 +4,8 @@ import type { Session, User } from './user.js'
 /** Source: AWS CloudHSM User Guide, `quorum-auth-chsm-cli`. */
 const MAX_TOKENS = 1_024
 
-/** Each HSM adds a record of this size to the data that approvers sign, as in AWS's sample. */
-export const RECORD_BYTES = 80
+/** Assumed from AWS's sample: each HSM adds this many bytes to the data that approvers sign. */
+const RECORD_BYTES = 80
 
 /** An admin's request for the approval of one operation. */
 export interface Token {

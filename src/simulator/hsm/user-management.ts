@@ -16,13 +16,6 @@ import {
 
 // The order of the checks decides which status a client gets if several apply.
 
-function isManagedType(type: string): type is UserType {
-  return ['CO', 'CU', 'PCO', 'PRECO'].includes(type)
-}
-function hasValidLength(password: string): boolean {
-  return password.length >= 7 && password.length <= 32
-}
-
 /** Admins can change any password, other users only their own. */
 export function changePassword(
   hsm: Hsm,
@@ -55,6 +48,7 @@ function setPassword(hsm: Hsm, user: User, password: string): HsmReply {
   return OK
 }
 
+/** Creates a user with the next ID of this HSM. */
 export function createUser(
   hsm: Hsm,
   session: Session,
@@ -87,4 +81,12 @@ export function deleteUser(hsm: Hsm, session: Session, name: UserName): HsmReply
     removeShares(hsm, user.name)
     return { ok: true, undo: mask(hsm, user) }
   })
+}
+
+function isManagedType(type: string): type is UserType {
+  return ['CO', 'CU', 'PCO', 'PRECO'].includes(type)
+}
+
+function hasValidLength(password: string): boolean {
+  return password.length >= 7 && password.length <= 32
 }

@@ -4,6 +4,8 @@ import { hash, randomBytes } from 'node:crypto'
  * CMU's codes. CO, PCO and PRECO are admins, CU is a crypto user, and AU is AWS's appliance user.
  */
 export const USER_TYPES = ['CO', 'CU', 'AU', 'PCO', 'PRECO'] as const
+
+/** One of CMU's codes, which the simulator uses for both utilities. */
 export type UserType = (typeof USER_TYPES)[number]
 
 /** A user as a client names it. The type may be invalid. */
@@ -12,6 +14,7 @@ export interface UserName {
   readonly name: string
 }
 
+/** A user as one HSM stores it. */
 export interface User {
   id: number
   type: UserType
@@ -38,11 +41,12 @@ export interface Session {
   challenge: Buffer | null
 }
 
-/** Types are case sensitive, names aren't. */
+/** Returns `TYPE:name` for use in maps. Types are case sensitive, and names aren't. */
 export function keyOf({ type, name }: UserName): string {
   return `${type}:${name.toLowerCase()}`
 }
 
+/** Tells whether there is a user, and it may manage others. */
 export function isAdmin(user: User | null | undefined): user is User {
   return ['CO', 'PCO', 'PRECO'].includes(user?.type ?? '')
 }
@@ -53,15 +57,13 @@ export interface PasswordHash {
   readonly digest: string
 }
 
-function digestOf(salt: string, password: string): string {
-  return hash('sha256', `${salt} ${password}`, 'hex')
-}
-
+/** Hashes a password with a new salt. */
 export function hashPassword(password: string): PasswordHash {
   const salt = randomBytes(16).toString('hex')
   return { salt, digest: digestOf(salt, password) }
 }
 
+/** Compares a password without counting a login. */
 export function hasPassword(user: User, password: string): boolean {
   return user.password !== null && user.password.digest === digestOf(user.password.salt, password)
 }
@@ -69,4 +71,8 @@ export function hasPassword(user: User, password: string): boolean {
 /** True for copies of one hash. Equal passwords that were set separately have different salts. */
 export function isSameHash(a: PasswordHash | null, b: PasswordHash | null): boolean {
   return a?.digest === b?.digest
+}
+
+function digestOf(salt: string, password: string): string {
+  return hash('sha256', `${salt} ${password}`, 'hex')
 }

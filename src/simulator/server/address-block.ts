@@ -29,31 +29,38 @@ export async function claimBlock(
   const start = hash('sha256', seed, 'buffer').readUInt16BE(0)
   for (let attempt = 0; attempt < MAX_ATTEMPTS; attempt += 1) {
     const base = (start + attempt * blocks) % (224 * 256 - blocks)
-    // Skips 127.0 to 127.15, because resolvers and package managers use some of those addresses.
-    const prefix = (block: number): string =>
-      `127.${16 + ((base + block) >> 8)}.${(base + block) & 255}`
-    const claims: Server[] = []
-    const release = () => Promise.all(claims.map(stopListening))
-    try {
-      for (let block = 0; block < blocks; block += 1) {
-        claims.push(
-          await listen(
-            block === 0 ? control() : createServer(),
-            `${prefix(block)}.1`,
-            CONTROL_PORT,
-          ),
-        )
-      }
-    } catch (error) {
-      await release()
-      if ((error as NodeJS.ErrnoException).code === 'EADDRINUSE') continue
-      throw error
+    const prefixes = Array.from({ length: blocks }, (_, index) => prefixOf(base + index))
+    const claims = await claimAll(prefixes, control())
+    if (claims === null) continue
+    return {
+      host: `${prefixes[0]}.1`,
+      address(index) {
+        const prefix = prefixes[Math.floor(index / HSMS_PER_BLOCK)]
+        return prefix ? `${prefix}.${FIRST_OFFSET + (index % HSMS_PER_BLOCK)}` : null
+      },
+      release: () => Promise.all(claims.map(stopListening)),
     }
-    const address = (index: number): string | null => {
-      const block = Math.floor(index / HSMS_PER_BLOCK)
-      return block < blocks ? `${prefix(block)}.${FIRST_OFFSET + (index % HSMS_PER_BLOCK)}` : null
-    }
-    return { host: `${prefix(0)}.1`, address, release }
   }
   throw new Error(`no free block of loopback addresses after ${MAX_ATTEMPTS} attempts`)
+}
+
+/** Skips 127.0 to 127.15, because resolvers and package managers use some of those addresses. */
+function prefixOf(block: number): string {
+  return `127.${16 + (block >> 8)}.${block & 255}`
+}
+
+/** Returns a listener in each block, or null if another simulator has one of them. */
+async function claimAll(prefixes: readonly string[], control: Server): Promise<Server[] | null> {
+  const claims: Server[] = []
+  try {
+    for (const prefix of prefixes) {
+      const server = claims.length === 0 ? control : createServer()
+      claims.push(await listen(server, `${prefix}.1`, CONTROL_PORT))
+    }
+    return claims
+  } catch (error) {
+    await Promise.all(claims.map(stopListening))
+    if ((error as NodeJS.ErrnoException).code === 'EADDRINUSE') return null
+    throw error
+  }
 }

@@ -29,9 +29,9 @@ export async function applyFault(
   return { kind, off, hsms: affected.map(({ hsmId }) => hsmId) }
 }
 
-type Apply = (simulator: Simulator, request: FaultRequest) => Promise<readonly HsmServer[]>
+// Each of these functions returns the affected HSMs.
 
-const applyToHsms: Apply = async (simulator, request) => {
+async function applyToHsms(simulator: Simulator, request: FaultRequest) {
   const { kind, off, options } = request
   const servers = selectHsms(simulator, request)
   if (!off && options.user !== undefined) {
@@ -46,7 +46,7 @@ const applyToHsms: Apply = async (simulator, request) => {
   return servers
 }
 
-const applyToClusters: Apply = async (simulator, request) => {
+async function applyToClusters(simulator: Simulator, request: FaultRequest) {
   const toggle = CLUSTER_FAULTS[request.kind as FaultOf<'cluster'>]
   const clusters = selectClusters(simulator, request)
   return (
@@ -56,7 +56,7 @@ const applyToClusters: Apply = async (simulator, request) => {
   ).flat()
 }
 
-const applyToRegions: Apply = async (simulator, request) => {
+async function applyToRegions(simulator: Simulator, request: FaultRequest) {
   const { off, options } = request
   const caller = options.host === undefined ? null : addressOfHost(parseHost(options.host))
   const kind = options.fast ? 'reset' : 'silent'
@@ -76,10 +76,10 @@ const applyToRegions: Apply = async (simulator, request) => {
   return servers
 }
 
-const applyToAws: Apply = async (
-  { awsFaults, allClusters },
-  { off, options, regions, ...request },
-) => {
+async function applyToAws(
+  { awsFaults, allClusters }: Simulator,
+  { off, options, regions, ...request }: FaultRequest,
+) {
   const kind = request.kind as FaultOf<'aws'>
   checkNames('Region', regions, regionsOf(allClusters))
   const times = numberOption(options, 'times')
@@ -91,14 +91,15 @@ const applyToAws: Apply = async (
   return []
 }
 
-const applyToSecrets: Apply = async ({ secrets, allClusters }, request) => {
+async function applyToSecrets({ secrets, allClusters }: Simulator, request: FaultRequest) {
   const { regions } = request
   checkNames('Region', regions, regionsOf(allClusters))
-  for (const region of regions.length === 0 ? [null] : regions) applyIn(region, secrets, request)
+  for (const region of regions.length === 0 ? [null] : regions)
+    applyToSecretsIn(region, secrets, request)
   return []
 }
 
-function applyIn(region: string | null, secrets: Secrets, request: FaultRequest): void {
+function applyToSecretsIn(region: string | null, secrets: Secrets, request: FaultRequest): void {
   const { kind, off, options } = request
   const ms = numberOption(options, 'ms', 0) ?? 0
   const status = kind === 'replica-failed' ? 'Failed' : (options.state ?? 'InProgress')
@@ -124,7 +125,6 @@ function isEverywhere({ hsms, clusters, regions }: FaultRequest): boolean {
 }
 
 function selectHsms(simulator: Simulator, request: FaultRequest): readonly HsmServer[] {
-  const idsOf = ({ hsmId, originalId }: HsmServer): string[] => [hsmId, originalId]
   checkNames('HSM', request.hsms, simulator.servers.flatMap(idsOf))
   const clusters = selectClusters(simulator, request)
   return simulator.servers.filter(
@@ -145,6 +145,10 @@ function selectClusters(
   return allClusters.filter(
     ({ clusterId, region }) => clusters.includes(clusterId) || regions.includes(region),
   )
+}
+
+function idsOf({ hsmId, originalId }: HsmServer): string[] {
+  return [hsmId, originalId]
 }
 
 function regionsOf(clusters: readonly FleetCluster[]): string[] {

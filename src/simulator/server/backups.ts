@@ -13,14 +13,6 @@ export interface Backup extends ReportedBackup {
   readonly contents: Contents
 }
 
-/** Copies an HSM's users and keys, so that later changes don't reach them. */
-export function contentsOf({ users, keys }: Hsm): Contents {
-  return {
-    users: users.map((user) => ({ ...user })),
-    keys: new Map(keys),
-  }
-}
-
 /** The backups of all accounts and Regions. */
 export class Backups {
   /** In the order in which they were made. */
@@ -73,5 +65,13 @@ export class Backups {
     this.#made += 1
     this.all = [...this.all, backup]
     return backup
+  }
+}
+
+/** Copies an HSM's users and keys, so that later changes don't reach them. */
+export function contentsOf({ users, keys }: Hsm): Contents {
+  return {
+    users: users.map((user) => ({ ...user })),
+    keys: new Map(keys),
   }
 }

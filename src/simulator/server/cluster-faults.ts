@@ -7,7 +7,10 @@ import { HSM_FAULTS } from './hsm-faults.js'
 import type { HsmServer } from './hsm-server.js'
 import type { Simulator } from './simulator.js'
 
-/** Turns a fault on or off for one cluster. @returns the affected HSMs */
+/**
+ * Turns a fault on or off for one cluster.
+ * @returns the affected HSMs
+ */
 type Toggle = (
   simulator: Simulator,
   cluster: FleetCluster,
@@ -20,15 +23,7 @@ const added = new WeakSet<HsmServer>()
 const joining = new WeakSet<HsmServer>()
 const backedUp = new WeakSet<Backup>()
 
-/** The users and keys of the cluster's first HSM or, if it has none, of its backup. */
-function currentContents(simulator: Simulator, cluster: FleetCluster): Contents {
-  const [first] = simulator.serversOf(cluster)
-  if (first) return contentsOf(first.hsm)
-  const backup = simulator.backupStore.findToRestore(cluster)
-  if (backup) return backup.contents
-  throw new SimulatorError('CLUSTER_EMPTY', `${cluster.clusterId} has neither an HSM nor a backup`)
-}
-
+/** What each fault of a cluster does. */
 export const CLUSTER_FAULTS: Record<FaultOf<'cluster'>, Toggle> = {
   'cluster-state': async ({ clusterStates }, cluster, { state = 'ACTIVE' }, on) => {
     clusterStates.set(cluster, on ? state : cluster.state)
@@ -83,4 +78,13 @@ export const CLUSTER_FAULTS: Record<FaultOf<'cluster'>, Toggle> = {
     await Promise.all(servers.map((server) => server.activate()))
     return servers
   },
+}
+
+/** The users and keys of the cluster's first HSM or, if it has none, of its backup. */
+function currentContents(simulator: Simulator, cluster: FleetCluster): Contents {
+  const [first] = simulator.serversOf(cluster)
+  if (first) return contentsOf(first.hsm)
+  const backup = simulator.backupStore.findToRestore(cluster)
+  if (backup) return backup.contents
+  throw new SimulatorError('CLUSTER_EMPTY', `${cluster.clusterId} has neither an HSM nor a backup`)
 }

@@ -36,13 +36,6 @@ const WRITES: readonly Operation[] = [
   'replicate',
 ]
 
-function matches(fault: ConnectionFault, operation: Operation, user: string | null): boolean {
-  if (['silent', 'limited', 'slow'].includes(fault.kind)) return false
-  if (fault.user !== null && fault.user !== user) return false
-  if (fault.kind === 'refuse-login') return operation === 'login'
-  return fault.operation === null ? WRITES.includes(operation) : fault.operation === operation
-}
-
 /** The active connection faults of one HSM. */
 export class ConnectionFaults {
   #active: (ConnectionFault & { calls: number })[] = []
@@ -75,4 +68,11 @@ export class ConnectionFaults {
     for (const fault of matching) fault.calls += 1
     return matching.find(({ calls, nth, from }) => calls === (nth ?? calls) && calls >= (from ?? 0))
   }
+}
+
+function matches(fault: ConnectionFault, operation: Operation, user: string | null): boolean {
+  if (['silent', 'limited', 'slow'].includes(fault.kind)) return false
+  if (fault.user !== null && fault.user !== user) return false
+  if (fault.kind === 'refuse-login') return operation === 'login'
+  return fault.operation === null ? WRITES.includes(operation) : fault.operation === operation
 }

@@ -11,6 +11,7 @@ import { applyFault } from './apply-fault.js'
 import type { Shells } from './shells.js'
 import type { Simulator } from './simulator.js'
 
+/** What a command of `lockstep-sim` asks of the running simulator. */
 export type ControlRequest =
   | { readonly command: 'ping' }
   | { readonly command: 'shell'; readonly host: string | null }
@@ -18,6 +19,7 @@ export type ControlRequest =
   | { readonly command: 'check'; readonly user: UserName; readonly password: string }
   | { readonly command: 'fault'; readonly request: FaultRequest }
 
+/** The answer to a `ControlRequest`. */
 export type ControlReply =
   | { readonly ok: true; readonly result: unknown }
   | {
@@ -59,19 +61,27 @@ export interface Controlled {
   readonly shells: Shells
 }
 
-/** @param getControlled returns null until the simulator is ready */
+/**
+ * Creates the server for `control-client.ts`. It answers only requests with the token.
+ * @param getControlled returns null until the simulator is ready
+ */
 export function createControlServer(token: string, getControlled: () => Controlled | null): Server {
   return createServer((socket) => {
     socket.on('error', () => undefined)
-    const reply = (document: ControlReply): void => sendJsonLine(socket, document)
     readJsonLines<ControlRequest & { token: unknown }>(socket, async (request) => {
       const controlled = getControlled()
       if (!controlled || !isSameToken(String(request.token), token)) return void socket.destroy()
       try {
-        reply({ ok: true, result: await execute(controlled, request) })
+        sendJsonLine(socket, {
+          ok: true,
+          result: await execute(controlled, request),
+        } satisfies ControlReply)
       } catch (error) {
         const { code, exitCode, message, suggestions } = toSimulatorError(error)
-        reply({ ok: false, error: { code, exitCode, message, suggestions } })
+        sendJsonLine(socket, {
+          ok: false,
+          error: { code, exitCode, message, suggestions },
+        } satisfies ControlReply)
       }
     })
   })

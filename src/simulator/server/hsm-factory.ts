@@ -7,12 +7,6 @@ import { Hsm } from '../hsm/hsm.js'
 import { createKey, type ListedKey } from '../hsm/token-key.js'
 import { hashPassword, type PasswordHash, type User } from '../hsm/user.js'
 
-function cached<Key, Value>(cache: Map<Key, Value>, key: Key, create: () => Value): Value {
-  const value = cache.get(key) ?? create()
-  cache.set(key, value)
-  return value
-}
-
 /**
  * Creates HSMs as the fleet file describes them. Like real clones, they share password hashes and
  * keys.
@@ -103,4 +97,10 @@ function generateKey(folder: string, name: string): string {
   writeFileSync(privatePath, privateKey, { mode: 0o600 })
   writeFileSync(publicPath, publicKey)
   return publicKey
+}
+
+function cached<Key, Value>(cache: Map<Key, Value>, key: Key, create: () => Value): Value {
+  const value = cache.get(key) ?? create()
+  cache.set(key, value)
+  return value
 }

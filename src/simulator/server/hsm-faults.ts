@@ -19,46 +19,13 @@ type Toggle = (server: HsmServer, options: FaultOptions, on: boolean) => unknown
 
 const LEFT_TOKEN_SECONDS = 600
 
-function connectionFault(kind: ConnectionFault['kind']): Toggle {
-  return ({ faults }, options, on) => {
-    const operation = operationOption(options)
-    const user = options.user === undefined ? null : keyOf(parseUser(options.user))
-    if (!on) return faults.remove(kind, operation, user)
-    faults.add({
-      kind,
-      operation,
-      user,
-      nth: numberOption(options, 'nth'),
-      from: numberOption(options, 'from'),
-      ms: numberOption(options, 'ms', 0) ?? 0,
-      executes: options.executes ?? false,
-      counted: options.counted ?? false,
-    })
-  }
-}
-
-/** Skips HSMs that don't have the user of `--user`. */
-function userFault(
-  toggle: (server: HsmServer, user: User, options: FaultOptions, on: boolean) => void,
-): Toggle {
-  return (server, options, on) => {
-    const user = server.hsm.find(parseUser(options.user))
-    if (user) toggle(server, user, options, on)
-  }
-}
-
 /**
  * Users as they were before a fault changed them, for `--off`. The key is the fault's name and the
  * user.
  */
 const savedUsers = new WeakMap<HsmServer, Map<string, User>>()
 
-function savedAt(server: HsmServer): Map<string, User> {
-  const saved = savedUsers.get(server) ?? new Map<string, User>()
-  savedUsers.set(server, saved)
-  return saved
-}
-
+/** What each fault of an HSM does. */
 export const HSM_FAULTS: Record<FaultOf<'hsm'>, Toggle> = {
   unreachable: (server, _options, on) => (on ? server.stop() : server.start()),
   silent: connectionFault('silent'),
@@ -153,4 +120,38 @@ export const HSM_FAULTS: Record<FaultOf<'hsm'>, Toggle> = {
     if (on && usersOption(options) === 'original') server.hsm.replaceUsers(server.hsm.originalUsers)
     server.closeConnections()
   },
+}
+
+function connectionFault(kind: ConnectionFault['kind']): Toggle {
+  return ({ faults }, options, on) => {
+    const operation = operationOption(options)
+    const user = options.user === undefined ? null : keyOf(parseUser(options.user))
+    if (!on) return faults.remove(kind, operation, user)
+    faults.add({
+      kind,
+      operation,
+      user,
+      nth: numberOption(options, 'nth'),
+      from: numberOption(options, 'from'),
+      ms: numberOption(options, 'ms', 0) ?? 0,
+      executes: options.executes ?? false,
+      counted: options.counted ?? false,
+    })
+  }
+}
+
+/** Skips HSMs that don't have the user of `--user`. */
+function userFault(
+  toggle: (server: HsmServer, user: User, options: FaultOptions, on: boolean) => void,
+): Toggle {
+  return (server, options, on) => {
+    const user = server.hsm.find(parseUser(options.user))
+    if (user) toggle(server, user, options, on)
+  }
+}
+
+function savedAt(server: HsmServer): Map<string, User> {
+  const saved = savedUsers.get(server) ?? new Map<string, User>()
+  savedUsers.set(server, saved)
+  return saved
 }

@@ -25,19 +25,13 @@ interface HsmServerOptions extends Pick<FleetHsm, 'hsmId' | 'state'>, Pick<Fleet
   readonly outages: Outages
 }
 
-/** For example `::ffff:7f10:a`. Loopback has no other IPv6 addresses, except `::1`. */
-function toMappedIpv6(ipv4: string): string {
-  const [a = 0, b = 0, c = 0, d = 0] = ipv4.split('.').map(Number)
-  return `::ffff:${((a << 8) | b).toString(16)}:${((c << 8) | d).toString(16)}`
-}
-
-function callerOf({ remoteAddress }: Socket): string | null {
-  return remoteAddress?.replace('::ffff:', '') ?? null
-}
-
-function afterClose(socket: Socket, run: () => void): void {
-  if (socket.destroyed) run()
-  else socket.setMaxListeners(0).once('close', run)
+interface Connection {
+  readonly socket: Socket
+  readonly session: Session
+  /** The address that the utility connects from. */
+  readonly caller: string | null
+  /** After a fault has swallowed one reply, the connection gets no others. */
+  isMuted: boolean
 }
 
 /** One HSM on the network: its address, ports, connections and their faults. */
@@ -96,10 +90,15 @@ export class HsmServer {
     if (this.#listeners.length > 0 || !this.isRunning) return
     // CMU doesn't support hsm2m.medium.
     const ports = this.hsm.hsmType === 'hsm2m.medium' ? [CLIENT_PORT] : [CLIENT_PORT, CMU_PORT]
-    const serve = (socket: Socket): void => this.#serve(socket)
     const host = this.ipv6 ?? this.address
     this.#listeners = await Promise.all(
-      ports.map((port) => listen(createServer(serve), host, port)),
+      ports.map((port) =>
+        listen(
+          createServer((socket) => this.#serve(socket)),
+          host,
+          port,
+        ),
+      ),
     )
   }
 
@@ -121,7 +120,7 @@ export class HsmServer {
   }
 
   /** Whether an outage swallows a message. Its connection is then closed when the silence ends. */
-  #losesMessage(socket: Socket, caller: string | null): boolean {
+  #losesMessage({ socket, caller }: Connection): boolean {
     const { outages } = this.options
     if (outages.find(this.cluster.region, caller) === null) return false
     void outages.waitWhileSilent(this.cluster.region, caller).then(() => socket.destroy())
@@ -129,62 +128,62 @@ export class HsmServer {
   }
 
   #serve(socket: Socket): void {
-    const caller = callerOf(socket)
-    const { hsm, faults } = this
-    const session = hsm.openSession(socket.localPort === CLIENT_PORT)
-    let isMuted = false
-    const reply = (document: object): void => {
-      if (!isMuted && !faults.has('silent')) sendJsonLine(socket, document)
-    }
+    const session = this.hsm.openSession(socket.localPort === CLIENT_PORT)
+    const connection = { socket, session, caller: callerOf(socket), isMuted: false }
     this.#sockets.add(socket)
     // Clients may disconnect at any time.
     socket.on('error', () => undefined)
     socket.on('close', () => {
       this.#sockets.delete(socket)
-      hsm.closeSession(session)
+      this.hsm.closeSession(session)
     })
-
-    this.#enqueue('connect', () => {
-      if (this.#losesMessage(socket, caller)) return
-      this.#count('connect')
-      const fault = faults.trigger('connect', null)
-      if (fault?.kind === 'drop' || fault?.kind === 'refuse') socket.destroy()
-      else if (fault) isMuted = true
-      reply(this.#hello())
-    })
-
-    const onRequest = (request: HsmRequest): void => {
-      // A silent HSM doesn't execute requests either.
-      if (this.#losesMessage(socket, caller) || faults.has('silent')) return
-      this.#count(request.op)
-      const execute = (): object => this.#execute(session, request)
-      const fault = faults.trigger(request.op, 'type' in request ? keyOf(request) : null)
-      switch (fault?.kind) {
-        case undefined:
-          reply(execute())
-          break
-        case 'refuse':
-          reply(refused(STATUS.refusedByFault))
-          break
-        case 'refuse-login':
-          reply(this.#refuseLogin(request, fault))
-          break
-        case 'drop':
-          if (fault.executes) execute()
-          socket.destroy()
-          break
-        case 'die-after':
-          isMuted = true
-          execute()
-          break
-        default:
-          isMuted = true
-          afterClose(socket, () => setTimeout(execute, fault?.ms).unref())
-      }
-    }
+    this.#enqueue('connect', () => this.#greet(connection))
     readJsonLines<HsmRequest>(socket, (request) =>
-      this.#enqueue(request.op, () => onRequest(request)),
+      this.#enqueue(request.op, () => this.#answer(connection, request)),
     )
+  }
+
+  #greet(connection: Connection): void {
+    if (this.#losesMessage(connection)) return
+    this.#count('connect')
+    const fault = this.faults.trigger('connect', null)
+    if (fault?.kind === 'drop' || fault?.kind === 'refuse') connection.socket.destroy()
+    else if (fault) connection.isMuted = true
+    this.#reply(connection, this.#hello())
+  }
+
+  #answer(connection: Connection, request: HsmRequest): void {
+    const { socket, session } = connection
+    // A silent HSM doesn't execute requests either.
+    if (this.#losesMessage(connection) || this.faults.has('silent')) return
+    this.#count(request.op)
+    const fault = this.faults.trigger(request.op, 'type' in request ? keyOf(request) : null)
+    switch (fault?.kind) {
+      case 'refuse':
+        this.#reply(connection, refused(STATUS.refusedByFault))
+        break
+      case 'refuse-login':
+        this.#reply(connection, this.#refuseLogin(request, fault))
+        break
+      case 'drop':
+        if (fault.executes) this.#execute(session, request)
+        socket.destroy()
+        break
+      case 'die-after':
+        connection.isMuted = true
+        this.#execute(session, request)
+        break
+      case 'late':
+        connection.isMuted = true
+        afterClose(socket, () => delay(fault.ms).then(() => this.#execute(session, request)))
+        break
+      default:
+        this.#reply(connection, this.#execute(session, request))
+    }
+  }
+
+  #reply({ socket, isMuted }: Connection, document: object): void {
+    if (!isMuted && !this.faults.has('silent')) sendJsonLine(socket, document)
   }
 
   #refuseLogin(request: HsmRequest, { counted }: ConnectionFault): object {
@@ -223,4 +222,19 @@ export class HsmServer {
   #count(operation: Operation): void {
     this.operationCounts.set(operation, (this.operationCounts.get(operation) ?? 0) + 1)
   }
+}
+
+/** For example `::ffff:7f10:a`. Loopback has no other IPv6 addresses, except `::1`. */
+function toMappedIpv6(ipv4: string): string {
+  const [a = 0, b = 0, c = 0, d = 0] = ipv4.split('.').map(Number)
+  return `::ffff:${((a << 8) | b).toString(16)}:${((c << 8) | d).toString(16)}`
+}
+
+function callerOf({ remoteAddress }: Socket): string | null {
+  return remoteAddress?.replace('::ffff:', '') ?? null
+}
+
+function afterClose(socket: Socket, run: () => void): void {
+  if (socket.destroyed) run()
+  else socket.setMaxListeners(0).once('close', run)
 }

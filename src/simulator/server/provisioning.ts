@@ -9,8 +9,18 @@ import type { Provisioning, Simulator } from './simulator.js'
 // Source: the CloudHSM v2 API, and AWS CloudHSM User Guide, "Cluster backups". The error texts are
 // our own.
 
-/** It has no idempotency token, so a repeated call makes another HSM. */
-const createHsm: Provisioning = async (simulator, call) => {
+/** The calls of CloudHSM's API that change a running fleet. */
+export const PROVISIONING: Readonly<Record<string, Provisioning>> = {
+  CreateHsm: createHsm,
+  DeleteHsm: deleteHsm,
+  CopyBackupToRegion: copyBackupToRegion,
+  DeleteBackup: deleteBackup,
+  RestoreBackup: restoreBackup,
+  CreateCluster: createCluster,
+}
+
+/** `CreateHsm` has no idempotency token, so a repeated call makes another HSM. */
+async function createHsm(simulator: Simulator, call: AwsCall): Promise<object> {
   const cluster = findCluster(simulator, call)
   const zone = required(call, 'AvailabilityZone')
   if (!cluster.zones.includes(zone))
@@ -41,7 +51,7 @@ function checkCanAddHsm(simulator: Simulator, cluster: FleetCluster): void {
     throw invalidRequest(`The limit of ${hsmQuota} HSMs in ${cluster.region} is reached`)
 }
 
-const deleteHsm: Provisioning = async (simulator, call) => {
+async function deleteHsm(simulator: Simulator, call: AwsCall): Promise<object> {
   const cluster = findCluster(simulator, call)
   const id = optional(call, 'EniId') ?? optional(call, 'EniIp') ?? required(call, 'HsmId')
   const server = simulator.serversOf(cluster).find((server) => {
@@ -58,7 +68,7 @@ const deleteHsm: Provisioning = async (simulator, call) => {
 }
 
 /** As at AWS, the answer lacks the ID of the copy. */
-const copyBackupToRegion: Provisioning = async (simulator, call) => {
+async function copyBackupToRegion(simulator: Simulator, call: AwsCall): Promise<object> {
   const source = findReady(ownedBy(call, simulator.backups()), required(call, 'BackupId'))
   const region = required(call, 'DestinationRegion')
   if (region === source.region) throw invalidRequest(`${source.backupId} is already in ${region}`)
@@ -71,13 +81,13 @@ const copyBackupToRegion: Provisioning = async (simulator, call) => {
   return { DestinationBackup: { CreateTimestamp, SourceRegion, SourceBackup, SourceCluster } }
 }
 
-const deleteBackup: Provisioning = async (simulator, call) => {
+async function deleteBackup(simulator: Simulator, call: AwsCall): Promise<object> {
   const backup = findReady(ownedBy(call, simulator.backups()), required(call, 'BackupId'))
   backup.state = 'PENDING_DELETION'
   return { Backup: toBackupRecord(backup) }
 }
 
-const restoreBackup: Provisioning = async (simulator, call) => {
+async function restoreBackup(simulator: Simulator, call: AwsCall): Promise<object> {
   const id = required(call, 'BackupId')
   const backup = ownedBy(call, simulator.backups()).find(({ backupId }) => backupId === id)
   if (backup?.state !== 'PENDING_DELETION') throw invalidRequest(`${id} isn't pending deletion`)
@@ -85,7 +95,7 @@ const restoreBackup: Provisioning = async (simulator, call) => {
   return { Backup: toBackupRecord(backup) }
 }
 
-const createCluster: Provisioning = async (simulator, call) => {
+async function createCluster(simulator: Simulator, call: AwsCall): Promise<object> {
   const { account, region } = call
   const backup = findSourceBackup(simulator, call)
   const hsmType = required(call, 'HsmType')
@@ -116,16 +126,6 @@ const createCluster: Provisioning = async (simulator, call) => {
   const Cluster = toClusterRecord(simulator.report(cluster))
   await simulator.provision(() => simulator.clusterStates.delete(cluster))
   return { Cluster }
-}
-
-/** The calls of CloudHSM's API that change a running fleet. */
-export const PROVISIONING: Readonly<Record<string, Provisioning>> = {
-  CreateHsm: createHsm,
-  DeleteHsm: deleteHsm,
-  CopyBackupToRegion: copyBackupToRegion,
-  DeleteBackup: deleteBackup,
-  RestoreBackup: restoreBackup,
-  CreateCluster: createCluster,
 }
 
 function notFound(id: string): AwsError {

@@ -7,7 +7,7 @@ import { type Wrappers, writeWrappers } from './wrappers.js'
 /** What points the shell of one host at the simulator. */
 export interface Shell {
   readonly variables: Readonly<Record<string, string>>
-  /** It has the host's utilities, and belongs on the PATH. */
+  /** The folder has the host's utilities, and belongs on the PATH. */
   readonly folder: string
 }
 

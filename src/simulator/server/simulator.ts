@@ -18,7 +18,7 @@ import { type Backup, Backups, type Contents } from './backups.js'
 import type { HsmFactory } from './hsm-factory.js'
 import { HsmServer } from './hsm-server.js'
 
-/** A call of CloudHSM's API that changes a running fleet. */
+/** A call of CloudHSM's API that changes a running fleet. Importing these would make a cycle. */
 export type Provisioning = (simulator: Simulator, call: AwsCall) => Promise<object>
 
 /** A running fleet: its HSMs, and the AWS endpoint that reports them. */
@@ -154,7 +154,7 @@ export class Simulator implements AwsState {
     await server.stop()
   }
 
-  /** @returns a function that restores all users, keys and secrets to their current state */
+  /** Returns a function that restores all users, keys and secrets to their current state. */
   snapshot(): () => void {
     const hsms = this.servers.map(({ hsm }) => ({
       hsm,
@@ -192,15 +192,14 @@ export class Simulator implements AwsState {
     if (address === null)
       throw new SimulatorError('BLOCK_FULL', 'no address is left for another HSM')
     this.#createdHsms += 1
-    const peers = () =>
-      this.serversOf(cluster).flatMap((peer) => (peer.isRunning ? [peer.address] : []))
     const options = {
       hsmId: hsm.hsmId,
       state: hsm.state,
       zone,
       address,
       latencyMs: this.fleet.latencyMs,
-      peers,
+      peers: () =>
+        this.serversOf(cluster).flatMap((peer) => (peer.isRunning ? [peer.address] : [])),
       outages: this.outages,
     }
     const server = new HsmServer(cluster, this.factory.create(cluster, hsm), options)

@@ -1,11 +1,12 @@
 import { mkdirSync, renameSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { quote } from 'shlex'
 import { CONFIG_VARIABLE, type Settings } from '../cloudhsm-cli/config.js'
 import { helpOrVersion } from '../cloudhsm-cli/run.js'
 import { UNCONFIGURED_HOSTNAME } from '../cloudhsm-cli/texts.js'
 import { SimulatorError } from '../errors.js'
-import { packageRoot, shellQuote } from '../files.js'
 import { CLIENT_PORT } from '../hsm/protocol.js'
+import { packageRoot } from '../package-root.js'
 import { IGNORED_SIGNALS } from '../utility/host.js'
 import type { Simulator } from './simulator.js'
 
@@ -21,30 +22,20 @@ export function writeWrappers(dir: string, simulator: Simulator, hostAddress: st
   const cliConfigPath = join(dir, 'cloudhsm-cli.cfg')
   const managementUtility = join(dir, 'cloudhsm_mgmt_util')
   const cloudhsmCli = join(dir, 'cloudhsm-cli')
-  const settings = (): Settings => ({
-    ...simulator.fleet.switches,
-    hostAddress,
-    cliConfigPath,
-    fleetClusters: clustersOf(simulator),
-  })
-  const writeSettings = (): void => {
-    // A utility may be starting, and must not read half a file.
-    writeFileSync(`${settingsPath}.new`, JSON.stringify(settings()))
+  function writeSettings(): Settings {
+    const fleetClusters = clustersOf(simulator)
+    const settings = { ...simulator.fleet.switches, hostAddress, cliConfigPath, fleetClusters }
+    // A utility may be starting, and must not read half a file. Nothing has to survive a crash.
+    writeFileSync(`${settingsPath}.new`, JSON.stringify(settings))
     renameSync(`${settingsPath}.new`, settingsPath)
-  }
-  const writeScript = (path: string, program: string, prelude = ''): void => {
-    const main = join(packageRoot(), 'dist/src/simulator', program, 'main.js')
-    const command = [process.execPath, main, settingsPath].map(shellQuote).join(' ')
-    writeFileSync(path, `#!/bin/sh\n${prelude}${FIND_IGNORED_SIGNALS}exec ${command} "$@"\n`, {
-      mode: 0o755,
-    })
+    return settings
   }
   try {
     mkdirSync(dir, { recursive: true, mode: 0o700 })
-    writeSettings()
+    const settings = writeSettings()
     writeFileSync(cliConfigPath, JSON.stringify(PACKAGED_CONFIG, null, 2))
-    writeScript(managementUtility, 'cmu')
-    writeScript(cloudhsmCli, 'cloudhsm-cli', quickAnswers(settings()))
+    writeScript(managementUtility, 'cmu', settingsPath)
+    writeScript(cloudhsmCli, 'cloudhsm-cli', settingsPath, quickAnswers(settings))
   } catch (error) {
     throw unusableFolder(dir, error)
   }
@@ -61,6 +52,13 @@ export function writeWrappers(dir: string, simulator: Simulator, hostAddress: st
   }
 }
 
+function writeScript(path: string, program: string, settingsPath: string, prelude = ''): void {
+  const main = join(packageRoot(), 'dist/src/simulator', program, 'main.js')
+  const command = [process.execPath, main, settingsPath].map(quote).join(' ')
+  const script = `#!/bin/sh\n${prelude}${FIND_IGNORED_SIGNALS}exec ${command} "$@"\n`
+  writeFileSync(path, script, { mode: 0o755 })
+}
+
 function clustersOf(simulator: Simulator): Settings['fleetClusters'] {
   return simulator.allClusters.map((cluster) => ({
     clusterId: cluster.clusterId,
@@ -72,6 +70,7 @@ function clustersOf(simulator: Simulator): Settings['fleetClusters'] {
   }))
 }
 
+/** Returns the error for a `--dir` that can't be written. */
 export function unusableFolder(dir: string, cause: unknown): SimulatorError {
   return new SimulatorError(
     'DIR_UNUSABLE',
@@ -113,7 +112,7 @@ const PACKAGED_CONFIG = {
 /** The real program answers these at once, so the script does too, without starting Node. */
 function quickAnswers(settings: Settings): string {
   const cases = ['--version', '--help'].map(
-    (option) => `${option}) printf %s ${shellQuote(helpOrVersion([option], settings))}; exit ;;`,
+    (option) => `${option}) printf %s ${quote(helpOrVersion([option], settings))}; exit ;;`,
   )
   return `case "$*" in\n${cases.join('\n')}\nesac\n`
 }

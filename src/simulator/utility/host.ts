@@ -17,7 +17,10 @@ export interface Host {
   /** Closes the connections of a utility that is killed while its process continues. */
   readonly killed?: AbortSignal
   exit(code: number): void
-  /** Opens the controlling terminal. @throws {Error} if there is none */
+  /**
+   * Opens the controlling terminal.
+   * @throws {Error} if there is none
+   */
   openTerminal(): Tty
 }
 
@@ -27,6 +30,7 @@ export interface UtilitySettings extends Switches {
   readonly hostAddress: string | null
 }
 
+/** The controlling terminal, on which a utility asks for passwords. */
 export interface Tty {
   readonly input: ReadStream
   write(text: string): void
@@ -35,6 +39,7 @@ export interface Tty {
 /** The wrapper script sets this variable to the signals that were ignored when it started. */
 export const IGNORED_SIGNALS = 'LOCKSTEP_SIM_IGNORED_SIGNALS'
 
+/** Runs a utility with this process's arguments and streams. */
 export function runAsProcess(
   run: (host: Host, args: readonly string[]) => Promise<void>,
 ): Promise<void> {
@@ -76,10 +81,12 @@ export function flushAndExit(host: Host, code: number): void {
   host.stdout.write('', () => host.exit(code))
 }
 
+/** Reads a path that was typed, relative to the utility's folder. */
 export function readHostFile({ cwd }: Host, path: string): Buffer {
   return readFileSync(resolve(cwd, path))
 }
 
+/** Writes a private file, relative to the utility's folder. */
 export function writeHostFile({ cwd }: Host, path: string, content: string | Uint8Array): void {
   writeFileSync(resolve(cwd, path), content, { mode: 0o600 })
 }

@@ -14,6 +14,7 @@ const ERROR_TEXTS: Readonly<Record<string, string>> = {
   ENOTFOUND: 'Name or service not known',
 }
 
+/** Where a client config says that an HSM listens. */
 export interface HsmAddress {
   readonly hostname: string
   readonly port: number
@@ -34,7 +35,7 @@ export class HsmConnection {
     })
   }
 
-  /** @returns the connection, or the text of the error */
+  /** Returns the connection, or the text of the error. */
   static open(
     { killed }: Host,
     { hostname, port }: HsmAddress,
@@ -50,7 +51,7 @@ export class HsmConnection {
         ...(killed && { signal: killed }),
       })
       const timer = setTimeout(() => fail('ETIMEDOUT'), timeoutMs)
-      const fail = (code = 'ECONNRESET'): void => {
+      function fail(code = 'ECONNRESET'): void {
         clearTimeout(timer)
         socket.destroy()
         resolve(ERROR_TEXTS[code] ?? code)
@@ -68,7 +69,7 @@ export class HsmConnection {
     })
   }
 
-  /** @returns null if the connection is lost */
+  /** Returns null if the connection is lost. */
   async request<T>(request: HsmRequest): Promise<HsmReply<T> | null> {
     if (!this.isOpen) return null
     sendJsonLine(this.socket, request)

@@ -12,8 +12,8 @@ const CURSOR_REPORT = new RegExp(`${CSI.replace('[', '\\[')}\\d+;\\d+R`)
 const CURSOR_WAIT_MS = 2_000
 
 /**
- * Reads lines from a terminal or a pipe, and keeps input that is typed ahead. On a terminal, it
- * does its own echo, so that it can hide passwords.
+ * Reads lines from a terminal or a pipe. Assumed: input that is typed ahead is kept. It does its
+ * own echo, because Node's readline can't hide passwords and prints escape sequences of its own.
  */
 export class Terminal {
   readonly #lines: string[] = []
@@ -50,7 +50,7 @@ export class Terminal {
     this.host.stdout.write(this.decorate(text))
   }
 
-  /** @returns null at the end of the input */
+  /** Returns null at the end of the input. */
   ask(prompt: string): Promise<string | null> {
     this.print(prompt)
     return this.#nextLine()

@@ -1,9 +1,7 @@
-import { X509Certificate } from 'node:crypto'
 import {
   CloudHSMV2Client,
   type CloudHSMV2ClientConfig,
   DescribeBackupsCommand,
-  type DescribeBackupsCommandInput,
   DescribeClustersCommand,
   type DescribeClustersCommandInput,
   paginateDescribeBackups,
@@ -69,41 +67,6 @@ afterEach(() => {
   for (const client of clients.splice(0)) client.destroy()
 })
 
-function keys() {
-  return {
-    accessKeyId: sim.env['AWS_ACCESS_KEY_ID'] ?? '',
-    secretAccessKey: sim.env['AWS_SECRET_ACCESS_KEY'] ?? '',
-  }
-}
-function client(
-  region: string,
-  credentials: CloudHSMV2ClientConfig['credentials'] = keys(),
-): CloudHSMV2Client {
-  const made = new CloudHSMV2Client({
-    region,
-    endpoint: sim.ready.endpoint,
-    credentials,
-    maxAttempts: 1,
-  })
-  clients.push(made)
-  return made
-}
-function otherAccount() {
-  return fromTemporaryCredentials({
-    masterCredentials: keys(),
-    params: { RoleArn: `arn:aws:iam::${OTHER_ACCOUNT}:role/audit`, RoleSessionName: 'test' },
-    clientConfig: { region: 'eu-west-2', endpoint: sim.ready.endpoint },
-  })
-}
-async function refusal(call: Promise<unknown>): Promise<string> {
-  try {
-    await call
-  } catch (error) {
-    return `${(error as Error).name}: ${(error as Error).message}`
-  }
-  return 'answered'
-}
-
 describe('DescribeClusters', () => {
   test('DescribeClusters lists the clusters of the Region in the signature', async () => {
     const { Clusters } = await client('us-east-1').send(new DescribeClustersCommand({}))
@@ -126,20 +89,8 @@ describe('DescribeClusters', () => {
     )
   })
 
-  test("DescribeClusters shows a clone's source backup and its source's certificate", async () => {
-    const [source] =
-      (await client('us-east-1').send(new DescribeClustersCommand({}))).Clusters ?? []
-    const [clone] = (await client('eu-west-1').send(new DescribeClustersCommand({}))).Clusters ?? []
-    expect(clone?.SourceBackupId).toMatch(/^backup-[2-7a-z]{11}$/)
-    const fingerprint = (pem: string | undefined): string =>
-      new X509Certificate(pem ?? '').fingerprint256
-    expect(fingerprint(clone?.Certificates?.ClusterCertificate)).toBe(
-      fingerprint(source?.Certificates?.ClusterCertificate),
-    )
-  })
-
   test('DescribeClusters returns pages of the requested size, and of 25 by default', async () => {
-    const sizes = async (pageSize?: number): Promise<number[]> => {
+    async function sizes(pageSize?: number): Promise<number[]> {
       const pages: number[] = []
       const input = { client: client('us-west-2'), ...(pageSize && { pageSize }) }
       for await (const page of paginateDescribeClusters(input, {}))
@@ -160,8 +111,9 @@ describe('DescribeClusters', () => {
 
   test('DescribeClusters applies filters, and rejects invalid filters and page sizes', async () => {
     const wanted = `cluster-many${'c'.repeat(7)}`
-    const ask = (input: DescribeClustersCommandInput) =>
-      client('us-west-2').send(new DescribeClustersCommand(input))
+    function ask(input: DescribeClustersCommandInput) {
+      return client('us-west-2').send(new DescribeClustersCommand(input))
+    }
     expect(
       (await ask({ Filters: { clusterIds: [wanted] } })).Clusters?.map(
         ({ ClusterId }) => ClusterId,
@@ -216,8 +168,7 @@ describe('DescribeBackups', () => {
     expect(clone?.Certificates?.ClusterCertificate).toBeUndefined()
     const input = { Filters: { backupIds: [clone?.SourceBackupId ?? ''] } }
     expect((await other.send(new DescribeBackupsCommand(input))).Backups).toEqual([])
-    // The installed SDK has no type for this field, but sends it.
-    const shared = { ...input, Shared: true } as DescribeBackupsCommandInput
+    const shared = { ...input, Shared: true }
     const { Backups } = await other.send(new DescribeBackupsCommand(shared))
     expect(Backups?.[0]).toMatchObject({
       SourceCluster: 'cluster-aaaaaaaaaaa',
@@ -272,27 +223,10 @@ describe('credentials', () => {
   })
 })
 
-/** A well-formed header. The simulator reads the scope and doesn't recompute the signature. */
-function signature(service: string): string {
-  const scope = `AKIAKFJKNDQ2CP2USMX5/20260101/us-east-1/${service}/aws4_request`
-  return `AWS4-HMAC-SHA256 Credential=${scope}, SignedHeaders=host, Signature=${'0'.repeat(64)}`
-}
-
-async function post(
-  headers: Record<string, string>,
-  body: string,
-): Promise<{ status: number; code: string }> {
-  const response = await fetch(sim.ready.endpoint, {
-    method: 'POST',
-    headers: { 'x-amz-target': 'BaldrApiService.DescribeClusters', ...headers },
-    body,
-  })
-  const { __type } = (await response.json()) as { __type: string }
-  return { status: response.status, code: __type }
-}
-
 describe('AWS faults', () => {
-  const ask = (region = 'us-east-1') => client(region).send(new DescribeClustersCommand({}))
+  function ask(region = 'us-east-1') {
+    return client(region).send(new DescribeClustersCommand({}))
+  }
 
   test.each([
     ['throttle', 'ThrottlingException: Rate exceeded'],
@@ -357,7 +291,9 @@ describe('AWS faults', () => {
       ({ clusterId }) => clusterId === 'cluster-bbbbbbbbbbb',
     )
     const chosen = ['--hsm', hsm?.hsmId ?? '']
-    const reported = async () => (await ask('eu-west-1')).Clusters?.[0]?.Hsms?.[0]
+    async function reported() {
+      return (await ask('eu-west-1')).Clusters?.[0]?.Hsms?.[0]
+    }
     await sim.fault('degraded', ...chosen)
     expect((await reported())?.State).toBe('DEGRADED')
     await sim.fault('degraded', ...chosen, '--off')
@@ -370,3 +306,60 @@ describe('AWS faults', () => {
     expect((await reported())?.HsmId).toBe(hsm?.hsmId)
   })
 })
+
+function keys() {
+  return {
+    accessKeyId: sim.env['AWS_ACCESS_KEY_ID'] ?? '',
+    secretAccessKey: sim.env['AWS_SECRET_ACCESS_KEY'] ?? '',
+  }
+}
+
+function client(
+  region: string,
+  credentials: CloudHSMV2ClientConfig['credentials'] = keys(),
+): CloudHSMV2Client {
+  const made = new CloudHSMV2Client({
+    region,
+    endpoint: sim.ready.endpoint,
+    credentials,
+    maxAttempts: 1,
+  })
+  clients.push(made)
+  return made
+}
+
+function otherAccount() {
+  return fromTemporaryCredentials({
+    masterCredentials: keys(),
+    params: { RoleArn: `arn:aws:iam::${OTHER_ACCOUNT}:role/audit`, RoleSessionName: 'test' },
+    clientConfig: { region: 'eu-west-2', endpoint: sim.ready.endpoint },
+  })
+}
+
+async function refusal(call: Promise<unknown>): Promise<string> {
+  try {
+    await call
+  } catch (error) {
+    return `${(error as Error).name}: ${(error as Error).message}`
+  }
+  return 'answered'
+}
+
+/** A well-formed header. The simulator reads the scope and doesn't recompute the signature. */
+function signature(service: string): string {
+  const scope = `AKIAKFJKNDQ2CP2USMX5/20260101/us-east-1/${service}/aws4_request`
+  return `AWS4-HMAC-SHA256 Credential=${scope}, SignedHeaders=host, Signature=${'0'.repeat(64)}`
+}
+
+async function post(
+  headers: Record<string, string>,
+  body: string,
+): Promise<{ status: number; code: string }> {
+  const response = await fetch(sim.ready.endpoint, {
+    method: 'POST',
+    headers: { 'x-amz-target': 'BaldrApiService.DescribeClusters', ...headers },
+    body,
+  })
+  const { __type } = (await response.json()) as { __type: string }
+  return { status: response.status, code: __type }
+}

@@ -31,7 +31,9 @@ async function open(switches: Partial<Switches> = {}) {
     accessKeyId: sim.env['AWS_ACCESS_KEY_ID'] ?? '',
     secretAccessKey: 'simulated',
   }
-  const aws = (region: string) => new CloudHSMV2({ region, endpoint, credentials })
+  function aws(region: string) {
+    return new CloudHSMV2({ region, endpoint, credentials })
+  }
   return {
     sim,
     aws,

@@ -161,10 +161,11 @@ describe('state and check', () => {
   })
 
   test('check exits with 0 if every HSM has the password, and with 6 otherwise', async () => {
-    const check = (user: string, value: string) =>
-      run(['check', '--dir', sim.dir, '--user', user, '--password', 'env:VALUE', '--json'], {
+    function check(user: string, value: string) {
+      return run(['check', '--dir', sim.dir, '--user', user, '--password', 'env:VALUE', '--json'], {
         VALUE: value,
       })
+    }
     const right = await check('CU:app_crypto', 'TEST-old-1')
     expect(right.exitCode).toBe(0)
     expect(JSON.parse(right.stdout).hsms.map(({ match }: { match: boolean }) => match)).toEqual(

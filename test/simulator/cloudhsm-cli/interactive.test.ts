@@ -101,10 +101,11 @@ describe('login', () => {
     const session = await cli.open('--cluster-id', B)
     const [, , , hsm] = (await cli.sim.state()).hsms
     await cli.sim.fault('refuse-login', '--hsm', hsm?.hsmId ?? '', '--nth', '1')
-    const sessions = async () =>
-      (await cli.sim.state()).hsms
+    async function sessions() {
+      return (await cli.sim.state()).hsms
         .filter(({ clusterId }) => clusterId === B)
         .map(({ users }) => users[0]?.sessions)
+    }
     const before = await sessions()
     const refused = await logIn(session)
     expect(refused).toContain('"error_code": 1')

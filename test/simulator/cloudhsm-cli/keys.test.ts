@@ -19,7 +19,10 @@ afterEach(async () => {
   sim = undefined
 })
 
-/** Runs a command without a client config. @returns its `data` */
+/**
+ * Runs a command without a client config.
+ * @returns its `data`
+ */
 async function as(user: keyof typeof PASSWORDS, line: string, clusterId = A) {
   const env = { CLOUDHSM_ROLE: 'crypto-user', CLOUDHSM_PIN: `${user}:${PASSWORDS[user]}` }
   const args = [...line.split(' '), '--cluster-id', clusterId]
@@ -63,7 +66,7 @@ test('only the owner shares or deletes, one key at a time, and only with a crypt
 
 test('the owner or an admin replicates a key that all HSMs of the source have', async () => {
   sim = await simulate(fleetWith([]))
-  const replicate = async (login: object) => {
+  async function replicate(login: object) {
     const line = `key replicate --filter attr.label=made-in-us-east-1 --source-cluster-id ${A} --destination-cluster-id ${B}`
     const env = { ...ADMIN, ...login }
     return (await runProgram(sim?.ready.cloudhsmCli ?? '', line.split(' '), env)).answer?.data
@@ -111,7 +114,9 @@ test('a generated key has its shares, and exists only in its cluster', async () 
 
 test('a share that fails on one HSM is inconsistent until it is repeated, and an added HSM gets it', async () => {
   sim = await simulate(fleetWith([SIGNING]))
-  const coverage = async () => (await infoOf('app_crypto'))['shared-users'][0]['key-coverage']
+  async function coverage() {
+    return (await infoOf('app_crypto'))['shared-users'][0]['key-coverage']
+  }
   await sim.fault('partial', '--cluster', A, '--operation', 'share', '--count', '1')
   expect(await as('app_crypto', `key share ${TO_BATCH}`)).toBe(
     'Key share failed on 1 of 3 connections',

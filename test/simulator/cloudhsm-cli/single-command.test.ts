@@ -13,17 +13,17 @@ import {
 } from '../support/cloudhsm-cli.js'
 
 let cli: CliRunner
-let firstAddresses: string[]
+let hsmIds: string[]
 beforeAll(async () => {
   const sim = await simulate(
     cliFleet({}, [{ type: 'CU', name: 'with_key', password: 'TEST-key-1', mofnPubKey: true }]),
   )
   cli = new CliRunner(sim, await writeCliConfig(sim, [A, B], 1))
-  firstAddresses = (await sim.state()).hsms.map(({ hsmId }) => hsmId)
+  hsmIds = (await sim.state()).hsms.map(({ hsmId }) => hsmId)
 })
 afterAll(() => cli.stop())
 
-// Each test starts with the original passwords.
+// Each test starts with a password of its own on all HSMs.
 let password = 0
 let now = ''
 beforeEach(async () => {
@@ -60,7 +60,7 @@ describe('reading', () => {
   })
 
   test("user list shows a user as inconsistent if it's missing or locked on one HSM", async () => {
-    const [hsm = ''] = firstAddresses
+    const [hsm = ''] = hsmIds
     await cli.sim.fault('missing-user', '--hsm', hsm, '--user', 'CU:app_batch')
     await cli.sim.fault('failures', '--hsm', hsm, '--user', 'CU:with_key', '--count', '5')
     const users = await list()
@@ -147,13 +147,15 @@ describe('changing', () => {
 })
 
 describe('user replicate', () => {
-  const failedOn = (failures: number, connections: number) => ({
-    error_code: 1,
-    data: `User replicate failed on ${failures} of ${connections} connections`,
-  })
+  function failedOn(failures: number, connections: number) {
+    return {
+      error_code: 1,
+      data: `User replicate failed on ${failures} of ${connections} connections`,
+    }
+  }
 
   test('user replicate fails for different attributes, an inconsistent source and an unknown user', async () => {
-    const [hsm = '', , , there = ''] = firstAddresses
+    const [hsm = '', , , there = ''] = hsmIds
     await cli.sim.fault('failures', '--hsm', there, '--user', 'CU:app_crypto', '--count', '5')
     expect((await cli.run(replicate())).answer).toEqual(failedOn(1, 2))
     await cli.sim.fault('failures', '--hsm', there, '--user', 'CU:app_crypto', '--off')
@@ -168,20 +170,19 @@ describe('user replicate', () => {
   })
 
   test("user replicate fails on all connections of a cluster that isn't a clone", async () => {
-    for (const id of firstAddresses.slice(3)) await cli.sim.fault('wrong-masking-key', '--hsm', id)
+    await cli.sim.fault('wrong-masking-key', '--cluster', B)
     const { answer } = await cli.run(replicate())
-    for (const id of firstAddresses.slice(3))
-      await cli.sim.fault('wrong-masking-key', '--hsm', id, '--off')
+    await cli.sim.fault('wrong-masking-key', '--cluster', B, '--off')
     expect(answer).toEqual(failedOn(2, 2))
   })
 
   test('user replicate fails if the destination has a quorum or no login', async () => {
-    for (const id of firstAddresses.slice(3)) await cli.sim.fault('quorum', '--hsm', id)
+    await cli.sim.fault('quorum', '--cluster', B)
     expect((await cli.run(replicate())).answer?.data).toBe(
       'Quorum approval is required for this operation',
     )
     const values = await cli.run(`quorum token-sign list-quorum-values --cluster-id ${B}`, {})
-    for (const id of firstAddresses.slice(3)) await cli.sim.fault('quorum', '--hsm', id, '--off')
+    await cli.sim.fault('quorum', '--cluster', B, '--off')
     expect(values.answer?.data).toMatchObject({ user: 2 })
     const { CLOUDHSM_PIN, CLOUDHSM_ROLE } = ADMIN
     expect((await cli.run(replicate(), { CLOUDHSM_PIN, CLOUDHSM_ROLE })).answer?.error_code).toBe(1)
@@ -189,7 +190,7 @@ describe('user replicate', () => {
 })
 
 describe('errors', () => {
-  test("in limited-write mode, users can't be changed and AWS reports the migration", async () => {
+  test("in limited-write mode, users can't be changed", async () => {
     await cli.sim.fault('limited-write', '--cluster', A)
     const refused = [
       await cli.run(changeTo('TEST-new-12')),

@@ -14,11 +14,8 @@ import {
 } from '../support/cloudhsm-cli.js'
 import { TypedSession, writeConfig } from '../support/typed-session.js'
 
-let cli: CliRunner | null = null
-afterEach(async () => {
-  await cli?.stop()
-  cli = null
-})
+let cli: CliRunner
+afterEach(() => cli.stop())
 
 async function start(
   behaviour: object,
@@ -40,10 +37,10 @@ describe('switches of CloudHSM CLI', () => {
     ['ignore', 0, [true, true, true, false, false]],
     ['overwrite', 0, [true, true, true, true, true]],
   ])('userReplicateExisting %s decides what user replicate does to an existing user', async (userReplicateExisting, code, matches) => {
-    const { matches: held, run } = bound(await start({ userReplicateExisting }))
-    await run(changeTo('TEST-new-12'))
-    expect((await run(replicate())).answer?.error_code).toBe(code)
-    expect(await held('CU:app_crypto', 'TEST-new-12')).toEqual(matches)
+    await start({ userReplicateExisting })
+    await cli.run(changeTo('TEST-new-12'))
+    expect((await cli.run(replicate())).answer?.error_code).toBe(code)
+    expect(await cli.matches('CU:app_crypto', 'TEST-new-12')).toEqual(matches)
   })
 
   test.each([
@@ -67,22 +64,22 @@ describe('switches of CloudHSM CLI', () => {
   })
 
   test('with cliExitStatus zero, a failed command exits with 0', async () => {
-    const { run } = bound(await start({ cliExitStatus: 'zero' }))
-    const { answer, code } = await run(changeTo('TEST-new-12', 'unknown'))
+    await start({ cliExitStatus: 'zero' })
+    const { answer, code } = await cli.run(changeTo('TEST-new-12', 'unknown'))
     expect([code, answer?.error_code]).toEqual([0, 1])
   })
 
   test('with cliDiscovery off, only the HSMs in the config are used', async () => {
-    const { matches, run } = bound(await start({ cliDiscovery: false }, { listed: 1 }))
-    await run(changeTo('TEST-new-12'))
-    expect(await matches('CU:app_crypto', 'TEST-new-12')).toEqual([
+    await start({ cliDiscovery: false }, { listed: 1 })
+    await cli.run(changeTo('TEST-new-12'))
+    expect(await cli.matches('CU:app_crypto', 'TEST-new-12')).toEqual([
       true,
       false,
       false,
       false,
       false,
     ])
-    const { answer } = await run(`cluster hsm-info --cluster-id ${A}`)
+    const { answer } = await cli.run(`cluster hsm-info --cluster-id ${A}`)
     expect((answer?.data as { hsms: object[] }).hsms).toHaveLength(1)
   })
 
@@ -90,31 +87,31 @@ describe('switches of CloudHSM CLI', () => {
     ['skip', { code: 0 }],
     ['fail', { code: 1, stdout: '', stderr: 'Error: "Failed to initialize hsm1 context"\n' }],
   ])('cliUnreachable %s decides whether CloudHSM CLI starts without an HSM', async (cliUnreachable, expected) => {
-    const { sim, run } = bound(await start({ cliUnreachable }))
-    const [hsm] = (await sim.state()).hsms
-    await sim.fault('unreachable', '--hsm', hsm?.hsmId ?? '')
-    expect(await run(`user list --cluster-id ${A}`, {})).toMatchObject(expected)
+    await start({ cliUnreachable })
+    const [hsm] = (await cli.sim.state()).hsms
+    await cli.sim.fault('unreachable', '--hsm', hsm?.hsmId ?? '')
+    expect(await cli.run(`user list --cluster-id ${A}`, {})).toMatchObject(expected)
   })
 
   test.each([
     ['failure', 1],
     ['success', 0],
   ])('cliLoginRefusedByOne %s decides the result of a login that one HSM rejects', async (cliLoginRefusedByOne, code) => {
-    const { sim, run } = bound(await start({ cliLoginRefusedByOne }))
-    const [hsm] = (await sim.state()).hsms
-    await sim.fault('refuse-login', '--hsm', hsm?.hsmId ?? '')
+    await start({ cliLoginRefusedByOne })
+    const [hsm] = (await cli.sim.state()).hsms
+    await cli.sim.fault('refuse-login', '--hsm', hsm?.hsmId ?? '')
     const line = `login --username admin --role admin --password TEST-officer-1 --cluster-id ${A}`
-    expect((await run(line, {})).code).toBe(code)
+    expect((await cli.run(line, {})).code).toBe(code)
   })
 
   test.each([
     ['left-out', 2],
     ['listed', 3],
   ])('cliLostInHsmInfo %s decides whether cluster hsm-info lists a lost HSM', async (cliLostInHsmInfo, shown) => {
-    const { sim, open } = bound(await start({ cliLostInHsmInfo }))
-    const [lost] = (await sim.state()).hsms
-    await sim.fault('drop', '--operation', 'login', '--hsm', lost?.hsmId ?? '')
-    const session = await open('--cluster-id', A)
+    await start({ cliLostInHsmInfo })
+    const [lost] = (await cli.sim.state()).hsms
+    await cli.sim.fault('drop', '--operation', 'login', '--hsm', lost?.hsmId ?? '')
+    const session = await cli.open('--cluster-id', A)
     await session.run('login --username admin --role admin', /Enter password:$/)
     await session.run('TEST-officer-1', CLI_PROMPT)
     const info = await session.run('cluster hsm-info', CLI_PROMPT)
@@ -122,10 +119,14 @@ describe('switches of CloudHSM CLI', () => {
   })
 
   test('with cliReadingLogsIn off, user list ignores a wrong PIN', async () => {
-    const { run } = bound(await start({ cliReadingLogsIn: false }))
+    await start({ cliReadingLogsIn: false })
     expect(
-      (await run(`user list --cluster-id ${A}`, { ...ADMIN, CLOUDHSM_PIN: 'admin:TEST-wrong-1' }))
-        .code,
+      (
+        await cli.run(`user list --cluster-id ${A}`, {
+          ...ADMIN,
+          CLOUDHSM_PIN: 'admin:TEST-wrong-1',
+        })
+      ).code,
     ).toBe(0)
   })
 
@@ -133,11 +134,11 @@ describe('switches of CloudHSM CLI', () => {
     [true, 1],
     [false, 0],
   ])('quorumGatesOwnPassword %s decides whether changing your own password needs approvals', async (quorumGatesOwnPassword, code) => {
-    const { sim, run } = bound(await start({ quorumGatesOwnPassword }))
-    await sim.fault('quorum')
+    await start({ quorumGatesOwnPassword })
+    await cli.sim.fault('quorum')
     const own = { CLOUDHSM_ROLE: 'crypto-user', CLOUDHSM_PIN: 'app_crypto:TEST-old-1' }
-    expect((await run(changeTo('TEST-own-12'), own)).code).toBe(code)
-    expect((await run(changeTo('TEST-own-12'))).answer?.data).toBe(
+    expect((await cli.run(changeTo('TEST-own-12'), own)).code).toBe(code)
+    expect((await cli.run(changeTo('TEST-own-12'))).answer?.data).toBe(
       'Quorum approval is required for this operation',
     )
   })
@@ -164,20 +165,20 @@ describe('switches of CloudHSM CLI', () => {
   })
 
   test('with cliSerialNumbers equal, hsm-info shows one number for each HSM', async () => {
-    const { run } = bound(await start({ cliSerialNumbers: 'equal' }))
-    const serials = (await run(`cluster hsm-info --cluster-id ${A}`)).stdout.match(/SIM-\w+/g)
+    await start({ cliSerialNumbers: 'equal' })
+    const serials = (await cli.run(`cluster hsm-info --cluster-id ${A}`)).stdout.match(/SIM-\w+/g)
     expect(serials).toEqual(Array(3).fill(serials?.[0]))
   })
 
   test('a command to a silent HSM fails after cliTimeoutMs', async () => {
-    const { sim, run } = bound(await start({ cliTimeoutMs: 300 }))
-    const [hsm] = (await sim.state()).hsms
-    await sim.fault('die-after', '--hsm', hsm?.hsmId ?? '', '--operation', 'change')
-    expect((await run(changeTo('TEST-new-12'))).answer?.data).toBe('HSM is disconnected')
+    await start({ cliTimeoutMs: 300 })
+    const [hsm] = (await cli.sim.state()).hsms
+    await cli.sim.fault('die-after', '--hsm', hsm?.hsmId ?? '', '--operation', 'change')
+    expect((await cli.run(changeTo('TEST-new-12'))).answer?.data).toBe('HSM is disconnected')
   })
 
   test('cliVersion removes user replicate before 5.15, and multiple clusters before 5.12', async () => {
-    const older = bound(await start({ cliVersion: '5.14.0' }))
+    const older = await start({ cliVersion: '5.14.0' })
     expect(await older.run('--version')).toMatchObject({
       code: 0,
       stdout: expect.stringContaining('5.14.0'),
@@ -186,8 +187,8 @@ describe('switches of CloudHSM CLI', () => {
       code: 2,
       stderr: expect.stringContaining("error: unrecognized subcommand 'replicate'"),
     })
-    await cli?.stop()
-    const oldest = bound(await start({ cliVersion: '5.11.0' }))
+    await cli.stop()
+    const oldest = await start({ cliVersion: '5.11.0' })
     expect(await oldest.run('user list')).toMatchObject({ code: 1, stdout: '' })
     expect(await oldest.run(`user list --cluster-id ${A}`)).toMatchObject({ code: 2 })
   })
@@ -195,13 +196,13 @@ describe('switches of CloudHSM CLI', () => {
 
 describe('HSM types and MFA', () => {
   test("a joining HSM misses a password change, and user list doesn't show that", async () => {
-    const { matches, run, sim } = bound(await start({}))
-    await sim.fault('joining', '--cluster', B)
-    const info = await run(`cluster hsm-info --cluster-id ${B}`, {})
+    await start({})
+    await cli.sim.fault('joining', '--cluster', B)
+    const info = await cli.run(`cluster hsm-info --cluster-id ${B}`, {})
     expect((info.answer?.data as { hsms: object[] }).hsms).toHaveLength(2)
-    expect((await run(changeTo('TEST-joined-1').replace(A, B))).code).toBe(0)
-    await sim.fault('joining', '--cluster', B, '--off')
-    expect(await matches('CU:app_crypto', 'TEST-joined-1')).toEqual([
+    expect((await cli.run(changeTo('TEST-joined-1').replace(A, B))).code).toBe(0)
+    await cli.sim.fault('joining', '--cluster', B, '--off')
+    expect(await cli.matches('CU:app_crypto', 'TEST-joined-1')).toEqual([
       false,
       false,
       false,
@@ -209,16 +210,16 @@ describe('HSM types and MFA', () => {
       true,
       false,
     ])
-    const { users } = (await run(`user list --cluster-id ${B}`, {})).answer?.data as {
+    const { users } = (await cli.run(`user list --cluster-id ${B}`, {})).answer?.data as {
       users: Record<string, unknown>[]
     }
     expect(users.map((user) => user['cluster-coverage'])).toEqual(['full', 'full', 'full', 'full'])
   })
 
   test('user replicate works from hsm1.medium to hsm2m.medium, but not in reverse', async () => {
-    const { run } = bound(await start({}, { types: ['hsm1.medium', 'hsm2m.medium'] }))
-    expect((await run(replicate('app_crypto', 'crypto-user', A, B))).answer?.error_code).toBe(0)
-    const back = await run(replicate('app_crypto', 'crypto-user', B, A))
+    await start({}, { types: ['hsm1.medium', 'hsm2m.medium'] })
+    expect((await cli.run(replicate('app_crypto', 'crypto-user', A, B))).answer?.error_code).toBe(0)
+    const back = await cli.run(replicate('app_crypto', 'crypto-user', B, A))
     expect(back.answer).toEqual({
       error_code: 1,
       data: 'User replicate failed on 3 of 3 connections',
@@ -227,7 +228,7 @@ describe('HSM types and MFA', () => {
 
   test("CMU can't connect to an hsm2m.medium on either port", async () => {
     const { sim } = await start({})
-    const [hsm] = (await sim.state()).hsms
+    const [hsm] = (await cli.sim.state()).hsms
     for (const port of [2225, 2223]) {
       const config = await writeConfig(sim.dir, [hsm?.eniIp ?? ''], (entry) => ({ ...entry, port }))
       const session = new TypedSession(sim.ready.managementUtility, [config])
@@ -238,23 +239,14 @@ describe('HSM types and MFA', () => {
 
   test("a user with MFA is listed with it, and can't log in with only its password", async () => {
     const mfa = { type: 'CU', name: 'with_factor', password: 'TEST-factor-1', twoFactor: true }
-    const { sim, run } = bound(await start({}, { more: [mfa] }))
+    await start({}, { more: [mfa] })
     const own = { CLOUDHSM_ROLE: 'crypto-user', CLOUDHSM_PIN: 'with_factor:TEST-factor-1' }
-    expect((await run(changeTo('TEST-own-12', 'with_factor'), own)).answer?.error_code).toBe(1)
-    const users = (await sim.state()).hsms.flatMap((hsm) =>
+    expect((await cli.run(changeTo('TEST-own-12', 'with_factor'), own)).answer?.error_code).toBe(1)
+    const users = (await cli.sim.state()).hsms.flatMap((hsm) =>
       hsm.users.filter(({ name }) => name === 'with_factor'),
     )
     expect(users.map(({ failures }) => failures)).toEqual([0, 0, 0, 0, 0])
-    const { answer } = await run(`user list --cluster-id ${A}`, {})
+    const { answer } = await cli.run(`user list --cluster-id ${A}`, {})
     expect(JSON.stringify(answer)).toContain('"mfa":[{"strategy":"token-sign","status":"enabled"}]')
   })
 })
-
-function bound(running: CliRunner) {
-  return {
-    sim: running.sim,
-    run: running.run.bind(running),
-    open: running.open.bind(running),
-    matches: running.matches.bind(running),
-  }
-}

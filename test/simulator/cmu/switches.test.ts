@@ -58,6 +58,7 @@ async function start(
   sim = await simulate(fleet(behaviour, more))
   return { sim, addresses: (await sim.state()).hsms.map(({ eniIp }) => eniIp) }
 }
+
 async function opened(behaviour: object): Promise<TypedSession> {
   const { addresses, sim } = await start(behaviour)
   const session = await TypedSession.open(sim, addresses)

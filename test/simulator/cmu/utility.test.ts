@@ -56,6 +56,7 @@ function pair(): [string, string] {
 async function usersAt(address: string) {
   return (await sim.state()).hsms.find(({ eniIp }) => eniIp === address)?.users ?? []
 }
+
 async function hasPassword(
   address: string,
   user: string,
@@ -322,8 +323,8 @@ describe('CMU commands', () => {
 })
 
 describe('CMU without a terminal', () => {
-  const piped = (config: string, input: string): Promise<{ output: string; code: number | null }> =>
-    new Promise((resolve) => {
+  function piped(config: string, input: string): Promise<{ output: string; code: number | null }> {
+    return new Promise((resolve) => {
       const child = spawn(sim.ready.managementUtility, [config], {
         env: {},
         stdio: ['pipe', 'pipe', 'inherit'],
@@ -335,6 +336,7 @@ describe('CMU without a terminal', () => {
       child.on('close', (code) => resolve({ output, code }))
       child.stdin.end(input)
     })
+  }
 
   test('CMU reads commands from a pipe', async () => {
     const [a, b] = pair()

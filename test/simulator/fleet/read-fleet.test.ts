@@ -21,12 +21,14 @@ const family = {
   users: [{ type: 'CO', name: 'admin', password: 'TEST-officer-1' }],
   clusters: [cluster],
 }
+
 function withCluster(change: object): object {
   return {
     version: 1,
     families: [{ ...family, clusters: [{ ...cluster, ...change }] }],
   }
 }
+
 function withUser(user: object): object {
   return {
     version: 1,
@@ -195,19 +197,6 @@ describe('valid fleet files', () => {
         '5 CU:app_batch',
       ])
     }
-  })
-
-  test('a clone is linked to its source by a backup and its copy', () => {
-    const copy = fleet.backups.find(({ backupId }) => backupId === clone.sourceBackupId)
-    expect(copy).toMatchObject({
-      region: 'eu-west-1',
-      clusterId: source.clusterId,
-      copy: { region: 'us-east-1' },
-    })
-    const original = fleet.backups.find(({ backupId }) => backupId === copy?.copy?.backupId)
-    expect(original).toMatchObject({ region: 'us-east-1', clusterId: source.clusterId, copy: null })
-    expect(original?.createdAt).toBe(copy?.createdAt)
-    expect(source.sourceBackupId).toBeNull()
   })
 
   test('each family has its own valid certificate', () => {

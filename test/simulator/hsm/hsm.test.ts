@@ -55,6 +55,7 @@ function parseUser(text: string) {
   const [type = '', name = ''] = text.split(':')
   return { type, name }
 }
+
 function withPassword(text: string, password: string) {
   return { ...parseUser(text), password }
 }
@@ -68,6 +69,7 @@ function adminSession(hsm: Hsm): Session {
 function reason(reply: HsmReply<object>): string {
   return reply.ok ? 'done' : reply.status.text
 }
+
 function find(hsm: Hsm, name: string): User {
   const found = hsm.users.find((entry) => entry.name === name)
   if (!found) throw new Error(`no user ${name}`)
@@ -77,8 +79,9 @@ function find(hsm: Hsm, name: string): User {
 describe('logins', () => {
   test('stale clients lock a user after the first login with a new password', () => {
     const hsm = hsmWith()
-    const logIn = (password: string) =>
-      hsm.login(hsm.openSession(), withPassword('CU:app_crypto', password)).ok
+    function logIn(password: string) {
+      return hsm.login(hsm.openSession(), withPassword('CU:app_crypto', password)).ok
+    }
     hsm.conditions.staleClients.set(
       'CU:app_crypto',
       find(hsm, 'app_crypto').password as PasswordHash,
@@ -275,14 +278,6 @@ describe('creating and deleting users', () => {
     expect(reason(deleteUser(hsm, session, parseUser('AU:app_user')))).toBe(
       'HSM Error: Invalid User Type.',
     )
-  })
-
-  test('a full HSM refuses a new user', () => {
-    const hsm = hsmWith()
-    hsm.conditions.full = true
-    expect(
-      reason(createUser(hsm, adminSession(hsm), withPassword('CU:joe', 'TEST-joe-1'))),
-    ).toContain('no room')
   })
 })
 

@@ -149,6 +149,7 @@ export class CliRunner {
 export function changeTo(password: string, user = 'app_crypto', role = 'crypto-user'): string {
   return `user change-password --username ${user} --role ${role} --password ${password} --cluster-id ${A}`
 }
+
 export function replicate(user = 'app_crypto', role = 'crypto-user', from = A, to = B): string {
   return `user replicate --username ${user} --role ${role} --source-cluster-id ${from} --destination-cluster-id ${to}`
 }

@@ -75,7 +75,8 @@ export class TypedSession {
   }
 
   /**
-   * Waits until the output since the last input matches. @returns that output, with LF line endings
+   * Waits until the output since the last input matches.
+   * @returns that output, with LF line endings
    */
   async expect(pattern: RegExp): Promise<string> {
     for (;;) {
@@ -92,7 +93,10 @@ export class TypedSession {
     this.#pty.write(text)
   }
 
-  /** Types a line and waits for `pattern`. @returns the output, including the echo */
+  /**
+   * Types a line and waits for `pattern`.
+   * @returns the output, including the echo
+   */
   async run(line: string, pattern: RegExp = PROMPT): Promise<string> {
     this.write(`${line}\r`)
     return this.expect(pattern)

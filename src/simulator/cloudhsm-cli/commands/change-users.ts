@@ -7,6 +7,73 @@ import { ASSUMED } from '../texts.js'
 import { submitApproval } from '../token-files.js'
 import { APPROVAL, CLUSTER_ID, PASSWORD, ROLE, USERNAME, userOf, userResponse } from './options.js'
 
+/**
+ * `user change-password` never asks for the old password. Assumed: `--deregister-*` changes
+ * nothing.
+ */
+export const changePassword: Command = {
+  name: 'user change-password',
+  about: 'Change a user’s password',
+  options: [
+    CLUSTER_ID,
+    USERNAME,
+    ROLE,
+    PASSWORD,
+    APPROVAL,
+    { name: 'deregister-mfa', about: 'Deregister the MFA public key, if present' },
+    { name: 'deregister-quorum', about: 'Deregister the quorum public key, if present' },
+  ],
+  run: async (program, values) => {
+    const cluster = await program.connectLoggedIn(values['cluster-id'])
+    const password = await readNewPassword(program, values['password'])
+    const { name, role } = userOf(values)
+    await submitApproval(program, cluster, values['approval'])
+    const replies = await cluster.sendForRole(role, (type) => ({
+      op: 'change',
+      type,
+      name,
+      password,
+    }))
+    checkChanged(program, 'User change password', replies)
+    return userResponse(values)
+  },
+}
+
+/** Creates a user on every HSM. Assumed: repeating the command completes a partial one. */
+export const createUser: Command = {
+  name: 'user create',
+  about: 'Create a new user',
+  options: [CLUSTER_ID, USERNAME, ROLE, PASSWORD, APPROVAL],
+  run: async (program, values) => {
+    const { name, role } = userOf(values)
+    const [invalidCharacter] = /\W/.exec(name) ?? []
+    if (invalidCharacter) throw new CommandFailed(ASSUMED.invalidUsername(invalidCharacter))
+    if (name.length < 1 || name.length > 31) throw new CommandFailed(ASSUMED.usernameLength)
+    const cluster = await program.connectLoggedIn(values['cluster-id'])
+    const password = await readNewPassword(program, values['password'])
+    await submitApproval(program, cluster, values['approval'])
+    const replies = await cluster.send({ op: 'create', type: ROLE_TYPES[role][0], name, password })
+    checkChanged(program, 'User create', replies, STATUS.nameTaken)
+    return userResponse(values)
+  },
+}
+
+/** Deletes a user on every HSM, even one that owns keys. */
+export const deleteUser: Command = {
+  name: 'user delete',
+  about: 'Delete a user',
+  options: [CLUSTER_ID, USERNAME, ROLE, APPROVAL],
+  run: async (program, values) => {
+    const cluster = await program.connectLoggedIn(values['cluster-id'])
+    const { name, role } = userOf(values)
+    await submitApproval(program, cluster, values['approval'])
+    const replies = await cluster.sendForRole(role, (type) => ({ op: 'delete', type, name }))
+    checkChanged(program, 'User delete', replies, STATUS.noSuchUser)
+    return userResponse(values)
+  },
+}
+
+/** Assumed: the program itself checks the length, before any HSM does. */
 async function readNewPassword(
   { prompts }: Program,
   optionValue: string | undefined,
@@ -36,65 +103,4 @@ function checkChanged(
     if (first && settings.cliPartialFailure === 'one-refusal') return failureFor(first).message
     return ASSUMED.changeFailed(command, failures, connections)
   })
-}
-
-/** Never asks for the old password. */
-export const changePassword: Command = {
-  name: 'user change-password',
-  about: 'Change a user’s password',
-  options: [
-    CLUSTER_ID,
-    USERNAME,
-    ROLE,
-    PASSWORD,
-    APPROVAL,
-    { name: 'deregister-mfa', about: 'Deregister the MFA public key, if present' },
-    { name: 'deregister-quorum', about: 'Deregister the quorum public key, if present' },
-  ],
-  run: async (program, values) => {
-    const cluster = await program.connectLoggedIn(values['cluster-id'])
-    const password = await readNewPassword(program, values['password'])
-    const { name, role } = userOf(values)
-    await submitApproval(program, cluster, values['approval'])
-    const replies = await cluster.sendForRole(role, (type) => ({
-      op: 'change',
-      type,
-      name,
-      password,
-    }))
-    checkChanged(program, 'User change password', replies)
-    return userResponse(values)
-  },
-}
-
-export const createUser: Command = {
-  name: 'user create',
-  about: 'Create a new user',
-  options: [CLUSTER_ID, USERNAME, ROLE, PASSWORD, APPROVAL],
-  run: async (program, values) => {
-    const { name, role } = userOf(values)
-    const [invalidCharacter] = /\W/.exec(name) ?? []
-    if (invalidCharacter) throw new CommandFailed(ASSUMED.invalidUsername(invalidCharacter))
-    if (name.length < 1 || name.length > 31) throw new CommandFailed(ASSUMED.usernameLength)
-    const cluster = await program.connectLoggedIn(values['cluster-id'])
-    const password = await readNewPassword(program, values['password'])
-    await submitApproval(program, cluster, values['approval'])
-    const replies = await cluster.send({ op: 'create', type: ROLE_TYPES[role][0], name, password })
-    checkChanged(program, 'User create', replies, STATUS.nameTaken)
-    return userResponse(values)
-  },
-}
-
-export const deleteUser: Command = {
-  name: 'user delete',
-  about: 'Delete a user',
-  options: [CLUSTER_ID, USERNAME, ROLE, APPROVAL],
-  run: async (program, values) => {
-    const cluster = await program.connectLoggedIn(values['cluster-id'])
-    const { name, role } = userOf(values)
-    await submitApproval(program, cluster, values['approval'])
-    const replies = await cluster.sendForRole(role, (type) => ({ op: 'delete', type, name }))
-    checkChanged(program, 'User delete', replies, STATUS.noSuchUser)
-    return userResponse(values)
-  },
 }

@@ -9,15 +9,6 @@ import { CLUSTER_ID } from './options.js'
 import { deleteTokens, generateToken, listQuorumValues, listTokens } from './quorum.js'
 import { hsmInfo, login, loginWithMfa, logout, quit } from './session.js'
 
-function notSimulated(name: string): Command {
-  return {
-    name,
-    about: 'Not available in the simulator',
-    options: [],
-    run: () => Promise.reject(new CommandFailed(ASSUMED.notSimulated)),
-  }
-}
-
 const COMMANDS: readonly Command[] = [
   login,
   loginWithMfa,
@@ -56,5 +47,17 @@ export const INTERACTIVE = {
   options: [CLUSTER_ID],
 }
 
+/** The commands that can be the program's arguments. */
 export const SHELL_COMMANDS: readonly Command[] = [INTERACTIVE, ...COMMANDS]
+
+/** The commands that can be typed at its prompt. */
 export const INTERACTIVE_COMMANDS: readonly Command[] = [...COMMANDS, quit]
+
+function notSimulated(name: string): Command {
+  return {
+    name,
+    about: 'Not available in the simulator',
+    options: [],
+    run: () => Promise.reject(new CommandFailed(ASSUMED.notSimulated)),
+  }
+}

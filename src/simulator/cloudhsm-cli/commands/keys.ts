@@ -27,76 +27,7 @@ interface FoundKey extends ListedKey {
   readonly hsms: number
 }
 
-/** Omits HSMs whose connection is lost. */
-async function read<T>(cluster: ClusterConnection, request: KeyRequest): Promise<T[]> {
-  cluster.checkKeyAvailability()
-  const replies = await cluster.send<T>(request)
-  checkNotBusy(replies)
-  const status = commonRefusal(replies)
-  if (status) throw status === LOST ? fatal(status.text) : failureFor(status)
-  return successesIn(replies)
-}
-
-function checkFilter(filter: readonly string[]): void {
-  const invalid = filter.find(
-    (condition) => !/^key-reference=0x[\da-fA-F]+$|^attr\.[\w-]+=/.test(condition),
-  )
-  if (invalid !== undefined) throw new CommandFailed(ASSUMED.invalidFilter(invalid))
-}
-
-/** @returns the references of the keys that any HSM shows */
-async function findKeys(cluster: ClusterConnection, filter: readonly string[]): Promise<string[]> {
-  checkFilter(filter)
-  const lists = await read<{ references: readonly string[] }>(cluster, { op: 'list-keys', filter })
-  return [...new Set(lists.flatMap(({ references }) => references))]
-}
-
-async function findOne(cluster: ClusterConnection, filter: string | undefined): Promise<string> {
-  const [reference, ...others] = await findKeys(cluster, listOf(filter))
-  if (reference === undefined) throw new CommandFailed(ASSUMED.noSuchKey)
-  if (others.length > 0) throw new CommandFailed(ASSUMED.severalKeys(others.length + 1))
-  return reference
-}
-
-async function readKeys(
-  cluster: ClusterConnection,
-  references: readonly string[],
-): Promise<FoundKey[]> {
-  const lists = await read<{ keys: readonly ListedKey[] }>(cluster, {
-    op: 'describe-keys',
-    references,
-  })
-  const found = new Map<string, FoundKey>()
-  for (const key of lists.flatMap(({ keys }) => keys)) {
-    const merged = found.get(key.reference) ?? { ...key, copies: [], hsms: lists.length }
-    merged.copies.push(key)
-    found.set(key.reference, merged)
-  }
-  return references.flatMap((reference) => found.get(reference) ?? [])
-}
-
-/** The form of `--verbose`. */
-export function describeKey({ reference, attributes, copies, hsms }: FoundKey): object {
-  const coverage = (count: number) => (count === hsms ? 'full' : 'inconsistent')
-  const users = (names: readonly string[]) =>
-    [...new Set(names)].map((username) => ({
-      username,
-      'key-coverage': coverage(names.filter((name) => name === username).length),
-    }))
-  const info = {
-    'key-owners': users(copies.flatMap(({ owner }) => owner ?? [])),
-    'shared-users': users(copies.flatMap(({ sharedWith }) => sharedWith)),
-    'key-quorum-values': { 'manage-key-quorum-value': 0, 'use-key-quorum-value': 0 },
-    'cluster-coverage': coverage(copies.length),
-  }
-  return { 'key-reference': reference, 'key-info': info, attributes }
-}
-
-function countOf(text: string): number {
-  if (!/^\d+$/.test(text)) throw new CommandFailed(ASSUMED.notANumber(text))
-  return Number(text)
-}
-
+/** Lists one page of keys. Assumed: the oldest comes first. */
 export const listKeys: Command = {
   name: 'key list',
   about: 'List the keys that the user owns or shares, and all public keys',
@@ -115,12 +46,8 @@ export const listKeys: Command = {
     const cluster = await program.connectLoggedIn(values['cluster-id'])
     const keys = await findKeys(cluster, listOf(values['filter']))
     const page = await readKeys(cluster, keys.slice(start, start + size))
-    const brief = (key: FoundKey) => ({
-      'key-reference': key.reference,
-      attributes: { label: key.attributes['label'] },
-    })
     return {
-      matched_keys: page.map('verbose' in values ? describeKey : brief),
+      matched_keys: page.map('verbose' in values ? describeKey : describeBriefly),
       total_key_count: keys.length,
       returned_key_count: page.length,
       next_token: start + size < keys.length ? String(start + size) : undefined,
@@ -128,33 +55,17 @@ export const listKeys: Command = {
   },
 }
 
-function sharing(op: 'share' | 'unshare', about: string, message: string): Command {
-  return {
-    name: `key ${op}`,
-    about,
-    options: [CLUSTER_ID, ONE_KEY, USERNAME, ROLE],
-    run: async (program, values) => {
-      const cluster = await program.connectLoggedIn(values['cluster-id'])
-      const { name, role } = userOf(values)
-      if (role !== 'crypto-user') throw new CommandFailed(TEXTS.noSuchUser)
-      const replies = await cluster.send({
-        op,
-        name,
-        reference: await findOne(cluster, values['filter']),
-      })
-      checkAllSucceeded(replies, (...counts) => ASSUMED.changeFailed(`Key ${op}`, ...counts))
-      return { message }
-    },
-  }
-}
+/** Shares a key in one cluster. Assumed: sharing it twice succeeds. */
+export const shareKey = shareCommand('share', 'Let another crypto user use a key', TEXTS.keyShared)
 
-export const shareKey = sharing('share', 'Let another crypto user use a key', TEXTS.keyShared)
-export const unshareKey = sharing(
+/** Ends a share in one cluster. Assumed: ending it twice succeeds. */
+export const unshareKey = shareCommand(
   'unshare',
   'Stop sharing a key with a crypto user',
   TEXTS.keyUnshared,
 )
 
+/** Deletes a key in one cluster. Its clones keep theirs. */
 export const deleteKey: Command = {
   name: 'key delete',
   about: 'Delete a key',
@@ -170,7 +81,10 @@ export const deleteKey: Command = {
   },
 }
 
-/** Copies one key, with its reference, owner and shares, to every HSM of a clone. */
+/**
+ * Copies one key to every HSM of a clone. Assumed: it keeps its reference and shares, and a key
+ * that is there already stays as it is.
+ */
 export const replicateKey: Command = {
   name: 'key replicate',
   about: 'Replicate a key from a source to a destination cluster',
@@ -206,4 +120,113 @@ async function extractOne(
   if (count > 1) throw new CommandFailed(ASSUMED.severalKeys(count))
   if (copies.length < lists.length) throw new CommandFailed(TEXTS.keyInconsistent)
   return copies[0]
+}
+
+function shareCommand(op: 'share' | 'unshare', about: string, message: string): Command {
+  return {
+    name: `key ${op}`,
+    about,
+    options: [CLUSTER_ID, ONE_KEY, USERNAME, ROLE],
+    run: async (program, values) => {
+      const cluster = await program.connectLoggedIn(values['cluster-id'])
+      const { name, role } = userOf(values)
+      if (role !== 'crypto-user') throw new CommandFailed(TEXTS.noSuchUser)
+      const replies = await cluster.send({
+        op,
+        name,
+        reference: await findOne(cluster, values['filter']),
+      })
+      checkAllSucceeded(replies, (...counts) => ASSUMED.changeFailed(`Key ${op}`, ...counts))
+      return { message }
+    },
+  }
+}
+
+/** Omits HSMs whose connection is lost. */
+async function read<T>(cluster: ClusterConnection, request: KeyRequest): Promise<T[]> {
+  cluster.checkKeyAvailability()
+  const replies = await cluster.send<T>(request)
+  checkNotBusy(replies)
+  const status = commonRefusal(replies)
+  if (status) throw status === LOST ? fatal(status.text) : failureFor(status)
+  return successesIn(replies)
+}
+
+function checkFilter(filter: readonly string[]): void {
+  const invalid = filter.find(
+    (condition) => !/^key-reference=0x[\da-fA-F]+$|^attr\.[\w-]+=/.test(condition),
+  )
+  if (invalid !== undefined) throw new CommandFailed(ASSUMED.invalidFilter(invalid))
+}
+
+/** Returns the references of the keys that any HSM shows. */
+async function findKeys(cluster: ClusterConnection, filter: readonly string[]): Promise<string[]> {
+  checkFilter(filter)
+  const lists = await read<{ references: readonly string[] }>(cluster, { op: 'list-keys', filter })
+  return [...new Set(lists.flatMap(({ references }) => references))]
+}
+
+async function findOne(cluster: ClusterConnection, filter: string | undefined): Promise<string> {
+  const [reference, ...others] = await findKeys(cluster, listOf(filter))
+  if (reference === undefined) throw new CommandFailed(ASSUMED.noSuchKey)
+  if (others.length > 0) throw new CommandFailed(ASSUMED.severalKeys(others.length + 1))
+  return reference
+}
+
+async function readKeys(
+  cluster: ClusterConnection,
+  references: readonly string[],
+): Promise<FoundKey[]> {
+  const lists = await read<{ keys: readonly ListedKey[] }>(cluster, {
+    op: 'describe-keys',
+    references,
+  })
+  const found = new Map<string, FoundKey>()
+  for (const key of lists.flatMap(({ keys }) => keys)) {
+    const merged = found.get(key.reference) ?? { ...key, copies: [], hsms: lists.length }
+    merged.copies.push(key)
+    found.set(key.reference, merged)
+  }
+  return references.flatMap((reference) => found.get(reference) ?? [])
+}
+
+function countOf(text: string): number {
+  if (!/^\d+$/.test(text)) throw new CommandFailed(ASSUMED.notANumber(text))
+  return Number(text)
+}
+
+/**
+ * Returns a key as `--verbose` shows it. Assumed: one that the user sees on only some HSMs has
+ * `inconsistent` coverage.
+ */
+export function describeKey({ reference, attributes, copies, hsms }: FoundKey): object {
+  const info = {
+    'key-owners': describeUsers(
+      copies.flatMap(({ owner }) => owner ?? []),
+      hsms,
+    ),
+    'shared-users': describeUsers(
+      copies.flatMap(({ sharedWith }) => sharedWith),
+      hsms,
+    ),
+    'key-quorum-values': { 'manage-key-quorum-value': 0, 'use-key-quorum-value': 0 },
+    'cluster-coverage': coverage(copies.length, hsms),
+  }
+  return { 'key-reference': reference, 'key-info': info, attributes }
+}
+
+function describeBriefly({ reference, attributes }: FoundKey): object {
+  return { 'key-reference': reference, attributes: { label: attributes['label'] } }
+}
+
+/** @param names has each user once for each HSM that names it */
+function describeUsers(names: readonly string[], hsms: number): object[] {
+  return [...new Set(names)].map((username) => ({
+    username,
+    'key-coverage': coverage(names.filter((name) => name === username).length, hsms),
+  }))
+}
+
+function coverage(copies: number, hsms: number): string {
+  return copies === hsms ? 'full' : 'inconsistent'
 }

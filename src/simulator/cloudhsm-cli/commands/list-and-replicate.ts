@@ -17,6 +17,7 @@ const LISTED_ROLES: Readonly<Record<UserType, string>> = {
   AU: 'internal(APPLIANCE_USER)',
 }
 
+/** Lists each user once for the whole cluster, without a login. */
 export const listUsers: Command = {
   name: 'user list',
   about: 'List the users in your cluster',
@@ -46,11 +47,8 @@ export const replicateUser: Command = {
     if ([source, destination].some(({ user }) => user?.role !== 'admin'))
       throw new CommandFailed(ASSUMED.adminNeeded)
     const name = userOf(values).name.toLowerCase()
-    const findUser = (lists: UserLists) =>
-      mergeUsers(lists, program.settings).find(({ username }) => username === name)
-
     const lists = await usersByHsm(source)
-    const user = findUser(lists)
+    const user = findUser(name, program.settings, lists)
     if (!user) throw new CommandFailed(TEXTS.noSuchUser)
     if (isInconsistent(user)) throw new CommandFailed(TEXTS.userInconsistent)
     if (user.role !== values['role']) throw new CommandFailed(TEXTS.noSuchUser)
@@ -69,7 +67,10 @@ export const replicateUser: Command = {
       throw failureFor(status)
     const failures = refusalsIn(replies).length
     if (failures > 0) throw new CommandFailed(TEXTS.replicateFailed(failures, replies.length))
-    return { user: findUser(await usersByHsm(destination)), message: TEXTS.userReplicated }
+    return {
+      user: findUser(name, program.settings, await usersByHsm(destination)),
+      message: TEXTS.userReplicated,
+    }
   },
 }
 
@@ -100,6 +101,10 @@ function mergeUsers(lists: UserLists, settings: Settings) {
     quorum: listsQuorum ? toStrategies(copies.map(({ mofnPubKey }) => mofnPubKey)) : undefined,
     'cluster-coverage': copies.length === lists.length ? 'full' : 'inconsistent',
   }))
+}
+
+function findUser(name: string, settings: Settings, lists: UserLists) {
+  return mergeUsers(lists, settings).find(({ username }) => username === name)
 }
 
 function isInconsistent({

@@ -1,21 +1,25 @@
 import { ROLE_TYPES, type Role } from '../cluster-connection.js'
 import type { Option, Values } from '../command-line.js'
 
-/** The placeholder is the name in capitals, as in the real program. */
+/** Returns an option with a value. Its placeholder is its name in capitals. */
 export function optional(name: string, about: string): Option {
   return { name, value: name.toUpperCase().replaceAll('-', '_'), about }
 }
 
+/** Returns an option that must be given. */
 export function required(name: string, about: string, choices?: readonly string[]): Option {
   return { ...optional(name, about), required: true, ...(choices && { choices }) }
 }
 
+/** Returns an option that takes several words. */
 export function list(name: string, about: string): Option {
   return {
     ...optional(name, about),
     isList: true,
   }
 }
+
+// Several commands share these options.
 
 export const CLUSTER_ID = optional(
   'cluster-id',

@@ -1,5 +1,5 @@
 import { KEY_USAGE, type ListedToken, SERVICE } from '../../hsm/protocol.js'
-import type { Command } from '../program.js'
+import type { Command, Program } from '../program.js'
 import { checkAllSucceeded, checkNotBusy, successesIn } from '../replies.js'
 import { TEXTS } from '../texts.js'
 import { writeQuorumFile } from '../token-files.js'
@@ -11,6 +11,7 @@ const SERVICES = {
   quorum: { number: 4, name: 'quorum-management' },
 }
 
+/** Shows how many approvals each service needs. The form of the output is assumed. */
 export const listQuorumValues: Command = {
   name: 'quorum token-sign list-quorum-values',
   about: 'List the quorum values set in your cluster',
@@ -28,6 +29,7 @@ export const listQuorumValues: Command = {
   },
 }
 
+/** Gets a token from every HSM, and writes the file that approvers sign. */
 export const generateToken: Command = {
   name: 'quorum token-sign generate',
   about: 'Generate a token',
@@ -50,16 +52,7 @@ export const generateToken: Command = {
   },
 }
 
-/** Source of the fields: AWS CloudHSM User Guide, `cloudhsm_cli-qm-token-list`. */
-function keyToken(user: string) {
-  return {
-    username: user.toLowerCase(),
-    service: 'key-usage',
-    'key-reference': '0x0000000000000001',
-    'minimum-token-count': 1,
-  }
-}
-
+/** Lists each token once, with the lowest numbers of any HSM. */
 export const listTokens: Command = {
   name: 'quorum token-sign list',
   about: 'List the token-sign tokens in your cluster',
@@ -75,17 +68,22 @@ export const listTokens: Command = {
       const copies = lists
         .flat()
         .filter((token) => token.user === user && token.service === service)
-      const lowest = (field: (token: ListedToken) => number) => {
-        const value = Math.min(...copies.map(field))
-        return program.settings.cliTokenNumbers === 'plain' ? value : { value }
-      }
       return {
         username: user.toLowerCase(),
         service:
           Object.entries(SERVICES).find(([, { number }]) => number === service)?.[0] ?? 'unknown',
-        'approvals-required': lowest((token) => token.required),
-        'number-of-approvals': lowest((token) => token.approvers.length),
-        'token-timeout-seconds': lowest((token) => token.secondsLeft),
+        'approvals-required': lowest(
+          program,
+          copies.map((token) => token.required),
+        ),
+        'number-of-approvals': lowest(
+          program,
+          copies.map((token) => token.approvers.length),
+        ),
+        'token-timeout-seconds': lowest(
+          program,
+          copies.map((token) => token.secondsLeft),
+        ),
         'cluster-coverage': copies.length >= lists.length ? 'full' : 'inconsistent',
       }
     })
@@ -93,6 +91,7 @@ export const listTokens: Command = {
   },
 }
 
+/** Deletes the admin's own tokens, or all. */
 export const deleteTokens: Command = {
   name: 'quorum token-sign delete',
   about: 'Delete one or more Quorum Tokens',
@@ -103,4 +102,19 @@ export const deleteTokens: Command = {
     checkAllSucceeded(await cluster.send({ op: 'delete-tokens', scope }), () => TEXTS.quorumFailed)
     return TEXTS.tokensDeleted
   },
+}
+
+/** Source of the fields: AWS CloudHSM User Guide, `cloudhsm_cli-qm-token-list`. */
+function keyToken(user: string) {
+  return {
+    username: user.toLowerCase(),
+    service: 'key-usage',
+    'key-reference': '0x0000000000000001',
+    'minimum-token-count': 1,
+  }
+}
+
+function lowest({ settings }: Program, values: readonly number[]) {
+  const value = Math.min(...values)
+  return settings.cliTokenNumbers === 'plain' ? value : { value }
 }

@@ -6,6 +6,7 @@ import { ASSUMED, TEXTS } from '../texts.js'
 import { askMfaSignatures } from '../token-files.js'
 import { CLUSTER_ID, PASSWORD, ROLE, TOKEN, USERNAME, userOf, userResponse } from './options.js'
 
+/** Logs in to every HSM of one cluster. */
 export const login: Command = {
   name: 'login',
   about: 'Login to your cluster',
@@ -21,6 +22,7 @@ export const login: Command = {
   },
 }
 
+/** Logs in with MFA. Assumed: the file to sign has one digest for each HSM. */
 export const loginWithMfa: Command = {
   ...login,
   name: 'login mfa-token-sign',
@@ -28,6 +30,7 @@ export const loginWithMfa: Command = {
   options: [...login.options, TOKEN],
 }
 
+/** Logs out of one cluster, which deletes that login's tokens. */
 export const logout: Command = {
   name: 'logout',
   about: 'Logout of your cluster',
@@ -41,6 +44,7 @@ export const logout: Command = {
   },
 }
 
+/** Ends interactive mode. */
 export const quit: Command = {
   name: 'quit',
   about: 'Quit',
@@ -63,9 +67,7 @@ export const hsmInfo: Command = {
   },
 }
 
-/**
- * The fields, the model of hsm1.medium and the FIPS states are AWS's. The other values are made up.
- */
+/** The fields, the model of hsm1.medium and the FIPS states are AWS's. The rest is assumed. */
 function describeHsm({ hsmType, mode }: Hello, card: string): object {
   const isHsm2 = hsmType === 'hsm2m.medium'
   return {

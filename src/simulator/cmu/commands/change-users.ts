@@ -7,27 +7,7 @@ import { ASSUMED, TEXTS } from '../texts.js'
 const ABORT_MENU = [TEXTS.retryIgnoreAbort, 'RIA'] as const
 const ROLLBACK_MENU = [TEXTS.retryRollBackIgnore, 'RBI'] as const
 
-/**
- * Changes one server after the other. In global mode, a failure opens a menu: R retries, and I
- * skips the server.
- * @param change returns whether it succeeded
- * @returns the letter that stopped the command, if any
- */
-async function changeEachServer(
-  program: Program,
-  [menu, letters]: readonly [string, string],
-  change: (server: Server) => Promise<boolean>,
-): Promise<string | null> {
-  for (const server of program.targets) {
-    while (!(await change(server))) {
-      const choice = program.selected ? null : await choose(program, menu, letters)
-      if (choice === 'I') break
-      if (choice !== 'R') return choice
-    }
-  }
-  return null
-}
-
+/** Changes a password on one server after the other. `-2fa` isn't simulated. */
 export const changePassword: Command = {
   name: 'changePswd',
   syntax: '<user-type> <user-name> <new-password | -hpswd>',
@@ -48,6 +28,7 @@ export const changePassword: Command = {
   },
 }
 
+/** Creates a user on one server after the other, each of which chooses its own ID. */
 export const createUser: Command = {
   name: 'createUser',
   syntax: '<user-type> <user-name> <password | -hpswd>',
@@ -71,8 +52,8 @@ export const createUser: Command = {
 }
 
 /**
- * Doesn't ask for confirmation. After a failure, B restores the user on the servers that have
- * deleted it.
+ * Deletes a user without asking. Assumed: after a failure, B restores it with its ID on the servers
+ * that have deleted it.
  */
 export const deleteUser: Command = {
   name: 'deleteUser',
@@ -133,4 +114,25 @@ export const syncUser: Command = {
 
 function formatCode(reply: HsmReply): string {
   return `0x${reply.ok ? 0 : reply.status.code.toString(16)}`
+}
+
+/**
+ * Changes one server after the other. A failure opens a menu: R retries, and I skips the server.
+ * Assumed: server mode has no menu, and A prints nothing.
+ * @param change returns whether it succeeded
+ * @returns the letter that stopped the command, if any
+ */
+async function changeEachServer(
+  program: Program,
+  [menu, letters]: readonly [string, string],
+  change: (server: Server) => Promise<boolean>,
+): Promise<string | null> {
+  for (const server of program.targets) {
+    while (!(await change(server))) {
+      const choice = program.selected ? null : await choose(program, menu, letters)
+      if (choice === 'I') break
+      if (choice !== 'R') return choice
+    }
+  }
+  return null
 }

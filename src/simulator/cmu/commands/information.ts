@@ -8,21 +8,7 @@ import { ASSUMED } from '../texts.js'
 const USERS_HEADER =
   '    User Id             User Type       User Name                          MofnPubKey    LoginFailureCnt         2FA'
 
-function yesNo(value: boolean): string {
-  return value ? 'YES' : 'NO'
-}
-
-function formatUser(user: ListedUser): string {
-  return [
-    `${user.id}`.padStart(10).padEnd(25),
-    user.type.padEnd(16),
-    user.name.padEnd(41),
-    yesNo(user.mofnPubKey).padEnd(17),
-    `${user.failures}`.padEnd(17),
-    yesNo(user.mfa),
-  ].join('')
-}
-
+/** Shows a table of users for each server, with their IDs and failed logins. */
 export const listUsers: Command = {
   name: 'listUsers',
   run: async (program) => {
@@ -62,6 +48,7 @@ export const info: Command = {
   },
 }
 
+/** Describes the hardware of each server. */
 export const getHsmInfo: Command = {
   name: 'getHSMInfo',
   run: async (program) => {
@@ -76,7 +63,8 @@ export const getHsmInfo: Command = {
 }
 
 /** The serial number and the temperature are made up. */
-const formatHsmInfo = ({ id, hsmId }: Server): string => `\t\t*** Server ${id} HSM Info ***
+function formatHsmInfo({ id, hsmId }: Server): string {
+  return `\t\t*** Server ${id} HSM Info ***
 
 \tLabel                :cavium
 \tModel                :NITROX-III CNN35XX-NFBE
@@ -90,3 +78,19 @@ const formatHsmInfo = ({ id, hsmId }: Server): string => `\t\t*** Server ${id} H
 \tTemperature          :56 C
 
 `
+}
+
+function formatUser(user: ListedUser): string {
+  return [
+    `${user.id}`.padStart(10).padEnd(25),
+    user.type.padEnd(16),
+    user.name.padEnd(41),
+    yesNo(user.mofnPubKey).padEnd(17),
+    `${user.failures}`.padEnd(17),
+    yesNo(user.mfa),
+  ].join('')
+}
+
+function yesNo(value: boolean): string {
+  return value ? 'YES' : 'NO'
+}

@@ -10,9 +10,10 @@ const SERVICE_NAMES: Readonly<Record<string, string>> = {
   3: 'USER_MGMT',
   4: 'MISC_CO',
 }
+
 const APPROVER_TYPES: Readonly<Record<string, string>> = { 1: 'CU', 2: 'CO' }
 
-/** Shows the number of required approvals. */
+/** Shows the required approvals. Assumed: it needs no login, and shows 0 without a quorum. */
 export const getMValue: Command = {
   name: 'getMValue',
   syntax: '<service>',
@@ -31,12 +32,9 @@ export const getMValue: Command = {
   },
 }
 
-function formatToken(server: Server, user: string, service: number): string {
-  return `Token:\nId:1\nService:${service}\nNode:${server.id}\nKey Handle:0\nUser:${user}\n`
-}
-
 /**
- * The token belongs to the logged-in admin. The file gets the records of all servers, concatenated.
+ * Gets a token for the logged-in admin, and writes the servers' records into one file. Assumed: in
+ * server mode, it asks only that server.
  */
 export const getToken: Command = {
   name: 'getToken',
@@ -55,6 +53,7 @@ export const getToken: Command = {
   },
 }
 
+/** Sends the signatures that an approval file names. */
 export const approveToken: Command = {
   name: 'approveToken',
   syntax: '<approval file>',
@@ -71,42 +70,7 @@ export const approveToken: Command = {
   },
 }
 
-/**
- * Reads lines of `Key = value;`. The separator can also be `:`, and the semicolon is optional.
- * Source: AWS CloudHSM User Guide, quorum authentication for crypto officers.
- */
-function readApprovalFile(host: Host, path: string): HsmRequest {
-  const lines = readHostFile(host, path).toString().split('\n')
-  const valuesOf = (name: string): string[] =>
-    lines.flatMap((line) => {
-      const [, key, value = ''] = /^\s*([A-Za-z][A-Za-z ]*?)\s*[=:]\s*([^;]*)/.exec(line) ?? []
-      return key?.toLowerCase() === name ? [value.trim()] : []
-    })
-  const readBase64 = (file = ''): string => readHostFile(host, file).toString('base64')
-  const [types, names, files] = [
-    valuesOf('approver type'),
-    valuesOf('approver name'),
-    valuesOf('approval file'),
-  ]
-  const count = Number(valuesOf('number of approvals')[0])
-  if ([types, names, files].some(({ length }) => length !== count)) {
-    throw new Error('the number of approvals is another one')
-  }
-  return {
-    op: 'approve',
-    data: readBase64(
-      valuesOf('multi token file path').find(Boolean) ?? valuesOf('token file path')[0],
-    ),
-    approvals: names.map((name, index) => {
-      return {
-        type: APPROVER_TYPES[types[index] ?? ''] ?? '',
-        name,
-        signature: readBase64(files[index]),
-      }
-    }),
-  }
-}
-
+/** Lists the tokens of each server, with their approvers. */
 export const listTokens: Command = {
   name: 'listTokens',
   run: async (program) => {
@@ -145,4 +109,49 @@ export const deleteToken: Command = {
       )
     }
   },
+}
+
+function formatToken(server: Server, user: string, service: number): string {
+  return `Token:\nId:1\nService:${service}\nNode:${server.id}\nKey Handle:0\nUser:${user}\n`
+}
+
+/**
+ * Reads lines of `Key = value;`. The separator can also be `:`, and the semicolon is optional.
+ * Source: AWS CloudHSM User Guide, quorum authentication for crypto officers.
+ */
+function readApprovalFile(host: Host, path: string): HsmRequest {
+  const lines = readHostFile(host, path).toString().split('\n')
+  const types = valuesOf(lines, 'approver type')
+  const names = valuesOf(lines, 'approver name')
+  const files = valuesOf(lines, 'approval file')
+  const count = Number(valuesOf(lines, 'number of approvals')[0])
+  if ([types, names, files].some(({ length }) => length !== count)) {
+    throw new Error('the number of approvals is another one')
+  }
+  return {
+    op: 'approve',
+    data: readBase64(
+      host,
+      valuesOf(lines, 'multi token file path').find(Boolean) ??
+        valuesOf(lines, 'token file path')[0],
+    ),
+    approvals: names.map((name, index) => {
+      return {
+        type: APPROVER_TYPES[types[index] ?? ''] ?? '',
+        name,
+        signature: readBase64(host, files[index]),
+      }
+    }),
+  }
+}
+
+function valuesOf(lines: readonly string[], name: string): string[] {
+  return lines.flatMap((line) => {
+    const [, key, value = ''] = /^\s*([A-Za-z][A-Za-z ]*?)\s*[=:]\s*([^;]*)/.exec(line) ?? []
+    return key?.toLowerCase() === name ? [value.trim()] : []
+  })
+}
+
+function readBase64(host: Host, path = ''): string {
+  return readHostFile(host, path).toString('base64')
 }

@@ -2,7 +2,7 @@ import type { Command } from '../program.js'
 import { askMfa, HIDDEN_PASSWORD } from '../prompts.js'
 import { ASSUMED, TEXTS } from '../texts.js'
 
-/** A refusal opens no menu, and the next server is still tried. */
+/** Logs in to each server. Assumed: a refusal opens no menu, and the next server is tried. */
 export const login: Command = {
   name: 'loginHSM',
   syntax: '<user-type> <user-name> <password | -hpswd> [-2fa </path/to/authdata>]',
@@ -25,6 +25,7 @@ export const login: Command = {
   },
 }
 
+/** Logs out of each server, which deletes that login's tokens. */
 export const logout: Command = {
   name: 'logoutHSM',
   run: async (program) => {
@@ -55,6 +56,7 @@ export const enableE2e: Command = {
   },
 }
 
+/** Enters server mode, in which commands reach only one HSM. */
 export const enterServer: Command = {
   name: 'server',
   mode: 'global',
@@ -68,6 +70,7 @@ export const enterServer: Command = {
   },
 }
 
+/** Returns to global mode. */
 export const exitServer: Command = {
   name: 'exit',
   mode: 'server',
@@ -76,6 +79,7 @@ export const exitServer: Command = {
   },
 }
 
+/** Ends the utility. */
 export const quit: Command = {
   name: 'quit',
   mode: 'global',

@@ -4,7 +4,3 @@ import { fileURLToPath } from 'node:url'
 export function packageRoot(): string {
   return fileURLToPath(new URL('../../..', import.meta.url))
 }
-
-export function shellQuote(word: string): string {
-  return `'${word.replaceAll("'", "'\\''")}'`
-}
