@@ -3,7 +3,7 @@ import { requireClones } from '../clusters/clones.js'
 import { requireDistinctAddresses, showCluster } from '../clusters/cluster.js'
 import { discoverClusters, formatFailures } from '../clusters/discover.js'
 import { allSettled } from '../common/all-settled.js'
-import { LockstepError, orError, throwIfInterrupted } from '../common/errors.js'
+import { hasCode, LockstepError, orError, throwIfInterrupted } from '../common/errors.js'
 import { sameUser, userKey } from '../common/hsm-user.js'
 import { type ClusterId, isRegionName, type RegionName } from '../common/ids.js'
 import { cutShort, formatDay, formatList } from '../common/text.js'
@@ -129,9 +129,10 @@ export async function checkFamily(
   const clusters = answers.flatMap(({ listed }) => (listed instanceof LockstepError ? [] : listed))
   await shared.attempt(() => requireClones(clusters))
   await shared.attempt(() => requireDistinctAddresses(clusters))
+  const isAllSilent = answers.every(({ listed }) => hasCode(listed, 'AWS_UNREACHABLE'))
   const probes = await allSettled(
     answers.map(({ name, listed }) =>
-      probeRegion(family, name, { ...options, listed, given, peers: clusters }),
+      probeRegion(family, name, { ...options, listed, given, peers: clusters, isAllSilent }),
     ),
   )
   throwIfInterrupted(operator.signal)

@@ -19,6 +19,8 @@ import type { Probe, ProbeOptions } from './probe.js'
 interface ProbeRequest extends ProbeOptions {
   /** This is AWS's answer to `listClusters`. After an error, nothing else is looked at. */
   readonly listed: readonly Cluster[] | LockstepError
+  /** Whether no Region answers, which more likely is this host's fault than theirs. */
+  readonly isAllSilent?: boolean
   /** These clusters decide which utility is used. By default they are the Region's own. */
   readonly peers?: readonly Cluster[]
   /** These passwords of `--current-password` replace the served ones. */
@@ -41,10 +43,9 @@ export async function probeRegion(
   const probe = emptyProbe(family, name, request)
   const { findings } = probe
   if (listed instanceof LockstepError) {
-    const hints = [
-      `If ${name} is lost, fail over:`,
-      probe.commandLine('dr failover', '--lost', name),
-    ]
+    const hints = request.isAllSilent
+      ? ["No Region answers, so check this host's network and HTTPS_PROXY first."]
+      : [`If ${name} is lost, fail over:`, probe.commandLine('dr failover', '--lost', name)]
     findings.addError(listed.code === 'AWS_UNREACHABLE' ? listed.withHints(...hints) : listed)
     return probe
   }

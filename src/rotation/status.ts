@@ -231,7 +231,9 @@ function generationStatus(settings: FamilySettings, generation: Generation): Gen
 
 function failoverSteps(family: OpenFamily, regions: readonly RegionStatus[]): string[] {
   const silent = regions.filter(({ error }) => error?.code === 'AWS_UNREACHABLE')
-  if (silent.length === 0 || silent.length === regions.length) return []
+  if (silent.length === 0) return []
+  if (silent.length === regions.length)
+    return ["No Region answers, so check this host's network and HTTPS_PROXY first."]
   const flags = silent.map(({ region }) => `--lost ${region}`)
   return ["If what doesn't answer is lost, fail over:", family.commandLine('dr failover', ...flags)]
 }

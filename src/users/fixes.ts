@@ -1,5 +1,6 @@
 import type { UtilityName } from '../clusters/choose-utility.js'
 import { orError } from '../common/errors.js'
+import { groupBy } from '../common/group-by.js'
 import {
   adminType,
   findUser,
@@ -38,19 +39,14 @@ interface Difference {
 /** Returns hints that end with the command for a user whose rows differ between these listings. */
 export async function suggestForListings(
   scope: FixScope,
-  user: HsmUser,
+  listed: HsmUser,
   listings: readonly Listing[],
 ): Promise<string[]> {
+  const user = commonestRow(listed, listings)
   const { name } = user
   if (isReserved(user)) return [`AWS manages ${name}, so leave it as it is.`]
 
-  function whereRow(test: (row: HsmUser) => unknown): Listing[] {
-    return listings.filter(({ users }) =>
-      users.some((row) => sameName(row.name, name) && test(row)),
-    )
-  }
-
-  const otherRole = whereRow((row) => !sameUser(row, user))
+  const otherRole = whereRow(listings, name, (row) => !sameUser(row, user))
   if (otherRole.length > 0) {
     const namesake = { name, type: user.type === 'CU' ? 'CO' : 'CU' } as const
     return byHand(
@@ -66,12 +62,12 @@ export async function suggestForListings(
   const right = listings.filter((listing) => !wrong.includes(listing))
   if (wrong.length > 0) return suggestFix(scope, { user, right, wrong })
 
-  const otherId = whereRow((row) => row.userId !== user.userId)
+  const otherId = whereRow(listings, name, (row) => row.userId !== user.userId)
   if (otherId.length > 0) {
     const reason = `lockstep can't change the ID of ${name}, and rotates it by name anyway.`
     return byHand(scope, 'delete', user, otherId, reason)
   }
-  if (whereRow((row) => row.loginFailureCount).length > 0) {
+  if (whereRow(listings, name, (row) => Boolean(row.loginFailureCount)).length > 0) {
     const reason = `An HSM that counts failed logins of ${name} may have another password.`
     const commands = withPassword(scope, 'check', user, listings)
     if (commands) return [`${reason} To find out:`, ...commands]
@@ -208,6 +204,22 @@ function hasUsualAdmin(
     const admin = adminOf(family, listing.target.clusterId)
     return !sameUser(admin, user) && canLogIn(listing, admin)
   })
+}
+
+/** Returns a row with the role and ID that most targets list for this name. In a tie, the source wins. */
+function commonestRow(user: HsmUser, listings: readonly Listing[]): HsmUser {
+  const rows = listings.flatMap(({ users }) => users.filter((row) => sameName(row.name, user.name)))
+  const variants = [...groupBy(rows, ({ type, userId }) => `${type} ${userId}`).values()]
+  return variants.sort((a, b) => b.length - a.length)[0]?.[0] ?? user
+}
+
+/** Returns the listings in which a row with this name passes a test. */
+function whereRow(
+  listings: readonly Listing[],
+  name: string,
+  test: (row: HsmUser) => boolean,
+): Listing[] {
+  return listings.filter(({ users }) => users.some((row) => sameName(row.name, name) && test(row)))
 }
 
 function canLogIn(listing: Listing, user: HsmUserRef): boolean {

@@ -86,7 +86,7 @@ async function suggestFixes(
 ): Promise<string[]> {
   const scope = { ...clones, utility: clones.client.utility }
   const fixes = new Map<string, string[]>()
-  for (const [user] of groupBy(users, ({ name }) => name.toLowerCase()).values()) {
+  for (const user of users) {
     const hints = await suggestForListings(scope, user, listings)
     fixes.set(hints.join(), hints)
   }

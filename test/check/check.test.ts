@@ -331,6 +331,14 @@ describe('readiness', () => {
     ])
   })
 
+  test('if no Region answers, a check suggests no failover', async () => {
+    const world = new World()
+    for (const region of [US, EU, AP]) world.setLost(region)
+    const { state, findings } = await check(world)
+    expect(state).toBe('unknown')
+    expect(findings.flatMap(({ next }) => next).join()).not.toContain('failover')
+  })
+
   test('a skipped Region gets no call', async () => {
     const world = await rotated()
     expect((await check(world, { skip: [US] })).regions.map(({ state }) => state)).toEqual([

@@ -76,12 +76,11 @@ describe('users list', () => {
     const clone = [
       { ...ADMIN, failures: 5 },
       { ...OFFICER, twoFactor: true },
-      { ...BATCH, id: 9 },
       MISSING,
-      { ...APP, type: 'CO' },
+      { ...APP, type: 'CO', id: 4 },
       { ...APP, name: 'kmsuser' },
     ]
-    await start(hsmType, { 2: clone, 3: clone })
+    await start(hsmType, { 0: [{ ...BATCH, id: 9 }], 2: clone, 3: clone })
     expectScreen(`users-by-hand-${utility}.txt`, await lockstep(`users list ${CLUSTERS}`))
   })
 })
@@ -132,6 +131,12 @@ describe('check --current-password after init', () => {
   })
 })
 
+test('clusters list suggests no init for the clusters of lockstep.yaml', async () => {
+  await start(CMU, {})
+  await lockstep(`init main --user app ${CLUSTERS}`)
+  expect(await lockstep(`clusters list --region ${US}`)).not.toContain('lockstep init')
+})
+
 /** Starts two clones with two HSMs each, and moves to a folder without lockstep.yaml. */
 async function start(hsmType: string, drift: Drift): Promise<void> {
   const hsms = HSMS.map((hsmId, index) => ({ hsmId, users: drift[index] }))
@@ -152,7 +157,7 @@ async function answer(question: string): Promise<Secret> {
 
 /** Runs a command, and returns its screen. It throws unless the command did its work. */
 async function lockstep(line: string): Promise<string> {
-  const { exitCode, stdout, stderr } = await run(line.replace(/^(users|rotate) /, '$1:'))
+  const { exitCode, stdout, stderr } = await run(line.replace(/^(users|rotate|clusters) /, '$1:'))
   if (exitCode !== 0 && exitCode !== 6) throw new Error(stdout + stderr)
   return stdout.trimEnd()
 }

@@ -1,6 +1,6 @@
 import { openAws } from '../../aws/open-aws.js'
 import { searchProfiles } from '../../clusters/discover.js'
-import { EXIT } from '../../common/errors.js'
+import { EXIT, LockstepError, orError, tryOrNull } from '../../common/errors.js'
 import { BaseCommand } from '../../ui/base-command.js'
 import { clusterFlags, searchRegionFlag } from '../../ui/clusters-command.js'
 import { verboseFlag } from '../../ui/flags.js'
@@ -25,8 +25,16 @@ export default class ClustersList extends BaseCommand {
       profiles: flags.profile,
       regions: flags.region,
     })
-    this.log(renderClusters(discovery, flags.verbose))
+    this.log(renderClusters(discovery, flags.verbose, await this.#knownClusters()))
     if (discovery.failures.length > 0) process.exitCode = EXIT.doneWithIssues
     return clustersJson(discovery)
+  }
+
+  /** Returns the IDs of the clusters in lockstep.yaml. A file or family that can't be read has none. */
+  async #knownClusters(): Promise<string[]> {
+    const file = await orError(this.readSettings())
+    if (file instanceof LockstepError) return []
+    const members = file.names.flatMap((name) => tryOrNull(() => file.family(name).members) ?? [])
+    return members.map(({ clusterId }) => clusterId)
   }
 }

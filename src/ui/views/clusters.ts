@@ -13,7 +13,11 @@ import { marks, paint } from '../style.js'
 import { columns } from '../table.js'
 
 /** Renders `clusters list`: each group of clones, then the clusters without clones, then what is missing. */
-export function renderClusters(discovery: Discovery, verbose: boolean): string {
+export function renderClusters(
+  discovery: Discovery,
+  verbose: boolean,
+  knownIds: readonly string[] = [],
+): string {
   const { groups, unseenOrigins, searched, failures } = discovery
   const limit = failures.length > 0 ? 'in the Regions that answered' : 'from here'
   const lines: string[] = []
@@ -40,7 +44,7 @@ export function renderClusters(discovery: Discovery, verbose: boolean): string {
     ...formatFailures(failures).map((failure) => `${paint('warning', 'Incomplete:')} ${failure}`),
     ...renderHints([...new Set(failures.flatMap(({ error }) => error.hints))]),
     `Searched ${cutShort(searched)}. Other accounts weren't searched.`,
-    ...renderHints(nextSteps(discovery)),
+    ...renderHints(nextSteps(discovery, knownIds)),
   ].join('\n')
 }
 
@@ -67,13 +71,18 @@ export function renderAddedFamily({ path, isNewFile, name, clusters, next }: Add
   ].join('\n')
 }
 
-function nextSteps({ groups: [largest] }: Discovery): string[] {
-  if (largest === undefined) {
+/** Suggests `init` for the largest group that lockstep.yaml doesn't know. */
+function nextSteps({ groups }: Discovery, knownIds: readonly string[]): string[] {
+  if (groups.length === 0) {
     return [
       'For another account, add --profile NAME. To see your default one:',
       'aws sts get-caller-identity',
     ]
   }
+  const largest = groups.find(({ clusters }) =>
+    clusters.every(({ clusterId }) => !knownIds.includes(clusterId)),
+  )
+  if (largest === undefined) return []
   const name = largest.clusters[0]?.nameTag ?? 'main'
   return [
     'To write a family to lockstep.yaml:',
