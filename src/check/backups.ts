@@ -8,7 +8,7 @@ import type { Probe } from './probe.js'
 /** The newest backup that a cluster could start from. */
 export interface RestorePoint {
   readonly place: Place
-  /** It's undefined in a Region that has only backups. */
+  /** There is no cluster in a Region that has only backups. */
   readonly cluster: Cluster | undefined
   readonly backup: Backup
 }

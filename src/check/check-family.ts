@@ -25,7 +25,7 @@ import { checkTrials } from './trials.js'
 
 /** What `check` was asked to do. */
 export interface CheckOptions extends ProbeOptions {
-  /** These are tried in place of the served passwords, also after a refusal or without a state. */
+  /** Passwords to try in place of the served ones, also after a refusal or without a state. */
   readonly currentPasswords?: readonly UserPasswordSource[] | undefined
 }
 
@@ -34,13 +34,13 @@ export interface FamilyCheck {
   readonly family: string
   readonly state: Readiness
   readonly regions: readonly RegionCheck[]
-  /** The worst come first. */
+  /** The worst findings come first. */
   readonly findings: readonly Finding[]
-  /** For example `CU:app_crypto`. */
+  /** The family's users, such as `CU:app_crypto`. */
   readonly users: readonly string[]
-  /** It's null while no state has a password. `dueAt` is null without `every`. */
+  /** The wanted password's dates, or null while no state has one. `dueAt` is null without `every`. */
   readonly password: { readonly createdAt: string; readonly dueAt: string | null } | null
-  /** These are phrases for what wasn't asked for or couldn't be compared, such as the keys. */
+  /** Phrases for what wasn't asked for or couldn't be compared, such as the keys. */
   readonly notChecked: readonly string[]
   readonly simulated: boolean
 }
@@ -51,7 +51,7 @@ export interface RegionCheck {
   readonly state: Readiness
   /** Whether every target accepted a login with what the Region serves. A cold Region has null. */
   readonly works: boolean | null
-  /** It differs from `works` only if `--current-password` isn't what the Region serves. */
+  /** Whether every target accepted what was tried, which may be a `--current-password` that isn't served. */
   readonly accepted: boolean | null
   readonly clusters: readonly ClusterId[]
   /** How many HSMs AWS lists. A cold Region has 0. */

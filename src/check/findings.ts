@@ -20,9 +20,9 @@ export interface Finding {
   readonly code: keyof typeof FINDING_CODES | ErrorCode
   /** An `error` means not ready, and `unknown` that the check couldn't tell. A `note` changes nothing. */
   readonly severity: 'error' | 'unknown' | 'note'
-  /** It's null if the finding concerns the whole family. */
+  /** The Region is null if the finding concerns the whole family. */
   readonly region: RegionName | null
-  /** It has the form of an error's message, and `next` that of its hints. */
+  /** `message` and `next` have the form of an error's message and hints. */
   readonly message: string
   readonly next: readonly string[]
 }

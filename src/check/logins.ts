@@ -22,7 +22,7 @@ import type { Probe, ProbeOptions } from './probe.js'
 
 /** The passwords that a probe may try in a Region. */
 interface Passwords {
-  /** It's null if no refusal could be written. Then only the `given` passwords are tried. */
+  /** The state is null if no refusal could be written. Then only the `given` passwords are tried. */
   readonly state: StoredState | null
   readonly served: readonly Login[]
   readonly given: readonly Login[]
@@ -33,7 +33,7 @@ interface Visit extends Passwords {
   readonly probe: Probe
   readonly options: ProbeOptions
   readonly sessions: SessionPool
-  /** These are tried on each cluster. */
+  /** The logins to try on each cluster. */
   readonly logins: readonly Login[]
 }
 

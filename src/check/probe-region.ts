@@ -17,7 +17,7 @@ import type { Probe, ProbeOptions } from './probe.js'
 
 /** What a command gives a probe. */
 interface ProbeRequest extends ProbeOptions {
-  /** This is AWS's answer to `listClusters`. After an error, nothing else is looked at. */
+  /** AWS's answer to `listClusters`. After an error, nothing else is looked at. */
   readonly listed: readonly Cluster[] | LockstepError
   /** Whether no Region answers, which more likely is this host's fault than theirs. */
   readonly isAllSilent?: boolean
@@ -66,12 +66,12 @@ export async function probeRegion(
   if (otherRun) findings.add('unknown', 'IN_USE', `no login was tried in ${name}\n${otherRun}`)
   if (otherRun || (changing && request.unlessChanging)) return probe
 
-  await logIn(probe, state, request.peers ?? listed, request)
+  await tryPasswords(probe, state, request.peers ?? listed, request)
   return probe
 }
 
 /** Tries the served or given passwords, and sets the probe's `accepted` and `works`. */
-async function logIn(
+async function tryPasswords(
   probe: Probe,
   state: StoredState | null,
   peers: readonly Cluster[],
@@ -81,11 +81,10 @@ async function logIn(
   const { given = [] } = request
   const served = probe.region ? servedLogins(family.settings, probe.region) : []
   if (probe.region) reportUnserved(probe, served, given)
-  const writable =
-    state && (await findings.attempt(() => state.requireWritable().then(() => state)))
+  const isWritable = (await findings.attempt(() => state?.requireWritable())) !== null
   probe.accepted = await findings.attempt(async () => {
     const client = await family.openClient(peers)
-    return tryRegion(probe, client, { state: writable, served, given }, request)
+    return tryRegion(probe, client, { state: isWritable ? state : null, served, given }, request)
   })
 
   const servesAny = served.length > 0 || family.settings.secret !== undefined

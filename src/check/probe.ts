@@ -12,15 +12,15 @@ export interface Probe {
   readonly family: OpenFamily
   readonly name: RegionName
   readonly findings: Findings
-  /** It's null if AWS didn't list them. */
+  /** The clusters are null if AWS didn't list them. */
   readonly clusters: readonly Cluster[] | null
   /** How many HSMs AWS lists: 0 in a cold Region, and null if it didn't answer. */
   readonly hsmCount: number | null
-  /** It's null unless the clusters, a valid state and the secrets could all be read. */
+  /** The Region is null unless the clusters, a valid state and the secrets could all be read. */
   region: Region | null
   /** Whether every target accepted every password that was tried. It's null without a verdict. */
   accepted: boolean | null
-  /** It's the same, but for the passwords that the Region serves. */
+  /** Whether they accepted the passwords that the Region serves, or null without a verdict. */
   works: boolean | null
   readonly listings: Listing[]
   readonly trials: Trial[]

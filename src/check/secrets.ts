@@ -63,7 +63,7 @@ function checkWanted(probe: Probe, history: History): void {
   ])
 }
 
-/** It only describes the secret, so that the check's role needn't be able to read it. */
+/** The secret is only described, so that the check's role needn't be able to read it. */
 async function checkAdminSecret(probe: Probe, place: Place, source: PasswordSource): Promise<void> {
   const { family, name, findings } = probe
   if (source.kind !== 'secretsmanager') {
@@ -90,7 +90,7 @@ async function checkAdminSecret(probe: Probe, place: Place, source: PasswordSour
     ])
 }
 
-/** This too is only described. */
+/** Like the admin's secret, `admin-state` is only described. */
 async function checkAdminState({ family, name, findings }: Probe): Promise<void> {
   const { adminState } = family.settings
   if (adminState?.kind === 'file')

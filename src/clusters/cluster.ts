@@ -14,7 +14,7 @@ import { shellWord } from '../common/text.js'
 /** An HSM as `DescribeClusters` reports it. */
 export interface Hsm {
   readonly hsmId: HsmId
-  /** Differs from the cluster's type during a migration. */
+  /** An HSM's type differs from its cluster's during a migration. */
   readonly hsmType: string | null
   /** IPv4. Both addresses are null until AWS has attached the network interface. */
   readonly eniIp: EniIp | null
@@ -28,7 +28,7 @@ export interface Hsm {
 export interface Cluster {
   readonly clusterId: ClusterId
   readonly region: RegionName
-  /** Null for the default credentials. */
+  /** The profile is null for the default credentials. */
   readonly profile: string | null
   readonly roleArn?: string
   readonly state: string
@@ -41,7 +41,7 @@ export interface Cluster {
   readonly sourceBackupId: string | null
   /** SHA-256 of the cluster certificate in DER; null if it's missing or unreadable. */
   readonly certificateFingerprint: Sha256 | null
-  /** PEM. */
+  /** The cluster certificate, as PEM. */
   readonly certificate?: string
   /** The Availability Zones in which it can have HSMs: the keys of `SubnetMapping`, sorted. */
   readonly zones?: readonly string[]
@@ -49,19 +49,10 @@ export interface Cluster {
   readonly securityGroup?: string
   /** Its tag `Name`, if that is one word that begins with a letter. Others may have written it. */
   readonly nameTag?: string
-  /** Sorted by ID. It has none that AWS has deleted, or is deleting. */
+  /** The HSMs are sorted by ID, without those that AWS has deleted, or is deleting. */
   readonly hsms: readonly Hsm[]
   /** The HSMs that AWS is deleting. Nothing needs them, but CloudHSM CLI may still find them. */
   readonly leavingHsmIds?: readonly HsmId[]
-}
-
-/** The one rule for the deleted HSMs that AWS still lists: they aren't HSMs of the cluster. */
-export function withoutDeleted(listed: readonly Hsm[]): Pick<Cluster, 'hsms' | 'leavingHsmIds'> {
-  const leaving = listed.filter(({ state }) => state === 'DELETE_IN_PROGRESS')
-  return {
-    hsms: listed.filter((hsm) => !isDeleted(hsm)),
-    ...(leaving.length > 0 && { leavingHsmIds: leaving.map(({ hsmId }) => hsmId) }),
-  }
 }
 
 /**
@@ -106,31 +97,9 @@ export function clusterArguments(clones: readonly Cluster[]): string {
   ].join(' ')
 }
 
-/** A cluster or an HSM that is being deleted counts too, because it can't come back. */
-export function isDeleted({ state }: Pick<Cluster, 'state'>): boolean {
-  return state === 'DELETED' || state === 'DELETE_IN_PROGRESS'
-}
-
 /** Whether a cluster only lacks HSMs. AWS leaves it ACTIVE, and restores its next HSM from a backup. */
 export function isEmpty({ state, hsms }: Pick<Cluster, 'state' | 'hsms'>): boolean {
   return state === 'ACTIVE' && hsms.length === 0
-}
-
-/** Sorts the cluster that wasn't created from a backup before its clones. */
-export function originalFirst(a: Cluster, b: Cluster): number {
-  return Number(a.sourceBackupId !== null) - Number(b.sourceBackupId !== null)
-}
-
-/** The address that lockstep knows an HSM by. A utility may connect to the other one. */
-function addressOf({ eniIp, eniIpV6 }: Pick<Hsm, 'eniIp' | 'eniIpV6'>): EniIp | null {
-  return eniIp ?? eniIpV6
-}
-
-/** The IPv6 address, if the HSM has two addresses. */
-function secondAddress({ eniIp, eniIpV6 }: Pick<Hsm, 'eniIp' | 'eniIpV6'>): {
-  readonly eniIpV6?: EniIp
-} {
-  return eniIp === null || eniIpV6 === null ? {} : { eniIpV6 }
 }
 
 /**
@@ -144,8 +113,9 @@ export function shortAddress(text: string): string {
 
 /** Where an HSM listens. */
 export interface HsmAddresses {
+  /** lockstep knows an HSM by this address, which is IPv6 only if there is no other. */
   readonly eniIp: EniIp
-  /** Only if it has a second address. */
+  /** The second address of an HSM that has two. */
   readonly eniIpV6?: EniIp
 }
 
@@ -161,17 +131,17 @@ export interface HsmEndpoint extends HsmAddresses {
 
 /** Returns the HSMs that are ACTIVE, have an address, and aren't skipped. */
 export function activeHsms(cluster: Cluster, skip: readonly string[] = []): readonly HsmEndpoint[] {
-  return cluster.hsms.flatMap((hsm) => {
-    const eniIp = addressOf(hsm)
-    return hsm.state === 'ACTIVE' && eniIp !== null && !skip.includes(hsm.hsmId)
-      ? [{ hsmId: hsm.hsmId, eniIp, ...secondAddress(hsm) }]
-      : []
+  return cluster.hsms.flatMap(({ hsmId, state, eniIp, eniIpV6 }): HsmEndpoint[] => {
+    if (state !== 'ACTIVE' || skip.includes(hsmId)) return []
+    if (eniIp && eniIpV6) return [{ hsmId, eniIp, eniIpV6 }]
+    const onlyAddress = eniIp ?? eniIpV6
+    return onlyAddress ? [{ hsmId, eniIp: onlyAddress }] : []
   })
 }
 
 /**
- * @throws {LockstepError} `CLUSTER_UNUSABLE`, which happens if the clusters' networks
- *   overlap
+ * Checks that no two HSMs share an address, as they can if the clusters' networks overlap.
+ * @throws {LockstepError} `CLUSTER_UNUSABLE`
  */
 export function requireDistinctAddresses(clusters: readonly Cluster[]): void {
   const hsms = clusters.flatMap((cluster) =>

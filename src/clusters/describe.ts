@@ -12,7 +12,7 @@ import { cached } from '../common/cached.js'
 import { tryOrNull } from '../common/errors.js'
 import { type EniIp, isClusterId, isHsmId, type RegionName } from '../common/ids.js'
 import { sha256Of } from '../common/sha256.js'
-import { type Cluster, type Hsm, isDeleted, shortAddress, withoutDeleted } from './cluster.js'
+import { type Cluster, type Hsm, shortAddress } from './cluster.js'
 
 /** A backup as `DescribeBackups` reports it. */
 export interface Backup {
@@ -24,7 +24,7 @@ export interface Backup {
   readonly account: string | null
   /** The cluster that was backed up, also if this is a copy. */
   readonly clusterId: string | null
-  /** It is set only on a copy from another Region. */
+  /** Only a copy from another Region has a source Region. */
   readonly sourceRegion: string | null
   /** A cluster can be created only from a backup that is `READY`. */
   readonly state: string
@@ -90,10 +90,11 @@ export async function describeBackups(aws: Aws, place: Place, limitMs?: number):
   }
 }
 
-/** It accepts any state, mode and HSM type, since AWS adds new ones. */
+/** Any state, mode and HSM type is accepted, since AWS adds new ones. */
 function toCluster(listed: AwsCluster, place: Place): Cluster {
   const hsms = (listed.Hsms ?? []).map(toHsm).sort((a, b) => (a.hsmId < b.hsmId ? -1 : 1))
   const pem = listed.Certificates?.ClusterCertificate ?? ''
+  const leaving = hsms.filter(({ state }) => state === 'DELETE_IN_PROGRESS')
   const name = listed.TagList?.find(({ Key }) => Key === 'Name')?.Value ?? ''
   return {
     clusterId: requireForm(listed.ClusterId, isClusterId, 'ClusterId'),
@@ -110,8 +111,14 @@ function toCluster(listed: AwsCluster, place: Place): Cluster {
     ...(listed.SubnetMapping && { zones: Object.keys(listed.SubnetMapping).sort() }),
     ...(listed.SecurityGroup && { securityGroup: listed.SecurityGroup }),
     ...(/^[a-z][\w-]{0,63}$/i.test(name) && { nameTag: name }),
-    ...withoutDeleted(hsms),
+    hsms: hsms.filter((hsm) => !isDeleted(hsm)),
+    ...(leaving.length > 0 && { leavingHsmIds: leaving.map(({ hsmId }) => hsmId) }),
   }
+}
+
+/** A cluster or an HSM that is being deleted counts too, because it can't come back. */
+function isDeleted({ state }: Cluster | Hsm): boolean {
+  return state === 'DELETED' || state === 'DELETE_IN_PROGRESS'
 }
 
 function toHsm(listed: AwsHsm): Hsm {
@@ -141,7 +148,7 @@ function toBackup(listed: AwsBackup, region: RegionName, isShared: boolean): Bac
   }
 }
 
-/** It hashes the parsed certificate, so that whitespace doesn't matter. */
+/** The certificate is parsed before it's hashed, so that whitespace doesn't matter. */
 function readCertificate(pem: string): Pick<Cluster, 'certificate' | 'certificateFingerprint'> {
   const parsed = pem === '' ? null : tryOrNull(() => new X509Certificate(pem))
   if (parsed === null) return { certificateFingerprint: null }

@@ -13,7 +13,7 @@ import { type CloneGroup, findOrigin, groupClones } from './lineage.js'
 interface Search {
   /** Each identity signs in at the first of its places here. Their Regions are always searched. */
   readonly from: readonly Place[]
-  /** These are searched in place of all enabled Regions. */
+  /** The Regions to search in place of all enabled Regions. */
   readonly regions?: readonly RegionName[] | undefined
   /** These Regions are lost or skipped, and aren't searched. */
   readonly without?: readonly string[] | undefined
@@ -31,13 +31,13 @@ interface UnseenOrigin {
   readonly region: RegionName
   /** The cluster that it was cloned from is null if AWS doesn't list the backup. */
   readonly originId: string | null
-  /** This is a whole sentence. */
+  /** The message is a whole sentence. */
   readonly message: string
 }
 
 /** What AWS listed. It doesn't depend on the order in which the Regions answered. */
 export interface Discovery {
-  /** They are sorted by Region, then ID. */
+  /** The clusters are sorted by Region, then ID. */
   readonly clusters: readonly Cluster[]
   /** Each cluster is in one group. The largest comes first. */
   readonly groups: readonly CloneGroup[]
@@ -119,7 +119,10 @@ export async function searchProfiles(
   )
 }
 
-/** @throws {LockstepError} `CLUSTER_NOT_FOUND`, or the error of the cluster's Region */
+/**
+ * Returns the cluster that an operator has named.
+ * @throws {LockstepError} `CLUSTER_NOT_FOUND`, or the error of the cluster's Region
+ */
 export function requireCluster(
   { clusters, failures, searched }: Discovery,
   ref: ClusterRef,

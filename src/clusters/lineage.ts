@@ -1,12 +1,12 @@
 import { findDifference, pairsOf, shortFingerprint } from './clones.js'
-import { type Cluster, originalFirst } from './cluster.js'
+import type { Cluster } from './cluster.js'
 import type { Backup } from './describe.js'
 
 /** Clusters that are clones of each other, or one cluster without clones. */
 export interface CloneGroup {
   /** The one that wasn't created from a backup comes first. */
   readonly clusters: readonly Cluster[]
-  /** These say why they are clones, for example `same cluster certificate (SHA-256 0123456789ab)`. */
+  /** The reasons why they are clones, for example `same cluster certificate (SHA-256 0123456789ab)`. */
   readonly evidence: readonly string[]
 }
 
@@ -46,6 +46,10 @@ export function findOrigin(cluster: Cluster, backups: readonly Backup[]): Backup
   return backups.find(
     ({ region, backupId }) => region === cluster.region && backupId === cluster.sourceBackupId,
   )
+}
+
+function originalFirst(a: Cluster, b: Cluster): number {
+  return Number(a.sourceBackupId !== null) - Number(b.sourceBackupId !== null)
 }
 
 function linkByCertificate(first: Cluster, second: Cluster): string | null {

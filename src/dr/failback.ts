@@ -6,7 +6,7 @@ import { runChange } from '../rotation/run-change.js'
 
 /** How a failback's repair has ended, and what its check has found. */
 export interface Failback extends ChangeResult {
-  /** It's null if the repair didn't end, or if a signal stopped the check. */
+  /** The check is null if the repair didn't end, or after a signal. */
   readonly check: FamilyCheck | null
 }
 

@@ -14,7 +14,7 @@ import { coldStartSteps } from './cold-start.js'
 export interface FailoverRequest extends Omit<ChangeRequest, 'action'> {
   /** These Regions are never called. */
   readonly lost: readonly RegionName[]
-  /** It's called as soon as one Region has been looked at, and before anything is repaired. */
+  /** Gets each Region as soon as it has been probed, and before anything is repaired. */
   onRegion?(region: RemainingRegion): void
 }
 
@@ -25,9 +25,9 @@ export interface RemainingRegion {
   readonly works: boolean | null
   /** How many HSMs AWS lists: 0 in a cold Region, and null if it didn't answer. */
   readonly hsms: number | null
-  /** The worst come first. */
+  /** The worst findings come first. */
   readonly findings: readonly Finding[]
-  /** For a cold Region, these are hints with AWS's commands that start it. */
+  /** Hints with AWS's commands that start a cold Region. */
   readonly start: readonly string[]
 }
 
@@ -38,7 +38,7 @@ export interface Failover {
   readonly done: boolean
   readonly lost: readonly RegionName[]
   readonly regions: readonly RemainingRegion[]
-  /** It's null if no repair was needed, or if `error` stopped it before it began. */
+  /** The repair's result is null if none was needed, or if `error` stopped it before it began. */
   readonly change: ChangeResult | null
   /** Why the repair has stopped or paused. */
   readonly error: LockstepError | null
@@ -60,7 +60,7 @@ export async function failOver(family: OpenFamily, request: FailoverRequest): Pr
   const skip = [...lost, ...(request.skip ?? [])]
   let regions = await allSettled(
     includedRegions(family.settings, skip).map(async (name) => {
-      const region = await lookAt(family, name, skip, 'before-repair')
+      const region = await probeRemaining(family, name, skip, 'before-repair')
       throwIfInterrupted(signal)
       onRegion?.(region)
       return region
@@ -75,7 +75,7 @@ export async function failOver(family: OpenFamily, request: FailoverRequest): Pr
       regions.map(async (before) => {
         // A Region that was silent would cost its timeouts again.
         if (!before.works && !needsRepair(before)) return before
-        const after = await lookAt(family, before.region, skip, 'after-repair')
+        const after = await probeRemaining(family, before.region, skip, 'after-repair')
         return signal.aborted ? before : after
       }),
     )
@@ -83,7 +83,7 @@ export async function failOver(family: OpenFamily, request: FailoverRequest): Pr
   return conclude(family, request, regions, repair)
 }
 
-async function lookAt(
+async function probeRemaining(
   family: OpenFamily,
   name: RegionName,
   skip: readonly string[],

@@ -17,11 +17,11 @@ const READ_LAG_MS = 5000
 
 /** Which password is wanted. By default it's the one that the source's Region serves. */
 export interface PasswordRequest {
-  /** It's needed if several users rotate together. */
+  /** A user must be named if several users rotate together. */
   readonly user?: string | undefined
   readonly region?: string | undefined
   readonly generation?: string | undefined
-  /** Whether it's that of `admin`, or with `user` that of `second-admin`, from `admin-state`. */
+  /** Whether the password is that of `admin`, or with `user` that of `second-admin`, from `admin-state`. */
   readonly admin?: boolean | undefined
   /** With `admin`, the password that was wanted at this time, in milliseconds since 1970. */
   readonly at?: number | undefined
@@ -104,7 +104,7 @@ export async function deliverPassword(
   })
 }
 
-/** By default it's what the Region's first cluster is known to have, which in a cold one is an older password. */
+/** The default is what the Region's first cluster is known to have, which in a cold one is an older password. */
 async function getAdminPassword(
   admins: OpenFamily,
   request: PasswordRequest,

@@ -35,40 +35,6 @@ const STANDBY = { region: EU, hsms: 1 }
 const COLD_CLUSTER: Layout = { clusters: [SOURCE, { region: EU, hsms: 0 }] }
 const ONLY_BACKUPS: Layout = { clusters: [SOURCE], backupRegions: [EU] }
 
-function check(world: World, options?: CheckOptions): Promise<FamilyCheck> {
-  return world.run((family) => checkFamily(family, options))
-}
-
-/** Returns the family's state, and then each finding as `severity CODE region`. */
-function summary({ state, findings }: FamilyCheck): string[] {
-  return [
-    state,
-    ...findings.map(({ severity, code, region }) => [severity, code, region].join(' ').trim()),
-  ]
-}
-
-function works({ regions }: FamilyCheck): (boolean | null)[] {
-  return regions.map((region) => region.works)
-}
-
-function failedLogins(world: World): number {
-  return world.calls.matching({ name: 'login' }).filter(({ outcome }) => outcome !== 'done').length
-}
-
-function deleteSecret(world: World, SecretId: string): void {
-  world.cloud.send(EU, 'DeleteSecret', { SecretId, ForceDeleteWithoutRecovery: true })
-}
-
-function emptySecret(world: World, Name: string): void {
-  deleteSecret(world, Name)
-  world.cloud.send(EU, 'CreateSecret', { Name })
-}
-
-function setAdminSource(world: World, adminPassword: PasswordSource): void {
-  const members = world.settings.members.map((member) => ({ ...member, adminPassword }))
-  world.settings = { ...world.settings, members: members as [Member, ...Member[]] }
-}
-
 describe('logins', () => {
   test.each([
     ['cloudhsm-cli', 3],
@@ -467,3 +433,37 @@ test("the metrics report an overdue password, and nothing about a lost Region's 
   expectScreen('check.prom', renderPrometheus(report))
   expectScreen('check-emf.txt', renderEmf(report))
 })
+
+function check(world: World, options?: CheckOptions): Promise<FamilyCheck> {
+  return world.run((family) => checkFamily(family, options))
+}
+
+/** Returns the family's state, and then each finding as `severity CODE region`. */
+function summary({ state, findings }: FamilyCheck): string[] {
+  return [
+    state,
+    ...findings.map(({ severity, code, region }) => [severity, code, region].join(' ').trim()),
+  ]
+}
+
+function works({ regions }: FamilyCheck): (boolean | null)[] {
+  return regions.map((region) => region.works)
+}
+
+function failedLogins(world: World): number {
+  return world.calls.matching({ name: 'login' }).filter(({ outcome }) => outcome !== 'done').length
+}
+
+function deleteSecret(world: World, SecretId: string): void {
+  world.cloud.send(EU, 'DeleteSecret', { SecretId, ForceDeleteWithoutRecovery: true })
+}
+
+function emptySecret(world: World, Name: string): void {
+  deleteSecret(world, Name)
+  world.cloud.send(EU, 'CreateSecret', { Name })
+}
+
+function setAdminSource(world: World, adminPassword: PasswordSource): void {
+  const members = world.settings.members.map((member) => ({ ...member, adminPassword }))
+  world.settings = { ...world.settings, members: members as [Member, ...Member[]] }
+}

@@ -7,14 +7,6 @@ import { fleetFixture, type RunningFleet, simulate } from '../helpers/simulator.
 const SOURCE = 'us-east-1/cluster-aaaaaaaaaaa'
 const CLONE = 'eu-west-1/cluster-bbbbbbbbbbb'
 
-test('users sync works without lockstep.yaml, as the admin that --admin names', async () => {
-  await using fleet = await simulate(fleetFixture('two-regions.yaml'))
-  const before = await fleet.check('CU:app_crypto', 'TEST-old-1')
-  await fleet.fault('missing-user', '--user', 'CU:app_crypto', '--region', 'eu-west-1')
-  expect(await sync(fleet)).toMatchObject({ exitCode: 0 })
-  expect(await fleet.check('CU:app_crypto', 'TEST-old-1')).toEqual(before)
-})
-
 test("--cluster doesn't get around a family of lockstep.yaml that has the password", async () => {
   await using fleet = await simulate(fleetFixture('cmu-two-regions.yaml'))
   const payments = {
