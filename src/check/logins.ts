@@ -6,7 +6,6 @@ import { cutShort } from '../common/text.js'
 import { type HsmClient, readListings } from '../hsm/hsm-client.js'
 import { listedFault, requireAdmin, requireRotatable } from '../hsm/listed-users.js'
 import { SessionPool } from '../hsm/session-pool.js'
-import { formatWhere, whereOf } from '../hsm/target.js'
 import { AdminGuard, requireNoAdminRefusal } from '../rotation/logins/admin-guard.js'
 import { type Attempt, type GuardedCluster, LoginGuard } from '../rotation/logins/login-guard.js'
 import { readValidState } from '../rotation/regions/region.js'
@@ -203,12 +202,11 @@ async function checkRotatedAdmin(
 function describeRefusal(
   cluster: GuardedCluster,
   user: HsmUserRef,
-  { works, accepted, refused }: Attempt,
+  { works, refused }: Attempt,
 ): string | null {
   if (works) return null
-  const isOfCluster = accepted.length === 0 && refused.length !== 1
-  const where = isOfCluster ? showCluster(cluster) : cutShort(refused.map(whereOf).map(formatWhere))
-  const refusal = `${where} refused the password of ${userKey(user)}`
+  const ids = refused.length > 0 ? refused.map(({ id }) => id) : [cluster.clusterId]
+  const refusal = `${cutShort(ids)} (${cluster.region}) refused the password of ${userKey(user)}`
   if (refused.length > 0) return refusal
   return `${refusal}\nThat was an earlier login. Failed logins lock a user, so only --retry makes another.`
 }
