@@ -3,8 +3,14 @@ import { writeFileSync } from 'node:fs'
 import { spawn } from '@lydell/node-pty'
 import headless from '@xterm/headless'
 
-/** The repair stores the current password, so the picture shows a routine rotation, not the first. */
-const SETUP = 'source scripts/sandbox.sh; lockstep repair payments --yes &> /dev/null'
+/**
+ * The merged config gives each HSM a server ID of its own. The repair stores the current password,
+ * so the picture shows a routine rotation, not the first.
+ */
+const SETUP = `source scripts/sandbox.sh
+lockstep config generate payments --out merged.cfg &> /dev/null
+export LOCKSTEP_CMU_CONFIG=$PWD/merged.cfg
+lockstep repair payments --yes &> /dev/null`
 const COMMAND = 'lockstep rotate start payments'
 const QUESTION = '(y/N)'
 const SIZE = { cols: 80, rows: 100 }
