@@ -1,6 +1,10 @@
-import { LockstepError, throwIfInterrupted } from '../common/errors.js'
+import pLimit from 'p-limit'
+import { LockstepError, orError, throwIfInterrupted } from '../common/errors.js'
 import type { OpenFamily } from '../family/family.js'
 import { readStatus, type Status } from './status.js'
+
+/** In turn, each family would wait anew for a silent Region. */
+const FAMILIES_AT_ONCE = 8
 
 /** What `status` has read. `readAt` is UTC, ISO 8601. */
 export interface StatusReport {
@@ -20,23 +24,21 @@ export async function readStatusReport(
   open: (name: string) => Promise<OpenFamily>,
   { skip = [], signal }: { skip?: readonly string[] | undefined; signal: AbortSignal },
 ): Promise<StatusReport> {
-  const families: Status[] = []
-  const errors: LockstepError[] = []
   let simulated = false
-  for (const name of names) {
-    try {
-      const family = await open(name)
-      // A skipped Region may belong to another family only.
-      const own = family.settings.regions.filter((region) => skip.includes(region))
-      const status = await readStatus(family, names.length > 1 ? own : skip)
-      simulated ||= await isSimulated(family, status)
-      families.push(status)
-    } catch (error) {
-      if (!(error instanceof LockstepError)) throw error
-      errors.push(error)
-    }
+  async function readOne(name: string): Promise<Status> {
     throwIfInterrupted(signal)
+    const family = await open(name)
+    // A skipped Region may belong to another family only.
+    const own = family.settings.regions.filter((region) => skip.includes(region))
+    const status = await readStatus(family, names.length > 1 ? own : skip)
+    if (await isSimulated(family, status)) simulated = true
+    return status
   }
+
+  const results = await pLimit(FAMILIES_AT_ONCE).map(names, (name) => orError(readOne(name)))
+  throwIfInterrupted(signal)
+  const families = results.flatMap((result) => (result instanceof LockstepError ? [] : [result]))
+  const errors = results.filter((result) => result instanceof LockstepError)
   if (errors.length > 0 && families.length === 0) throw errors[0]
   return { readAt: new Date().toISOString(), simulated, families, errors }
 }
