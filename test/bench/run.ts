@@ -16,7 +16,10 @@ const AWS_MS = 50
 const REGIONS = ['us-east-1', 'eu-west-1', 'ap-southeast-2']
 const ROUNDS = 3
 
-/** The shortest downtime is a change and a login in each of three stages, and one write of the secret. */
+/**
+ * The shortest downtime is a change and a login in each of three stages, and one write of the secret.
+ * lockstep also waits for three logouts, AWS's list of HSMs, a write of the state and two reads of the secret.
+ */
 const DOWNTIME_LIMIT_MS = 3 * 2 * HSM_MS + AWS_MS
 
 /** The bar is set for Debian's package, which an `aws` earlier on the PATH would hide. */
