@@ -1,7 +1,7 @@
-import type { UtilityName } from '../clusters/choose-utility.js'
 import type { Cluster } from '../clusters/cluster.js'
 import type { HsmUserRef } from '../common/hsm-user.js'
 import type { ClusterId, RegionName } from '../common/ids.js'
+import type { UtilityName } from '../common/utility.js'
 import type { Member, OpenFamily } from '../family/family.js'
 import type { Listing, TokenKey } from '../hsm/hsm-client.js'
 import type { Region } from '../rotation/regions/region.js'

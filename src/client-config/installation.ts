@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs'
-import type { UtilityName } from '../clusters/choose-utility.js'
 import { type Cluster, showCluster } from '../clusters/cluster.js'
 import { LockstepError } from '../common/errors.js'
+import type { UtilityName } from '../common/utility.js'
 
 /** An installation is what lockstep.yaml says about the utility of this host. */
 export interface Installation {

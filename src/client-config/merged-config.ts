@@ -1,5 +1,4 @@
 import { requireActive } from '../clusters/active.js'
-import type { UtilityName } from '../clusters/choose-utility.js'
 import {
   activeHsms,
   type Cluster,
@@ -10,6 +9,7 @@ import {
   showCluster,
 } from '../clusters/cluster.js'
 import type { ClusterId } from '../common/ids.js'
+import type { UtilityName } from '../common/utility.js'
 import { CONNECT_MS, chooseAddresses, hostnameOf, isHostname, type RoutedHsm } from './addresses.js'
 import { type CliDocument, newCliConfig, updatedCliConfig } from './cloudhsm-cli.js'
 import { type CmuDocument, mergedCmuConfig } from './cmu.js'

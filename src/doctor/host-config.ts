@@ -5,11 +5,11 @@ import {
 } from '../client-config/certificates.js'
 import { type HostConfig, readHostConfig } from '../client-config/host-config.js'
 import { inherit } from '../client-config/inheritance.js'
-import type { UtilityName } from '../clusters/choose-utility.js'
 import { type Cluster, hasAddress } from '../clusters/cluster.js'
 import { LockstepError, orError } from '../common/errors.js'
 import { errnoOf } from '../common/files.js'
 import { counted, formatDay } from '../common/text.js'
+import type { UtilityName } from '../common/utility.js'
 import type { OpenFamily } from '../family/family.js'
 import { type Observation, observe } from './observation.js'
 

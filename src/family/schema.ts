@@ -2,10 +2,10 @@
 // in docs/settings.md are made from it. A message continues the name of its key, and never has the
 // value, which may be a misplaced password.
 import * as z from 'zod'
-import { UTILITIES } from '../clusters/choose-utility.js'
 import { readClusterRef } from '../clusters/cluster.js'
 import { type HsmUserRef, isReserved, isUserName, readUserRef } from '../common/hsm-user.js'
 import { type ClusterId, isRegionName, type RegionName } from '../common/ids.js'
+import { UTILITIES } from '../common/utility.js'
 import { PASSWORD_SOURCE, SOURCE_FORMS } from './password-source.js'
 
 const UNIT_MS = { s: 1000, m: 60_000, h: 3_600_000, d: 86_400_000 }

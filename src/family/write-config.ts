@@ -10,11 +10,11 @@ import {
 } from '../client-config/host-config.js'
 import { chooseUtility, type Installation } from '../client-config/installation.js'
 import { type GeneratedConfig, generateConfig } from '../client-config/merged-config.js'
-import type { UtilityName } from '../clusters/choose-utility.js'
 import { showCluster } from '../clusters/cluster.js'
 import { throwIfInterrupted } from '../common/errors.js'
 import { fileError, readText, requireReplaceable, writeFileAtomically } from '../common/files.js'
 import { shellWord } from '../common/text.js'
+import type { UtilityName } from '../common/utility.js'
 import { chooseClusters, type NamedClusters } from './choose-clusters.js'
 import type { OpenFamily } from './family.js'
 

@@ -1,12 +1,12 @@
 import type { ZodType } from 'zod'
 import type { Installation } from '../client-config/installation.js'
-import type { UtilityName } from '../clusters/choose-utility.js'
 import type { Cluster } from '../clusters/cluster.js'
 import { type ErrorCode, LockstepError } from '../common/errors.js'
 import type { HsmUser, HsmUserRef } from '../common/hsm-user.js'
 import type { ClusterId } from '../common/ids.js'
 import type { Operator } from '../common/operator.js'
 import type { Secret } from '../common/secret.js'
+import type { UtilityName } from '../common/utility.js'
 import { formatWhere, type Target, type Where } from './target.js'
 import type { Transcript } from './transcript.js'
 

@@ -1,6 +1,6 @@
-import type { UtilityName } from '../clusters/choose-utility.js'
 import { activeHsms, type Cluster, type HsmEndpoint } from '../clusters/cluster.js'
 import type { ClusterId, HsmId, RegionName } from '../common/ids.js'
+import type { UtilityName } from '../common/utility.js'
 
 /** A target has the ID of its cluster, or with CMU of its HSM. */
 export type TargetId = ClusterId | HsmId

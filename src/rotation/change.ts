@@ -1,6 +1,6 @@
-import type { UtilityName } from '../clusters/choose-utility.js'
 import type { LockstepError } from '../common/errors.js'
 import type { ClusterId, HsmId, RegionName } from '../common/ids.js'
+import type { UtilityName } from '../common/utility.js'
 import type { PasswordSource } from '../family/family.js'
 import type { Status } from './status.js'
 

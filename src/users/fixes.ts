@@ -1,4 +1,3 @@
-import type { UtilityName } from '../clusters/choose-utility.js'
 import { orError } from '../common/errors.js'
 import { groupBy } from '../common/group-by.js'
 import {
@@ -11,6 +10,7 @@ import {
   sameUser,
 } from '../common/hsm-user.js'
 import { cutShort, shellWord } from '../common/text.js'
+import type { UtilityName } from '../common/utility.js'
 import type { OpenFamily } from '../family/family.js'
 import { skipFlags } from '../family/skip.js'
 import type { Listing } from '../hsm/hsm-client.js'

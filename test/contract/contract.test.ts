@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals'
-import { UTILITIES } from '../../src/clusters/choose-utility.js'
+import { UTILITIES } from '../../src/common/utility.js'
 import { runUtilitiesInProcess } from '../helpers/in-process-utilities.js'
 import { isInstalled } from '../helpers/installed.js'
 import { OLD } from '../hsm/fleet.js'

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
-import type { UtilityName } from '../../src/clusters/choose-utility.js'
 import { findUser } from '../../src/common/hsm-user.js'
 import { generatePassword, type Login } from '../../src/common/password.js'
+import type { UtilityName } from '../../src/common/utility.js'
 import { type Belief, Skipped } from './belief.js'
 import { type HsmLab, logIn, requireDone, runCli, SEND } from './hsm-lab.js'
 

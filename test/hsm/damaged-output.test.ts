@@ -1,7 +1,7 @@
 import { describe, expect, jest, test } from '@jest/globals'
 import fc from 'fast-check'
-import type { UtilityName } from '../../src/clusters/choose-utility.js'
 import { LockstepError } from '../../src/common/errors.js'
+import type { UtilityName } from '../../src/common/utility.js'
 import { type Answer, HsmFailure } from '../../src/hsm/hsm-client.js'
 import type { startInTerminal } from '../../src/hsm/process/terminal.js'
 import { Transcript } from '../../src/hsm/transcript.js'

@@ -1,8 +1,8 @@
 import { afterEach } from '@jest/globals'
 import { LOCATIONS } from '../../src/client-config/installation.js'
-import type { UtilityName } from '../../src/clusters/choose-utility.js'
 import type { ClusterId, EniIp, HsmId, RegionName } from '../../src/common/ids.js'
 import { Secret } from '../../src/common/secret.js'
+import type { UtilityName } from '../../src/common/utility.js'
 import {
   type ClientOptions,
   type CommandOptions,

@@ -1,7 +1,7 @@
 import type * as z from 'zod'
-import type { UtilityName } from '../../src/clusters/choose-utility.js'
 import type { ClusterId, RegionName } from '../../src/common/ids.js'
 import { Secret } from '../../src/common/secret.js'
+import type { UtilityName } from '../../src/common/utility.js'
 import type { FamilySettings, Member } from '../../src/family/family.js'
 import { buildFleet } from '../../src/simulator/fleet/build-fleet.js'
 import type { Fleet } from '../../src/simulator/fleet/fleet.js'

@@ -1,7 +1,7 @@
-import type { UtilityName } from '../../src/clusters/choose-utility.js'
 import type { HsmUser, HsmUserRef } from '../../src/common/hsm-user.js'
 import type { Secret } from '../../src/common/secret.js'
 import { sha256 } from '../../src/common/sha256.js'
+import type { UtilityName } from '../../src/common/utility.js'
 import {
   type Answer,
   type ApprovalToken,

@@ -1,7 +1,7 @@
 import { Flags } from '@oclif/core'
-import { UTILITIES } from '../../clusters/choose-utility.js'
 import { EXIT } from '../../common/errors.js'
 import { formatJson } from '../../common/printable.js'
+import { UTILITIES } from '../../common/utility.js'
 import { writeConfig } from '../../family/write-config.js'
 import { ClustersCommand, clusterFlags } from '../../ui/clusters-command.js'
 import { familyArg, fileFlag, outFlag, skipFlag } from '../../ui/flags.js'

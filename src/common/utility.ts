@@ -4,4 +4,5 @@
  */
 export const UTILITIES = ['cmu', 'cloudhsm-cli'] as const
 
+/** lockstep.yaml and `--utility` name a utility in this way. */
 export type UtilityName = (typeof UTILITIES)[number]
