@@ -216,7 +216,10 @@ function checkAge(family: OpenFamily, { state, dueAt, regions }: Status, finding
       'note',
       'PASSWORD_UNKNOWN',
       "the state has no password yet, so a failover couldn't set one",
-      ['To store the current one:', family.commandLine('repair', ...flags)],
+      [
+        'If you want lockstep to handle failovers, store it:',
+        family.commandLine('repair', ...flags),
+      ],
     )
   if (dueAt !== null && family.clock.now() > Date.parse(dueAt) + Math.min(GRACE_MS, everyMs / 2))
     findings.add('error', 'OVERDUE', `a new password was due on ${formatDay(dueAt)}`, next)

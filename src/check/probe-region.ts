@@ -11,6 +11,7 @@ import { readSecrets } from '../rotation/regions/served-secret.js'
 import { emptySlots, includesLogin } from '../rotation/regions/slots.js'
 import { ifRunning } from '../state/document.js'
 import type { StoredState } from '../state/stored-state.js'
+import { promptFlag } from '../users/fixes.js'
 import { Findings } from './findings.js'
 import { tryRegion } from './logins.js'
 import type { Probe, ProbeOptions } from './probe.js'
@@ -142,7 +143,7 @@ function reportUnserved(probe: Probe, served: readonly Login[], given: readonly 
         `the state in ${name} has no password of ${userKey(user)} to try`,
         [
           'To try the one that your applications have:',
-          probe.commandLine('check', '--current-password', 'prompt'),
+          probe.commandLine('check', promptFlag(probe.family, user)),
         ],
       )
     } else {

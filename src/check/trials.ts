@@ -33,7 +33,12 @@ async function suggestForTrials(
   if (right.length > 0) {
     const commandLine = family.commandLine.bind(family)
     const scope = { family, families: [family], skip, utility, commandLine }
-    return suggestFix(scope, { user, right, wrong })
+    const fix = await suggestFix(scope, { user, right, wrong })
+    if (wrong.length < right.length) return fix
+    return [
+      "Make sure that this isn't an old password: the fix overwrites the other one for good.",
+      ...fix,
+    ]
   }
 
   if (!wrong.some(({ users }) => findUser(users, user)))

@@ -13,7 +13,7 @@ export const EXIT = {
 export const ERROR_CODES = {
   USAGE: 'The command line is wrong, or a question needs a terminal.',
   SETTINGS_INVALID: 'lockstep.yaml is missing, wrong or not trusted.',
-  PASSWORD_UNUSABLE: "A password can't be read from its source, or no HSM could have it.",
+  PASSWORD_UNUSABLE: "A password can't be read or typed, or the state's passphrase is wrong.",
   FILE_UNUSABLE: "A file or folder of this host can't be read or written.",
   CLIENT_CONFIG_UNUSABLE: "A client config can't be parsed, or doesn't fit the clusters.",
   AWS_SIGN_IN_FAILED: "There are no valid AWS credentials, or a role can't be assumed.",

@@ -111,15 +111,10 @@ async function observeClusters(
   if (client === null || reached === undefined) return [installed, ...checks]
 
   // CMU shows what it can do only once it has reached an HSM.
-  const prompt = Promise.resolve(
-    client.requirePasswordPrompt?.(reached.target, family.operator.signal),
-  )
+  const trial = client.requirePasswordPrompt?.(reached.target, family.operator.signal)
+  const fault = trial && (await orError(trial))
   return [
-    await observe(
-      'utility',
-      null,
-      prompt.then(() => installed.message),
-    ),
+    { ...installed, ...fault?.toJSON() },
     ...checks,
     await observe('users', null, checkUsers(family, listings)),
   ]

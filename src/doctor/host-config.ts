@@ -56,6 +56,6 @@ async function checkCertificates(
   if (fault !== null && errnoOf(fault) !== 'EACCES') throw fault
   const { caFile } = certificates
   const expiry = readExpiry(caFile)
-  if (expiry === null) return `${caFile} is left to the utility to check`
+  if (expiry === null) return `${caFile} wasn't checked, since lockstep can't read it`
   return `${caFile} expires on ${formatDay(expiry)}`
 }

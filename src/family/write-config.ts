@@ -82,7 +82,7 @@ async function generate(
   const { clusters, cold, omitted, listed } = await chooseClusters(from, skip)
 
   const installation: Installation = 'settings' in from ? from.settings : {}
-  const usual = chooseUtility(installation, clusters)
+  const usual = installation.utility ?? chooseUtility(installation, clusters)
   const choice = flag ?? (existing ?? named)?.content?.utility ?? usual
   const utility = chooseUtility({ utility: choice }, clusters)
   // The family's `client-config` is that of its own utility.

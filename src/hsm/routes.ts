@@ -57,7 +57,7 @@ export function explainFailedStart(
     const fault = findCertificateFault(entry, cluster, Date.now())
     if (fault === null) continue
     return new LockstepError(fault.code, `${fault.message}\n${error.detail}`, {
-      hints: fault.hints,
+      hints: [...fault.hints, ...error.hints],
     })
   }
   return error

@@ -39,9 +39,13 @@ export class FileKey {
     })
     // The library's messages may quote the key.
     return decrypt(bytes, stateKey ?? (await this.readStateKey(false))).catch(() => {
-      throw new LockstepError('STATE_UNUSABLE', `the state's key doesn't open ${this.path}`, {
-        hints: ['Use the passphrase or identity that the state was created with.'],
-      })
+      throw new LockstepError(
+        'PASSWORD_UNUSABLE',
+        `the passphrase or key doesn't open ${this.path}`,
+        {
+          hints: ['Use the passphrase or identity that the state was created with.'],
+        },
+      )
     })
   }
 

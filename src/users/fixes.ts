@@ -63,10 +63,8 @@ export async function suggestForListings(
   if (wrong.length > 0) return suggestFix(scope, { user, right, wrong })
 
   const otherId = whereRow(listings, name, (row) => row.userId !== user.userId)
-  if (otherId.length > 0) {
-    const reason = `lockstep can't change the ID of ${name}, and rotates it by name anyway.`
-    return byHand(scope, 'delete', user, otherId, reason)
-  }
+  if (otherId.length > 0)
+    return [`lockstep can't change the ID of ${name}, and rotates it by name anyway.`]
   if (whereRow(listings, name, (row) => Boolean(row.loginFailureCount)).length > 0) {
     const reason = `An HSM that counts failed logins of ${name} may have another password.`
     const commands = withPassword(scope, 'check', user, listings)
@@ -95,8 +93,12 @@ export async function suggestFix(scope: FixScope, difference: Difference): Promi
     return ['To set the stored password, which also unlocks or creates the user:', command]
   }
 
-  const sync = syncCommand(scope, difference)
-  if (sync) return [`To copy ${user.name}, unless it was deleted or changed on purpose:`, sync]
+  const bySource = groupBy(wrong, (listing) => chooseSource(difference, listing))
+  const syncs = [...bySource].map(([from, to]) =>
+    from ? syncCommand(scope, user, from, to) : null,
+  )
+  if (syncs.every((sync) => sync !== null))
+    return [`To copy ${user.name}, unless it was deleted or changed on purpose:`, ...syncs]
 
   // A repair adopts only a password that some target accepts.
   const repair = right.length > 0 && withPassword(scope, 'repair', user, [...right, ...wrong])
@@ -109,12 +111,21 @@ export async function suggestFix(scope: FixScope, difference: Difference): Promi
   return byHand(scope, 'change-password', user, wrong, reason)
 }
 
+/** Another clone may have another password, and so may an HSM that has counted failed logins. */
+function chooseSource({ user, right }: Difference, to: Listing): Listing | undefined {
+  const siblings = right.filter(({ target }) => target.clusterId === to.target.clusterId)
+  const candidates = siblings.length > 0 ? siblings : right
+  return candidates.find(({ users }) => !findUser(users, user)?.loginFailureCount) ?? candidates[0]
+}
+
 /** Writes the `users sync` from a right target to the wrong ones, or returns null if that can't fix them. */
-function syncCommand(scope: FixScope, { user, right, wrong }: Difference): string | null {
-  // Clones may have different passwords, so an HSM of the same cluster is the safer source.
-  const sibling = right.find(({ target }) => target.clusterId === wrong[0]?.target.clusterId)
-  const from = sibling ?? right[0]
-  const row = from && findUser(from.users, user)
+function syncCommand(
+  scope: FixScope,
+  user: HsmUserRef,
+  from: Listing,
+  wrong: readonly Listing[],
+): string | null {
+  const row = findUser(from.users, user)
   if (!row || !wrong.every((listing) => canReceive(scope.utility, listing, row))) return null
 
   const flags = [

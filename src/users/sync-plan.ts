@@ -4,7 +4,7 @@ import { hasAddress, readClusterRef, showCluster } from '../clusters/cluster.js'
 import { LockstepError } from '../common/errors.js'
 import { findUser, type HsmUser, type HsmUserRef, sameUser, userKey } from '../common/hsm-user.js'
 import { looksLikePlace } from '../common/ids.js'
-import { cutShort } from '../common/text.js'
+import { counted, cutShort } from '../common/text.js'
 import type { OpenFamily } from '../family/family.js'
 import type { Listing } from '../hsm/hsm-client.js'
 import { canSyncUser, lacksUser, requireRotatable, similarUsers } from '../hsm/listed-users.js'
@@ -53,7 +53,7 @@ function findServer({ host, targets }: Clones, serverId: number): Target {
 
   let reason = `${host.path} has ${hostname} for it, which isn't the address of one of these HSMs.`
   if (hostname === undefined)
-    reason = `${host.path} doesn't have it, or disables it or an earlier server.`
+    reason = `${host.path} begins with ${counted(host.servers.length, 'enabled server')}, counted from 0.`
   if (host.content === null) reason = `Server IDs come from ${host.path}, which doesn't exist.`
   throw new LockstepError('USAGE', `can't tell which HSM is server ${serverId}\n${reason}`, {
     hints: [

@@ -73,7 +73,7 @@ test.each([
 test("another key can't write, not even in a new Region", async () => {
   await append('first')
   const state = openState(await generateIdentity(), 'eu-west-1' as RegionName)
-  expect((await errorOf(append('second', state))).code).toBe('STATE_UNUSABLE')
+  expect((await errorOf(append('second', state))).code).toBe('PASSWORD_UNUSABLE')
 })
 
 test.each([

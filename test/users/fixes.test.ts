@@ -55,9 +55,15 @@ describe('users list', () => {
   })
 
   test('a missing user is copied from its own cluster, whose password may differ', async () => {
-    await start(CMU, { 0: [CHANGED], 1: [CHANGED], 3: [MISSING] })
+    await start(CMU, { 0: [CHANGED], 1: [MISSING], 3: [MISSING] })
     await paste(await lockstep(`users list ${CLUSTERS}`))
     expect(await wrongHsms()).toEqual(HSMS.slice(0, 2))
+  })
+
+  test("a missing user isn't copied from an HSM that has counted failed logins", async () => {
+    await start(CMU, { 0: [{ ...CHANGED, failures: 2 }], 2: [MISSING], 3: [MISSING] })
+    await paste(await lockstep(`users list ${CLUSTERS}`))
+    expect(await wrongHsms()).toEqual(HSMS.slice(0, 1))
   })
 
   test('if a state has the password, the printed command works, also with --cluster', async () => {
@@ -119,6 +125,14 @@ describe('check --current-password after init', () => {
     await lockstep(`init main --user app ${CLUSTERS}`)
     await lockstep(commandsOf(await lockstep(`${CHECK} --skip ${EU}`)).at(-1) ?? '')
     expect(await wrongHsms()).toEqual([])
+  })
+
+  test("after a wrong passphrase, check can't tell, and blames no Region", async () => {
+    await start(CMU, {})
+    await lockstep(`init main --user app ${CLUSTERS}`)
+    await lockstep('repair --current-password prompt')
+    askSecret.mockResolvedValueOnce(new Secret('TEST-mistyped'))
+    expect((await run('check')).exitCode).toBe(3)
   })
 
   test('after a typo, the last command only checks again', async () => {

@@ -41,7 +41,7 @@ export function renderUsers({ listings, differing, errors, next }: UserReport): 
     ),
     '',
     renderTable(['  USER', ...titles], rows),
-    'A listing doesn\'t show passwords. "lockstep check" tries them.',
+    'A listing doesn\'t show passwords. After init, "check --current-password prompt" tries one.',
     '',
     ...errors.map(
       ({ message }) => `${marks().failed} Not listed: ${message.replaceAll('\n', '\n  ')}`,
@@ -103,7 +103,7 @@ export function renderSyncResult({ plan, sent, error }: SyncResult): string {
       ? `${marks().ok} ${plan.command} reported success for ${userKey(plan.user)}`
       : `${marks().failed} The replication of ${userKey(plan.user)} is incomplete`,
     ...columns(rows),
-    "No login has verified the user's password.",
+    'No login has verified the password. After init, "check --current-password prompt" does.',
   ].join('\n')
 }
 
