@@ -6,15 +6,11 @@ import { cutShort } from '../common/text.js'
 import { type HsmClient, readListings } from '../hsm/hsm-client.js'
 import { listedFault, requireAdmin, requireRotatable } from '../hsm/listed-users.js'
 import { SessionPool } from '../hsm/session-pool.js'
-import { AdminGuard, requireNoAdminRefusal } from '../rotation/logins/admin-guard.js'
-import { type Attempt, type GuardedCluster, LoginGuard } from '../rotation/logins/login-guard.js'
-import { readValidState } from '../rotation/regions/region.js'
-import { emptySlots, includesLogin, oneForEachSlot } from '../rotation/regions/slots.js'
-import {
-  type ActiveCluster,
-  activeClusters,
-  requireChangeable,
-} from '../rotation/regions/targets.js'
+import { AdminGuard, requireNoAdminRefusal } from '../regions/logins/admin-guard.js'
+import { type Attempt, type GuardedCluster, LoginGuard } from '../regions/logins/login-guard.js'
+import { readValidState } from '../regions/region.js'
+import { emptySlots, includesLogin, oneForEachSlot } from '../regions/slots.js'
+import { type ActiveCluster, activeClusters, requireChangeable } from '../regions/targets.js'
 import { hasLogin, wantedGeneration } from '../state/history.js'
 import type { StoredState } from '../state/stored-state.js'
 import type { Probe, ProbeOptions } from './probe.js'

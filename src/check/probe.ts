@@ -4,7 +4,7 @@ import type { ClusterId, RegionName } from '../common/ids.js'
 import type { UtilityName } from '../common/utility.js'
 import type { Member, OpenFamily } from '../family/family.js'
 import type { Listing, TokenKey } from '../hsm/hsm-client.js'
-import type { Region } from '../rotation/regions/region.js'
+import type { Region } from '../regions/region.js'
 import type { Findings } from './findings.js'
 
 /** What was seen in one Region. Further checks add their findings to it. */

@@ -1,5 +1,5 @@
 import { EXIT } from '../common/errors.js'
-import { readStatusReport, type StatusReport } from '../rotation/status-report.js'
+import { readStatusReport, type StatusReport } from '../regions/status-report.js'
 import { BaseCommand } from '../ui/base-command.js'
 import { exitCodeOf, renderError } from '../ui/errors.js'
 import { familiesArg, fileFlag, formatFlag, outFlag, skipFlag, verboseFlag } from '../ui/flags.js'

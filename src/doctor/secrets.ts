@@ -5,9 +5,9 @@ import type { RegionName } from '../common/ids.js'
 import type { OpenFamily, PasswordSource } from '../family/family.js'
 import { parseSecretSource, readPassword } from '../family/password-source.js'
 import { adminPlaces } from '../family/settings.js'
-import { readValidState } from '../rotation/regions/region.js'
-import { ServedSecret, secretsOf } from '../rotation/regions/served-secret.js'
-import type { Slot } from '../rotation/regions/slots.js'
+import { readValidState } from '../regions/region.js'
+import { ServedSecret, secretsOf } from '../regions/served-secret.js'
+import type { Slot } from '../regions/slots.js'
 import { type Observation, observe } from './observation.js'
 
 /** Reads a Region's state and secrets. The hint for a missing one is AWS's command that creates it. */

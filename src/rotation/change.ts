@@ -2,7 +2,7 @@ import type { LockstepError } from '../common/errors.js'
 import type { ClusterId, HsmId, RegionName } from '../common/ids.js'
 import type { UtilityName } from '../common/utility.js'
 import type { PasswordSource } from '../family/family.js'
-import type { Status } from './status.js'
+import type { Status } from '../regions/status.js'
 
 /** A flag's `[USER=]SOURCE`. `user` is as it was typed, and null if it was left out. */
 export interface UserPasswordSource {

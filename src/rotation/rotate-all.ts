@@ -3,10 +3,10 @@ import { allSettled } from '../common/all-settled.js'
 import { LockstepError, orError, throwIfInterrupted } from '../common/errors.js'
 import { userKey } from '../common/hsm-user.js'
 import type { OpenFamily } from '../family/family.js'
+import { readStatus } from '../regions/status.js'
 import type { ChangeResult, PlanSummary } from './change.js'
 import { runChange } from './run-change.js'
 import { type IdleResult, type JobRequest, rotateIfDue } from './schedule.js'
-import { readStatus } from './status.js'
 
 /** What `rotate start --all` was asked to do. `skip` has Regions, which a family needn't have. */
 export interface AllRequest extends JobRequest {

@@ -2,11 +2,11 @@ import { LockstepError } from '../common/errors.js'
 import { formatMinute } from '../common/text.js'
 import type { OpenFamily } from '../family/family.js'
 import { skipFlags } from '../family/skip.js'
+import { readableRegions, surveyRegions } from '../regions/region.js'
+import { type Status, statusOf } from '../regions/status.js'
 import type { RegionState } from '../state/document.js'
 import type { ChangeRequest, ChangeResult } from './change.js'
-import { readableRegions, surveyRegions } from './regions/region.js'
 import { runChange } from './run-change.js'
-import { type Status, statusOf } from './status.js'
 
 /** What a job may ask for. Only a person may take a running lease, or retry a refused password. */
 export type JobRequest = Pick<ChangeRequest, 'skip' | 'reason' | 'confirm'>

@@ -8,14 +8,14 @@ import type { OpenFamily, PasswordSource } from '../family/family.js'
 import type { AdminPassword } from '../family/password-source.js'
 import type { HsmSession } from '../hsm/hsm-client.js'
 import type { Target } from '../hsm/target.js'
-import { readAdminPasswords, readAdminState } from '../rotation/admins/admin-state.js'
+import { readAdminPasswords, readAdminState } from '../regions/admins/admin-state.js'
 import {
   AdminGuard,
   describeAdminRefusal,
   requireNoAdminRefusal,
   sendAdminLogins,
-} from '../rotation/logins/admin-guard.js'
-import { readValidState } from '../rotation/regions/region.js'
+} from '../regions/logins/admin-guard.js'
+import { readValidState } from '../regions/region.js'
 import { ifRunning } from '../state/document.js'
 import type { StoredState } from '../state/stored-state.js'
 import { adminOf, type Clones } from './clones.js'

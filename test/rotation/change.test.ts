@@ -1,7 +1,7 @@
 import { describe, expect, test } from '@jest/globals'
 import { Secret } from '../../src/common/secret.js'
+import { readStatus } from '../../src/regions/status.js'
 import type { ChangeRequest } from '../../src/rotation/change.js'
-import { readStatus } from '../../src/rotation/status.js'
 import { errorOf } from '../helpers/errors.js'
 import {
   ADMIN,

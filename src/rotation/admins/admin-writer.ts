@@ -5,9 +5,9 @@ import type { Login } from '../../common/password.js'
 import type { OpenFamily } from '../../family/family.js'
 import type { HsmSession } from '../../hsm/hsm-client.js'
 import { whereOf } from '../../hsm/target.js'
+import type { RunningCluster, StagePart } from '../../regions/targets.js'
 import { setUserRecord } from '../../state/document.js'
 import { generationWith } from '../../state/history.js'
-import type { RunningCluster, StagePart } from '../regions/targets.js'
 import { HsmWriter } from '../steps/hsm-writer.js'
 
 /**

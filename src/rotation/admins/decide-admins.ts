@@ -1,5 +1,9 @@
 import type { Login } from '../../common/password.js'
 import type { Member } from '../../family/family.js'
+import { firstAdminLogin } from '../../regions/admins/admin-state.js'
+import type { AdminGuard } from '../../regions/logins/admin-guard.js'
+import { historyOf } from '../../regions/region.js'
+import { loginsOf } from '../../regions/slots.js'
 import {
   type History,
   isKnown,
@@ -7,13 +11,9 @@ import {
   newGeneration,
   withDecision,
 } from '../../state/history.js'
-import type { AdminGuard } from '../logins/admin-guard.js'
 import { newLogins, unfinishedAdmins } from '../plan/intent.js'
 import type { Plan, RegionPlan } from '../plan/plan.js'
-import { historyOf } from '../regions/region.js'
-import { loginsOf } from '../regions/slots.js'
 import type { Change, Goal } from '../steps/decide.js'
-import { firstAdminLogin } from './admin-state.js'
 
 /**
  * Takes the place of `decide` for the admins. It finds one that can log in on each cluster, and adopts

@@ -1,9 +1,9 @@
 import { formatList } from '../../common/text.js'
 import type { OpenFamily } from '../../family/family.js'
+import { unpublishedSources } from '../../regions/admins/admin-secret.js'
+import { requireAdmins } from '../../regions/admins/admin-state.js'
 import type { ChangeRequest, ChangeResult } from '../change.js'
 import { runChange } from '../run-change.js'
-import { unpublishedSources } from './admin-secret.js'
-import { requireAdmins } from './admin-state.js'
 
 /** What `rotate admin` was asked to do. It can't skip anything, and generates both passwords. */
 export type AdminRequest = Pick<

@@ -4,6 +4,8 @@ import { generatePassword, type Login } from '../../common/password.js'
 import type { FamilySettings, OpenFamily } from '../../family/family.js'
 import type { Listing } from '../../hsm/hsm-client.js'
 import { listedFault } from '../../hsm/listed-users.js'
+import { historyOf, type Region, refusesAny, servedLogins } from '../../regions/region.js'
+import { emptySlots, includesLogin, loginsOf, oneForEachSlot } from '../../regions/slots.js'
 import type { Generation } from '../../state/document.js'
 import {
   type History,
@@ -13,8 +15,6 @@ import {
   wantedGeneration,
 } from '../../state/history.js'
 import type { ChangeRequest } from '../change.js'
-import { historyOf, type Region, refusesAny, servedLogins } from '../regions/region.js'
-import { emptySlots, includesLogin, loginsOf, oneForEachSlot } from '../regions/slots.js'
 
 // The rules for which passwords a command wants. They do no I/O, so the plan and `decide` share them.
 

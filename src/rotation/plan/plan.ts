@@ -17,21 +17,21 @@ import {
   requireRotatable,
 } from '../../hsm/listed-users.js'
 import type { SessionPool } from '../../hsm/session-pool.js'
-import { ifRunning } from '../../state/document.js'
-import { hasUser, rollbackTarget } from '../../state/history.js'
-import type { StoredState } from '../../state/stored-state.js'
-import { readAdminState } from '../admins/admin-state.js'
-import type { ChangeRequest } from '../change.js'
-import { requireNoAdminRefusal } from '../logins/admin-guard.js'
+import { readAdminState } from '../../regions/admins/admin-state.js'
+import { requireNoAdminRefusal } from '../../regions/logins/admin-guard.js'
 import {
   damageError,
   historyOf,
   type Region,
   readableRegions,
   type Survey,
-} from '../regions/region.js'
-import { loginsOf } from '../regions/slots.js'
-import { type RunningCluster, runningClusters } from '../regions/targets.js'
+} from '../../regions/region.js'
+import { loginsOf } from '../../regions/slots.js'
+import { type RunningCluster, runningClusters } from '../../regions/targets.js'
+import { ifRunning } from '../../state/document.js'
+import { hasUser, rollbackTarget } from '../../state/history.js'
+import type { StoredState } from '../../state/stored-state.js'
+import type { ChangeRequest } from '../change.js'
 import { matchUsers, type UserSource } from './given-passwords.js'
 import {
   currentLogins,

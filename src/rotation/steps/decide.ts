@@ -4,6 +4,10 @@ import { LockstepError } from '../../common/errors.js'
 import { userKey } from '../../common/hsm-user.js'
 import type { ClusterId } from '../../common/ids.js'
 import type { Login } from '../../common/password.js'
+import type { LoginGuard } from '../../regions/logins/login-guard.js'
+import { historyOf, type Region, servedLogins } from '../../regions/region.js'
+import { emptySlots, includesLogin, loginFor, loginsOf, slotsOf } from '../../regions/slots.js'
+import type { RunningCluster } from '../../regions/targets.js'
 import type { Decision, Generation, RegionState } from '../../state/document.js'
 import {
   generationById,
@@ -15,7 +19,6 @@ import {
   wantedGeneration,
   withDecision,
 } from '../../state/history.js'
-import type { LoginGuard } from '../logins/login-guard.js'
 import {
   adoptionHints,
   currentLogins,
@@ -27,9 +30,6 @@ import {
   requireRollbackTarget,
 } from '../plan/intent.js'
 import type { Plan, RegionPlan } from '../plan/plan.js'
-import { historyOf, type Region, servedLogins } from '../regions/region.js'
-import { emptySlots, includesLogin, loginFor, loginsOf, slotsOf } from '../regions/slots.js'
-import type { RunningCluster } from '../regions/targets.js'
 
 /** The passwords of `--current-password` and `--new-password`. */
 export interface GivenPasswords {

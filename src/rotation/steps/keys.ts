@@ -4,7 +4,7 @@ import { LockstepError } from '../../common/errors.js'
 import { sameName, sameUser, userKey } from '../../common/hsm-user.js'
 import { counted, cutShort, shellWord } from '../../common/text.js'
 import type { TokenKey } from '../../hsm/hsm-client.js'
-import type { LoginGuard } from '../logins/login-guard.js'
+import type { LoginGuard } from '../../regions/logins/login-guard.js'
 import type { Goal } from './decide.js'
 import type { Run } from './run.js'
 

@@ -6,9 +6,9 @@ import { isoTime } from '../../common/clock.js'
 import { LockstepError, orError, throwIfInterrupted } from '../../common/errors.js'
 import type { RegionName } from '../../common/ids.js'
 import type { OpenFamily } from '../../family/family.js'
+import type { Region } from '../../regions/region.js'
 import { ifRunning, type RegionState } from '../../state/document.js'
 import type { StoredState } from '../../state/stored-state.js'
-import type { Region } from '../regions/region.js'
 
 /** A lease lasts this long plus the response timeout, so no command is under way when it expires. */
 const LEASE_MS = 15 * 60_000

@@ -1,5 +1,5 @@
 import type { Step } from '../../common/operator.js'
-import type { LoginGuard } from '../logins/login-guard.js'
+import type { LoginGuard } from '../../regions/logins/login-guard.js'
 import type { Plan } from '../plan/plan.js'
 import type { Change, Goal } from './decide.js'
 import type { HsmWriter } from './hsm-writer.js'

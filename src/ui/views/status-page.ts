@@ -1,7 +1,7 @@
 import { formatDay, formatMinute, formatSecond } from '../../common/text.js'
 import { VERSION } from '../../common/version.js'
-import type { RegionStatus, Status } from '../../rotation/status.js'
-import type { StatusReport } from '../../rotation/status-report.js'
+import type { RegionStatus, Status } from '../../regions/status.js'
+import type { StatusReport } from '../../regions/status-report.js'
 import {
   type Content,
   type Fact,

@@ -8,7 +8,7 @@ import type {
   GenerationStatus,
   RegionStatus,
   Status,
-} from '../../rotation/status.js'
+} from '../../regions/status.js'
 import { renderHints } from '../errors.js'
 import { marks, paint, type Tone } from '../style.js'
 import { columns, renderTable } from '../table.js'

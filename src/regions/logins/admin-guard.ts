@@ -13,7 +13,7 @@ import type { Target } from '../../hsm/target.js'
 import { setRefused, wasRefused } from '../../state/document.js'
 import type { StoredState } from '../../state/stored-state.js'
 import { adminLogins, type ClusterWithState, readAdminState } from '../admins/admin-state.js'
-import { includesLogin } from '../regions/slots.js'
+import { includesLogin } from '../slots.js'
 import { logIn, refusedError, remember } from './login.js'
 
 /** The users' state must never have an admin's password, so this word stands for a refused one. */

@@ -1,10 +1,10 @@
-import { requireActive } from '../../clusters/active.js'
-import { activeHsms, type Cluster, showCluster } from '../../clusters/cluster.js'
-import { LockstepError } from '../../common/errors.js'
-import type { UtilityName } from '../../common/utility.js'
-import type { FamilySettings, Member } from '../../family/family.js'
-import { activeTargets, type Target } from '../../hsm/target.js'
-import type { StoredState } from '../../state/stored-state.js'
+import { requireActive } from '../clusters/active.js'
+import { activeHsms, type Cluster, showCluster } from '../clusters/cluster.js'
+import { LockstepError } from '../common/errors.js'
+import type { UtilityName } from '../common/utility.js'
+import type { FamilySettings, Member } from '../family/family.js'
+import { activeTargets, type Target } from '../hsm/target.js'
+import type { StoredState } from '../state/stored-state.js'
 import type { Region } from './region.js'
 
 /** A cluster with the targets that a command can work on. */

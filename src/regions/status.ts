@@ -23,8 +23,8 @@ import {
   type Survey,
   servedLogins,
   surveyRegions,
-} from './regions/region.js'
-import { emptySlots, includesLogin, loginsOf } from './regions/slots.js'
+} from './region.js'
+import { emptySlots, includesLogin, loginsOf } from './slots.js'
 
 /** What the states and secrets say about a family. It has no password. Times are UTC, ISO 8601. */
 export interface Status {

@@ -8,7 +8,7 @@ import type { OpenFamily } from '../../family/family.js'
 import { type RegionState, stateKey, userRecord } from '../../state/document.js'
 import { generationById } from '../../state/history.js'
 import type { StoredState } from '../../state/stored-state.js'
-import { readState } from '../regions/region.js'
+import { readState } from '../region.js'
 
 /** A cluster with the state of the run, which for `rotate admin` is `admin-state` itself. */
 export interface ClusterWithState extends AdminCluster {

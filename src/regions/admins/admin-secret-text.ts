@@ -2,7 +2,7 @@ import { applyEdits, modify } from 'jsonc-parser'
 import { LockstepError } from '../../common/errors.js'
 import { isTypable } from '../../common/password.js'
 import { Secret } from '../../common/secret.js'
-import { parseObject, type SecretFormat } from '../regions/secret-text.js'
+import { parseObject, type SecretFormat } from '../secret-text.js'
 
 const FIRST_LINE = /^.*/
 

@@ -5,7 +5,7 @@ import type { RegionName } from '../../common/ids.js'
 import type { FamilySettings, OpenFamily, PasswordSource } from '../../family/family.js'
 import { parseSecretSource } from '../../family/password-source.js'
 import { adminPlaces } from '../../family/settings.js'
-import type { SecretFormat } from '../regions/secret-text.js'
+import type { SecretFormat } from '../secret-text.js'
 import { adminFormat } from './admin-secret-text.js'
 
 /** Names the secrets of `admin-password` that `rotate admin` publishes to in a Region. Clusters may share one. */

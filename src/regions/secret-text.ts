@@ -1,8 +1,8 @@
 import { applyEdits, type Edit, visit } from 'jsonc-parser'
-import { LockstepError, parseJson } from '../../common/errors.js'
-import { type HsmUserRef, sameName } from '../../common/hsm-user.js'
-import { isTypable, type Login } from '../../common/password.js'
-import { Secret } from '../../common/secret.js'
+import { LockstepError, parseJson } from '../common/errors.js'
+import { type HsmUserRef, sameName } from '../common/hsm-user.js'
+import { isTypable, type Login } from '../common/password.js'
+import { Secret } from '../common/secret.js'
 
 /** The keys of a user's name and password. AWS's samples for Java read the second pair. */
 const LOGIN_KEYS = [
