@@ -10,7 +10,6 @@ import { cutShort, formatDay, formatList } from '../common/text.js'
 import type { OpenFamily } from '../family/family.js'
 import { includedRegions } from '../family/skip.js'
 import { lacksUser } from '../hsm/listed-users.js'
-import { historyOf } from '../regions/region.js'
 import { type Status, statusOf } from '../regions/status.js'
 import type { UserPasswordSource } from '../rotation/change.js'
 import { matchUsers, readLogins } from '../rotation/plan/given-passwords.js'
@@ -145,7 +144,7 @@ export async function checkFamily(
   const [restorePoints, simulated] = await Promise.all([
     allSettled(probes.map(checkBackups)),
     answering[0] && orError(family.aws.isSimulated(family.placeOf(answering[0]))),
-    allSettled(probes.map((probe) => checkSecrets(probe, historyOf(regions)))),
+    allSettled(probes.map((probe) => checkSecrets(probe, regions))),
     shared.attempt(() => searchClones(family, answering, shared)),
   ])
   throwIfInterrupted(operator.signal)

@@ -3,17 +3,19 @@ import { AwsSecret, type SecretDescription } from '../aws/secret.js'
 import type { PasswordSource } from '../family/family.js'
 import { parseSecretSource } from '../family/password-source.js'
 import { adminPlaces } from '../family/settings.js'
+import { historyOf, type Region } from '../regions/region.js'
 import { regionStatus } from '../regions/status.js'
 import { type History, wantedGeneration } from '../state/history.js'
 import { describeStateSecret } from '../state/secrets-manager-backend.js'
 import type { Probe } from './probe.js'
 
-/** Adds the findings about a Region's state and secrets. `history` is what all Regions know together. */
-export async function checkSecrets(probe: Probe, history: History): Promise<void> {
+/** Adds the findings about a Region's state and secrets. `regions` has all that could be read. */
+export async function checkSecrets(probe: Probe, regions: readonly Region[]): Promise<void> {
   const { family, name, findings } = probe
   if (probe.clusters === null) return
-  checkWanted(probe, history)
-  for (const { secret, description, isInconsistent } of probe.region?.secrets ?? []) {
+  checkWanted(probe, historyOf(regions))
+  for (const served of probe.region?.secrets ?? []) {
+    const { secret, description, isInconsistent } = served
     if (isInconsistent) {
       findings.add('error', 'SECRET_CHANGED', `${secret.label} has two passwords for one user`, [
         'To bring its PIN and its other keys up to date:',
@@ -22,13 +24,9 @@ export async function checkSecrets(probe: Probe, history: History): Promise<void
     }
     checkReplicas(probe, secret, description)
     await findings.attempt(() => secret.requireNoAwsRotation(description))
-    if (description.primaryRegion === null) continue
-    findings.add(
-      'note',
-      'NOT_IN_REGION',
-      `${secret.label} is a replica\nIts password can't change without ${description.primaryRegion}.`,
-      ['To make it a secret of its own:', secret.commandLine('stop-replication-to-replica')],
-    )
+    await findings.attempt(() => served.requireNotShared(family.settings, regions))
+    const outside = served.describeOutsideReplicas(family.settings)
+    if (outside) findings.add('note', 'NOT_CHECKED', outside)
   }
 
   for (const place of adminPlaces(family.settings, name))
@@ -77,7 +75,7 @@ async function checkAdminSecret(probe: Probe, place: Place, source: PasswordSour
   const { id, region = name } = parseSecretSource(source.value)
   if (region !== name) {
     findings.add('error', 'NOT_IN_REGION', `${name} needs ${region} for the admin's password`, [
-      'Replicate that secret, and put its name into admin-password instead of its ARN.',
+      'Create a secret of that name in each Region, and put the name into admin-password instead of the ARN.',
     ])
     return
   }

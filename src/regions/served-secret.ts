@@ -4,10 +4,17 @@ import { allSettled } from '../common/all-settled.js'
 import { LockstepError } from '../common/errors.js'
 import type { RegionName } from '../common/ids.js'
 import type { Login } from '../common/password.js'
-import type { OpenFamily } from '../family/family.js'
+import { formatList } from '../common/text.js'
+import type { FamilySettings, OpenFamily } from '../family/family.js'
 import { adminSecretsOf } from './admins/admin-secret.js'
 import { APPLICATION_FORMAT, type SecretFormat } from './secret-text.js'
 import { includesLogin, type Slot, slotsOf } from './slots.js'
+
+/** The secrets that were read in one Region. */
+interface RegionSecrets {
+  readonly name: RegionName
+  readonly secrets: readonly ServedSecret[]
+}
 
 /**
  * Reads the secrets of a Region's applications. A family without `secret` has none.
@@ -82,42 +89,58 @@ export class ServedSecret {
   }
 
   /**
-   * Checks that it may be written, and that a write would reach no Region whose HSMs keep their password.
-   * @param included the Regions that are changed
-   * @param skipped the family's other Regions
+   * Checks that it may be written, and that a write would reach no other Region of the family.
+   * @param known has the Regions that could be read
    */
-  async requirePublishable(included: readonly string[], skipped: readonly string[]): Promise<void> {
-    const { secret } = this
-    const { primaryRegion, replicas } = this.description
-    secret.requireNoAwsRotation(this.description)
-    if (primaryRegion !== null && !included.includes(primaryRegion))
-      throw this.#replicatedError(primaryRegion, secret.place.region)
-    const left = replicas.find(({ region }) => skipped.includes(region))
-    if (left) throw this.#replicatedError(left.region, left.region)
-    const failed = replicas.find(
-      ({ region, status }) => status === 'Failed' && included.includes(region),
-    )
-    if (failed) {
-      throw new LockstepError(
-        'SECRET_UNUSABLE',
-        `AWS can't replicate ${secret.name} to ${failed.region}`,
-        { hints: ["For AWS's reason:", secret.commandLine('describe-secret')] },
-      )
-    }
-    if (primaryRegion === null) await secret.requireWritable(this.#version)
+  async requirePublishable(
+    settings: FamilySettings,
+    known: readonly RegionSecrets[],
+  ): Promise<void> {
+    this.secret.requireNoAwsRotation(this.description)
+    this.requireNotShared(settings, known)
+    await this.secret.requireWritable(this.#version)
   }
 
-  #replicatedError(leftOut: string, replicaRegion: string): LockstepError {
+  /**
+   * Regions that share a secret can't change their passwords one after the other.
+   * @throws {LockstepError} `SECRET_UNUSABLE` if it's a replica, or has one in a Region of the family
+   */
+  requireNotShared({ regions }: FamilySettings, known: readonly RegionSecrets[]): void {
     const { secret } = this
-    return new LockstepError(
+    const { primaryRegion, replicas } = this.description
+    // A primary may go on listing a replica that has become a secret of its own, so that Region decides.
+    const independent = known.filter(({ secrets }) =>
+      secrets.some(
+        (other) => other.secret.name === secret.name && !other.description.primaryRegion,
+      ),
+    )
+    const sharing = regions
+      .filter((name) => replicas.some(({ region }) => region === name))
+      .filter((name) => !independent.some((region) => region.name === name))
+    if (primaryRegion === null && sharing.length === 0) return
+
+    const fact = primaryRegion
+      ? `is a replica of the one in ${primaryRegion}`
+      : `is replicated to ${formatList(sharing)}`
+    const toPromote = primaryRegion ? [secret.place.region] : sharing
+    throw new LockstepError(
       'SECRET_UNUSABLE',
-      `${secret.label} is shared with ${leftOut}\nThat Region isn't part of this change, so it has to keep its password.`,
+      `${secret.label} ${fact}\nRegions change their passwords one after the other, so each needs a secret of its own.`,
       {
         hints: [
-          'Make the replica a secret of its own:',
-          secret.commandLine('stop-replication-to-replica', replicaRegion),
+          'To make a replica independent, which keeps its ARN and its value:',
+          ...toPromote.map((region) => secret.commandLine('stop-replication-to-replica', region)),
         ],
       },
     )
+  }
+
+  /** Says which Regions outside the family get this secret's new passwords too, or returns null. */
+  describeOutsideReplicas({ regions }: FamilySettings): string | null {
+    const outside = this.description.replicas
+      .map(({ region }) => region)
+      .filter((region) => !regions.includes(region as RegionName))
+    if (outside.length === 0) return null
+    return `AWS copies ${this.secret.label} to ${formatList(outside)}, so applications there get each new password too`
   }
 }

@@ -63,8 +63,6 @@ const AWS_SWITCHES = {
   putWithoutValue: z.enum(['reject', 'accept']).default('reject'),
   /** Whether `action-denied` is reported before a put's missing value. */
   permissionCheckedFirst: z.boolean().default(true),
-  /** Whether a replica has the versions that have no label. */
-  replicasHaveUnlabeled: z.boolean().default(false),
   /**
    * How long the old primary still lists a promoted replica, with its last status. Tests against
    * AWS allow 60 to 180 s.

@@ -238,15 +238,25 @@ describe('readiness', () => {
     expect((await check(world)).state).toBe('ready')
   })
 
-  test('a replica is a note, and an error once it has been removed', async () => {
-    const world = await rotated({ clusters: [SOURCE, STANDBY], secrets: 'replicated' })
-    expect(summary(await check(world))).toEqual(['ready', `note NOT_IN_REGION ${EU}`])
-    world.cloud.send(US, 'RemoveRegionsFromReplication', {
+  test("Regions that share the applications' secret work, but aren't ready", async () => {
+    const world = new World({ clusters: [SOURCE, STANDBY], secrets: 'replicated' })
+    await world.change('repair')
+    const result = await check(world)
+    expect(summary(result)).toEqual([
+      'not-ready',
+      `error SECRET_UNUSABLE ${US}`,
+      `error SECRET_UNUSABLE ${EU}`,
+    ])
+    expect(result.regions.map(({ works }) => works)).toEqual([true, true])
+  })
+
+  test('a replica outside the family is a note', async () => {
+    const world = await rotated()
+    world.cloud.send(US, 'ReplicateSecretToRegions', {
       SecretId: world.secretOf(),
-      RemoveReplicaRegions: [EU],
+      AddReplicaRegions: [{ Region: 'eu-north-1' }],
     })
-    await world.time.pass(DAY_MS)
-    expect(summary(await check(world))).toEqual(['not-ready', `error SECRET_UNUSABLE ${EU}`])
+    expect(summary(await check(world))).toEqual(['ready', `note NOT_CHECKED ${US}`])
   })
 
   test('a replica that AWS reports as failed is an error', async () => {

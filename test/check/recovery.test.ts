@@ -42,7 +42,8 @@ describe('dr failover', () => {
     'replicated',
     'none',
   ] as const)("a failover to Regions that work changes nothing, and needs no admin's password (secrets: %s)", async (secrets) => {
-    const world = await rotated({ secrets })
+    const world = new World({ secrets })
+    await world.change(secrets === 'none' ? 'rotate' : 'repair')
     world.hsms.setPassword(ADMIN, OTHER)
     const revision = world.state(EU)?.revision
     expect(await loseSource(world)).toMatchObject({ done: true, change: null })

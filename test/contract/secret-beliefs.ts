@@ -5,7 +5,7 @@ import { hasCode } from '../../src/common/errors.js'
 import { Secret } from '../../src/common/secret.js'
 import { sha256Of } from '../../src/common/sha256.js'
 import type { Belief } from './belief.js'
-import { REPLICA_LAG_MS, type SecretLab } from './secret-lab.js'
+import type { SecretLab } from './secret-lab.js'
 
 const RACES = 5
 const DENY_PUTS = JSON.stringify({
@@ -120,17 +120,15 @@ export const SECRET_BELIEFS: readonly Belief<SecretLab>[] = [
     },
   },
   {
-    fact: 'a primary and its replica name each other, and a put reaches the replica within a minute',
-    basis: 'assumed: DescribeSecret documents the fields, but no time',
-    neededBy: 'publishing to a replicated secret, and refusing a replicated state',
+    fact: 'a primary and its replica name each other',
+    basis: 'documented: DescribeSecret',
+    neededBy: 'refusing a replicated state, or a secret that Regions share',
     async check(lab) {
       const { primary, replica } = await lab.createReplicated()
       const { primaryRegion, replicas } = await primary.describe()
       assert.equal(primaryRegion, null)
       assert.deepEqual(replicas, [{ region: replica.place.region, status: 'InSync' }])
       assert.equal((await replica.describe()).primaryRegion, primary.place.region)
-      await primary.put(version(2, 'second'))
-      assert.equal(await lab.textOf(replica, REPLICA_LAG_MS), 'second')
     },
   },
   {

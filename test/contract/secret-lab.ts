@@ -11,8 +11,8 @@ import { Skipped, type Surroundings } from './belief.js'
 
 /** lockstep's promises assume that reads lag no longer. */
 const READ_LAG_MS = 5_000
-/** Publishing waits this long for a replica. */
-export const REPLICA_LAG_MS = 60_000
+/** AWS doesn't say how long it takes to create a replica. */
+const REPLICA_LAG_MS = 60_000
 /** Others have measured 40 to 90 s. */
 const REPLICA_REMOVAL_MS = 120_000
 
@@ -56,8 +56,8 @@ export class SecretLab {
   }
 
   /** Returns the text of AWSCURRENT, once every earlier write must be visible. */
-  async textOf(secret: AwsSecret, lagMs = READ_LAG_MS): Promise<string | undefined> {
-    await this.surroundings.wait(lagMs)
+  async textOf(secret: AwsSecret): Promise<string | undefined> {
+    await this.surroundings.wait(READ_LAG_MS)
     return (await secret.read())?.text.reveal()
   }
 

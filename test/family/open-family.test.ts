@@ -266,7 +266,7 @@ describe('password get', () => {
       LOCKSTEP_REGIONS: `${EU} ${AP}`,
     })
     expect((await errorOf(get(world))).code).toBe('PASSWORD_UNKNOWN')
-    world.cloud.secrets.setDelay('stale-reads', EU, 4000)
+    world.cloud.secrets.setReadLag(EU, 4000)
     world.cloud.write(EU, STATE, stateText.reveal())
     expect((await get(world)).password.equals(LOGIN.password)).toBe(true)
   })

@@ -5,15 +5,7 @@ import type { Secret } from '../../src/common/secret.js'
 import { hasPassword } from '../../src/simulator/hsm/user.js'
 import { type Call, HSM_WRITES } from '../world/calls.js'
 import type { PlacedHsm } from '../world/hsms.js'
-import {
-  ADMIN_SECRET,
-  ADMIN_STATE,
-  FIRST_PASSWORD,
-  isAdmin,
-  type Layout,
-  STATE,
-  US,
-} from '../world/layout.js'
+import { ADMIN_SECRET, ADMIN_STATE, FIRST_PASSWORD, isAdmin, STATE } from '../world/layout.js'
 import type { World } from '../world/world.js'
 import { Admins } from './admins.js'
 import type { Claims, Run } from './commands.js'
@@ -44,7 +36,6 @@ export class Judge {
 
   constructor(
     private readonly world: World,
-    private readonly layout: Layout,
     private readonly log: Log,
   ) {
     this.#refusals = new Refusals(world, (reason) => this.fail(5, reason))
@@ -156,8 +147,7 @@ export class Judge {
     const { world } = this
     const state = world.state(region)
     const served = world.served(region)
-    // Exempt: a replica serves what its primary has, whatever its own Region's HSMs have.
-    if (!state?.changing && !this.#isReplica(region)) this.#requireAccepted(1, region, served)
+    if (!state?.changing) this.#requireAccepted(1, region, served)
     if (!state?.changing && this.#stopped.has(region))
       this.fail(1, `${region} isn't changing, and its applications are still stopped`)
 
@@ -198,7 +188,7 @@ export class Judge {
     const { pid } = run.process
     const logins = this.world.calls.matching({ pid, name: 'login', region, outcome: 'done' })
     if (logins.length === 0) this.fail(3, `run ${pid} says without a login that ${region} works`)
-    if (!this.#isUntouched(region, run) || this.#isReplica(region)) return
+    if (!this.#isUntouched(region, run)) return
     const hsms = this.world.hsms
       .in(region)
       .filter(({ hsmId, state }) => state === 'ACTIVE' && !run.skip.includes(hsmId))
@@ -243,9 +233,5 @@ export class Judge {
 
   #wasMeddledIn(run: Run, hsm: PlacedHsm): boolean {
     return (this.#meddledAt.get(hsm) ?? 0) >= run.startedAt - MAX_READ_LAG_MS
-  }
-
-  #isReplica(region: string): boolean {
-    return this.layout.secrets === 'replicated' && region !== US
   }
 }

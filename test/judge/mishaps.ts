@@ -1,5 +1,5 @@
 import type { PlacedHsm } from '../world/hsms.js'
-import { ADMIN_SECRET, US } from '../world/layout.js'
+import { ADMIN_SECRET } from '../world/layout.js'
 import { WRONG_ADMIN_PASSWORD } from './admins.js'
 import type { Trial } from './trial.js'
 
@@ -51,13 +51,12 @@ function changeRegionByHand(trial: Trial): void {
 function overwriteSecret(trial: Trial): string | null {
   const { world, layout, random, log, judge } = trial
   if (layout.secrets === 'none') return null
-  const isReplicated = layout.secrets === 'replicated'
-  const region = isReplicated ? US : random.pick(world.settings.regions)
+  const region = random.pick(world.settings.regions)
   const { name } = random.pick(trial.servedUsers(region))
   const password = random.chance(0.3) ? random.pick(judge.handMade) : trial.inventPassword()
   log.say(`another tool puts ${name} with ${log.nameOf(password)} into the secret in ${region}`)
   world.overwriteSecret(region, password, name)
-  judge.excuse(isReplicated ? undefined : region)
+  judge.excuse(region)
   return region
 }
 

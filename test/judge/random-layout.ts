@@ -22,7 +22,7 @@ export function randomLayout(random: Random): Layout {
     ].map((cluster) => ({ ...cluster, certificate: 'absent' })),
     backupRegions: random.chance(0.05) ? ['eu-north-1' as RegionName] : [],
     users: alternate || random.chance(0.25) ? [USER, 'app_second'] : [USER],
-    secrets: random.chance(0.6) ? 'regional' : random.pick(['none', 'none', 'empty', 'replicated']),
+    secrets: random.chance(0.7) ? 'regional' : random.pick(['none', 'none', 'empty']),
     hooks: random.chance(0.7),
     secondAdmin,
     ...(random.chance(0.06) && { quorum: 2 }),

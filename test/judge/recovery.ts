@@ -89,7 +89,7 @@ async function endFaults(trial: Trial): Promise<void> {
   }
   restoreRoutes(trial)
   const hasLateHook = world.calls.all.some(({ regions, fault }) => regions && fault === 'kill-late')
-  if (hasLateHook || layout.secrets === 'replicated') await world.time.pass(RESPONSE_TIMEOUT_MS)
+  if (hasLateHook) await world.time.pass(RESPONSE_TIMEOUT_MS)
   // Exempt: without `before-change`, a person must stop the applications.
   if (!layout.hooks) for (const region of world.settings.regions) world.applications.stop(region)
   correctAdminSecrets(trial)
@@ -108,7 +108,7 @@ function correctAdminSecrets({ world, layout }: Trial): void {
 /** Promise 1: a Region that serves passwords of its state can be made to work without any other. */
 async function surviveAlone(trial: Trial, region: string): Promise<void> {
   const { world, layout, random, judge } = trial
-  if (layout.secrets === 'replicated' || !servesStored(trial, region)) return
+  if (!servesStored(trial, region)) return
   const skip = world.settings.regions.filter((other) => other !== region)
   // Exempt: if a login hides that one HSM has locked or lacks the user, only a repair fixes that.
   const canFailOver = layout.switches?.cliLoginRefusedByOne !== 'success'

@@ -30,13 +30,12 @@ export class Trial {
     this.layout = randomLayout(random)
     this.world = new World(this.layout)
     this.log = new Log(this.world)
-    this.judge = new Judge(this.world, this.layout, this.log)
+    this.judge = new Judge(this.world, this.log)
 
     const { calls, cloud } = this.world
     const readLagMs = random.pick([0, 0, 1000, MAX_READ_LAG_MS])
     const latencyMs = random.pick([50, 300, 1500])
-    cloud.secrets.setDelay('stale-reads', null, readLagMs)
-    cloud.secrets.setDelay('replica-lag', null, random.pick([0, 3000, 20_000]))
+    cloud.secrets.setReadLag(null, readLagMs)
     calls.latencyMs = () => random.upTo(latencyMs)
     calls.onArrived = (call) => {
       if (this.judge.verdict !== null) return

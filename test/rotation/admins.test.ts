@@ -204,20 +204,18 @@ describe('rotate admin', () => {
     expect(world.cloud.read(EU, ADMIN_STATE)?.includes(OTHER.reveal())).toBe(true)
   })
 
-  test("updates each cluster's key of a replicated secret", async () => {
+  test("doesn't publish to a replicated secret, which other commands may read", async () => {
     const world = new World({ secondAdmin: true })
-    const { members } = world.settings
-    const keys = members.map(({ region }) => [region, ADMIN_PASSWORD.reveal()])
     world.cloud.send(US, 'CreateSecret', {
       Name: 'shared',
       AddReplicaRegions: [{ Region: EU }, { Region: AP }],
     })
-    world.cloud.write(US, 'shared', JSON.stringify(Object.fromEntries(keys)))
-    for (const { region, adminPassword } of members)
-      Object.assign(adminPassword, { value: `shared#${region}` })
-    await start(world).result()
-    const replica = JSON.parse(world.cloud.read(EU, 'shared') ?? '')
-    expect(world.hsms.accept(ADMIN, new Secret(replica[EU]))).toBe(true)
+    world.cloud.write(US, 'shared', ADMIN_PASSWORD.reveal())
+    for (const { adminPassword } of world.settings.members)
+      Object.assign(adminPassword, { value: 'shared' })
+    expect((await errorOf(start(world).result())).code).toBe('SECRET_UNUSABLE')
+    expect(world.calls.hsmWrites).toEqual([])
+    expect((await world.change('rotate')).outcome).toBe('done')
   })
 
   test('needs second-admin and admin-state', async () => {

@@ -170,6 +170,28 @@ describe('a rotation', () => {
   })
 })
 
+describe('a replica', () => {
+  const SecretId = `hsm/payments/${USER}`
+
+  test('is no obstacle once it is independent, although its old primary still lists it', async () => {
+    const world = new World({ secrets: 'replicated', switches: { promotedListedMs: 60 * MINUTE } })
+    for (const region of [EU, AP])
+      world.cloud.send(region, 'StopReplicationToReplica', { SecretId })
+    expect((await world.change('rotate')).outcome).toBe('done')
+  })
+
+  test('outside the family follows its primary, and the plan names it', async () => {
+    const world = new World()
+    const AddReplicaRegions = [{ Region: 'eu-north-1' }]
+    world.cloud.send(US, 'ReplicateSecretToRegions', { SecretId, AddReplicaRegions })
+    await world.change('rotate')
+    expect(world.plans[0]?.notes).toContainEqual(expect.stringContaining('eu-north-1'))
+    expect(
+      world.served('eu-north-1').map(({ password }) => world.hsms.accept(USER, password)),
+    ).toEqual([true])
+  })
+})
+
 describe('with CMU', () => {
   test('one HSM gets changePswd, then a canary and then the rest get syncUser', async () => {
     const world = new World(withClone({}, { utility: 'cmu' }))
@@ -214,13 +236,6 @@ describe('skipping', () => {
     expect(status.state).toBe('current')
     expect(working(world)).toEqual(ALL)
     expect(world.hooks.slice(2)).toEqual([`before-change ${EU}`, `after-change ${EU}`])
-  })
-
-  test.each([US, EU])("%s can't be skipped while it shares a replicated secret", async (region) => {
-    const world = new World({ secrets: 'replicated' })
-    const error = await errorOf(world.change('rotate', { skip: [region] }))
-    expect(error.hints.at(-1)).toContain(`stop-replication-to-replica --region ${EU}`)
-    expect(world.hsms.accept(USER, FIRST_PASSWORD)).toBe(true)
   })
 
   test("a repair in a skipped Region alone doesn't undo the first rotation", async () => {
@@ -331,10 +346,17 @@ describe('an obstacle comes before any hook or write', () => {
     expect(await obstacleOf(world)).toBe(code)
   })
 
-  test('a replica that AWS reports as failed', async () => {
+  test.each([
+    [[]],
+    [[US]],
+    [[EU, AP]],
+  ])('Regions that share a replicated secret, with --skip %j', async (skip) => {
     const world = new World({ secrets: 'replicated', hooks: true })
-    world.cloud.secrets.stopReplicas(EU, 'Failed')
-    expect(await obstacleOf(world)).toBe('SECRET_UNUSABLE')
+    const error = await errorOf(world.change('rotate', { skip }))
+    expect(error.hints).toContainEqual(
+      expect.stringContaining(`stop-replication-to-replica --region ${EU}`),
+    )
+    expect([...world.hooks, ...world.calls.hsmWrites]).toEqual([])
   })
 
   test('an empty secret that may not be written', async () => {
@@ -465,19 +487,6 @@ describe('a repair', () => {
     for (const region of ALL) world.cloud.write(region, STATE, JSON.stringify(forged))
     await world.change('repair')
     expect(new Set(world.calls.hsmWrites.map(({ user }) => user))).toEqual(new Set([USER]))
-  })
-
-  test('finishes a Region whose replica lagged, which had no after-change until then', async () => {
-    const world = new World({ secrets: 'replicated', hooks: true })
-    world.cloud.secrets.stopReplicas(EU, 'InProgress')
-    const { status } = await world.change('rotate')
-    expect(status.regions.map(({ state }) => state)).toEqual(['current', 'changing', 'current'])
-    expect(world.applications.running.has(EU)).toBe(false)
-
-    world.cloud.secrets.restartReplicas(EU)
-    await world.change('repair')
-    expect(world.hooks.at(-1)).toBe(`after-change ${EU}`)
-    expect(working(world)).toEqual(ALL)
   })
 })
 

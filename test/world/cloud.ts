@@ -19,7 +19,7 @@ type Fields = Record<string, unknown>
 
 /** The simulator's Secrets Manager and CloudHSM API, in virtual time and without HTTP. */
 export class Cloud {
-  /** Its `setDelay` and `stopReplicas` make reads stale and replicas lag. */
+  /** Its `setReadLag` makes reads stale. */
   readonly secrets: Secrets
   readonly awsFaults = new AwsFaults()
   /** Calls to these Regions get no answer. */

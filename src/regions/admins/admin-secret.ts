@@ -13,13 +13,13 @@ export function adminSecretsOf(
   { settings, aws }: OpenFamily,
   region: RegionName,
 ): { secret: AwsSecret; format: SecretFormat }[] {
-  const own = usesIn(settings, region)
-  // A replica gets its keys only from its primary, so each Region writes those of all clusters.
-  const all = [...own, ...settings.regions.flatMap((name) => usesIn(settings, name))]
-  const bySecret = groupBy(own, ({ place, id }) => `${placeKey(place)} ${id}`)
-  return [...bySecret.values()].map(([{ place, id }]) => ({
-    secret: new AwsSecret(aws, place, id),
-    format: adminFormat(all.filter((use) => use.id === id).map(({ key }) => key)),
+  const uses = adminPlaces(settings, region)
+    .filter(({ adminPassword }) => isSecretName(adminPassword))
+    .map((place) => ({ place, ...parseSecretSource(place.adminPassword.value) }))
+  const bySecret = groupBy(uses, ({ place, id }) => `${placeKey(place)} ${id}`)
+  return [...bySecret.values()].map((sharing) => ({
+    secret: new AwsSecret(aws, sharing[0].place, sharing[0].id),
+    format: adminFormat(sharing.map(({ key }) => key)),
   }))
 }
 
@@ -30,12 +30,6 @@ export function unpublishedSources({ members }: FamilySettings): string[] {
     .filter((source) => !isSecretName(source))
     .map(({ kind, value }) => (kind === 'prompt' || kind === 'command' ? kind : `${kind}:${value}`))
   return [...new Set(names)]
-}
-
-function usesIn(settings: FamilySettings, region: RegionName) {
-  return adminPlaces(settings, region)
-    .filter(({ adminPassword }) => isSecretName(adminPassword))
-    .map((place) => ({ place, ...parseSecretSource(place.adminPassword.value) }))
 }
 
 /** An ARN may be another account's secret, so lockstep only reads it. */

@@ -120,10 +120,14 @@ function notesOnSigners({ regions }: Plan): string[] {
   return describeNeeds(needs, Math.max(...regions.map(({ expected }) => expected.length)))
 }
 
-function notesOnRegions({ regions }: Plan): string[] {
+function notesOnRegions({ family, regions }: Plan): string[] {
   const notes: string[] = []
   for (const { region, clusters, listings, expected } of regions) {
     if (region.state.damage) notes.push(`The damaged state in ${region.name} is replaced.`)
+    for (const secret of region.secrets) {
+      const outside = secret.describeOutsideReplicas(family.settings)
+      if (outside) notes.push(`${outside}.`)
+    }
     for (const { clusterId } of clusters.filter(({ isWhole }) => !isWhole))
       notes.push(`${clusterId} has a skipped HSM, so logins may fail there until a repair.`)
     for (const { user } of expected) {

@@ -210,14 +210,14 @@ async function inspectCluster(
 }
 
 async function requirePublishable(
-  { survey, request }: PlanInput,
+  { family, survey }: PlanInput,
   region: Region,
   expected: readonly Login[],
 ): Promise<void> {
   if (expected.length === 0) return
   const outdated = region.secrets.filter((secret) => !secret.servesOneOf(expected))
   await allSettled(
-    outdated.map((secret) => secret.requirePublishable([...survey.keys()], request.skip ?? [])),
+    outdated.map((secret) => secret.requirePublishable(family.settings, readableRegions(survey))),
   )
 }
 

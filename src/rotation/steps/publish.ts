@@ -47,29 +47,18 @@ async function publishRegion(run: Run, { region, generation, logins }: Goal): Pr
 }
 
 async function publishSecret(
-  run: Run,
+  { family, leases }: Run,
   served: ServedSecret,
   logins: readonly Login[],
 ): Promise<void> {
-  const { name, place } = served.secret
+  const { name, place, label } = served.secret
   const login = loginFor(served.slot, logins)
   if (login === undefined) return
-  // Only AWS writes a replica.
-  if (served.description.primaryRegion === null) await writeSecret(run, served, login)
-  else await awaitLogin(run.family, served, login)
-  run.family.operator.report({ type: 'published', region: place.region, secret: name })
-}
-
-async function writeSecret(
-  { family, leases }: Run,
-  served: ServedSecret,
-  login: Login,
-): Promise<void> {
   await leases.confirm()
   try {
     const leftovers = await served.put(login)
     if (leftovers.length > 0) {
-      const message = `In ${served.secret.label}, the old password is still part of ${formatList(leftovers)}.`
+      const message = `In ${label}, the old password is still part of ${formatList(leftovers)}.`
       family.operator.report({ type: 'warning', message })
     }
     await awaitLogin(family, served, login)
@@ -78,11 +67,12 @@ async function writeSecret(
     if (!hasCode(error, 'AWS_DENIED')) leases.expectLateWrite(family.clock.now())
     throw error
   }
+  family.operator.report({ type: 'published', region: place.region, secret: name })
 }
 
 /** Applications that start before AWSCURRENT has the new password would lock the user with the old one. */
 async function awaitLogin(family: OpenFamily, served: ServedSecret, login: Login): Promise<void> {
-  const { secret, description } = served
+  const { secret } = served
   async function isOver(): Promise<boolean> {
     await served.refresh()
     return served.servesOneOf([login])
@@ -92,10 +82,6 @@ async function awaitLogin(family: OpenFamily, served: ServedSecret, login: Login
   throw new LockstepError(
     'SECRET_UNUSABLE',
     `${secret.label} doesn't show the password after a minute`,
-    {
-      hints: [
-        secret.commandLine('describe-secret', description.primaryRegion ?? secret.place.region),
-      ],
-    },
+    { hints: [secret.commandLine('describe-secret')] },
   )
 }

@@ -51,15 +51,6 @@ export class SecretVersions {
     return copy
   }
 
-  /** A copy without the versions that have no label. */
-  labeled(): SecretVersions {
-    const copy = this.copy()
-    const { labelsByVersion } = this
-    for (const { versionId } of this.all)
-      if (!labelsByVersion[versionId]) copy.#versions.delete(versionId)
-    return copy
-  }
-
   /**
    * Repeating a version with the same value does nothing. The first value always gets AWSCURRENT.
    * Source: AWS Secrets Manager API, `PutSecretValue`.

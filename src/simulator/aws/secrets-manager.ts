@@ -209,9 +209,9 @@ function detailsOf(secret: Secret) {
 }
 
 function replicationOf({ replicas }: Secret) {
-  const all = [...replicas].map(([Region, { replication, failure }]) => ({
+  const all = [...replicas].map(([Region, { status, failure }]) => ({
     Region,
-    Status: replication.status,
+    Status: status,
     StatusMessage: failure,
   }))
   return all.length > 0 ? all : undefined

@@ -1,7 +1,6 @@
 import { deriveId } from '../fleet/ids.js'
 import type { Switches } from '../switches.js'
 import { type AwsCall, AwsError, partitionOf } from './call.js'
-import { Replication } from './replication.js'
 import { invalidParameter, invalidRequest, notFound, SecretVersions } from './secret-versions.js'
 import { Timeline } from './timeline.js'
 
@@ -31,19 +30,16 @@ export interface Replica {
   secret: Secret | null
   /** Why it couldn't be created. */
   failure?: string
-  readonly replication: Replication
+  /** As `DescribeSecret` reports it. Only a replica that is `InSync` follows its primary. */
+  status: 'InProgress' | 'InSync' | 'Failed'
 }
-
-/** The faults that make something take time. */
-type SecretDelay = 'replica-lag' | 'stale-reads'
 
 /** The secrets of all accounts and Regions, in memory. */
 export class Secrets {
   #all: Secret[] = []
   readonly #timeline: Timeline
-  /** A Region of null means every Region. */
-  #delays: { readonly kind: SecretDelay; readonly region: string | null; readonly ms: number }[] =
-    []
+  /** How long reads are stale. A Region of null means every Region. */
+  #readLags: { readonly region: string | null; readonly ms: number }[] = []
 
   constructor(
     readonly switches: Switches,
@@ -111,9 +107,7 @@ export class Secrets {
   write(secret: Secret, change: (versions: SecretVersions) => void): void {
     const versions = secret.versions.copy()
     change(versions)
-    this.#replace(secret, versions, this.now())
-    for (const { replication } of secret.replicas.values())
-      replication.send({ versions, sentAt: this.now() })
+    this.#replace(secret, versions)
     this.#deliver(secret)
   }
 
@@ -130,12 +124,9 @@ export class Secrets {
         throw invalidParameter(`The secret is already replicated to ${region}.`)
     }
     for (const region of regions) {
-      const replica = { secret: null, replication: new Replication() }
-      replica.replication.stop('InProgress')
+      const replica: Replica = { secret: null, status: 'InProgress' }
       primary.replicas.set(region, replica)
-      this.#whileListed(primary, region, 0, (at) =>
-        this.#createReplica(primary, region, replica, at),
-      )
+      this.#whileListed(primary, region, 0, () => this.#createReplica(primary, region, replica))
     }
   }
 
@@ -163,7 +154,6 @@ export class Secrets {
     secret.primary = null
     const replica = primary.replicas.get(region)
     if (replica?.secret !== secret) return
-    replica.replication.stop(replica.replication.status)
     const { promotedListedAfterOutage, promotedListedMs } = this.switches
     if (promotedListedAfterOutage && this.#timeline.isAnyLost([primary.region])) return
     this.#whileListed(primary, region, promotedListedMs, () => primary.replicas.delete(region))
@@ -176,90 +166,64 @@ export class Secrets {
     this.#timeline.setLost(region, isLost)
   }
 
-  /** Turns a delay on, or off with 0 ms. A Region of null means every Region. */
-  setDelay(kind: SecretDelay, region: string | null, ms: number): void {
-    for (const secret of this.#all) this.#deliver(secret)
-    const others = this.#delays.filter(
-      (delay) => delay.kind !== kind || (region !== null && delay.region !== region),
-    )
-    this.#delays = [{ kind, region, ms }, ...others]
+  /** Makes reads return what a secret had this long ago. A Region of null means every Region. */
+  setReadLag(region: string | null, ms: number): void {
+    const others = region === null ? [] : this.#readLags.filter((lag) => lag.region !== region)
+    this.#readLags = [{ region, ms }, ...others]
   }
 
   /**
-   * The replicas that exist there keep what they have, and get nothing more.
+   * Sets the status of the replicas in a Region, or in all. Failed ones keep what they have.
    * @returns how many there are
    */
-  stopReplicas(region: string | null, status: string): number {
+  setReplicaStatus(region: string | null, status: 'InSync' | 'Failed'): number {
+    this.#timeline.advance()
     for (const secret of this.#all) this.#deliver(secret)
-    const replicas = this.#replicasIn(region)
-    for (const { replication } of replicas) replication.stop(status)
+    const replicas = this.#all
+      .flatMap((secret) => [...secret.replicas.values()])
+      .filter(({ secret }) => secret !== null && (region ?? secret.region) === secret.region)
+    for (const replica of replicas) replica.status = status
     return replicas.length
   }
 
-  /** The replicas there catch up at once. */
-  restartReplicas(region: string | null): void {
-    for (const { secret, replication } of this.#replicasIn(region)) {
-      if (!secret?.primary) continue
-      replication.restart()
-      this.#arrive(secret, secret.primary.versions, this.now())
-    }
-  }
-
-  #createReplica(primary: Secret, region: string, replica: Replica, at: number): void {
+  #createReplica(primary: Secret, region: string, replica: Replica): void {
     const owner = { account: primary.account, region }
     if (this.#find(owner, primary.name)) {
       replica.failure = `A secret with this name already exists in ${region}.`
-      replica.replication.stop('Failed')
+      replica.status = 'Failed'
       return
     }
     replica.secret = this.create(owner, primary.name, primary)
-    replica.replication.restart()
-    replica.replication.send({ versions: primary.versions, sentAt: at })
+    replica.status = 'InSync'
     this.#deliver(primary)
   }
 
   /** Runs a step later, unless the Region is removed from the primary's list first. */
-  #whileListed(primary: Secret, region: string, ms: number, step: (at: number) => void): void {
+  #whileListed(primary: Secret, region: string, ms: number, step: () => void): void {
     const replica = primary.replicas.get(region)
-    this.#timeline.after(ms, [primary.region, region], (at) => {
-      if (primary.replicas.get(region) === replica) step(at)
+    this.#timeline.after(ms, [primary.region, region], () => {
+      if (primary.replicas.get(region) === replica) step()
     })
   }
 
-  #replicasIn(region: string | null): readonly Replica[] {
-    this.#timeline.advance()
-    return this.#all
-      .flatMap(({ replicas }) => [...replicas.values()])
-      .filter(({ secret }) => secret !== null && (region ?? secret.region) === secret.region)
-  }
-
+  /** Brings a primary's replicas up to date, unless they have failed, been promoted or are cut off. */
   #deliver(primary: Secret): void {
-    for (const [region, { secret, replication }] of primary.replicas) {
-      if (secret === null || this.#timeline.isAnyLost([primary.region, region])) continue
-      const lagMs = this.#delayMs('replica-lag', region)
-      for (const { versions, sentAt } of replication.take(this.now() - lagMs))
-        this.#arrive(secret, versions, sentAt + lagMs)
+    for (const [region, { secret, status }] of primary.replicas) {
+      if (secret?.primary !== primary || status !== 'InSync') continue
+      if (this.#timeline.isAnyLost([primary.region, region])) continue
+      if (secret.versions !== primary.versions) this.#replace(secret, primary.versions)
     }
   }
 
-  #arrive(replica: Secret, versions: SecretVersions, at: number): void {
-    this.#replace(replica, this.switches.replicasHaveUnlabeled ? versions : versions.labeled(), at)
-  }
-
-  #replace(secret: Secret, versions: SecretVersions, replacedAt: number): void {
-    secret.outdated = [...secret.outdated, { versions: secret.versions, replacedAt }]
+  #replace(secret: Secret, versions: SecretVersions): void {
+    secret.outdated = [...secret.outdated, { versions: secret.versions, replacedAt: this.now() }]
     secret.outdated = this.#stillVisible(secret)
     secret.versions = versions
   }
 
   #stillVisible({ outdated, region }: Secret): Secret['outdated'] {
-    const since = this.now() - this.#delayMs('stale-reads', region)
-    return outdated.filter(({ replacedAt }) => replacedAt > since)
-  }
-
-  #delayMs(kind: SecretDelay, region: string): number {
-    const matching = this.#delays.filter((delay) => delay.kind === kind)
-    return matching.find((delay) => (delay.region ?? region) === region)?.ms ?? 0
+    const lagMs = this.#readLags.find((lag) => (lag.region ?? region) === region)?.ms ?? 0
+    return outdated.filter(({ replacedAt }) => replacedAt > this.now() - lagMs)
   }
 
   #find(owner: Owner, id: string): Secret | undefined {

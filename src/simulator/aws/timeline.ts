@@ -3,7 +3,7 @@ interface Step {
   dueAt: number
   /** The step waits while one of these is lost. */
   readonly regions: readonly string[]
-  readonly run: (at: number) => void
+  readonly run: () => void
 }
 
 /**
@@ -29,7 +29,7 @@ export class Timeline {
     for (let step = this.#next(); step !== undefined; step = this.#next()) {
       this.#steps.splice(this.#steps.indexOf(step), 1)
       this.#runningAt = step.dueAt
-      step.run(step.dueAt)
+      step.run()
       this.#runningAt = null
     }
   }

@@ -165,13 +165,7 @@ export const FAULTS = {
     required: ['ms'],
   },
 
-  'replica-lag': { ...secrets, summary: 'Delay what replicas get', required: ['ms'] },
   'replica-failed': { ...secrets, summary: 'Fail the replicas; they keep serving what they have' },
-  'replica-stuck': {
-    ...secrets,
-    summary: 'Stop the replicas; AWS reports InProgress, or --state',
-    optional: ['state'],
-  },
   'stale-reads': {
     ...secrets,
     summary: 'Hide each change of a secret from reads for a while',

@@ -102,12 +102,9 @@ async function applyToSecrets({ secrets, allClusters }: Simulator, request: Faul
 function applyToSecretsIn(region: string | null, secrets: Secrets, request: FaultRequest): void {
   const { kind, off, options } = request
   const ms = numberOption(options, 'ms', 0) ?? 0
-  const status = kind === 'replica-failed' ? 'Failed' : (options.state ?? 'InProgress')
-  if (kind === 'replica-lag' || kind === 'stale-reads') {
-    secrets.setDelay(kind, region, off ? 0 : ms)
-  } else if (off) {
-    secrets.restartReplicas(region)
-  } else if (secrets.stopReplicas(region, status) === 0) {
+  if (kind === 'stale-reads') {
+    secrets.setReadLag(region, off ? 0 : ms)
+  } else if (secrets.setReplicaStatus(region, off ? 'InSync' : 'Failed') === 0 && !off) {
     throw noReplica(region)
   }
 }
