@@ -61,7 +61,7 @@ export function parseHostConfig(path: string, text: string): HostConfig {
 
 /** Returns the server ID that the host's config gives the HSM of a CMU target, if it has one. */
 export function serverIdOf(
-  { servers }: HostConfig,
+  { servers }: Pick<HostConfig, 'servers'>,
   { hsms }: { readonly hsms: readonly HsmAddresses[] },
 ): number | null {
   const serverId = servers.findIndex((hostname) => hsms.some((hsm) => hasAddress(hsm, hostname)))

@@ -58,6 +58,18 @@ describe('with CMU', () => {
     expect(stderr).toMatch(/syncUser \d+ 0/)
   })
 
+  test("for an HSM that the host's config lacks, a rotation shows the server ID of a generated one", async () => {
+    const { source } = await setUp('hsm1.medium')
+    await writeCmuConfig({ hostname: source.eniIp })
+    const generated = await run('config:generate --json --out', path('with-ids.cfg'))
+    const { stderr } = await run('rotate:start --yes')
+    const { servers } = JSON.parse(generated.stdout)
+    const shown = [...stderr.matchAll(/(hsm-\w+): syncUser \d+ (\d+)/g)]
+    expect(shown).toHaveLength(3)
+    for (const [, hsmId, serverId] of shown)
+      expect(servers[Number(serverId)]).toMatchObject({ hsmId })
+  })
+
   test.each([
     ["an HSM that AWS doesn't list", '1'],
     ['a disabled server', '2'],

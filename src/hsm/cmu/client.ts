@@ -1,5 +1,7 @@
-import { cmuSessionConfig } from '../../client-config/cmu.js'
-import type { HostConfig } from '../../client-config/host-config.js'
+import { cmuSessionConfig, mergedCmuConfig, numberedServers } from '../../client-config/cmu.js'
+import { type HostConfig, serverIdOf } from '../../client-config/host-config.js'
+import { inherit } from '../../client-config/inheritance.js'
+import { activeHsms } from '../../clusters/cluster.js'
 import { LockstepError } from '../../common/errors.js'
 import { Dialog } from '../dialog.js'
 import type { ClientOptions, HsmClient, UtilitySession } from '../hsm-client.js'
@@ -65,9 +67,26 @@ export class CmuClient implements HsmClient {
 
   async open(targets: readonly Target[], signal: AbortSignal): Promise<UtilitySession> {
     const { dialog, servers } = await this.#connect(targets, signal)
-    return new CmuSession(dialog, servers, this.host, (target) =>
-      this.requirePasswordPrompt(target, signal),
+    return new CmuSession(
+      dialog,
+      servers,
+      (target) => serverIdOf(this.host, target) ?? this.#generatedServerId(target),
+      (target) => this.requirePasswordPrompt(target, signal),
     )
+  }
+
+  /** Returns the server ID that `config generate` would give an HSM of the family. */
+  #generatedServerId(target: Target): number | null {
+    const known = { family: this.options.family ?? [], listed: this.options.listed() }
+    const members = known.family
+      .flatMap((id) => known.listed.find(({ clusterId }) => clusterId === id) ?? [])
+      .map((cluster) => ({
+        clusterId: cluster.clusterId,
+        hsms: activeHsms(cluster),
+        entry: inherit(this.host.entries, cluster, known),
+      }))
+    const merged = mergedCmuConfig(members, known, this.host.entries)
+    return serverIdOf({ servers: numberedServers(merged) }, target)
   }
 
   async #connect(

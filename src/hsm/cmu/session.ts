@@ -1,4 +1,3 @@
-import { type HostConfig, serverIdOf } from '../../client-config/host-config.js'
 import type { HsmUser, HsmUserRef } from '../../common/hsm-user.js'
 import type { Secret } from '../../common/secret.js'
 import type { Command, Question } from '../dialog.js'
@@ -42,7 +41,7 @@ export class CmuSession implements UtilitySession {
   constructor(
     private readonly dialog: CmuDialog,
     private readonly servers: Servers,
-    private readonly host: HostConfig,
+    private readonly shownServerId: (target: Target) => number | null,
     private readonly beforeLogin: (target: Target) => Promise<void>,
   ) {
     this.#folder = dialog.options.folder
@@ -120,10 +119,8 @@ export class CmuSession implements UtilitySession {
   ): Promise<Answer> {
     if (userId === null) throw new Error("syncUser needs the user's ID")
     const line = `syncUser ${userId} ${this.servers.nameOf(to).serverId}`
-    // People would take the session's server ID for that of their own config, if they have one.
-    const shown = this.host.content
-      ? `syncUser ${userId} ${serverIdOf(this.host, to) ?? to.id}`
-      : line
+    // The session's own server IDs mean nothing to people.
+    const shown = `syncUser ${userId} ${this.shownServerId(to) ?? to.id}`
     const command = { line, questions: [], beforeSend: () => beforeSend(shown) }
     return this.#send([to, from], command, parseSyncUser, from)
   }
