@@ -12,10 +12,8 @@ run 'lockstep clusters list'
 
 say '2. Generate their merged client config. lockstep.yaml calls them "payments".'
 run 'lockstep config generate payments --out cloudhsm_mgmt_util.cfg'
-# As the host's config, it supplies the server IDs that the rotation shows.
-export LOCKSTEP_CMU_CONFIG=$PWD/cloudhsm_mgmt_util.cfg
 
-say '3. Rotate: changePswd on one HSM, then syncUser to a canary and to the rest.'
+say '3. Rotate, one Region at a time: changePswd on one HSM, then syncUser to the others.'
 run 'lockstep rotate start payments --yes'
 
 say "4. Lose the source's Region, and fail over."

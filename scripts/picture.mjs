@@ -4,12 +4,11 @@ import { spawn } from '@lydell/node-pty'
 import headless from '@xterm/headless'
 
 /**
- * The merged config gives each HSM a server ID of its own. The repair stores the current password,
- * so the picture shows a routine rotation, not the first.
+ * The repair stores the current password, so the picture shows a routine rotation, not the first. The
+ * hooks stand for those that stop and start applications.
  */
 const SETUP = `source scripts/sandbox.sh
-lockstep config generate payments --out merged.cfg &> /dev/null
-export LOCKSTEP_CMU_CONFIG=$PWD/merged.cfg
+printf '    %s: "true"\\n' before-change after-change >> lockstep.yaml
 lockstep repair payments --yes &> /dev/null`
 const COMMAND = 'lockstep rotate start payments'
 const QUESTION = '(y/N)'

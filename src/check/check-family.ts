@@ -48,7 +48,10 @@ export interface FamilyCheck {
 export interface RegionCheck {
   readonly region: RegionName
   readonly state: Readiness
-  /** Whether every target accepted a login with what the Region serves. A cold Region has null. */
+  /**
+   * Whether every target accepted a login with what the Region serves. With `keys`, an alternating
+   * user must also see a key. A cold Region has null.
+   */
   readonly works: boolean | null
   /** Whether every target accepted what was tried, which may be a `--current-password` that isn't served. */
   readonly accepted: boolean | null

@@ -6,6 +6,7 @@ import type { Login } from '../common/password.js'
 import { formatMinute } from '../common/text.js'
 import type { OpenFamily } from '../family/family.js'
 import { skipFlags } from '../family/skip.js'
+import { noKeysError } from '../regions/keys.js'
 import { readValidState, servedLogins } from '../regions/region.js'
 import { readSecrets } from '../regions/served-secret.js'
 import { emptySlots, includesLogin } from '../regions/slots.js'
@@ -26,8 +27,8 @@ interface ProbeRequest extends ProbeOptions {
   readonly peers?: readonly Cluster[]
   /** These passwords of `--current-password` replace the served ones. */
   readonly given?: readonly Login[]
-  /** Whether to make no login in a Region that is changing. */
-  readonly unlessChanging?: boolean
+  /** A failover can't wait for another run, so it logs in unless the Region is stopped. */
+  readonly isFailover?: boolean
 }
 
 /**
@@ -56,19 +57,35 @@ export async function probeRegion(
   const secrets = await findings.attempt(() => readSecrets(family, name))
   if (state && secrets) probe.region = { name, clusters: listed, state, secrets }
 
-  const changing = state?.document.changing
-  if (changing) {
+  if (state?.document.changing) {
     findings.add('error', 'UNFINISHED_CHANGE', `a change hasn't ended in ${name}`, [
       'To see where it is, and how to continue:',
       probe.commandLine('status'),
     ])
   }
-  const otherRun = state && describeOtherRun(state, family.clock.now())
-  if (otherRun) findings.add('unknown', 'IN_USE', `no login was tried in ${name}\n${otherRun}`)
-  if (otherRun || (changing && request.unlessChanging)) return probe
+  if (state && !mayLogIn(probe, state, request)) return probe
 
   await tryPasswords(probe, state, request.peers ?? listed, request)
+  if (family.settings.alternate) reportKeyless(probe)
   return probe
+}
+
+/** Adds a finding if another run is at work, and tells whether logins are safe nevertheless. */
+function mayLogIn(
+  { family, name, findings }: Probe,
+  state: StoredState,
+  request: ProbeRequest,
+): boolean {
+  const now = family.clock.now()
+  if (request.isFailover) {
+    const lease = ifRunning(state.document.lease, now)
+    if (lease) findings.add('note', 'IN_USE', `${name} is in use by ${lease.holder}`)
+    // In a stopped Region, the served password has probably been replaced, so its login would fail.
+    return !state.document.changing?.stopped
+  }
+  const otherRun = describeOtherRun(state, now)
+  if (otherRun) findings.add('unknown', 'IN_USE', `no login was tried in ${name}\n${otherRun}`)
+  return otherRun === null
 }
 
 /** Tries the served or given passwords, and sets the probe's `accepted` and `works`. */
@@ -99,6 +116,14 @@ async function tryPasswords(
   }
 }
 
+/** An alternating user gets its keys by sharing, so a cluster may have the user but give it no key. */
+function reportKeyless(probe: Probe): void {
+  for (const { user, cluster } of probe.keys.filter(({ keys }) => keys.length === 0)) {
+    probe.findings.addError(noKeysError(user, cluster), 'error')
+    probe.works &&= false
+  }
+}
+
 function emptyProbe(
   family: OpenFamily,
   name: RegionName,
@@ -117,6 +142,7 @@ function emptyProbe(
     listings: [],
     trials: [],
     keys: [],
+    skip,
     commandLine: (command, ...flags) => family.commandLine(command, ...flags, ...skipFlags(skip)),
   }
 }

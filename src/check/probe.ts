@@ -20,11 +20,13 @@ export interface Probe {
   region: Region | null
   /** Whether every target accepted every password that was tried. It's null without a verdict. */
   accepted: boolean | null
-  /** Whether they accepted the passwords that the Region serves, or null without a verdict. */
+  /** Whether they accepted what the Region serves, and no alternating user was without keys. Null is no verdict. */
   works: boolean | null
   readonly listings: Listing[]
   readonly trials: Trial[]
   readonly keys: KeyListing[]
+  /** The Regions and HSMs that this run skips. */
+  readonly skip: readonly string[]
   /** Writes a command to paste that skips what this run skips. */
   commandLine(command: string, ...flags: string[]): string
 }

@@ -3,7 +3,12 @@ import { AwsSecret, type SecretDescription } from '../aws/secret.js'
 import type { PasswordSource } from '../family/family.js'
 import { parseSecretSource } from '../family/password-source.js'
 import { adminPlaces } from '../family/settings.js'
-import { historyOf, type Region } from '../regions/region.js'
+import {
+  choiceOfPasswordHints,
+  historyOf,
+  loginsSetByHand,
+  type Region,
+} from '../regions/region.js'
 import { regionStatus } from '../regions/status.js'
 import { type History, wantedGeneration } from '../state/history.js'
 import { describeStateSecret } from '../state/secrets-manager-backend.js'
@@ -40,14 +45,25 @@ function checkWanted(probe: Probe, history: History): void {
   if (region === null || wanted === undefined || findings.has('UNFINISHED_CHANGE', 'IN_USE')) return
   const { state, serves } = regionStatus(family, region, history)
   if (serves === 'other') {
+    const [byHand] = loginsSetByHand(family.settings, region, history)
     findings.add(
       'error',
       'SECRET_CHANGED',
       `${name} serves a password that lockstep didn't set\nAnother tool, such as CloudFormation, may have overwritten the secret.`,
+      byHand
+        ? choiceOfPasswordHints(family, byHand.user, history, probe.skip)
+        : ["To publish lockstep's password:", probe.commandLine('repair')],
+    )
+    return
+  }
+  if (state === 'pending') {
+    findings.add(
+      'error',
+      'UNFINISHED_CHANGE',
+      `a change of the password hasn't reached ${name} yet`,
       [
-        "To publish lockstep's password again:",
-        probe.commandLine('repair'),
-        'If you have changed it on purpose, add --current-password prompt.',
+        'To finish it, at a time when applications there may be restarted:',
+        probe.commandLine('rotate resume'),
       ],
     )
     return

@@ -1,3 +1,4 @@
+import type { ErrorCode } from './errors.js'
 import type { ClusterId, HsmId, RegionName } from './ids.js'
 import type { Secret } from './secret.js'
 
@@ -14,16 +15,15 @@ export interface Operator {
   askSecret(question: string, options?: { readonly twice?: boolean }): Promise<Secret>
 }
 
-/** The steps of a change, in their order. A run reports only those that it needs. */
+/** The steps of a change, in their order. Each stage has those after `prepare` that it needs. */
 export type Step =
   | 'prepare'
   | 'before-change'
-  | 'source'
-  | 'canary'
-  | 'bake'
-  | 'rollout'
+  | 'set'
   | 'publish'
   | 'after-change'
+  | 'login-again'
+  | 'bake'
 
 /** One user, such as `CU:app_crypto`, on the HSMs that one command reaches. */
 export interface UserOnHsms {
@@ -35,11 +35,22 @@ export interface UserOnHsms {
 
 /** Something that has happened. It's plain JSON without passwords. Times are UTC, ISO 8601. */
 export type RunEvent =
-  /** A step that fails has no `step-ended`. `rollout` is repeated for HSMs that AWS has added. */
+  /** `stage` counts from 1, and `later` has the Regions of the stages after it. */
+  | {
+      readonly type: 'stage-started'
+      readonly stage: number
+      readonly regions: readonly RegionName[]
+      readonly later: readonly (readonly RegionName[])[]
+    }
+  /** The stage has failed with this error. The steps that follow bring the old password back. */
+  | { readonly type: 'undo-started'; readonly code: ErrorCode; readonly message: string }
+  /** A stage that fails doesn't end, unless it was undone. */
+  | { readonly type: 'stage-ended'; readonly undone: boolean }
+  /** A step that fails has no `step-ended`. */
   | { readonly type: 'step-started' | 'step-ended'; readonly step: Step }
   /** The utility's command, such as `syncUser 6 1`, is being sent. */
   | ({ readonly type: 'write'; readonly command: string } & UserOnHsms)
-  /** A login succeeded after a write. It's `accepted` if that write had failed. */
+  /** A login succeeded with the password to be set. It's `accepted` if the write had failed. */
   | ({ readonly type: 'verified' | 'accepted' } & UserOnHsms)
   | ({ readonly type: 'refused' } & UserOnHsms)
   | { readonly type: 'published'; readonly region: RegionName; readonly secret: string }

@@ -11,15 +11,16 @@ export interface Failback extends ChangeResult {
 }
 
 /**
- * Repairs a family and checks it. If the utility can, it compares the keys, because a Region that was
- * away lacks those that were made meanwhile.
+ * Repairs a family and checks it. It leaves pending Regions that work alone, since they may have all
+ * the traffic. If the utility can, it compares the keys, because a Region that was away lacks those
+ * that were made meanwhile.
  * @throws {LockstepError} as `runChange` does
  */
 export async function failBack(
   family: OpenFamily,
   request: Omit<ChangeRequest, 'action'>,
 ): Promise<Failback> {
-  const change = await runChange(family, { ...request, action: 'repair' })
+  const change = await runChange(family, { ...request, action: 'repair', leavesPending: true })
   if (change.outcome === 'paused' || change.outcome === 'declined')
     return { ...change, check: null }
   // A thrown error would say that nothing has changed.

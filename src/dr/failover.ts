@@ -23,6 +23,8 @@ export interface RemainingRegion {
   readonly region: RegionName
   /** Whether every target accepted a login with what the Region serves. It's null without a verdict. */
   readonly works: boolean | null
+  /** Whether a change has stopped its applications. Then no login is tried. */
+  readonly stopped: boolean
   /** How many HSMs AWS lists: 0 in a cold Region, and null if it didn't answer. */
   readonly hsms: number | null
   /** The worst findings come first. */
@@ -46,10 +48,11 @@ export interface Failover {
   readonly next: readonly string[]
 }
 
-const NEEDS_REPAIR: readonly Finding['code'][] = ['UNFINISHED_CHANGE', 'IN_USE', 'LOGIN_REFUSED']
+/** A running lease is taken even in a Region that works, so that its rotation can't stop that Region later. */
+const NEEDS_REPAIR: readonly Finding['code'][] = ['IN_USE', 'LOGIN_REFUSED']
 
 /**
- * Finds out which Regions work without the lost ones, and repairs those that are changing or refuse
+ * Finds out which Regions work without the lost ones, and repairs those that are stopped or refuse
  * their password. Usually it changes nothing, and needs no admin. A repair's error is in the result,
  * so that it can't hide a Region that works.
  * @throws {LockstepError} `USAGE`, or `INTERRUPTED` before a repair
@@ -60,7 +63,7 @@ export async function failOver(family: OpenFamily, request: FailoverRequest): Pr
   const skip = [...lost, ...(request.skip ?? [])]
   let regions = await allSettled(
     includedRegions(family.settings, skip).map(async (name) => {
-      const region = await probeRemaining(family, name, skip, 'before-repair')
+      const region = await probeRemaining(family, name, skip)
       throwIfInterrupted(signal)
       onRegion?.(region)
       return region
@@ -75,7 +78,7 @@ export async function failOver(family: OpenFamily, request: FailoverRequest): Pr
       regions.map(async (before) => {
         // A Region that was silent would cost its timeouts again.
         if (!before.works && !needsRepair(before)) return before
-        const after = await probeRemaining(family, before.region, skip, 'after-repair')
+        const after = await probeRemaining(family, before.region, skip)
         return signal.aborted ? before : after
       }),
     )
@@ -87,24 +90,23 @@ async function probeRemaining(
   family: OpenFamily,
   name: RegionName,
   skip: readonly string[],
-  when: 'before-repair' | 'after-repair',
 ): Promise<RemainingRegion> {
   const listed = await orError(family.listClusters(name))
-  // A change has probably replaced the served password, and the repair sets it anyway.
-  const unlessChanging = when === 'before-repair'
-  const probe = await probeRegion(family, name, { listed, skip, unlessChanging })
+  const keys = family.settings.alternate
+  const probe = await probeRegion(family, name, { listed, skip, keys, isFailover: true })
   const restorePoints = probe.hsmCount === 0 ? await checkBackups(probe) : []
   return {
     region: probe.name,
     works: probe.works,
+    stopped: probe.region?.state.document.changing?.stopped ?? false,
     hsms: probe.hsmCount,
     findings: worstFirst(probe.findings.all),
     start: restorePoints.flatMap(coldStartSteps),
   }
 }
 
-function needsRepair({ findings }: RemainingRegion): boolean {
-  return findings.some(({ code }) => NEEDS_REPAIR.includes(code))
+function needsRepair({ stopped, findings }: RemainingRegion): boolean {
+  return stopped || findings.some(({ code }) => NEEDS_REPAIR.includes(code))
 }
 
 function conclude(
@@ -122,8 +124,8 @@ function conclude(
   const next: string[] = []
   if (change?.outcome === 'partial' && regions.some(needsRepair)) {
     next.push(
-      'If the state lacks the password that a Region serves, set the wanted one instead:',
-      family.commandLine('repair', ...skipFlags([...lost, ...skip])),
+      "A failover doesn't replace a password that lockstep didn't set. If you know the right one:",
+      family.commandLine('repair', '--current-password prompt', ...skipFlags([...lost, ...skip])),
     )
   }
   if (!done || running.length < regions.length) {

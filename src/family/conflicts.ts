@@ -30,7 +30,12 @@ export function findConflict(
   family: FamilySettings,
   all: readonly FamilySettings[],
 ): Conflict | null {
-  return findContradiction(family) ?? findAdminContradiction(family) ?? findCollision(family, all)
+  return (
+    findContradiction(family) ??
+    findStageMistake(family) ??
+    findAdminContradiction(family) ??
+    findCollision(family, all)
+  )
 }
 
 function findContradiction(family: FamilySettings): Conflict | null {
@@ -59,6 +64,15 @@ function findContradiction(family: FamilySettings): Conflict | null {
     return { key: 'secret', message: 'secret needs {user}, since each user has its own' }
   }
   return null
+}
+
+function findStageMistake({ name, regions, stages = [] }: FamilySettings): Conflict | null {
+  const named = stages.flat()
+  const stray = named.find((region) => !regions.includes(region))
+  if (stray)
+    return { key: 'stages', message: `stages has ${stray}, which isn't a Region of ${name}` }
+  const repeated = named.find((region, index) => named.indexOf(region) !== index)
+  return repeated ? { key: 'stages', message: `stages has ${repeated} twice` } : null
 }
 
 function findAdminContradiction(family: FamilySettings): Conflict | null {

@@ -68,6 +68,8 @@ export interface FamilySettings {
   /** The secret's name has `{user}` if several users rotate together, and never with `alternate`. */
   readonly secret?: string | undefined
   readonly hooks: Readonly<Record<HookName, string | undefined>>
+  /** The order of a change, as far as lockstep.yaml sets it. No Region is named twice. */
+  readonly stages?: readonly (readonly RegionName[])[] | undefined
   readonly everyMs?: number | undefined
   readonly notify?: readonly Receiver[] | undefined
   readonly bakeTimeMs: number
@@ -78,6 +80,8 @@ export interface FamilySettings {
   readonly utility?: UtilityName | undefined
   readonly utilityPath?: string | undefined
   readonly clientConfig?: string | undefined
+  /** The file's other families that have one of these clusters. */
+  readonly neighbors?: readonly FamilySettings[] | undefined
 }
 
 /** What a hook is run for. It becomes the `LOCKSTEP_` variables. */
@@ -95,6 +99,8 @@ export interface OpenFamily {
   readonly clock: Clock
   /** The same clusters with the two admins as `users` and `admin-state` as `state`, if there is one. */
   readonly admins: OpenFamily | null
+  /** Opens the file's other families that log in on this cluster as the same admin. */
+  sharingAdmin(cluster: Pick<Member, 'clusterId' | 'admin'>): OpenFamily[]
   /** Returns the identity for a Region's state and secrets, which is that of its first cluster. */
   placeOf(region: RegionName): Place
   /** Returns the same back end for a Region each time. */

@@ -8,7 +8,7 @@ import { describeClusters } from '../clusters/describe.js'
 import { cached } from '../common/cached.js'
 import { type Clock, systemClock } from '../common/clock.js'
 import { hasCode, LockstepError } from '../common/errors.js'
-import { userKey } from '../common/hsm-user.js'
+import { sameUser, userKey } from '../common/hsm-user.js'
 import type { ClusterId, RegionName } from '../common/ids.js'
 import type { Operator } from '../common/operator.js'
 import type { Secret } from '../common/secret.js'
@@ -25,7 +25,14 @@ import { FileBackend } from '../state/file-backend.js'
 import { FileKey } from '../state/file-key.js'
 import { SecretsManagerBackend } from '../state/secrets-manager-backend.js'
 import { type AdminCluster, AdminPasswords } from './admin-passwords.js'
-import type { FamilySettings, HookName, HookScope, OpenFamily, PasswordSource } from './family.js'
+import type {
+  FamilySettings,
+  HookName,
+  HookScope,
+  Member,
+  OpenFamily,
+  PasswordSource,
+} from './family.js'
 import {
   type AdminPassword,
   type ReadOptions,
@@ -107,6 +114,15 @@ class Family implements OpenFamily {
       ...flags.map(({ source }) => source),
     ]
     this.admins = this.#openAdmins()
+  }
+
+  sharingAdmin({ clusterId, admin }: Pick<Member, 'clusterId' | 'admin'>): OpenFamily[] {
+    const { neighbors = [] } = this.settings
+    return neighbors
+      .filter(({ members }) =>
+        members.some((member) => member.clusterId === clusterId && sameUser(member.admin, admin)),
+      )
+      .map((settings) => this.#openBeside(withRoleName(settings, this.options.roleName)))
   }
 
   placeOf(region: RegionName): Place {
@@ -230,9 +246,13 @@ class Family implements OpenFamily {
   #openAdmins(): OpenFamily | null {
     if (this.settings.ofAdmins) return this
     const settings = settingsOfAdmins(this.settings)
-    // The two share one sign-in.
+    return settings && this.#openBeside(settings)
+  }
+
+  /** The other family shares this one's sign-in. */
+  #openBeside(settings: FamilySettings): OpenFamily {
     const services = { ...this.options.services, aws: this.aws }
-    return settings && new Family(settings, this.operator, { ...this.options, services })
+    return new Family(settings, this.operator, { ...this.options, services })
   }
 
   async #findFileKey(place: Place): Promise<FileKey> {

@@ -66,7 +66,10 @@ const cluster = z.union([bareCluster, clusterSchema], `must be ${CLUSTER_FORM}`)
 /** A family after `defaults` have been added to it. */
 export const familySchema = z.strictObject({
   source: cluster.describe('The cluster that changes first, as `REGION/CLUSTER-ID`.'),
-  destinations: z.array(cluster).default([]).describe('Its clones. The first is the canary.'),
+  destinations: z
+    .array(cluster)
+    .default([])
+    .describe('Its clones, in the order in which they change.'),
   cold: z
     .array(z.union([region, bareCluster, clusterSchema], `must be a Region or ${CLUSTER_FORM}`))
     .default([])
@@ -113,7 +116,14 @@ export const familySchema = z.strictObject({
     ),
   'before-change': text.optional().describe('A shell command that stops applications.'),
   'after-change': text.optional().describe('A shell command that starts them again.'),
-  'bake-time': wait.prefault('0s').describe('How long to wait after the canary, up to `1h`.'),
+  stages: z
+    .array(z.array(region).min(1, 'must have a Region in each stage'))
+    .min(1, 'must have a stage')
+    .optional()
+    .describe(
+      'The order of a change, as lists of Regions: `[[eu-west-1], [us-east-1, us-west-2]]`.',
+    ),
+  'bake-time': wait.prefault('0s').describe('How long to wait after each stage, up to `1h`.'),
   'wait-for-logout': wait
     .prefault('0s')
     .describe('How long to keep trying while a user is logged in, up to `1h`.'),

@@ -10,7 +10,7 @@ import { cutShort, nearest } from '../common/text.js'
 import { findConflict } from './conflicts.js'
 import type { FamilySettings } from './family.js'
 import { clusterSchema, familySchema, fileSchema, signerSchema } from './schema.js'
-import { toSettings } from './settings.js'
+import { shareCluster, toSettings } from './settings.js'
 
 /** lockstep looks for this file in the current folder. */
 export const SETTINGS_FILE = 'lockstep.yaml'
@@ -97,7 +97,10 @@ export function parseSettings(text: string, path: string): SettingsFile {
       if (family instanceof LockstepError) throw family
       const conflict = findConflict(family, wellFormed)
       if (conflict) throw yaml.mistakeAt(['families', family.name, conflict.key], conflict.message)
-      return family
+      const neighbors = wellFormed.filter(
+        (other) => other !== family && shareCluster(family, other),
+      )
+      return { ...family, neighbors }
     },
   }
 }

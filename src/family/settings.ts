@@ -40,6 +40,7 @@ export function toSettings(name: string, entry: FamilyEntry, file: string): Fami
     alternate: entry.alternate,
     secret: entry.secret?.replaceAll('{family}', name),
     hooks: { 'before-change': entry['before-change'], 'after-change': entry['after-change'] },
+    stages: entry.stages,
     everyMs: entry.every,
     notify: entry.notify?.map((text) => toReceiver(text, scope)),
     bakeTimeMs: entry['bake-time'],
@@ -68,6 +69,7 @@ export function settingsOfAdmins(settings: FamilySettings): FamilySettings | nul
     alternate: false,
     secret: undefined,
     hooks: { 'before-change': undefined, 'after-change': undefined },
+    stages: undefined,
     everyMs: undefined,
     bakeTimeMs: 0,
   }
@@ -87,6 +89,20 @@ export function adminPlaces(
 export function placeOf(settings: FamilySettings, region: RegionName): Place {
   const identity = settings.members.find((member) => member.region === region) ?? settings.identity
   return { region, profile: identity.profile, roleArn: identity.roleArn }
+}
+
+/** Tells whether opening a family's state prompts for a passphrase. */
+export function asksForPassphrase({
+  state,
+  stateKey,
+}: Pick<FamilySettings, 'state' | 'stateKey'>): boolean {
+  return state.kind === 'file' && stateKey.kind === 'prompt'
+}
+
+/** Tells whether two families have a cluster in common. */
+export function shareCluster(one: FamilySettings, other: FamilySettings): boolean {
+  const ids = one.members.map(({ clusterId }) => clusterId)
+  return other.members.some(({ clusterId }) => ids.includes(clusterId))
 }
 
 function toMembers(entry: FamilyEntry, scope: Scope): FamilySettings['members'] {

@@ -1,14 +1,20 @@
 import type { Cluster } from '../clusters/cluster.js'
 import { LockstepError, orError } from '../common/errors.js'
+import type { HsmUserRef } from '../common/hsm-user.js'
 import type { RegionName } from '../common/ids.js'
 import type { Login } from '../common/password.js'
 import type { FamilySettings, OpenFamily } from '../family/family.js'
-import { includedRegions } from '../family/skip.js'
-import { wasRefused } from '../state/document.js'
-import { generationById, type History, mergeHistories } from '../state/history.js'
+import { includedRegions, skipFlags } from '../family/skip.js'
+import {
+  generationById,
+  type History,
+  isKnown,
+  mergeHistories,
+  wantedGeneration,
+} from '../state/history.js'
 import { StoredState } from '../state/stored-state.js'
 import { readSecrets, type ServedSecret } from './served-secret.js'
-import { loginsOf } from './slots.js'
+import { loginFor, loginsOf } from './slots.js'
 
 /** What AWS says about a family in one Region. A run keeps it current as it reads and writes. */
 export interface Region {
@@ -92,9 +98,51 @@ export function servedLogins(
   return loginsOf(settings, generationById(document, document.serving))
 }
 
-/** Tells whether the state remembers that a running cluster of a Region has refused one of these logins. */
-export function refusesAny({ clusters, state }: Region, logins: readonly Login[]): boolean {
-  return clusters
-    .filter(({ hsms }) => hsms.length > 0)
-    .some(({ clusterId }) => logins.some((login) => wasRefused(state.document, clusterId, login)))
+/**
+ * Returns the passwords that a Region serves, and that a person or another tool has put there. Until
+ * lockstep has verified one of its clusters, an unknown password is only older than the state.
+ */
+export function loginsSetByHand(
+  settings: FamilySettings,
+  region: Region,
+  history: History,
+): Login[] {
+  const records = region.clusters.map(({ clusterId }) => region.state.document.clusters[clusterId])
+  if (!records.some((record) => record?.verifiedAt)) return []
+  return servedLogins(settings, region).filter((login) => !isKnown(history, login))
+}
+
+/**
+ * Names the two ways in which a person says which password is right: the one in a Region's secret, or
+ * the wanted one.
+ * @param user is the one that the secret names
+ */
+export function choiceOfPasswordHints(
+  family: OpenFamily,
+  user: HsmUserRef,
+  history: History,
+  skip: readonly string[] = [],
+): string[] {
+  const { settings } = family
+  function repair({ name }: HsmUserRef, source: string): string {
+    const flag = `--current-password ${settings.users.length > 1 ? `${name}=` : ''}${source}`
+    return family.commandLine('repair', flag, ...skipFlags(skip))
+  }
+
+  const keep = [
+    'If you have changed it on purpose, set your password everywhere:',
+    repair(user, 'prompt'),
+  ]
+  const wanted = wantedGeneration(history)
+  const own = loginFor(settings.alternate ? settings.users : [user], loginsOf(settings, wanted))
+  if (wanted === undefined || own === undefined) return keep
+  const flags = [`--generation ${wanted.id}`]
+  if (settings.users.length > 1) flags.push(`--user ${own.user.name}`)
+  if (skip.length > 0) flags.push(`--region ${includedRegions(settings, skip)[0]}`)
+  return [
+    ...keep,
+    "If a tool has overwritten the secret by mistake, put lockstep's password back, and delete the file afterward:",
+    family.commandLine('password get', ...flags, '--to file:app-password'),
+    repair(own.user, 'file:app-password'),
+  ]
 }

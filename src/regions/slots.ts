@@ -39,3 +39,8 @@ export function loginsOf(settings: FamilySettings, generation: Generation | unde
 export function includesLogin(logins: readonly Login[], { user, password }: Login): boolean {
   return logins.some((login) => sameUser(login.user, user) && login.password.equals(password))
 }
+
+/** Tells whether a list has all these logins. */
+export function includesLogins(logins: readonly Login[], all: readonly Login[]): boolean {
+  return all.every((login) => includesLogin(logins, login))
+}

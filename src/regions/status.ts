@@ -3,6 +3,7 @@ import { isoTime } from '../common/clock.js'
 import { type ErrorCode, LockstepError } from '../common/errors.js'
 import { userKey } from '../common/hsm-user.js'
 import type { ClusterId, HsmId, RegionName } from '../common/ids.js'
+import { formatList } from '../common/text.js'
 import type { FamilySettings, Member, OpenFamily } from '../family/family.js'
 import { skipFlags } from '../family/skip.js'
 import { type Generation, ifRunning, type RegionState, userRecord } from '../state/document.js'
@@ -11,6 +12,7 @@ import {
   generationById,
   generationWith,
   type History,
+  isPending,
   rollbackTarget,
   wantedGeneration,
   wasVerified,
@@ -62,8 +64,11 @@ export interface DecisionStatus {
 /** One Region of a status. */
 export interface RegionStatus {
   readonly region: RegionName
-  /** A Region is `empty` while no generation is wanted, and `unknown` if it couldn't be read. */
-  readonly state: 'current' | 'empty' | 'behind' | 'changing' | 'unknown' | 'skipped'
+  /**
+   * A Region is `empty` while no generation is wanted, `pending` until its stage of a change begins,
+   * and `unknown` if it couldn't be read.
+   */
+  readonly state: 'current' | 'empty' | 'behind' | 'pending' | 'changing' | 'unknown' | 'skipped'
   /** Why it's `unknown`. */
   readonly error: LockstepError | null
   /** What applications get: `other` if no generation has it, and null if there is nothing. */
@@ -94,7 +99,7 @@ export interface ClusterStatus {
   readonly refused: readonly string[]
 }
 
-const WORST_FIRST = ['changing', 'unknown', 'behind', 'empty'] as const
+const WORST_FIRST = ['changing', 'unknown', 'pending', 'behind', 'empty'] as const
 
 /**
  * Reads a family's states and secrets, and AWS's list of its HSMs. It connects to no HSM.
@@ -175,6 +180,7 @@ function regionState(
 ): RegionStatus['state'] {
   const { document } = region.state
   if (document.changing) return 'changing'
+  if (isPending(document)) return 'pending'
   const wanted = loginsOf(settings, wantedGeneration(history))
   if (wanted.length === 0) return 'empty'
   const served = servedLogins(settings, region)
@@ -235,7 +241,8 @@ function failoverSteps(family: OpenFamily, regions: readonly RegionStatus[]): st
   if (silent.length === regions.length)
     return ["No Region answers, so check this host's network and HTTPS_PROXY first."]
   const flags = silent.map(({ region }) => `--lost ${region}`)
-  return ["If what doesn't answer is lost, fail over:", family.commandLine('dr failover', ...flags)]
+  const names = formatList(silent.map(({ region }) => region))
+  return [`If you have lost ${names}, fail over:`, family.commandLine('dr failover', ...flags)]
 }
 
 function nextSteps(
@@ -256,7 +263,8 @@ function nextSteps(
   )
   const skips = skipFlags(away.map(({ region }) => region))
   switch (state) {
-    case 'changing': {
+    case 'changing':
+    case 'pending': {
       const isHeld = regions.some(({ inUse }) => inUse)
       const resume = [
         isHeld ? 'If that run has ended, continue it:' : 'To continue:',

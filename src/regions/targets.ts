@@ -19,15 +19,6 @@ export interface RunningCluster extends ActiveCluster {
   readonly state: StoredState
 }
 
-/** Some targets of one cluster, which are set in turn. */
-export interface StagePart {
-  readonly cluster: RunningCluster
-  readonly targets: readonly Target[]
-}
-
-/** The stages of a change. Each may be empty, and its parts are set at once. */
-type Stages = Readonly<Record<'source' | 'canary' | 'rollout', readonly StagePart[]>>
-
 /**
  * Returns a Region's clusters that have HSMs, without the HSMs that `--skip` names.
  * @throws {LockstepError} `CLUSTER_UNUSABLE` if a change could miss an HSM
@@ -75,33 +66,4 @@ export function activeClusters(
     const isWhole = activeHsms(cluster, skip).length === cluster.hsms.length
     return [{ ...member, targets: [first, ...others], isWhole }]
   })
-}
-
-/** Divides targets into stages. The first is the source, and the canary is in the next cluster, if any. */
-export function stagesOf(
-  { ofAdmins }: FamilySettings,
-  clusters: readonly RunningCluster[],
-): Stages {
-  if (ofAdmins) {
-    // The state knows an admin's password only for a whole cluster.
-    const parts = partsWith(clusters, () => true)
-    return { source: parts.slice(0, 1), canary: parts.slice(1, 2), rollout: parts.slice(2) }
-  }
-  const source = clusters[0]?.targets[0]
-  const canary = clusters[1]?.targets[0] ?? clusters[0]?.targets[1]
-  return {
-    source: partsWith(clusters, (target) => target === source),
-    canary: partsWith(clusters, (target) => target === canary),
-    rollout: partsWith(clusters, (target) => target !== source && target !== canary),
-  }
-}
-
-/** Picks targets, and groups them by their cluster. */
-export function partsWith(
-  clusters: readonly RunningCluster[],
-  pick: (target: Target) => boolean,
-): StagePart[] {
-  return clusters
-    .map((cluster) => ({ cluster, targets: cluster.targets.filter(pick) }))
-    .filter(({ targets }) => targets.length > 0)
 }

@@ -25,10 +25,13 @@ export interface ChangeRequest {
   readonly currentPasswords?: readonly UserPasswordSource[] | undefined
   /** A user without one gets a generated password. */
   readonly newPasswords?: readonly UserPasswordSource[] | undefined
-  readonly pauseBefore?: 'canary' | 'rollout' | undefined
+  /** The run pauses before this Region's stage. */
+  readonly pauseBefore?: RegionName | undefined
+  /** Whether a repair leaves pending Regions alone unless they refuse their password, as a failback does. */
+  readonly leavesPending?: boolean | undefined
   readonly reason?: string | undefined
-  /** A job of `rotateIfDue`. `attempt` counts from 1, and `bakes` gives a resume the bake time. */
-  readonly job?: { readonly attempt: number; readonly bakes: boolean }
+  /** For a job of `rotateIfDue`, its number among the jobs in a row that haven't finished, from 1. */
+  readonly attempt?: number | undefined
   /** Shows the plan, and returns whether to carry it out. A plan with an obstacle never is. */
   confirm(plan: PlanSummary): Promise<boolean>
 }
@@ -46,9 +49,10 @@ export interface PlanSummary {
   /** `current` is to be adopted, `served` is each Region's own, and a stored one has its date. */
   readonly password: 'new' | 'current' | 'served' | { readonly createdAt: string }
   readonly regions: readonly RegionSummary[]
-  readonly stages: readonly StageSummary[]
+  /** The Regions to be changed, stage by stage. One that turns out to refuse its password moves ahead. */
+  readonly stages: readonly (readonly StageRegion[])[]
   readonly bakeTimeMs: number
-  readonly pauseBefore: 'canary' | 'rollout' | null
+  readonly pauseBefore: RegionName | null
   /** Whole sentences about what a person might not expect, such as that there is no rollback. */
   readonly notes: readonly string[]
   /** The runs whose leases would be taken. */
@@ -63,28 +67,38 @@ export interface RegionSummary {
   readonly state: 'running' | 'cold' | 'skipped' | 'unknown'
   /** The AWS account's twelve digits, if the Region was read. */
   readonly account: string | null
+  readonly obstacle: LockstepError | null
+}
+
+/** What a stage would do in one of its Regions. */
+export interface StageRegion {
+  readonly region: RegionName
+  /** A cold Region has none. */
+  readonly clusters: readonly { readonly clusterId: ClusterId; readonly hsmIds: readonly HsmId[] }[]
+  /** The utility's usual commands. `changePswd` takes the place of a `syncUser` that wouldn't do. */
+  readonly commands: readonly string[]
   /** Whether its applications must stop. If not, they still must if their password is refused. */
   readonly stops: boolean
   /** The names of the secrets that get another password. */
   readonly publishes: readonly string[]
-  readonly obstacle: LockstepError | null
-}
-
-/** One cluster's part in a stage. */
-export interface StageSummary {
-  readonly stage: 'source' | 'canary' | 'rollout'
-  readonly region: RegionName
-  readonly clusterId: ClusterId
-  readonly hsmIds: readonly HsmId[]
-  /** The utility's usual command. `changePswd` takes the place of a `syncUser` that wouldn't do. */
-  readonly command: string
 }
 
 /** How a change has ended. An error before anything has changed is thrown instead. */
 export interface ChangeResult {
-  /** A change is `partial` if a Region or an HSM was skipped, and `declined` if `confirm` said no. */
+  /**
+   * A change is `partial` if it left out a Region or an HSM, or has `issues`. It's `declined` if
+   * `confirm` said no.
+   */
   readonly outcome: 'done' | 'partial' | 'paused' | 'declined'
   /** Why it has paused. */
   readonly error: LockstepError | null
+  /** Why applications can't work although their password was set: their user sees no key. */
+  readonly issues: readonly LockstepError[]
+  /** These Regions accepted their applications' password in this run, and haven't been stopped since. */
+  readonly working: readonly RegionName[]
+  /** The applications of these Regions are stopped, or must be, until the change ends there. */
+  readonly stopped: readonly RegionName[]
+  /** These Regions have their old password again, because their stage has failed. */
+  readonly undone: readonly RegionName[]
   readonly status: Status
 }

@@ -1,9 +1,8 @@
 import pLimit from 'p-limit'
 import { allSettled } from '../common/all-settled.js'
 import { LockstepError, orError, throwIfInterrupted } from '../common/errors.js'
-import { userKey } from '../common/hsm-user.js'
 import type { OpenFamily } from '../family/family.js'
-import { readStatus } from '../regions/status.js'
+import { shareCluster } from '../family/settings.js'
 import type { ChangeResult, PlanSummary } from './change.js'
 import { runChange } from './run-change.js'
 import { type IdleResult, type JobRequest, rotateIfDue } from './schedule.js'
@@ -54,14 +53,11 @@ export async function rotateAll(
 
 /** Families that share a cluster usually share its admin, whom a failed login for each would lock. */
 async function rotateInTurn(group: OpenFamily[], request: AllRequest): Promise<FamilyResult[]> {
-  /** The family whose admin was refused. It's undefined until one is due, and the states are read. */
-  let refusedIn: string | null | undefined
+  // The states remember a refusal too, but a read right after it may not show it yet.
+  let refusedIn: string | undefined
 
   async function confirm(plan: PlanSummary): Promise<boolean> {
-    if (plan.obstacle) return request.confirm(plan)
-    const others = group.filter(({ settings }) => settings.name !== plan.family)
-    if (refusedIn === undefined) refusedIn = await findRefusedAdmin(others, request)
-    if (refusedIn === null) return request.confirm(plan)
+    if (plan.obstacle || refusedIn === undefined) return request.confirm(plan)
     throw new LockstepError('ADMIN_REFUSED', `a cluster refused the admin of family ${refusedIn}`, {
       hints: ['The families share clusters, so correct that one first.'],
     })
@@ -89,35 +85,16 @@ async function rotateOne(
   return due ? rotateIfDue(family, own) : runChange(family, { ...own, action: 'rotate' })
 }
 
-/** Names a family whose state remembers that its admin was refused. */
-async function findRefusedAdmin(
-  families: OpenFamily[],
-  request: AllRequest,
-): Promise<string | null> {
-  for (const family of families) {
-    const status = await orError(readStatus(family, skippedIn(family, request)))
-    if (status instanceof LockstepError) continue
-    const clusters = status.regions.flatMap((region) => region.clusters)
-    const refused = clusters.flatMap((cluster) => cluster.refused)
-    if (family.settings.members.some(({ admin }) => refused.includes(userKey(admin))))
-      return status.family
-  }
-  return null
-}
-
 /** Puts families that share a cluster, also through a third one, into one group. */
 function groupByClusters(families: readonly OpenFamily[]): OpenFamily[][] {
   let groups: OpenFamily[][] = []
   for (const family of families) {
-    const joined = groups.filter((group) => group.some((other) => shareCluster(family, other)))
+    const joined = groups.filter((group) =>
+      group.some((other) => shareCluster(family.settings, other.settings)),
+    )
     groups = [...groups.filter((group) => !joined.includes(group)), [...joined.flat(), family]]
   }
   return groups
-}
-
-function shareCluster(one: OpenFamily, other: OpenFamily): boolean {
-  const ids = one.settings.members.map(({ clusterId }) => clusterId)
-  return other.settings.members.some(({ clusterId }) => ids.includes(clusterId))
 }
 
 function skippedIn({ settings }: OpenFamily, { skip = [] }: AllRequest): string[] {

@@ -8,7 +8,7 @@ import { readableRegions, type Survey, surveyRegions } from '../regions/region.j
 import { statusOf } from '../regions/status.js'
 import { MAX_REASON_LENGTH } from '../state/document.js'
 import type { ChangeRequest, ChangeResult } from './change.js'
-import { converge } from './converge.js'
+import { converge, type Ending } from './converge.js'
 import { readLogins } from './plan/given-passwords.js'
 import { type Plan, planChange } from './plan/plan.js'
 import { summarizePlan } from './plan/plan-summary.js'
@@ -38,16 +38,36 @@ export async function runChange(
     throwIfInterrupted(family.operator.signal)
     const isConfirmed = await request.confirm(await summarizePlan(plan))
     if (plan.obstacle) throw plan.obstacle
-    if (!isConfirmed) return { outcome: 'declined', error: null, status: statusOf(family, survey) }
-
-    const error = await converge(plan, await readPasswords(plan))
-    // This run no longer knows the state, and it's not for its operator to resume.
-    if (error?.code === 'IN_USE') throw error.withHints(family.commandLine('status'))
-    const status = statusOf(family, survey)
-    if (error) return { outcome: 'paused', error, status }
-    return { outcome: skip.length > 0 ? 'partial' : 'done', error, status }
+    if (!isConfirmed) {
+      const nothing = { error: null, issues: [], working: [], stopped: [], undone: [] }
+      return { outcome: 'declined', ...nothing, status: statusOf(family, survey) }
+    }
+    return resultOf(plan, await converge(plan, await readPasswords(plan)))
   } finally {
     await sessions.close()
+  }
+}
+
+function resultOf({ family, request, survey }: Plan, ending: Ending): ChangeResult {
+  const { error, issues, undone, unreleased } = ending
+  // This run no longer knows the state, and it's not for its operator to resume.
+  if (error?.code === 'IN_USE') throw error.withHints(family.commandLine('status'))
+
+  const silent = new Map([...unreleased].filter(([, { code }]) => code === 'AWS_UNREACHABLE'))
+  const status = statusOf(family, new Map([...survey, ...silent]))
+  const regions = readableRegions(survey)
+  const stopped = regions.filter(({ state }) => state.document.changing?.stopped)
+  const working = regions.filter(({ name }) => ending.working.includes(name) && !silent.has(name))
+  const isPartial = Boolean(request.skip?.length) || issues.length > 0 || status.state === 'pending'
+  const outcome = isPartial ? 'partial' : 'done'
+  return {
+    outcome: error ? 'paused' : outcome,
+    error,
+    issues,
+    working: working.map(({ name }) => name),
+    stopped: stopped.map(({ name }) => name),
+    undone,
+    status,
   }
 }
 

@@ -5,6 +5,7 @@ import { skipFlags } from '../family/skip.js'
 import { readableRegions, surveyRegions } from '../regions/region.js'
 import { type Status, statusOf } from '../regions/status.js'
 import type { RegionState } from '../state/document.js'
+import { hasSameDecision, isUnfinished, mergeHistories } from '../state/history.js'
 import type { ChangeRequest, ChangeResult } from './change.js'
 import { runChange } from './run-change.js'
 
@@ -50,7 +51,7 @@ export async function rotateIfDue(
   requireReadAndFree(status)
   const states = readableRegions(survey).map(({ state }) => state.document)
   const attempts = Math.max(...states.map((state) => state.attempts))
-  const isResuming = status.state === 'changing'
+  const isResuming = states.some(isUnfinished)
 
   function blocked(why: string): IdleResult {
     const byHand = ['To rotate now:', family.commandLine('rotate start', ...skipFlags(skip))]
@@ -67,11 +68,8 @@ export async function rotateIfDue(
   }
   if (attempts >= MAX_ATTEMPTS) return blocked(`${MAX_ATTEMPTS} attempts have failed`)
 
-  // Otherwise the next job would roll out a password whose canary has failed.
-  const bakes = !isResuming || states.every(({ serving }) => serving !== status.wanted?.id)
-  const job = { attempt: attempts + 1, bakes }
   const action = isResuming ? 'repair' : 'rotate'
-  return runChange(family, { action, job, skip, reason, confirm }, survey)
+  return runChange(family, { action, attempt: attempts + 1, skip, reason, confirm }, survey)
 }
 
 /** A Region that can't be read may know a later decision, and a run that is under way may make one. */
@@ -88,11 +86,12 @@ function requireReadAndFree({ family, regions, next }: Status): void {
 
 /** Says why a job must leave the family to a person, whether or not it's due. */
 function findBlocker(status: Status, states: readonly RegionState[]): string | null {
-  if (status.state === 'changing') {
+  const unfinished = states.filter(isUnfinished)
+  if (unfinished.length > 0) {
     // A person may have decided otherwise while a job's Region was skipped.
-    const isOfJob = states.every(
-      ({ changing, attempts }) =>
-        changing === null || (attempts > 0 && changing.generation === status.wanted?.id),
+    const history = mergeHistories(states)
+    const isOfJob = unfinished.every(
+      (state) => state.attempts > 0 && hasSameDecision(state, history),
     )
     return isOfJob ? null : "a person's change hasn't ended"
   }

@@ -13,6 +13,7 @@ const DAY_MS = 24 * 60 * 60 * 1000
 const id = z.string().regex(/^\w[\w-]{0,63}$/)
 const time = z.iso.datetime()
 const user = z.string().regex(/^[A-Z]+:\w{1,31}$/)
+const hsmId = z.custom<HsmId>((value) => typeof value === 'string' && isHsmId(value))
 const errorCode = z.enum(Object.keys(ERROR_CODES) as ErrorCode[])
 const secret = z.codec(z.string(), z.instanceof(Secret), {
   decode: (text) => new Secret(text),
@@ -29,7 +30,7 @@ const decisionSchema = z.strictObject({
   at: time,
   kind: z.enum(['adopt', 'rotate', 'rollback']),
   generation: id,
-  /** The generation that was wanted before. */
+  /** The generation that a rollback of this decision returns to. */
   previous: id.optional(),
   /** The caller's ARN. */
   by: z.string(),
@@ -40,13 +41,15 @@ const userRecordSchema = z.strictObject({
   /** The generation that every HSM of the cluster has for the user, or null if that isn't known. */
   generation: id.nullable(),
   refused: z.array(secret),
+  /** These HSMs accepted the last password of `refused`, which only the others have refused. */
+  acceptedBy: z.array(hsmId).optional(),
 })
 
 const clusterRecordSchema = z.strictObject({
   users: z.record(user, userRecordSchema),
   /** When the whole cluster was last set and verified, and which HSMs it had then. */
   verifiedAt: time.nullable(),
-  hsms: z.array(z.custom<HsmId>((value) => typeof value === 'string' && isHsmId(value))),
+  hsms: z.array(hsmId),
   /** With a quorum, these admins signed that run's writes. */
   approvedBy: z.array(z.string().refine(isUserName)).optional(),
 })
@@ -161,17 +164,34 @@ export function wasRefused(state: RegionState, clusterId: ClusterId, login: Logi
   )
 }
 
-/** Remembers or forgets that a cluster has refused a password. */
+/** Like `wasRefused`, but false for HSMs that are known to have accepted the password since. */
+export function wasRefusedBy(
+  state: RegionState,
+  { clusterId, hsmIds }: { readonly clusterId: ClusterId; readonly hsmIds: readonly HsmId[] },
+  login: Login,
+): boolean {
+  const { refused, acceptedBy = [] } = userRecord(state, clusterId, login.user)
+  const isAccepted =
+    refused.at(-1)?.equals(login.password) && hsmIds.every((one) => acceptedBy.includes(one))
+  return !isAccepted && wasRefused(state, clusterId, login)
+}
+
+/**
+ * Remembers or forgets that a cluster has refused a password.
+ * @param acceptedBy has the cluster's HSMs that have accepted it nevertheless
+ */
 export function setRefused(
   draft: RegionState,
   clusterId: ClusterId,
   login: Login,
   isRefused: boolean,
+  acceptedBy?: HsmId[],
 ): void {
   const { refused } = userRecord(draft, clusterId, login.user)
   const others = refused.filter((password) => !password.equals(login.password))
   setUserRecord(draft, clusterId, login.user, {
     refused: isRefused ? [...others, login.password] : others,
+    acceptedBy,
   })
 }
 

@@ -48,7 +48,24 @@ export function wantedGeneration(history: History): Generation | undefined {
   return generationById(history, history.decisions.at(-1)?.generation)
 }
 
-/** Returns the generation that was wanted before the last rotation. */
+/** Tells whether a Region has a decision that it hasn't carried out: its stage hasn't come, or was undone. */
+export function isPending({ decisions, serving, changing }: RegionState): boolean {
+  const last = decisions.at(-1)
+  return changing === null && last !== undefined && last.generation !== serving
+}
+
+/** Tells whether a change is under way in a Region, or has yet to reach it. */
+export function isUnfinished(state: RegionState): boolean {
+  return state.changing !== null || isPending(state)
+}
+
+/** Tells whether one history has the last decision of another as its own last one. */
+export function hasSameDecision(one: History, other: History): boolean {
+  const [a, b] = [one.decisions.at(-1), other.decisions.at(-1)]
+  return a?.at === b?.at && a?.generation === b?.generation
+}
+
+/** Returns the generation that applications had before the last rotation. */
 export function rollbackTarget(history: History): Generation | undefined {
   const rotation = history.decisions.findLast(({ kind }) => kind === 'rotate')
   return generationById(history, rotation?.previous)
@@ -92,11 +109,14 @@ export function newGeneration(logins: readonly Login[], now: number): Generation
   }
 }
 
-/** Makes a generation the wanted one. The decision is dated after all others, whatever the clock says. */
+/**
+ * Makes a generation the wanted one. The decision is dated after all others, whatever the clock says.
+ * Unless it has a `previous`, that is the generation that was wanted until now.
+ */
 export function withDecision(
   history: History,
   generation: Generation,
-  decision: Pick<Decision, 'kind' | 'by' | 'reason'>,
+  decision: Pick<Decision, 'kind' | 'by' | 'reason' | 'previous'>,
   now: number,
 ): History {
   const last = history.decisions.at(-1)
@@ -105,7 +125,7 @@ export function withDecision(
   const at = isFirstAdoption
     ? BEFORE_ALL
     : isoTime(Math.max(now, Date.parse(last?.at ?? BEFORE_ALL) + 1))
-  const added = { ...decision, at, generation: generation.id, previous: last?.generation }
+  const added = { previous: last?.generation, ...decision, at, generation: generation.id }
   return mergeHistories([history, { generations: [generation], decisions: [added] }])
 }
 

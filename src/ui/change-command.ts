@@ -7,8 +7,15 @@ import { BaseCommand } from './base-command.js'
 import type { changeFlags } from './flags.js'
 import { Outbox } from './outbox.js'
 import { hasTerminal } from './prompts.js'
+import { marks } from './style.js'
 import { questionOf, renderPlan } from './views/plan.js'
-import { failureNotice, noticeOf } from './views/results.js'
+import {
+  describeRegions,
+  failureNotice,
+  hintsOnIssues,
+  noticeOf,
+  verdictOnChange,
+} from './views/results.js'
 import { renderPause, renderStatus } from './views/status.js'
 
 type ChangeFlags = Interfaces.InferredFlags<typeof changeFlags>
@@ -45,7 +52,9 @@ export abstract class ChangeCommand extends BaseCommand {
     const hasEnded = result.outcome === 'done' || result.outcome === 'partial'
     if (hasEnded && secret === undefined && hooks['after-change'] === undefined) {
       const user = users.length > 1 && !alternate ? ['--user', users[0].name] : []
-      const command = family.commandLine('password get', ...user, '--to', 'file:app-password')
+      // Within seconds of a change, a read without the generation may still find the old password.
+      const flags = [...user, `--generation ${result.status.wanted?.id}`, '--to file:app-password']
+      const command = family.commandLine('password get', ...flags)
       this.log(`To deliver the password to an application:\n  ${command}`)
     }
     return output
@@ -80,8 +89,14 @@ export abstract class ChangeCommand extends BaseCommand {
       throw new LockstepError('INTERRUPTED', 'canceled; nothing has changed')
     process.exitCode = EXIT_CODES[outcome]
     this.operator.note('')
-    if (error !== null) this.operator.note(renderPause(error), '')
-    this.log(renderStatus(status, { verbose: this.operator.verbose }))
+    if (error !== null) {
+      const regions = describeRegions(result).map(({ tone, text }) => `${marks()[tone]} ${text}`)
+      this.operator.note(...regions, renderPause(error), '')
+    }
+    this.log(
+      renderStatus(status, { verbose: this.operator.verbose, verdict: verdictOnChange(result) }),
+    )
+    if (result.issues.length > 0) this.log(['', ...hintsOnIssues(result)].join('\n'))
     this.outbox.send(noticeOf(result))
     return result
   }

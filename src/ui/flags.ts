@@ -56,11 +56,6 @@ export const reasonFlag = Flags.string({
   helpValue: 'TEXT',
 })
 
-export const pauseBeforeFlag = Flags.option({
-  summary: 'Pause before this stage',
-  options: ['canary', 'rollout'] as const,
-})()
-
 export const skipFlag = Flags.string({
   summary: 'Leave this Region or HSM alone',
   helpValue: 'REGION|HSM',
@@ -81,6 +76,10 @@ export const regionFlag = Flags.custom<RegionName>({
     if (isRegionName(text)) return text
     throw new LockstepError('USAGE', 'expected a Region, such as eu-west-1')
   },
+})
+
+export const pauseBeforeFlag = regionFlag({
+  summary: "Pause before this Region's stage, with no application stopped",
 })
 
 /** Makes a flag whose value is a time, in milliseconds since 1970. A day means its beginning in UTC. */

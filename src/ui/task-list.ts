@@ -7,7 +7,7 @@ class StderrRenderer extends DefaultRenderer {
 }
 
 /**
- * Draws the running step with its clusters and countdowns, and the stages after it, on stderr.
+ * Draws a task for each stage on stderr. The running one has its HSMs, their commands and any countdown.
  * @returns a function that takes the list off the screen
  */
 export function showTaskList(progress: Progress): () => Promise<void> {

@@ -29,10 +29,10 @@ export class TerminalOperator
 
   report(event: RunEvent): void {
     this.emit('event', event)
-    this.progress.apply(event)
+    const lasting = this.progress.apply(event)
     const announcement = announcementOf(event)
     if (announcement !== null) this.note(announcement)
-    else if (this.#isLive) this.note(...this.progress.lastingLines(event))
+    else if (this.#isLive) this.note(...lasting)
     else {
       const line = this.progress.logLine(event, this.verbose)
       if (line !== null) this.note(`${timestamp()} ${line}`)

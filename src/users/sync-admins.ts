@@ -6,6 +6,7 @@ import { cutShort } from '../common/text.js'
 import { type AdminCluster, AdminPasswords } from '../family/admin-passwords.js'
 import type { OpenFamily, PasswordSource } from '../family/family.js'
 import type { AdminPassword } from '../family/password-source.js'
+import { asksForPassphrase } from '../family/settings.js'
 import type { HsmSession } from '../hsm/hsm-client.js'
 import type { Target } from '../hsm/target.js'
 import { readAdminPasswords, readAdminState } from '../regions/admins/admin-state.js'
@@ -77,7 +78,6 @@ export class SyncAdmins {
     const { family } = this.clones
     if (family === null) return []
     const { settings } = family
-    const asksPassphrase = settings.state.kind === 'file' && settings.stateKey.kind === 'prompt'
     for (const region of new Set(targets.map((target) => target.region))) {
       const state = await readValidState(family, region)
       const lease = ifRunning(state.document.lease, family.clock.now())
@@ -87,7 +87,7 @@ export class SyncAdmins {
         })
       }
       // A mistyped password shouldn't make a person choose a passphrase, and no job could give one.
-      if (asksPassphrase && state.document.revision === 0) continue
+      if (asksForPassphrase(settings) && state.document.revision === 0) continue
       await state.requireWritable()
       this.#states.set(region, state)
     }
@@ -108,7 +108,6 @@ export class SyncAdmins {
 
   /** Logs in on targets that `checkStates` has allowed, and stops at the first refusal. */
   async logIn(session: HsmSession, allowed: readonly Target[]): Promise<void> {
-    const { operator } = this.clones
     const hints = [LOCK_HINT, 'If only that HSM has another one, name another admin with --admin.']
     for (const targets of groupBy(allowed, ({ clusterId }) => clusterId).values()) {
       const cluster = this.#withState(targets[0])
@@ -116,7 +115,7 @@ export class SyncAdmins {
         await new AdminGuard(this.#withAdminState, false).logIn(session, cluster, targets)
       } else {
         const password = await this.#passwords.read(cluster)
-        await sendAdminLogins(operator, session, cluster, { targets, password }, hints)
+        await sendAdminLogins(this.clones, session, cluster, { targets, password }, hints)
       }
     }
   }

@@ -1,6 +1,5 @@
 import { describe, expect, test } from '@jest/globals'
 import { checkFamily } from '../../src/check/check-family.js'
-import { Secret } from '../../src/common/secret.js'
 import { failOver } from '../../src/dr/failover.js'
 import type { Signers } from '../../src/hsm/approvals/needs.js'
 import { readStatus } from '../../src/regions/status.js'
@@ -28,7 +27,6 @@ import { rotated, World } from '../world/world.js'
 const MINUTE = 60_000
 const SIGNED: Layout = { quorum: 2, mfa: true, hooks: true }
 const ONE_CLUSTER: Layout = { quorum: 2, clusters: [{ region: US, hsms: 2 }] }
-const BY_HAND = new Secret('changed-by-hand')
 
 describe.each(['cloudhsm-cli', 'cmu'] as const)('%s', (utility) => {
   test('a rotation asks as often as its plan says, and a rollback is signed too', async () => {
@@ -64,8 +62,8 @@ test("a signer that fails isn't needed if enough others sign, and the status nam
   expectScreen('status-approved.txt', renderStatus(await world.run(readStatus)))
 })
 
-test("the rollout's clusters ask at once", async () => {
-  const clusters = [US, EU, AP, AP].map((region) => ({ region, hsms: 1 }))
+test("after the first one, a stage's clusters ask at once", async () => {
+  const clusters = [US, AP, AP, AP].map((region) => ({ region, hsms: 1 }))
   const world = new World({ quorum: 2, clusters })
   world.signingMs = () => MINUTE
   await world.change('rotate')
@@ -85,16 +83,14 @@ describe.each<[string, Partial<Signers>]>([
     expect((await errorOf(world.change('rotate'))).code).toBe('APPROVAL_NEEDED')
     expect(world.state(US)).toBeNull()
   })
+})
 
-  test('a failover that finds a refusal only under its lease stops nothing, and fails no login', async () => {
-    const world = await rotated({ ...SIGNED, utility: 'cmu' })
-    replaceSigners(world, signers)
-    world.hsms.setPassword(USER, BY_HAND, EU)
-    expect((await errorOf(world.change('failover', { skip: [US] }))).code).toBe('APPROVAL_NEEDED')
-    expect(world.plans.at(-1)?.obstacle).toBeNull()
-    expect(world.calls.matching({ user: ADMIN, outcome: 'login-refused' })).toEqual([])
-    expect(world.hooks).toEqual([])
-  })
+test("applications run again with their old password if approvers don't sign", async () => {
+  const world = new World({ quorum: 2, hooks: true })
+  world.signingMs = () => 60 * MINUTE
+  const { error, undone } = await world.change('rotate')
+  expect([error?.code, undone]).toEqual(['APPROVAL_NEEDED', [US]])
+  expect([world.works(US), world.applications.running.has(US)]).toEqual([true, true])
 })
 
 test("an approver's unusable key is found before applications stop", async () => {

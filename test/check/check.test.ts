@@ -219,12 +219,16 @@ describe('readiness', () => {
     expect(works(result)).toEqual([true, isWorking, true])
   })
 
-  test("during a pause no Region is ready, but those that it hasn't reached work", async () => {
+  test("during a pause every Region works, but those that it hasn't reached aren't ready", async () => {
     const world = await rotated()
-    await world.change('rotate', { pauseBefore: 'canary' })
+    await world.change('rotate', { pauseBefore: EU })
     const result = await check(world)
-    expect(summary(result)).toContain(`error UNFINISHED_CHANGE ${EU}`)
-    expect(works(result)).toEqual([false, true, true])
+    expect(summary(result)).toEqual([
+      'not-ready',
+      `error UNFINISHED_CHANGE ${EU}`,
+      `error UNFINISHED_CHANGE ${AP}`,
+    ])
+    expect(works(result)).toEqual([true, true, true])
   })
 
   test("an admin's secret in another Region is an error, and a prompt is a note", async () => {

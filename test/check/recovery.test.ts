@@ -6,13 +6,30 @@ import { failBack } from '../../src/dr/failback.js'
 import { type Failover, type FailoverRequest, failOver } from '../../src/dr/failover.js'
 import { buildRunbook } from '../../src/dr/runbook.js'
 import { renderFailover } from '../../src/ui/views/failover.js'
+import { errorOf } from '../helpers/errors.js'
 import { lockstep } from '../helpers/lockstep.js'
 import { expectScreen } from '../helpers/screens.js'
 import { simulate } from '../helpers/simulator.js'
-import { A, ADMIN, ADMIN_SECRET, AP, B, EU, type Layout, STATE, US, USER } from '../world/layout.js'
-import { rotated, World } from '../world/world.js'
+import { HSM_WRITES } from '../world/calls.js'
+import {
+  A,
+  ADMIN,
+  ADMIN_SECRET,
+  AP,
+  B,
+  EU,
+  FIRST_PASSWORD,
+  type Layout,
+  STANDBY,
+  STATE,
+  US,
+  USER,
+} from '../world/layout.js'
+import { RESPONSE_TIMEOUT_MS, rotated, World } from '../world/world.js'
 
 const OTHER = new Secret('another-password')
+const MINUTE = 60_000
+const TWO_BY_TWO = [US, EU].map((region) => ({ region, hsms: 2 }))
 const COLD: Layout = {
   clusters: [
     { region: US, hsms: 1 },
@@ -30,6 +47,14 @@ async function loseSource(world: World, request: Partial<FailoverRequest> = {}):
   )
   expect(world.calls.matching({ region: US })).toEqual([])
   return failover
+}
+
+/** Kills a rotation whose first command for this Region is still on its way. */
+async function killInStage(world: World, region: string): Promise<void> {
+  const rotation = world.startChange('rotate')
+  for (const name of HSM_WRITES) world.calls.at({ name, region, pid: rotation.pid }, 'kill-late')
+  await rotation.stopped()
+  world.hooks.length = 0
 }
 
 function works({ regions }: Failover): (boolean | null)[] {
@@ -62,18 +87,111 @@ describe('dr failover', () => {
     expect(world.calls.hsmWrites.filter(({ region }) => region !== AP)).toEqual([])
   })
 
-  test('a failover takes over from a killed rotation, and costs no failed login', async () => {
-    const world = await rotated({ hooks: true })
-    world.calls.at({ name: 'setPassword', region: EU }, 'kill-late')
-    await world.startChange('rotate').stopped()
+  test.each([
+    'cmu',
+    'cloudhsm-cli',
+  ] as const)("with %s, a failover finishes a killed run's stage at once, and leaves the other Region alone", async (utility) => {
+    const world = await rotated({ utility, hooks: true })
+    await killInStage(world, EU)
+    const startedAt = world.time.now()
     expect((await loseSource(world)).done).toBe(true)
-    expect([world.works(EU), world.applications.running.has(EU)]).toEqual([true, true])
+    expect(world.time.now() - startedAt).toBeLessThan(10_000)
+
+    await world.time.pass(RESPONSE_TIMEOUT_MS)
+    expect(world.hooks).toEqual([`before-change ${EU}`, `after-change ${EU}`])
+    expect([world.works(EU), world.works(AP)]).toEqual([true, true])
     expect(world.calls.matching({ outcome: 'login-refused' })).toEqual([])
+  })
+
+  test('once no command can arrive anymore, a failover returns a stopped Region to its old password', async () => {
+    const world = await rotated({ hooks: true })
+    const before = world.served(EU)
+    await killInStage(world, EU)
+    await world.time.pass(20 * MINUTE)
+    expect((await loseSource(world)).done).toBe(true)
+    expect(before.map(({ password }) => world.hsms.accept(USER, password, EU))).toEqual([true])
+    expect(world.state(EU)?.decisions.at(-1)?.kind).toBe('rotate')
+  })
+
+  test('without a secret, a failover waits and returns to the old password, and its plan names the resume', async () => {
+    const world = await rotated({ secrets: 'none', hooks: true })
+    const before = world.served(EU)
+    await killInStage(world, EU)
+    expect((await loseSource(world)).done).toBe(true)
+    await world.time.pass(RESPONSE_TIMEOUT_MS)
+    expect(before.map(({ password }) => world.hsms.accept(USER, password, EU))).toEqual([true])
+    expect(world.plans.at(-1)?.notes).toEqual([
+      expect.stringMatching(/waits 1m 20s.*rotate resume/),
+    ])
+  })
+
+  test('a failover that a logged-in client keeps from finishing a change undoes it, and has succeeded', async () => {
+    const world = await rotated({ hooks: true })
+    world.applications.startStray(EU, world.served(EU))
+    await killInStage(world, EU)
+    expect(await loseSource(world)).toMatchObject({ done: true, change: { undone: [EU] } })
+    expect([world.works(EU), world.applications.running.has(EU)]).toEqual([true, true])
+  })
+
+  test("a failover takes a running rotation's leases, so that it can't stop the remaining Regions", async () => {
+    const world = await rotated({ hooks: true, settings: { bakeTimeMs: 10 * MINUTE } })
+    const rotation = world.startChange('rotate')
+    await world.time.pass(MINUTE)
+    const reported: (boolean | null)[] = []
+    const failover = await world.run((family) =>
+      failOver(family, {
+        lost: [US],
+        confirm: world.confirm,
+        onRegion: ({ works }) => reported.push(works),
+      }),
+    )
+    expect([failover.done, ...reported]).toEqual([true, true, true])
+    expect((await errorOf(rotation.result())).code).toBe('IN_USE')
+    expect(world.hooks).toEqual([`before-change ${US}`, `after-change ${US}`])
+  })
+
+  test('a failover leaves a Region alone that works during its bake time', async () => {
+    const settings = { bakeTimeMs: 10 * MINUTE, stages: [[EU]] }
+    const world = await rotated({
+      utility: 'cmu',
+      hooks: true,
+      settings,
+      switches: { syncUserExisting: 'ignore' },
+      clusters: TWO_BY_TWO,
+    })
+    const rotation = world.startChange('rotate')
+    await world.time.pass(MINUTE)
+    rotation.kill()
+    world.hooks.length = 0
+    expect((await loseSource(world)).done).toBe(true)
+    expect([...world.hooks, ...world.calls.hsmWrites]).toEqual([])
+  })
+
+  test("a failover sets the state's password, and not an older one that was put into the secret", async () => {
+    const world = await rotated()
+    world.overwriteSecret(EU, FIRST_PASSWORD)
+    expect((await loseSource(world)).done).toBe(true)
+    expect([world.works(EU), world.hsms.accept(USER, FIRST_PASSWORD, EU)]).toEqual([true, false])
+  })
+
+  test("an alternating user that sees no key on a started cluster doesn't work, however often you fail over", async () => {
+    const keys = [{ label: 'signing', owner: USER, sharedWith: [STANDBY] }]
+    const world = await rotated({ ...COLD, alternate: true, keys })
+    world.hsms.add(B)
+    world.hsms.shareKeys([], B)
+    world.hsms.deleteUser(STANDBY, B)
+    for (const _ of ['repairs', 'only logs in']) {
+      const { done, regions } = await loseSource(world)
+      expect([done, regions[0]?.works, world.works(EU)]).toEqual([false, false, true])
+      expect(regions[0]?.findings.map(({ code }) => code)).toEqual(['KEYS_MISSING'])
+    }
+    world.hsms.shareKeys([STANDBY])
+    expect((await loseSource(world)).done).toBe(true)
   })
 
   test("if an outdated admin's password stops the repair, a failover still says which Regions work", async () => {
     const world = await rotated()
-    await world.change('rotate', { pauseBefore: 'rollout' })
+    world.hsms.lock(USER, EU)
     world.hsms.setPassword(ADMIN, OTHER)
     const failover = await loseSource(world)
     expect(failover).toMatchObject({ done: false, error: { code: 'ADMIN_REFUSED' } })
@@ -117,11 +235,13 @@ describe('dr failover', () => {
     expect(world.works(EU)).toBe(true)
   })
 
-  test('a failover with --retry tries a refused password once, and never sets an unknown one', async () => {
+  test('a failover sets nothing in a Region whose secret has an unknown password, and names the repair', async () => {
     const world = await rotated()
     world.overwriteSecret(EU, OTHER)
     await loseSource(world)
-    expect(works(await loseSource(world, { retry: true }))).toEqual([false, true])
+    const failover = await loseSource(world, { retry: true })
+    expect(works(failover)).toEqual([false, true])
+    expect(failover.next).toContainEqual(expect.stringMatching(/repair .*--current-password/))
     expect(world.calls.matching({ outcome: 'login-refused' })).toHaveLength(1)
     expect(world.calls.hsmWrites).toEqual([])
   })
@@ -131,18 +251,7 @@ describe('dr failover', () => {
     world.overwriteSecret(EU, OTHER)
     world.hsms.lock(USER, AP)
     await loseSource(world)
-    expect(world.plans.at(-1)).toMatchObject({
-      regions: [{ stops: false }, { stops: false }, { stops: true }],
-      stages: [{ region: AP }],
-    })
-  })
-
-  test("applications that a paused rotation hasn't reached can stay logged in during a failover", async () => {
-    const world = await rotated()
-    world.applications.start(AP, world.served(AP))
-    await world.change('rotate', { pauseBefore: 'rollout' })
-    expect((await loseSource(world)).done).toBe(true)
-    expect([world.works(EU), world.works(AP)]).toEqual([true, true])
+    expect(world.plans.at(-1)?.stages).toMatchObject([[{ region: AP, stops: true }]])
   })
 
   test("cold Regions get AWS's commands, and a repair once one has started", async () => {
@@ -157,16 +266,28 @@ describe('dr failover', () => {
 })
 
 describe('dr failback', () => {
-  test('a failover rolls an interrupted rotation back, so the failback stops only the returning Region', async () => {
+  test("a failback finishes the returning Region's stage, and leaves the pending Regions to a resume", async () => {
     const world = await rotated({ hooks: true })
-    const before = world.served(EU)
-    await world.change('rotate', { pauseBefore: 'rollout' })
+    await killInStage(world, US)
     await loseSource(world)
     world.setLost(US, false)
-    world.hooks.length = 0
-    await world.run((family) => failBack(family, { confirm: world.confirm }))
+    await world.time.pass(20 * MINUTE)
+    const { outcome, check } = await world.run((family) =>
+      failBack(family, { confirm: world.confirm }),
+    )
+    expect(outcome).toBe('partial')
     expect(world.hooks).toEqual([`before-change ${US}`, `after-change ${US}`])
-    expect(before.map(({ password }) => world.hsms.accept(USER, password))).toEqual([true])
+    expect([US, EU, AP].map((region) => world.works(region))).toEqual([true, true, true])
+    expect(check?.findings[0]?.next).toContain('lockstep rotate resume payments')
+  })
+
+  test('a failback repairs a pending Region that refuses its password', async () => {
+    const world = await rotated({ hooks: true })
+    await world.change('rotate', { pauseBefore: EU })
+    world.hsms.lock(USER, AP)
+    const { status } = await world.run((family) => failBack(family, { confirm: world.confirm }))
+    expect(status.regions.map(({ state }) => state)).toEqual(['current', 'pending', 'current'])
+    expect(world.works(AP)).toBe(true)
   })
 
   test.each([

@@ -44,6 +44,8 @@ export interface Claims {
   readonly repaired: readonly string[]
   readonly working: readonly string[]
   readonly ready: readonly string[]
+  /** The Regions of which it has said that an alternating user sees keys there. */
+  readonly withKeys: readonly string[]
   /** What `--json` prints, and what `notify` sends. */
   readonly shown: unknown
 }
@@ -80,7 +82,7 @@ export async function runCommand(
     }
     case 'failback': {
       const result = await failBack(family, request)
-      return claimsOf(result, result.check)
+      return claimsOf(result, result.check, ['skipped', 'pending'])
     }
     case 'failover': {
       const places = { lost: skip.filter(isRegionName), skip: skip.filter(isHsmId) }
@@ -90,6 +92,7 @@ export async function runCommand(
         summary: done ? 'done' : 'not done',
         error,
         working,
+        withKeys: working,
         repaired: [],
         ready: [],
         shown: regions,
@@ -120,17 +123,29 @@ export function formatCommand(line: CommandLine, log: Log): string {
   return words.filter(Boolean).join(' ')
 }
 
-function claimsOf(change: ChangeResult | null, check: FamilyCheck | null): Claims {
+/** @param left has the states of the Regions that a partial change may leave alone */
+function claimsOf(
+  change: ChangeResult | null,
+  check: FamilyCheck | null,
+  left = ['skipped'],
+): Claims {
   const hasEnded = change?.outcome === 'done' || change?.outcome === 'partial'
   const changed = hasEnded ? change.status.regions : []
+  const repaired = changed
+    .filter(({ state }) => change?.outcome === 'done' || !left.includes(state))
+    .map(nameOf)
   const checked = check?.regions ?? []
   const findings = check?.findings.filter(({ severity }) => severity !== 'note') ?? []
   const words = [change?.outcome, check?.state, ...findings.map(({ code }) => code)]
   return {
     summary: words.filter(Boolean).join(', '),
     error: change?.error ?? null,
-    repaired: changed.filter(({ state }) => state !== 'skipped').map(nameOf),
-    working: checked.filter(({ works }) => works).map(nameOf),
+    repaired,
+    withKeys: change?.issues.length === 0 ? repaired : [],
+    working: [
+      ...checked.filter(({ works }) => works).map(nameOf),
+      ...(change?.error ? change.working : []),
+    ],
     ready: checked.filter(({ state }) => state === 'ready').map(nameOf),
     shown: [check, change, change && noticeOf(change)],
   }

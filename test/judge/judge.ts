@@ -12,6 +12,7 @@ import type { Claims, Run } from './commands.js'
 import type { Log } from './log.js'
 import { MAX_READ_LAG_MS, Refusals } from './refusals.js'
 import { Schedule } from './schedule.js'
+import { Stages } from './stages.js'
 import { Takeovers } from './takeovers.js'
 import type { Verdict } from './verdict.js'
 
@@ -33,6 +34,7 @@ export class Judge {
   readonly #refusals: Refusals
   readonly #takeovers: Takeovers
   readonly #schedule: Schedule
+  readonly #stages: Stages
 
   constructor(
     private readonly world: World,
@@ -41,6 +43,11 @@ export class Judge {
     this.#refusals = new Refusals(world, (reason) => this.fail(5, reason))
     this.#schedule = new Schedule(world, (reason) => this.fail('of the schedule', reason))
     this.#takeovers = new Takeovers(world, (reason) => this.fail(1, reason))
+    const witness = {
+      writerOf: (region: string) => this.#writers.get(region)?.pid,
+      isExcused: (region: string) => world.hsms.in(region).some((hsm) => this.#meddledAt.has(hsm)),
+    }
+    this.#stages = new Stages(world, witness, (reason) => this.fail(8, reason))
     this.admins = new Admins(world, (promise, reason) => this.fail(promise, reason))
   }
 
@@ -69,10 +76,13 @@ export class Judge {
     else if (call.regions) this.#hookRan(call)
     else if (HSM_WRITES.includes(name)) this.#hsmWritten(call, run)
     else if (name === 'PutSecretValue') this.#secretWritten(call, run)
+    this.#stages.arrived(call, run)
   }
 
   /** Promise 3: "verified" follows a login that has come after the run's last write there. */
-  reported(event: RunEvent, { process: { pid } }: Run): void {
+  reported(event: RunEvent, run: Run): void {
+    const { pid } = run.process
+    this.#stages.reported(event, run)
     if (event.type !== 'verified' && event.type !== 'accepted') return
     for (const hsmId of event.hsmIds) {
       const last = this.world.calls.all.findLast(
@@ -96,6 +106,8 @@ export class Judge {
       for (const region of result.repaired) this.admins.requireRotated(region, run)
       return
     }
+    this.#stages.ended(run, result)
+    for (const region of result.withKeys) this.#requireKeys(region, run)
     for (const region of result.repaired) this.#requireRepaired(region, run)
     for (const region of result.working) this.#requireWorking(region, run)
     for (const region of result.ready)
@@ -147,9 +159,11 @@ export class Judge {
     const { world } = this
     const state = world.state(region)
     const served = world.served(region)
-    if (!state?.changing) this.#requireAccepted(1, region, served)
-    if (!state?.changing && this.#stopped.has(region))
-      this.fail(1, `${region} isn't changing, and its applications are still stopped`)
+    // Promise 8 adds the Regions that are changing, but aren't said to be stopped.
+    const promise = state?.changing ? 8 : 1
+    if (!state?.changing?.stopped) this.#requireAccepted(promise, region, served)
+    if (!state?.changing?.stopped && this.#stopped.has(region))
+      this.fail(promise, `the applications in ${region} are stopped, but its state doesn't say so`)
 
     // Exempt: with `alternate`, only the served user is repaired, and the standby's password may be dropped.
     const users = world.settings.alternate ? served.map(({ user }) => user) : world.settings.users
@@ -197,6 +211,21 @@ export class Judge {
       this.fail(3, `run ${pid} says that ${region} works, but ${refusing.hsmId} refuses`)
   }
 
+  /** Promise 3: an alternating user that is said to work sees a key on every cluster. */
+  #requireKeys(region: string, run: Run): void {
+    if (!this.world.settings.alternate || !this.#isUntouched(region, run)) return
+    for (const { user } of this.world.served(region)) {
+      const keyless = this.world.hsms
+        .in(region)
+        .find(({ clusterId }) => !this.world.hsms.hasKey(user.name, clusterId))
+      if (keyless)
+        this.fail(
+          3,
+          `run ${run.process.pid} doesn't say that ${user.name} has no key on ${keyless.clusterId}`,
+        )
+    }
+  }
+
   #requireCurrent(region: string): void {
     const served = this.world.served(region)
     const servesWanted = this.#wanted(region).every(({ user, password }) =>
@@ -210,7 +239,7 @@ export class Judge {
     const refusing = this.#unexcused(place).find((hsm) => !this.accepts(hsm, logins))
     if (refusing === undefined) return
     const names = logins.map(({ password }) => this.log.nameOf(password))
-    const claim = promise === 1 ? 'its Region serves' : 'lockstep has verified'
+    const claim = promise === 3 ? 'lockstep has verified' : 'its Region serves'
     this.fail(promise, `${refusing.hsmId} (${refusing.region}) refuses ${names}, which ${claim}`)
   }
 

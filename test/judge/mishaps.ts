@@ -1,5 +1,5 @@
 import type { PlacedHsm } from '../world/hsms.js'
-import { ADMIN_SECRET } from '../world/layout.js'
+import { ADMIN_SECRET, US } from '../world/layout.js'
 import { WRONG_ADMIN_PASSWORD } from './admins.js'
 import type { Trial } from './trial.js'
 
@@ -12,6 +12,9 @@ export const MISHAPS: readonly ((trial: Trial) => void)[] = [
   lockOrDeleteUser,
   restartApplications,
   restartApplications,
+  startStrayClient,
+  startStrayClient,
+  unshareKeys,
   loseRegion,
   loseRegion,
   loseHsm,
@@ -86,6 +89,23 @@ function restartApplications({ world, random, log, judge }: Trial): void {
   log.say(`applications start in ${region}`)
   if (!world.works(region)) judge.excuse(region)
   world.applications.start(region, served)
+}
+
+/** A client that no hook stops blocks every change of its user. */
+function startStrayClient(trial: Trial): void {
+  const { world, log } = trial
+  const place = randomPlace(trial)
+  log.say(`a client that no hook stops logs in on ${place}`)
+  world.applications.startStray(place, world.served(world.hsms.in(place)[0]?.region ?? US))
+}
+
+/** A cluster that was restored from an old backup has its keys, but hasn't shared them. */
+function unshareKeys({ world, layout, random, log, judge }: Trial): void {
+  if (!layout.alternate) return
+  const { clusterId } = random.pick(world.hsms.all)
+  log.say(`no key is shared on ${clusterId} anymore`)
+  world.hsms.shareKeys([], clusterId)
+  judge.excuse(clusterId)
 }
 
 function loseRegion({ world, random, log }: Trial): void {

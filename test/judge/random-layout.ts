@@ -4,6 +4,7 @@ import type { Random } from './random.js'
 import { EVERY_MS } from './schedule.js'
 
 const MINUTE_MS = 60_000
+const SECOND_USER = 'app_second'
 
 /** Makes up a family, and how its HSMs behave in all that AWS doesn't document. */
 export function randomLayout(random: Random): Layout {
@@ -12,6 +13,13 @@ export function randomLayout(random: Random): Layout {
   const otherRegions = random.pick([[EU], [EU], [EU, AP], [EU, AP], [US, EU], [EU, EU]])
   // Admins, signers and jobs each make a story about twice as long, so most stories have none.
   const secondAdmin = random.chance(0.15) && random.pick([true, true, 'existing'])
+  const regions = [...new Set([US, ...otherRegions])]
+  // The standby mostly has the key. If it doesn't, it's the reason for a pause.
+  const key = {
+    label: 'signing',
+    owner: USER,
+    sharedWith: random.chance(0.85) ? [SECOND_USER] : [],
+  }
   return {
     utility,
     alternate,
@@ -21,7 +29,8 @@ export function randomLayout(random: Random): Layout {
       // Reading certificates would take a sixth of a story's time.
     ].map((cluster) => ({ ...cluster, certificate: 'absent' })),
     backupRegions: random.chance(0.05) ? ['eu-north-1' as RegionName] : [],
-    users: alternate || random.chance(0.25) ? [USER, 'app_second'] : [USER],
+    users: alternate || random.chance(0.25) ? [USER, SECOND_USER] : [USER],
+    keys: alternate ? [key] : [],
     secrets: random.chance(0.7) ? 'regional' : random.pick(['none', 'none', 'empty']),
     hooks: random.chance(0.7),
     secondAdmin,
@@ -29,6 +38,7 @@ export function randomLayout(random: Random): Layout {
     // An admin with MFA isn't rotated.
     mfa: !secondAdmin && random.chance(0.02),
     settings: {
+      stages: random.chance(0.25) ? randomStages(random, regions) : undefined,
       everyMs: random.chance(0.15) ? EVERY_MS : undefined,
       bakeTimeMs: random.pick([0, 0, 0, 2, 20]) * MINUTE_MS,
       waitForLogoutMs: random.pick([0, 0, 12_000]),
@@ -48,4 +58,13 @@ export function randomLayout(random: Random): Layout {
       cliLoginRefusedByOne: utility !== 'cmu' && random.chance(0.15) ? 'success' : 'failure',
     },
   }
+}
+
+/** Names the last Region alone, the last two together, or all in the reverse order. */
+function randomStages(random: Random, regions: readonly RegionName[]): RegionName[][] {
+  return random.pick([
+    [regions.slice(-1)],
+    [regions.slice(-2)],
+    regions.toReversed().map((region) => [region]),
+  ])
 }

@@ -88,6 +88,7 @@ async function endFaults(trial: Trial): Promise<void> {
     while (process.resume().state === 'running') await process.stopped()
   }
   restoreRoutes(trial)
+  world.applications.stopStrays()
   const hasLateHook = world.calls.all.some(({ regions, fault }) => regions && fault === 'kill-late')
   if (hasLateHook) await world.time.pass(RESPONSE_TIMEOUT_MS)
   // Exempt: without `before-change`, a person must stop the applications.
@@ -144,6 +145,8 @@ async function attempt(trial: Trial, line: CommandLine): Promise<Claims | Error 
   const { world, judge } = trial
   await world.time.pass(MAX_READ_LAG_MS + 1)
   if (judge.verdict !== null) return null
+  // A person shares the keys, as a pause asks.
+  world.hsms.shareKeys(world.settings.users.map(({ name }) => name))
   for (const { hsmId } of judge.admins.findStranded()) world.hsms.remove(hsmId)
   const restored = world.settings.members
     .filter(({ region, clusterId }) => judge.admins.hasAdoptedWrong(region, clusterId))

@@ -78,10 +78,13 @@ export class Refusals {
     }
   }
 
-  #isInState({ region = '', clusterId = '', user, password }: Call): boolean {
+  #isInState({ region = '', clusterId = '', hsmIds = [], user, password }: Call): boolean {
     const name = isAdmin(user) && this.world.settings.adminState ? ADMIN_STATE : STATE
     const users = this.world.state(region, name)?.clusters[clusterId as ClusterId]?.users
-    const refused = users?.[`${isAdmin(user) ? 'CO' : 'CU'}:${user}`]?.refused ?? []
+    const { refused = [], acceptedBy = [] } =
+      users?.[`${isAdmin(user) ? 'CO' : 'CU'}:${user}`] ?? {}
+    if (refused.at(-1) === password?.reveal() && hsmIds.every((id) => acceptedBy.includes(id)))
+      return false
     return refused.some((text) => this.#isUnstored(user) || text === password?.reveal())
   }
 

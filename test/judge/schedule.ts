@@ -41,12 +41,19 @@ export class Schedule {
     if (after.lease && taken && Date.parse(taken.until) > latest) return 'takes a running lease'
 
     const decision = after.decisions.at(-1)
-    if (decision === undefined || after.changing === null) return null
+    if (decision === undefined) return null
+    const isNew = keyOf(decision) !== keyOf(before?.decisions.at(-1))
+    if (after.changing === null && !isNew) return null
     const decider = this.#deciders.get(keyOf(decision))
     if (decider?.command !== 'job') return "goes on with a person's change"
-    if (decider !== run || before?.changing?.generation === decision.generation) return null
+    return decider === run && isNew ? this.#findEarlyRotation(before, after) : null
+  }
 
-    if (before?.changing) return 'makes a second password'
+  /** A job's new decision is judged when a Region gets it, which may be long before its stage. */
+  #findEarlyRotation(before: State | undefined, after: State): string | null {
+    const latest = this.world.time.now() + MAX_SKEW_MS
+    const wasPending = (before?.decisions.at(-1)?.generation ?? null) !== (before?.serving ?? null)
+    if (before?.changing || wasPending) return 'makes a second password'
     if (after.decisions.at(-2)?.kind === 'rollback') return 'rotates after a rollback'
     const previous = after.generations.find(({ id }) => id === before?.serving)
     if (previous && latest < Date.parse(previous.createdAt) + EVERY_MS - MAX_EARLY_MS)
@@ -55,6 +62,6 @@ export class Schedule {
   }
 }
 
-function keyOf({ at, generation }: State['decisions'][number]): string {
-  return `${at} ${generation}`
+function keyOf(decision: State['decisions'][number] | undefined): string {
+  return `${decision?.at} ${decision?.generation}`
 }

@@ -25,15 +25,15 @@ type Moments = readonly (readonly [CallPattern, number])[]
 
 /** The calls at which trouble strikes, each with about how many of them a rotation makes. */
 const MOMENTS: Moments = [
-  [{}, 100],
-  [{ name: 'PutSecretValue' }, 15],
-  [{ name: 'PutSecretValue', secret: STATE }, 10],
-  [{ name: 'login' }, 10],
+  [{}, 130],
+  [{ name: 'PutSecretValue' }, 22],
+  [{ name: 'PutSecretValue', secret: STATE }, 17],
+  [{ name: 'login' }, 13],
   [{ name: 'setPassword' }, 1],
   [{ name: 'setPassword' }, 3],
   [{ name: 'replicate' }, 3],
-  [{ name: 'before-change' }, 1],
-  [{ name: 'after-change' }, 1],
+  [{ name: 'before-change' }, 3],
+  [{ name: 'after-change' }, 3],
 ]
 const ADMIN_MOMENTS: Moments = [
   [{}, 150],
@@ -82,6 +82,7 @@ async function playScene(trial: Trial): Promise<void> {
   else if (random.chance(0.12)) await overtake(trial)
   else if (trial.layout.quorum && random.chance(0.25)) await overtakeSigning(trial)
   else await runWithTrouble(trial)
+  if (random.chance(0.25)) await failOverAtOnce(trial)
   if (world.settings.everyMs) await runJobs(trial)
 }
 
@@ -103,6 +104,14 @@ async function runWithTrouble(trial: Trial, line = randomCommand(trial)): Promis
   }
   await trial.start(line).process.stopped()
   for (const remove of removals) remove()
+}
+
+/** An outage has ended the last command, and the operator fails over. */
+async function failOverAtOnce(trial: Trial): Promise<void> {
+  const { world, random } = trial
+  if (world.settings.regions.every((region) => !world.state(region)?.changing)) return
+  await world.time.pass(random.pick(PAUSES_MS))
+  await runWithTrouble(trial, { command: 'failover', skip: randomSkips(trial, 'failover') })
 }
 
 /** Half of all signatures fail or are wrong, until the returned function is called. */
@@ -224,7 +233,7 @@ function randomCommand(trial: Trial, onlyRegion?: string): CommandLine {
     takeOver: random.chance(0.65),
     wrongAdmin: random.chance(command === 'admin' ? 0.08 : 0.02),
     answersAfterMs: random.chance(0.15) ? random.pick(PAUSES_MS) : undefined,
-    pauseBefore: isStaged && random.chance(0.1) ? random.pick(['canary', 'rollout']) : undefined,
+    pauseBefore: isStaged && random.chance(0.1) ? random.pick(world.settings.regions) : undefined,
     current: isStaged && random.chance(0.15) ? [current] : [],
   }
 }

@@ -13,8 +13,8 @@ const MAX_UNAWARE_MS = 5_000 + MAX_READ_LAG_MS
 export class Takeovers {
   /** The last lease of each state in each Region. */
   readonly #leases = new Map<string, { holder: string; pid: number }>()
-  /** When each run first lost a lease. */
-  readonly #lostAt = new Map<number, number>()
+  /** When each run lost its lease in each Region. A stage may end although another Region's is gone. */
+  readonly #lostAt = new Map<string, number>()
   /** The last write to an admin on each cluster. */
   readonly #adminWrites = new Map<string | undefined, Call>()
 
@@ -27,8 +27,8 @@ export class Takeovers {
   arrived(call: Call): void {
     if (call.name === 'PutSecretValue') this.#noteLease(call)
     if (!HSM_WRITES.includes(call.name)) return
-    const { pid, sentAt, clusterId, user } = call
-    if (sentAt > (this.#lostAt.get(pid) ?? Infinity) + MAX_UNAWARE_MS)
+    const { pid, sentAt, region, clusterId, user } = call
+    if (sentAt > (this.#lostAt.get(`${pid} ${region}`) ?? Infinity) + MAX_UNAWARE_MS)
       this.fail(`run ${pid} changes ${user} long after it was taken over`)
     if (!isAdmin(user)) return
     const last = this.#adminWrites.get(clusterId)
@@ -43,7 +43,7 @@ export class Takeovers {
     const last = this.#leases.get(key)
     const holder = this.world.state(region, secret)?.lease?.holder
     if (holder === undefined || holder === last?.holder) return
-    if (last && !this.#lostAt.has(last.pid)) this.#lostAt.set(last.pid, this.world.time.now())
+    if (last) this.#lostAt.set(`${last.pid} ${region}`, this.world.time.now())
     this.#leases.set(key, { holder, pid })
   }
 }

@@ -1,4 +1,6 @@
 import { describe, expect, test } from '@jest/globals'
+import { checkFamily } from '../../src/check/check-family.js'
+import type { Login } from '../../src/common/password.js'
 import { Secret } from '../../src/common/secret.js'
 import { readStatus } from '../../src/regions/status.js'
 import type { ChangeRequest } from '../../src/rotation/change.js'
@@ -54,6 +56,14 @@ function withCurrent(world: World, password: Secret): Partial<ChangeRequest> {
   return { currentPasswords: [{ user: null, source: world.sourceOf(password) }] }
 }
 
+/** Returns a world in which a person has replaced a leaked password on every HSM and in every secret. */
+async function changedByHand(): Promise<World> {
+  const world = await rotated({ hooks: true })
+  world.hsms.setPassword(USER, OTHER)
+  for (const region of ALL) world.overwriteSecret(region, OTHER)
+  return world
+}
+
 describe('a rotation', () => {
   test('stops applications, changes every Region, and starts them with the new password', async () => {
     const world = new World({ hooks: true, users: [USER, 'second'] })
@@ -66,9 +76,9 @@ describe('a rotation', () => {
     ])
     expect(working(world)).toEqual(ALL)
     expect(world.hsms.accept(USER, FIRST_PASSWORD, US)).toBe(false)
-    expect(world.hooks).toEqual([`before-change ${ALL}`, `after-change ${ALL}`])
+    expect([...world.applications.running.keys()]).toEqual(ALL)
     expect(failedLogins(world)).toBe(0)
-    expect(world.state(EU)?.revision).toBe(4)
+    expect(world.state(EU)?.revision).toBe(7)
   })
 
   test('that is declined logs in nowhere, and writes no state', async () => {
@@ -89,25 +99,6 @@ describe('a rotation', () => {
   test('refuses one password for two users', async () => {
     const world = new World({ users: [USER, 'second'] })
     expect((await errorOf(world.change('rotate', withCurrent(world, OTHER)))).code).toBe('USAGE')
-  })
-
-  test('pauses before the rollout if asked, and a resume sets every cluster again', async () => {
-    const world = new World()
-    expect((await world.change('rotate', { pauseBefore: 'rollout' })).outcome).toBe('paused')
-    expect(working(world)).toEqual([AP])
-
-    world.hsms.setPassword(USER, OTHER, US)
-    await world.change('repair')
-    expect(working(world)).toEqual(ALL)
-  })
-
-  test('pauses before the rollout if applications lock the user during the bake time', async () => {
-    const world = new World({ settings: { bakeTimeMs: 5 * MINUTE } })
-    world.time.after(MINUTE, () => world.hsms.lock(USER, EU))
-    const { error, status } = await world.change('rotate')
-    expect(error?.code).toBe('LOGIN_REFUSED')
-    expect(status.regions[1]?.clusters[0]?.verified).toBeNull()
-    expect(world.hsms.accept(USER, FIRST_PASSWORD, AP)).toBe(true)
   })
 
   test('waits for a logged-in application as long as wait-for-logout allows', async () => {
@@ -133,8 +124,12 @@ describe('a rotation', () => {
     expect([...world.applications.running.keys()]).toEqual(ALL)
   })
 
-  test("pauses with AWS's words at a secret that is out of versions, and starts the other Regions", async () => {
-    const world = new World({ hooks: true, switches: { secretVersionsOverQuota: 'refuse' } })
+  test("pauses with AWS's words at a secret that is out of versions, and starts the stage's other Regions", async () => {
+    const world = new World({
+      hooks: true,
+      settings: { stages: [ALL] },
+      switches: { secretVersionsOverQuota: 'refuse' },
+    })
     for (let version = 1; version < 100; version++) world.overwriteSecret(EU, FIRST_PASSWORD)
     const { error } = await world.change('rotate')
     expect(error?.message).toContain('at most 100 versions')
@@ -165,7 +160,12 @@ describe('a rotation', () => {
     world.hsms.add(B)
     expect((await world.run(readStatus)).regions[1]).toMatchObject({ state: 'behind' })
     await world.change('repair')
-    expect(world.plans.at(-1)?.regions[1]?.publishes).toEqual([])
+    expect(
+      world.plans
+        .at(-1)
+        ?.stages.flat()
+        .flatMap(({ publishes }) => publishes),
+    ).toEqual([])
     expect(working(world)).toEqual([US, EU])
   })
 })
@@ -193,13 +193,13 @@ describe('a replica', () => {
 })
 
 describe('with CMU', () => {
-  test('one HSM gets changePswd, then a canary and then the rest get syncUser', async () => {
+  test('one HSM gets changePswd, and all others syncUser, also in later stages', async () => {
     const world = new World(withClone({}, { utility: 'cmu' }))
     await world.change('rotate')
     expect(commandsOf(world)).toEqual([
       `${US} changePswd`,
-      `${EU} syncUser 3 1`,
       `${US} syncUser 3 1`,
+      `${EU} syncUser 3 1`,
       `${EU} syncUser 3 2`,
     ])
     expect(working(world)).toEqual([US, EU])
@@ -211,6 +211,27 @@ describe('with CMU', () => {
     const world = new World(withClone({ users }, { utility: 'cmu' }))
     await world.change('rotate')
     expect(world.hsms.accept('stranger', OTHER, EU)).toBe(true)
+    expect(working(world)).toEqual([US, EU])
+  })
+
+  test.each([
+    ['at once', false],
+    ['after a check', true],
+  ])('a repair %s writes only to the HSM that refuses, and applications stay logged in on the others', async (_, checks) => {
+    const world = await rotated(withClone({}, { utility: 'cmu', hooks: true }))
+    const { hsmId } = world.hsms.add(B)
+    world.hsms.setPassword(USER, OTHER, hsmId)
+    if (checks) for (const _ of [1, 2]) await world.run(checkFamily)
+    expect((await world.change('repair')).outcome).toBe('done')
+    expect(world.calls.hsmWrites.map(({ hsmIds }) => hsmIds)).toEqual([[hsmId]])
+    expect([world.hooks, failedLogins(world), working(world)]).toEqual([[], 1, [US, EU]])
+  })
+
+  test("a repair stops the applications after all if they're still logged in on the HSM that refuses", async () => {
+    const world = await rotated(withClone({}, { utility: 'cmu', hooks: true }))
+    world.hsms.lock(USER, world.hsms.in(EU)[1]?.hsmId)
+    expect((await world.change('repair')).outcome).toBe('done')
+    expect(world.hooks).toEqual([`before-change ${EU}`, `after-change ${EU}`])
     expect(working(world)).toEqual([US, EU])
   })
 
@@ -235,7 +256,7 @@ describe('skipping', () => {
     const { status } = await world.change('repair')
     expect(status.state).toBe('current')
     expect(working(world)).toEqual(ALL)
-    expect(world.hooks.slice(2)).toEqual([`before-change ${EU}`, `after-change ${EU}`])
+    expect(world.hooks.slice(4)).toEqual([`before-change ${EU}`, `after-change ${EU}`])
   })
 
   test("a repair in a skipped Region alone doesn't undo the first rotation", async () => {
@@ -387,6 +408,24 @@ describe('a rollback', () => {
     expect(working(world)).toEqual(ALL)
   })
 
+  test('after a rotation that replaced one which no Region got, returns to what applications had', async () => {
+    const world = new World({ alternate: true, keys: [{ label: 'signing', owner: USER }] })
+    for (const takeOver of [false, true])
+      expect((await world.change('rotate', { takeOver })).error?.code).toBe('KEYS_MISSING')
+    expect((await world.change('rollback')).outcome).toBe('done')
+    expect(world.served(US)).toMatchObject([{ user: { name: USER } }])
+    expect(world.hsms.accept(USER, FIRST_PASSWORD)).toBe(true)
+  })
+
+  test('after a rotation that replaced one which a Region got, returns to that one', async () => {
+    const world = await rotated()
+    await world.change('rotate', { pauseBefore: EU })
+    const [{ password }] = world.served(US) as [Login]
+    await world.change('rotate', { takeOver: true })
+    await world.change('rollback')
+    expect(world.hsms.accept(USER, password)).toBe(true)
+  })
+
   test('needs --current-password in a first rotation without a secret', async () => {
     const without = await rotated({ secrets: 'none' })
     expect(without.plans[0]?.notes).toContainEqual(expect.stringContaining('no rollback'))
@@ -421,22 +460,41 @@ describe('a repair', () => {
     expect(world.events.filter(({ type }) => type === 'accepted')).toHaveLength(3)
   })
 
-  test('puts the password back into a secret that another tool has overwritten', async () => {
+  test("puts the state's password back into an overwritten secret, once a person has chosen it", async () => {
     const world = await rotated()
+    const [{ password }] = world.served(EU) as [Login]
     world.overwriteSecret(EU, OTHER)
-    await world.change('repair')
+    expect((await errorOf(world.change('repair'))).code).toBe('PASSWORD_UNKNOWN')
+    await world.change('repair', withCurrent(world, password))
     expect(working(world)).toEqual(ALL)
-    expect(world.hsms.accept(USER, OTHER, EU)).toBe(false)
+    expect(world.hsms.accept(USER, password)).toBe(true)
   })
 
-  test('stops at a working password that a person has set, until it is given', async () => {
-    const world = await rotated()
-    world.overwriteSecret(EU, OTHER)
-    world.hsms.setPassword(USER, OTHER, EU)
-    expect((await errorOf(world.change('repair'))).code).toBe('PASSWORD_UNKNOWN')
+  test("doesn't bring a leaked password back, even with --take-over and a locked user", async () => {
+    const world = await changedByHand()
+    world.hsms.lock(USER)
+    expect((await errorOf(world.change('repair', { takeOver: true }))).code).toBe(
+      'PASSWORD_UNKNOWN',
+    )
+    expect(world.calls.matching({ name: 'login' })).toEqual([])
 
     await world.change('repair', withCurrent(world, OTHER))
     expect(world.hsms.accept(USER, OTHER)).toBe(true)
+  })
+
+  test('runs no hook for applications that work with a password that a person has set', async () => {
+    const world = await changedByHand()
+    expect((await world.change('repair', withCurrent(world, OTHER))).status.state).toBe('current')
+    expect(world.hooks).toEqual([])
+  })
+
+  test('finishes a first rotation that has paused before it replaced a placeholder', async () => {
+    const world = new World()
+    for (const region of ALL) world.overwriteSecret(region, OTHER)
+    world.calls.at({ name: 'PutSecretValue', secret: world.secretOf(), region: US }, 'deny', 2)
+    expect((await world.change('rotate')).outcome).toBe('paused')
+    await world.change('repair')
+    expect(working(world)).toEqual(ALL)
   })
 
   test('unlocks a user everywhere without a state, if a person gives the served password', async () => {
@@ -531,15 +589,16 @@ describe('leases', () => {
 })
 
 describe('with alternate', () => {
+  const keys = [{ label: 'signing', owner: USER, sharedWith: [STANDBY] }]
+
   test('the two users take turns, and applications are never stopped', async () => {
-    const keys = [{ label: 'signing', owner: USER, sharedWith: [STANDBY] }]
     const world = new World({ alternate: true, hooks: true, keys })
     for (const user of [STANDBY, USER]) {
       await world.change('rotate')
       expect(world.applications.running.get(EU)?.[0]?.user.name).toBe(user)
       expect(working(world)).toEqual(ALL)
     }
-    expect(world.hooks).toEqual([`after-change ${ALL}`, `after-change ${ALL}`])
+    expect(world.hooks).toEqual([...ALL, ...ALL].map((region) => `after-change ${region}`))
   })
 
   test("a missing standby is created, but isn't served while it lacks a key", async () => {
@@ -551,8 +610,37 @@ describe('with alternate', () => {
     expect(working(world)).toEqual(ALL)
   })
 
+  test("a standby without keys isn't published to an empty secret either", async () => {
+    const world = new World({
+      alternate: true,
+      secrets: 'empty',
+      keys: [{ label: 'signing', owner: USER }],
+    })
+    const { error } = await world.change('rotate', withCurrent(world, FIRST_PASSWORD))
+    expect([error?.code, world.served(US)]).toEqual(['KEYS_MISSING', []])
+  })
+
+  test("a user that sees no key at all stops nothing, but the change isn't done", async () => {
+    const world = await rotated({ alternate: true, keys })
+    world.hsms.shareKeys([], B)
+    expect(await world.change('repair')).toMatchObject({
+      outcome: 'partial',
+      issues: [{ code: 'KEYS_MISSING', message: expect.stringContaining(B) }],
+    })
+    const check = await world.run((family) => checkFamily(family, { keys: true }))
+    expect(check.regions.map(({ works }) => works)).toEqual([true, false, true])
+  })
+
+  test('no rotation begins while the Regions have different users', async () => {
+    const world = new World({ alternate: true, keys })
+    await world.change('rotate', { skip: [EU] })
+    expect((await errorOf(world.change('rotate', { takeOver: true }))).code).toBe(
+      'UNFINISHED_CHANGE',
+    )
+  })
+
   test('a rollback returns to a user whose applications are still logged in', async () => {
-    const world = new World({ alternate: true })
+    const world = new World({ alternate: true, keys })
     world.applications.start(EU, world.served(EU))
     await world.change('rotate')
     expect((await world.change('rollback')).outcome).toBe('done')
@@ -560,12 +648,13 @@ describe('with alternate', () => {
   })
 })
 
-test('a repair that skips the source of a late syncUser waits for it', async () => {
+test("a resume that skips the source of a late syncUser doesn't wait for it", async () => {
   const world = await rotated({ utility: 'cmu' })
   world.calls.at({ name: 'replicate', region: EU }, 'drop-late')
   await world.change('rotate')
   world.hsms.setPassword(USER, OTHER, US)
   await world.change('repair', { skip: [US] })
+  expect(world.events.filter(({ type }) => type === 'wait-started')).toEqual([])
   await world.time.pass(MINUTE)
   expect(working(world)).toEqual([EU, AP])
 })

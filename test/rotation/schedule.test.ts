@@ -58,12 +58,32 @@ describe('--due', () => {
     expect(passwordsSet(world)).toBe(1)
   })
 
+  test('a job resumes a rotation that was killed between two stages', async () => {
+    const world = await due()
+    world.calls.at({ name: 'DescribeClusters', region: EU }, 'kill-before', 2)
+    expect(await runJob(world)).toBe('killed')
+    expect([US, EU, AP].map((region) => world.state(region)?.changing)).toEqual([null, null, null])
+    expect(await runJobs(world, 2)).toEqual(['IN_USE', 'done'])
+    expect(passwordsSet(world)).toBe(1)
+  })
+
+  test('jobs that a forgotten client blocks leave the applications running, and give up', async () => {
+    const world = await due({ hooks: true })
+    world.applications.startStray(US, world.served(US))
+    expect(await runJobs(world, 5)).toEqual([...Array(4).fill('paused'), 'blocked'])
+    expect(world.hooks).toEqual(
+      Array(4)
+        .fill([`before-change ${US}`, `after-change ${US}`])
+        .flat(),
+    )
+    expect([US, EU, AP].every((region) => world.works(region))).toBe(true)
+  })
+
   test('a job repeats a failed after-change without another new password', async () => {
-    const world = await due({ hooks: true, settings: { bakeTimeMs: MINUTE } })
+    const world = await due({ hooks: true })
     world.calls.at({ name: 'after-change' }, 'deny')
     expect(await runJobs(world, 2)).toEqual(['paused', 'done'])
-    expect(world.hooks.at(-1)).toBe(`after-change ${[US, EU, AP]}`)
-    expect(world.events).not.toContainEqual({ type: 'step-started', step: 'bake' })
+    expect([...world.applications.running.keys()]).toEqual([US, EU, AP])
     expect(passwordsSet(world)).toBe(1)
   })
 
@@ -101,7 +121,7 @@ describe('--due', () => {
   })
 
   test.each<[string, (world: World) => unknown]>([
-    ["a person's change", (world) => world.change('rotate', { pauseBefore: 'canary' })],
+    ["a person's change", (world) => world.change('rotate', { pauseBefore: EU })],
     ['eu-west-1 is behind', (world) => world.change('rotate', { skip: [EU] })],
     ['rolled back', (world) => world.change('rollback')],
     ["lockstep didn't set", (world) => world.overwriteSecret(EU, new Secret('from-a-template'))],
@@ -119,7 +139,7 @@ describe('--due', () => {
   })
 
   test.each([
-    ['repair', { pauseBefore: 'canary' }],
+    ['repair', { pauseBefore: EU }],
     ['failover', { skip: [US] }],
   ] as const)("a job leaves its own rotation alone after a person's %s", async (action, request) => {
     const world = await due()
@@ -261,7 +281,8 @@ function manyFamilies(clustersOf: Record<string, number[]>) {
     return world.run((whole) => {
       async function open(name: string) {
         const services = { aws: whole.aws, clock: whole.clock }
-        const family = openFamily(settingsOf(name), whole.operator, { services })
+        const neighbors = all.filter((other) => other !== name).map(settingsOf)
+        const family = openFamily({ ...settingsOf(name), neighbors }, whole.operator, { services })
         family.openClient = (listed) => whole.openClient(listed)
         return family
       }

@@ -42,7 +42,7 @@ describe('a change', () => {
   test('a pause exits with 4, and --events has what was written until then', async () => {
     const file = join(fleet.dir, 'events.jsonl')
     const { exitCode, stdout } = await run(
-      'rotate:start payments -y --json --pause-before canary --events',
+      'rotate:start payments -y --json --pause-before eu-west-1 --events',
       file,
     )
     expect(exitCode).toBe(4)
@@ -55,6 +55,14 @@ describe('a change', () => {
       { at: expect.any(String), region: 'us-east-1', command: 'user change-password' },
     ])
     expect(await hsmsWith('TEST-old-1')).toBe(2)
+  })
+
+  test('a pause says first which Regions work and which are stopped', async () => {
+    const file = await settingsWith('after-change: test $LOCKSTEP_REGIONS = us-east-1')
+    const { stderr } = await run('rotate:start payments -y --file', file)
+    expect(stderr).toMatch(
+      /\n\n.*work in us-east-1.*\n.*stopped in eu-west-1.*\nPaused: after-change/,
+    )
   })
 
   test('a skipped Region exits with 6, and progress is timed lines on stderr', async () => {
@@ -115,7 +123,7 @@ describe('jobs and notifications', () => {
     // Its check finds the cold clone, which these settings don't list.
     expect(await notified('dr:failback')).toEqual([6, 'us-east-1 partial'])
     expect(await notified('rotate:start --due')).toEqual([0])
-    expect(await notified('rotate:resume --pause-before canary')).toEqual([4, 'us-east-1 paused'])
+    expect(await notified('rotate:start --pause-before eu-west-1')).toEqual([4, 'us-east-1 paused'])
     expect(await notified('rotate:start --due')).toEqual([6, 'us-east-1 blocked'])
   })
 
@@ -131,7 +139,7 @@ describe('jobs and notifications', () => {
       { family: 'payments', outcome: 'done' },
       { family: 'broken', outcome: 'failed', error: { code: 'SETTINGS_INVALID' } },
     ])
-    expect(stderr).toMatch(/^\S+Z payments: Canary$/m)
+    expect(stderr).toMatch(/^\S+Z payments: Stage 2 of 2: eu-west-1$/m)
     expect(await readFile(file, 'utf8')).toMatch(/^(.*"family":"payments".*\n)+$/)
     expect(await hsmsWith('TEST-old-1')).toBe(0)
   })
@@ -157,7 +165,8 @@ describe('disaster recovery', () => {
   const failover = 'dr:failover payments -y --lost us-east-1'
 
   test('a failover exits with 3 if its repair never began, and with 4 if that paused', async () => {
-    await run('rotate:start payments -y --pause-before canary')
+    const stopsInEurope = await settingsWith('stages: [[eu-west-1]]\n    after-change: exit 1')
+    await run('rotate:start payments -y --file', stopsInEurope)
     expect((await run(failover, '--admin-password', 'env:UNSET')).exitCode).toBe(3)
     expect(
       (await run(failover, '--file', await settingsWith('after-change: exit 1'))).exitCode,

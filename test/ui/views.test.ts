@@ -30,7 +30,7 @@ describe('screens', () => {
     expectScreen('rotate.txt', screenOfRun(world, status))
   })
 
-  test('a write that failed is shown as "password not known"', async () => {
+  test('a stage that failed is shown with its undo', async () => {
     const world = new World()
     world.calls.at({ name: 'setPassword', region: EU }, 'deny')
     const { status } = await world.change('rotate')
@@ -67,6 +67,21 @@ describe('screens', () => {
         .replace(/ *\n\s*/g, '\n')
         .replace(/lockstep \d\S+/, 'lockstep VERSION')
         .trim(),
+    )
+  })
+
+  test('a running stage is a task with its commands under it, and the later stages follow', async () => {
+    const world = new World({ utility: 'cmu' })
+    await world.change('rotate')
+    const progress = new Progress()
+    progress.expect(lastPlan(world))
+    const firstSync = world.events.findIndex(
+      (event) => 'command' in event && event.command.startsWith('sync'),
+    )
+    for (const event of world.events.slice(0, firstSync + 1)) progress.apply(event)
+    expectScreen(
+      'rotate-running.txt',
+      [...progress.runningLines(), ...progress.upcomingTitles()].join('\n'),
     )
   })
 
@@ -157,10 +172,7 @@ function lastPlan(world: World): PlanSummary {
 function screenOfRun(world: World, status: Status): string {
   const progress = new Progress()
   progress.expect(lastPlan(world))
-  const steps = world.events.flatMap((event) => {
-    progress.apply(event)
-    return progress.lastingLines(event)
-  })
+  const steps = world.events.flatMap((event) => progress.apply(event))
   const plan = renderPlan(lastPlan(world), world.settings)
   return formatFor(
     TERMINAL,

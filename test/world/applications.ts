@@ -1,11 +1,13 @@
 import type { Login } from '../../src/common/password.js'
 import { keyOf } from '../../src/simulator/hsm/user.js'
-import type { Hsms } from './hsms.js'
+import type { Hsms, PlacedHsm } from './hsms.js'
 
 /** Each Region's applications. They stay logged in, and keep the passwords that they started with. */
 export class Applications {
   /** The logins of the Regions whose applications are running. */
   readonly running = new Map<string, readonly Login[]>()
+  /** The clients that no hook knows of, each logged in on one HSM. */
+  readonly #strays: { readonly on: PlacedHsm; readonly key: string }[] = []
 
   constructor(private readonly hsms: Hsms) {}
 
@@ -26,5 +28,25 @@ export class Applications {
   stop(region: string): void {
     this.running.delete(region)
     for (const { hsm } of this.hsms.in(region)) hsm.conditions.applicationSessions.clear()
+    for (const { on, key } of this.#strays) on.hsm.conditions.applicationSessions.set(key, 1)
+  }
+
+  /** Logs in a client that no hook stops, on those HSMs of a place that accept it. */
+  startStray(place: string, logins: readonly Login[]): void {
+    for (const on of this.hsms.in(place)) {
+      for (const { user, password } of logins) {
+        if (!this.hsms.accept(user.name, password, on.hsmId)) continue
+        this.#strays.push({ on, key: keyOf(user) })
+        on.hsm.conditions.applicationSessions.set(keyOf(user), 1)
+      }
+    }
+  }
+
+  /** Ends the clients that no hook stops. The applications stay logged in. */
+  stopStrays(): void {
+    for (const { on, key } of this.#strays.splice(0)) {
+      const isShared = this.running.get(on.region)?.some(({ user }) => keyOf(user) === key)
+      if (!isShared) on.hsm.conditions.applicationSessions.delete(key)
+    }
   }
 }

@@ -80,6 +80,20 @@ export class Hsms implements CloudHsmState {
     }
   }
 
+  /** Shares every key of a place with these users, and with no others. */
+  shareKeys(names: readonly string[], place?: string): void {
+    for (const { hsm } of this.in(place)) {
+      for (const [reference, key] of hsm.keys)
+        hsm.keys.set(reference, { ...key, sharedWith: names.filter((name) => name !== key.owner) })
+    }
+  }
+
+  /** Tells whether a user owns or shares a key on any HSM of a place. */
+  hasKey(name: string, place: string): boolean {
+    const keys = this.in(place).flatMap(({ hsm }) => [...hsm.keys.values()])
+    return keys.some(({ owner, sharedWith }) => owner === name || sharedWith.includes(name))
+  }
+
   /** Cuts the route to a place's HSMs, or restores it. */
   setReachable(place: string, isReachable: boolean): void {
     for (const one of this.in(place)) one.isReachable = isReachable

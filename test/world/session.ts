@@ -141,14 +141,18 @@ export class MemorySession implements UtilitySession {
     const serverId = [...this.#connections.keys()].indexOf(to.id)
     const command = this.#isCmu ? `syncUser ${user.userId} ${serverId}` : 'user replicate'
     const [source] = this.#connectionsOf(from) as [Connection]
-    const subject = { name: 'replicate', user: user.name }
+    let extracted: HsmReply<{ object: string }> | null = null
+    // AWS's page shows two steps, so a late syncUser brings what its source had when it was sent.
+    async function beforeSend(): Promise<void> {
+      await options.beforeSend(command)
+      const userId = user.userId ?? source.to.hsm.findByName(user.name)?.id ?? 0
+      if (source.to.isReachable) extracted = send(source, { op: 'extract', userId })
+    }
     return this.#run(
       to,
-      { ...subject, beforeSend: () => options.beforeSend(command) },
+      { name: 'replicate', user: user.name, beforeSend },
       (connections, call) => {
-        if (!source.to.isReachable) return null
-        const userId = user.userId ?? source.to.hsm.findByName(user.name)?.id ?? 0
-        const extracted = send<{ object: string }>(source, { op: 'extract', userId })
+        if (extracted === null) return null
         if (!extracted.ok) return noted(call, writeAnswer([extracted], switches))
         const adminsDiffer = source.session.user?.name !== connections[0]?.session.user?.name
         if (this.#isCmu && adminsDiffer && switches.syncUserOfficers === 'same')

@@ -6,7 +6,7 @@ import { renderFamilyCheck } from '../../ui/views/check.js'
 export default class FailBack extends ChangeCommand {
   static override summary = 'Bring a Region back after an outage: repair the family, and check it.'
   static override description =
-    'With CloudHSM CLI, the check names the keys that the returning Region lacks. Run it before applications start there.'
+    'It leaves alone a Region that works and still waits for a rotation. With CloudHSM CLI, the check names the keys that the returning Region lacks. Run it before applications start there.'
   static override examples = ['lockstep dr failback payments']
   static override args = { family: familyArg }
   static override flags = changeFlags

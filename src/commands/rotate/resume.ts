@@ -7,7 +7,7 @@ export default class Resume extends ChangeCommand {
     'It sets the wanted password on every cluster again, and makes no new one.'
   static override examples = [
     'lockstep rotate resume payments',
-    'lockstep rotate resume payments --pause-before rollout',
+    'lockstep rotate resume payments --pause-before ap-southeast-2',
   ]
   static override args = { family: familyArg }
   static override flags = { ...changeFlags, 'pause-before': pauseBeforeFlag }

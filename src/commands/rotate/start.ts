@@ -32,10 +32,11 @@ const WORST_FIRST = [EXIT.paused, EXIT.usage, EXIT.nothingChanged, EXIT.doneWith
 export default class Start extends ChangeCommand {
   static override summary = "Change the passwords of a family's users on every HSM."
   static override description =
-    'It shows the plan and asks. Then it stores the new password, sets and verifies it in stages, and publishes it.'
+    'It shows the plan and asks. Then it stores the new password, and sets, verifies and publishes it in stages. With a secret, each Region is a stage, and the others keep working meanwhile.'
   static override examples = [
     'lockstep rotate start payments',
     'lockstep rotate start payments --dry-run',
+    'lockstep rotate start payments --pause-before eu-west-1',
     'lockstep rotate start payments --skip eu-west-1 --reason CHG-1234 --yes',
     'lockstep rotate start --all --due --yes',
   ]

@@ -1,18 +1,20 @@
 import { showCluster } from '../../clusters/cluster.js'
 import { cached } from '../../common/cached.js'
-import { LockstepError } from '../../common/errors.js'
+import { LockstepError, orError } from '../../common/errors.js'
 import { userKey } from '../../common/hsm-user.js'
 import type { ClusterId } from '../../common/ids.js'
 import type { Operator } from '../../common/operator.js'
 import type { Login } from '../../common/password.js'
 import { Secret } from '../../common/secret.js'
 import type { OpenFamily } from '../../family/family.js'
+import { asksForPassphrase } from '../../family/settings.js'
 import { type HsmSession, readListings } from '../../hsm/hsm-client.js'
 import { listedFault } from '../../hsm/listed-users.js'
 import type { Target } from '../../hsm/target.js'
 import { setRefused, wasRefused } from '../../state/document.js'
 import type { StoredState } from '../../state/stored-state.js'
 import { adminLogins, type ClusterWithState, readAdminState } from '../admins/admin-state.js'
+import { readValidState } from '../region.js'
 import { includesLogin } from '../slots.js'
 import { logIn, refusedError, remember } from './login.js'
 
@@ -50,7 +52,10 @@ export class AdminGuard {
     if (adminState === null) {
       if (!this.retry) requireNoAdminRefusal(cluster)
       const password = await family.readAdminPassword(cluster)
-      await sendAdminLogins(family.operator, session, cluster, { targets, password })
+      await sendAdminLogins({ family, operator: family.operator }, session, cluster, {
+        targets,
+        password,
+      })
       return { user: cluster.admin, password }
     }
 
@@ -100,7 +105,7 @@ export class AdminGuard {
       if (isRemembered)
         await adminState.amend((draft) => setRefused(draft, clusterId, login, false))
       // The family's own state may have a refusal from a run without `admin-state`.
-      await rememberAdmin(cluster, false)
+      await rememberAdmin(this.family, cluster, false)
     }
     return refusing === null
   }
@@ -112,7 +117,7 @@ export class AdminGuard {
  * @throws {LockstepError} `ADMIN_REFUSED`, with `hints`
  */
 export async function sendAdminLogins(
-  operator: Operator,
+  { family, operator }: { family: OpenFamily | null; operator: Operator },
   session: HsmSession,
   cluster: AdminScope,
   { targets, password }: { targets: readonly Target[]; password: Secret },
@@ -121,10 +126,10 @@ export async function sendAdminLogins(
   const login = { user: cluster.admin, password }
   const refusing = await logInEach(operator, session, targets, login)
   if (refusing) {
-    await rememberAdmin(cluster, true)
+    await rememberAdmin(family, cluster, true)
     throw new LockstepError('ADMIN_REFUSED', refusedError(refusing, login).message, { hints })
   }
-  if (targets.length === cluster.targets.length) await rememberAdmin(cluster, false)
+  if (targets.length === cluster.targets.length) await rememberAdmin(family, cluster, false)
 }
 
 /**
@@ -173,6 +178,28 @@ function noAdminError(family: OpenFamily, cluster: AdminScope): LockstepError {
   )
 }
 
-function rememberAdmin(cluster: AdminScope, isRefused: boolean): Promise<void> {
-  return remember(cluster, { user: cluster.admin, password: STAND_IN }, isRefused)
+/**
+ * Writes to the state whether a cluster refuses its admin. The families that share that admin get the
+ * news too, or one failed login for each of them would lock it.
+ */
+async function rememberAdmin(
+  family: OpenFamily | null,
+  cluster: AdminScope,
+  isRefused: boolean,
+): Promise<void> {
+  if (!isRefused && describeAdminRefusal(cluster) === null) return
+  const { clusterId, region, admin } = cluster
+  const standIn = { user: admin, password: STAND_IN }
+  await remember(cluster, standIn, isRefused)
+
+  async function tell(other: OpenFamily): Promise<void> {
+    const state = await readValidState(other, region)
+    if (wasRefused(state.document, clusterId, standIn) !== isRefused)
+      await state.amend((draft) => setRefused(draft, clusterId, standIn, isRefused))
+  }
+  // Another family's state may be out of this run's reach, and no operator expects a prompt for it.
+  const others = (family?.sharingAdmin(cluster) ?? []).filter(
+    ({ settings }) => !asksForPassphrase(settings),
+  )
+  await Promise.all(others.map((other) => orError(tell(other))))
 }

@@ -1,11 +1,13 @@
-import { LockstepError } from '../../common/errors.js'
+import { cached } from '../../common/cached.js'
+import { LockstepError, orError } from '../../common/errors.js'
+import { userKey } from '../../common/hsm-user.js'
 import type { ClusterId } from '../../common/ids.js'
 import type { Login } from '../../common/password.js'
 import type { OpenFamily } from '../../family/family.js'
 import type { TokenKey } from '../../hsm/hsm-client.js'
 import type { SessionPool } from '../../hsm/session-pool.js'
-import type { Target } from '../../hsm/target.js'
-import { wasRefused } from '../../state/document.js'
+import { type Target, whereOf } from '../../hsm/target.js'
+import { setRefused, wasRefusedBy } from '../../state/document.js'
 import type { StoredState } from '../../state/stored-state.js'
 import { includesLogin } from '../slots.js'
 import type { ActiveCluster } from '../targets.js'
@@ -17,7 +19,7 @@ export interface GuardedCluster extends ActiveCluster {
   readonly state: StoredState | null
 }
 
-/** What the targets of a cluster said to a password. Both lists are empty if it wasn't tried again. */
+/** What the targets of a cluster said to a password. Neither list has a target that had refused it earlier. */
 export interface Attempt {
   /** Whether every target has accepted it. */
   readonly works: boolean
@@ -27,12 +29,16 @@ export interface Attempt {
 
 /**
  * Makes all logins of one run, so that none can lock a user: each refusal is written to the state at
- * once, and that password isn't tried on that cluster again. Use it for one thing at a time on each
+ * once, and that password isn't tried there again. Use it for one thing at a time on each
  * cluster. The methods throw `LockstepError` if an HSM gives no verdict, or the state can't be written.
  */
 export class LoginGuard {
   readonly admins: AdminGuard
   readonly #attempts: { clusterId: ClusterId; login: Login; attempt: Attempt }[] = []
+  /** The last logout on each cluster. A session runs its commands in order, so no login overtakes it. */
+  readonly #logouts = new Map<ClusterId, Promise<unknown>>()
+  /** A cluster may have thousands of keys, so a run lists each user's only once. */
+  readonly #keys = new Map<string, Promise<readonly TokenKey[]>>()
 
   /** @param retry whether a person allows one more try of the passwords that earlier runs saw refused */
   constructor(
@@ -50,18 +56,20 @@ export class LoginGuard {
       (made) => made.clusterId === clusterId && includesLogin([made.login], login),
     )
     if (earlier) return earlier.attempt
-    if (state && wasRefused(state.document, clusterId, login) && !this.retry)
-      return { works: false, accepted: [], refused: [] }
 
+    const toTry = cluster.targets.filter(
+      (target) => this.retry || !state || !wasRefusedBy(state.document, whereOf(target), login),
+    )
     const accepted: Target[] = []
     const refused: Target[] = []
-    for (const target of cluster.targets) {
+    for (const target of toTry) {
       if (await this.verify(cluster, target, login)) accepted.push(target)
       else refused.push(target)
     }
-    const attempt = { works: refused.length === 0, accepted, refused }
+    const attempt = { works: accepted.length === cluster.targets.length, accepted, refused }
     if (attempt.works) await remember(cluster, login, false)
-    this.#attempts.push({ clusterId, login, attempt })
+    else await rememberAccepting(cluster, login, accepted)
+    if (toTry.length > 0) this.#attempts.push({ clusterId, login, attempt })
     return attempt
   }
 
@@ -69,22 +77,58 @@ export class LoginGuard {
   async verify(cluster: GuardedCluster, target: Target, login: Login): Promise<boolean> {
     const session = await this.sessions.get('user', cluster.targets)
     const isAccepted = await logIn(this.family.operator, session, target, login)
-    if (isAccepted) await session.logout()
-    else await remember(cluster, login, true)
+    // Applications may be stopped, so only a write waits for the logout. If that fails, so does the session.
+    if (isAccepted) this.#logouts.set(cluster.clusterId, orError(session.logout()))
+    else await rememberRefusing(cluster, login, target)
     return isAccepted
   }
 
+  /** Must precede a write on a cluster, since HSMs refuse to change a user who is logged in. */
+  async awaitLogout(clusterId: ClusterId): Promise<void> {
+    await this.#logouts.get(clusterId)
+  }
+
   /** Lists the keys that a user sees, whose password was just accepted. It needs CloudHSM CLI. */
-  async listKeys(cluster: GuardedCluster, login: Login): Promise<readonly TokenKey[]> {
+  listKeys(cluster: GuardedCluster, login: Login): Promise<readonly TokenKey[]> {
+    const subject = `${cluster.clusterId} ${userKey(login.user)}`
+    return cached(this.#keys, subject, () => this.#readKeys(cluster, login))
+  }
+
+  async #readKeys(cluster: GuardedCluster, login: Login): Promise<readonly TokenKey[]> {
     const [target] = cluster.targets
     const session = await this.sessions.get('user', cluster.targets)
     if (!session.listKeys) throw new LockstepError('USAGE', 'only CloudHSM CLI can list keys')
     if (!(await logIn(this.family.operator, session, target, login))) {
-      await remember(cluster, login, true)
+      await rememberRefusing(cluster, login, target)
       throw refusedError(target, login)
     }
     const keys = await session.listKeys(target)
     await session.logout()
     return keys
   }
+}
+
+/** Writes a target's refusal to the state, where it counts for the whole cluster. */
+async function rememberRefusing(
+  { state, clusterId }: GuardedCluster,
+  login: Login,
+  target: Target,
+): Promise<void> {
+  if (state === null || wasRefusedBy(state.document, whereOf(target), login)) return
+  await state.update((draft) => setRefused(draft, clusterId, login, true))
+}
+
+/**
+ * Exempts these targets from their cluster's refusal. Otherwise the repair after a check couldn't tell
+ * the one bad HSM from the others, and would have to stop the applications on all of them.
+ */
+async function rememberAccepting(
+  { state, clusterId }: GuardedCluster,
+  login: Login,
+  accepted: readonly Target[],
+): Promise<void> {
+  const places = accepted.map(whereOf)
+  if (state === null || !places.some((where) => wasRefusedBy(state.document, where, login))) return
+  const hsmIds = places.flatMap((where) => where.hsmIds)
+  await state.update((draft) => setRefused(draft, clusterId, login, true, hsmIds))
 }

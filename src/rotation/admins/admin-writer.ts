@@ -4,11 +4,11 @@ import { sameUser } from '../../common/hsm-user.js'
 import type { Login } from '../../common/password.js'
 import type { OpenFamily } from '../../family/family.js'
 import type { HsmSession } from '../../hsm/hsm-client.js'
-import { whereOf } from '../../hsm/target.js'
-import type { RunningCluster, StagePart } from '../../regions/targets.js'
+import { type Target, whereOf } from '../../hsm/target.js'
+import type { RunningCluster } from '../../regions/targets.js'
 import { setUserRecord } from '../../state/document.js'
 import { generationWith } from '../../state/history.js'
-import { HsmWriter } from '../steps/hsm-writer.js'
+import { HsmWriter, type StagePart } from '../steps/hsm-writer.js'
 
 /**
  * Lets two admins set each other's password. An admin never sets its own: if that reached only some
@@ -17,6 +17,11 @@ import { HsmWriter } from '../steps/hsm-writer.js'
 export class AdminWriter extends HsmWriter {
   override async logInAdmins(): Promise<void> {
     // `decideAdmins` has tried the logins, and each admin logs in when its turn comes.
+  }
+
+  /** The state knows an admin's password only for a whole cluster. */
+  protected override firstTargets({ targets }: StagePart): readonly Target[] {
+    return targets
   }
 
   /** Sets the whole cluster, even if the part has only an HSM that has joined. */

@@ -31,24 +31,36 @@ export async function decideAdmins(plan: Plan, guard: AdminGuard): Promise<Chang
   let history = historyOf(regions)
   const goals: Goal[] = []
   for (const planned of plan.regions) {
-    const { region, clusters } = planned
+    const { region } = planned
     const before = region.state.document
-    const working = []
+    const accepted = []
     for (const member of settings.members.filter((one) => one.region === region.name)) {
       const login = await findLogin(plan, guard, planned, member)
-      working.push({ clusterId: member.clusterId, login })
+      accepted.push({ clusterId: member.clusterId, login })
     }
     // Publishing replaces these, and a backup may need one that a person has set.
     const published = region.secrets.flatMap((secret) => secret.login ?? [])
-    for (const login of [...working.map((found) => found.login), ...published])
+    for (const login of [...accepted.map((found) => found.login), ...published])
       history = withAdopted(history, login, by, Date.parse(generation.createdAt))
-    goals.push({ region, clusters, generation, logins, served: [], before, stops: false, working })
+    goals.push({
+      ...planned,
+      generation,
+      logins,
+      served: [],
+      worked: false,
+      serving: before.serving,
+      before,
+      stops: false,
+      accepted,
+      needsOnlyLogin: () => false,
+    })
   }
   const decision = { kind: 'rotate', by, reason: plan.request.reason } as const
   return {
     history: withDecision(history, generation, decision, clock.now()),
     firstAdopted: undefined,
     goals,
+    worked: [],
   }
 }
 

@@ -4,19 +4,42 @@ import { generatePassword, type Login } from '../../common/password.js'
 import type { FamilySettings, OpenFamily } from '../../family/family.js'
 import type { Listing } from '../../hsm/hsm-client.js'
 import { listedFault } from '../../hsm/listed-users.js'
-import { historyOf, type Region, refusesAny, servedLogins } from '../../regions/region.js'
-import { emptySlots, includesLogin, loginsOf, oneForEachSlot } from '../../regions/slots.js'
-import type { Generation } from '../../state/document.js'
+import { type Target, whereOf } from '../../hsm/target.js'
 import {
+  choiceOfPasswordHints,
+  historyOf,
+  loginsSetByHand,
+  type Region,
+  servedLogins,
+} from '../../regions/region.js'
+import {
+  emptySlots,
+  includesLogin,
+  loginFor,
+  loginsOf,
+  oneForEachSlot,
+  slotsOf,
+} from '../../regions/slots.js'
+import type { RunningCluster } from '../../regions/targets.js'
+import { type Generation, type RegionState, wasRefusedBy } from '../../state/document.js'
+import {
+  generationById,
   type History,
   hasLogin,
-  isKnown,
+  isPending,
   rollbackTarget,
   wantedGeneration,
 } from '../../state/history.js'
 import type { ChangeRequest } from '../change.js'
 
 // The rules for which passwords a command wants. They do no I/O, so the plan and `decide` share them.
+
+/** A Region with its clusters that have HSMs, and with their users as far as those were listed. */
+export interface ListedRegion {
+  readonly region: Region
+  readonly clusters: readonly RunningCluster[]
+  readonly listings: readonly Listing[]
+}
 
 /**
  * Returns the passwords that count as the current ones. Those that a person has given come first.
@@ -29,9 +52,30 @@ export function currentLogins(
   given: readonly Login[],
 ): Login[] {
   const served = regions.flatMap((region) => servedLogins(settings, region))
-  const wanted = loginsOf(settings, wantedGeneration(historyOf(regions)))
-  const stored = action === 'rotate' ? [...served, ...wanted] : [...wanted, ...served]
+  const stored =
+    action === 'rotate'
+      ? [...served, ...loginsOf(settings, generationInUse(settings, regions))]
+      : [...loginsOf(settings, wantedGeneration(historyOf(regions))), ...served]
   return oneForEachSlot(settings, [...given, ...stored])
+}
+
+/**
+ * Returns the generation that a new rotation replaces, and that its rollback returns to. That is the
+ * wanted one, unless that is a rotation which hasn't reached the applications of any Region.
+ */
+export function generationInUse(
+  settings: FamilySettings,
+  regions: readonly Region[],
+): Generation | undefined {
+  const history = historyOf(regions)
+  const wanted = wantedGeneration(history)
+  const hasArrived = regions.some((region) => {
+    const { serving, changing } = region.state.document
+    if (changing === null && serving === wanted?.id) return true
+    return servedLogins(settings, region).some((login) => hasLogin(wanted, login))
+  })
+  const isRotation = history.decisions.at(-1)?.kind === 'rotate'
+  return isRotation && !hasArrived ? rollbackTarget(history) : wanted
 }
 
 /** Returns a rotation's passwords. With `alternate`, they're for the user that isn't the current one. */
@@ -95,57 +139,110 @@ export function requireRollbackTarget(family: OpenFamily, history: History): Gen
 }
 
 /**
- * Returns the generation that a failover rolls back to, if a rotation has stopped before any of these
- * Regions served it. Otherwise the failback would finish it, and stop the Regions that have the traffic.
+ * A repair doesn't undo a password that a person may have set after a leak, unless a person says which
+ * one is right. It doesn't ask the HSMs, since the user may be locked there.
+ * @param current has the passwords that the repair would set
+ * @param chosen has the passwords of `--current-password`
+ * @throws {LockstepError} `PASSWORD_UNKNOWN`
  */
-export function failoverRollback(
-  settings: FamilySettings,
+export function requireNotSetByHand(
+  { family, request }: { family: OpenFamily; request: ChangeRequest },
   regions: readonly Region[],
-): Generation | undefined {
+  current: readonly Login[],
+  chosen: readonly Login[],
+): void {
+  const { settings } = family
   const history = historyOf(regions)
-  const previous = rollbackTarget(history)
-  const isRotating =
-    history.decisions.at(-1)?.kind === 'rotate' &&
-    regions.some(({ state }) => state.document.changing)
-  const isStillServed = regions.every((region) =>
-    servedLogins(settings, region).every((login) => hasLogin(previous, login)),
-  )
-  return isRotating && isStillServed ? previous : undefined
+  const undecided = slotsOf(settings).filter((slot) => !loginFor(slot, chosen))
+  for (const region of regions) {
+    const login = loginsSetByHand(settings, region, history).find(
+      (one) => !includesLogin(current, one) && undecided.some((slot) => loginFor(slot, [one])),
+    )
+    if (login === undefined) continue
+    throw new LockstepError(
+      'PASSWORD_UNKNOWN',
+      `${region.name} has a password of ${userKey(login.user)} that lockstep didn't set\nIt's in the applications' secret. If it was changed after a leak, a repair would bring the leaked password back.`,
+      { hints: choiceOfPasswordHints(family, login.user, history, request.skip) },
+    )
+  }
 }
 
 /**
- * Returns what a failover sets in a Region: what it serves, if it's changing or refuses that. The state
- * must have all those passwords. Otherwise a write to a secret could choose them.
+ * Returns what a failover sets in a Region, or undefined if it leaves the Region alone. That always
+ * comes from the Region's own state, so that a write to a secret can't choose it.
+ * @param inFlight is the state's once the failover has taken the lease
  */
-export function failoverLogins(
+export function failoverGeneration(
   settings: FamilySettings,
-  history: History,
-  region: Region,
-): Login[] {
-  const served = servedLogins(settings, region)
-  const known = served.filter((login) => isKnown(history, login))
-  if (emptySlots(settings, known).length > 0) return []
-  return region.state.document.changing || refusesAny(region, served) ? served : []
+  listed: ListedRegion,
+  inFlight: RegionState['inFlight'],
+): Generation | undefined {
+  const { region } = listed
+  const state = region.state.document
+  const { changing, serving } = state
+  if (!changing?.stopped && !refusesAnywhere(listed, servedLogins(settings, region)))
+    return undefined
+  if (loginsSetByHand(settings, region, state).length > 0) return undefined
+
+  // Finishing saves the wait for late commands. Without a secret, applications might not get the password.
+  const finishes =
+    changing?.stopped &&
+    settings.secret !== undefined &&
+    inFlight?.generation === changing.generation
+  const generation =
+    generationById(state, finishes ? changing.generation : serving) ?? wantedGeneration(state)
+  return emptySlots(settings, loginsOf(settings, generation)).length === 0 ? generation : undefined
+}
+
+/** Tells whether a failback leaves a Region alone. A pending one that works may have all the traffic. */
+export function isLeftPending(
+  settings: FamilySettings,
+  request: ChangeRequest,
+  listed: ListedRegion,
+  wanted: Generation | undefined,
+): boolean {
+  const state = listed.region.state.document
+  if (!request.leavesPending || !isPending(state) || state.serving === wanted?.id) return false
+  return !refusesAnywhere(listed, servedLogins(settings, listed.region))
 }
 
 /** Tells whether a Region's applications must stop before these passwords are set. */
 export function mustStop(
-  { region, listings }: { region: Region; listings: readonly Listing[] },
+  listed: ListedRegion,
   served: readonly Login[],
   next: readonly Login[],
 ): boolean {
-  if (next.length === 0) return false
-  if (region.state.document.changing?.stopped) return true
+  if (listed.region.state.document.changing?.stopped) return true
   const isReplaced = served.some(
     (login) => next.some(({ user }) => sameUser(user, login.user)) && !includesLogin(next, login),
   )
-  const isRefused =
-    refusesAny(region, served) || served.some(({ user }) => listedFault(listings, user))
+  // With CMU, single HSMs can be cured while applications keep working on the others.
+  const isRefused = listed.clusters.some(({ targets }) =>
+    targets.every((target) => refuses(listed, target, served)),
+  )
   // If a user's password isn't served, its applications have one that lockstep doesn't know.
   return isReplaced || isRefused || served.length < next.length
 }
 
-/** Returns how many milliseconds a change waits after the canary. */
-export function bakeTimeOf(settings: FamilySettings, { action, job }: ChangeRequest): number {
-  return action === 'rotate' || job?.bakes ? settings.bakeTimeMs : 0
+/** Tells whether any target in a Region is known to refuse one of these logins. */
+export function refusesAnywhere(listed: ListedRegion, logins: readonly Login[]): boolean {
+  const targets = listed.clusters.flatMap((cluster) => cluster.targets)
+  return targets.some((target) => refuses(listed, target, logins))
+}
+
+/** Returns how many milliseconds a change waits after each stage. Nothing delays a way out of trouble. */
+export function bakeTimeOf(settings: FamilySettings, { action }: ChangeRequest): number {
+  return action === 'rollback' || action === 'failover' ? 0 : settings.bakeTimeMs
+}
+
+function refuses(
+  { region, listings }: ListedRegion,
+  target: Target,
+  logins: readonly Login[],
+): boolean {
+  const own = listings.filter((listing) => listing.target.id === target.id)
+  return logins.some(
+    (login) =>
+      wasRefusedBy(region.state.document, whereOf(target), login) || listedFault(own, login.user),
+  )
 }

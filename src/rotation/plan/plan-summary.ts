@@ -1,18 +1,19 @@
 import { accountOf } from '../../aws/caller.js'
 import { userKey } from '../../common/hsm-user.js'
-import type { ClusterId, RegionName } from '../../common/ids.js'
-import { cutShort } from '../../common/text.js'
+import type { RegionName } from '../../common/ids.js'
+import { cutShort, formatDuration, formatList } from '../../common/text.js'
+import { skipFlags } from '../../family/skip.js'
 import { describeNeeds } from '../../hsm/approvals/needs.js'
 import { lacksUser } from '../../hsm/listed-users.js'
 import { formatWhere, whereOf } from '../../hsm/target.js'
 import { historyOf, readableRegions, servedLogins } from '../../regions/region.js'
-import { emptySlots } from '../../regions/slots.js'
-import { stagesOf } from '../../regions/targets.js'
+import { emptySlots, includesLogins, loginsOf } from '../../regions/slots.js'
 import { ifRunning } from '../../state/document.js'
-import { generationWith, isKnown } from '../../state/history.js'
-import type { PlanSummary, RegionSummary, StageSummary } from '../change.js'
-import { bakeTimeOf, failoverRollback, mustStop, unfinishedAdmins } from './intent.js'
-import type { Plan } from './plan.js'
+import { generationWith, isKnown, wantedGeneration } from '../../state/history.js'
+import type { PlanSummary, RegionSummary, StageRegion } from '../change.js'
+import { bakeTimeOf, mustStop, unfinishedAdmins } from './intent.js'
+import { inFlightOnTaking, safeFrom } from './late-commands.js'
+import { expectedStages, type Plan, type RegionPlan } from './plan.js'
 
 /** Says what a plan would do, without its passwords. */
 export async function summarizePlan(plan: Plan): Promise<PlanSummary> {
@@ -24,6 +25,7 @@ export async function summarizePlan(plan: Plan): Promise<PlanSummary> {
   const holders = regions.flatMap(
     ({ region }) => ifRunning(region.state.document.lease, clock.now())?.holder ?? [],
   )
+  const stages = obstacle ? [] : expectedStages(plan)
   return {
     family: settings.name,
     action: request.action,
@@ -33,12 +35,12 @@ export async function summarizePlan(plan: Plan): Promise<PlanSummary> {
     users: [...new Set(users.map(userKey))],
     password: describePassword(plan),
     regions: settings.regions.map((name) => summarizeRegion(plan, name)),
-    stages: obstacle ? [] : summarizeStages(plan),
+    stages: stages.map((stage) =>
+      stage.map((planned) => summarizeChange(plan, planned, planned === stages[0]?.[0])),
+    ),
     bakeTimeMs: bakeTimeOf(settings, request),
     pauseBefore: request.pauseBefore ?? null,
-    notes: obstacle
-      ? []
-      : [...notesOnRollback(plan), ...notesOnRegions(plan), ...notesOnSigners(plan)],
+    notes: obstacle ? [] : notesOn(plan, stages.flat()),
     takesOver: [...new Set(holders)],
     obstacle,
   }
@@ -56,50 +58,78 @@ function summarizeRegion(plan: Plan, name: RegionName): RegionSummary {
   if (planned === undefined) {
     const obstacle = plan.obstacles.get(name) ?? null
     const state = obstacle ? 'unknown' : 'skipped'
-    return { region: name, state, account: null, stops: false, publishes: [], obstacle }
+    return { region: name, state, account: null, obstacle }
   }
+  const state = planned.clusters.length > 0 ? 'running' : 'cold'
+  return { region: name, state, account: accountOf(planned.callerArn), obstacle: null }
+}
+
+function summarizeChange(plan: Plan, planned: RegionPlan, isFirst: boolean): StageRegion {
   const { settings } = plan.family
-  const { region, clusters, callerArn, expected } = planned
+  const { region, clusters, expected } = planned
   const outdated = region.secrets.filter((secret) => !secret.servesOneOf(expected))
   return {
-    region: name,
-    state: clusters.length > 0 ? 'running' : 'cold',
-    account: accountOf(callerArn),
+    region: region.name,
+    clusters: clusters.map(({ clusterId, targets }) => ({
+      clusterId,
+      hsmIds: targets.flatMap((target) => whereOf(target).hsmIds),
+    })),
+    commands: usualCommands(plan, planned, isFirst),
     stops: !settings.ofAdmins && mustStop(planned, servedLogins(settings, region), expected),
-    publishes: plan.expected.length > 0 ? outdated.map(({ secret }) => secret.name) : [],
-    obstacle: null,
+    publishes: outdated.map(({ secret }) => secret.name),
   }
 }
 
-function summarizeStages(plan: Plan): StageSummary[] {
-  const changed = plan.regions.filter(({ expected }) => expected.length > 0)
-  const clusters = changed.flatMap((region) => region.clusters)
-  const stages = stagesOf(plan.family.settings, clusters)
-  return (['source', 'canary', 'rollout'] as const).flatMap((stage) =>
-    stages[stage].map(({ cluster: { region, clusterId }, targets }) => ({
-      stage,
-      region,
-      clusterId,
-      hsmIds: targets.flatMap((target) => whereOf(target).hsmIds),
-      command: usualCommand(plan, stage, clusterId),
-    })),
-  )
+function usualCommands(plan: Plan, planned: RegionPlan, isFirst: boolean): string[] {
+  const { settings } = plan.family
+  const { region, listings, expected } = planned
+  if (listings.length === 0) return []
+  if (plan.sessions.client.utility === 'cloudhsm-cli') return ['user change-password']
+  const isKept = includesLogins(servedLogins(settings, region), expected)
+  if (isKept && !region.state.document.changing?.stopped) return ['changePswd where needed']
+  const hasQuorum = listings.some(({ needs }) => needs.some(({ kind }) => kind === 'quorum'))
+  if (hasQuorum || settings.ofAdmins) return ['changePswd']
+  if (!isFirst) return ['syncUser']
+  return listings.length > 1 ? ['changePswd', 'syncUser'] : ['changePswd']
 }
 
-function usualCommand(plan: Plan, stage: StageSummary['stage'], clusterId: ClusterId): string {
-  if (plan.sessions.client.utility === 'cloudhsm-cli') return 'user change-password'
-  if (stage === 'source' || plan.family.settings.ofAdmins) return 'changePswd'
-  const needs = plan.regions
-    .flatMap(({ listings }) => listings)
-    .filter(({ target }) => target.clusterId === clusterId)
-    .flatMap((listing) => listing.needs)
-  return needs.some(({ kind }) => kind === 'quorum') ? 'changePswd' : 'syncUser'
+/** @param changed has the Regions of all stages */
+function notesOn(plan: Plan, changed: readonly RegionPlan[]): string[] {
+  return [
+    ...notesOnWait(plan),
+    ...notesOnRollback(plan),
+    ...changed.flatMap((planned) => notesOnRegion(plan, planned)),
+    ...notesOnSigners(changed),
+  ]
+}
+
+function notesOnWait({ family, request, regions, sessions }: Plan): string[] {
+  const { settings, clock } = family
+  const now = clock.now()
+  const wanted = loginsOf(
+    settings,
+    wantedGeneration(historyOf(regions.map(({ region }) => region))),
+  )
+  const waits = regions.map(({ region, expected }) => {
+    const { document } = region.state
+    const inFlight = inFlightOnTaking(document, now, sessions.client.responseTimeoutMs)
+    return {
+      region: region.name,
+      ms: safeFrom(settings, { ...document, inFlight }, expected) - now,
+      resumeMs: safeFrom(settings, { ...document, inFlight }, wanted) - now,
+    }
+  })
+  const where = waits.filter(({ ms }) => ms > 0).map(({ region }) => region)
+  if (where.length === 0) return []
+  const duration = formatDuration(Math.max(...waits.map(({ ms }) => ms)))
+  const note = `lockstep first waits ${duration}, because a command of an earlier run may still reach ${formatList(where)}.`
+  if (settings.ofAdmins || waits.some(({ resumeMs }) => resumeMs > 0)) return [note]
+  const resume = family.commandLine('rotate resume', ...skipFlags(request.skip ?? []))
+  return [`${note} "${resume}" would finish that run's change without waiting.`]
 }
 
 function notesOnRollback({ family: { settings }, request, survey, current }: Plan): string[] {
   const regions = readableRegions(survey)
-  if (request.action === 'failover' && failoverRollback(settings, regions))
-    return ['This rolls the unfinished rotation back.']
   if (settings.ofAdmins) {
     return unfinishedAdmins(settings, regions)
       ? ['This finishes an earlier run, with the passwords that it has generated.']
@@ -115,27 +145,26 @@ function notesOnRollback({ family: { settings }, request, survey, current }: Pla
   return ['If the source accepts the current password, lockstep keeps it for a rollback.']
 }
 
-function notesOnSigners({ regions }: Plan): string[] {
+function notesOnSigners(regions: readonly RegionPlan[]): string[] {
   const needs = regions.flatMap(({ listings }) => listings).flatMap((listing) => listing.needs)
   return describeNeeds(needs, Math.max(...regions.map(({ expected }) => expected.length)))
 }
 
-function notesOnRegions({ family, regions }: Plan): string[] {
+function notesOnRegion({ family }: Plan, planned: RegionPlan): string[] {
+  const { region, clusters, listings, expected } = planned
   const notes: string[] = []
-  for (const { region, clusters, listings, expected } of regions) {
-    if (region.state.damage) notes.push(`The damaged state in ${region.name} is replaced.`)
-    for (const secret of region.secrets) {
-      const outside = secret.describeOutsideReplicas(family.settings)
-      if (outside) notes.push(`${outside}.`)
-    }
-    for (const { clusterId } of clusters.filter(({ isWhole }) => !isWhole))
-      notes.push(`${clusterId} has a skipped HSM, so logins may fail there until a repair.`)
-    for (const { user } of expected) {
-      const lacking = listings.filter(({ users }) => lacksUser(users, user))
-      const where = cutShort(lacking.map(({ target }) => formatWhere(whereOf(target))))
-      const keys = user.type === 'CU' ? ' That gives it no keys.' : ''
-      if (lacking.length > 0) notes.push(`${userKey(user)} is created on ${where}.${keys}`)
-    }
+  if (region.state.damage) notes.push(`The damaged state in ${region.name} is replaced.`)
+  for (const secret of region.secrets) {
+    const outside = secret.describeOutsideReplicas(family.settings)
+    if (outside) notes.push(`${outside}.`)
+  }
+  for (const { clusterId } of clusters.filter(({ isWhole }) => !isWhole))
+    notes.push(`${clusterId} has a skipped HSM, so logins may fail there until a repair.`)
+  for (const { user } of expected) {
+    const lacking = listings.filter(({ users }) => lacksUser(users, user))
+    const where = cutShort(lacking.map(({ target }) => formatWhere(whereOf(target))))
+    const keys = user.type === 'CU' ? ' That gives it no keys.' : ''
+    if (lacking.length > 0) notes.push(`${userKey(user)} is created on ${where}.${keys}`)
   }
   return notes
 }

@@ -3,11 +3,12 @@ import { requireClones } from '../../clusters/clones.js'
 import { requireDistinctAddresses } from '../../clusters/cluster.js'
 import { allSettled } from '../../common/all-settled.js'
 import { hasCode, LockstepError, orError } from '../../common/errors.js'
+import { sameUser, userKey } from '../../common/hsm-user.js'
 import type { RegionName } from '../../common/ids.js'
 import { generatePassword, type Login } from '../../common/password.js'
 import { formatMinute } from '../../common/text.js'
 import type { FamilySettings, OpenFamily } from '../../family/family.js'
-import { requireSkippableHsms } from '../../family/skip.js'
+import { requireSkippableHsms, skipFlags } from '../../family/skip.js'
 import type { Need } from '../../hsm/approvals/needs.js'
 import type { Listing } from '../../hsm/hsm-client.js'
 import {
@@ -25,21 +26,27 @@ import {
   type Region,
   readableRegions,
   type Survey,
+  servedLogins,
 } from '../../regions/region.js'
 import { loginsOf } from '../../regions/slots.js'
 import { type RunningCluster, runningClusters } from '../../regions/targets.js'
-import { ifRunning } from '../../state/document.js'
-import { hasUser, rollbackTarget } from '../../state/history.js'
+import { type Generation, ifRunning } from '../../state/document.js'
+import { hasUser, isUnfinished, rollbackTarget, wantedGeneration } from '../../state/history.js'
 import type { StoredState } from '../../state/stored-state.js'
 import type { ChangeRequest } from '../change.js'
 import { matchUsers, type UserSource } from './given-passwords.js'
 import {
   currentLogins,
-  failoverLogins,
+  failoverGeneration,
+  isLeftPending,
+  type ListedRegion,
   newLogins,
+  requireNotSetByHand,
   requireRepairable,
   requireRollbackTarget,
 } from './intent.js'
+import { inFlightOnTaking } from './late-commands.js'
+import { requirePausable, stagesOf } from './stages.js'
 
 /** What a command asks for, and what it has to work with. */
 interface PlanInput {
@@ -59,13 +66,13 @@ export interface Plan extends PlanInput, Forecast {
 }
 
 /** What a command would do in one Region. */
-export interface RegionPlan {
-  readonly region: Region
+export interface RegionPlan extends ListedRegion {
   readonly callerArn: string
-  readonly clusters: readonly RunningCluster[]
   readonly listings: readonly Inspection[]
   /** The passwords to be set, as in `Forecast`. A failover has none for a Region that it leaves alone. */
   readonly expected: readonly Login[]
+  /** The generation that a failover sets here, if any. */
+  readonly failsOverTo: Generation | undefined
 }
 
 /** A target's users, and who must sign there. */
@@ -79,6 +86,8 @@ interface Inspection extends Listing {
 /** The passwords that a plan expects. It precedes any prompt, so random ones stand in for a person's. */
 interface Forecast {
   readonly current: readonly Login[]
+  /** These stand for the passwords of `--current-password`. */
+  readonly standIns: readonly Login[]
   /** The passwords to be set. A failover has none that all Regions share. */
   readonly expected: readonly Login[]
   readonly currentSources: readonly UserSource[]
@@ -111,7 +120,18 @@ export async function planChange(input: PlanInput): Promise<Plan> {
   }
   const [first] = obstacles.values()
   const obstacle = first ?? (await orError(requireFamilyReady(input, regions, forecast))) ?? null
-  return { ...input, ...forecast, regions, obstacles, obstacle }
+  const plan = { ...input, ...forecast, regions, obstacles, obstacle }
+  if (obstacle === null) requirePausable(input.family.settings, input.request, expectedStages(plan))
+  return plan
+}
+
+/** Returns the Regions that a plan would change, stage by stage, unless a login brings a surprise. */
+export function expectedStages({ family: { settings }, request, regions }: Plan): RegionPlan[][] {
+  const wanted = wantedGeneration(historyOf(regions.map(({ region }) => region)))
+  const changed = regions.filter(
+    (planned) => planned.expected.length > 0 && !isLeftPending(settings, request, planned, wanted),
+  )
+  return stagesOf(settings, request, changed)
 }
 
 function forecastPasswords({ family: { settings }, request, survey }: PlanInput): Forecast {
@@ -129,7 +149,7 @@ function forecastPasswords({ family: { settings }, request, survey }: PlanInput)
   }[action]
   const nextUsers = expected.map(({ user }) => user)
   const newSources = matchUsers('--new-password', newPasswords, nextUsers)
-  return { current, expected, currentSources, newSources }
+  return { current, standIns, expected, currentSources, newSources }
 }
 
 /** Plans one Region, or throws its first obstacle. */
@@ -146,20 +166,21 @@ async function planRegion(
   if (!request.takeOver) requireIdle(input, region)
   const clusters = runningClusters(family.settings, region, sessions.client.utility, request.skip)
 
-  const history = historyOf(readableRegions(input.survey))
-  const expected = isFailover ? failoverLogins(family.settings, history, region) : forecast.expected
+  const { responseTimeoutMs } = sessions.client
+  const inFlight = inFlightOnTaking(region.state.document, family.clock.now(), responseTimeoutMs)
+  const failsOverTo = isFailover
+    ? failoverGeneration(family.settings, { region, clusters, listings: [] }, inFlight)
+    : undefined
+  const expected = isFailover ? loginsOf(family.settings, failsOverTo) : forecast.expected
 
   const listings = allSettled(clusters.map((cluster) => inspectCluster(input, cluster, expected)))
   const callerArn = findCaller(family.aws, family.placeOf(region.name))
-  await allSettled<unknown>([
-    listings,
-    callerArn,
-    requirePublishable(input, region, forecast.expected),
-  ])
+  await allSettled<unknown>([listings, callerArn, requirePublishable(input, region, expected)])
   return {
     region,
     clusters,
     expected,
+    failsOverTo,
     callerArn: await callerArn,
     listings: (await listings).flat(),
   }
@@ -176,7 +197,7 @@ function requireIdle({ family, request }: PlanInput, { state }: Region): void {
     })
   }
   // Otherwise a retried command would make a second password. `rotate admin` finishes its earlier run.
-  if (state.document.changing && request.action === 'rotate' && !family.settings.ofAdmins) {
+  if (isUnfinished(state.document) && request.action === 'rotate' && !family.settings.ofAdmins) {
     throw new LockstepError('UNFINISHED_CHANGE', "an earlier change hasn't ended", {
       hints: [
         'To finish it:',
@@ -225,13 +246,14 @@ async function requirePublishable(
 async function requireFamilyReady(
   input: PlanInput,
   plans: readonly RegionPlan[],
-  { current }: Forecast,
+  { current, standIns }: Forecast,
 ): Promise<void> {
   const { family, request } = input
   if (request.action === 'failover') return
 
   const { settings } = family
-  const history = historyOf(plans.map(({ region }) => region))
+  const regions = plans.map(({ region }) => region)
+  const history = historyOf(regions)
   if (plans.every(({ clusters }) => clusters.length === 0))
     throw new LockstepError(
       'CLUSTER_UNUSABLE',
@@ -240,13 +262,38 @@ async function requireFamilyReady(
   // One admin is enough, since it creates the other.
   if (settings.ofAdmins) return
   if (request.action === 'rollback') requireRollbackTarget(family, history)
-  if (request.action === 'repair') requireRepairable(family, current)
+  if (request.action === 'rotate') requireOneServedUser(input, regions)
+  if (request.action === 'repair') {
+    requireRepairable(family, current)
+    requireNotSetByHand(input, regions, current, standIns)
+  }
 
   // The standby of `alternate`, and a user whose password is stored, are created if they're missing.
   const listings = plans.flatMap((plan) => plan.listings)
   for (const user of usersInUse(settings, current)) {
     if (!hasUser(history, user)) requireListed(listings, user)
   }
+}
+
+/** With `alternate`, a new password is for the user that no application has. */
+function requireOneServedUser({ family, request }: PlanInput, regions: readonly Region[]): void {
+  if (!family.settings.alternate) return
+  const served = regions.flatMap((region) =>
+    servedLogins(family.settings, region).map(({ user }) => ({ user, region: region.name })),
+  )
+  const [first] = served
+  const other = served.find(({ user }) => first && !sameUser(user, first.user))
+  if (first === undefined || other === undefined) return
+  throw new LockstepError(
+    'UNFINISHED_CHANGE',
+    `the Regions' applications have different users\n${first.region} has ${userKey(first.user)}, and ${other.region} has ${userKey(other.user)}. A new password for either one would stop applications.`,
+    {
+      hints: [
+        'First give all Regions the same user:',
+        family.commandLine('repair', ...skipFlags(request.skip ?? [])),
+      ],
+    },
+  )
 }
 
 /** Returns the family's users, without the standby of `alternate`. */

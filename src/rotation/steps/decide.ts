@@ -2,11 +2,12 @@ import { showCluster } from '../../clusters/cluster.js'
 import { allSettled } from '../../common/all-settled.js'
 import { LockstepError } from '../../common/errors.js'
 import { userKey } from '../../common/hsm-user.js'
-import type { ClusterId } from '../../common/ids.js'
+import type { ClusterId, RegionName } from '../../common/ids.js'
 import type { Login } from '../../common/password.js'
-import type { LoginGuard } from '../../regions/logins/login-guard.js'
-import { historyOf, type Region, servedLogins } from '../../regions/region.js'
-import { emptySlots, includesLogin, loginFor, loginsOf, slotsOf } from '../../regions/slots.js'
+import type { Target } from '../../hsm/target.js'
+import type { Attempt, LoginGuard } from '../../regions/logins/login-guard.js'
+import { historyOf, servedLogins } from '../../regions/region.js'
+import { emptySlots, includesLogin, includesLogins, loginsOf } from '../../regions/slots.js'
 import type { RunningCluster } from '../../regions/targets.js'
 import type { Decision, Generation, RegionState } from '../../state/document.js'
 import {
@@ -14,7 +15,6 @@ import {
   generationWith,
   type History,
   isKnown,
-  mergeHistories,
   newGeneration,
   wantedGeneration,
   withDecision,
@@ -22,10 +22,13 @@ import {
 import {
   adoptionHints,
   currentLogins,
-  failoverLogins,
-  failoverRollback,
+  failoverGeneration,
+  generationInUse,
+  isLeftPending,
+  type ListedRegion,
   mustStop,
   newLogins,
+  requireNotSetByHand,
   requireRepairable,
   requireRollbackTarget,
 } from '../plan/intent.js'
@@ -40,14 +43,16 @@ export interface GivenPasswords {
 /** What a run has decided, before any of it is written. */
 export interface Change {
   readonly history: History
-  /** The generation that was adopted into an empty state, which fills each Region's `serving`. */
+  /** The generation that was adopted into an empty state. It fills a changing Region's null `serving`. */
   readonly firstAdopted: Generation | undefined
+  /** There is one for each Region to be changed. */
   readonly goals: readonly Goal[]
+  /** The Regions whose HSMs have all accepted what they serve, whether or not they're to be changed. */
+  readonly worked: readonly RegionName[]
 }
 
 /** What is to be set in one Region. */
-export interface Goal {
-  readonly region: Region
+export interface Goal extends ListedRegion {
   /** The Region's clusters, as AWS has last listed them. */
   clusters: readonly RunningCluster[]
   readonly generation: Generation
@@ -55,17 +60,36 @@ export interface Goal {
   readonly logins: readonly Login[]
   /** What the Region served when the run began. */
   readonly served: readonly Login[]
+  /** Whether all its targets accepted that. */
+  readonly worked: boolean
+  /** The ID of the generation that its applications had then. An undo or a failover returns to it. */
+  readonly serving: string | null
   /** The Region's state before this run marked its clusters as unknown. */
   readonly before: RegionState
   /** Whether its applications must stop first. */
-  readonly stops: boolean
+  stops: boolean
   /** The served passwords that a whole cluster has just accepted. For the admins, see `decideAdmins`. */
-  readonly working: readonly { readonly clusterId: ClusterId; readonly login: Login }[]
+  readonly accepted: readonly { readonly clusterId: ClusterId; readonly login: Login }[]
+  /** Tells whether a target must have this password already, so that it gets no write. */
+  needsOnlyLogin(target: Target, login: Login): boolean
 }
 
 interface Context extends Plan {
   readonly given: GivenPasswords
   readonly guard: LoginGuard
+}
+
+/** The history with this run's decisions. `adopted` is a password that was new to it, if any. */
+interface Decided extends Pick<Change, 'history' | 'firstAdopted'> {
+  readonly adopted: Generation | undefined
+}
+
+/** What a Region serves, and what its clusters have said to that. */
+interface Served {
+  readonly logins: readonly Login[]
+  /** Whether it has a password for every user, which every target has accepted. */
+  readonly works: boolean
+  readonly attempts: readonly (Attempt & { cluster: RunningCluster; login: Login })[]
 }
 
 /**
@@ -74,57 +98,71 @@ interface Context extends Plan {
  * @throws {LockstepError} `PASSWORD_UNKNOWN`, `LOGIN_REFUSED`
  */
 export async function decide(context: Context): Promise<Change> {
-  const regions = context.regions.map(({ region }) => region)
-  const history = await decideGeneration(context, regions)
-  const [first] = history.decisions
-  const isFirstAdoption = historyOf(regions).decisions.length === 0 && first?.kind === 'adopt'
-  const firstAdopted = isFirstAdoption ? generationById(history, first.generation) : undefined
-
-  const chosen = context.regions.map((region) =>
-    chooseGoal(context, region, { history, firstAdopted }),
+  const decided = await decideGeneration(context)
+  const goals: Goal[] = []
+  const worked: RegionName[] = []
+  const tried = await allSettled(
+    context.regions.map(async (planned) => ({
+      planned,
+      served: await tryServed(context, planned, decided),
+    })),
   )
-  const goals = (await allSettled(chosen)).filter((goal) => goal !== null)
-  // A failover may have made a generation for a Region.
-  const generations = goals.map(({ generation }) => generation)
-  return { history: mergeHistories([history, { generations, decisions: [] }]), firstAdopted, goals }
+  for (const { planned, served } of tried) {
+    const generation = chooseGeneration(context, planned, decided.history)
+    if (generation) goals.push(goalOf(context, planned, generation, served, decided))
+    if (served.works && planned.clusters.length > 0) worked.push(planned.region.name)
+  }
+  return { history: decided.history, firstAdopted: decided.firstAdopted, goals, worked }
 }
 
-async function decideGeneration(context: Context, regions: readonly Region[]): Promise<History> {
+async function decideGeneration(context: Context): Promise<Decided> {
   const { family, request, given } = context
   const { settings, clock } = family
+  const regions = context.regions.map(({ region }) => region)
   const current = currentLogins(settings, request.action, regions, given.current)
   let history = historyOf(regions)
+  const wasEmpty = history.decisions.length === 0
+  const unknown = current.filter((login) => !isKnown(history, login))
+  let adopted: Generation | undefined
 
-  function want(kind: Decision['kind'], generation: Generation): void {
+  function want(generation: Generation, decision: Pick<Decision, 'kind' | 'previous'>): void {
     const by = context.regions[0]?.callerArn ?? ''
-    const reason = kind === 'adopt' ? undefined : request.reason
-    history = withDecision(history, generation, { kind, by, reason }, clock.now())
+    const reason = decision.kind === 'adopt' ? undefined : request.reason
+    history = withDecision(history, generation, { ...decision, by, reason }, clock.now())
   }
 
-  const unknown = current.filter((login) => !isKnown(history, login))
+  function adopt(): void {
+    adopted = newGeneration(current, clock.now())
+    want(adopted, { kind: 'adopt' })
+  }
+
   switch (request.action) {
     case 'rotate': {
       const canAdopt = unknown.length > 0 && emptySlots(settings, current).length === 0
-      if (canAdopt && (await sourceAccepts(context, unknown)))
-        want('adopt', newGeneration(current, clock.now()))
-      if (request.job && history.decisions.length === 0) throw noRollbackError(context)
-      want('rotate', newGeneration(newLogins(settings, current, given.next), clock.now()))
+      if (canAdopt && (await sourceAccepts(context, unknown))) adopt()
+      if (request.attempt && history.decisions.length === 0) throw noRollbackError(context)
+      const previous = (adopted ?? generationInUse(settings, regions))?.id
+      const next = newGeneration(newLogins(settings, current, given.next), clock.now())
+      want(next, { kind: 'rotate', previous })
       break
     }
-    case 'repair':
+    case 'repair': {
+      // The plan has checked this, but a secret may have changed while a person was reading it.
       requireRepairable(family, current)
+      requireNotSetByHand(context, regions, current, given.current)
       for (const login of unknown) await requireAdoptable(context, login)
-      want('adopt', generationWith(history, current) ?? newGeneration(current, clock.now()))
+      const stored = generationWith(history, current)
+      if (stored) want(stored, { kind: 'adopt' })
+      else adopt()
       break
-    case 'rollback':
-      want('rollback', requireRollbackTarget(family, history))
-      break
-    case 'failover': {
-      const previous = failoverRollback(settings, regions)
-      if (previous) want('rollback', previous)
     }
+    case 'rollback':
+      want(requireRollbackTarget(family, history), { kind: 'rollback' })
+      break
+    case 'failover':
+      break
   }
-  return history
+  return { history, adopted, firstAdopted: wasEmpty ? adopted : undefined }
 }
 
 function noRollbackError({ family }: Context): LockstepError {
@@ -181,80 +219,96 @@ async function requireAdoptable(context: Context, login: Login): Promise<void> {
   )
 }
 
-/** Returns null if a failover has nothing to do in the Region, or no password to do it with. */
-async function chooseGoal(
-  context: Context,
-  planned: RegionPlan,
-  { history, firstAdopted }: Omit<Change, 'goals'>,
-): Promise<Goal | null> {
-  const { family, request } = context
-  const { settings } = family
-  const { region, clusters } = planned
-  const before = region.state.document
+/** Tries what a Region serves on each of its clusters. */
+async function tryServed(
+  { family: { settings }, guard }: Context,
+  { region, clusters }: RegionPlan,
+  { history, firstAdopted }: Decided,
+): Promise<Served> {
   // Without a secret, a Region serves its `serving`, which a first adoption is about to fill.
   const servesAdopted = firstAdopted !== undefined && settings.secret === undefined
-  const served = servesAdopted ? loginsOf(settings, firstAdopted) : servedLogins(settings, region)
-
-  const working = await tryServed(context, planned, history, served)
-
-  const generation =
-    request.action === 'failover'
-      ? failoverGeneration(context, history, region)
-      : wantedGeneration(history)
-  if (generation === undefined) return null
-  const logins = loginsOf(settings, generation)
-  const stops = mustStop(planned, served, logins)
-  return { region, clusters, generation, logins, served, before, stops, working }
-}
-
-/** Tries what a Region serves on each of its clusters, and returns what works where. */
-async function tryServed(
-  context: Context,
-  { region, clusters }: RegionPlan,
-  history: History,
-  served: readonly Login[],
-): Promise<Goal['working']> {
+  const logins = servesAdopted ? loginsOf(settings, firstAdopted) : servedLogins(settings, region)
   // In a stopped Region, a change has probably replaced a known password, and trying it would count.
   const isStopped = region.state.document.changing?.stopped
-  const toTry = served.filter((login) => !isStopped || !isKnown(history, login))
-  const working = []
+  const toTry = logins.filter((login) => !isStopped || !isKnown(history, login))
+  const attempts = []
   for (const cluster of clusters) {
-    for (const login of toTry) {
-      const { works, accepted } = await context.guard.tryPassword(cluster, login)
-      if (works && cluster.isWhole) working.push({ clusterId: cluster.clusterId, login })
-      if (accepted.length > 0 && !isKnown(history, login))
-        requireNotSetByHand(context, cluster, login)
-    }
+    for (const login of toTry)
+      attempts.push({ cluster, login, ...(await guard.tryPassword(cluster, login)) })
   }
-  return working
+  const works = emptySlots(settings, toTry).length === 0 && attempts.every((one) => one.works)
+  return { logins, works, attempts }
 }
 
-function failoverGeneration(
-  { family: { settings, clock } }: Context,
+/** Returns undefined for a Region that a failover or a failback leaves alone. */
+function chooseGeneration(
+  { family: { settings }, request }: Context,
+  planned: RegionPlan,
   history: History,
-  region: Region,
 ): Generation | undefined {
-  const served = failoverLogins(settings, history, region)
-  if (served.length === 0) return undefined
-  // A run that stopped between two users' secrets has left a mix that no generation has.
-  return generationWith(history, served) ?? newGeneration(served, clock.now())
+  const { region, failsOverTo } = planned
+  if (request.action === 'failover') {
+    // A retry may have shown that the Region works, or its secret may have changed since the plan.
+    const isStillNeeded = failoverGeneration(settings, planned, region.state.document.inFlight)
+    return isStillNeeded && failsOverTo
+  }
+  const wanted = wantedGeneration(history)
+  return isLeftPending(settings, request, planned, wanted) ? undefined : wanted
 }
 
-/** A repair doesn't undo a password that a person may have set after a leak, unless a person says so. */
-function requireNotSetByHand(
-  { family, request, given }: Context,
-  cluster: RunningCluster,
-  login: Login,
-): void {
-  // Without `verifiedAt`, the password predates lockstep, and a first rotation must be repairable.
-  const { verifiedAt } = cluster.state.document.clusters[cluster.clusterId] ?? {}
-  const isChosen = slotsOf(family.settings).some(
-    (slot) => loginFor(slot, [login]) && loginFor(slot, given.current),
-  )
-  if (request.action !== 'repair' || !verifiedAt || isChosen) return
-  throw new LockstepError(
-    'PASSWORD_UNKNOWN',
-    `${cluster.region} works with a password of ${userKey(login.user)} that lockstep didn't set\nIf it was changed after a leak, a repair would bring the leaked one back.`,
-    { hints: adoptionHints(family, login.user) },
-  )
+function goalOf(
+  context: Context,
+  planned: RegionPlan,
+  generation: Generation,
+  served: Served,
+  decided: Decided,
+): Goal {
+  const { region, clusters, listings } = planned
+  const logins = loginsOf(context.family.settings, generation)
+  // With CloudHSM CLI, a login doesn't speak for every HSM of the cluster.
+  const trusted = context.sessions.client.utility === 'cmu' ? served.attempts : []
+  return {
+    region,
+    clusters,
+    listings,
+    generation,
+    logins,
+    served: served.logins,
+    worked: served.works,
+    serving: servedGeneration(context, planned, served, decided),
+    before: region.state.document,
+    stops: mustStop(planned, served.logins, logins),
+    accepted: served.attempts
+      .filter(({ works, cluster }) => works && cluster.isWhole)
+      .map(({ cluster, login }) => ({ clusterId: cluster.clusterId, login })),
+    needsOnlyLogin: (target, login) =>
+      trusted.some(
+        (attempt) =>
+          includesLogin([attempt.login], login) &&
+          attempt.accepted.some(({ id }) => id === target.id),
+      ),
+  }
+}
+
+/**
+ * Returns the ID of the generation that a Region's applications have. That differs from `serving` if a
+ * person has changed their password, and an undo or a failover must not bring the former one back.
+ * As in an adoption, a secret alone isn't believed.
+ */
+function servedGeneration(
+  { family: { settings } }: Context,
+  { region, clusters }: RegionPlan,
+  { logins, works }: Served,
+  { history, adopted }: Decided,
+): string | null {
+  const { serving } = region.state.document
+  const isRecorded = includesLogins(loginsOf(settings, generationById(history, serving)), logins)
+  const generation = generationWith(history, logins)
+  if (isRecorded || generation === undefined || emptySlots(settings, logins).length > 0)
+    return serving
+  const isBelieved =
+    generation.id === adopted?.id
+      ? works || settings.secret !== undefined
+      : works && clusters.length > 0
+  return isBelieved ? generation.id : serving
 }

@@ -1,14 +1,15 @@
 import { allSettled } from '../../common/all-settled.js'
 import { cached } from '../../common/cached.js'
-import { LockstepError } from '../../common/errors.js'
+import { LockstepError, orError } from '../../common/errors.js'
 import { findUser, userKey } from '../../common/hsm-user.js'
-import type { HsmId } from '../../common/ids.js'
+import type { HsmId, RegionName } from '../../common/ids.js'
 import type { Login } from '../../common/password.js'
 import type { OpenFamily } from '../../family/family.js'
 import {
   type Answer,
   type HsmSession,
   isLoggedIn,
+  readListings,
   type WriteOptions,
 } from '../../hsm/hsm-client.js'
 import { canSyncUser, lacksUser } from '../../hsm/listed-users.js'
@@ -17,14 +18,20 @@ import { formatWhere, type Target, type TargetId, whereOf } from '../../hsm/targ
 import { refusedError } from '../../regions/logins/login.js'
 import type { LoginGuard } from '../../regions/logins/login-guard.js'
 import { includesLogin } from '../../regions/slots.js'
-import type { RunningCluster, StagePart } from '../../regions/targets.js'
-import { userRecord, wasRefused } from '../../state/document.js'
+import type { RunningCluster } from '../../regions/targets.js'
+import { userRecord, wasRefusedBy } from '../../state/document.js'
 import { wasVerified } from '../../state/history.js'
 import type { Goal } from './decide.js'
 import type { Leases } from './leases.js'
 import { waitFor } from './waits.js'
 
 const LOGOUT_POLL_MS = 5_000
+
+/** Some targets of one cluster, which are set in turn. */
+export interface StagePart {
+  readonly cluster: RunningCluster
+  readonly targets: readonly Target[]
+}
 
 /** One password for one target, with the session of its admin. */
 interface Write {
@@ -40,8 +47,10 @@ type Failure = Exclude<Answer, { kind: 'done' }>
 export class HsmWriter {
   readonly #verifiedAt = new Map<HsmId, number>()
   readonly #approvedBy = new Map<TargetId, string[]>()
+  readonly #sent = new Set<string>()
   readonly #loggedIn = new WeakSet<HsmSession>()
 
+  /** @param goals are in the order in which they're set */
   constructor(
     protected readonly family: OpenFamily,
     private readonly goals: readonly Goal[],
@@ -64,43 +73,81 @@ export class HsmWriter {
     return names.size > 0 ? [...names].sort() : undefined
   }
 
-  /** Connects to all clusters at once. It logs in one at a time, so that a wrong password counts once. */
+  /** Tells whether a command that changes this user was sent to a target, whatever came of it. */
+  hasSent(target: Target, { user }: Login): boolean {
+    return this.#sent.has(`${target.id} ${userKey(user)}`)
+  }
+
+  /**
+   * Closes all sessions unless those of these clusters still reach every HSM. An idle one may have been
+   * dropped, which must not show only after applications were stopped.
+   */
+  async closeIfBroken(clusters: readonly RunningCluster[]): Promise<void> {
+    const listings = clusters.flatMap((cluster) =>
+      [this.sessions.get('user', cluster.targets), this.#adminSession(cluster)].map(
+        async (session) => readListings(await session, cluster.targets),
+      ),
+    )
+    if ((await orError(allSettled(listings))) instanceof LockstepError) await this.sessions.close()
+  }
+
+  /**
+   * Logs the admin in on these clusters, unless it is already. The first one and the sources of `syncUser`
+   * go ahead, one at a time, so that a wrong password costs one failed login.
+   */
   async logInAdmins(clusters: readonly RunningCluster[]): Promise<void> {
     await allSettled(clusters.map((cluster) => this.#connect(cluster)))
-    for (const cluster of clusters) {
-      const session = await this.#adminSession(cluster)
-      if (this.#loggedIn.has(session)) continue
-      await this.guard.admins.logIn(session, cluster)
-      // `syncUser` needs the admin on both of its HSMs.
-      const origin = this.#originOf(cluster)
-      if (origin !== cluster) await this.guard.admins.logIn(session, origin, [origin.targets[0]])
-      await session.prepareWrites?.(cluster.targets[0])
-      this.#loggedIn.add(session)
-    }
+    const origins = clusters.filter((one) =>
+      clusters.some((other) => other !== one && this.#originOf(other) === one),
+    )
+    for (const cluster of [...clusters.slice(0, 1), ...origins]) await this.#logInAdmin(cluster)
+    await allSettled(clusters.map((cluster) => this.#logInAdmin(cluster)))
   }
 
-  /** Sets and verifies a stage: its clusters at once, and the targets of each in turn. */
-  async setStage(parts: readonly StagePart[]): Promise<void> {
-    await this.logInAdmins(parts.map(({ cluster }) => cluster))
-    await allSettled(parts.map((part) => this.setPart(part)))
+  /** Sets and verifies the targets that aren't verified yet: one first, and then the clusters at once. */
+  async setClusters(clusters: readonly RunningCluster[]): Promise<void> {
+    const [first] = this.unverifiedParts(clusters)
+    if (first === undefined) return
+    await this.setPart({ ...first, targets: this.firstTargets(first) })
+    await allSettled(this.unverifiedParts(clusters).map((part) => this.setPart(part)))
   }
 
-  /** @throws {LockstepError} `LOGIN_REFUSED` if a verified target no longer accepts its passwords */
-  async verifyAgain({ cluster, targets }: StagePart): Promise<void> {
-    for (const target of targets) {
+  /** Returns the targets of these clusters that haven't accepted all their passwords yet. */
+  unverifiedParts(clusters: readonly RunningCluster[]): StagePart[] {
+    return clusters
+      .map((cluster) => {
+        const targets = cluster.targets.filter((target) => this.verifiedAt([target]) === null)
+        return { cluster, targets }
+      })
+      .filter(({ targets }) => targets.length > 0)
+  }
+
+  /** @throws {LockstepError} `LOGIN_REFUSED` if a verified cluster no longer accepts its passwords */
+  async verifyAgain(cluster: RunningCluster): Promise<void> {
+    for (const target of cluster.targets) {
       for (const login of this.goalOf(cluster).logins) {
         if (await this.guard.verify(cluster, target, login)) continue
         for (const { hsmId } of target.hsms) this.#verifiedAt.delete(hsmId)
-        throw refusedError(target, login)
+        throw refusedError(target, login).withHints(
+          "They may read a cached copy of the secret, as with External Secrets or AWS's caching clients. Let after-change refresh that copy before it starts them.",
+        )
       }
     }
   }
 
+  /** Returns the targets that go before all others, so that a change that fails does so in one place. */
+  protected firstTargets({ targets }: StagePart): readonly Target[] {
+    return targets.slice(0, 1)
+  }
+
   protected async setPart({ cluster, targets }: StagePart): Promise<void> {
-    const session = await this.#adminSession(cluster)
     for (const target of targets) {
       for (const login of this.goalOf(cluster).logins) {
-        const write = { session, cluster, target, login }
+        const subject = { cluster, target, login }
+        if (await this.#hasAlready(subject)) continue
+        // Usually the admin is logged in already. An undo needs it only where it writes.
+        await this.logInAdmins([cluster])
+        const write = { ...subject, session: await this.#adminSession(cluster) }
         if (!(await this.#syncUser(write))) await this.changePassword(write)
       }
       this.markVerified(target)
@@ -109,6 +156,14 @@ export class HsmWriter {
 
   protected markVerified({ hsms }: Target): void {
     for (const { hsmId } of hsms) this.#verifiedAt.set(hsmId, this.family.clock.now())
+  }
+
+  /** Verifies a password that needs no write, as far as the goal knows. */
+  async #hasAlready(subject: Omit<Write, 'session'>): Promise<boolean> {
+    const { cluster, target, login } = subject
+    if (!this.goalOf(cluster).needsOnlyLogin(target, login)) return false
+    if (wasRefusedBy(cluster.state.document, whereOf(target), login)) return false
+    return this.#verify(subject, 'verified')
   }
 
   /** Copies the user from a verified HSM. It returns false if that isn't safe, or didn't bring the password. */
@@ -124,7 +179,7 @@ export class HsmWriter {
     if (quorum.change > 1 || quorum.replicate > 1) return false
     const row = findUser(await session.listUsers(from), login.user)
     if (row === undefined || !canSyncUser(row, await session.listUsers(target))) return false
-    const failure = await this.#send(write, (options) =>
+    const failure = await this.#send(write, [target.region, from.region], (options) =>
       session.replicate(from, target, row, options),
     )
     return failure === null && this.#verify(write, 'verified')
@@ -161,31 +216,37 @@ export class HsmWriter {
 
   #sendPassword(write: Write, command: 'setPassword' | 'createUser'): Promise<Failure | null> {
     const { session, target, login } = write
-    return this.#send(write, (options) =>
+    return this.#send(write, [target.region], (options) =>
       session[command](target, login.user, login.password, options),
     )
   }
 
   /** A login with any other password would probably fail, and repeated runs would lock the user. */
-  #isLikelyThere({ cluster, login }: Write): boolean {
+  #isLikelyThere({ cluster, target, login }: Write): boolean {
     const { served, before } = this.goalOf(cluster)
-    if (wasRefused(cluster.state.document, cluster.clusterId, login)) return false
+    if (wasRefusedBy(cluster.state.document, whereOf(target), login)) return false
     return includesLogin(served, login) || wasVerified(before, cluster.clusterId, login)
   }
 
-  /** Sends one command, under the leases. It returns null for success, and throws without an answer. */
+  /**
+   * Sends one command. It returns null for success, and throws without an answer.
+   * @param regions are those whose leases it needs. In the source of a `syncUser`, another run may have set its own password.
+   */
   async #send(
     write: Write,
+    regions: readonly RegionName[],
     send: (options: WriteOptions) => Promise<Answer>,
   ): Promise<Failure | null> {
     const { operator, clock } = this.family
     const { target, login } = write
+    await this.guard.awaitLogout(target.clusterId)
     let sentAt: number | undefined
     try {
       const answer = await send({
         beforeSend: async (command, approvedBy = []) => {
-          await this.leases.confirm()
+          await this.leases.confirm(regions)
           sentAt = clock.now()
+          this.#sent.add(`${target.id} ${userKey(login.user)}`)
           cached(this.#approvedBy, target.id, () => []).push(...approvedBy)
           operator.report({ type: 'write', command, user: userKey(login.user), ...whereOf(target) })
         },
@@ -193,19 +254,30 @@ export class HsmWriter {
       if (answer.kind === 'unknown') throw writeError(write, answer)
       return answer.kind === 'done' ? null : answer
     } catch (error) {
-      if (sentAt !== undefined) this.leases.expectLateWrite(sentAt)
+      if (sentAt !== undefined) this.leases.expectLateWrite(target.region, sentAt)
       throw error
     }
   }
 
   async #verify(
-    { cluster, target, login }: Write,
+    { cluster, target, login }: Omit<Write, 'session'>,
     type: 'verified' | 'accepted',
   ): Promise<boolean> {
     const isAccepted = await this.guard.verify(cluster, target, login)
     if (isAccepted)
       this.family.operator.report({ type, user: userKey(login.user), ...whereOf(target) })
     return isAccepted
+  }
+
+  async #logInAdmin(cluster: RunningCluster): Promise<void> {
+    const session = await this.#adminSession(cluster)
+    if (this.#loggedIn.has(session)) return
+    await this.guard.admins.logIn(session, cluster)
+    // `syncUser` needs the admin on both of its HSMs.
+    const origin = this.#originOf(cluster)
+    if (origin !== cluster) await this.guard.admins.logIn(session, origin, [origin.targets[0]])
+    await session.prepareWrites?.(cluster.targets[0])
+    this.#loggedIn.add(session)
   }
 
   /** A session remembers the quorum, so `prepareWrites` needn't read it for one cluster after another. */
@@ -245,7 +317,7 @@ function writeError({ target, login }: Write, failure: Failure): LockstepError {
       {
         hints: [
           login.user.type === 'CU'
-            ? 'Stop the applications that use it. "before-change" in lockstep.yaml can do that.'
+            ? 'Stop every application that uses it. "before-change" in lockstep.yaml can do that.'
             : "End its sessions of AWS's utility, on every host.",
         ],
       },

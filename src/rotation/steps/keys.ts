@@ -2,26 +2,54 @@ import { showCluster } from '../../clusters/cluster.js'
 import { allSettled } from '../../common/all-settled.js'
 import { LockstepError } from '../../common/errors.js'
 import { sameName, sameUser, userKey } from '../../common/hsm-user.js'
+import type { Login } from '../../common/password.js'
 import { counted, cutShort, shellWord } from '../../common/text.js'
 import type { TokenKey } from '../../hsm/hsm-client.js'
+import { noKeysError } from '../../regions/keys.js'
 import type { LoginGuard } from '../../regions/logins/login-guard.js'
+import { loginsOf } from '../../regions/slots.js'
+import { generationById } from '../../state/history.js'
 import type { Goal } from './decide.js'
 import type { Run } from './run.js'
 
 const SHOWN_COMMANDS = 10
 
 /**
- * Checks, for `alternate`, that each Region's next user sees every key that its served one sees. A
- * rollback isn't checked, so that a new key can't block the way back.
+ * Checks, for `alternate`, that each Region's next user sees every key that its applications have
+ * now. A rollback isn't checked, so that a new key can't block the way back.
  * @throws {LockstepError} `KEYS_MISSING`
  */
 export async function requireSameKeys({ family, history, goals, guard }: Run): Promise<void> {
-  if (!family.settings.alternate || history.decisions.at(-1)?.kind === 'rollback') return
-  await allSettled(goals.map((goal) => compareKeys(goal, guard)))
+  const last = history.decisions.at(-1)
+  if (!family.settings.alternate || last?.kind === 'rollback') return
+  // If a secret is empty, the applications get the user of the previous generation in another way.
+  const [previous] = loginsOf(family.settings, generationById(history, last?.previous))
+  await allSettled(goals.map((goal) => compareKeys(goal, goal.served[0] ?? previous, guard)))
 }
 
-async function compareKeys(goal: Goal, guard: LoginGuard): Promise<void> {
-  const [served] = goal.served
+/** Returns an error for each cluster of these Regions on which an alternating user sees no key at all. */
+export async function findKeyless(
+  { family, guard }: Run,
+  goals: readonly Goal[],
+): Promise<LockstepError[]> {
+  if (!family.settings.alternate) return []
+  const errors: LockstepError[] = []
+  for (const { clusters, logins } of goals) {
+    for (const cluster of clusters) {
+      for (const login of logins) {
+        const keys = await guard.listKeys(cluster, login)
+        if (keys.length === 0) errors.push(noKeysError(userKey(login.user), cluster))
+      }
+    }
+  }
+  return errors
+}
+
+async function compareKeys(
+  goal: Goal,
+  served: Login | undefined,
+  guard: LoginGuard,
+): Promise<void> {
   const [next] = goal.logins
   if (served === undefined || next === undefined || sameUser(served.user, next.user)) return
   const { name } = next.user

@@ -2,13 +2,14 @@ import { randomBytes } from 'node:crypto'
 import { hostname } from 'node:os'
 import pLimit from 'p-limit'
 import { allSettled } from '../../common/all-settled.js'
-import { isoTime } from '../../common/clock.js'
+import { type Clock, isoTime } from '../../common/clock.js'
 import { LockstepError, orError, throwIfInterrupted } from '../../common/errors.js'
 import type { RegionName } from '../../common/ids.js'
 import type { OpenFamily } from '../../family/family.js'
 import type { Region } from '../../regions/region.js'
-import { ifRunning, type RegionState } from '../../state/document.js'
+import type { RegionState } from '../../state/document.js'
 import type { StoredState } from '../../state/stored-state.js'
+import { inFlightOnTaking, withLateCommand } from '../plan/late-commands.js'
 
 /** A lease lasts this long plus the response timeout, so no command is under way when it expires. */
 const LEASE_MS = 15 * 60_000
@@ -16,19 +17,13 @@ const RENEW_AFTER_MS = 7 * 60_000
 const CONFIRMED_FOR_MS = 5_000
 const CONFIRM_ATTEMPTS = 3
 
-/** The margin of `inFlight` covers the age of a confirmation (5 s), a stale read (5 s) and clocks that differ (10 s). */
-const MARGIN_MS = 20_000
-
-/** One run's right to change a family's Regions. Call `release` in the end, even if `take` has failed. */
+/**
+ * One run's right to change a family's Regions. Each lease is renewed and confirmed by itself, so a
+ * stage can end although another Region is lost. Call `release` in the end, even if `take` has failed.
+ */
 export class Leases {
   readonly #holder = `${hostname()}, process ${process.pid}, run ${randomBytes(4).toString('hex')}`
-  readonly #held: StoredState[] = []
-  readonly #released = new AbortController()
-  readonly #inTurn = pLimit(1)
-  #renewals: Promise<void> | undefined
-  #renewedAt = 0
-  #confirmedAt = 0
-  #unansweredAt = 0
+  readonly #held = new Map<RegionName, Lease>()
 
   constructor(
     private readonly family: OpenFamily,
@@ -42,107 +37,144 @@ export class Leases {
    * @throws {LockstepError} `IN_USE` if a state has changed since
    */
   async take(regions: readonly Region[], attempt = 0): Promise<void> {
-    const { clock } = this.family
-    this.#renewedAt = clock.now()
-    for (const { state } of regions.toSorted((a, b) => (a.name < b.name ? -1 : 1))) {
-      await state.update((draft) => {
-        if (ifRunning(draft.lease, clock.now())) this.#setInFlight(draft, clock.now())
-        this.#setLease(draft)
-        draft.attempts = attempt
-      })
-      state.holder = this.#holder
-      this.#held.push(state)
+    for (const { name, state } of regions.toSorted((a, b) => (a.name < b.name ? -1 : 1))) {
+      const lease = new Lease(state, this.#holder, this.family.clock, this.responseTimeoutMs)
+      await lease.take(attempt)
+      this.#held.set(name, lease)
     }
-    this.#renewals = this.#keepRenewing()
   }
 
   /**
-   * Must precede each write to an HSM or a secret, and each hook. It looks at all leases, because
-   * `syncUser` copies from another Region, where another run may have set its own password.
+   * Must precede each write to an HSM or a secret in these Regions, and each hook for them.
    * @throws {LockstepError} `IN_USE`, `INTERRUPTED`, or the error of a Region that doesn't answer
    */
-  async confirm(): Promise<void> {
-    const { clock, operator } = this.family
-    await this.#inTurn(async () => {
-      // A confirmation dates from its request, so a slow answer is outdated when it arrives.
-      for (let attempt = 0; clock.now() - this.#confirmedAt > CONFIRMED_FOR_MS; attempt++) {
-        if (attempt === CONFIRM_ATTEMPTS)
-          throw new LockstepError(
-            'AWS_UNREACHABLE',
-            'the state answers too slowly to rule out another run',
-          )
-        await this.#readOrRenew()
-      }
-    })
-    throwIfInterrupted(operator.signal)
+  async confirm(regions: readonly RegionName[]): Promise<void> {
+    await allSettled(regions.map((region) => this.#leaseOf(region).confirm()))
+    throwIfInterrupted(this.family.operator.signal)
+  }
+
+  /** Asks every Region anew, so that no stage begins once another Region is lost. It throws as `confirm` does. */
+  async readAll(): Promise<void> {
+    await allSettled([...this.#held.values()].map((lease) => lease.readOrRenew()))
   }
 
   /** Notes a write without an answer, so that the next run waits until it can't arrive anymore. */
-  expectLateWrite(sentAt: number): void {
-    this.#unansweredAt = Math.max(this.#unansweredAt, sentAt)
+  expectLateWrite(region: RegionName, sentAt: number): void {
+    const lease = this.#leaseOf(region)
+    lease.unansweredAt = Math.max(lease.unansweredAt, sentAt)
+  }
+
+  /** Whether one of this run's writes has got no answer. */
+  get expectsLateWrite(): boolean {
+    return [...this.#held.values()].some(({ unansweredAt }) => unansweredAt > 0)
   }
 
   /**
    * Writes each state a last time, without its lease.
-   * @returns the error of the first Region whose lease remains, as after a kill
+   * @returns the errors of the Regions whose leases remain, as after a kill
    */
   async release(
     change?: (draft: RegionState, region: RegionName) => void,
-  ): Promise<LockstepError | null> {
-    this.#released.abort()
-    await this.#renewals
-    const writes = this.#held.splice(0).map((state) =>
-      state.update((draft) => {
-        change?.(draft, state.region)
-        this.#setInFlight(draft, this.#unansweredAt)
-        draft.lease = null
+  ): Promise<Map<RegionName, LockstepError>> {
+    const held = [...this.#held]
+    this.#held.clear()
+    const results = await Promise.all(
+      held.map(async ([region, lease]) => {
+        const error = await orError(lease.release((draft) => change?.(draft, region)))
+        return error ? [[region, error] as const] : []
       }),
     )
-    const results = await Promise.all(writes.map(orError))
-    return results.find((result) => result instanceof LockstepError) ?? null
+    return new Map(results.flat())
+  }
+
+  #leaseOf(region: RegionName): Lease {
+    const lease = this.#held.get(region)
+    if (lease === undefined) throw new Error(`this run has no lease in ${region}`)
+    return lease
+  }
+}
+
+/** The lease in one Region. Times are milliseconds since 1970. */
+class Lease {
+  /** When the last write without an answer was sent, or 0. */
+  unansweredAt = 0
+  #renewedAt = 0
+  #confirmedAt = 0
+  #renewals: Promise<void> | undefined
+  readonly #released = new AbortController()
+  readonly #inTurn = pLimit(1)
+
+  constructor(
+    private readonly state: StoredState,
+    private readonly holder: string,
+    private readonly clock: Clock,
+    private readonly responseTimeoutMs: number,
+  ) {}
+
+  async take(attempt: number): Promise<void> {
+    this.#renewedAt = this.clock.now()
+    this.#confirmedAt = this.#renewedAt
+    await this.state.update((draft) => {
+      draft.inFlight = inFlightOnTaking(draft, this.clock.now(), this.responseTimeoutMs)
+      draft.attempts = attempt
+      this.#extend(draft)
+    })
+    this.state.holder = this.holder
+    this.#renewals = this.#keepRenewing()
+  }
+
+  async confirm(): Promise<void> {
+    // A confirmation dates from its request, so a slow answer is outdated when it arrives.
+    for (let attempt = 0; this.clock.now() - this.#confirmedAt > CONFIRMED_FOR_MS; attempt++) {
+      if (attempt === CONFIRM_ATTEMPTS)
+        throw new LockstepError(
+          'AWS_UNREACHABLE',
+          `the state in ${this.state.region} answers too slowly to rule out another run`,
+        )
+      await this.readOrRenew()
+    }
+  }
+
+  readOrRenew(): Promise<void> {
+    return this.#inTurn(async () => {
+      const startedAt = this.clock.now()
+      if (this.#isRenewalDue()) {
+        await this.state.update((draft) => this.#extend(draft))
+        this.#renewedAt = startedAt
+      } else {
+        await this.state.confirmLease()
+      }
+      this.#confirmedAt = startedAt
+    })
+  }
+
+  async release(change: (draft: RegionState) => void): Promise<void> {
+    this.#released.abort()
+    await this.#renewals
+    await this.state.update((draft) => {
+      change(draft)
+      const timeoutAt = this.unansweredAt + this.responseTimeoutMs
+      draft.inFlight = withLateCommand(draft, timeoutAt, this.clock.now())
+      draft.lease = null
+    })
   }
 
   async #keepRenewing(): Promise<void> {
     const { signal } = this.#released
     for (;;) {
-      await this.family.clock.wait(60_000, signal)
+      await this.clock.wait(60_000, signal)
       if (signal.aborted) return
       // The next `confirm` reports a failure.
-      if (this.#isRenewalDue()) await orError(this.#inTurn(() => this.#readOrRenew()))
+      if (this.#isRenewalDue()) await orError(this.readOrRenew())
     }
-  }
-
-  async #readOrRenew(): Promise<void> {
-    const startedAt = this.family.clock.now()
-    if (this.#isRenewalDue()) {
-      await allSettled(this.#held.map((state) => state.update((draft) => this.#setLease(draft))))
-      this.#renewedAt = startedAt
-    } else {
-      await allSettled(this.#held.map((state) => state.confirmLease()))
-    }
-    this.#confirmedAt = startedAt
   }
 
   #isRenewalDue(): boolean {
-    return this.family.clock.now() - this.#renewedAt >= RENEW_AFTER_MS
+    return this.clock.now() - this.#renewedAt >= RENEW_AFTER_MS
   }
 
-  #setLease(draft: RegionState): void {
-    const until = this.family.clock.now() + LEASE_MS + this.responseTimeoutMs
-    draft.lease = { holder: this.#holder, until: isoTime(until) }
-  }
-
-  /** Records that a command may arrive that was sent at this time. Only a changing Region gets any. */
-  #setInFlight(draft: RegionState, sentAt: number): void {
-    const now = this.family.clock.now()
-    const until = sentAt + this.responseTimeoutMs + MARGIN_MS
-    draft.inFlight = ifRunning(draft.inFlight, now)
-    if (draft.changing === null || until <= now) return
-    const { generation } = draft.changing
-    const earlier = draft.inFlight ?? { until: isoTime(until), generation }
-    draft.inFlight = {
-      until: isoTime(Math.max(until, Date.parse(earlier.until))),
-      generation: earlier.generation === generation ? generation : null,
-    }
+  #extend(draft: RegionState): void {
+    const until = this.clock.now() + LEASE_MS + this.responseTimeoutMs
+    draft.lease = { holder: this.holder, until: isoTime(until) }
   }
 }

@@ -4,9 +4,8 @@ import type { Login } from '../../common/password.js'
 import { formatList } from '../../common/text.js'
 import type { OpenFamily } from '../../family/family.js'
 import type { ServedSecret } from '../../regions/served-secret.js'
-import { loginFor } from '../../regions/slots.js'
+import { includesLogins, loginFor } from '../../regions/slots.js'
 import type { Goal } from './decide.js'
-import { requireSameKeys } from './keys.js'
 import { inStep, type Run } from './run.js'
 import { waitFor } from './waits.js'
 
@@ -14,36 +13,34 @@ const VISIBLE_WITHIN_MS = 60_000
 const POLL_MS = 500
 
 /**
- * Gives applications the passwords that were set, in all Regions at once.
+ * Gives the stage's applications the passwords that were set, in all its Regions at once.
  * @returns the goals whose Regions serve them, and the first error of the others
  */
 export async function publish(
   run: Run,
 ): Promise<{ published: Goal[]; error: LockstepError | null }> {
   const done = new Set<Goal>()
-  const step = inStep(run, 'publish', async () => {
-    await requireSameKeys(run)
-    await allSettled(run.goals.map((goal) => publishRegion(run, goal).then(() => done.add(goal))))
-  })
-  const error = (await orError(step)) ?? null
+  const step = inStep(run, 'publish', () =>
+    allSettled(run.goals.map((goal) => publishRegion(run, goal).then(() => done.add(goal)))),
+  )
+  const result = await orError(step)
+  const error = result instanceof LockstepError ? result : null
   return { published: run.goals.filter((goal) => done.has(goal)), error }
 }
 
-async function publishRegion(run: Run, { region, generation, logins }: Goal): Promise<void> {
-  const { family, request } = run
-  const { state } = region
-  const secrets = request.action === 'failover' ? [] : region.secrets
+async function publishRegion(run: Run, goal: Goal): Promise<void> {
+  const { region, generation, logins, served } = goal
   // Another tool may have edited a secret's other keys since the run began.
-  await allSettled(secrets.map((secret) => secret.refresh()))
-  const outdated = secrets.filter((secret) => !secret.servesOneOf(logins))
-  if (outdated.length === 0 && state.document.serving === generation.id) return
+  await allSettled(region.secrets.map((secret) => secret.refresh()))
+  const outdated = region.secrets.filter((secret) => !secret.servesOneOf(logins))
+  if (outdated.length === 0 && includesLogins(served, logins)) return
 
   // The state comes first, so that a run after a kill restarts the applications. Admins have none.
-  await state.update((draft) => {
+  await region.state.update((draft) => {
     draft.serving = generation.id
-    draft.changing = { generation: generation.id, stopped: !family.settings.ofAdmins }
+    draft.changing = { generation: generation.id, stopped: !run.family.settings.ofAdmins }
   })
-  await allSettled(outdated.map((served) => publishSecret(run, served, logins)))
+  await allSettled(outdated.map((secret) => publishSecret(run, secret, logins)))
 }
 
 async function publishSecret(
@@ -54,7 +51,7 @@ async function publishSecret(
   const { name, place, label } = served.secret
   const login = loginFor(served.slot, logins)
   if (login === undefined) return
-  await leases.confirm()
+  await leases.confirm([place.region])
   try {
     const leftovers = await served.put(login)
     if (leftovers.length > 0) {
@@ -64,7 +61,7 @@ async function publishSecret(
     await awaitLogin(family, served, login)
   } catch (error) {
     // Unless AWS has denied the put, it may still take effect, and undo the next run's.
-    if (!hasCode(error, 'AWS_DENIED')) leases.expectLateWrite(family.clock.now())
+    if (!hasCode(error, 'AWS_DENIED')) leases.expectLateWrite(place.region, family.clock.now())
     throw error
   }
   family.operator.report({ type: 'published', region: place.region, secret: name })

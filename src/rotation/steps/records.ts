@@ -1,42 +1,99 @@
+// These are a run's writes to the states, in their order. With the lease, a Region gets at most seven.
 import { allSettled } from '../../common/all-settled.js'
 import { isoTime } from '../../common/clock.js'
 import type { LockstepError } from '../../common/errors.js'
+import type { RegionName } from '../../common/ids.js'
 import { whereOf } from '../../hsm/target.js'
 import { type RegionState, setRefused, setUserRecord } from '../../state/document.js'
-import { generationWith, pruneHistory } from '../../state/history.js'
+import {
+  generationWith,
+  hasSameDecision,
+  isKnown,
+  isPending,
+  pruneHistory,
+  wantedGeneration,
+} from '../../state/history.js'
 import type { Goal } from './decide.js'
-
 import type { Run } from './run.js'
 
-/** Writes the decision and `changing` to each goal's state, and marks what will be set as unknown. */
-export async function recordBegin(run: Run): Promise<void> {
-  await allSettled(
-    run.goals.map((goal) => goal.region.state.update((draft) => beginChange(draft, run, goal))),
+/**
+ * Gives the decision to the Regions of the later stages, which makes them pending. Otherwise they
+ * would look skipped after a kill, and no job would resume the change.
+ */
+export async function recordDecision(run: Run): Promise<void> {
+  const later = run.stages.slice(1).flat()
+  const outdated = later.filter(
+    ({ before, serving }) => !hasSameDecision(before, run.history) || before.serving !== serving,
   )
+  await updateEach(outdated, (draft, goal) => storeDecision(draft, run, goal))
 }
 
-/**
- * Writes what was seen, and releases each lease in the same write.
- * @param pause is the error at which the run has paused, if any
- * @returns the error of the first Region that couldn't be written, if any
- */
-export function recordEnd(run: Run, pause: LockstepError | null): Promise<LockstepError | null> {
-  return run.leases.release((draft, region) => {
-    const goal = run.goals.find((one) => one.region.name === region)
-    if (goal === undefined) return
+/** Writes the decision and `changing` to the stage's states, and marks what will be set as unknown. */
+export function recordBegin(run: Run): Promise<void> {
+  return updateEach(run.goals, (draft, goal) => beginChange(draft, run, goal))
+}
+
+/** Records that `after-change` has run and what was verified, so that a failover leaves these Regions alone. */
+export function recordRestart(run: Run, goals: readonly Goal[]): Promise<void> {
+  return updateEach(goals, (draft, goal) => {
     markVerified(draft, run, goal)
-    if (run.reached.includes(goal)) finishChange(draft, run)
-    else if (draft.changing) draft.changing.error = pause?.code
+    draft.serving = goal.generation.id
+    draft.changing = { generation: goal.generation.id, stopped: false }
   })
 }
 
-function beginChange(draft: RegionState, { family, history, firstAdopted }: Run, goal: Goal): void {
+/** Writes what was seen in these Regions, and ends the change there. */
+export function recordEnd(run: Run, goals: readonly Goal[]): Promise<void> {
+  return updateEach(goals, (draft, goal) => {
+    markVerified(draft, run, goal)
+    draft.serving = goal.generation.id
+    draft.changing = null
+    // After an undo or a failover, the rotation is still to be done here.
+    if (isPending(draft)) return
+    draft.attempts = 0
+    // A cluster that is restored from a backup needs the admin's password of that day.
+    if (!run.family.settings.ofAdmins) pruneHistory(draft)
+  })
+}
+
+/**
+ * Releases the leases. In a Region whose change hasn't ended, the same write says what was seen.
+ * @param pause is the error at which the run has paused, if any
+ * @returns the errors of the Regions that couldn't be written
+ */
+export function recordRelease(
+  run: Run,
+  pause: LockstepError | null,
+): Promise<Map<RegionName, LockstepError>> {
+  return run.leases.release((draft, region) => {
+    const goal = run.goals.find((one) => one.region.name === region)
+    if (goal === undefined || draft.changing === null) return
+    draft.changing.error = pause?.code
+    // Next to a verified cluster, a password from before lockstep would look as if a person had set it.
+    if (goal.served.every((login) => isKnown(run.history, login))) markVerified(draft, run, goal)
+  })
+}
+
+async function updateEach(
+  goals: readonly Goal[],
+  change: (draft: RegionState, goal: Goal) => void,
+): Promise<void> {
+  await allSettled(goals.map((goal) => goal.region.state.update((draft) => change(draft, goal))))
+}
+
+function storeDecision(draft: RegionState, { history }: Run, goal: Goal): void {
   draft.generations = history.generations
   draft.decisions = history.decisions
+  draft.serving = goal.serving
+}
+
+function beginChange(draft: RegionState, run: Run, goal: Goal): void {
+  const { family, history, firstAdopted } = run
+  storeDecision(draft, run, goal)
   draft.serving ??= firstAdopted?.id ?? null
   draft.changing = { generation: goal.generation.id, stopped: goal.stops }
   // With `alternate`, this lets a rollback return to a user whose applications are still logged in.
-  for (const { clusterId, login } of goal.working) {
+  for (const { clusterId, login } of goal.accepted) {
     const generation = generationWith(history, [login])?.id ?? null
     setUserRecord(draft, clusterId, login.user, { generation })
   }
@@ -47,8 +104,10 @@ function beginChange(draft: RegionState, { family, history, firstAdopted }: Run,
   }
 }
 
-function markVerified(draft: RegionState, { writer }: Run, goal: Goal): void {
+function markVerified(draft: RegionState, { writer, history }: Run, goal: Goal): void {
   const generation = goal.generation.id
+  // An undo keeps the refusals of the new password, or each further attempt could add a failed login.
+  const forgotten = generation === wantedGeneration(history)?.id ? { refused: [] } : {}
   for (const { clusterId, targets, isWhole } of goal.clusters) {
     const verifiedAt = writer.verifiedAt(targets)
     if (verifiedAt === null) continue
@@ -56,17 +115,10 @@ function markVerified(draft: RegionState, { writer }: Run, goal: Goal): void {
     // A skipped HSM may have any password, so its cluster stays unknown.
     if (!isWhole) continue
     for (const { user } of goal.logins) {
-      const record = setUserRecord(draft, clusterId, user, { generation, refused: [] })
+      const record = setUserRecord(draft, clusterId, user, { generation, ...forgotten })
       record.verifiedAt = isoTime(verifiedAt)
       record.hsms = targets.flatMap((target) => whereOf(target).hsmIds)
       record.approvedBy = writer.approvedBy(targets)
     }
   }
-}
-
-function finishChange(draft: RegionState, { family }: Run): void {
-  draft.changing = null
-  draft.attempts = 0
-  // A cluster that is restored from a backup needs the admin's password of that day.
-  if (!family.settings.ofAdmins) pruneHistory(draft)
 }

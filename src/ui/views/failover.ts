@@ -6,14 +6,17 @@ import { renderFindings, workingRegions } from './check.js'
 import { renderPause } from './status.js'
 
 /** Says in one line whether applications can use a Region. */
-export function renderRemainingRegion({ region, works, hsms, findings }: RemainingRegion): string {
+export function renderRemainingRegion(remaining: RemainingRegion): string {
+  const { region, works, stopped, hsms, findings } = remaining
   const { ok, failed, warning, unknown } = marks()
   if (works) return `${ok} ${region} works: a login succeeded with the password that it serves`
-  if (works === false)
-    return `${failed} ${region} doesn't work: it refuses the password that it serves`
+  if (works === false) {
+    const isRefused = findings.some(({ code }) => code === 'LOGIN_REFUSED')
+    const why = isRefused ? 'it refuses the password that it serves' : 'its user sees no key'
+    return `${failed} ${region} doesn't work: ${why}`
+  }
   if (hsms === 0) return `${warning} ${region} is cold: it has no HSMs`
-  if (findings.some(({ code }) => code === 'UNFINISHED_CHANGE'))
-    return `${warning} ${region} is in the middle of a change`
+  if (stopped) return `${warning} ${region} is stopped, in the middle of a change`
   return `${unknown} can't tell whether ${region} works`
 }
 

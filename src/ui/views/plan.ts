@@ -8,7 +8,8 @@ import {
   formatMinute,
 } from '../../common/text.js'
 import type { FamilySettings } from '../../family/family.js'
-import type { PlanSummary, RegionSummary } from '../../rotation/change.js'
+import { asksForPassphrase } from '../../family/settings.js'
+import type { PlanSummary, RegionSummary, StageRegion } from '../../rotation/change.js'
 import { paint } from '../style.js'
 import { columns } from '../table.js'
 
@@ -20,21 +21,23 @@ const PASSWORDS = {
   served: "each Region's own password",
 }
 
-/** Renders a plan on one screen. With `verbose`, it names every HSM. */
+/** Renders a plan on one screen. With `verbose`, it names every cluster and HSM. */
 export function renderPlan(plan: PlanSummary, settings: Settings, verbose = false): string {
-  const stages = plan.stages.flatMap(({ stage, region, clusterId, hsmIds, command }) => [
-    [stage, region, clusterId, counted(hsmIds.length, 'HSM'), command],
-    ...(verbose ? hsmIds.map((hsmId) => ['', '', paint('detail', hsmId)]) : []),
-  ])
-  const facts = plan.obstacle === null ? consequencesOf(plan, settings) : []
+  const rows = plan.stages.flatMap((stage, index) =>
+    stage.flatMap((region) => rowsOfRegion(index + 1, region, settings, verbose)),
+  )
+  const head = ['STAGE', 'REGION', 'HSMS', 'COMMAND', 'APPLICATIONS'].map((title) =>
+    paint('detail', title),
+  )
+  const facts = plan.stages.length > 0 ? consequencesOf(plan, settings) : []
   const accounts = new Set(plan.regions.flatMap(({ account }) => account ?? []))
   const state = (plan.ofAdmins && settings.adminState) || settings.state
   const simulator = plan.simulated ? [paint('warning', 'SIMULATOR')] : []
   return [
     paint('heading', headlineOf(plan)),
-    ...(stages.length > 0 ? [...columns(stages), ''] : []),
+    ...(rows.length > 0 ? [...columns([head, ...rows]), ''] : []),
     ...columns([
-      ...plan.regions.flatMap(remarksOn),
+      ...plan.regions.flatMap((region) => remarksOn(region, plan)),
       ...facts,
       ['Account', [...simulator, ...accounts].join(' ') || 'not known'],
       ['State', `${state.kind}:${state.value}`],
@@ -48,44 +51,83 @@ export function renderPlan(plan: PlanSummary, settings: Settings, verbose = fals
 }
 
 /** Returns the question that follows a plan. */
-export function questionOf({ action, takesOver }: PlanSummary): string {
+export function questionOf({ action, takesOver, stages }: PlanSummary): string {
   if (takesOver.length > 0) return "Take over, although the other run's hook may still finish?"
+  if (stages.length === 0) return 'Continue?'
   if (action === 'rollback') return 'Roll back?'
   return action === 'rotate' ? 'Change the password?' : 'Set the password?'
 }
 
 function headlineOf({ family, users, password, stages, obstacle }: PlanSummary): string {
   if (obstacle !== null) return `${family} can't be changed yet`
+  if (stages.length === 0) return `${family}: no HSM gets a password`
   const which =
     typeof password === 'string'
       ? PASSWORDS[password]
       : `the password of ${formatMinute(password.createdAt)}`
-  const hsms = counted(stages.flatMap(({ hsmIds }) => hsmIds).length, 'HSM')
+  const hsms = counted(stages.flat().flatMap(hsmsOf).length, 'HSM')
   return `${family}: ${formatUsers(users)} ${users.length === 1 ? 'gets' : 'each get'} ${which} on ${hsms}`
 }
 
-function remarksOn({ region, state, obstacle }: RegionSummary): string[][] {
+function rowsOfRegion(
+  stage: number,
+  change: StageRegion,
+  settings: Settings,
+  verbose: boolean,
+): (string[] | string)[] {
+  const { region, clusters, commands } = change
+  const hsms = clusters.length > 0 ? String(hsmsOf(change).length) : 'cold'
+  const row = [
+    String(stage),
+    region,
+    hsms,
+    commands.join(', ') || '-',
+    describeApplications(change, settings),
+  ]
+  const details = clusters.map(
+    ({ clusterId, hsmIds }) => `       ${paint('detail', `${clusterId}: ${hsmIds.join(', ')}`)}`,
+  )
+  return verbose ? [row, ...details] : [row]
+}
+
+function describeApplications(
+  { clusters, stops, publishes }: StageRegion,
+  { hooks }: Settings,
+): string {
+  if (clusters.length === 0) return '-'
+  if (stops) return hooks['before-change'] ? 'stop, then restart' : 'must be stopped'
+  return publishes.length > 0 && hooks['after-change'] ? 'restart' : 'keep running'
+}
+
+function remarksOn({ region, state, obstacle }: RegionSummary, plan: PlanSummary): string[][] {
   if (obstacle !== null) return [[paint('failed', region), firstLine(obstacle.message)]]
   if (state === 'skipped')
     return [['Skipped', `${region} is left alone, with its clusters and its secret`]]
   if (state === 'cold') return [['Cold', `${region} has no HSMs. Repair it when you start it.`]]
-  return []
+  const isChanged = plan.stages.flat().some((change) => change.region === region)
+  if (isChanged || plan.obstacle !== null) return []
+  return [['Left alone', `${region} keeps its password, and its applications aren't touched`]]
 }
 
-function consequencesOf(
-  plan: PlanSummary,
-  { hooks, state, stateKey, secret }: Settings,
-): string[][] {
+function consequencesOf(plan: PlanSummary, settings: Settings): string[][] {
+  const { hooks, secret } = settings
   const rows = [['Downtime', describeDowntime(plan, hooks)]]
   if (plan.users.length > 2) rows.unshift(['Users', plan.users.join(', ')])
   if (plan.bakeTimeMs > 0)
-    rows.push(['Bake time', `${formatDuration(plan.bakeTimeMs)} after the canary`])
-  if (plan.pauseBefore !== null) rows.push(['Pause', `before the ${plan.pauseBefore}`])
-  const publishing = plan.regions.filter(({ publishes }) => publishes.length > 0)
+    rows.push([
+      'Bake time',
+      `${formatDuration(plan.bakeTimeMs)} after each stage that changes the password`,
+    ])
+  if (plan.pauseBefore !== null) rows.push(['Pause', `before ${plan.pauseBefore}`])
+  const publishing = plan.stages.flat().filter(({ publishes }) => publishes.length > 0)
   const secrets = [...new Set(publishing.flatMap(({ publishes }) => publishes))]
   if (secrets.length > 0) rows.push(['Publish', `${cutShort(secrets)} in ${namesOf(publishing)}`])
-  const needsPrompt = state.kind === 'file' && stateKey.kind === 'prompt'
-  if (needsPrompt && hooks['after-change'] && secret === undefined && !plan.ofAdmins) {
+  if (
+    asksForPassphrase(settings) &&
+    hooks['after-change'] &&
+    secret === undefined &&
+    !plan.ofAdmins
+  ) {
     rows.push([
       paint('warning', 'Note'),
       'If after-change runs "password get", set state-key first: a hook can\'t answer a prompt.',
@@ -94,19 +136,37 @@ function consequencesOf(
   return rows
 }
 
-function describeDowntime(
-  { action, regions, ofAdmins }: PlanSummary,
-  hooks: Settings['hooks'],
-): string {
+function describeDowntime(plan: PlanSummary, hooks: Settings['hooks']): string {
+  const { action, ofAdmins, pauseBefore } = plan
   if (ofAdmins) return "none for applications. Don't log in as either admin until it has ended."
-  const stopping = namesOf(regions.filter(({ stops, state }) => stops && state === 'running'))
-  if (stopping === '') return "none, unless a cluster refuses the applications' password"
-  if (hooks['before-change']) return `before-change stops the applications in ${stopping}`
-  // A failover sets what is served, so a login decides where applications block the write.
-  if (action === 'failover') return `stop the applications in ${stopping} first, unless they work`
-  return `stop the applications in ${stopping} first`
+  const stages = plan.stages
+    .map((stage) => stage.filter(({ stops, clusters }) => stops && clusters.length > 0))
+    .filter((stage) => stage.length > 0)
+  const [first, second] = stages
+  if (first === undefined) return "none, unless a cluster refuses the applications' password"
+  if (hooks['before-change']) {
+    return second === undefined
+      ? `before-change stops the applications in ${namesOf(first)}`
+      : 'one stage at a time. The other Regions keep working meanwhile.'
+  }
+
+  // A failover mostly sets what is served, so a login decides where applications block the write.
+  if (action === 'failover')
+    return `stop the applications in ${namesOf(first)} first, unless they work`
+  const end = plan.stages.findIndex((stage) => stage.some(({ region }) => region === pauseBefore))
+  const untilPause = stages
+    .flat()
+    .filter((one) => end < 0 || plan.stages.slice(0, end).flat().includes(one))
+  if (untilPause.length === 0) return 'none before the pause'
+  const demand = `stop the applications in ${namesOf(untilPause)} first`
+  if (second === undefined || pauseBefore !== null) return demand
+  return `${demand}. To stop one stage at a time instead, add --pause-before ${second[0]?.region}, or set before-change.`
 }
 
-function namesOf(regions: readonly RegionSummary[]): string {
+function hsmsOf({ clusters }: StageRegion): string[] {
+  return clusters.flatMap(({ hsmIds }) => hsmIds)
+}
+
+function namesOf(regions: readonly StageRegion[]): string {
   return formatList(regions.map(({ region }) => region))
 }

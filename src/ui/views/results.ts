@@ -5,9 +5,56 @@ import type { ChangeResult } from '../../rotation/change.js'
 import type { FamilyResult } from '../../rotation/rotate-all.js'
 import type { IdleResult } from '../../rotation/schedule.js'
 import { renderHints, reportOf } from '../errors.js'
-import { marks, paint } from '../style.js'
+import { marks, paint, type Tone } from '../style.js'
 import { renderTable } from '../table.js'
-import { verdictOn } from './status.js'
+import { type Verdict, verdictOn } from './status.js'
+
+/** Says after a pause which Regions work and which are stopped, since that is what matters first. */
+export function describeRegions({ working, stopped, undone, status }: ChangeResult): Verdict[] {
+  const others = status.regions
+    .filter(
+      ({ state, clusters }) => state === 'unknown' || clusters.some(({ hsms }) => hsms.length > 0),
+    )
+    .map(({ region }) => region)
+    .filter((region) => !working.includes(region) && !stopped.includes(region))
+  const lines: Verdict[] = []
+  function say(tone: Tone, regions: readonly string[], words: (names: string) => string): void {
+    if (regions.length > 0) lines.push({ tone, text: words(formatList(regions)) })
+  }
+  say('ok', working, (names) => `Applications can work in ${names}.`)
+  say(
+    'failed',
+    stopped,
+    (names) =>
+      `Applications are stopped in ${names}. Don't start them until the change has ended there.`,
+  )
+  say(
+    'warning',
+    others,
+    (names) => `Applications weren't left stopped in ${names}, but they may not be able to log in.`,
+  )
+  say(
+    'warning',
+    undone,
+    (names) =>
+      `The change has failed in ${names}, so lockstep went back to the old password there.`,
+  )
+  return lines
+}
+
+/** Returns the first line of a finished change's status. A login isn't enough if a user has no keys. */
+export function verdictOnChange({ issues, status }: ChangeResult): Verdict {
+  if (issues.length === 0) return verdictOn(status)
+  return {
+    tone: 'failed',
+    text: `${status.family} has its password, but ${formatList(issues.map(({ message }) => message))}`,
+  }
+}
+
+/** Returns what to do about a change's issues. */
+export function hintsOnIssues({ issues }: ChangeResult): string[] {
+  return renderHints([...new Set(issues.flatMap(({ hints }) => hints))])
+}
 
 /** Says why a job has done nothing, and what a person can do. */
 export function renderIdle({ outcome, reason, status }: IdleResult): string {
@@ -26,7 +73,7 @@ export function renderResults(results: readonly FamilyResult[]): string {
     const text = notice.lines.join('\n')
     const tone = outcome === 'done' ? 'ok' : 'warning'
     if (tone !== 'ok') details.push(`${marks()[tone]} ${family}: ${text}`)
-    return [family, paint(tone, outcome), firstLine(text)]
+    return [family, paint(tone, outcome), firstLine(result.error?.message ?? text)]
   })
   return [...details, renderTable(['FAMILY', 'RESULT', 'DETAIL'], rows)].join('\n\n')
 }
@@ -47,8 +94,10 @@ export function noticeOf(result: ChangeResult | IdleResult | FamilyResult): Noti
     case 'paused': {
       const { outcome, error, status } = result
       const why = error ? failureNotice(error).lines : []
-      const lines = [...why, verdictOn(status).text, ...adviceOn(status)]
-      return { outcome, code: error?.code ?? null, lines }
+      const regions = error ? describeRegions(result).map(({ text }) => text) : []
+      const advice = [...hintsOnIssues(result), ...renderHints(status.next)]
+      const lines = [...regions, ...why, verdictOnChange(result).text, ...advice]
+      return { outcome, code: (error ?? result.issues[0])?.code ?? null, lines }
     }
     default:
       return null

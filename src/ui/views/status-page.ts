@@ -32,6 +32,7 @@ const TERMS: readonly Fact[] = [
     'behind',
     'Its applications get another password, or a running cluster may lack the wanted one.',
   ],
+  ['pending', "A change hasn't reached the Region yet, or was undone there."],
   ['changing', "A change has begun in the Region, and hasn't ended."],
   [
     'Verified',

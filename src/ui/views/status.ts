@@ -24,6 +24,7 @@ export const TONES: Record<RegionStatus['state'], Tone> = {
   current: 'ok',
   empty: 'warning',
   behind: 'warning',
+  pending: 'warning',
   skipped: 'warning',
   changing: 'warning',
   unknown: 'unknown',
@@ -31,9 +32,15 @@ export const TONES: Record<RegionStatus['state'], Tone> = {
 
 const DECISIONS = { adopt: 'adopted', rotate: 'rotated', rollback: 'rolled back' }
 
-/** Renders a family's status with its next commands. With `verbose`, it has the history. */
-export function renderStatus(status: Status, { verbose = false } = {}): string {
-  const { tone, text } = verdictOn(status)
+/**
+ * Renders a family's status with its next commands. With `verbose`, it has the history.
+ * @param options.verdict replaces the first line, if a run knows more than the state
+ */
+export function renderStatus(
+  status: Status,
+  { verbose = false, verdict = verdictOn(status) } = {},
+): string {
+  const { tone, text } = verdict
   const rows = status.regions.flatMap((region) => rowsOf(region, status))
   const history = verbose ? status.history.map(describeDecision) : []
   const next = nextSteps(status)
@@ -57,6 +64,8 @@ export function verdictOn({ family, state, regions, wanted }: Status): Verdict {
   const where = nameRegions(regions, (region) => region.state === state)
   if (state === 'unknown') return { tone, text: `${family} can't be read in ${where}` }
   if (state === 'changing') return { tone, text: `${family} has an unfinished change in ${where}` }
+  if (state === 'pending')
+    return { tone, text: `${family} has a change that hasn't reached ${where} yet` }
   if (state === 'behind') return { tone, text: `${family} is behind in ${where}` }
   if (wanted === null) return { tone, text: `${family} has no password in its state yet` }
   const skipped = nameRegions(regions, (region) => region.state === 'skipped')
