@@ -16,11 +16,14 @@ const AWS_MS = 50
 const REGIONS = ['us-east-1', 'eu-west-1', 'ap-southeast-2']
 const ROUNDS = 3
 
+/** The standby is the second stage. */
+const STANDBY = 'eu-west-1'
+
 /**
- * The shortest downtime is a change and a login in each of three stages, and one write of the secret.
- * lockstep also waits for three logouts, AWS's list of HSMs, a write of the state and two reads of the secret.
+ * A Region's shortest downtime is a change, a login and one write of the secret. lockstep also waits for
+ * a logout, AWS's list of HSMs, a write of the state and two reads of the secret.
  */
-const DOWNTIME_LIMIT_MS = 3 * 2 * HSM_MS + AWS_MS
+const DOWNTIME_LIMIT_MS = 2 * HSM_MS + AWS_MS
 
 /** The bar is set for Debian's package, which an `aws` earlier on the PATH would hide. */
 const AWS_CLI = process.env['AWS_CLI'] ?? '/usr/bin/aws'
@@ -30,7 +33,7 @@ const OLD_PASSWORD = 'TEST-old-1'
 const ROTATE = 'rotate start --yes --new-password env:NEW'
 
 /**
- * An operator would write this script instead of lockstep. It calls AWS in all Regions at once. It takes no
+ * An operator would write this script instead of lockstep. It goes Region by Region too, but takes no
  * lock, and can't resume. Debian's AWS CLI doesn't read `AWS_ENDPOINT_URL` by itself.
  */
 const SCRIPT = String.raw`
@@ -42,13 +45,14 @@ in_each_region() { printf '%s\n' ${REGIONS.join(' ')} | xargs -P 0 -n 1 "$@" --r
 test "$(in_each_region $aws cloudhsmv2 describe-clusters --query 'Clusters[].State' | uniq)" = ACTIVE
 printf '{"username":"app0","password":"%s"}' "$NEW" > new.json
 $put --region us-east-1 --version-stages AWSPENDING
-touch stopped
-for cluster in $CLUSTERS; do
+for place in $CLUSTERS; do
+  region=$(dirname $place) cluster=$(basename $place)
+  touch stopped-$region
   CLOUDHSM_ROLE=admin CLOUDHSM_PIN=admin:$ADMIN ./cloudhsm-cli user change-password $user --cluster-id $cluster
   ./cloudhsm-cli login $user --cluster-id $cluster
-done
-in_each_region $put
-touch started`
+  $put --region $region
+  touch started-$region
+done`
 
 /** Node preloads this module into lockstep. The peak that it saves doesn't include AWS's utilities. */
 const SAVE_MEMORY = `data:text/javascript,import fs from 'node:fs';
@@ -58,7 +62,8 @@ process.env['AWS_SDK_JS_NODE_VERSION_SUPPORT_WARNING_DISABLED'] = 'true'
 console.log(`Three Regions, ${HSM_MS} ms for an HSM operation, ${AWS_MS} ms for an AWS call\n`)
 const calmMs = await benchRotation()
 await benchFailover(calmMs)
-await benchResume(calmMs)
+await benchRecovery(calmMs, 'failover')
+await benchRecovery(calmMs, 'resume')
 await benchCheck()
 await benchUsersList()
 
@@ -68,21 +73,36 @@ async function benchRotation(): Promise<number> {
   await using ours = await openFleet()
   await using theirs = await openFleet()
   const [rotations, downtimes, scripts]: [number[], number[], number[]] = [[], [], []]
+  let stoppedAtOnce = 0
   // They take turns, so that other work on this host slows both.
   for (let round = 0; round < ROUNDS; round++) {
     rotations.push(await timeRotation(ours))
-    downtimes.push(takeHookTime(ours, 'started') - takeHookTime(ours, 'stopped'))
+    const outages = REGIONS.map((region) => ({
+      from: takeHookTime(ours, 'stopped', region),
+      to: takeHookTime(ours, 'started', region),
+    }))
+    downtimes.push(Math.max(...outages.map(({ from, to }) => to - from)))
+    for (const { from: at } of outages) {
+      const stopped = outages.filter(({ from, to }) => from <= at && at < to)
+      stoppedAtOnce = Math.max(stoppedAtOnce, stopped.length)
+    }
     if (awsVersion) scripts.push(await timeScript(theirs))
   }
+  printRow('Regions stopped at once', String(stoppedAtOnce), '1', stoppedAtOnce === 1)
+  printTime(
+    "a Region's longest downtime, against the limit",
+    median(downtimes),
+    DOWNTIME_LIMIT_MS,
+    2.5,
+  )
   if (awsVersion)
     printSpeed(
       `rotation, against a script with ${awsVersion}`,
       median(rotations),
       median(scripts),
-      1.5,
+      1,
     )
   else console.log(`rotation: not measured, because ${AWS_CLI} doesn't run. Set AWS_CLI.`)
-  printTime('downtime, against the limit', median(downtimes), DOWNTIME_LIMIT_MS, 1.7)
   return median(rotations)
 }
 
@@ -90,21 +110,19 @@ async function benchFailover(calmMs: number): Promise<void> {
   await using calm = await openFleet()
   await timeRotation(calm)
   printTime('failover, against a calm rotation', await timeFailover(calm), calmMs, 1)
-
-  // This failover waits out the killed run's commands, by default for over three minutes.
-  await using killed = await openFleet({ responseTimeout: '10s' })
-  await killRotation(killed)
-  printTime('  after a kill, with response-timeout: 10s', await timeFailover(killed), calmMs, 1)
 }
 
-async function benchResume(calmMs: number): Promise<void> {
+/** Times how long the standby's applications stay stopped, after a rotation was killed in its stage. */
+async function benchRecovery(calmMs: number, way: 'failover' | 'resume'): Promise<void> {
   await using fleet = await openFleet()
   const password = await killRotation(fleet)
+  if (way === 'failover') await fleet.fault('region-lost', '--region=us-east-1')
+  const line = way === 'failover' ? 'dr failover --lost us-east-1' : 'rotate resume --take-over'
   const startedAt = Date.now()
-  await time(startLockstep(fleet, 'rotate resume --yes --take-over'))
-  await requirePassword(fleet, password)
-  const ms = takeHookTime(fleet, 'started') - startedAt
-  printTime('resume until after-change, against a calm rotation', ms, calmMs, 1.5)
+  await time(startLockstep(fleet, `${line} --yes`))
+  await requirePassword(fleet, password, way === 'failover' ? [STANDBY] : REGIONS)
+  const ms = takeHookTime(fleet, 'started', STANDBY) - startedAt
+  printTime(`standby runs again by ${way}, against a rotation`, ms, calmMs, 1.5)
 }
 
 /** The families are alike, so the checks of a few stand for all 50 in turn. */
@@ -138,7 +156,7 @@ async function timeRotation(fleet: RunningFleet): Promise<number> {
 
 async function timeScript(fleet: RunningFleet): Promise<number> {
   const NEW = newPassword()
-  const CLUSTERS = REGIONS.map((_, index) => clusterId(0, index)).join(' ')
+  const CLUSTERS = REGIONS.map((region, index) => `${region}/${clusterId(0, index)}`).join(' ')
   const ms = await time(start(fleet, 'sh', ['-euc', SCRIPT], { NEW, CLUSTERS }))
   await requirePassword(fleet, NEW)
   return ms
@@ -171,9 +189,9 @@ async function timeUsersList(fleet: RunningFleet): Promise<number> {
   return ms
 }
 
-/** Sends SIGKILL once the canary has the new password, and hasn't answered. It returns that password. */
+/** Sends SIGKILL once the standby has the new password, and hasn't answered. It returns that password. */
 async function killRotation(fleet: RunningFleet): Promise<string> {
-  await fleet.fault('die-after', '--region=eu-west-1')
+  await fleet.fault('die-after', `--region=${STANDBY}`)
   const NEW = newPassword()
   const { child, ended } = startLockstep(fleet, ROTATE, { NEW })
   while (child.exitCode === null && (await findRegionsWith(fleet, NEW)).length < 2)
@@ -216,7 +234,6 @@ async function openFleet({
   hsms = 2,
   users = 1,
   hsmType = 'hsm2m.medium',
-  responseTimeout = '3m',
 } = {}): Promise<RunningFleet> {
   const simulated = range(families).map((family) => ({
     name: `family${family}`,
@@ -246,9 +263,8 @@ async function openFleet({
     'admin-password': 'env:ADMIN',
     state: 'secretsmanager:lockstep/{family}',
     secret: 'hsm/{family}',
-    'before-change': 'touch stopped',
-    'after-change': 'touch started',
-    'response-timeout': responseTimeout,
+    'before-change': 'for region in $LOCKSTEP_REGIONS; do touch stopped-$region; done',
+    'after-change': 'for region in $LOCKSTEP_REGIONS; do touch started-$region; done',
   }
   const latencies = { latencyMs: HSM_MS, awsDelayMs: AWS_MS }
   const fleet = await simulate({ version: 1, families: simulated, secrets, ...latencies })
@@ -282,9 +298,10 @@ async function time({ ended }: Started): Promise<number> {
 }
 
 /** Returns when a hook has touched its file, and removes that for the next run. */
-function takeHookTime({ dir }: RunningFleet, file: 'stopped' | 'started'): number {
-  const { mtimeMs } = statSync(join(dir, file))
-  rmSync(join(dir, file))
+function takeHookTime({ dir }: RunningFleet, what: 'stopped' | 'started', region: string): number {
+  const file = join(dir, `${what}-${region}`)
+  const { mtimeMs } = statSync(file)
+  rmSync(file)
   return mtimeMs
 }
 
