@@ -8,7 +8,7 @@ import { listedFault, requireAdmin, requireRotatable } from '../hsm/listed-users
 import { SessionPool } from '../hsm/session-pool.js'
 import { AdminGuard, requireNoAdminRefusal } from '../regions/logins/admin-guard.js'
 import { type Attempt, type GuardedCluster, LoginGuard } from '../regions/logins/login-guard.js'
-import { readValidState } from '../regions/region.js'
+import { choiceOfPasswordHints, loginsSetByHand, readValidState } from '../regions/region.js'
 import { emptySlots, includesLogin, oneForEachSlot } from '../regions/slots.js'
 import { type ActiveCluster, activeClusters, requireChangeable } from '../regions/targets.js'
 import { hasLogin, wantedGeneration } from '../state/history.js'
@@ -111,13 +111,24 @@ async function tryLogins(visit: Visit, cluster: GuardedCluster): Promise<boolean
       const right = listings.filter((listing) => !wrong.includes(listing))
       probe.trials.push({ user, utility: sessions.client.utility, right, wrong, fault })
     } else if (fault !== null) {
-      probe.findings.add('error', 'LOGIN_REFUSED', fault, [
-        'To set the current password, which also unlocks or creates the user:',
-        probe.commandLine('repair'),
-      ])
+      probe.findings.add('error', 'LOGIN_REFUSED', fault, repairHints(probe))
     }
   }
   return works
+}
+
+/** Neither a plain repair nor a failover replaces a password that lockstep didn't set. */
+function repairHints({ family, region, skip, commandLine }: Probe): string[] {
+  const [byHand] = region ? loginsSetByHand(family.settings, region, region.state.document) : []
+  if (region === null || byHand === undefined)
+    return [
+      'To set the current password, which also unlocks or creates the user:',
+      commandLine('repair'),
+    ]
+  return [
+    "The secret has a password that lockstep didn't set.",
+    ...choiceOfPasswordHints(family, byHand.user, region.state.document, skip),
+  ]
 }
 
 /** A password that the Region doesn't serve may be a typo, or an admin's, so the state never gets it. */

@@ -71,13 +71,16 @@ export async function failOver(family: OpenFamily, request: FailoverRequest): Pr
   )
   if (!regions.some(needsRepair)) return conclude(family, request, regions, null)
 
-  const repair = await orError(runChange(family, { ...request, action: 'failover', skip }))
+  // Trouble in a Region that needs nothing must not keep another one stopped.
+  const others = regions.filter((region) => !needsRepair(region)).map(({ region }) => region)
+  const repair = await orError(
+    runChange(family, { ...request, action: 'failover', skip: [...skip, ...others] }),
+  )
   const isDeclined = !(repair instanceof LockstepError) && repair.outcome === 'declined'
   if (!isDeclined && !signal.aborted) {
     regions = await allSettled(
       regions.map(async (before) => {
-        // A Region that was silent would cost its timeouts again.
-        if (!before.works && !needsRepair(before)) return before
+        if (!needsRepair(before)) return before
         const after = await probeRemaining(family, before.region, skip)
         return signal.aborted ? before : after
       }),
@@ -122,9 +125,12 @@ function conclude(
   const done = allWork && error === null && !regions.some(needsRepair)
 
   const next: string[] = []
-  if (change?.outcome === 'partial' && regions.some(needsRepair)) {
+  const broken = regions.filter(needsRepair)
+  if (error !== null && broken.length > 1)
+    next.push('If one Region is in the way, add --skip with its name to repair the others first.')
+  if (error === null && change?.outcome === 'partial' && broken.some(({ stopped }) => stopped)) {
     next.push(
-      "A failover doesn't replace a password that lockstep didn't set. If you know the right one:",
+      "A failover can't tell which password is right for a Region that is still stopped. If you know it:",
       family.commandLine('repair', '--current-password prompt', ...skipFlags([...lost, ...skip])),
     )
   }

@@ -69,7 +69,6 @@ export function settingsOfAdmins(settings: FamilySettings): FamilySettings | nul
     alternate: false,
     secret: undefined,
     hooks: { 'before-change': undefined, 'after-change': undefined },
-    stages: undefined,
     everyMs: undefined,
     bakeTimeMs: 0,
   }

@@ -100,15 +100,17 @@ export function servedLogins(
 
 /**
  * Returns the passwords that a Region serves, and that a person or another tool has put there. Until
- * lockstep has verified one of its clusters, an unknown password is only older than the state.
+ * lockstep has verified a cluster or started applications there, an unknown password is only older than
+ * the state.
  */
 export function loginsSetByHand(
   settings: FamilySettings,
   region: Region,
   history: History,
 ): Login[] {
-  const records = region.clusters.map(({ clusterId }) => region.state.document.clusters[clusterId])
-  if (!records.some((record) => record?.verifiedAt)) return []
+  const { clusters, serving, changing } = region.state.document
+  const isVerified = region.clusters.some(({ clusterId }) => clusters[clusterId]?.verifiedAt)
+  if (!isVerified && (serving === null || changing?.stopped)) return []
   return servedLogins(settings, region).filter((login) => !isKnown(history, login))
 }
 

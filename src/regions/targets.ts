@@ -24,12 +24,22 @@ export interface RunningCluster extends ActiveCluster {
  * @throws {LockstepError} `CLUSTER_UNUSABLE` if a change could miss an HSM
  */
 export function runningClusters(
+  settings: FamilySettings,
+  region: Pick<Region, 'clusters' | 'state'>,
+  utility: UtilityName,
+  skip: readonly string[] = [],
+): RunningCluster[] {
+  requireChangeable(settings.members, region.clusters, skip)
+  return availableClusters(settings, region, utility, skip)
+}
+
+/** Like `runningClusters`, but it leaves out the HSMs that aren't active instead of throwing. */
+export function availableClusters(
   { members }: FamilySettings,
   { clusters, state }: Pick<Region, 'clusters' | 'state'>,
   utility: UtilityName,
   skip: readonly string[] = [],
 ): RunningCluster[] {
-  requireChangeable(members, clusters, skip)
   return activeClusters(members, clusters, utility, skip).map((cluster) => ({ ...cluster, state }))
 }
 

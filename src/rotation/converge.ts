@@ -16,7 +16,7 @@ import type { Plan } from './plan/plan.js'
 import { namesOf, requirePausable, stagesOf } from './plan/stages.js'
 import { decide, type GivenPasswords, type Goal } from './steps/decide.js'
 import { HsmWriter } from './steps/hsm-writer.js'
-import { findKeyless, requireSameKeys } from './steps/keys.js'
+import { noteKeyless, requireSameKeys } from './steps/keys.js'
 import { Leases } from './steps/leases.js'
 import { publish } from './steps/publish.js'
 import {
@@ -25,11 +25,12 @@ import {
   recordEnd,
   recordRelease,
   recordRestart,
+  recordStop,
 } from './steps/records.js'
-import { inStep, type Run, workingRegions } from './steps/run.js'
+import { beginStage, inStep, isStopped, type Run, type Stage, workingRegions } from './steps/run.js'
 import { clustersOf, refreshClusters, setPasswords } from './steps/set.js'
 import { goalsOfUndo } from './steps/undo.js'
-import { waitFor } from './steps/waits.js'
+import { LATE_COMMANDS, waitFor } from './steps/waits.js'
 
 /** How far a run has come. After an `error`, the change is unfinished, and any host can go on. */
 export interface Ending extends Pick<ChangeResult, 'error' | 'issues' | 'working' | 'undone'> {
@@ -49,9 +50,13 @@ export async function converge(plan: Plan, given: GivenPasswords): Promise<Endin
     const pause = (await orError(carryOut(run))) ?? null
     const unreleased = await recordRelease(run, pause)
     const [notRecorded = null] = unreleased.values()
-    const { issues, undone } = run
-    const working = workingRegions(run, pause)
-    return { error: pause ?? notRecorded, issues, working, undone, unreleased }
+    return {
+      error: pause ?? notRecorded,
+      issues: run.progress.issues.map(({ error }) => error),
+      working: workingRegions(run, pause),
+      undone: run.progress.undone,
+      unreleased,
+    }
   } finally {
     // The leases are still held only if `prepare` has failed, or after a bug.
     await leases.release()
@@ -85,8 +90,8 @@ async function prepare(plan: Plan, given: GivenPasswords, leases: Leases): Promi
   const writer = new Writer(family, stages.flat(), sessions, guard, leases)
   await writer.logInAdmins(clustersOf(stages.flat()))
   await leases.confirm(namesOf(plan.regions))
-  const outcome = { ended: [], undone: [], issues: [] }
-  return { ...plan, ...change, ...outcome, leases, guard, stages, goals: [], writer }
+  const progress = { last: null, ended: [], undone: [], issues: [] }
+  return { ...plan, ...change, leases, guard, writer, stages, progress }
 }
 
 /** Makes the change. A stage begins only once the applications of the one before it work again. */
@@ -99,118 +104,133 @@ async function carryOut(run: Run): Promise<void> {
       throw new LockstepError('INTERRUPTED', `you asked to stop before ${request.pauseBefore}`)
     const later = stages.slice(index + 1).map(namesOf)
     family.operator.report({ type: 'stage-started', stage: index + 1, regions, later })
-    run.goals = goals
-    if (index > 0) await prepareAgain(run)
+    const stage = beginStage(run, goals)
+    if (index > 0) await prepareLaterStage(stage)
 
-    const failure = await orError(stopAndSet(run))
-    if (failure) return undo(run, failure)
-    await publishAndStart(run, bakeTimeOf(family.settings, request))
-    family.operator.report({ type: 'stage-ended', undone: false })
+    const failure = await orError(stopAndSet(stage))
+    if (failure) await undoOrThrow(stage, failure)
+    else await publishAndEnd(stage, bakeTimeOf(family.settings, request))
+    family.operator.report({ type: 'stage-ended', undone: failure !== undefined })
+    // A failover only needs its Regions to work, with whichever password.
+    if (failure && request.action !== 'failover') throw failure
   }
 }
 
-/** An earlier stage may have taken an hour, in which a Region was lost or an HSM replaced. */
-async function prepareAgain(run: Run): Promise<void> {
-  const { goals, writer, leases } = run
-  await allSettled([
-    leases.readAll(),
-    writer.closeIfBroken(clustersOf(goals)),
-    refreshClusters(run),
-  ])
+/** The earlier stages may have taken hours, in which a Region was lost, a session dropped or an HSM replaced. */
+async function prepareLaterStage(stage: Stage): Promise<void> {
+  const { goals, writer, leases } = stage
+  // AWS comes first, because its timeout is much shorter than that of a lost Region's HSMs.
+  await allSettled([leases.confirmAllNow(), refreshClusters(stage)])
+  await writer.closeIfBroken(clustersOf(goals))
   await writer.logInAdmins(clustersOf(goals))
-  await leases.confirm(namesOf(run.regions))
+  // That login may have waited for a signature.
+  await leases.confirm(namesOf(stage.regions))
 }
 
 /** The first half of a stage, which can be undone. A Region's state gets a password before its HSMs. */
-async function stopAndSet(run: Run): Promise<void> {
-  await recordBegin(run)
-  await runHook(run, 'before-change', run.goals)
-  const failure = await orError(setPasswords(run))
-  if (failure === undefined) return requireSameKeys(run)
+async function stopAndSet(stage: Stage): Promise<void> {
+  await recordBegin(stage)
+  await runHook(stage, 'before-change', stage.goals)
+  const failure = await orError(setPasswords(stage))
+  if (failure) await stopAndRetry(stage, failure)
+  await requireSameKeys(stage)
+}
 
-  // An HSM that refuses new logins is cured without downtime, unless applications are still logged in on it.
-  const blocking = run.goals.filter((goal) => !goal.stops && refusesAnywhere(goal, goal.served))
-  const canStop = run.family.settings.hooks['before-change'] !== undefined
+/**
+ * One HSM that refuses new logins is cured while applications keep running. If they're still logged in
+ * on that HSM, they block the write, and must be stopped after all.
+ * @throws {LockstepError} `failure`, if that can't be its cause
+ */
+async function stopAndRetry(stage: Stage, failure: LockstepError): Promise<void> {
+  const running = stage.goals.filter((goal) => !goal.stops && refusesAnywhere(goal, goal.served))
   const isBlocked =
-    hasCode(failure, 'USER_LOGGED_IN', 'WRITE_FAILED') && !run.leases.expectsLateWrite
-  if (!isBlocked || !canStop || blocking.length === 0) throw failure
-  for (const goal of blocking) goal.stops = true
-  await stopAndSet(run)
+    hasCode(failure, 'USER_LOGGED_IN', 'WRITE_FAILED') && !stage.leases.expectsLateWrite
+  const canStop = stage.family.settings.hooks['before-change'] !== undefined
+  if (running.length === 0 || !isBlocked || !canStop) throw failure
+
+  await recordStop(running)
+  const error = await orError(
+    runHook(stage, 'before-change', running).then(() => setPasswords(stage)),
+  )
+  if (error === undefined) return
+  // Their password is unchanged, and the other HSMs accept it.
+  await runHook(stage, 'after-change', running)
+  await recordRestart(stage, running)
+  throw error
 }
 
 /** The second half of a stage. A Region's HSMs have a password before its secret does. */
-async function publishAndStart(run: Run, bakeTimeMs: number): Promise<void> {
+async function publishAndEnd(stage: Stage, bakeTimeMs: number): Promise<void> {
   // A Region whose secret fails doesn't keep the others' applications stopped.
-  const { published, error } = await publish(run)
-  const restarted = published.filter(isStopped)
-  await runHook(run, 'after-change', published)
-  await recordRestart(run, restarted)
+  const { published, error } = await publish(stage)
+  const stopped = published.filter(isStopped)
+  await runHook(stage, 'after-change', stopped)
+  await recordRestart(stage, stopped)
 
-  // The applications are running now. If they still have the old password, they lock their user.
-  const changed = published.filter(
-    ({ before, served, logins }) => before.changing || !includesLogins(served, logins),
-  )
-  if (!run.family.settings.ofAdmins) {
-    await logInAgain(run, [...new Set([...restarted, ...changed])])
-    await bake(run, changed, bakeTimeMs)
+  // This is the canary: applications that have restarted with an old password lock their user.
+  if (!stage.family.settings.ofAdmins) {
+    const changed = published.filter(isChanged)
+    await logInAgain(stage, [...new Set([...stopped, ...changed])])
+    await bake(stage, changed, bakeTimeMs)
   }
-  run.issues.push(...(await findKeyless(run, published)))
-  await recordEnd(run, published)
-  run.ended.push(...published)
+  await noteKeyless(stage, published)
+  await recordEnd(stage, published)
+  stage.progress.ended.push(...published)
   if (error) throw error
 }
 
 /**
- * Takes a failed stage back, if it can, so that its applications run again with their old password.
- * @throws {LockstepError} `failure`, unless that was all that a failover needed
+ * Takes a failed stage back, so that its applications run again with their old password.
+ * @throws {LockstepError} `failure`, if that isn't allowed or fails too
  */
-async function undo(run: Run, failure: LockstepError): Promise<void> {
-  const { family, request, sessions, guard, leases } = run
-  const goals = goalsOfUndo(run)
-  if (goals === null || (await orError(leases.confirm(namesOf(goals))))) throw failure
-  family.operator.report({ type: 'undo-started', code: failure.code, message: failure.message })
+async function undoOrThrow(stage: Stage, failure: LockstepError): Promise<void> {
+  const goals = goalsOfUndo(stage)
+  if (goals === null) throw failure
+  const lostLease = await orError(stage.leases.confirm(namesOf(goals)))
+  if (lostLease) throw failure
 
-  async function returnToServed(goals: readonly Goal[]): Promise<void> {
-    // The failure may have broken a session.
-    await sessions.close()
-    await awaitLateWrites(run, goals)
-    run.goals = goals
-    run.writer = new HsmWriter(family, goals, sessions, guard, leases)
-    await recordBegin(run)
-    await setPasswords(run)
-    await publishAndStart(run, 0)
-  }
-
-  const error = await orError(returnToServed(goals))
-  if (error?.code === 'IN_USE') throw error
-  if (error) {
-    const message = `${failure.message}\nThe return to the old password has failed too: ${error.message}`
-    throw new LockstepError(failure.code, message, {
-      hints: [...new Set([...failure.hints, ...error.hints])],
-    })
-  }
-  run.undone.push(...namesOf(goals))
-  family.operator.report({ type: 'stage-ended', undone: true })
-  if (request.action !== 'failover') throw failure
+  const { code, message, hints } = failure
+  stage.family.operator.report({ type: 'undo-started', code, message })
+  const error = await orError(undo(stage, goals))
+  if (error === undefined) return
+  if (error.code === 'IN_USE') throw error
+  throw new LockstepError(
+    code,
+    `${message}\nThe return to the old password has failed too: ${error.message}`,
+    { hints: [...new Set([...hints, ...error.hints])] },
+  )
 }
 
-async function logInAgain(run: Run, goals: readonly Goal[]): Promise<void> {
-  const clusters = clustersOf(goals)
-  if (clusters.length > 0) await inStep(run, 'login-again', () => verifyAgain(run, goals))
+/** Goes through a stage's steps again with the old passwords. The applications are stopped already. */
+async function undo(failed: Stage, goals: readonly Goal[]): Promise<void> {
+  const { family, sessions, guard, leases } = failed
+  // The failure may have broken a session.
+  await sessions.close()
+  await awaitLateWrites(failed, goals)
+  const stage = beginStage(failed, goals, new HsmWriter(family, goals, sessions, guard, leases))
+  await recordBegin(stage)
+  await setPasswords(stage)
+  await publishAndEnd(stage, 0)
+  stage.progress.undone.push(...namesOf(goals))
 }
 
-async function bake(run: Run, goals: readonly Goal[], limitMs: number): Promise<void> {
+async function logInAgain(stage: Stage, goals: readonly Goal[]): Promise<void> {
+  if (clustersOf(goals).length > 0)
+    await inStep(stage, 'login-again', () => verifyAgain(stage, goals))
+}
+
+async function bake(stage: Stage, goals: readonly Goal[], limitMs: number): Promise<void> {
   if (limitMs === 0 || clustersOf(goals).length === 0) return
-  await inStep(run, 'bake', async () => {
+  await inStep(stage, 'bake', async () => {
     // An idle connection may be dropped, and no admin should stay logged in for that long.
-    await run.sessions.close()
-    await waitFor(run.family, { what: 'the bake time to end', limitMs })
-    await verifyAgain(run, goals)
+    await stage.sessions.close()
+    await waitFor(stage.family, { what: 'the bake time to end', limitMs })
+    await verifyAgain(stage, goals)
   })
 }
 
-async function verifyAgain(run: Run, goals: readonly Goal[]): Promise<void> {
-  await allSettled(clustersOf(goals).map((cluster) => run.writer.verifyAgain(cluster)))
+async function verifyAgain({ writer }: Stage, goals: readonly Goal[]): Promise<void> {
+  await allSettled(clustersOf(goals).map((cluster) => writer.verifyAgain(cluster)))
 }
 
 /** Waits until no command of an earlier run can replace these passwords anymore. */
@@ -222,7 +242,7 @@ async function awaitLateWrites(
     safeFrom(family.settings, region.state.document, logins),
   )
   await waitFor(family, {
-    what: 'commands of an earlier run that may still arrive',
+    what: LATE_COMMANDS,
     limitMs: Math.max(0, ...times) - family.clock.now(),
   })
 }
@@ -242,6 +262,7 @@ async function runHook(run: Run, name: HookName, goals: readonly Goal[]): Promis
   })
 }
 
-function isStopped({ region }: Goal): boolean {
-  return region.state.document.changing?.stopped ?? false
+/** Tells whether a Region's applications get another password, from this run or an earlier one that didn't end. */
+function isChanged({ before, served, logins }: Goal): boolean {
+  return before.changing !== null || !includesLogins(served, logins)
 }

@@ -58,7 +58,9 @@ function resultOf({ family, request, survey }: Plan, ending: Ending): ChangeResu
   const regions = readableRegions(survey)
   const stopped = regions.filter(({ state }) => state.document.changing?.stopped)
   const working = regions.filter(({ name }) => ending.working.includes(name) && !silent.has(name))
-  const isPartial = Boolean(request.skip?.length) || issues.length > 0 || status.state === 'pending'
+  // A failback may have left Regions pending or changing.
+  const isUnfinished = status.state === 'pending' || status.state === 'changing'
+  const isPartial = Boolean(request.skip?.length) || issues.length > 0 || isUnfinished
   const outcome = isPartial ? 'partial' : 'done'
   return {
     outcome: error ? 'paused' : outcome,

@@ -71,6 +71,18 @@ export function rollbackTarget(history: History): Generation | undefined {
   return generationById(history, rotation?.previous)
 }
 
+/**
+ * Returns the generation that a Region goes back to if a change can't be finished there. That is its
+ * `serving`, unless a password was adopted since: a person may have replaced the former one after a leak.
+ */
+export function fallbackGeneration(state: RegionState): Generation | undefined {
+  const { decisions, serving } = state
+  const index = decisions.findLastIndex(({ generation }) => generation === serving)
+  const later = index < 0 ? [] : decisions.slice(index + 1)
+  const adoption = later.findLast(({ kind }) => kind === 'adopt')
+  return generationById(state, adoption?.generation ?? serving)
+}
+
 /** Tells whether a generation has this password for this user. */
 export function hasLogin(generation: Generation | undefined, { user, password }: Login): boolean {
   return generation?.passwords[stateKey(user)]?.equals(password) ?? false

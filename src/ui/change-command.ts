@@ -7,16 +7,15 @@ import { BaseCommand } from './base-command.js'
 import type { changeFlags } from './flags.js'
 import { Outbox } from './outbox.js'
 import { hasTerminal } from './prompts.js'
-import { marks } from './style.js'
 import { questionOf, renderPlan } from './views/plan.js'
 import {
-  describeRegions,
   failureNotice,
   hintsOnIssues,
   noticeOf,
+  renderPausedChange,
   verdictOnChange,
 } from './views/results.js'
-import { renderPause, renderStatus } from './views/status.js'
+import { renderStatus } from './views/status.js'
 
 type ChangeFlags = Interfaces.InferredFlags<typeof changeFlags>
 
@@ -89,10 +88,7 @@ export abstract class ChangeCommand extends BaseCommand {
       throw new LockstepError('INTERRUPTED', 'canceled; nothing has changed')
     process.exitCode = EXIT_CODES[outcome]
     this.operator.note('')
-    if (error !== null) {
-      const regions = describeRegions(result).map(({ tone, text }) => `${marks()[tone]} ${text}`)
-      this.operator.note(...regions, renderPause(error), '')
-    }
+    if (error !== null) this.operator.note(renderPausedChange(result, error), '')
     this.log(
       renderStatus(status, { verbose: this.operator.verbose, verdict: verdictOnChange(result) }),
     )

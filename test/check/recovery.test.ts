@@ -17,6 +17,7 @@ import {
   ADMIN_SECRET,
   AP,
   B,
+  C,
   EU,
   FIRST_PASSWORD,
   type Layout,
@@ -189,6 +190,37 @@ describe('dr failover', () => {
     expect((await loseSource(world)).done).toBe(true)
   })
 
+  test("a failover doesn't bring a leaked password back to a cluster that was cold", async () => {
+    const world = await rotated(COLD)
+    world.overwriteSecret(EU, OTHER)
+    world.hsms.add(B)
+    expect((await loseSource(world)).done).toBe(false)
+    expect([world.calls.hsmWrites, world.served(EU)[0]?.password.equals(OTHER)]).toEqual([[], true])
+  })
+
+  test('a failover goes back to a password that a person has named, and not to the one before it', async () => {
+    const world = await rotated({ secrets: 'none' })
+    world.hsms.setPassword(USER, OTHER, US)
+    world.calls.at({ name: 'setPassword' }, 'signal')
+    await world.change('rotate', {
+      currentPasswords: [{ user: null, source: world.sourceOf(OTHER) }],
+    })
+    expect((await loseSource(world)).done).toBe(true)
+    expect(world.hsms.accept(USER, OTHER, EU)).toBe(true)
+  })
+
+  test.each<[string, (world: World) => unknown]>([
+    ["doesn't answer", (world) => world.setLost(AP)],
+    ['has a silent HSM', (world) => world.hsms.setReachable(AP, false)],
+    ['is getting an HSM', (world) => world.hsms.add(C, 'CREATE_IN_PROGRESS')],
+  ])("a third Region that %s doesn't keep the standby stopped", async (_, harm) => {
+    const world = await rotated({ hooks: true })
+    await killInStage(world, EU)
+    harm(world)
+    await loseSource(world)
+    expect([world.works(EU), world.applications.running.has(EU)]).toEqual([true, true])
+  })
+
   test("if an outdated admin's password stops the repair, a failover still says which Regions work", async () => {
     const world = await rotated()
     world.hsms.lock(USER, EU)
@@ -224,7 +256,12 @@ describe('dr failover', () => {
     const world = await rotated()
     world.hsms.lock(USER, AP)
     world.cloud.write(EU, STATE, 'damaged')
-    expect((await loseSource(world, { takeOver: true })).error?.code).toBe('STATE_UNUSABLE')
+    const { done, regions } = await loseSource(world, { takeOver: true })
+    expect([done, regions[0]?.findings[0]?.code, world.works(AP)]).toEqual([
+      false,
+      'STATE_UNUSABLE',
+      true,
+    ])
     expect(world.cloud.read(EU, STATE) === 'damaged').toBe(true)
   })
 
@@ -241,7 +278,9 @@ describe('dr failover', () => {
     await loseSource(world)
     const failover = await loseSource(world, { retry: true })
     expect(works(failover)).toEqual([false, true])
-    expect(failover.next).toContainEqual(expect.stringMatching(/repair .*--current-password/))
+    expect(failover.regions[0]?.findings[0]?.next).toContainEqual(
+      expect.stringMatching(/repair .*--current-password/),
+    )
     expect(world.calls.matching({ outcome: 'login-refused' })).toHaveLength(1)
     expect(world.calls.hsmWrites).toEqual([])
   })
@@ -279,6 +318,17 @@ describe('dr failback', () => {
     expect(world.hooks).toEqual([`before-change ${US}`, `after-change ${US}`])
     expect([US, EU, AP].map((region) => world.works(region))).toEqual([true, true, true])
     expect(check?.findings[0]?.next).toContain('lockstep rotate resume payments')
+  })
+
+  test("a failback doesn't restart a Region whose standby user was being changed", async () => {
+    const keys = [{ label: 'signing', owner: USER, sharedWith: [STANDBY] }]
+    const world = await rotated({ alternate: true, hooks: true, keys })
+    await killInStage(world, EU)
+    await loseSource(world)
+    world.setLost(US, false)
+    const request = { confirm: world.confirm, takeOver: true }
+    expect((await world.run((family) => failBack(family, request))).outcome).toBe('partial')
+    expect(world.hooks).toEqual([])
   })
 
   test('a failback repairs a pending Region that refuses its password', async () => {

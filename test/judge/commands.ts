@@ -82,7 +82,7 @@ export async function runCommand(
     }
     case 'failback': {
       const result = await failBack(family, request)
-      return claimsOf(result, result.check, ['skipped', 'pending'])
+      return claimsOf(result, result.check, ['skipped', 'pending', 'changing'])
     }
     case 'failover': {
       const places = { lost: skip.filter(isRegionName), skip: skip.filter(isHsmId) }

@@ -1,6 +1,6 @@
 import { LockstepError } from '../../src/common/errors.js'
 import type { Login } from '../../src/common/password.js'
-import { ADMIN_PASSWORD, ADMIN_SECRET, ADMIN_STATE, US } from '../world/layout.js'
+import { ADMIN_PASSWORD, ADMIN_SECRET, ADMIN_STATE, STATE, US } from '../world/layout.js'
 import { RESPONSE_TIMEOUT_MS } from '../world/world.js'
 import { WRONG_ADMIN_PASSWORD } from './admins.js'
 import type { Claims, CommandLine } from './commands.js'
@@ -32,6 +32,9 @@ export async function recover(trial: Trial): Promise<void> {
 
 async function requireReady(trial: Trial): Promise<void> {
   const { world, judge } = trial
+  // Exempt: if logins hide that one HSM refuses, they end by locking the user there.
+  const isHidden = world.hsms.fleet.switches.cliLoginRefusedByOne === 'success'
+  if (isHidden && world.hsms.all.some(({ region }) => !world.works(region))) return
   const check = await insist(trial, { command: 'check', skip: [] })
   if (check?.ready.length !== world.settings.regions.length)
     judge.fail(4, "the family isn't ready after the last repair")
@@ -91,6 +94,11 @@ async function endFaults(trial: Trial): Promise<void> {
   world.applications.stopStrays()
   const hasLateHook = world.calls.all.some(({ regions, fault }) => regions && fault === 'kill-late')
   if (hasLateHook) await world.time.pass(RESPONSE_TIMEOUT_MS)
+  // Exempt: a state that a dozen long runs have nearly filled takes new versions only a day later.
+  const versions = world.settings.regions.map(
+    (region) => world.cloud.versionsOf(region, STATE).length,
+  )
+  if (Math.max(...versions) > 80) await world.time.pass(24 * 3_600_000)
   // Exempt: without `before-change`, a person must stop the applications.
   if (!layout.hooks) for (const region of world.settings.regions) world.applications.stop(region)
   correctAdminSecrets(trial)

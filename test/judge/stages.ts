@@ -1,4 +1,5 @@
 import type { RunEvent } from '../../src/common/operator.js'
+import { LATE_COMMANDS } from '../../src/rotation/steps/waits.js'
 import type { Call } from '../world/calls.js'
 import { STATE } from '../world/layout.js'
 import type { World } from '../world/world.js'
@@ -45,7 +46,7 @@ export class Stages {
   reported(event: RunEvent, { command, process }: Run): void {
     const { settings, processes, calls } = this.world
     if (command !== 'failover' || settings.secret === undefined) return
-    if (event.type !== 'wait-started' || !event.what.includes('earlier run')) return
+    if (event.type !== 'wait-started' || event.what !== LATE_COMMANDS) return
     if (process.events.some(({ type }) => type === 'undo-started')) return
     const troubled = processes.filter(
       ({ pid, state }) =>

@@ -57,10 +57,10 @@ function withCurrent(world: World, password: Secret): Partial<ChangeRequest> {
 }
 
 /** Returns a world in which a person has replaced a leaked password on every HSM and in every secret. */
-async function changedByHand(): Promise<World> {
-  const world = await rotated({ hooks: true })
+async function changedByHand(layout: Layout = {}): Promise<World> {
+  const world = await rotated({ hooks: true, ...layout })
   world.hsms.setPassword(USER, OTHER)
-  for (const region of ALL) world.overwriteSecret(region, OTHER)
+  if (world.settings.secret) for (const region of ALL) world.overwriteSecret(region, OTHER)
   return world
 }
 
@@ -233,6 +233,19 @@ describe('with CMU', () => {
     expect((await world.change('repair')).outcome).toBe('done')
     expect(world.hooks).toEqual([`before-change ${EU}`, `after-change ${EU}`])
     expect(working(world)).toEqual([US, EU])
+  })
+
+  test("applications that were stopped for one HSM start again if it still can't be cured", async () => {
+    const world = await rotated(withClone({}, { utility: 'cmu', hooks: true }))
+    const hsmId = world.hsms.in(EU)[1]?.hsmId ?? ''
+    world.applications.startStray(hsmId, world.served(EU))
+    world.hsms.lock(USER, hsmId)
+    const { error, stopped } = await world.change('repair')
+    expect([error?.code, stopped, world.hooks.at(-1)]).toEqual([
+      'USER_LOGGED_IN',
+      [],
+      `after-change ${EU}`,
+    ])
   })
 
   test('a syncUser that copies nothing costs one failed login in each cluster', async () => {
@@ -426,6 +439,23 @@ describe('a rollback', () => {
     expect(world.hsms.accept(USER, password)).toBe(true)
   })
 
+  test('after a rotation that replaced a failed rollback, returns to what applications had', async () => {
+    const world = await rotated({ hooks: true })
+    const [{ password }] = world.served(US) as [Login]
+    world.calls.at({ name: 'before-change' }, 'deny')
+    await world.change('rollback')
+    await world.change('rotate', { takeOver: true })
+    await world.change('rollback')
+    expect(world.hsms.accept(USER, password)).toBe(true)
+  })
+
+  test("doesn't go back past a password that a person has set, and that couldn't be adopted", async () => {
+    const world = await changedByHand()
+    world.hsms.lock(USER, US)
+    await world.change('rotate')
+    expect((await errorOf(world.change('rollback'))).code).toBe('PASSWORD_UNKNOWN')
+  })
+
   test('needs --current-password in a first rotation without a secret', async () => {
     const without = await rotated({ secrets: 'none' })
     expect(without.plans[0]?.notes).toContainEqual(expect.stringContaining('no rollback'))
@@ -482,8 +512,11 @@ describe('a repair', () => {
     expect(world.hsms.accept(USER, OTHER)).toBe(true)
   })
 
-  test('runs no hook for applications that work with a password that a person has set', async () => {
-    const world = await changedByHand()
+  test.each([
+    'regional',
+    'none',
+  ] as const)('runs no hook for applications that work with a password that a person has set (secrets: %s)', async (secrets) => {
+    const world = await changedByHand({ secrets })
     expect((await world.change('repair', withCurrent(world, OTHER))).status.state).toBe('current')
     expect(world.hooks).toEqual([])
   })
@@ -617,7 +650,7 @@ describe('with alternate', () => {
       keys: [{ label: 'signing', owner: USER }],
     })
     const { error } = await world.change('rotate', withCurrent(world, FIRST_PASSWORD))
-    expect([error?.code, world.served(US)]).toEqual(['KEYS_MISSING', []])
+    expect([error?.code, world.served(US)[0]?.user.name]).toEqual(['KEYS_MISSING', USER])
   })
 
   test("a user that sees no key at all stops nothing, but the change isn't done", async () => {
@@ -625,6 +658,7 @@ describe('with alternate', () => {
     world.hsms.shareKeys([], B)
     expect(await world.change('repair')).toMatchObject({
       outcome: 'partial',
+      working: [US, AP],
       issues: [{ code: 'KEYS_MISSING', message: expect.stringContaining(B) }],
     })
     const check = await world.run((family) => checkFamily(family, { keys: true }))

@@ -188,6 +188,14 @@ describe('the undo', () => {
     expect([world.hooks, world.calls.hsmWrites]).toEqual([[`after-change ${US}`], []])
   })
 
+  test('a first rotation with empty secrets is undone to the password of --current-password', async () => {
+    const world = new World({ secrets: 'empty', hooks: true })
+    world.applications.startStray(EU, world.applications.running.get(EU) ?? [])
+    const currentPasswords = [{ user: null, source: world.sourceOf(FIRST_PASSWORD) }]
+    expect((await world.change('rotate', { currentPasswords })).undone).toEqual([EU])
+    expect(running(world)).toEqual(ALL)
+  })
+
   test('a stage of several Regions is undone in all of them', async () => {
     const world = await rotated({ secrets: 'none', hooks: true })
     const [{ password }] = world.served(US) as [Login]

@@ -3,12 +3,13 @@ import { beforeEach, describe, expect, jest, test } from '@jest/globals'
 import { ERROR_CODES, LockstepError } from '../../src/common/errors.js'
 import type { RunEvent } from '../../src/common/operator.js'
 import { readStatus, type Status } from '../../src/regions/status.js'
-import type { PlanSummary } from '../../src/rotation/change.js'
+import type { ChangeResult, PlanSummary } from '../../src/rotation/change.js'
 import { exitCodeOf, renderError, renderHints, reportOf } from '../../src/ui/errors.js'
 import { Progress } from '../../src/ui/progress.js'
 import { canRedraw, formatFor, paint } from '../../src/ui/style.js'
 import { renderTable } from '../../src/ui/table.js'
 import { questionOf, renderPlan } from '../../src/ui/views/plan.js'
+import { renderPausedChange } from '../../src/ui/views/results.js'
 import { renderStatus } from '../../src/ui/views/status.js'
 import { renderStatusPage } from '../../src/ui/views/status-page.js'
 import { errorOf } from '../helpers/errors.js'
@@ -26,15 +27,13 @@ beforeEach(() => {
 describe('screens', () => {
   test("a rotation shows its plan, each HSM's command, and what was verified", async () => {
     const world = new World({ utility: 'cmu', hooks: true, settings: { bakeTimeMs: 300_000 } })
-    const { status } = await world.change('rotate')
-    expectScreen('rotate.txt', screenOfRun(world, status))
+    expectScreen('rotate.txt', screenOfRun(world, await world.change('rotate')))
   })
 
   test('a stage that failed is shown with its undo', async () => {
     const world = new World()
     world.calls.at({ name: 'setPassword', region: EU }, 'deny')
-    const { status } = await world.change('rotate')
-    expectScreen('rotate-paused.txt', screenOfRun(world, status))
+    expectScreen('rotate-paused.txt', screenOfRun(world, await world.change('rotate')))
   })
 
   test("a plan with obstacles names each Region's", async () => {
@@ -169,14 +168,15 @@ function lastPlan(world: World): PlanSummary {
 }
 
 /** Returns what the last run leaves on a terminal. */
-function screenOfRun(world: World, status: Status): string {
+function screenOfRun(world: World, result: ChangeResult): string {
+  const pause = result.error ? [renderPausedChange(result, result.error), ''] : []
   const progress = new Progress()
   progress.expect(lastPlan(world))
   const steps = world.events.flatMap((event) => progress.apply(event))
   const plan = renderPlan(lastPlan(world), world.settings)
   return formatFor(
     TERMINAL,
-    [plan, '', ...steps, ...progress.stop(), '', renderStatus(status)].join('\n'),
+    [plan, '', ...steps, ...progress.stop(), '', ...pause, renderStatus(result.status)].join('\n'),
   )
 }
 

@@ -8,7 +8,7 @@ import { type Target, whereOf } from '../../hsm/target.js'
 import type { RunningCluster } from '../../regions/targets.js'
 import { setUserRecord } from '../../state/document.js'
 import { generationWith } from '../../state/history.js'
-import { HsmWriter, type StagePart } from '../steps/hsm-writer.js'
+import { type ClusterTargets, HsmWriter } from '../steps/hsm-writer.js'
 
 /**
  * Lets two admins set each other's password. An admin never sets its own: if that reached only some
@@ -20,12 +20,12 @@ export class AdminWriter extends HsmWriter {
   }
 
   /** The state knows an admin's password only for a whole cluster. */
-  protected override firstTargets({ targets }: StagePart): readonly Target[] {
+  protected override firstTargets({ targets }: ClusterTargets): readonly Target[] {
     return targets
   }
 
-  /** Sets the whole cluster, even if the part has only an HSM that has joined. */
-  protected override async setPart({ cluster }: StagePart): Promise<void> {
+  /** Sets the whole cluster, even if only an HSM that has joined is unverified. */
+  protected override async setTargets({ cluster }: ClusterTargets): Promise<void> {
     const session = await this.sessions.get('admin', cluster.targets)
     const first = await this.guard.admins.logIn(session, cluster)
     const second = await this.#setOtherAdmin(session, cluster, first)

@@ -47,8 +47,7 @@ export async function decideAdmins(plan: Plan, guard: AdminGuard): Promise<Chang
       generation,
       logins,
       served: [],
-      worked: false,
-      serving: before.serving,
+      servedId: before.serving,
       before,
       stops: false,
       accepted,
@@ -60,7 +59,7 @@ export async function decideAdmins(plan: Plan, guard: AdminGuard): Promise<Chang
     history: withDecision(history, generation, decision, clock.now()),
     firstAdopted: undefined,
     goals,
-    worked: [],
+    workingAtStart: [],
   }
 }
 

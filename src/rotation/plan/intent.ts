@@ -23,10 +23,11 @@ import {
 import type { RunningCluster } from '../../regions/targets.js'
 import { type Generation, type RegionState, wasRefusedBy } from '../../state/document.js'
 import {
+  fallbackGeneration,
   generationById,
   type History,
   hasLogin,
-  isPending,
+  isUnfinished,
   rollbackTarget,
   wantedGeneration,
 } from '../../state/history.js'
@@ -61,7 +62,7 @@ export function currentLogins(
 
 /**
  * Returns the generation that a new rotation replaces, and that its rollback returns to. That is the
- * wanted one, unless that is a rotation which hasn't reached the applications of any Region.
+ * wanted one, unless a rotation or rollback has chosen it and hasn't reached the applications of any Region.
  */
 export function generationInUse(
   settings: FamilySettings,
@@ -74,8 +75,9 @@ export function generationInUse(
     if (changing === null && serving === wanted?.id) return true
     return servedLogins(settings, region).some((login) => hasLogin(wanted, login))
   })
-  const isRotation = history.decisions.at(-1)?.kind === 'rotate'
-  return isRotation && !hasArrived ? rollbackTarget(history) : wanted
+  const last = history.decisions.at(-1)
+  if (hasArrived || last?.kind === 'adopt') return wanted
+  return generationById(history, last?.previous)
 }
 
 /** Returns a rotation's passwords. With `alternate`, they're for the user that isn't the current one. */
@@ -167,34 +169,36 @@ export function requireNotSetByHand(
   }
 }
 
+/** Tells whether a failover repairs a Region: it's stopped or refuses its password, which no person has set. */
+export function needsFailover(settings: FamilySettings, listed: ListedRegion): boolean {
+  const { region } = listed
+  const state = region.state.document
+  if (loginsSetByHand(settings, region, state).length > 0) return false
+  return state.changing?.stopped || refusesAnywhere(listed, servedLogins(settings, region))
+}
+
 /**
- * Returns what a failover sets in a Region, or undefined if it leaves the Region alone. That always
+ * Returns what a failover sets in a Region, or undefined if no generation has every user's password. It
  * comes from the Region's own state, so that a write to a secret can't choose it.
  * @param inFlight is the state's once the failover has taken the lease
  */
 export function failoverGeneration(
   settings: FamilySettings,
-  listed: ListedRegion,
+  state: RegionState,
   inFlight: RegionState['inFlight'],
 ): Generation | undefined {
-  const { region } = listed
-  const state = region.state.document
-  const { changing, serving } = state
-  if (!changing?.stopped && !refusesAnywhere(listed, servedLogins(settings, region)))
-    return undefined
-  if (loginsSetByHand(settings, region, state).length > 0) return undefined
-
+  const { changing } = state
   // Finishing saves the wait for late commands. Without a secret, applications might not get the password.
   const finishes =
     changing?.stopped &&
     settings.secret !== undefined &&
     inFlight?.generation === changing.generation
-  const generation =
-    generationById(state, finishes ? changing.generation : serving) ?? wantedGeneration(state)
+  const own = finishes ? generationById(state, changing.generation) : fallbackGeneration(state)
+  const generation = own ?? wantedGeneration(state)
   return emptySlots(settings, loginsOf(settings, generation)).length === 0 ? generation : undefined
 }
 
-/** Tells whether a failback leaves a Region alone. A pending one that works may have all the traffic. */
+/** Tells whether a failback leaves a Region alone. One that still waits for a change may have all the traffic. */
 export function isLeftPending(
   settings: FamilySettings,
   request: ChangeRequest,
@@ -202,8 +206,8 @@ export function isLeftPending(
   wanted: Generation | undefined,
 ): boolean {
   const state = listed.region.state.document
-  if (!request.leavesPending || !isPending(state) || state.serving === wanted?.id) return false
-  return !refusesAnywhere(listed, servedLogins(settings, listed.region))
+  if (!request.leavesPending || !isUnfinished(state) || state.serving === wanted?.id) return false
+  return !isDown(listed, servedLogins(settings, listed.region))
 }
 
 /** Tells whether a Region's applications must stop before these passwords are set. */
@@ -212,22 +216,19 @@ export function mustStop(
   served: readonly Login[],
   next: readonly Login[],
 ): boolean {
-  if (listed.region.state.document.changing?.stopped) return true
   const isReplaced = served.some(
     (login) => next.some(({ user }) => sameUser(user, login.user)) && !includesLogin(next, login),
   )
-  // With CMU, single HSMs can be cured while applications keep working on the others.
-  const isRefused = listed.clusters.some(({ targets }) =>
-    targets.every((target) => refuses(listed, target, served)),
-  )
   // If a user's password isn't served, its applications have one that lockstep doesn't know.
-  return isReplaced || isRefused || served.length < next.length
+  const isUnserved =
+    served.length < next.length || listed.region.secrets.some(({ login }) => login === null)
+  return isReplaced || isUnserved || isDown(listed, served)
 }
 
 /** Tells whether any target in a Region is known to refuse one of these logins. */
 export function refusesAnywhere(listed: ListedRegion, logins: readonly Login[]): boolean {
   const targets = listed.clusters.flatMap((cluster) => cluster.targets)
-  return targets.some((target) => refuses(listed, target, logins))
+  return targets.some((target) => logins.some((login) => refuses(listed, target, login)))
 }
 
 /** Returns how many milliseconds a change waits after each stage. Nothing delays a way out of trouble. */
@@ -235,14 +236,16 @@ export function bakeTimeOf(settings: FamilySettings, { action }: ChangeRequest):
   return action === 'rollback' || action === 'failover' ? 0 : settings.bakeTimeMs
 }
 
-function refuses(
-  { region, listings }: ListedRegion,
-  target: Target,
-  logins: readonly Login[],
-): boolean {
-  const own = listings.filter((listing) => listing.target.id === target.id)
-  return logins.some(
-    (login) =>
-      wasRefusedBy(region.state.document, whereOf(target), login) || listedFault(own, login.user),
+/** Applications can't work if they're stopped, or a whole cluster refuses them. One HSM of several isn't enough. */
+function isDown(listed: ListedRegion, served: readonly Login[]): boolean {
+  if (listed.region.state.document.changing?.stopped) return true
+  return listed.clusters.some(({ targets }) =>
+    served.some((login) => targets.every((target) => refuses(listed, target, login))),
   )
+}
+
+function refuses({ region, listings }: ListedRegion, target: Target, login: Login): boolean {
+  if (wasRefusedBy(region.state.document, whereOf(target), login)) return true
+  const own = listings.filter((listing) => listing.target.id === target.id)
+  return listedFault(own, login.user) !== null
 }

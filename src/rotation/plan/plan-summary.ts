@@ -123,7 +123,9 @@ function notesOnWait({ family, request, regions, sessions }: Plan): string[] {
   if (where.length === 0) return []
   const duration = formatDuration(Math.max(...waits.map(({ ms }) => ms)))
   const note = `lockstep first waits ${duration}, because a command of an earlier run may still reach ${formatList(where)}.`
-  if (settings.ofAdmins || waits.some(({ resumeMs }) => resumeMs > 0)) return [note]
+  const canResume =
+    !settings.ofAdmins && regions.some(({ region }) => region.state.document.changing)
+  if (!canResume || waits.some(({ resumeMs }) => resumeMs > 0)) return [note]
   const resume = family.commandLine('rotate resume', ...skipFlags(request.skip ?? []))
   return [`${note} "${resume}" would finish that run's change without waiting.`]
 }

@@ -29,7 +29,7 @@ import {
   servedLogins,
 } from '../../regions/region.js'
 import { loginsOf } from '../../regions/slots.js'
-import { type RunningCluster, runningClusters } from '../../regions/targets.js'
+import { availableClusters, type RunningCluster, runningClusters } from '../../regions/targets.js'
 import { type Generation, ifRunning } from '../../state/document.js'
 import { hasUser, isUnfinished, rollbackTarget, wantedGeneration } from '../../state/history.js'
 import type { StoredState } from '../../state/stored-state.js'
@@ -40,6 +40,7 @@ import {
   failoverGeneration,
   isLeftPending,
   type ListedRegion,
+  needsFailover,
   newLogins,
   requireNotSetByHand,
   requireRepairable,
@@ -164,14 +165,11 @@ async function planRegion(
   // A failover would leave the state empty, since it writes only where something is to be set.
   if (damage && (isFailover || !request.takeOver)) throw damage
   if (!request.takeOver) requireIdle(input, region)
-  const clusters = runningClusters(family.settings, region, sessions.client.utility, request.skip)
-
-  const { responseTimeoutMs } = sessions.client
-  const inFlight = inFlightOnTaking(region.state.document, family.clock.now(), responseTimeoutMs)
-  const failsOverTo = isFailover
-    ? failoverGeneration(family.settings, { region, clusters, listings: [] }, inFlight)
-    : undefined
+  const failsOverTo = isFailover ? planFailover(input, region) : undefined
   const expected = isFailover ? loginsOf(family.settings, failsOverTo) : forecast.expected
+  // Where a failover only takes the lease, a cluster that is just starting is no obstacle.
+  const findClusters = isFailover && failsOverTo === undefined ? availableClusters : runningClusters
+  const clusters = findClusters(family.settings, region, sessions.client.utility, request.skip)
 
   const listings = allSettled(clusters.map((cluster) => inspectCluster(input, cluster, expected)))
   const callerArn = findCaller(family.aws, family.placeOf(region.name))
@@ -184,6 +182,23 @@ async function planRegion(
     callerArn: await callerArn,
     listings: (await listings).flat(),
   }
+}
+
+/** Returns the generation that a failover sets in a Region, if any. */
+function planFailover(
+  { family, request, sessions }: PlanInput,
+  region: Region,
+): Generation | undefined {
+  const { settings, clock } = family
+  const { utility, responseTimeoutMs } = sessions.client
+  const clusters = availableClusters(settings, region, utility, request.skip)
+  if (!needsFailover(settings, { region, clusters, listings: [] })) return undefined
+  const state = region.state.document
+  return failoverGeneration(
+    settings,
+    state,
+    inFlightOnTaking(state, clock.now(), responseTimeoutMs),
+  )
 }
 
 /** Throws if the Region has something that only `--take-over` may override. */

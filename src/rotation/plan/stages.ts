@@ -58,8 +58,10 @@ export function namesOf(stage: readonly Pick<ListedRegion, 'region'>[]): RegionN
   return stage.map(({ region }) => region.name)
 }
 
-/** Without a secret, the password may be delivered to one place for all Regions, so they change together. */
-function isStaged({ secret, stages }: FamilySettings): boolean {
+function isStaged({ ofAdmins, secret, stages }: FamilySettings): boolean {
+  // Every Region must store the admins' adopted passwords before the first one changes.
+  if (ofAdmins) return false
+  // Without a secret, the password may be delivered to one place for all Regions.
   return secret !== undefined || stages !== undefined
 }
 

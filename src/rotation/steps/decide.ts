@@ -6,7 +6,7 @@ import type { ClusterId, RegionName } from '../../common/ids.js'
 import type { Login } from '../../common/password.js'
 import type { Target } from '../../hsm/target.js'
 import type { Attempt, LoginGuard } from '../../regions/logins/login-guard.js'
-import { historyOf, servedLogins } from '../../regions/region.js'
+import { historyOf, type Region, servedLogins } from '../../regions/region.js'
 import { emptySlots, includesLogin, includesLogins, loginsOf } from '../../regions/slots.js'
 import type { RunningCluster } from '../../regions/targets.js'
 import type { Decision, Generation, RegionState } from '../../state/document.js'
@@ -22,12 +22,13 @@ import {
 import {
   adoptionHints,
   currentLogins,
-  failoverGeneration,
   generationInUse,
   isLeftPending,
   type ListedRegion,
   mustStop,
+  needsFailover,
   newLogins,
+  refusesAnywhere,
   requireNotSetByHand,
   requireRepairable,
   requireRollbackTarget,
@@ -48,7 +49,7 @@ export interface Change {
   /** There is one for each Region to be changed. */
   readonly goals: readonly Goal[]
   /** The Regions whose HSMs have all accepted what they serve, whether or not they're to be changed. */
-  readonly worked: readonly RegionName[]
+  readonly workingAtStart: readonly RegionName[]
 }
 
 /** What is to be set in one Region. */
@@ -58,16 +59,14 @@ export interface Goal extends ListedRegion {
   readonly generation: Generation
   /** The generation's passwords. */
   readonly logins: readonly Login[]
-  /** What the Region served when the run began. */
+  /** The passwords that its applications had when the run began. */
   readonly served: readonly Login[]
-  /** Whether all its targets accepted that. */
-  readonly worked: boolean
-  /** The ID of the generation that its applications had then. An undo or a failover returns to it. */
-  readonly serving: string | null
+  /** What the state's `serving` should say until the change is published, and after an undo. */
+  readonly servedId: string | null
   /** The Region's state before this run marked its clusters as unknown. */
   readonly before: RegionState
   /** Whether its applications must stop first. */
-  stops: boolean
+  readonly stops: boolean
   /** The served passwords that a whole cluster has just accepted. For the admins, see `decideAdmins`. */
   readonly accepted: readonly { readonly clusterId: ClusterId; readonly login: Login }[]
   /** Tells whether a target must have this password already, so that it gets no write. */
@@ -84,7 +83,7 @@ interface Decided extends Pick<Change, 'history' | 'firstAdopted'> {
   readonly adopted: Generation | undefined
 }
 
-/** What a Region serves, and what its clusters have said to that. */
+/** The passwords of a Region's applications, and what its clusters have said to them. */
 interface Served {
   readonly logins: readonly Login[]
   /** Whether it has a password for every user, which every target has accepted. */
@@ -100,7 +99,7 @@ interface Served {
 export async function decide(context: Context): Promise<Change> {
   const decided = await decideGeneration(context)
   const goals: Goal[] = []
-  const worked: RegionName[] = []
+  const workingAtStart: RegionName[] = []
   const tried = await allSettled(
     context.regions.map(async (planned) => ({
       planned,
@@ -110,9 +109,9 @@ export async function decide(context: Context): Promise<Change> {
   for (const { planned, served } of tried) {
     const generation = chooseGeneration(context, planned, decided.history)
     if (generation) goals.push(goalOf(context, planned, generation, served, decided))
-    if (served.works && planned.clusters.length > 0) worked.push(planned.region.name)
+    if (served.works && planned.clusters.length > 0) workingAtStart.push(planned.region.name)
   }
-  return { history: decided.history, firstAdopted: decided.firstAdopted, goals, worked }
+  return { history: decided.history, firstAdopted: decided.firstAdopted, goals, workingAtStart }
 }
 
 async function decideGeneration(context: Context): Promise<Decided> {
@@ -141,7 +140,7 @@ async function decideGeneration(context: Context): Promise<Decided> {
       const canAdopt = unknown.length > 0 && emptySlots(settings, current).length === 0
       if (canAdopt && (await sourceAccepts(context, unknown))) adopt()
       if (request.attempt && history.decisions.length === 0) throw noRollbackError(context)
-      const previous = (adopted ?? generationInUse(settings, regions))?.id
+      const previous = (adopted ?? storedPrevious(context, regions, unknown))?.id
       const next = newGeneration(newLogins(settings, current, given.next), clock.now())
       want(next, { kind: 'rotate', previous })
       break
@@ -163,6 +162,15 @@ async function decideGeneration(context: Context): Promise<Decided> {
       break
   }
   return { history, adopted, firstAdopted: wasEmpty ? adopted : undefined }
+}
+
+/** A current password that couldn't be adopted may have replaced a leaked one, which no rollback may restore. */
+function storedPrevious(
+  { family }: Context,
+  regions: readonly Region[],
+  unknown: readonly Login[],
+): Generation | undefined {
+  return unknown.length === 0 ? generationInUse(family.settings, regions) : undefined
 }
 
 function noRollbackError({ family }: Context): LockstepError {
@@ -219,15 +227,37 @@ async function requireAdoptable(context: Context, login: Login): Promise<void> {
   )
 }
 
-/** Tries what a Region serves on each of its clusters. */
-async function tryServed(
+/** Finds out which passwords a Region's applications have, and whether its clusters accept them. */
+async function tryServed(context: Context, planned: RegionPlan, decided: Decided): Promise<Served> {
+  const { settings } = context.family
+  const { region, expected } = planned
+  const served = servedLogins(settings, region)
+  // A failover has tried the Regions that it leaves alone. Only --retry can show more there.
+  if (expected.length === 0 && !refusesAnywhere(planned, served))
+    return { logins: served, works: false, attempts: [] }
+  if (region.secrets.some(({ login }) => login !== null))
+    return tryLogins(context, planned, decided.history, served)
+
+  // No secret has a password. The applications have the one just adopted, or else the last that they were given.
+  const last = generationById(decided.history, region.state.document.serving)
+  if (decided.adopted) {
+    const result = await tryLogins(
+      context,
+      planned,
+      decided.history,
+      loginsOf(settings, decided.adopted),
+    )
+    if (result.works || last === undefined) return result
+  }
+  return tryLogins(context, planned, decided.history, loginsOf(settings, last))
+}
+
+async function tryLogins(
   { family: { settings }, guard }: Context,
   { region, clusters }: RegionPlan,
-  { history, firstAdopted }: Decided,
+  history: History,
+  logins: readonly Login[],
 ): Promise<Served> {
-  // Without a secret, a Region serves its `serving`, which a first adoption is about to fill.
-  const servesAdopted = firstAdopted !== undefined && settings.secret === undefined
-  const logins = servesAdopted ? loginsOf(settings, firstAdopted) : servedLogins(settings, region)
   // In a stopped Region, a change has probably replaced a known password, and trying it would count.
   const isStopped = region.state.document.changing?.stopped
   const toTry = logins.filter((login) => !isStopped || !isKnown(history, login))
@@ -246,11 +276,9 @@ function chooseGeneration(
   planned: RegionPlan,
   history: History,
 ): Generation | undefined {
-  const { region, failsOverTo } = planned
   if (request.action === 'failover') {
     // A retry may have shown that the Region works, or its secret may have changed since the plan.
-    const isStillNeeded = failoverGeneration(settings, planned, region.state.document.inFlight)
-    return isStillNeeded && failsOverTo
+    return needsFailover(settings, planned) ? planned.failsOverTo : undefined
   }
   const wanted = wantedGeneration(history)
   return isLeftPending(settings, request, planned, wanted) ? undefined : wanted
@@ -274,8 +302,7 @@ function goalOf(
     generation,
     logins,
     served: served.logins,
-    worked: served.works,
-    serving: servedGeneration(context, planned, served, decided),
+    servedId: servedGenerationId(context, planned, served, decided),
     before: region.state.document,
     stops: mustStop(planned, served.logins, logins),
     accepted: served.attempts
@@ -291,11 +318,10 @@ function goalOf(
 }
 
 /**
- * Returns the ID of the generation that a Region's applications have. That differs from `serving` if a
- * person has changed their password, and an undo or a failover must not bring the former one back.
- * As in an adoption, a secret alone isn't believed.
+ * Returns the ID of the generation that a Region's applications have. That differs from the state's
+ * `serving` before a first adoption, and after a person has changed their password.
  */
-function servedGeneration(
+function servedGenerationId(
   { family: { settings } }: Context,
   { region, clusters }: RegionPlan,
   { logins, works }: Served,
@@ -303,12 +329,9 @@ function servedGeneration(
 ): string | null {
   const { serving } = region.state.document
   const isRecorded = includesLogins(loginsOf(settings, generationById(history, serving)), logins)
+  if (isRecorded || !works) return serving
   const generation = generationWith(history, logins)
-  if (isRecorded || generation === undefined || emptySlots(settings, logins).length > 0)
-    return serving
-  const isBelieved =
-    generation.id === adopted?.id
-      ? works || settings.secret !== undefined
-      : works && clusters.length > 0
-  return isBelieved ? generation.id : serving
+  // No HSM can vouch for a cold Region's secret, which alone must not choose what a failover sets.
+  if (clusters.length === 0 && generation?.id !== adopted?.id) return serving
+  return generation?.id ?? serving
 }

@@ -4,7 +4,7 @@ import { LockstepError, orError } from '../../common/errors.js'
 import { findUser, userKey } from '../../common/hsm-user.js'
 import type { HsmId, RegionName } from '../../common/ids.js'
 import type { Login } from '../../common/password.js'
-import type { OpenFamily } from '../../family/family.js'
+import type { FamilySettings, OpenFamily } from '../../family/family.js'
 import {
   type Answer,
   type HsmSession,
@@ -28,7 +28,7 @@ import { waitFor } from './waits.js'
 const LOGOUT_POLL_MS = 5_000
 
 /** Some targets of one cluster, which are set in turn. */
-export interface StagePart {
+export interface ClusterTargets {
   readonly cluster: RunningCluster
   readonly targets: readonly Target[]
 }
@@ -106,14 +106,14 @@ export class HsmWriter {
 
   /** Sets and verifies the targets that aren't verified yet: one first, and then the clusters at once. */
   async setClusters(clusters: readonly RunningCluster[]): Promise<void> {
-    const [first] = this.unverifiedParts(clusters)
+    const [first] = this.unverifiedTargets(clusters)
     if (first === undefined) return
-    await this.setPart({ ...first, targets: this.firstTargets(first) })
-    await allSettled(this.unverifiedParts(clusters).map((part) => this.setPart(part)))
+    await this.setTargets({ ...first, targets: this.firstTargets(first) })
+    await allSettled(this.unverifiedTargets(clusters).map((rest) => this.setTargets(rest)))
   }
 
   /** Returns the targets of these clusters that haven't accepted all their passwords yet. */
-  unverifiedParts(clusters: readonly RunningCluster[]): StagePart[] {
+  unverifiedTargets(clusters: readonly RunningCluster[]): ClusterTargets[] {
     return clusters
       .map((cluster) => {
         const targets = cluster.targets.filter((target) => this.verifiedAt([target]) === null)
@@ -136,11 +136,11 @@ export class HsmWriter {
   }
 
   /** Returns the targets that go before all others, so that a change that fails does so in one place. */
-  protected firstTargets({ targets }: StagePart): readonly Target[] {
+  protected firstTargets({ targets }: ClusterTargets): readonly Target[] {
     return targets.slice(0, 1)
   }
 
-  protected async setPart({ cluster, targets }: StagePart): Promise<void> {
+  protected async setTargets({ cluster, targets }: ClusterTargets): Promise<void> {
     for (const target of targets) {
       for (const login of this.goalOf(cluster).logins) {
         const subject = { cluster, target, login }
@@ -201,7 +201,7 @@ export class HsmWriter {
         },
       })
     }
-    if (failure) throw writeError(write, failure)
+    if (failure) throw writeError(this.family, write, failure)
     if (!(await this.#verify(write, 'verified'))) throw refusedError(write.target, write.login)
   }
 
@@ -251,7 +251,7 @@ export class HsmWriter {
           operator.report({ type: 'write', command, user: userKey(login.user), ...whereOf(target) })
         },
       })
-      if (answer.kind === 'unknown') throw writeError(write, answer)
+      if (answer.kind === 'unknown') throw writeError(this.family, write, answer)
       return answer.kind === 'done' ? null : answer
     } catch (error) {
       if (sentAt !== undefined) this.leases.expectLateWrite(target.region, sentAt)
@@ -307,7 +307,11 @@ export class HsmWriter {
   }
 }
 
-function writeError({ target, login }: Write, failure: Failure): LockstepError {
+function writeError(
+  { settings }: OpenFamily,
+  { target, login }: Write,
+  failure: Failure,
+): LockstepError {
   const where = formatWhere(whereOf(target))
   const user = userKey(login.user)
   if (isLoggedIn(failure)) {
@@ -315,11 +319,7 @@ function writeError({ target, login }: Write, failure: Failure): LockstepError {
       'USER_LOGGED_IN',
       `${user} is logged in on ${where}\n${failure.text}`,
       {
-        hints: [
-          login.user.type === 'CU'
-            ? 'Stop every application that uses it. "before-change" in lockstep.yaml can do that.'
-            : "End its sessions of AWS's utility, on every host.",
-        ],
+        hints: [logoutHint(settings, login)],
       },
     )
   }
@@ -327,4 +327,13 @@ function writeError({ target, login }: Write, failure: Failure): LockstepError {
     'WRITE_FAILED',
     `${where} didn't confirm the change of ${user}\n${failure.text}`,
   )
+}
+
+function logoutHint({ alternate, hooks }: FamilySettings, { user }: Login): string {
+  if (user.type !== 'CU') return "End its sessions of AWS's utility, on every host."
+  if (alternate)
+    return 'Restart the applications that still have this user, so that they read the secret again.'
+  return hooks['before-change']
+    ? "Find the client that before-change doesn't stop, and stop it."
+    : 'Stop every application that uses it. "before-change" in lockstep.yaml can do that.'
 }

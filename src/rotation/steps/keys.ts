@@ -10,7 +10,7 @@ import type { LoginGuard } from '../../regions/logins/login-guard.js'
 import { loginsOf } from '../../regions/slots.js'
 import { generationById } from '../../state/history.js'
 import type { Goal } from './decide.js'
-import type { Run } from './run.js'
+import type { Stage } from './run.js'
 
 const SHOWN_COMMANDS = 10
 
@@ -19,7 +19,7 @@ const SHOWN_COMMANDS = 10
  * now. A rollback isn't checked, so that a new key can't block the way back.
  * @throws {LockstepError} `KEYS_MISSING`
  */
-export async function requireSameKeys({ family, history, goals, guard }: Run): Promise<void> {
+export async function requireSameKeys({ family, history, goals, guard }: Stage): Promise<void> {
   const last = history.decisions.at(-1)
   if (!family.settings.alternate || last?.kind === 'rollback') return
   // If a secret is empty, the applications get the user of the previous generation in another way.
@@ -27,22 +27,23 @@ export async function requireSameKeys({ family, history, goals, guard }: Run): P
   await allSettled(goals.map((goal) => compareKeys(goal, goal.served[0] ?? previous, guard)))
 }
 
-/** Returns an error for each cluster of these Regions on which an alternating user sees no key at all. */
-export async function findKeyless(
-  { family, guard }: Run,
+/** Notes each cluster of these Regions on which an alternating user sees no key at all. That stops nothing. */
+export async function noteKeyless(
+  { family, guard, progress }: Stage,
   goals: readonly Goal[],
-): Promise<LockstepError[]> {
-  if (!family.settings.alternate) return []
-  const errors: LockstepError[] = []
-  for (const { clusters, logins } of goals) {
+): Promise<void> {
+  if (!family.settings.alternate) return
+  for (const { region, clusters, logins } of goals) {
     for (const cluster of clusters) {
       for (const login of logins) {
-        const keys = await guard.listKeys(cluster, login)
-        if (keys.length === 0) errors.push(noKeysError(userKey(login.user), cluster))
+        if ((await guard.listKeys(cluster, login)).length > 0) continue
+        progress.issues.push({
+          region: region.name,
+          error: noKeysError(userKey(login.user), cluster),
+        })
       }
     }
   }
-  return errors
 }
 
 async function compareKeys(

@@ -54,7 +54,7 @@ export class Leases {
   }
 
   /** Asks every Region anew, so that no stage begins once another Region is lost. It throws as `confirm` does. */
-  async readAll(): Promise<void> {
+  async confirmAllNow(): Promise<void> {
     await allSettled([...this.#held.values()].map((lease) => lease.readOrRenew()))
   }
 

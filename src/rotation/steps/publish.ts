@@ -6,7 +6,7 @@ import type { OpenFamily } from '../../family/family.js'
 import type { ServedSecret } from '../../regions/served-secret.js'
 import { includesLogins, loginFor } from '../../regions/slots.js'
 import type { Goal } from './decide.js'
-import { inStep, type Run } from './run.js'
+import { inStep, type Stage } from './run.js'
 import { waitFor } from './waits.js'
 
 const VISIBLE_WITHIN_MS = 60_000
@@ -17,18 +17,18 @@ const POLL_MS = 500
  * @returns the goals whose Regions serve them, and the first error of the others
  */
 export async function publish(
-  run: Run,
+  stage: Stage,
 ): Promise<{ published: Goal[]; error: LockstepError | null }> {
   const done = new Set<Goal>()
-  const step = inStep(run, 'publish', () =>
-    allSettled(run.goals.map((goal) => publishRegion(run, goal).then(() => done.add(goal)))),
+  const step = inStep(stage, 'publish', () =>
+    allSettled(stage.goals.map((goal) => publishRegion(stage, goal).then(() => done.add(goal)))),
   )
   const result = await orError(step)
   const error = result instanceof LockstepError ? result : null
-  return { published: run.goals.filter((goal) => done.has(goal)), error }
+  return { published: stage.goals.filter((goal) => done.has(goal)), error }
 }
 
-async function publishRegion(run: Run, goal: Goal): Promise<void> {
+async function publishRegion(stage: Stage, goal: Goal): Promise<void> {
   const { region, generation, logins, served } = goal
   // Another tool may have edited a secret's other keys since the run began.
   await allSettled(region.secrets.map((secret) => secret.refresh()))
@@ -38,13 +38,13 @@ async function publishRegion(run: Run, goal: Goal): Promise<void> {
   // The state comes first, so that a run after a kill restarts the applications. Admins have none.
   await region.state.update((draft) => {
     draft.serving = generation.id
-    draft.changing = { generation: generation.id, stopped: !run.family.settings.ofAdmins }
+    draft.changing = { generation: generation.id, stopped: !stage.family.settings.ofAdmins }
   })
-  await allSettled(outdated.map((secret) => publishSecret(run, secret, logins)))
+  await allSettled(outdated.map((secret) => publishSecret(stage, secret, logins)))
 }
 
 async function publishSecret(
-  { family, leases }: Run,
+  { family, leases }: Stage,
   served: ServedSecret,
   logins: readonly Login[],
 ): Promise<void> {

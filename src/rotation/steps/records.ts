@@ -1,4 +1,4 @@
-// These are a run's writes to the states, in their order. With the lease, a Region gets at most seven.
+// What a run records in the states, in that order. Each write costs a version, of which AWS allows about 100 a day.
 import { allSettled } from '../../common/all-settled.js'
 import { isoTime } from '../../common/clock.js'
 import type { LockstepError } from '../../common/errors.js'
@@ -7,6 +7,7 @@ import { whereOf } from '../../hsm/target.js'
 import { type RegionState, setRefused, setUserRecord } from '../../state/document.js'
 import {
   generationWith,
+  hasLogin,
   hasSameDecision,
   isKnown,
   isPending,
@@ -14,7 +15,7 @@ import {
   wantedGeneration,
 } from '../../state/history.js'
 import type { Goal } from './decide.js'
-import type { Run } from './run.js'
+import type { Run, Stage } from './run.js'
 
 /**
  * Gives the decision to the Regions of the later stages, which makes them pending. Otherwise they
@@ -23,36 +24,43 @@ import type { Run } from './run.js'
 export async function recordDecision(run: Run): Promise<void> {
   const later = run.stages.slice(1).flat()
   const outdated = later.filter(
-    ({ before, serving }) => !hasSameDecision(before, run.history) || before.serving !== serving,
+    ({ before, servedId }) => !hasSameDecision(before, run.history) || before.serving !== servedId,
   )
   await updateEach(outdated, (draft, goal) => storeDecision(draft, run, goal))
 }
 
 /** Writes the decision and `changing` to the stage's states, and marks what will be set as unknown. */
-export function recordBegin(run: Run): Promise<void> {
-  return updateEach(run.goals, (draft, goal) => beginChange(draft, run, goal))
+export function recordBegin(stage: Stage): Promise<void> {
+  return updateEach(stage.goals, (draft, goal) => beginChange(draft, stage, goal))
+}
+
+/** Records that these Regions' applications are about to be stopped after all. */
+export function recordStop(goals: readonly Goal[]): Promise<void> {
+  return updateEach(goals, (draft, { generation }) => {
+    draft.changing = { generation: generation.id, stopped: true }
+  })
 }
 
 /** Records that `after-change` has run and what was verified, so that a failover leaves these Regions alone. */
-export function recordRestart(run: Run, goals: readonly Goal[]): Promise<void> {
+export function recordRestart(stage: Stage, goals: readonly Goal[]): Promise<void> {
   return updateEach(goals, (draft, goal) => {
-    markVerified(draft, run, goal)
+    markVerified(draft, stage, goal)
     draft.serving = goal.generation.id
     draft.changing = { generation: goal.generation.id, stopped: false }
   })
 }
 
 /** Writes what was seen in these Regions, and ends the change there. */
-export function recordEnd(run: Run, goals: readonly Goal[]): Promise<void> {
+export function recordEnd(stage: Stage, goals: readonly Goal[]): Promise<void> {
   return updateEach(goals, (draft, goal) => {
-    markVerified(draft, run, goal)
+    markVerified(draft, stage, goal)
     draft.serving = goal.generation.id
     draft.changing = null
     // After an undo or a failover, the rotation is still to be done here.
     if (isPending(draft)) return
     draft.attempts = 0
     // A cluster that is restored from a backup needs the admin's password of that day.
-    if (!run.family.settings.ofAdmins) pruneHistory(draft)
+    if (!stage.family.settings.ofAdmins) pruneHistory(draft)
   })
 }
 
@@ -65,12 +73,13 @@ export function recordRelease(
   run: Run,
   pause: LockstepError | null,
 ): Promise<Map<RegionName, LockstepError>> {
+  const { last } = run.progress
   return run.leases.release((draft, region) => {
-    const goal = run.goals.find((one) => one.region.name === region)
-    if (goal === undefined || draft.changing === null) return
+    const goal = last?.goals.find((one) => one.region.name === region)
+    if (last === null || goal === undefined || draft.changing === null) return
     draft.changing.error = pause?.code
     // Next to a verified cluster, a password from before lockstep would look as if a person had set it.
-    if (goal.served.every((login) => isKnown(run.history, login))) markVerified(draft, run, goal)
+    if (goal.served.every((login) => isKnown(run.history, login))) markVerified(draft, last, goal)
   })
 }
 
@@ -84,13 +93,14 @@ async function updateEach(
 function storeDecision(draft: RegionState, { history }: Run, goal: Goal): void {
   draft.generations = history.generations
   draft.decisions = history.decisions
-  draft.serving = goal.serving
+  draft.serving = goal.servedId
 }
 
 function beginChange(draft: RegionState, run: Run, goal: Goal): void {
   const { family, history, firstAdopted } = run
   storeDecision(draft, run, goal)
-  draft.serving ??= firstAdopted?.id ?? null
+  if (goal.served.every((login) => hasLogin(firstAdopted, login)))
+    draft.serving ??= firstAdopted?.id ?? null
   draft.changing = { generation: goal.generation.id, stopped: goal.stops }
   // With `alternate`, this lets a rollback return to a user whose applications are still logged in.
   for (const { clusterId, login } of goal.accepted) {
@@ -104,7 +114,7 @@ function beginChange(draft: RegionState, run: Run, goal: Goal): void {
   }
 }
 
-function markVerified(draft: RegionState, { writer, history }: Run, goal: Goal): void {
+function markVerified(draft: RegionState, { writer, history }: Stage, goal: Goal): void {
   const generation = goal.generation.id
   // An undo keeps the refusals of the new password, or each further attempt could add a failed login.
   const forgotten = generation === wantedGeneration(history)?.id ? { refused: [] } : {}

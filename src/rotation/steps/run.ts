@@ -11,20 +11,33 @@ import type { HsmWriter } from './hsm-writer.js'
 import type { Leases } from './leases.js'
 
 /** A change that is under way, with all that its steps share. */
-export interface Run extends Plan, Pick<Change, 'history' | 'firstAdopted' | 'worked'> {
+export interface Run extends Plan, Omit<Change, 'goals'> {
   readonly leases: Leases
   readonly guard: LoginGuard
+  readonly writer: HsmWriter
   /** The goals of all stages, in their order. */
   readonly stages: readonly (readonly Goal[])[]
-  /** The goals of the stage that has begun last, or those of its undo. */
-  goals: readonly Goal[]
-  /** An undo has a writer of its own, which knows nothing of what the stage has verified. */
-  writer: HsmWriter
-  /** The goals, also those of an undo, whose Regions have gone through all steps. */
-  readonly ended: Goal[]
-  /** These two are as in `ChangeResult`. */
-  readonly undone: RegionName[]
-  readonly issues: LockstepError[]
+  readonly progress: {
+    /** The stage or undo that has begun last. */
+    last: Stage | null
+    /** The goals, also those of an undo, whose Regions have gone through all steps. */
+    readonly ended: Goal[]
+    readonly undone: RegionName[]
+    /** The errors for clusters on which an alternating user sees no key. */
+    readonly issues: { readonly region: RegionName; readonly error: LockstepError }[]
+  }
+}
+
+/** A run at one of its stages. An undo is a stage too, with other goals and a writer of its own. */
+export interface Stage extends Run {
+  readonly goals: readonly Goal[]
+}
+
+/** Returns a run's next stage, and notes that it has begun. */
+export function beginStage(run: Run, goals: readonly Goal[], writer = run.writer): Stage {
+  const stage = { ...run, goals, writer }
+  run.progress.last = stage
+  return stage
 }
 
 /** Does some work, and reports it to the operator as a step. */
@@ -35,15 +48,23 @@ export async function inStep<T>({ family }: Plan, step: Step, work: () => Promis
   return result
 }
 
-/** Returns the Regions whose HSMs have accepted their applications' password, unless the run has since seen reason for doubt. */
+/** Tells whether a Region's state says that its applications are stopped. */
+export function isStopped({ region }: Goal): boolean {
+  return region.state.document.changing?.stopped ?? false
+}
+
+/** Returns the Regions that have accepted their applications' password, unless the run has seen reason for doubt since. */
 export function workingRegions(run: Run, pause: LockstepError | null): RegionName[] {
-  const verified = namesOf(run.ended.filter(({ clusters }) => clusters.length > 0))
-  const doubtful = run.goals.filter(
+  const { last, ended, issues } = run.progress
+  const doubtful = (last?.goals ?? []).filter(
     (goal) =>
-      goal.region.state.document.changing?.stopped ||
+      isStopped(goal) ||
       hasCode(pause, 'HSM_UNREACHABLE', 'CLUSTER_UNUSABLE') ||
       refusesAnywhere(goal, servedLogins(run.family.settings, goal.region)),
   )
-  const unchallenged = run.worked.filter((name) => !namesOf(doubtful).includes(name))
-  return [...new Set([...verified, ...unchallenged])]
+  const working = new Set([
+    ...run.workingAtStart.filter((name) => !namesOf(doubtful).includes(name)),
+    ...namesOf(ended.filter(({ clusters }) => clusters.length > 0)),
+  ])
+  return [...working].filter((name) => !issues.some(({ region }) => region === name))
 }

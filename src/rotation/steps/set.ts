@@ -2,23 +2,23 @@ import { requireDistinctAddresses } from '../../clusters/cluster.js'
 import { allSettled } from '../../common/all-settled.js'
 import { type RunningCluster, runningClusters } from '../../regions/targets.js'
 import type { Goal } from './decide.js'
-import { inStep, type Run } from './run.js'
+import { inStep, type Stage } from './run.js'
 
 /** Sets the stage's passwords on every HSM of its Regions, and verifies them by logins. */
-export function setPasswords(run: Run): Promise<void> {
-  const { goals, writer } = run
-  return inStep(run, 'set', async () => {
+export function setPasswords(stage: Stage): Promise<void> {
+  const { goals, writer } = stage
+  return inStep(stage, 'set', async () => {
     // AWS adds and replaces HSMs at any time, from a backup that may have the old password.
     do {
       await writer.setClusters(clustersOf(goals))
-      await refreshClusters(run)
-    } while (writer.unverifiedParts(clustersOf(goals)).length > 0)
+      await refreshClusters(stage)
+    } while (writer.unverifiedTargets(clustersOf(goals)).length > 0)
   })
 }
 
 /** Asks AWS anew which HSMs the stage's Regions have. */
-export async function refreshClusters(run: Run): Promise<void> {
-  const { family, request, sessions, goals } = run
+export async function refreshClusters(stage: Stage): Promise<void> {
+  const { family, request, sessions, goals } = stage
   await allSettled(
     goals.map(async (goal) => {
       const { region } = goal
@@ -31,7 +31,7 @@ export async function refreshClusters(run: Run): Promise<void> {
       )
     }),
   )
-  requireDistinctAddresses(run.regions.flatMap(({ region }) => region.clusters))
+  requireDistinctAddresses(stage.regions.flatMap(({ region }) => region.clusters))
 }
 
 /** Returns the clusters of these Regions that have HSMs. */

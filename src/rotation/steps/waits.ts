@@ -2,6 +2,9 @@ import { isoTime } from '../../common/clock.js'
 import { throwIfInterrupted } from '../../common/errors.js'
 import type { OpenFamily } from '../../family/family.js'
 
+/** What a run waits for after another was killed or cut off. */
+export const LATE_COMMANDS = 'commands of an earlier run that may still arrive'
+
 interface Wait {
   /** The words that complete "Waiting for …". */
   readonly what: string

@@ -24,7 +24,9 @@ const PASSWORDS = {
 /** Renders a plan on one screen. With `verbose`, it names every cluster and HSM. */
 export function renderPlan(plan: PlanSummary, settings: Settings, verbose = false): string {
   const rows = plan.stages.flatMap((stage, index) =>
-    stage.flatMap((region) => rowsOfRegion(index + 1, region, settings, verbose)),
+    stage.flatMap((region) =>
+      rowsOfRegion(index + 1, region, describeApplications(region, plan, settings), verbose),
+    ),
   )
   const head = ['STAGE', 'REGION', 'HSMS', 'COMMAND', 'APPLICATIONS'].map((title) =>
     paint('detail', title),
@@ -72,31 +74,30 @@ function headlineOf({ family, users, password, stages, obstacle }: PlanSummary):
 function rowsOfRegion(
   stage: number,
   change: StageRegion,
-  settings: Settings,
+  applications: string,
   verbose: boolean,
 ): (string[] | string)[] {
   const { region, clusters, commands } = change
   const hsms = clusters.length > 0 ? String(hsmsOf(change).length) : 'cold'
-  const row = [
-    String(stage),
-    region,
-    hsms,
-    commands.join(', ') || '-',
-    describeApplications(change, settings),
-  ]
+  const row = [String(stage), region, hsms, commands.join(', ') || '-', applications]
   const details = clusters.map(
     ({ clusterId, hsmIds }) => `       ${paint('detail', `${clusterId}: ${hsmIds.join(', ')}`)}`,
   )
   return verbose ? [row, ...details] : [row]
 }
 
-function describeApplications(
-  { clusters, stops, publishes }: StageRegion,
-  { hooks }: Settings,
-): string {
-  if (clusters.length === 0) return '-'
-  if (stops) return hooks['before-change'] ? 'stop, then restart' : 'must be stopped'
-  return publishes.length > 0 && hooks['after-change'] ? 'restart' : 'keep running'
+function describeApplications(change: StageRegion, plan: PlanSummary, { hooks }: Settings): string {
+  const { clusters, stops, publishes } = change
+  if (stops && isPasswordOpen(plan)) return 'stop if needed'
+  if (stops && hooks['before-change']) return 'stop, then restart'
+  if (stops && clusters.length > 0) return 'must be stopped'
+  if (publishes.length > 0 && hooks['after-change']) return 'restart'
+  return clusters.length > 0 ? 'keep running' : '-'
+}
+
+/** A repair reads --current-password only after its plan, so it can't tell yet which Regions have that. */
+function isPasswordOpen({ action, password }: PlanSummary): boolean {
+  return action === 'repair' && password === 'current'
 }
 
 function remarksOn({ region, state, obstacle }: RegionSummary, plan: PlanSummary): string[][] {
@@ -139,28 +140,27 @@ function consequencesOf(plan: PlanSummary, settings: Settings): string[][] {
 function describeDowntime(plan: PlanSummary, hooks: Settings['hooks']): string {
   const { action, ofAdmins, pauseBefore } = plan
   if (ofAdmins) return "none for applications. Don't log in as either admin until it has ended."
-  const stages = plan.stages
+  const stages = stoppingStages(plan)
+  const [first, second] = stages
+  if (first === undefined) return "none, unless an HSM refuses the applications' password"
+  if (isPasswordOpen(plan))
+    return "only where the applications or their secret don't have a working copy of that password yet"
+  if (hooks['before-change']) {
+    if (second === undefined) return `before-change stops the applications in ${namesOf(first)}`
+    return 'one stage at a time. The other Regions keep working meanwhile.'
+  }
+  const demand = `stop the applications in ${namesOf(stages.flat())} first`
+  if (action !== 'rotate' || second === undefined || pauseBefore !== null) return demand
+  return `${demand}. To stop one stage at a time instead, add --pause-before ${second[0]?.region}, or set before-change.`
+}
+
+/** Returns, for each stage before the pause, its Regions that have HSMs and whose applications must stop. */
+function stoppingStages({ stages, pauseBefore }: PlanSummary): StageRegion[][] {
+  const pause = stages.findIndex((stage) => stage.some(({ region }) => region === pauseBefore))
+  return stages
+    .slice(0, pause < 0 ? undefined : pause)
     .map((stage) => stage.filter(({ stops, clusters }) => stops && clusters.length > 0))
     .filter((stage) => stage.length > 0)
-  const [first, second] = stages
-  if (first === undefined) return "none, unless a cluster refuses the applications' password"
-  if (hooks['before-change']) {
-    return second === undefined
-      ? `before-change stops the applications in ${namesOf(first)}`
-      : 'one stage at a time. The other Regions keep working meanwhile.'
-  }
-
-  // A failover mostly sets what is served, so a login decides where applications block the write.
-  if (action === 'failover')
-    return `stop the applications in ${namesOf(first)} first, unless they work`
-  const end = plan.stages.findIndex((stage) => stage.some(({ region }) => region === pauseBefore))
-  const untilPause = stages
-    .flat()
-    .filter((one) => end < 0 || plan.stages.slice(0, end).flat().includes(one))
-  if (untilPause.length === 0) return 'none before the pause'
-  const demand = `stop the applications in ${namesOf(untilPause)} first`
-  if (second === undefined || pauseBefore !== null) return demand
-  return `${demand}. To stop one stage at a time instead, add --pause-before ${second[0]?.region}, or set before-change.`
 }
 
 function hsmsOf({ clusters }: StageRegion): string[] {

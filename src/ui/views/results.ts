@@ -1,3 +1,4 @@
+import type { LockstepError } from '../../common/errors.js'
 import { firstLine, formatList } from '../../common/text.js'
 import type { Notice } from '../../notify/notify.js'
 import type { Status } from '../../regions/status.js'
@@ -7,10 +8,15 @@ import type { IdleResult } from '../../rotation/schedule.js'
 import { renderHints, reportOf } from '../errors.js'
 import { marks, paint, type Tone } from '../style.js'
 import { renderTable } from '../table.js'
-import { type Verdict, verdictOn } from './status.js'
+import { renderPause, type Verdict, verdictOn } from './status.js'
 
-/** Says after a pause which Regions work and which are stopped, since that is what matters first. */
-export function describeRegions({ working, stopped, undone, status }: ChangeResult): Verdict[] {
+/** Renders the start of a pause's screen: which Regions work and which are stopped, and then the reason. */
+export function renderPausedChange(result: ChangeResult, error: LockstepError): string {
+  const regions = describeRegions(result).map(({ tone, text }) => `${marks()[tone]} ${text}`)
+  return [...regions, renderPause(error)].join('\n')
+}
+
+function describeRegions({ working, stopped, undone, status }: ChangeResult): Verdict[] {
   const others = status.regions
     .filter(
       ({ state, clusters }) => state === 'unknown' || clusters.some(({ hsms }) => hsms.length > 0),
@@ -28,11 +34,7 @@ export function describeRegions({ working, stopped, undone, status }: ChangeResu
     (names) =>
       `Applications are stopped in ${names}. Don't start them until the change has ended there.`,
   )
-  say(
-    'warning',
-    others,
-    (names) => `Applications weren't left stopped in ${names}, but they may not be able to log in.`,
-  )
+  say('warning', others, (names) => `It isn't known whether applications can work in ${names}.`)
   say(
     'warning',
     undone,

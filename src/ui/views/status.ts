@@ -65,7 +65,7 @@ export function verdictOn({ family, state, regions, wanted }: Status): Verdict {
   if (state === 'unknown') return { tone, text: `${family} can't be read in ${where}` }
   if (state === 'changing') return { tone, text: `${family} has an unfinished change in ${where}` }
   if (state === 'pending')
-    return { tone, text: `${family} has a change that hasn't reached ${where} yet` }
+    return { tone, text: `${family} has a change that is still pending in ${where}` }
   if (state === 'behind') return { tone, text: `${family} is behind in ${where}` }
   if (wanted === null) return { tone, text: `${family} has no password in its state yet` }
   const skipped = nameRegions(regions, (region) => region.state === 'skipped')
@@ -83,13 +83,17 @@ export function verdictOn({ family, state, regions, wanted }: Status): Verdict {
 }
 
 /** Says which password a login has last shown a cluster to have. */
-export function verdictOnCluster(
-  { hsms, verified, refused }: ClusterStatus,
-  status: Status,
-): Verdict {
+export function verdictOnCluster(cluster: ClusterStatus, status: Status): Verdict {
+  const { hsms, verified, refused } = cluster
   if (hsms.length === 0) return { tone: 'unknown', text: 'cold' }
   if (refused.length > 0) return { tone: 'failed', text: `refused ${formatUsers(refused)}` }
-  if (verified === null) return { tone: 'unknown', text: 'password not known' }
+  if (verified === null) {
+    const region = status.regions.find(({ clusters }) => clusters.includes(cluster))
+    return {
+      tone: 'unknown',
+      text: region?.state === 'pending' ? 'not changed yet' : 'password not known',
+    }
+  }
   const tone = verified.generation.id === status.wanted?.id ? 'ok' : 'warning'
   return { tone, text: nameOf(verified.generation, status) }
 }
