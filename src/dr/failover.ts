@@ -80,7 +80,8 @@ export async function failOver(family: OpenFamily, request: FailoverRequest): Pr
   if (!isDeclined && !signal.aborted) {
     regions = await allSettled(
       regions.map(async (before) => {
-        if (!needsRepair(before)) return before
+        // A Region that was silent would cost its timeouts again.
+        if (!before.works && !needsRepair(before)) return before
         const after = await probeRemaining(family, before.region, skip)
         return signal.aborted ? before : after
       }),

@@ -100,7 +100,7 @@ export function servedLogins(
 
 /**
  * Returns the passwords that a Region serves, and that a person or another tool has put there. Until
- * lockstep has verified a cluster or started applications there, an unknown password is only older than
+ * lockstep has verified a cluster or given applications a password there, an unknown password is only older than
  * the state.
  */
 export function loginsSetByHand(
@@ -110,7 +110,8 @@ export function loginsSetByHand(
 ): Login[] {
   const { clusters, serving, changing } = region.state.document
   const isVerified = region.clusters.some(({ clusterId }) => clusters[clusterId]?.verifiedAt)
-  if (!isVerified && (serving === null || changing?.stopped)) return []
+  const isPublishing = changing?.stopped && changing.generation === serving
+  if (!isVerified && (serving === null || isPublishing)) return []
   return servedLogins(settings, region).filter((login) => !isKnown(history, login))
 }
 

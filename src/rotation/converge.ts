@@ -10,7 +10,7 @@ import { includesLogins } from '../regions/slots.js'
 import { AdminWriter } from './admins/admin-writer.js'
 import { decideAdmins } from './admins/decide-admins.js'
 import type { ChangeResult } from './change.js'
-import { bakeTimeOf, refusesAnywhere } from './plan/intent.js'
+import { bakeTimeOf, mustStop, refusesAnywhere } from './plan/intent.js'
 import { safeFrom } from './plan/late-commands.js'
 import type { Plan } from './plan/plan.js'
 import { namesOf, requirePausable, stagesOf } from './plan/stages.js'
@@ -142,7 +142,9 @@ async function stopAndSet(stage: Stage): Promise<void> {
  * @throws {LockstepError} `failure`, if that can't be its cause
  */
 async function stopAndRetry(stage: Stage, failure: LockstepError): Promise<void> {
-  const running = stage.goals.filter((goal) => !goal.stops && refusesAnywhere(goal, goal.served))
+  const running = stage.goals.filter(
+    (goal) => refusesAnywhere(goal, goal.served) && !mustStop(goal, goal.served, goal.logins),
+  )
   const isBlocked =
     hasCode(failure, 'USER_LOGGED_IN', 'WRITE_FAILED') && !stage.leases.expectsLateWrite
   const canStop = stage.family.settings.hooks['before-change'] !== undefined

@@ -512,13 +512,16 @@ describe('a repair', () => {
     expect(world.hsms.accept(USER, OTHER)).toBe(true)
   })
 
-  test.each([
-    'regional',
-    'none',
-  ] as const)('runs no hook for applications that work with a password that a person has set (secrets: %s)', async (secrets) => {
-    const world = await changedByHand({ secrets })
+  test('runs no hook for applications that work with a password that a person has set', async () => {
+    const world = await changedByHand()
     expect((await world.change('repair', withCurrent(world, OTHER))).status.state).toBe('current')
     expect(world.hooks).toEqual([])
+  })
+
+  test('without a secret, lets the hooks deliver a password that a person has set', async () => {
+    const world = await changedByHand({ secrets: 'none' })
+    await world.change('repair', withCurrent(world, OTHER))
+    expect(world.applications.running.get(EU)?.[0]?.password.equals(OTHER)).toBe(true)
   })
 
   test('finishes a first rotation that has paused before it replaced a placeholder', async () => {

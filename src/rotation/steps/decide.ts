@@ -292,7 +292,11 @@ function goalOf(
   decided: Decided,
 ): Goal {
   const { region, clusters, listings } = planned
-  const logins = loginsOf(context.family.settings, generation)
+  const { settings } = context.family
+  const logins = loginsOf(settings, generation)
+  // Without a secret, only the hooks can deliver an adopted password, even if the HSMs have it already.
+  const delivered = servedLogins(settings, region)
+  const needsDelivery = delivered.length > 0 && mustStop(planned, delivered, logins)
   // With CloudHSM CLI, a login doesn't speak for every HSM of the cluster.
   const trusted = context.sessions.client.utility === 'cmu' ? served.attempts : []
   return {
@@ -304,7 +308,7 @@ function goalOf(
     served: served.logins,
     servedId: servedGenerationId(context, planned, served, decided),
     before: region.state.document,
-    stops: mustStop(planned, served.logins, logins),
+    stops: needsDelivery || mustStop(planned, served.logins, logins),
     accepted: served.attempts
       .filter(({ works, cluster }) => works && cluster.isWhole)
       .map(({ cluster, login }) => ({ clusterId: cluster.clusterId, login })),
