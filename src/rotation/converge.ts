@@ -114,6 +114,10 @@ async function carryOut(run: Run): Promise<void> {
     // A failover only needs its Regions to work, with whichever password.
     if (failure && request.action !== 'failover') throw failure
   }
+  if (stages.length > 1) {
+    await run.leases.confirmAllNow()
+    await requireStillUnlocked(run, stages.slice(0, -1).flat())
+  }
 }
 
 /** The earlier stages may have taken hours, in which a Region was lost, a session dropped or an HSM replaced. */
@@ -121,10 +125,25 @@ async function prepareLaterStage(stage: Stage): Promise<void> {
   const { goals, writer, leases } = stage
   // AWS comes first, because its timeout is much shorter than that of a lost Region's HSMs.
   await allSettled([leases.confirmAllNow(), refreshClusters(stage)])
-  await writer.closeIfBroken(clustersOf(goals))
+  await allSettled([
+    writer.closeIfBroken(clustersOf(goals)),
+    requireStillUnlocked(stage, stage.progress.ended),
+  ])
   await writer.logInAdmins(clustersOf(goals))
   // That login may have waited for a signature.
   await leases.confirm(namesOf(stage.regions))
+}
+
+/**
+ * Logs in once more in the Regions of earlier stages, whose applications may have been slow to restart
+ * and lock their user. Only a refusal counts, because these idle sessions may have been dropped.
+ * @throws {LockstepError} `LOGIN_REFUSED`
+ */
+async function requireStillUnlocked({ writer }: Run, goals: readonly Goal[]): Promise<void> {
+  const clusters = clustersOf(goals.filter(isChanged))
+  const errors = await Promise.all(clusters.map((cluster) => orError(writer.verifyAgain(cluster))))
+  const refusal = errors.find((error) => hasCode(error, 'LOGIN_REFUSED'))
+  if (refusal) throw refusal
 }
 
 /** The first half of a stage, which can be undone. A Region's state gets a password before its HSMs. */

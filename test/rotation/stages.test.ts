@@ -148,6 +148,16 @@ describe('the canary', () => {
     expect(world.hsms.accept(USER, FIRST_PASSWORD, EU)).toBe(true)
   })
 
+  test.each([
+    [2, [US, EU]],
+    [3, ALL],
+  ])('if the first Region locks its user only during stage %d, the rotation pauses after that', async (nth, stopped) => {
+    const world = new World({ hooks: true })
+    world.calls.at({ name: 'before-change' }, () => world.hsms.lock(USER, US), nth)
+    const { error, working } = await world.change('rotate')
+    expect([error?.code, stops(world), working]).toEqual(['LOGIN_REFUSED', stopped, [EU, AP]])
+  })
+
   test('a resume repeats a bake time that was killed, and a rollback has none', async () => {
     const world = new World({ hooks: true, settings: { bakeTimeMs: 5 * MINUTE } })
     const rotation = world.startChange('rotate')

@@ -57,14 +57,19 @@ export function isStopped({ region }: Goal): boolean {
 export function workingRegions(run: Run, pause: LockstepError | null): RegionName[] {
   const { last, ended, issues } = run.progress
   const doubtful = (last?.goals ?? []).filter(
-    (goal) =>
-      isStopped(goal) ||
-      hasCode(pause, 'HSM_UNREACHABLE', 'CLUSTER_UNUSABLE') ||
-      refusesAnywhere(goal, servedLogins(run.family.settings, goal.region)),
+    (goal) => isStopped(goal) || hasCode(pause, 'HSM_UNREACHABLE', 'CLUSTER_UNUSABLE'),
   )
-  const working = new Set([
+  const accepted = new Set([
     ...run.workingAtStart.filter((name) => !namesOf(doubtful).includes(name)),
     ...namesOf(ended.filter(({ clusters }) => clusters.length > 0)),
   ])
-  return [...working].filter((name) => !issues.some(({ region }) => region === name))
+  // The plan's listings are left out, since they may show a locked user that the run has unlocked.
+  const refusing = run.regions.filter((planned) =>
+    refusesAnywhere(
+      { ...planned, listings: [] },
+      servedLogins(run.family.settings, planned.region),
+    ),
+  )
+  const broken = [...namesOf(refusing), ...issues.map(({ region }) => region)]
+  return [...accepted].filter((name) => !broken.includes(name))
 }
