@@ -10,7 +10,7 @@ import { includesLogins } from '../regions/slots.js'
 import { AdminWriter } from './admins/admin-writer.js'
 import { decideAdmins } from './admins/decide-admins.js'
 import type { ChangeResult } from './change.js'
-import { bakeTimeOf, mustStop, refusesAnywhere } from './plan/intent.js'
+import { bakeTimeOf, isStopped, mustStop, refusesAnywhere } from './plan/intent.js'
 import { safeFrom } from './plan/late-commands.js'
 import type { Plan } from './plan/plan.js'
 import { namesOf, requirePausable, stagesOf } from './plan/stages.js'
@@ -27,7 +27,7 @@ import {
   recordRestart,
   recordStop,
 } from './steps/records.js'
-import { beginStage, inStep, isStopped, type Run, type Stage, workingRegions } from './steps/run.js'
+import { beginStage, inStep, type Run, type Stage, workingRegions } from './steps/run.js'
 import { clustersOf, refreshClusters, setPasswords } from './steps/set.js'
 import { goalsOfUndo } from './steps/undo.js'
 import { LATE_COMMANDS, waitFor } from './steps/waits.js'

@@ -174,7 +174,7 @@ export function needsFailover(settings: FamilySettings, listed: ListedRegion): b
   const { region } = listed
   const state = region.state.document
   if (loginsSetByHand(settings, region, state).length > 0) return false
-  return state.changing?.stopped || refusesAnywhere(listed, servedLogins(settings, region))
+  return isStopped(listed) || refusesAnywhere(listed, servedLogins(settings, region))
 }
 
 /**
@@ -225,6 +225,11 @@ export function mustStop(
   return isReplaced || isUnserved || isDown(listed, served)
 }
 
+/** Tells whether a Region's state says that its applications are stopped. */
+export function isStopped({ region }: ListedRegion): boolean {
+  return region.state.document.changing?.stopped ?? false
+}
+
 /** Tells whether any target in a Region is known to refuse one of these logins. */
 export function refusesAnywhere(listed: ListedRegion, logins: readonly Login[]): boolean {
   const targets = listed.clusters.flatMap((cluster) => cluster.targets)
@@ -238,7 +243,7 @@ export function bakeTimeOf(settings: FamilySettings, { action }: ChangeRequest):
 
 /** Applications can't work if they're stopped, or a whole cluster refuses them. One HSM of several isn't enough. */
 function isDown(listed: ListedRegion, served: readonly Login[]): boolean {
-  if (listed.region.state.document.changing?.stopped) return true
+  if (isStopped(listed)) return true
   return listed.clusters.some(({ targets }) =>
     served.some((login) => targets.every((target) => refuses(listed, target, login))),
   )

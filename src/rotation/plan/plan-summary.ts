@@ -11,7 +11,7 @@ import { emptySlots, includesLogins, loginsOf } from '../../regions/slots.js'
 import { ifRunning } from '../../state/document.js'
 import { generationWith, isKnown, wantedGeneration } from '../../state/history.js'
 import type { PlanSummary, RegionSummary, StageRegion } from '../change.js'
-import { bakeTimeOf, mustStop, unfinishedAdmins } from './intent.js'
+import { bakeTimeOf, isStopped, mustStop, unfinishedAdmins } from './intent.js'
 import { inFlightOnTaking, safeFrom } from './late-commands.js'
 import { expectedStages, type Plan, type RegionPlan } from './plan.js'
 
@@ -86,7 +86,7 @@ function usualCommands(plan: Plan, planned: RegionPlan, isFirst: boolean): strin
   if (listings.length === 0) return []
   if (plan.sessions.client.utility === 'cloudhsm-cli') return ['user change-password']
   const isKept = includesLogins(servedLogins(settings, region), expected)
-  if (isKept && !region.state.document.changing?.stopped) return ['changePswd where needed']
+  if (isKept && !isStopped(planned)) return ['changePswd where needed']
   const hasQuorum = listings.some(({ needs }) => needs.some(({ kind }) => kind === 'quorum'))
   if (hasQuorum || settings.ofAdmins) return ['changePswd']
   if (!isFirst) return ['syncUser']
@@ -113,10 +113,11 @@ function notesOnWait({ family, request, regions, sessions }: Plan): string[] {
   const waits = regions.map(({ region, expected }) => {
     const { document } = region.state
     const inFlight = inFlightOnTaking(document, now, sessions.client.responseTimeoutMs)
+    const taken = { ...document, inFlight }
     return {
       region: region.name,
-      ms: safeFrom(settings, { ...document, inFlight }, expected) - now,
-      resumeMs: safeFrom(settings, { ...document, inFlight }, wanted) - now,
+      ms: safeFrom(settings, taken, expected) - now,
+      resumeMs: safeFrom(settings, taken, wanted) - now,
     }
   })
   const where = waits.filter(({ ms }) => ms > 0).map(({ region }) => region)

@@ -24,6 +24,7 @@ import {
   currentLogins,
   generationInUse,
   isLeftPending,
+  isStopped,
   type ListedRegion,
   mustStop,
   needsFailover,
@@ -254,15 +255,14 @@ async function tryServed(context: Context, planned: RegionPlan, decided: Decided
 
 async function tryLogins(
   { family: { settings }, guard }: Context,
-  { region, clusters }: RegionPlan,
+  planned: RegionPlan,
   history: History,
   logins: readonly Login[],
 ): Promise<Served> {
   // In a stopped Region, a change has probably replaced a known password, and trying it would count.
-  const isStopped = region.state.document.changing?.stopped
-  const toTry = logins.filter((login) => !isStopped || !isKnown(history, login))
+  const toTry = logins.filter((login) => !isStopped(planned) || !isKnown(history, login))
   const attempts = []
-  for (const cluster of clusters) {
+  for (const cluster of planned.clusters) {
     for (const login of toTry)
       attempts.push({ cluster, login, ...(await guard.tryPassword(cluster, login)) })
   }

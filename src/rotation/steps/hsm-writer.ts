@@ -146,8 +146,7 @@ export class HsmWriter {
         const subject = { cluster, target, login }
         if (await this.#hasAlready(subject)) continue
         // Usually the admin is logged in already. An undo needs it only where it writes.
-        await this.logInAdmins([cluster])
-        const write = { ...subject, session: await this.#adminSession(cluster) }
+        const write = { ...subject, session: await this.#logInAdmin(cluster) }
         if (!(await this.#syncUser(write))) await this.changePassword(write)
       }
       this.markVerified(target)
@@ -269,15 +268,17 @@ export class HsmWriter {
     return isAccepted
   }
 
-  async #logInAdmin(cluster: RunningCluster): Promise<void> {
+  /** Returns the cluster's admin session, and logs in there the first time. */
+  async #logInAdmin(cluster: RunningCluster): Promise<HsmSession> {
     const session = await this.#adminSession(cluster)
-    if (this.#loggedIn.has(session)) return
+    if (this.#loggedIn.has(session)) return session
     await this.guard.admins.logIn(session, cluster)
     // `syncUser` needs the admin on both of its HSMs.
     const origin = this.#originOf(cluster)
     if (origin !== cluster) await this.guard.admins.logIn(session, origin, [origin.targets[0]])
     await session.prepareWrites?.(cluster.targets[0])
     this.#loggedIn.add(session)
+    return session
   }
 
   /** A session remembers the quorum, so `prepareWrites` needn't read it for one cluster after another. */

@@ -55,7 +55,7 @@ export class Leases {
 
   /** Asks every Region anew, so that no stage begins once another Region is lost. It throws as `confirm` does. */
   async confirmAllNow(): Promise<void> {
-    await allSettled([...this.#held.values()].map((lease) => lease.readOrRenew()))
+    await allSettled([...this.#held.values()].map((lease) => lease.confirmNow()))
   }
 
   /** Notes a write without an answer, so that the next run waits until it can't arrive anymore. */
@@ -123,29 +123,23 @@ class Lease {
     this.#renewals = this.#keepRenewing()
   }
 
-  async confirm(): Promise<void> {
-    // A confirmation dates from its request, so a slow answer is outdated when it arrives.
-    for (let attempt = 0; this.clock.now() - this.#confirmedAt > CONFIRMED_FOR_MS; attempt++) {
-      if (attempt === CONFIRM_ATTEMPTS)
-        throw new LockstepError(
-          'AWS_UNREACHABLE',
-          `the state in ${this.state.region} answers too slowly to rule out another run`,
-        )
-      await this.readOrRenew()
-    }
+  /** Callers take turns, so that clusters which are set at once share one read. */
+  confirm(): Promise<void> {
+    return this.#inTurn(async () => {
+      // A confirmation dates from its request, so a slow answer is outdated when it arrives.
+      for (let attempt = 0; this.clock.now() - this.#confirmedAt > CONFIRMED_FOR_MS; attempt++) {
+        if (attempt === CONFIRM_ATTEMPTS)
+          throw new LockstepError(
+            'AWS_UNREACHABLE',
+            `the state in ${this.state.region} answers too slowly to rule out another run`,
+          )
+        await this.#readOrRenew()
+      }
+    })
   }
 
-  readOrRenew(): Promise<void> {
-    return this.#inTurn(async () => {
-      const startedAt = this.clock.now()
-      if (this.#isRenewalDue()) {
-        await this.state.update((draft) => this.#extend(draft))
-        this.#renewedAt = startedAt
-      } else {
-        await this.state.confirmLease()
-      }
-      this.#confirmedAt = startedAt
-    })
+  confirmNow(): Promise<void> {
+    return this.#inTurn(() => this.#readOrRenew())
   }
 
   async release(change: (draft: RegionState) => void): Promise<void> {
@@ -165,8 +159,19 @@ class Lease {
       await this.clock.wait(60_000, signal)
       if (signal.aborted) return
       // The next `confirm` reports a failure.
-      if (this.#isRenewalDue()) await orError(this.readOrRenew())
+      if (this.#isRenewalDue()) await orError(this.confirmNow())
     }
+  }
+
+  async #readOrRenew(): Promise<void> {
+    const startedAt = this.clock.now()
+    if (this.#isRenewalDue()) {
+      await this.state.update((draft) => this.#extend(draft))
+      this.#renewedAt = startedAt
+    } else {
+      await this.state.confirmLease()
+    }
+    this.#confirmedAt = startedAt
   }
 
   #isRenewalDue(): boolean {

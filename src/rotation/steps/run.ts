@@ -3,7 +3,7 @@ import type { RegionName } from '../../common/ids.js'
 import type { Step } from '../../common/operator.js'
 import type { LoginGuard } from '../../regions/logins/login-guard.js'
 import { servedLogins } from '../../regions/region.js'
-import { refusesAnywhere } from '../plan/intent.js'
+import { isStopped, refusesAnywhere } from '../plan/intent.js'
 import type { Plan } from '../plan/plan.js'
 import { namesOf } from '../plan/stages.js'
 import type { Change, Goal } from './decide.js'
@@ -46,11 +46,6 @@ export async function inStep<T>({ family }: Plan, step: Step, work: () => Promis
   const result = await work()
   family.operator.report({ type: 'step-ended', step })
   return result
-}
-
-/** Tells whether a Region's state says that its applications are stopped. */
-export function isStopped({ region }: Goal): boolean {
-  return region.state.document.changing?.stopped ?? false
 }
 
 /** Returns the Regions that have accepted their applications' password, unless the run has seen reason for doubt since. */

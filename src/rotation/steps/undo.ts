@@ -1,7 +1,8 @@
 import { emptySlots, includesLogins, loginsOf } from '../../regions/slots.js'
 import { fallbackGeneration, generationById, isKnown } from '../../state/history.js'
+import { isStopped } from '../plan/intent.js'
 import type { Goal } from './decide.js'
-import { isStopped, type Stage } from './run.js'
+import type { Stage } from './run.js'
 
 /**
  * Returns the goals that bring a failed stage back to the passwords that its applications have, or null
