@@ -1,4 +1,5 @@
 # This folder needs lockstep's tarball, customerCA.crt and lockstep.yaml. The image has no password.
+# Build it with BuildKit, which is the default since Docker 23.
 
 FROM node:24-bookworm-slim AS package
 COPY cloudhsm-lockstep-*.tgz /tmp/lockstep.tgz
@@ -25,12 +26,17 @@ ENV PATH=/opt/lockstep/bin:/usr/local/bin:/usr/bin:/bin TMPDIR=/scratch
 WORKDIR /etc/lockstep
 # Only this folder is written. Without this line, Fargate would mount one that belongs to root.
 VOLUME ["/scratch"]
-# Kubernetes can tell only from a number that this isn't root.
-USER 10001:10001
-RUN /opt/cloudhsm/bin/cloudhsm-cli --version && lockstep --version
 # tini passes SIGTERM to lockstep alone, so AWS's utility can finish its command.
 ENTRYPOINT ["tini", "--", "lockstep"]
 
 # If your clusters have several CAs, put their certificates and your cloudhsm-cli.cfg into this folder too.
 COPY --chmod=644 customerCA.crt *.crt *.cfg /opt/cloudhsm/etc/
+# This lets each session choose its client config without --config. cloudhsm-cli.sh explains how.
+COPY --chmod=755 cloudhsm-cli.sh /opt/cloudhsm/bin/
+RUN cd /opt/cloudhsm/etc && mv cloudhsm-cli.cfg host.cfg && ln -s /proc/self/fd/9 cloudhsm-cli.cfg
+ENV LOCKSTEP_CLOUDHSM_CLI=/opt/cloudhsm/bin/cloudhsm-cli.sh LOCKSTEP_CLOUDHSM_CLI_CONFIG=/opt/cloudhsm/etc/host.cfg
+
+# Kubernetes can tell only from a number that this isn't root.
+USER 10001:10001
+RUN "$LOCKSTEP_CLOUDHSM_CLI" --version && lockstep --version
 COPY --chmod=644 lockstep.yaml /etc/lockstep/

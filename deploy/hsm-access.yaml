@@ -9,20 +9,29 @@ Parameters:
   # A rule can't name a security group of another Region.
   # Keep the ranges small: without mutual TLS, a host that reaches an HSM can erase it without a login.
   Ranges:
-    Type: CommaDelimitedList
-    Description: The IPv4 ranges in which lockstep runs, in all Regions, from /16 to /32
-    AllowedPattern: (\d{1,3}\.){3}\d{1,3}/(1[6-9]|2\d|3[0-2])
+    Type: String
+    Description: Up to ten IPv4 ranges in which lockstep runs, from /16 to /32, with commas between them. Add new ones at the end
+    AllowedPattern: ((\d{1,3}\.){3}\d{1,3}/(1[6-9]|2\d|3[0-2])(,|$)){1,10}
+
+# Rules are named by their position. A name can't have dots, so 10.1.11.0 and 10.11.1.0 would get the same one.
+# The added commas make the list long enough for each position.
+Conditions:
+  Fn::ForEach::Positions:
+    - Position
+    - ['0', '1', '2', '3', '4', '5', '6', '7', '8', '9']
+    - HasRange${Position}: !Not [!Equals [!Select [!Ref Position, !Split [',', !Sub '${Ranges},,,,,,,,,']], '']]
 
 Resources:
   Fn::ForEach::Rules:
-    - Range
-    - !Ref Ranges
-    - Rule&{Range}:
+    - Position
+    - ['0', '1', '2', '3', '4', '5', '6', '7', '8', '9']
+    - Rule${Position}:
         Type: AWS::EC2::SecurityGroupIngress
+        Condition: !Sub HasRange${Position}
         Properties:
           GroupId: !Ref ClusterSecurityGroup
           Description: lockstep
-          CidrIp: !Ref Range
+          CidrIp: !Select [!Ref Position, !Split [',', !Sub '${Ranges},,,,,,,,,']]
           IpProtocol: tcp
           FromPort: 2223
           ToPort: 2223

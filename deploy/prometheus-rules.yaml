@@ -17,7 +17,7 @@ groups:
         expr: last_over_time(lockstep_region_works[35m]) == 0
         labels: { severity: critical }
         annotations:
-          summary: '{{ $labels.region }} refuses the password of {{ $labels.family }}'
+          summary: '{{ $labels.hsm_region }} refuses the password of {{ $labels.family }}'
           description: 'To see what to do, run: lockstep check {{ $labels.family }}'
 
       # A file and a Pushgateway keep their last metrics, so only the time in them shows that the job has stopped.

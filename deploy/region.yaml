@@ -63,7 +63,7 @@ Resources:
     - Secret&{SecretName}:
         Type: AWS::SecretsManager::Secret
         Condition: HasNewSecrets
-        DeletionPolicy: Retain
+        DeletionPolicy: RetainExceptOnCreate
         UpdateReplacePolicy: Retain
         Properties:
           Name: !Ref SecretName
@@ -104,6 +104,12 @@ Resources:
             Effect: Deny
             NotAction: secretsmanager:DescribeSecret
             Resource: !Sub arn:${AWS::Partition}:secretsmanager:*:*:secret:hsm-admin/*
+          # Only Secrets Manager can use this, and only for a secret that the role may read or write.
+          - Sid: UseOwnKeys
+            Effect: Allow
+            Action: [kms:Decrypt, kms:GenerateDataKey]
+            Resource: !Sub arn:${AWS::Partition}:kms:*:${AWS::AccountId}:key/*
+            Condition: { StringLike: { kms:ViaService: secretsmanager.*.amazonaws.com } }
           - Sid: UseOtherAccounts
             Effect: Allow
             Action: sts:AssumeRole
@@ -139,6 +145,12 @@ Resources:
             Effect: Allow
             Action: sns:Publish
             Resource: !Sub arn:${AWS::Partition}:sns:*:${AWS::AccountId}:lockstep
+          # Only Secrets Manager can use this, and only for a secret that the role may read or write.
+          - Sid: UseOwnKeys
+            Effect: Allow
+            Action: [kms:Decrypt, kms:GenerateDataKey]
+            Resource: !Sub arn:${AWS::Partition}:kms:*:${AWS::AccountId}:key/*
+            Condition: { StringLike: { kms:ViaService: secretsmanager.*.amazonaws.com } }
           - Sid: UseOtherAccounts
             Effect: Allow
             Action: sts:AssumeRole
@@ -163,6 +175,9 @@ Resources:
   Logs:
     Type: AWS::Logs::LogGroup
     Condition: HasJobs
+    # These logs are the record of past rotations.
+    DeletionPolicy: RetainExceptOnCreate
+    UpdateReplacePolicy: Retain
     Properties: { LogGroupName: lockstep, RetentionInDays: 400 }
 
   # AWS uses this role to start the tasks, pull their image and write their logs. The containers don't get it.

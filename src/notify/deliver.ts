@@ -47,12 +47,8 @@ async function publish({ family, receiver, place, message, signal }: Delivery): 
   const command = new PublishCommand({
     TopicArn: arn,
     Subject: firstLine(text).slice(0, MAX_SUBJECT_LENGTH),
-    MessageStructure: 'json',
-    Message: JSON.stringify({
-      default: JSON.stringify(message),
-      email: text,
-      sms: firstLine(text),
-    }),
+    // With a MessageStructure, AWS doesn't say what a subscription's filter sees.
+    Message: JSON.stringify(message, null, 2),
     MessageAttributes: { outcome: { DataType: 'String', StringValue: outcome } },
   })
   const client = await family.aws.sns(place)

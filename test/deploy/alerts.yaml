@@ -8,20 +8,29 @@ tests:
       - { series: 'lockstep_ready{family="twice"}', values: 0+0x60 }
       - { series: 'lockstep_check_timestamp_seconds{family="twice"}', values: 0+0x60 }
     promql_expr_test:
-      - expr: &fired count by (alertname, family, region) (count_over_time(ALERTS{alertstate="firing"}[1d]))
+      - expr: &fired count by (alertname, family, hsm_region) (count_over_time(ALERTS{alertstate="firing"}[1d]))
         eval_time: 60m
         exp_samples: [{ labels: '{alertname="LockstepNotReady",family="twice"}', value: 1 }]
 
   - name: a Region that refuses its password fires at once
     interval: 1m
     input_series:
-      - { series: 'lockstep_region_works{family="a",region="us-east-1"}', values: '1' }
-      - { series: 'lockstep_region_works{family="a",region="eu-west-1"}', values: '0' }
+      - { series: 'lockstep_region_works{family="a",hsm_region="us-east-1"}', values: '1' }
+      - { series: 'lockstep_region_works{family="a",hsm_region="eu-west-1",region="us-east-1"}', values: '0' }
       - { series: 'lockstep_check_timestamp_seconds{family="a"}', values: '0' }
     promql_expr_test:
       - expr: *fired
         eval_time: 1m
-        exp_samples: [{ labels: '{alertname="LockstepNotWorking",family="a",region="eu-west-1"}', value: 1 }]
+        exp_samples: [{ labels: '{alertname="LockstepNotWorking",family="a",hsm_region="eu-west-1"}', value: 1 }]
+    alert_rule_test:
+      - alertname: LockstepNotWorking
+        eval_time: 1m
+        exp_alerts:
+          # "region" is that of the host that Prometheus scrapes.
+          - exp_labels: { severity: critical, family: a, hsm_region: eu-west-1, region: us-east-1 }
+            exp_annotations:
+              summary: eu-west-1 refuses the password of a
+              description: 'To see what to do, run: lockstep check a'
 
   - name: a Pushgateway that restarts right after a push fires nothing
     interval: 1m

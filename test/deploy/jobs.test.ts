@@ -212,7 +212,8 @@ function compareWithPolicies(job: Job) {
   const { calls } = recorder
   return {
     denied: calls.filter((call) => !isAllowed(call)),
-    unused: grantsOf(own).filter(({ action, resource }) =>
+    // Only Secrets Manager calls KMS.
+    unused: grantsOf(own.filter(({ Sid }) => Sid !== 'UseOwnKeys')).filter(({ action, resource }) =>
       calls.every((call) => call.action !== action || !matches(resource, call.resource)),
     ),
   }

@@ -5,6 +5,7 @@ import { projectPath } from '../helpers/project.js'
 
 /** A statement of an IAM policy. */
 export interface Statement {
+  readonly Sid?: string
   readonly Effect: 'Allow' | 'Deny'
   readonly Action?: string | string[]
   readonly NotAction?: string
@@ -46,11 +47,14 @@ export function readTemplate(name: string, given: Record<string, string> = {}) {
 /** Decides as IAM does for an identity's policy: it needs an Allow, and any Deny wins. */
 export function allows(policy: readonly Statement[], { action, resource }: Access): boolean {
   const effects = policy
-    .filter(({ Action = '*', NotAction = [], Resource, Condition }) => {
+    .filter(
+      ({ Action = '*', NotAction = [], Resource }) =>
+        matches(Action, action) && !matches(NotAction, action) && matches(Resource, resource),
+    )
+    .map(({ Effect, Condition }) => {
       if (Condition) throw new Error("this test can't evaluate a condition")
-      return matches(Action, action) && !matches(NotAction, action) && matches(Resource, resource)
+      return Effect
     })
-    .map(({ Effect }) => Effect)
   return effects.includes('Allow') && !effects.includes('Deny')
 }
 

@@ -37,8 +37,12 @@ export class Site implements AsyncDisposable {
   }
 
   /** Starts the simulator, and writes the host's files. `settings` are further keys of the family. */
-  static async open(utility: UtilityName, settings: object = {}): Promise<Site> {
-    const site = new Site(await simulate(fleetFor(utility)))
+  static async open(
+    utility: UtilityName,
+    settings: object = {},
+    switches: object = {},
+  ): Promise<Site> {
+    const site = new Site(await simulate({ ...fleetFor(utility), behaviour: switches }))
     const payments = {
       source: 'us-east-1/cluster-aaaaaaaaaaa',
       destinations: ['eu-west-1/cluster-bbbbbbbbbbb'],

@@ -108,17 +108,10 @@ export function callSns(messages: SnsMessage[], call: QueryCall, requestId: stri
     region,
     to,
     subject,
-    message: defaultMessage(call),
+    message: input['Message'] ?? '',
     attributes: attributesOf(call),
   })
   return formatResponse(SNS_NAMESPACE, Action, requestId, { MessageId: randomUUID() })
-}
-
-/** The structure `json` has one message per delivery protocol. */
-function defaultMessage({ input: { Message = '', MessageStructure } }: QueryCall): string {
-  const message: unknown = MessageStructure === 'json' ? JSON.parse(Message).default : Message
-  if (typeof message === 'string') return message
-  throw invalidParameter('Message Structure - No default entry in JSON message body')
 }
 
 function attributesOf({ input }: QueryCall): SnsMessage['attributes'] {

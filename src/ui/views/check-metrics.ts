@@ -26,7 +26,8 @@ export function renderPrometheus({ checkedAt, families }: CheckReport): string {
   const rows = families.flatMap((check) => [
     { labels: labelOf(check), values: measureFamily(check, checkedAt) },
     ...check.regions.map((region) => ({
-      labels: `${labelOf(check)},region="${region.region}"`,
+      // Prometheus would rename a plain `region` if the scraped host has that label too.
+      labels: `${labelOf(check)},hsm_region="${region.region}"`,
       values: measureRegion(region),
     })),
   ])
