@@ -50,7 +50,7 @@ export interface RegionCheck {
   readonly state: Readiness
   /**
    * Whether every target accepted a login with what the Region serves. With `keys`, an alternating
-   * user must also see a key. A cold Region has null.
+   * user must also see a key. A cold Region has null, and a stopped one never true.
    */
   readonly works: boolean | null
   /** Whether every target accepted what was tried, which may be a `--current-password` that isn't served. */
@@ -167,6 +167,9 @@ export async function checkFamily(
     users: settings.users.map(userKey),
     password: status.wanted && { createdAt: status.wanted.createdAt, dueAt: status.dueAt },
     notChecked: [
+      ...(settings.secret === undefined && sources.length === 0
+        ? ["your applications' copy of the password (the logins used the one in lockstep's state)"]
+        : []),
       ...(keys.length > 0 ? [] : ['keys (--keys)']),
       ...(options.adminLogin ? [] : ["the admin's password (--admin-login)"]),
     ],

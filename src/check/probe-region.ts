@@ -1,3 +1,4 @@
+import { describeSingleHsm } from '../clusters/active.js'
 import type { Cluster } from '../clusters/cluster.js'
 import { LockstepError } from '../common/errors.js'
 import { userKey } from '../common/hsm-user.js'
@@ -52,22 +53,31 @@ export async function probeRegion(
     return probe
   }
 
+  for (const message of listed.flatMap((cluster) => describeSingleHsm(cluster) ?? []))
+    findings.add('note', 'ONE_HSM', message)
+
   // The state comes first. If a rotation outdates the secret, a refusal then can't be written.
   const state = await findings.attempt(() => readValidState(family, name))
   const secrets = await findings.attempt(() => readSecrets(family, name))
   if (state && secrets) probe.region = { name, clusters: listed, state, secrets }
 
-  if (state?.document.changing) {
-    findings.add('error', 'UNFINISHED_CHANGE', `a change hasn't ended in ${name}`, [
-      'To see where it is, and how to continue:',
-      probe.commandLine('status'),
-    ])
-  }
+  const changing = state?.document.changing
+  if (changing) reportUnfinished(probe, changing.stopped)
   if (state && !mayLogIn(probe, state, request)) return probe
 
   await tryPasswords(probe, state, request.peers ?? listed, request)
   if (family.settings.alternate) reportKeyless(probe)
+  // Until after-change has succeeded, a login says nothing about the applications.
+  if (probe.works && changing?.stopped) probe.works = null
   return probe
+}
+
+function reportUnfinished({ name, findings, commandLine }: Probe, isStopped: boolean): void {
+  const detail = isStopped ? '\nIts applications may be stopped, or have an old password.' : ''
+  findings.add('error', 'UNFINISHED_CHANGE', `a change hasn't ended in ${name}${detail}`, [
+    'To see where it is, and how to continue:',
+    commandLine('status'),
+  ])
 }
 
 /** Adds a finding if another run is at work, and tells whether logins are safe nevertheless. */

@@ -32,3 +32,12 @@ export function inactiveHsms(cluster: Cluster, skip: readonly string[]): Hsm[] {
 export function inactiveError({ region }: Cluster, { hsmId, state }: Hsm): LockstepError {
   return new LockstepError('CLUSTER_UNUSABLE', `${hsmId} (${region}) is ${state}`)
 }
+
+/**
+ * Says what applications need on a cluster with one active HSM, and returns null for any other.
+ * Source: AWS CloudHSM User Guide, `troubleshoot-key-availability-check`.
+ */
+export function describeSingleHsm(cluster: Cluster): string | null {
+  if (activeHsms(cluster).length !== 1) return null
+  return `${showCluster(cluster)} has only one HSM\nAWS's clients log in there, but use no key by default. Add a second HSM, or set disable_key_availability_check in the applications' client config.`
+}

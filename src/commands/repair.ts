@@ -1,22 +1,31 @@
+import { Flags } from '@oclif/core'
 import { ChangeCommand, type ChangeOutput } from '../ui/change-command.js'
 import { changeFlags, currentPasswordFlag, familyArg } from '../ui/flags.js'
 
 export default class Repair extends ChangeCommand {
   static override summary = 'Set the wanted password on every cluster, and publish it.'
   static override description =
-    'Use it for a Region that was skipped, a cluster that was restored, or a user who is locked. With --current-password, it adopts a password that was changed by hand.'
+    'Use it for a Region that was skipped, a cluster that was restored, or a user who is locked. With --current-password, it adopts a password that was changed by hand. With --restart, it rehearses your hooks.'
   static override examples = [
     'lockstep repair payments',
     'lockstep repair payments --current-password prompt',
+    'lockstep repair payments --restart',
   ]
   static override args = { family: familyArg }
-  static override flags = { ...changeFlags, 'current-password': currentPasswordFlag }
+  static override flags = {
+    ...changeFlags,
+    'current-password': currentPasswordFlag,
+    restart: Flags.boolean({
+      summary: 'Run the hooks in each stage, even if the password already works',
+    }),
+  }
 
   async run(): Promise<ChangeOutput> {
     const { args, flags } = await this.parse(Repair)
     return this.change(args.family, flags, {
       action: 'repair',
       currentPasswords: flags['current-password'],
+      restart: flags.restart,
     })
   }
 }

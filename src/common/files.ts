@@ -1,16 +1,26 @@
 import { randomUUID } from 'node:crypto'
 import type { Stats } from 'node:fs'
-import { link, lstat, open, readFile, rename, unlink } from 'node:fs/promises'
+import { link, lstat, open, readFile, rename, stat, unlink } from 'node:fs/promises'
 import { homedir } from 'node:os'
 import { dirname, join, resolve } from 'node:path'
 import { getSystemErrorMap } from 'node:util'
 import { LockstepError, tryOrNull } from './errors.js'
+import { shellWord } from './text.js'
 
 /** The files of a `file:` state, and the identity that opens them, have such a line. */
 const AGE_FILE = /^(age-encryption\.org\/|AGE-SECRET-KEY-)/m
 
 /** A disk error means that data may be lost. A share that lacks an operation answers with other codes. */
 const DISK_ERRORS = ['EIO', 'ENOSPC', 'EDQUOT']
+
+interface WriteOptions {
+  /** The mode of a file that doesn't exist yet. */
+  readonly mode?: number
+  /** Makes the write fail with the `errnoOf` EEXIST if the file exists. */
+  readonly exclusive?: boolean
+  /** A new file then has mode 0600. An existing one must be private, and keep its owner, group and mode. */
+  readonly isPassword?: boolean
+}
 
 /**
  * Reads a file in UTF-8 or UTF-16.
@@ -38,24 +48,24 @@ export function decodeText(bytes: Uint8Array): string | null {
  * Writes a file so that readers see the old content or the new, even after a crash. It refuses to
  * replace a link, a device, or an age file such as a state. The packages write-file-atomic and
  * atomically follow a link, don't flush the folder, and have no exclusive write.
- * @param options.mode is that of the new file. Without it, a replaced file keeps its mode and, if
- *   this account may set it, its owner.
- * @param options.exclusive makes it fail with the `errnoOf` EEXIST if the file exists
+ * A replaced file keeps its mode and, if this account may set them, its owner and group.
  * @throws {LockstepError} `FILE_UNUSABLE`
  */
 export async function writeFileAtomically(
   path: string,
   content: string | Uint8Array,
-  { mode, exclusive = false }: { readonly mode?: number; readonly exclusive?: boolean } = {},
+  { mode, exclusive = false, isPassword = false }: WriteOptions = {},
 ): Promise<void> {
   const draft = `${path}.${randomUUID()}.tmp`
   try {
     const replaced = exclusive ? null : await requireReplaceable(path)
-    const file = await open(draft, 'wx', mode ?? replaced?.mode)
+    if (replaced && isPassword) await requirePrivate(path, replaced)
+    const file = await open(draft, 'wx', replaced || isPassword ? 0o600 : mode)
     try {
-      if (replaced && mode === undefined) {
+      if (replaced) {
         await file.chown(replaced.uid, replaced.gid).catch(ignoreUnsupported)
         await file.chmod(replaced.mode).catch(ignoreUnsupported)
+        if (isPassword) requireSameAccess(path, replaced, await file.stat())
       }
       await file.writeFile(content)
       await file.sync()
@@ -122,6 +132,29 @@ export async function requireReplaceable(path: string): Promise<Stats | null> {
     })
   }
   return stats
+}
+
+/** Making the file private isn't an option, since that could lock its application out. */
+async function requirePrivate(path: string, { mode, uid }: Stats): Promise<void> {
+  if (mode & 0o006) {
+    throw new LockstepError('FILE_UNUSABLE', `${path} is open to every account`, {
+      hints: ["Make it your application's own file, and then:", `chmod o= ${shellWord(path)}`],
+    })
+  }
+  // In a folder such as /tmp, a stranger may have put the file there in order to get the password.
+  const folder = await stat(dirname(path))
+  if (folder.mode & 0o002 && uid !== process.getuid?.()) {
+    throw new LockstepError('FILE_UNUSABLE', `${path} is another account's, in a shared folder`, {
+      hints: ['Use a folder in which not everyone can create files.'],
+    })
+  }
+}
+
+function requireSameAccess(path: string, old: Stats, draft: Stats): void {
+  if (draft.uid === old.uid && draft.gid === old.gid && draft.mode === old.mode) return
+  throw new LockstepError('FILE_UNUSABLE', `can't keep the owner, group and mode of ${path}`, {
+    hints: ['The file is unchanged. Write it as root, or as an owner who is in its group.'],
+  })
 }
 
 function ignoreUnsupported(error: unknown): void {

@@ -1,6 +1,6 @@
 import { randomInt } from 'node:crypto'
 import { LockstepError } from './errors.js'
-import type { HsmUserRef } from './hsm-user.js'
+import { type HsmUserRef, sameName } from './hsm-user.js'
 import { Secret } from './secret.js'
 
 /** What a login takes. */
@@ -8,6 +8,12 @@ export interface Login {
   readonly user: HsmUserRef
   readonly password: Secret
 }
+
+/** The keys of a user's name and password in a secret's JSON. AWS's samples for Java read the second pair. */
+export const LOGIN_KEYS = [
+  ['username', 'password'],
+  ['HSM_USER', 'HSM_PASSWORD'],
+] as const
 
 /** These characters are invisible or look like a space. A space is invisible too at either end. */
 const INVISIBLE =
@@ -39,6 +45,12 @@ const NEW: readonly Rule[] = [
 /** 28 letters and digits have 166 bits. */
 const GENERATED_LENGTH = 28
 const ALPHABET = 'ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789'
+
+/** Returns the password of this user's PKCS #11 PIN, `USER:PASSWORD`. Any other text stays as it is. */
+export function withoutUserName(text: string, { name }: HsmUserRef): string {
+  const start = `${name}:`
+  return sameName(text.slice(0, start.length), start) ? text.slice(start.length) : text
+}
 
 /** Tells whether an HSM can have this password. Only such a password is ever typed into a utility. */
 export function isTypable(password: Secret): boolean {

@@ -1,6 +1,6 @@
 import { type ChildProcess, type SpawnOptions, spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { closeSync, openSync } from 'node:fs'
+import { closeSync, existsSync, openSync } from 'node:fs'
 import type { Readable } from 'node:stream'
 import { finished } from 'node:stream/promises'
 import { setImmediate, setTimeout as sleep } from 'node:timers/promises'
@@ -13,8 +13,18 @@ import { Secret } from './secret.js'
  */
 export const terminalDescriptors = new Set<number>()
 
-/** How long output may still arrive after a command has exited. */
-const LAST_OUTPUT_MS = 100
+/** How long to wait for the last output, if an application in the background keeps the pipe open. */
+const LAST_OUTPUT_MS = 1000
+
+/**
+ * Node connects a child through sockets, which can't be opened as /dev/stdin or /dev/stdout. So bash
+ * puts a real pipe in between, in each direction. The output's pipe must outlive a Ctrl-C, or an
+ * application in the background would lose it.
+ */
+const REAL_PIPES = `exec < <(/bin/cat) > >(trap '' INT TERM; exec /bin/cat)`
+const BASH = '/bin/bash'
+
+const REDIRECTIONS = { stdout: '2>/dev/null', stderr: '2>&1 >/dev/null', shown: '2>&1' }
 
 /** How one of the operator's commands is run. */
 export interface ShellOptions {
@@ -22,8 +32,8 @@ export interface ShellOptions {
   readonly variables?: NodeJS.ProcessEnv
   readonly cwd?: string | undefined
   readonly input?: Secret | Uint8Array
-  /** Whether stdout and stderr are copied to lockstep's stderr. Otherwise nothing is shown. */
-  readonly showOutput?: boolean
+  /** Which stream the result gets, by default stdout. With `shown`, both go to lockstep's stderr instead. */
+  readonly output?: keyof typeof REDIRECTIONS
   /** The shell gets SIGTERM when this aborts. */
   readonly signal?: AbortSignal
 }
@@ -32,8 +42,7 @@ export interface ShellOptions {
 export interface ShellResult {
   /** The error continues "the command …", and never quotes output. It's null after success. */
   readonly error: string | null
-  /** The output is empty with `showOutput`. */
-  readonly stdout: Buffer
+  readonly output: Buffer
 }
 
 /**
@@ -42,11 +51,12 @@ export interface ShellResult {
  * application closes its output.
  */
 export async function runShell(command: string, options: ShellOptions): Promise<ShellResult> {
-  const { variables, cwd, input, showOutput, signal } = options
+  const { variables, cwd, input, output = 'stdout', signal } = options
+  const isShown = output === 'shown'
   // As with nohup: if lockstep leads its terminal's session, its exit sends SIGHUP to all children.
-  const script = `trap '' HUP; exec /bin/sh -c "$0" 2>${showOutput ? '&1' : '/dev/null'}`
+  const [shell, ...args] = shellFor("trap '' HUP", `exec /bin/sh -c "$0" ${REDIRECTIONS[output]}`)
   // An application that inherited lockstep's own stderr would keep cron or tee waiting.
-  const child = spawnWithoutTerminals('/bin/sh', ['-c', script, command], ['pipe', 'pipe'], {
+  const child = spawnWithoutTerminals(shell, [...args, command], ['pipe', 'pipe'], {
     env: { ...process.env, ...variables },
     cwd,
     signal,
@@ -57,13 +67,19 @@ export async function runShell(command: string, options: ShellOptions): Promise<
   let isLineOpen = false
   child.stdout?.on('data', (chunk: Buffer) => {
     isLineOpen = !chunk.toString().endsWith('\n')
-    if (showOutput) process.stderr.write(chunk)
+    if (isShown) process.stderr.write(chunk)
     else chunks.push(chunk)
   })
   const error = await waitForExit(child)
   if (child.stdout) await releasePipe(child.stdout)
-  if (showOutput && isLineOpen) process.stderr.write('\n')
-  return { error, stdout: Buffer.concat(chunks) }
+  if (isShown && isLineOpen) process.stderr.write('\n')
+  return { error, output: Buffer.concat(chunks) }
+}
+
+/** Returns the shell that starts a command. With `--norc` and `-p`, bash runs no code of the host's. */
+function shellFor(first: string, last: string): [shell: string, ...args: string[]] {
+  if (!existsSync(BASH) || !existsSync('/dev/fd')) return ['/bin/sh', '-c', `${first}; ${last}`]
+  return [BASH, '--norc', '-p', '-c', `${first}; ${REAL_PIPES}; ${last}`]
 }
 
 async function waitForExit(child: ChildProcess): Promise<string | null> {
@@ -79,8 +95,9 @@ async function waitForExit(child: ChildProcess): Promise<string | null> {
 /** Reads the last output. If an application has the pipe, `cat` reads on, or SIGPIPE would kill it. */
 async function releasePipe(pipe: Readable): Promise<void> {
   const ended = finished(pipe, { writable: false }).catch(() => undefined)
+  const timer = sleep(LAST_OUTPUT_MS, null, { ref: false })
   // After the timer, the event loop polls the pipe once more, however busy the host is.
-  await Promise.race([ended, sleep(LAST_OUTPUT_MS).then(() => setImmediate())])
+  await Promise.race([ended, timer.then(() => setImmediate())])
   if (pipe.readableEnded || pipe.destroyed) return
   spawnWithoutTerminals('/bin/cat', [], [pipe], { detached: true, cwd: '/', env: {} })
     .on('error', () => undefined)

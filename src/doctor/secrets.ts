@@ -1,28 +1,24 @@
-import type { Place } from '../aws/aws.js'
 import { AwsSecret } from '../aws/secret.js'
 import { LockstepError, orError } from '../common/errors.js'
 import type { RegionName } from '../common/ids.js'
-import type { OpenFamily, PasswordSource } from '../family/family.js'
+import type { OpenFamily } from '../family/family.js'
 import { parseSecretSource, readPassword } from '../family/password-source.js'
-import { adminPlaces } from '../family/settings.js'
+import { type AdminPlace, adminPlaces } from '../family/settings.js'
 import { readValidState } from '../regions/region.js'
-import { ServedSecret, secretsOf } from '../regions/served-secret.js'
-import type { Slot } from '../regions/slots.js'
+import { readSecret, type ServedSecret, secretsOf } from '../regions/served-secret.js'
 import { type Observation, observe } from './observation.js'
 
 /** Reads a Region's state and secrets. The hint for a missing one is AWS's command that creates it. */
 export function observeSecrets(family: OpenFamily, region: RegionName): Promise<Observation[]> {
   return Promise.all([
     observe('state', region, checkState(family, region)),
-    ...secretsOf(family, region).map(({ secret, slot }) =>
-      observe('secret', region, checkSecret(secret, slot)),
+    ...secretsOf(family, region).map((named) =>
+      observe('secret', region, readSecret(named).then(describeSecret)),
     ),
     ...(family.admins ? [observe('admin', region, checkState(family.admins, region))] : []),
     ...adminPlaces(family.settings, region)
       .filter(({ adminPassword }) => adminPassword.kind === 'secretsmanager')
-      .map((member) =>
-        observe('admin', region, checkAdminSecret(family, member, member.adminPassword)),
-      ),
+      .map((member) => observe('admin', region, checkAdminSecret(family, member))),
   ])
 }
 
@@ -37,24 +33,19 @@ async function checkState(family: OpenFamily, region: RegionName): Promise<strin
   return `${value} can be read`
 }
 
-async function checkSecret(secret: AwsSecret, slot: Slot): Promise<string> {
-  const served = new ServedSecret(secret, slot, await secret.describe())
-  await served.refresh()
-  return served.login
+function describeSecret({ secret, login }: ServedSecret): string {
+  return login
     ? `${secret.name} can be read`
     : `${secret.name} is empty until a rotation or a repair`
 }
 
-async function checkAdminSecret(
-  { aws, operator }: OpenFamily,
-  place: Place,
-  source: PasswordSource,
-): Promise<string> {
+async function checkAdminSecret({ aws, operator }: OpenFamily, place: AdminPlace): Promise<string> {
+  const { admin: user, adminPassword: source } = place
   const { id, key, region } = parseSecretSource(source.value)
   const secret = new AwsSecret(aws, place, id)
   const isArn = region !== undefined
   if (isArn || (await secret.read()) !== null) {
-    await readPassword(source, { label: "the admin's password", operator, aws, place })
+    await readPassword(source, { label: "the admin's password", user, operator, aws, place })
     return `${id} can be read`
   }
   const exists = !((await orError(secret.describe())) instanceof LockstepError)

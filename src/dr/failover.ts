@@ -98,6 +98,10 @@ async function probeRemaining(
   const listed = await orError(family.listClusters(name))
   const keys = family.settings.alternate
   const probe = await probeRegion(family, name, { listed, skip, keys, isFailover: true })
+  if (probe.works && family.settings.secret === undefined) {
+    const message = "the logins used the password in lockstep's state, not your applications' copy"
+    probe.findings.add('note', 'NOT_CHECKED', message)
+  }
   const restorePoints = probe.hsmCount === 0 ? await checkBackups(probe) : []
   return {
     region: probe.name,

@@ -26,6 +26,7 @@ export async function buildRunbook(family: OpenFamily): Promise<string> {
   const { members, regions, users, state } = settings
   const clusters = await listReachableClusters(family)
   const places = describePlaces(family)
+  const secrets = regions.flatMap((region) => secretsOf(family, region))
   const facts = {
     family: settings.name,
     day: formatDay(isoTime(family.clock.now())),
@@ -46,7 +47,7 @@ export async function buildRunbook(family: OpenFamily): Promise<string> {
       .flat()
       .map(({ name }) => name)
       .join(', '),
-    secrets: secretsOf(family, members[0].region).map(({ secret }) => shellWord(secret.name)),
+    secrets: [...new Set(secrets.map(({ secret }) => shellWord(secret.name)))],
     stateFolder: state.kind === 'file' && state.value,
     // Mustache calls the returned function with the text between `{{#run}}` and `{{/run}}`.
     run: () => (command: string) => family.commandLine(command),

@@ -32,7 +32,7 @@ export class AdminPasswords {
     const scope = sharing.length === this.clusters.length ? this.name : cutShort(sharing)
     const label = `the password of ${cluster.admin.name} (${scope})`
     return cached(this.#reads, label, () =>
-      readPassword(source, { label, ...this.readers, place: cluster }),
+      readPassword(source, { label, user: cluster.admin, ...this.readers, place: cluster }),
     )
   }
 

@@ -3,7 +3,7 @@ import { sameName } from '../common/hsm-user.js'
 import type { FamilySettings } from './family.js'
 import { parseSecretSource } from './password-source.js'
 import type { FamilyEntry } from './schema.js'
-import { placeOf } from './settings.js'
+import { placeOf, secretIn } from './settings.js'
 
 /** A key whose value is well-formed, but doesn't fit the other settings. */
 interface Conflict {
@@ -32,6 +32,7 @@ export function findConflict(
 ): Conflict | null {
   return (
     findContradiction(family) ??
+    findSecretMistake(family) ??
     findStageMistake(family) ??
     findAdminContradiction(family) ??
     findCollision(family, all)
@@ -39,7 +40,7 @@ export function findConflict(
 }
 
 function findContradiction(family: FamilySettings): Conflict | null {
-  const { members, users, alternate, secret, utility } = family
+  const { members, users, alternate, utility } = family
   const repeated = members.find((a) => a !== members.find((b) => a.clusterId === b.clusterId))
   if (repeated) {
     const key = repeated.role === 'cold' ? 'cold' : 'destinations'
@@ -57,11 +58,21 @@ function findContradiction(family: FamilySettings): Conflict | null {
   if (alternate && utility === 'cmu') {
     return { key: 'utility', message: "alternate needs cloudhsm-cli, to compare the users' keys" }
   }
-  if (alternate && secret?.includes('{user}')) {
-    return { key: 'secret', message: "secret can't have {user}, since alternating users share it" }
-  }
-  if (!alternate && users.length > 1 && secret?.includes('{user}') === false) {
-    return { key: 'secret', message: 'secret needs {user}, since each user has its own' }
+  return null
+}
+
+function findSecretMistake({ members, users, alternate, secret }: FamilySettings): Conflict | null {
+  const key = 'secret'
+  const names = [secret, ...members.map((member) => member.secret)].flatMap((name) => name ?? [])
+  if (alternate && names.some((name) => name.includes('{user}')))
+    return { key, message: "secret can't have {user}, since alternating users share it" }
+  if (!alternate && users.length > 1 && names.some((name) => !name.includes('{user}')))
+    return { key, message: 'secret needs {user}, since each user has its own' }
+  for (const member of members) {
+    if (names.length > 0 && member.secret === undefined)
+      return { key, message: `secret is missing for ${member.clusterId}` }
+    if (members.some((other) => other.region === member.region && other.secret !== member.secret))
+      return { key, message: `the clusters in ${member.region} must have the same secret` }
   }
   return null
 }
@@ -118,10 +129,9 @@ function listUses(family: FamilySettings): Use[] {
 }
 
 function listRegionUses(family: FamilySettings): Use[] {
-  const { state, secret, users, adminState } = family
+  const { state, users, adminState } = family
   const group = adminGroup(family)
   const uses: Use[] = []
-  const secrets = new Set(users.flatMap(({ name }) => secret?.replaceAll('{user}', name) ?? []))
   if (state.kind === 'file') uses.push({ key: 'state', resource: state.value })
   if (adminState?.kind === 'file')
     uses.push({ key: 'admin-state', resource: adminState.value, group })
@@ -138,6 +148,8 @@ function listRegionUses(family: FamilySettings): Use[] {
         group,
       })
     }
+    const secret = secretIn(family, region)
+    const secrets = new Set(users.flatMap(({ name }) => secret?.replaceAll('{user}', name) ?? []))
     for (const name of secrets)
       uses.push({ key: 'secret', resource: `${name} in ${region}`, account })
   }

@@ -25,6 +25,8 @@ export interface Member extends Place {
   readonly role: 'source' | 'destination' | 'cold'
   readonly admin: HsmUserRef
   readonly adminPassword: PasswordSource
+  /** The clusters of one Region have the same secret. */
+  readonly secret?: string | undefined
 }
 
 /** Where a state is kept. `value` is the secret's name, or the folder. */
@@ -65,7 +67,10 @@ export interface FamilySettings {
   /** Marks the settings of `OpenFamily.admins`, whose `users` are the two admins. */
   readonly ofAdmins?: boolean
   readonly stateKey: PasswordSource
-  /** The secret's name has `{user}` if several users rotate together, and never with `alternate`. */
+  /**
+   * The secret's name in a Region without its own: see `secretIn`. It has `{user}` if several users
+   * rotate together, and never with `alternate`.
+   */
   readonly secret?: string | undefined
   readonly hooks: Readonly<Record<HookName, string | undefined>>
   /** The order of a change, as far as lockstep.yaml sets it. No Region is named twice. */
@@ -121,7 +126,7 @@ export interface OpenFamily {
    */
   readPassword(
     source: PasswordSource,
-    options: { readonly label: string; readonly region: RegionName; readonly isNew?: boolean },
+    options: Readonly<{ label: string; user: HsmUserRef; region: RegionName; isNew?: boolean }>,
   ): Promise<Secret>
   /** Reads a cluster's `admin-password`. Clusters that share a source share one read or prompt. */
   readAdminPassword(cluster: Omit<Member, 'role'>): Promise<Secret>
@@ -132,7 +137,7 @@ export interface OpenFamily {
    * @throws {LockstepError} `HOOK_FAILED`
    */
   runHook(name: HookName, scope: HookScope): Promise<void>
-  /** Runs a command of lockstep.yaml in that file's folder, without the variables that have passwords. */
+  /** Runs a command of lockstep.yaml in that file's folder, without `CLOUDHSM_PIN`. */
   runCommand(command: string, options: ShellOptions): Promise<ShellResult>
   /** Writes a command to paste, such as `lockstep repair payments --retry`, with `--file` if it's needed. */
   commandLine(command: string, ...flags: string[]): string

@@ -8,7 +8,7 @@ import { describeClusters } from '../clusters/describe.js'
 import { cached } from '../common/cached.js'
 import { type Clock, systemClock } from '../common/clock.js'
 import { hasCode, LockstepError } from '../common/errors.js'
-import { sameUser, userKey } from '../common/hsm-user.js'
+import { type HsmUserRef, sameUser, userKey } from '../common/hsm-user.js'
 import type { ClusterId, RegionName } from '../common/ids.js'
 import type { Operator } from '../common/operator.js'
 import type { Secret } from '../common/secret.js'
@@ -90,8 +90,6 @@ class Family implements OpenFamily {
   readonly #signatures: SignatureCollector
   /** AWS's last answers by `placeKey`, with the clusters of other families too. */
   readonly #listings = new Map<string, readonly Cluster[]>()
-  /** Hooks don't get the variables that these sources name. */
-  readonly #passwordSources: PasswordSource[]
 
   constructor(
     readonly settings: FamilySettings,
@@ -109,10 +107,6 @@ class Family implements OpenFamily {
       operator,
       this.runCommand.bind(this),
     )
-    this.#passwordSources = [
-      ...members.map(({ adminPassword }) => adminPassword),
-      ...flags.map(({ source }) => source),
-    ]
     this.admins = this.#openAdmins()
   }
 
@@ -187,9 +181,8 @@ class Family implements OpenFamily {
 
   readPassword(
     source: PasswordSource,
-    options: { label: string; region: RegionName; isNew?: boolean },
+    options: { label: string; user: HsmUserRef; region: RegionName; isNew?: boolean },
   ): Promise<Secret> {
-    this.#passwordSources.push(source)
     return readPassword(source, {
       ...options,
       ...this.#readers,
@@ -213,7 +206,7 @@ class Family implements OpenFamily {
       LOCKSTEP_USERS: users.map(userKey).join(' '),
       LOCKSTEP_GENERATION: generation,
     }
-    const { error } = await this.runCommand(command, { variables, showOutput: true })
+    const { error } = await this.runCommand(command, { variables, output: 'shown' })
     if (error !== null) throw new LockstepError('HOOK_FAILED', `${name} ${error}`)
   }
 
@@ -224,10 +217,6 @@ class Family implements OpenFamily {
       LOCKSTEP_FILE: file,
       LOCKSTEP_FAMILY: name,
       CLOUDHSM_PIN: undefined,
-    }
-    // The variable of `state-key` stays, because `password get` needs it.
-    for (const { kind, value } of this.#passwordSources) {
-      if (kind === 'env') variables[value] = undefined
     }
     const run = this.options.services?.runShell ?? runShell
     return run(command, { ...options, variables, cwd: dirname(file) })

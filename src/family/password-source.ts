@@ -5,9 +5,15 @@ import { AwsSecret } from '../aws/secret.js'
 import { readClusterRef } from '../clusters/cluster.js'
 import { LockstepError, parseJson, throwIfInterrupted } from '../common/errors.js'
 import { decodeText, othersMay, readText, resolvePath } from '../common/files.js'
+import { type HsmUserRef, sameName, userName } from '../common/hsm-user.js'
 import type { RegionName } from '../common/ids.js'
 import type { Operator } from '../common/operator.js'
-import { requireNewPassword, requireTypable } from '../common/password.js'
+import {
+  LOGIN_KEYS,
+  requireNewPassword,
+  requireTypable,
+  withoutUserName,
+} from '../common/password.js'
 import { Secret } from '../common/secret.js'
 import { runShell } from '../common/shell.js'
 import { firstLine, shellWord } from '../common/text.js'
@@ -20,6 +26,9 @@ export const PASSWORD_SOURCE =
 /** The forms of a source, as errors list them. */
 export const SOURCE_FORMS = 'prompt, env:NAME, file:PATH, command:CMD or secretsmanager:NAME[#KEY]'
 
+/** The variables that `hideFromChildren` has taken out of the environment. */
+const hiddenVariables = new Map<string, string>()
+
 /** One `--admin-password`. Without a cluster, it's for all that have no flag of their own. */
 export interface AdminPassword {
   readonly clusterId: string | null
@@ -30,6 +39,8 @@ export interface AdminPassword {
 export interface ReadOptions {
   /** The label names the password in prompts and errors, for example `the password of admin`. */
   readonly label: string
+  /** The user whose password it must be, if the source names one. */
+  readonly user?: HsmUserRef
   /** A new password is asked for twice, and has stricter rules. */
   readonly isNew?: boolean
   readonly operator: Operator
@@ -56,13 +67,28 @@ export function parsePasswordSource(text: string, folder?: string): PasswordSour
 }
 
 /**
+ * Takes the variable of an `env:` source out of this process's environment, so that no child inherits
+ * it, not even the `credential_process` that AWS's SDK starts. The source can still be read. Call it
+ * as soon as an HSM password's source is known, since a run may fail and notify before it reads that.
+ */
+export function hideFromChildren(source: PasswordSource): PasswordSource {
+  const text = process.env[source.value]
+  if (source.kind === 'env' && text !== undefined) {
+    hiddenVariables.set(source.value, text)
+    delete process.env[source.value]
+  }
+  return source
+}
+
+/**
  * Parses `[CLUSTER=]SOURCE`. A path or a command may contain `=` too.
  * @throws {LockstepError} `USAGE`
  */
 export function parseAdminPassword(text: string): AdminPassword {
   const [, prefix = '', rest = ''] = /^([\w/-]+)=(.*)$/s.exec(text) ?? []
   const clusterId = readClusterRef(prefix)?.clusterId ?? null
-  return { clusterId, source: parsePasswordSource(clusterId === null ? text : rest) }
+  const source = parsePasswordSource(clusterId === null ? text : rest)
+  return { clusterId, source: hideFromChildren(source) }
 }
 
 /** Splits a `KIND:VALUE` whose form has been checked. */
@@ -82,12 +108,17 @@ export function parseSecretSource(value: string): {
 }
 
 /**
- * Reads a password that an HSM could have. It's the first line, since `pass` keeps notes below it.
+ * Reads a password that an HSM could have. It's the first line, since `pass` keeps notes below it. If
+ * that line is the user's PIN, it's the part after the colon.
  * @throws {LockstepError} `PASSWORD_UNUSABLE`, or what a prompt or AWS throws
  */
 export async function readPassword(source: PasswordSource, options: ReadOptions): Promise<Secret> {
-  const text = await readSource(source, options)
-  const password = new Secret(firstLine(text.reveal()))
+  const line = firstLine((await readSource(hideFromChildren(source), options)).reveal())
+  const { user } = options
+  const password = new Secret(user ? withoutUserName(line, user) : line)
+  // An admin's secret may have an old password with a colon, but an application's then has a PIN.
+  if (source.kind === 'secretsmanager' && user?.type === 'CU' && /^\w+:/.test(password.reveal()))
+    throw unreadable(options, "the secret has another user's PIN")
   if (options.isNew) requireNewPassword(password, options.label)
   else requireTypable(password, options.label)
   return password
@@ -114,7 +145,7 @@ async function readPrompt(_: PasswordSource, options: ReadOptions): Promise<stri
 }
 
 function readVariable({ value: name }: PasswordSource, options: ReadOptions): string {
-  const text = process.env[name]
+  const text = process.env[name] ?? hiddenVariables.get(name)
   if (typeof text === 'string') return text
   // With `env:$NAME`, the shell has put the password in the name's place.
   const shown = /^[A-Z_]+\d?$/.test(name) ? name : 'its variable'
@@ -149,9 +180,9 @@ async function readCommand(
 ): Promise<string> {
   const { signal } = options.operator
   const run = options.runShell ?? runShell
-  const { error, stdout } = await run(value, { cwd: folder, signal })
+  const { error, output } = await run(value, { cwd: folder, signal })
   throwIfInterrupted(signal)
-  if (error === null) return decodeText(stdout) ?? ''
+  if (error === null) return decodeText(output) ?? ''
   const hint = 'Its output may have a password, so run it yourself to see why.'
   throw unreadable(options, `the command ${error}`, hint)
 }
@@ -166,10 +197,17 @@ async function readSecret({ value }: PasswordSource, options: ReadOptions): Prom
   const text = version.text.reveal().replace(/^\ufeff/, '')
   const json = /^\s*\{/.test(text) ? (parseJson(text) as Record<string, unknown> | null) : null
   if (json === null && key === undefined) return text
-  const found = json?.[key ?? 'password']
-  if (typeof found === 'string') return found
-  const hint = `Name the key as in secretsmanager:${id}#KEY.`
-  throw unreadable(options, `${id} in ${region} has no key "${key ?? 'password'}"`, hint)
+  const passwordKey = key ?? 'password'
+  const found = json?.[passwordKey]
+  if (typeof found !== 'string') {
+    const hint = `Name the key as in secretsmanager:${id}#KEY.`
+    throw unreadable(options, `${id} in ${region} has no key "${passwordKey}"`, hint)
+  }
+  const [nameKey = ''] = LOGIN_KEYS.find((keys) => keys[1] === passwordKey) ?? []
+  const name = json?.[nameKey]
+  if (options.user && typeof name === 'string' && !sameName(userName(name), options.user.name))
+    throw unreadable(options, `"${nameKey}" in ${id} in ${region} names another user`)
+  return found
 }
 
 function unreadable({ label }: ReadOptions, reason: string, ...hints: string[]): LockstepError {

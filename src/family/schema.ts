@@ -20,6 +20,10 @@ const state = matching(
   /^(secretsmanager:([\w/+=.@-]|\{family\})+|file:.+)$/,
   'file:DIR or secretsmanager:NAME, not an ARN',
 )
+const secret = matching(
+  /^([\w/+=.@-]|\{family\}|\{user\})+$/,
+  "a secret's name, such as hsm/{family}/{user}, not an ARN",
+)
 const roleArn = matching(/^arn:[\w-]+:iam::\d{12}:role\/\S+$/, 'the ARN of an IAM role')
 const receiver = matching(
   /^(sns:(arn:[\w-]+:sns:[a-z\d-]+:\d{12}:)?([\w-]|\{family\})+|webhook:(https?:\/\/[^\s/@]+(\/\S*)?|env:\w+|file:.+|secretsmanager:([\w/+=.@:-]|\{family\})+(#.+)?)|command:[^\0]+)$/,
@@ -54,6 +58,7 @@ export const clusterSchema = z
     'role-arn': roleArn.optional(),
     admin: admin.optional(),
     'admin-password': passwordSource.optional(),
+    secret: secret.optional(),
   })
   .meta({ id: 'cluster' })
 
@@ -98,10 +103,7 @@ export const familySchema = z.strictObject({
     .refine((source) => !source.startsWith('secretsmanager:arn:'), "can't be an ARN")
     .default('prompt')
     .describe('For `file:DIR`, the source of the passphrase or age identity.'),
-  secret: matching(
-    /^([\w/+=.@-]|\{family\}|\{user\})+$/,
-    "a secret's name, such as hsm/{family}/{user}, not an ARN",
-  )
+  secret: secret
     .optional()
     .describe("The name of the secret that applications read. `{user}` is the user's name."),
   every: duration

@@ -2,13 +2,14 @@ import { existsSync } from 'node:fs'
 import { lstat, stat } from 'node:fs/promises'
 import { resolve } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { isMap, isNode, isScalar, LineCounter, parseDocument } from 'yaml'
+import { isAlias, isMap, isNode, isScalar, LineCounter, parseDocument, visit } from 'yaml'
 import * as z from 'zod'
 import { LockstepError, tryOrNull } from '../common/errors.js'
 import { othersMay, readText } from '../common/files.js'
 import { cutShort, nearest } from '../common/text.js'
 import { findConflict } from './conflicts.js'
 import type { FamilySettings } from './family.js'
+import { hideFromChildren, PASSWORD_SOURCE, parsePasswordSource } from './password-source.js'
 import { clusterSchema, familySchema, fileSchema, signerSchema } from './schema.js'
 import { shareCluster, toSettings } from './settings.js'
 
@@ -65,12 +66,15 @@ export function hasSettingsFile(path?: string): boolean {
 }
 
 /**
- * Parses the text of a lockstep.yaml.
+ * Parses the text of a lockstep.yaml, and hides the variables of its admins' passwords from children.
  * @param path names it in errors, and is what its own paths are relative to
  * @throws {LockstepError} `SETTINGS_INVALID` for a mistake outside the families
  */
 export function parseSettings(text: string, path: string): SettingsFile {
   const yaml = new YamlFile(text, path)
+  // A family that has a mistake counts too, since the other families' hooks still run.
+  for (const text of yaml.valuesOf('admin-password').filter((one) => PASSWORD_SOURCE.test(one)))
+    hideFromChildren(parsePasswordSource(text))
   const outline = outlineSchema.safeParse(yaml.value, { reportInput: true, error: describeIssue })
   if (!outline.success) throw explain(outline.error.issues, [], yaml)
 
@@ -185,6 +189,18 @@ class YamlFile {
     if (this.value === null) {
       throw new LockstepError('SETTINGS_INVALID', `${path} has a *alias that can't be resolved`)
     }
+  }
+
+  /** Returns the texts that a key has, wherever in the file it stands. */
+  valuesOf(name: string): string[] {
+    const values: string[] = []
+    visit(this.#document, {
+      Pair: (_, { key, value }) => {
+        if (String(key) === name)
+          values.push(String(isAlias(value) ? value.resolve(this.#document) : value))
+      },
+    })
+    return values
   }
 
   /** Makes an error with the line of a key, in its family or in `defaults`, or else of its parent. */

@@ -38,7 +38,7 @@ export function toSettings(name: string, entry: FamilyEntry, file: string): Fami
       : undefined,
     stateKey: toSource(entry['state-key'], scope),
     alternate: entry.alternate,
-    secret: entry.secret?.replaceAll('{family}', name),
+    secret: entry.secret?.replaceAll('{family}', name) ?? members[0].secret,
     hooks: { 'before-change': entry['before-change'], 'after-change': entry['after-change'] },
     stages: entry.stages,
     everyMs: entry.every,
@@ -74,20 +74,29 @@ export function settingsOfAdmins(settings: FamilySettings): FamilySettings | nul
   }
 }
 
+/** An admin of a Region, with the identity that reads its password. */
+export type AdminPlace = Place & Pick<Member, 'admin' | 'adminPassword'>
+
 /** Says where a Region's admins get their passwords. A cluster that a copied backup starts has the source's. */
-export function adminPlaces(
-  settings: FamilySettings,
-  region: RegionName,
-): (Place & Pick<Member, 'adminPassword'>)[] {
+export function adminPlaces(settings: FamilySettings, region: RegionName): AdminPlace[] {
   const local = settings.members.filter((member) => member.region === region)
   if (local.length > 0) return local
-  return [{ ...placeOf(settings, region), adminPassword: settings.members[0].adminPassword }]
+  const [{ admin, adminPassword }] = settings.members
+  return [{ ...placeOf(settings, region), admin, adminPassword }]
 }
 
 /** Returns the identity for a Region's state and secrets: its first cluster's, or else the family's. */
 export function placeOf(settings: FamilySettings, region: RegionName): Place {
   const identity = settings.members.find((member) => member.region === region) ?? settings.identity
   return { region, profile: identity.profile, roleArn: identity.roleArn }
+}
+
+/** Returns the name of a Region's secret, which may still have `{user}`. It's undefined without `secret`. */
+export function secretIn(
+  { members, secret }: FamilySettings,
+  region: RegionName,
+): string | undefined {
+  return secret && (members.find((member) => member.region === region)?.secret ?? secret)
 }
 
 /** Tells whether opening a family's state prompts for a passphrase. */
@@ -116,6 +125,7 @@ function toMembers(entry: FamilyEntry, scope: Scope): FamilySettings['members'] 
       roleArn: own['role-arn'] ?? entry['role-arn'],
       admin: own.admin ?? entry.admin,
       adminPassword: own['admin-password'] ? toSource(own['admin-password'], scope) : shared,
+      secret: (own.secret ?? entry.secret)?.replaceAll('{family}', scope.name),
     }
   }
 

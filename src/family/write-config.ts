@@ -10,6 +10,7 @@ import {
 } from '../client-config/host-config.js'
 import { chooseUtility, type Installation } from '../client-config/installation.js'
 import { type GeneratedConfig, generateConfig } from '../client-config/merged-config.js'
+import { describeSingleHsm } from '../clusters/active.js'
 import { showCluster } from '../clusters/cluster.js'
 import { throwIfInterrupted } from '../common/errors.js'
 import { fileError, readText, requireReplaceable, writeFileAtomically } from '../common/files.js'
@@ -93,6 +94,7 @@ async function generate(
   const generated = await generateConfig(clusters, options)
   const warnings = [
     ...cold.map((cluster) => `${showCluster(cluster)} has no HSMs, and isn't included.`),
+    ...clusters.flatMap((cluster) => describeSingleHsm(cluster) ?? []),
     ...skip.map((name) => `${name} is skipped, so changes made with this config may miss it.`),
     ...generated.warnings,
   ]

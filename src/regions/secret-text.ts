@@ -1,14 +1,18 @@
+// Reads and replaces the login in an application's secret, and leaves the rest of its text alone.
 import { applyEdits, type Edit, visit } from 'jsonc-parser'
-import { LockstepError, parseJson } from '../common/errors.js'
+import { LockstepError, parseJson, tryOrNull } from '../common/errors.js'
 import { type HsmUserRef, sameName } from '../common/hsm-user.js'
-import { isTypable, type Login } from '../common/password.js'
+import { isTypable, LOGIN_KEYS, type Login, withoutUserName } from '../common/password.js'
+import { encodingsOf } from '../common/redactor.js'
 import { Secret } from '../common/secret.js'
 
-/** The keys of a user's name and password. AWS's samples for Java read the second pair. */
-const LOGIN_KEYS = [
-  ['username', 'password'],
-  ['HSM_USER', 'HSM_PASSWORD'],
-] as const
+/** Keys that mean a user, such as `username`, `HSM_USER` or `cuName`. */
+const USER_KEY = /(user|login|(^|[_.-])cu)[_.-]?(name|id)?$/i
+const PIN_KEY = /(pin|password)$/i
+
+// A PIN's groups are the user, the colon and the password. Source for the URI: RFC 7512, section 2.3.
+const WHOLE_PIN = /(?<=^\s*)(\w+)(:)(.*\S)(?=\s*$)/g
+const PIN_IN_URI = /(?<=pin-value=)(\w+)(:|%3A)([^&;\s"']+)/gi
 
 /** How a kind of secret holds a login. */
 export interface SecretFormat {
@@ -19,9 +23,23 @@ export interface SecretFormat {
 /** The format of what applications read. */
 export const APPLICATION_FORMAT: SecretFormat = { parse: parseSecretText, update: updateSecretText }
 
+/** One value of a secret, and where it stands in the text. A nested one has a key such as `hsm.pin`. */
+interface Value extends Omit<Edit, 'content'> {
+  readonly key: string
+  readonly text: string
+}
+
+/** A change of the login in a secret that any of `users` may be in. */
+interface LoginChange {
+  readonly users: readonly HsmUserRef[]
+  readonly old: Login | null
+  readonly next: Login
+}
+
 /**
- * Reads the login that a secret gives to applications, or null if it's empty.
+ * Reads the login that a secret gives to applications: its username and password, or else its PIN.
  * @param label names the secret in errors, which never quote its text
+ * @returns null if the secret is empty
  * @throws {LockstepError} `SECRET_UNUSABLE`
  */
 export function parseSecretText(
@@ -29,76 +47,55 @@ export function parseSecretText(
   users: readonly HsmUserRef[],
   label: string,
 ): Login | null {
-  function unusable(fault: string): LockstepError {
-    return new LockstepError('SECRET_UNUSABLE', `${label} ${fault}`, {
-      hints: [`It must be {} or have {"username": "${users[0]?.name}", "password": "..."}.`],
-    })
-  }
   const json = parseObject(text.reveal())
-  if (json === null) throw unusable("isn't a JSON object: a bare password or PIN can't be used")
-  if (Object.keys(json).length === 0) return null
-  const pairs = LOGIN_KEYS.filter((keys) => keys.every((key) => typeof json[key] === 'string'))
-  for (const [nameKey, passwordKey] of pairs) {
-    const user = users.find(({ name }) => sameName(name, String(json[nameKey])))
+  if (json && Object.keys(json).length === 0) return null
+  const { pairs, pins } = findLogins(valuesOf(text.reveal()))
+  const statedName = json?.['username'] ?? json?.['HSM_USER'] ?? json?.['user']
+  const ownPins = pins.filter(({ name }) => sameName(String(statedName ?? name), name))
+  for (const { name, password } of [...pairs, ...ownPins]) {
+    const user = users.find((candidate) => sameName(candidate.name, name))
     if (user === undefined) continue
-    const password = new Secret(String(json[passwordKey]))
-    if (!isTypable(password)) throw unusable('has a password that no HSM could have')
-    return { user, password }
+    const login = { user, password: new Secret(withoutUserName(password, user)) }
+    if (isTypable(login.password)) return login
+    throw new LockstepError('SECRET_UNUSABLE', `${label} has a password that no HSM could have`)
   }
-  throw unusable(pairs.length > 0 ? "is another user's" : 'lacks a username or a password')
+  const fault =
+    pairs.length + pins.length > 0 ? 'names another user' : 'has no username and password, or PIN'
+  const { name } = users[0] ?? {}
+  throw new LockstepError('SECRET_UNUSABLE', `${label} ${fault}`, {
+    hints: [
+      `lockstep understands {"username": "${name}", "password": "..."} and ${name}:PASSWORD.`,
+    ],
+  })
 }
 
 /**
- * Puts another login into a secret's text. Each value that is the old password or PIN follows. The
- * rest stays byte for byte, since printing JSON anew would reorder keys and round big numbers.
- * @returns also the top-level keys that still contain the old password, for example in a URL
+ * Puts another login into a secret's text. The rest stays byte for byte, since printing JSON anew would
+ * reorder keys and round big numbers.
+ * @returns also the keys of the values that keep the old password, in a form that can't be replaced
  */
 export function updateSecretText(
   text: Secret | null,
-  old: Login | null,
-  next: Login,
+  { users, old, next }: LoginChange,
 ): { text: Secret; leftovers: string[] } {
-  const username = next.user.name
-  const password = next.password.reveal()
-  const pin = `${username}:${password}`
   if (text === null || old === null) {
-    return { text: new Secret(JSON.stringify({ username, password, pin })), leftovers: [] }
+    const username = next.user.name
+    const password = next.password.reveal()
+    const filled = JSON.stringify({ username, password, pin: `${username}:${password}` })
+    return { text: new Secret(filled), leftovers: [] }
   }
-  // A name keeps the case that it has in the secret.
-  const isSameUser = sameName(old.user.name, username)
-  const oldPassword = old.password.reveal()
-  const oldPinStart = `${old.user.name}:`.toLowerCase()
-  const json = parseObject(text.reveal()) ?? {}
-  const ownKeys = new Map<string, string>()
-  for (const [nameKey, passwordKey] of LOGIN_KEYS) {
-    if (!sameName(String(json[nameKey]), old.user.name)) continue
-    ownKeys.set(passwordKey, password)
-    if (!isSameUser) ownKeys.set(nameKey, username)
-  }
-
-  /** Returns a value's replacement, or undefined if it stays. */
-  function follow(path: string, value: string): string | undefined {
-    if (ownKeys.has(path)) return ownKeys.get(path)
-    if (value === oldPassword) return password
-    if (!value.toLowerCase().startsWith(oldPinStart)) return undefined
-    // A PIN is outdated already if another tool has changed only the password.
-    const isPin = /^(\w+_)?pin$/i.test(path) || value.slice(oldPinStart.length) === oldPassword
-    if (!isPin) return undefined
-    return isSameUser ? value.slice(0, oldPinStart.length) + password : pin
-  }
-
+  const values = valuesOf(text.reveal())
+  const isJson = parseObject(text.reveal()) !== null
+  const oldForms = encodingsOf(old.password.reveal())
   const edits: Edit[] = []
-  const leftovers = new Set<string>()
-  visit(text.reveal(), {
-    onLiteralValue(value, offset, length, _line, _column, path) {
-      if (typeof value !== 'string') return
-      const followed = follow(path().join('.'), value)
-      if (followed === value) return
-      if (followed) edits.push({ offset, length, content: JSON.stringify(followed) })
-      else if (value.includes(oldPassword)) leftovers.add(String(path()[0]))
-    },
-  })
-  return { text: new Secret(applyEdits(text.reveal(), edits)), leftovers: [...leftovers] }
+  const leftovers: string[] = []
+  for (const value of values) {
+    const { updated, kept } = follow(value, values, { users, old, next })
+    if (updated !== value.text)
+      edits.push({ ...value, content: isJson ? JSON.stringify(updated) : updated })
+    if (oldForms.some((form) => kept.includes(form))) leftovers.push(value.key)
+  }
+  return { text: new Secret(applyEdits(text.reveal(), edits)), leftovers }
 }
 
 /** Parses a JSON object, or returns null. A blank text counts as `{}`. */
@@ -106,4 +103,88 @@ export function parseObject(text: string): Record<string, unknown> | null {
   // Trimming also removes a byte order mark.
   const trimmed = text.trim() || '{}'
   return trimmed.startsWith('{') ? (parseJson(trimmed) as Record<string, unknown> | null) : null
+}
+
+/** Lists the values of a JSON object. Any other text is one value, which can only be a PIN. */
+function valuesOf(text: string): Value[] {
+  if (parseObject(text) === null) return [{ key: 'pin', text, offset: 0, length: text.length }]
+  const values: Value[] = []
+  visit(text, {
+    onLiteralValue(value, offset, length, _line, _column, path) {
+      if (value !== null)
+        values.push({ key: path().join('.'), text: String(value), offset, length })
+    },
+  })
+  return values
+}
+
+/** Returns the logins that a secret has as two values, and those that it has as a PIN. */
+function findLogins(values: readonly Value[]) {
+  const pairs = LOGIN_KEYS.flatMap((keys) => {
+    const [name, password] = keys.map((key) => textOf(key, values))
+    return name === undefined || password === undefined ? [] : { name, password }
+  })
+  const pins = values.flatMap((value) => {
+    const pattern = pinPatternOf(value) ?? (values.length === 1 ? WHOLE_PIN : null)
+    return [...(pattern ? value.text.matchAll(pattern) : [])].map(([, name = '', , found = '']) => {
+      const decoded = pattern === PIN_IN_URI ? tryOrNull(() => decodeURIComponent(found)) : null
+      return { name, password: decoded ?? found }
+    })
+  })
+  return { pairs, pins }
+}
+
+/** Returns a value's new text, and what that keeps of the old one. */
+function follow(
+  value: Value,
+  values: readonly Value[],
+  { users, old, next }: LoginChange & { readonly old: Login },
+): { updated: string; kept: string } {
+  const { key, text } = value
+  const password = next.password.reveal()
+
+  function isOurs(name: string): boolean {
+    return users.some((user) => sameName(user.name, name))
+  }
+
+  /** A name that stays keeps the case that it has in the secret. */
+  function rename(name: string): string {
+    return sameName(name, next.user.name) ? name : next.user.name
+  }
+
+  const [nameKey] = LOGIN_KEYS.find((keys) => keys.some((one) => one === key)) ?? []
+  if (key === nameKey ? isOurs(text) : USER_KEY.test(key) && sameName(text, old.user.name))
+    return { updated: rename(text), kept: '' }
+
+  const pattern = pinPatternOf(value) ?? patternOfPin(old)
+  const kept = text.replace(pattern, (pin, name) => (isOurs(name) ? '' : pin))
+  if (kept !== text) {
+    const updated = text.replace(pattern, (pin, name, colon, found) => {
+      const mustEncode = pattern === PIN_IN_URI && found !== password
+      const written = mustEncode ? encodeURIComponent(password).replaceAll("'", '%27') : password
+      return isOurs(name) ? rename(name) + colon + written : pin
+    })
+    return { updated, kept }
+  }
+
+  // A password beside another user's name is that user's, even if it's the same one.
+  const owner = nameKey && key !== nameKey ? textOf(nameKey, values) : undefined
+  const isPassword = owner === undefined ? text === old.password.reveal() : isOurs(owner)
+  return isPassword ? { updated: password, kept: '' } : { updated: text, kept: text }
+}
+
+/** A URI or a key may say that a value has a PIN. That one follows even if another tool has outdated it. */
+function pinPatternOf({ key, text }: Value): RegExp | null {
+  if (text.includes('pin-value=')) return PIN_IN_URI
+  return PIN_KEY.test(key) ? WHOLE_PIN : null
+}
+
+/** Matches exactly this login's PIN, anywhere in a text. */
+function patternOfPin({ password }: Login): RegExp {
+  const escaped = password.reveal().replace(/[$()*+.?[\\\]^{|}]/g, '\\$&')
+  return new RegExp(`\\b(\\w+)(:)(${escaped})(?!\\w)`, 'g')
+}
+
+function textOf(key: string, values: readonly Value[]): string | undefined {
+  return values.findLast((value) => value.key === key)?.text
 }

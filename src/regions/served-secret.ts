@@ -1,14 +1,25 @@
 import { randomUUID } from 'node:crypto'
 import { AwsSecret, type SecretDescription, type SecretVersion } from '../aws/secret.js'
 import { allSettled } from '../common/all-settled.js'
-import { LockstepError } from '../common/errors.js'
+import { hasCode, LockstepError } from '../common/errors.js'
 import type { RegionName } from '../common/ids.js'
 import type { Login } from '../common/password.js'
-import { formatList } from '../common/text.js'
+import { cutShort, formatList } from '../common/text.js'
 import type { FamilySettings, OpenFamily } from '../family/family.js'
+import { secretIn } from '../family/settings.js'
 import { adminSecretsOf } from './admins/admin-secret.js'
 import { APPLICATION_FORMAT, type SecretFormat } from './secret-text.js'
 import { includesLogin, type Slot, slotsOf } from './slots.js'
+
+const OTHER_FORM_HINT =
+  'To keep its form, remove "secret" from lockstep.yaml, and let after-change write it with "password get". The recipe is "A secret of another form" in docs/applications.md.'
+
+/** A secret that lockstep.yaml names. Only an admin's has a `format`. */
+interface NamedSecret {
+  readonly secret: AwsSecret
+  readonly slot: Slot
+  readonly format?: SecretFormat
+}
 
 /** The secrets that were read in one Region. */
 interface RegionSecrets {
@@ -21,24 +32,29 @@ interface RegionSecrets {
  * @throws {LockstepError} `SECRET_UNUSABLE`, or one of the `AWS_` codes
  */
 export function readSecrets(family: OpenFamily, region: RegionName): Promise<ServedSecret[]> {
-  return allSettled(
-    secretsOf(family, region).map(async ({ secret, slot, format }) => {
-      const served = new ServedSecret(secret, slot, await secret.describe(), format)
-      await served.refresh()
-      return served
-    }),
-  )
+  return allSettled(secretsOf(family, region).map(readSecret))
+}
+
+/** Reads one of `secretsOf`. It throws as `readSecrets` does. */
+export async function readSecret({ secret, slot, format }: NamedSecret): Promise<ServedSecret> {
+  const description = await secret.describe().catch((error) => {
+    if (format || !hasCode(error, 'SECRET_UNUSABLE')) throw error
+    // Applications would never read a new secret with the family's name.
+    throw error.withHints(
+      `If the applications in ${secret.place.region} read a secret of another name, give their cluster its own "secret" in lockstep.yaml instead.`,
+    )
+  })
+  const served = new ServedSecret(secret, slot, description, format)
+  await served.refresh()
+  return served
 }
 
 /** Names the secrets that a Region's passwords are published to, without reading them. */
-export function secretsOf(
-  family: OpenFamily,
-  region: RegionName,
-): { secret: AwsSecret; slot: Slot; format?: SecretFormat }[] {
+export function secretsOf(family: OpenFamily, region: RegionName): NamedSecret[] {
   const { settings, aws } = family
   if (settings.ofAdmins)
     return adminSecretsOf(family, region).map((found) => ({ ...found, slot: [settings.users[0]] }))
-  const pattern = settings.secret
+  const pattern = secretIn(settings, region)
   if (pattern === undefined) return []
   return slotsOf(settings).map((slot) => {
     const name = pattern.replaceAll('{user}', slot[0].name)
@@ -62,8 +78,7 @@ export class ServedSecret {
   /** Whether a value such as `pin` has another password than `login`, as after an edit by hand. */
   get isInconsistent(): boolean {
     if (this.#version === null || this.login === null) return false
-    const { text } = this.#version
-    return !this.format.update(text, this.login, this.login).text.equals(text)
+    return !this.#update(this.login).text.equals(this.#version.text)
   }
 
   /** Tells whether it has one of these logins, in all its values. */
@@ -73,9 +88,18 @@ export class ServedSecret {
 
   /** Reads it again. */
   async refresh(): Promise<void> {
-    const version = await this.secret.read()
-    this.login = version && this.format.parse(version.text, this.slot, this.secret.label)
-    this.#version = version
+    try {
+      const version = await this.secret.read()
+      this.login = version && this.format.parse(version.text, this.slot, this.secret.label)
+      this.#version = version
+    } catch (error) {
+      if (!hasCode(error, 'SECRET_UNUSABLE') || this.format !== APPLICATION_FORMAT) throw error
+      throw (error as LockstepError).withHints(
+        OTHER_FORM_HINT,
+        "If it's only a placeholder that no application reads, empty it, and lockstep fills it:",
+        `${this.secret.commandLine('put-secret-value')} --secret-string '{}'`,
+      )
+    }
   }
 
   /**
@@ -83,22 +107,40 @@ export class ServedSecret {
    * @returns the keys whose values merely contain the old password, and were left as they are
    */
   async put(login: Login): Promise<readonly string[]> {
-    const { text, leftovers } = this.format.update(this.#version?.text ?? null, this.login, login)
+    const { text, leftovers } = this.#update(login)
     await this.secret.put({ id: randomUUID(), text })
     return leftovers
   }
 
   /**
-   * Checks that it may be written, and that a write would reach no other Region of the family.
+   * Checks that a new password would replace the old one, and reach no other Region of the family.
    * @param known has the Regions that could be read
    */
-  async requirePublishable(
-    settings: FamilySettings,
-    known: readonly RegionSecrets[],
-  ): Promise<void> {
+  requirePublishable(settings: FamilySettings, known: readonly RegionSecrets[]): void {
     this.secret.requireNoAwsRotation(this.description)
     this.requireNotShared(settings, known)
-    await this.secret.requireWritable(this.#version)
+    this.requireNoLeftovers()
+  }
+
+  /** Tests the permission by repeating the current version. That changes nothing, but AWS reports it as a write. */
+  requireWritable(): Promise<void> {
+    return this.secret.requireWritable(this.#version)
+  }
+
+  /**
+   * An application that reads such a value would lock its user. In the admin's secret, it may be the
+   * password of other clusters.
+   * @throws {LockstepError} `SECRET_UNUSABLE` if a value would keep the old password
+   */
+  requireNoLeftovers(): void {
+    if (this.login === null || this.format !== APPLICATION_FORMAT) return
+    const keys = this.#update(this.login).leftovers.map((key) => `"${key}"`)
+    if (keys.length === 0) return
+    throw new LockstepError(
+      'SECRET_UNUSABLE',
+      `${this.secret.label} would keep the old password in ${cutShort(keys)}\nlockstep replaces only a whole password, or the PIN USER:PASSWORD.`,
+      { hints: ['Remove the password there, or make it a value of its own.', OTHER_FORM_HINT] },
+    )
   }
 
   /**
@@ -142,5 +184,13 @@ export class ServedSecret {
       .filter((region) => !regions.includes(region as RegionName))
     if (outside.length === 0) return null
     return `AWS copies ${this.secret.label} to ${formatList(outside)}, so applications there get each new password too`
+  }
+
+  #update(next: Login): ReturnType<SecretFormat['update']> {
+    return this.format.update(this.#version?.text ?? null, {
+      users: this.slot,
+      old: this.login,
+      next,
+    })
   }
 }

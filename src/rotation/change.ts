@@ -29,6 +29,8 @@ export interface ChangeRequest {
   readonly pauseBefore?: RegionName | undefined
   /** Whether a repair leaves pending Regions alone unless they refuse their password, as a failback does. */
   readonly leavesPending?: boolean | undefined
+  /** Whether a repair runs the hooks in every Region, also where the password already works. */
+  readonly restart?: boolean | undefined
   readonly reason?: string | undefined
   /** For a job of `rotateIfDue`, its number among the jobs in a row that haven't finished, from 1. */
   readonly attempt?: number | undefined
@@ -53,6 +55,8 @@ export interface PlanSummary {
   readonly stages: readonly (readonly StageRegion[])[]
   readonly bakeTimeMs: number
   readonly pauseBefore: RegionName | null
+  /** Whether the hooks run in every Region, also in those that needn't stop. */
+  readonly restart: boolean
   /** Whole sentences about what a person might not expect, such as that there is no rollback. */
   readonly notes: readonly string[]
   /** The runs whose leases would be taken. */

@@ -1,3 +1,4 @@
+import { allSettled } from '../common/all-settled.js'
 import { LockstepError, throwIfInterrupted } from '../common/errors.js'
 import { userKey } from '../common/hsm-user.js'
 import type { Secret } from '../common/secret.js'
@@ -10,7 +11,7 @@ import { MAX_REASON_LENGTH } from '../state/document.js'
 import type { ChangeRequest, ChangeResult } from './change.js'
 import { converge, type Ending } from './converge.js'
 import { readLogins } from './plan/given-passwords.js'
-import { type Plan, planChange } from './plan/plan.js'
+import { expectedStages, outdatedSecrets, type Plan, planChange } from './plan/plan.js'
 import { summarizePlan } from './plan/plan-summary.js'
 import type { GivenPasswords } from './steps/decide.js'
 
@@ -27,6 +28,15 @@ export async function runChange(
   const { skip = [], reason = '' } = request
   if (reason.length > MAX_REASON_LENGTH)
     throw new LockstepError('USAGE', `--reason has more than ${MAX_REASON_LENGTH} characters`)
+  if (request.restart && family.settings.hooks['after-change'] === undefined) {
+    throw new LockstepError(
+      'USAGE',
+      `--restart needs after-change, which ${family.settings.name} lacks`,
+      {
+        hints: ['docs/applications.md has hooks for the usual kinds of application.'],
+      },
+    )
+  }
 
   const survey = surveyed ?? (await surveyRegions(family, skip))
   const client = await family.openClient(
@@ -42,7 +52,11 @@ export async function runChange(
       const nothing = { error: null, issues: [], working: [], stopped: [], undone: [] }
       return { outcome: 'declined', ...nothing, status: statusOf(family, survey) }
     }
-    return resultOf(plan, await converge(plan, await readPasswords(plan)))
+    // People redeploy when a secret is written, so this test has to wait for a yes.
+    const secrets = expectedStages(plan).flat().flatMap(outdatedSecrets)
+    const given = readPasswords(plan)
+    await allSettled<unknown>([...secrets.map((secret) => secret.requireWritable()), given])
+    return resultOf(plan, await converge(plan, await given))
   } finally {
     await sessions.close()
   }

@@ -7,6 +7,7 @@ import { LockstepError } from '../common/errors.js'
 import { isHsmId, isRegionName, type RegionName } from '../common/ids.js'
 import {
   type AdminPassword,
+  hideFromChildren,
   parseAdminPassword,
   parsePasswordSource,
 } from '../family/password-source.js'
@@ -113,7 +114,7 @@ export const userPasswordFlag = Flags.custom<UserPasswordSource>({
   multipleNonGreedy: true,
   async parse(text) {
     const [, user = null, source = text] = /^((?:C[UO]:|crypto-user:)?\w+)=(.*)/s.exec(text) ?? []
-    return { user, source: parsePasswordSource(source) }
+    return { user, source: hideFromChildren(parsePasswordSource(source)) }
   },
 })
 

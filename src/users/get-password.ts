@@ -3,9 +3,12 @@ import { resolvePath, writeFileAtomically } from '../common/files.js'
 import { type HsmUserRef, sameName, userKey, userName } from '../common/hsm-user.js'
 import type { RegionName } from '../common/ids.js'
 import type { Login } from '../common/password.js'
+import { encodingsOf, Redactor } from '../common/redactor.js'
+import { Secret } from '../common/secret.js'
 import { runShell } from '../common/shell.js'
 import { cutShort, formatList } from '../common/text.js'
 import type { FamilySettings, OpenFamily } from '../family/family.js'
+import { linesOf, plainText } from '../hsm/process/output.js'
 import { requireAdmins } from '../regions/admins/admin-state.js'
 import { readValidState } from '../regions/region.js'
 import { loginFor, loginsOf } from '../regions/slots.js'
@@ -14,6 +17,9 @@ import { generationById } from '../state/history.js'
 
 /** A read of the state lags at most this far behind a write. */
 const READ_LAG_MS = 5000
+
+/** An error shows this many lines of a command's error output. */
+const SHOWN_LINES = 20
 
 /** Which password is wanted. By default it's the one that the source's Region serves. */
 export interface PasswordRequest {
@@ -86,22 +92,31 @@ export function parsePasswordSink(text: string): PasswordSink {
 }
 
 /**
- * Writes a password without a newline, to a file that only its owner can read or to a command's
- * stdin. The command gets the user's name in LOCKSTEP_USERNAME.
- * @throws {LockstepError} `FILE_UNUSABLE`, `HOOK_FAILED`
+ * Writes a password without a newline, to a private file or to a command's stdin. The command gets the
+ * user's name in LOCKSTEP_USERNAME.
+ * @param options.pin writes PKCS #11's `USER:PASSWORD` instead
+ * @throws {LockstepError} `FILE_UNUSABLE`, or `HOOK_FAILED` with the command's error output
  */
 export async function deliverPassword(
   { user, password }: Login,
-  to: PasswordSink,
+  { to, pin = false }: { readonly to: PasswordSink; readonly pin?: boolean },
   signal: AbortSignal,
 ): Promise<void> {
-  if (to.kind === 'file') return writeFileAtomically(to.value, password.reveal(), { mode: 0o600 })
-  const variables = { LOCKSTEP_USERNAME: user.name }
-  const { error } = await runShell(to.value, { input: password, variables, signal })
+  const input = pin ? new Secret(`${user.name}:${password.reveal()}`) : password
+  if (to.kind === 'file') return writeFileAtomically(to.value, input.reveal(), { isPassword: true })
+  const variables = { LOCKSTEP_USERNAME: user.name, CLOUDHSM_PIN: undefined }
+  const { error, output } = await runShell(to.value, { input, variables, signal, output: 'stderr' })
   if (error === null) return
-  throw new LockstepError('HOOK_FAILED', `the command of --to ${error}`, {
-    hints: ["Its output isn't shown, since it may have the password."],
-  })
+  const lines = [`the command of --to ${error}`, ...quoteErrorOutput(output, password)]
+  throw new LockstepError('HOOK_FAILED', lines.join('\n'))
+}
+
+/** Returns the last lines without the password, which kubectl for example would show in base64. */
+function quoteErrorOutput(output: Buffer, password: Secret): string[] {
+  const redactor = new Redactor()
+  for (const form of encodingsOf(password.reveal())) redactor.add(form)
+  const lines = linesOf(redactor.redact(plainText(output.toString())))
+  return lines.slice(-SHOWN_LINES).map((line) => `  | ${line}`)
 }
 
 /** The default is what the Region's first cluster is known to have, which in a cold one is an older password. */

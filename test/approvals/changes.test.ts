@@ -122,7 +122,7 @@ test.each<[string, (world: World) => unknown]>([
 
 test('check asks for a signature only with --admin-login, and only for MFA', async () => {
   const world = await rotated(SIGNED)
-  expect((await world.run((family) => checkFamily(family, {}))).findings).toEqual([])
+  expect((await world.run((family) => checkFamily(family, {}))).state).toBe('ready')
   expect(world.calls.matching({ name: 'sign' })).toEqual([])
   await world.run((family) => checkFamily(family, { adminLogin: true }))
   expect(world.calls.matching({ name: 'login', user: ADMIN, outcome: 'done' })).toHaveLength(3)

@@ -306,9 +306,24 @@ describe('readiness', () => {
       clusters: [{ ...SOURCE, unlisted: true }, STANDBY],
       settings: { searchRegions: [EU] },
     })
-    expect((await check(world)).findings).toMatchObject([
-      { severity: 'note', message: expect.stringContaining(A) },
-    ])
+    expect((await check(world)).findings).toContainEqual(
+      expect.objectContaining({ severity: 'note', message: expect.stringContaining(A) }),
+    )
+  })
+
+  test('a cluster with one HSM is ready, with a note', async () => {
+    const { state, findings } = await check(await rotated())
+    expect(state).toBe('ready')
+    expect(findings).toMatchObject([EU, AP].map((region) => ({ code: 'ONE_HSM', region })))
+  })
+
+  test("after a failed delivery, a check doesn't say that the stopped Region works, nor that it saw the applications' copy", async () => {
+    const world = await rotated({ secrets: 'none', hooks: true, settings: { stages: [[US]] } })
+    world.calls.at({ name: 'after-change' }, 'deny')
+    await world.change('rotate')
+    const result = await check(world)
+    expect([result.regions[0]?.accepted, ...works(result)]).toEqual([true, null, true, true])
+    expect(result.notChecked[0]).toContain("applications' copy")
   })
 
   test('if no Region answers, a check suggests no failover', async () => {
@@ -452,11 +467,13 @@ function check(world: World, options?: CheckOptions): Promise<FamilyCheck> {
   return world.run((family) => checkFamily(family, options))
 }
 
-/** Returns the family's state, and then each finding as `severity CODE region`. */
+/** Returns the family's state, and then each finding as `severity CODE region`. Most test clusters have one HSM, so that note is left out. */
 function summary({ state, findings }: FamilyCheck): string[] {
   return [
     state,
-    ...findings.map(({ severity, code, region }) => [severity, code, region].join(' ').trim()),
+    ...findings
+      .filter(({ code }) => code !== 'ONE_HSM')
+      .map(({ severity, code, region }) => [severity, code, region].join(' ').trim()),
   ]
 }
 

@@ -184,7 +184,7 @@ describe('dr failover', () => {
     for (const _ of ['repairs', 'only logs in']) {
       const { done, regions } = await loseSource(world)
       expect([done, regions[0]?.works, world.works(EU)]).toEqual([false, false, true])
-      expect(regions[0]?.findings.map(({ code }) => code)).toEqual(['KEYS_MISSING'])
+      expect(regions[0]?.findings.map(({ code }) => code)).toEqual(['KEYS_MISSING', 'ONE_HSM'])
     }
     world.hsms.shareKeys([STANDBY])
     expect((await loseSource(world)).done).toBe(true)
@@ -304,6 +304,11 @@ describe('dr failover', () => {
   })
 })
 
+test("a failover's screen warns of a cluster with one HSM, and of a copy that it can't see", async () => {
+  const failover = await loseSource(await rotated({ secrets: 'none' }))
+  expectScreen('failover-notes.txt', renderFailover(failover))
+})
+
 describe('dr failback', () => {
   test("a failback finishes the returning Region's stage, and leaves the pending Regions to a resume", async () => {
     const world = await rotated({ hooks: true })
@@ -351,7 +356,7 @@ describe('dr failback', () => {
     expect(world.served(EU).map(({ password }) => world.hsms.accept(USER, password))).toEqual([
       true,
     ])
-    expect(check?.findings.map(({ code }) => code)).toEqual(codes)
+    expect(check?.findings.map(({ code }) => code)).toEqual([...codes, 'ONE_HSM', 'ONE_HSM'])
   })
 })
 

@@ -1,5 +1,5 @@
 import { execFileSync } from 'node:child_process'
-import { chmod, open, readdir, readFile, stat, symlink, writeFile } from 'node:fs/promises'
+import { chmod, chown, open, readdir, readFile, stat, symlink, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { inspect } from 'node:util'
 import { afterEach, describe, expect, jest, test } from '@jest/globals'
@@ -100,6 +100,42 @@ describe('files', () => {
     expect([await readText(path), (await stat(path)).mode & 0o777]).toEqual(['new', 0o660])
   })
 
+  test("a password's file keeps its owner, group and mode", async () => {
+    const path = await newFile('old')
+    // Only root can give a file away.
+    if (process.getuid?.() === 0) await chown(path, 65534, 65533)
+    await chmod(path, 0o440)
+    const { uid, gid, mode } = await stat(path)
+    await writeFileAtomically(path, 'new', { isPassword: true })
+    expect([await readText(path), await stat(path)]).toMatchObject(['new', { uid, gid, mode }])
+  })
+
+  test.each<[string, (path: string) => Promise<unknown>]>([
+    ['that every account can read', (path) => chmod(path, 0o644)],
+    [
+      'that a stranger may have put into a shared folder',
+      async (path) => {
+        await chmod(join(path, '..'), 0o1777)
+        jest.spyOn(process as { getuid(): number }, 'getuid').mockReturnValue(65534)
+      },
+    ],
+    [
+      "whose owner this account can't keep",
+      async (path) => {
+        await using handle = await open(path)
+        const stats = Object.assign(await handle.stat(), { uid: 65534 })
+        jest.spyOn(Object.getPrototypeOf(handle) as typeof handle, 'stat').mockResolvedValue(stats)
+      },
+    ],
+  ])('a file %s gets no password', async (_, prepare) => {
+    const path = await newFile('old')
+    await chmod(path, 0o600)
+    await prepare(path)
+    const error = await errorOf(writeFileAtomically(path, 'new', { isPassword: true }))
+    expect([error.code, await readText(path)]).toEqual(['FILE_UNUSABLE', 'old'])
+    expect(await readdir(join(path, '..'))).toEqual(['file'])
+  })
+
   test("a write doesn't follow a link", async () => {
     const path = await newFile('old')
     await symlink(path, `${path}.link`)
@@ -137,9 +173,23 @@ describe('shell', () => {
   test('an application in the background outlives its command, and can still print', async () => {
     const cwd = await newFolder()
     const command = 'mkfifo go end; (read line < go; (echo log); echo $? > end) &'
-    expect((await runShell(command, { cwd, showOutput: true })).error).toBeNull()
+    expect((await runShell(command, { cwd, output: 'shown' })).error).toBeNull()
     await writeFile(join(cwd, 'go'), '\n')
     expect(await readFile(join(cwd, 'end'), 'utf8')).toBe('0\n')
+  })
+
+  test('a command can open its three streams by their paths', async () => {
+    const command = 'cat /dev/stdin > /dev/stdout && echo problem > /dev/stderr'
+    const input = Buffer.from([0, 255, 10, 10])
+    expect(await runShell(command, { input })).toEqual({ error: null, output: input })
+    expect(String((await runShell(command, { input, output: 'stderr' })).output)).toBe('problem\n')
+  })
+
+  test("a command runs none of the host's start-up files", async () => {
+    const HOME = await newFolder()
+    await writeFile(join(HOME, '.bashrc'), 'echo bashrc')
+    const variables = { HOME, BASH_ENV: join(HOME, '.bashrc'), SHLVL: undefined }
+    expect(String((await runShell('echo own', { variables })).output)).toBe('own\n')
   })
 
   test("a command has /dev/null in place of a utility's terminal", async () => {

@@ -1,4 +1,4 @@
-import { readdirSync, readFileSync } from 'node:fs'
+import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from '@jest/globals'
 import { tryOrNull } from '../../src/common/errors.js'
@@ -56,6 +56,23 @@ test.each([
     '/check.html',
   ]
   expect(expected.filter((name) => !places.includes(name))).toEqual([])
+})
+
+test("a run that fails early gives no child a password's variable, not even of a family with a mistake", async () => {
+  await using site = await Site.open('cloudhsm-cli', {
+    secret: 'missing',
+    'state-key': 'env:KEY',
+    notify: ['command:env > notify.env'],
+  })
+  const file = join(site.folder, 'lockstep.yaml')
+  const settings = JSON.parse(readFileSync(file, 'utf8'))
+  settings.families.broken = { 'admin-password': 'env:OTHER' }
+  writeFileSync(file, JSON.stringify(settings))
+  const line = 'rotate start payments --yes --new-password env:NEW --current-password env:OLD'
+  const env = { NEW: PASSWORDS.new, OLD: PASSWORDS.old, OTHER: PASSWORDS.admin, KEY: 'kept' }
+  expect((await site.run(line, env)).exitCode).toBe(3)
+  const inherited = readFileSync(join(site.folder, 'notify.env'), 'utf8')
+  expect([findPasswords(inherited).length, inherited.includes('KEY=kept')]).toEqual([0, true])
 })
 
 test('the search finds a password that is encoded, split or cut', () => {

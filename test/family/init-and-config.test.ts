@@ -112,6 +112,13 @@ describe('config generate', () => {
     expect(await writeConfig(family(), { out })).toMatchObject({ diff: '', changed: false })
   })
 
+  test('a cluster with one HSM gets a warning', async () => {
+    const [clone] = fixture()['eu-west-1']?.Clusters ?? []
+    serve(undefined, { 'eu-west-1': { Clusters: [{ ...clone, Hsms: clone?.Hsms?.slice(0, 1) }] } })
+    const { warnings } = await writeConfig(family(), {})
+    expect(warnings).toContainEqual(expect.stringContaining(`${B} has only one HSM`))
+  })
+
   test("--check shows the difference and CMU's new server IDs, and writes nothing", async () => {
     serve(undefined, JSON.parse(JSON.stringify(fixture()).replaceAll('hsm2m', 'hsm1')))
     const out = home.path('merged.cfg')

@@ -17,6 +17,7 @@ import {
   type PasswordRequest,
   parsePasswordSink,
 } from '../../src/users/get-password.js'
+import { secretFinder } from '../e2e/secret-search.js'
 import { errorOf } from '../helpers/errors.js'
 import { RecordingOperator } from '../helpers/operator.js'
 import { projectPath } from '../helpers/project.js'
@@ -81,6 +82,23 @@ describe('password sources', () => {
     const error = await errorOf(read(source))
     expect(error.code).toBe(code)
     expect(JSON.stringify(error)).not.toContain('TEST')
+  })
+
+  test("a user's PIN gives its password", async () => {
+    expect(await read(`command:echo ${USER}:TEST-one`)).toBe('TEST-one')
+  })
+
+  test.each([
+    'other:TEST-one',
+    '{"username": "other", "password": "TEST-one"}',
+  ])("the secret %s isn't taken for this user's password", async (text) => {
+    const world = new World()
+    world.cloud.send(US, 'CreateSecret', { Name: 'other', SecretString: text })
+    const currentPasswords = [{ user: null, source: parsePasswordSource('secretsmanager:other') }]
+    expect((await errorOf(world.change('repair', { currentPasswords }))).code).toBe(
+      'PASSWORD_UNUSABLE',
+    )
+    expect(world.calls.matching({ name: 'login' })).toEqual([])
   })
 
   test('a signal ends the wait for a command', async () => {
@@ -205,7 +223,7 @@ describe('an open family', () => {
       'admin-password': 'env:ADMIN',
       'before-change': 'env; printf problem >&2; false',
     })
-    await family.readPassword(parsePasswordSource('env:OLD'), { label: 'it', region: US })
+    parseAdminPassword('env:OLD')
     const stderr = jest.spyOn(process.stderr, 'write').mockReturnValue(true)
     const error = await errorOf(
       family.runHook('before-change', { regions: [US, EU], users: [LOGIN.user], generation: 'g' }),
@@ -234,7 +252,6 @@ describe('password get', () => {
     const hook = `cd / && '${process.execPath}' '${projectPath('bin/run.js')}' password get --to "file:$OLDPWD/out" > /dev/null`
     const family = await open({ 'state-key': 'env:KEY', 'after-change': hook })
     await family.stateOf(EU).write(await family.stateOf(EU).read(), stateText)
-    await writeFile(join(folder, 'out'), 'older', { mode: 0o644 })
     await family.runHook('after-change', { regions: [EU], users: [], generation: generation.id })
     expect(await readFile(join(folder, 'out'), 'utf8')).toBe('TEST-one')
     expect((await stat(join(folder, 'out'))).mode & 0o777).toBe(0o600)
@@ -242,8 +259,29 @@ describe('password get', () => {
 
   test("a command gets the password on stdin, and the user's name", async () => {
     const to = parsePasswordSink('command:(echo $LOCKSTEP_USERNAME; cat) > ~/out')
-    await deliverPassword(LOGIN, to, operator.signal)
+    await deliverPassword(LOGIN, { to }, operator.signal)
     expect(await readFile(join(folder, 'out'), 'utf8')).toBe(`${USER}\nTEST-one`)
+  })
+
+  test("--pin puts the user's name first", async () => {
+    await deliverPassword(
+      LOGIN,
+      { to: parsePasswordSink(`file:${folder}/out`), pin: true },
+      operator.signal,
+    )
+    expect(await readFile(join(folder, 'out'), 'utf8')).toBe(`${USER}:TEST-one`)
+  })
+
+  test("a failing command's error output is shown, without the password in any usual encoding", async () => {
+    const password = new Secret('nQ7+w/Vx3"Kd&9zR%new1')
+    const show = `const p = fs.readFileSync(0, "utf8"); console.log("stdout")
+      console.error("403 expired", p, JSON.stringify(p), btoa(p), btoa("x" + p), encodeURIComponent(p))`
+    const to = parsePasswordSink(`command:'${process.execPath}' -e '${show}'; exit 2`)
+    const { message } = await errorOf(
+      deliverPassword({ ...LOGIN, password }, { to }, operator.signal),
+    )
+    expect(message).toMatch(/code 2\n {2}\| 403 expired \[secret\] [^\n]+$/)
+    expect(secretFinder([password.reveal()])(message)).toEqual([])
   })
 
   test.each([
@@ -252,7 +290,7 @@ describe('password get', () => {
     ['command:false', 'HOOK_FAILED'],
   ])('a delivery to %s fails with %s', async (to, code) => {
     const error = await errorOf(() =>
-      deliverPassword(LOGIN, parsePasswordSink(to), operator.signal),
+      deliverPassword(LOGIN, { to: parsePasswordSink(to) }, operator.signal),
     )
     expect(error.code).toBe(code)
   })
@@ -307,6 +345,7 @@ async function read(source: string): Promise<string> {
   const family = await open()
   const password = await family.readPassword(parsePasswordSource(source, folder), {
     label: 'it',
+    user: LOGIN.user,
     region: US,
   })
   return password.reveal()

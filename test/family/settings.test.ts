@@ -119,6 +119,10 @@ describe('mistakes', () => {
     ["secret can't have {user}", ['secret: hsm/{user}', 'users: [a, b]', 'alternate: true']],
     ['alternate needs exactly two', ['alternate: true', 'users: [a, CO:b]']],
     ['alternate needs cloudhsm-cli', ['utility: cmu', 'alternate: true', 'users: [a, b]']],
+    [
+      'the clusters in us-east-1 must have the same secret',
+      ['secret: hsm', 'destinations: [{cluster: us-east-1/cluster-bbbbbbbbbbb, secret: own}]'],
+    ],
     ['secret and state', ['secret: lockstep/payments']],
     ['admin-password and state', ['admin-password: secretsmanager:lockstep/{family}#key']],
     [
@@ -135,6 +139,11 @@ describe('mistakes', () => {
       'SETTINGS_INVALID',
       expect.stringContaining(`line 9: ${words}`),
     ])
+  })
+
+  test("if only some clusters have a secret, the others' applications aren't forgotten", async () => {
+    const { message } = await errorOf(() => parse(`destinations: [{cluster: ${EU}, secret: own}]`))
+    expect(message).toContain('secret is missing for cluster-aaaaaaaaaaa')
   })
 
   test("a misplaced password isn't repeated, whatever YAML takes it for", async () => {

@@ -21,11 +21,50 @@ test('whole passwords and PINs follow, and the rest stays byte for byte', () => 
   expect(update(text)).toEqual({ text: text.replaceAll('TEST-old', 'TEST-new'), leftovers: [] })
 })
 
-test('a value that merely contains the password stays, and is reported', () => {
+test.each([
+  'blue:TEST-old\n',
+  'pkcs11:object=key?pin-value=blue:TEST-old&module-name=hsm',
+  '{"credentials":"blue:TEST-old"}',
+  '{"slot":1,"CLOUDHSM_PIN":"blue:TEST-old"}',
+  '{"user":"blue","hsm":{"userPin":"blue:TEST-old"}}',
+  '{"uri":"pkcs11:object=key;pin-value=blue%3ATEST-old;type=private","slot":1}',
+  '{"username":"blue","password":"blue:TEST-old"}',
+  '{"username":"blue","password":"TEST-old","config":"slot=1\\npin=blue:TEST-old\\n"}',
+])('the secret %j keeps its form', (text) => {
+  const changed = text.replaceAll('TEST-old', 'TEST-new')
+  expect(update(text)).toEqual({ text: changed, leftovers: [] })
+  expect(update(text, GREEN).text).toBe(changed.replaceAll('blue', 'green'))
+})
+
+test('a password in a URI is percent-encoded, and read back', () => {
+  const password = "TEST&$1;%'new"
+  const { text } = update('pkcs11:?pin-value=blue:TEST-old', BLUE, password)
+  expect(text).toBe('pkcs11:?pin-value=blue:TEST%26%241%3B%25%27new')
+  expect(parseSecretText(new Secret(text), [BLUE], '')?.password.reveal()).toBe(password)
+})
+
+test.each([
+  { url: '?p=TEST-old' },
+  { uri: 'pkcs11:?pin-value=TEST-old' },
+  { pin: 'lightblue:TEST-old' },
+  { auth: Buffer.from('blue:TEST-old').toString('base64') },
+  { HSM_USER: 'red', HSM_PASSWORD: 'TEST-old' },
+])('%j keeps the old password, and is reported', (other) => {
   const { text, leftovers } = update(
-    '{"username":"blue","password":"TEST-old","url":"?p=TEST-old"}',
+    JSON.stringify({ username: 'blue', password: 'TEST-old', ...other }),
   )
-  expect([JSON.parse(text).url, leftovers]).toEqual(['?p=TEST-old', ['url']])
+  expect(JSON.parse(text)).toMatchObject(other)
+  expect(leftovers).toEqual(Object.keys(other).slice(-1))
+})
+
+test("an alternating user's name follows under keys that mean a user, and under no others", () => {
+  const names = (name: string) => ({ username: name, cuName: name, hsm: { crypto_user: name } })
+  const others = { key_label: 'blue', service: 'blue', standby_user: 'green' }
+  const { text } = update(
+    JSON.stringify({ ...names('blue'), password: 'TEST-old', ...others }),
+    GREEN,
+  )
+  expect(JSON.parse(text)).toEqual({ ...names('green'), password: 'TEST-new', ...others })
 })
 
 test("HSM_USER follows an alternating user, and another system's login stays", () => {
@@ -38,16 +77,24 @@ test("HSM_USER follows an alternating user, and another system's login stays", (
   })
 })
 
-test('a PIN follows even if another tool has changed only the password', () => {
-  const { text } = update('{"username":"blue","password":"TEST-old","pin":"blue:TEST-older"}')
-  expect(JSON.parse(text).pin).toBe('blue:TEST-new')
+test.each([
+  'blue:TEST-older',
+  'green:TEST-older',
+])('the PIN %s follows, although another tool has changed only the other values', (pin) => {
+  const secret = { username: 'blue', password: 'TEST-old', pin, uri: `pkcs11:?pin-value=${pin}` }
+  expect(JSON.parse(update(JSON.stringify(secret)).text)).toMatchObject({
+    pin: 'blue:TEST-new',
+    uri: 'pkcs11:?pin-value=blue:TEST-new',
+  })
 })
 
 test.each([
-  ['bare password or PIN', 'blue:TEST-old'],
-  ["isn't a JSON object", '{"password":"TEST-old"'],
-  ["another user's", '{"username":"TEST-red","password":"TEST-old"}'],
-  ['lacks a username', '{"password":"TEST-old"}'],
+  ['no username', 'TEST-old'],
+  ['no username', '{"password":"TEST-old"'],
+  ['no username', '{"password":"TEST-old"}'],
+  ['another user', '{"username":"TEST-red","password":"TEST-old"}'],
+  ['another user', 'red:TEST-old'],
+  ['another user', '{"username":"red","pin":"blue:TEST-old"}'],
   ['no HSM could have', '{"username":"blue","password":"TEST-old\\n"}'],
 ])('an unusable secret is refused with "%s", and not quoted', async (fault, text) => {
   const error = await errorOf(() => update(text))
@@ -55,9 +102,13 @@ test.each([
   expect(JSON.stringify(error)).not.toContain('TEST')
 })
 
-function update(before: string, user: Login['user'] = BLUE) {
+function update(before: string, user: Login['user'] = BLUE, password = 'TEST-new') {
   const old = parseSecretText(new Secret(before), [BLUE, GREEN], 'the secret')
-  const next = { user, password: new Secret('TEST-new') }
-  const { text, leftovers } = updateSecretText(new Secret(before), old, next)
+  const next = { user, password: new Secret(password) }
+  const { text, leftovers } = updateSecretText(new Secret(before), {
+    users: [BLUE, GREEN],
+    old,
+    next,
+  })
   return { text: text.reveal(), leftovers }
 }

@@ -165,8 +165,10 @@ describe('users sync', () => {
 
   test("a wrong admin's password costs one failed login, until a person tries again", async () => {
     const world = newWorld()
+    for (const region of [US, EU, AP])
+      world.cloud.send(region, 'CreateSecret', { Name: 'wrong', SecretString: BY_HAND.reveal() })
     const adminPasswords = [
-      { clusterId: null, source: { kind: 'secretsmanager', value: world.secretOf() } },
+      { clusterId: null, source: { kind: 'secretsmanager', value: 'wrong' } },
     ] as const
     expect(await refusal(world, { adminPasswords })).toBe('ADMIN_REFUSED')
     expect(await refusal(world, { adminPasswords })).toBe('ADMIN_REFUSED')

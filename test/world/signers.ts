@@ -31,12 +31,12 @@ export async function runSigner(
   { input, signal }: ShellOptions,
 ): Promise<ShellResult> {
   await process.wait(delayMs, signal)
-  if (signal?.aborted) return { error: 'was stopped', stdout: Buffer.alloc(0) }
-  const stdout = await process.call({ name: 'sign', user }, (call) => {
+  if (signal?.aborted) return { error: 'was stopped', output: Buffer.alloc(0) }
+  const output = await process.call({ name: 'sign', user }, (call) => {
     if (call.fault === 'deny') return null
     call.outcome = 'done'
     const digest = call.fault === 'partial' ? Buffer.alloc(32) : (input as Uint8Array)
     return signDigest(keysOf(user).privateKey, digest)
   })
-  return stdout ? { error: null, stdout } : { error: 'exited with code 1', stdout: Buffer.alloc(0) }
+  return output ? { error: null, output } : { error: 'exited with code 1', output: Buffer.alloc(0) }
 }

@@ -229,7 +229,7 @@ export class World {
     const signer = /^sign (\w+)$/.exec(name)?.[1]
     if (signer) return runSigner(process, signer, this.signingMs(signer), options)
     const password = this.#printed.get(name)
-    if (password !== undefined) return { error: null, stdout: Buffer.from(password.reveal()) }
+    if (password !== undefined) return { error: null, output: Buffer.from(password.reveal()) }
     const { LOCKSTEP_REGIONS = '', LOCKSTEP_GENERATION } = options.variables ?? {}
     const regions = LOCKSTEP_REGIONS.split(/[ ,]/)
     const succeeded = await process.call({ name, regions }, (call) => {
@@ -239,7 +239,7 @@ export class World {
       for (const region of regions) this.#runHook(name, region, LOCKSTEP_GENERATION)
       return true
     })
-    return { error: succeeded ? null : 'exited with code 1', stdout: Buffer.alloc(0) }
+    return { error: succeeded ? null : 'exited with code 1', output: Buffer.alloc(0) }
   }
 
   /** Without a secret, `after-change` gets its passwords as `password get` would give them. */

@@ -16,6 +16,7 @@ export default class GetPassword extends BaseCommand {
   static override examples = [
     'lockstep password get payments --to file:app-password',
     "lockstep password get payments --region eu-west-1 --to 'command:./store-password'",
+    'lockstep password get payments --pin --to file:/etc/signer/pin',
     'lockstep password get payments --admin --at 2026-09-30T14:05Z --to file:old-admin',
   ]
   static override args = { family: familyArg }
@@ -25,6 +26,7 @@ export default class GetPassword extends BaseCommand {
       helpValue: 'file:PATH|command:CMD',
       required: true,
     }),
+    pin: Flags.boolean({ summary: 'Deliver USER:PASSWORD, the PIN that PKCS #11 takes' }),
     user: Flags.string({ summary: 'Choose this user, if there are several', helpValue: 'NAME' }),
     region: regionFlag({ summary: "Read this Region's state; by default the source's" }),
     generation: Flags.string({
@@ -44,12 +46,14 @@ export default class GetPassword extends BaseCommand {
     const { args, flags } = await this.parse(GetPassword)
     const family = await this.openFamily(args.family ?? process.env['LOCKSTEP_FAMILY'])
     const login = await getPassword(family, flags)
-    await deliverPassword(login, flags.to, this.operator.signal)
+    await deliverPassword(login, flags, this.operator.signal)
 
     const { region, generation } = login
     const user = userKey(login.user)
     const to = flags.to.kind === 'file' ? flags.to.value : 'the command'
-    this.log(`Wrote the password of ${user} (${region}, ${generation}) to ${to}`)
+    this.log(
+      `Wrote the ${flags.pin ? 'PIN' : 'password'} of ${user} (${region}, ${generation}) to ${to}`,
+    )
     return { family: family.settings.name, user, region, generation }
   }
 }

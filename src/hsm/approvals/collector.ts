@@ -121,10 +121,10 @@ export class SignatureCollector {
     const variables = { LOCKSTEP_PURPOSE: request.purpose }
     const signatures: Buffer[] = []
     for (const input of digests) {
-      const { error, stdout } = await this.run(value, { input, variables, signal })
+      const { error, output } = await this.run(value, { input, variables, signal })
       if (error !== null) throw new LockstepError('APPROVAL_NEEDED', `the command ${error}`)
-      const isRaw = stdout.length === SIGNATURE_BYTES
-      signatures.push(isRaw ? stdout : Buffer.from(stdout.toString(), 'base64'))
+      const isRaw = output.length === SIGNATURE_BYTES
+      signatures.push(isRaw ? output : Buffer.from(output.toString(), 'base64'))
     }
     if (areSignatures(signatures, digests, publicKey)) return signatures
     throw new LockstepError('APPROVAL_NEEDED', "the command's output doesn't match the public-key")

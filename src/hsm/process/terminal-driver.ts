@@ -1,3 +1,4 @@
+import { Redactor } from '../../common/redactor.js'
 import { truncate } from '../../common/text.js'
 import { requireOneLine } from '../typable.js'
 import { type Input, Output, type Reply, type Syntax } from './output.js'
@@ -200,42 +201,5 @@ export class TerminalDriver<Name extends string> {
     clearTimeout(timer)
     const elapsedMs = performance.now() - startedAt
     return elapsedMs < FROZEN_MS ? elapsedMs : 0
-  }
-}
-
-/**
- * Parts of a secret of this length are removed too, because echoes get cut and lines get wrapped.
- */
-const PIECE = 8
-
-/** Removes typed secrets from what is shown later. */
-class Redactor {
-  readonly #pieces = new Set<string>()
-
-  /** A part that was `shown` before stays: to hide a prompt would tell that the password has it. */
-  add(secret: string, shown: string): void {
-    if (secret !== '') this.#pieces.add(secret)
-    for (let at = 0; at + PIECE <= secret.length; at += 1) {
-      const piece = secret.slice(at, at + PIECE)
-      if (!shown.includes(piece)) this.#pieces.add(piece)
-    }
-  }
-
-  redact(text: string): string {
-    const found: { from: number; to: number }[] = []
-    for (const piece of this.#pieces) {
-      for (let at = text.indexOf(piece); at >= 0; at = text.indexOf(piece, at + 1)) {
-        found.push({ from: at, to: at + piece.length })
-      }
-    }
-    if (found.length === 0) return text
-    let result = ''
-    let end = 0
-    // Pieces that overlap are one secret.
-    for (const { from, to } of found.sort((a, b) => a.from - b.from)) {
-      if (from >= end) result += `${text.slice(end, from)}[secret]`
-      end = Math.max(end, to)
-    }
-    return result + text.slice(end)
   }
 }

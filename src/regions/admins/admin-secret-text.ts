@@ -1,13 +1,13 @@
 import { applyEdits, modify } from 'jsonc-parser'
 import { LockstepError } from '../../common/errors.js'
-import { isTypable } from '../../common/password.js'
+import { isTypable, withoutUserName } from '../../common/password.js'
 import { Secret } from '../../common/secret.js'
 import { parseObject, type SecretFormat } from '../secret-text.js'
 
 const FIRST_LINE = /^.*/
 
 /**
- * Returns the format of the secret of `admin-password`: a bare password, or JSON. Only the named keys
+ * Returns the format of the secret of `admin-password`: a bare password or PIN, or JSON. Only the named keys
  * change, because another one may be the admin of other clusters, with the same password.
  * @param named has the `#KEY` of each cluster that reads the secret, or undefined if it names none
  */
@@ -25,21 +25,28 @@ export function adminFormat(named: readonly (string | undefined)[]): SecretForma
       const values = json ? keys.map((key) => json[key]) : (FIRST_LINE.exec(text.reveal()) ?? [])
       const value = values.find((one) => typeof one === 'string')
       if (!user || !value) return null
-      const password = new Secret(value.replace(/^\ufeff/, ''))
+      const password = new Secret(withoutUserName(value.replace(/^\ufeff/, ''), user))
       if (isTypable(password)) return { user, password }
       // It may be JSON with a typo, whose other keys a new password would replace.
       throw new LockstepError('SECRET_UNUSABLE', `${label} has a password that no HSM could have`)
     },
 
-    update(text, old, next) {
-      const password = next.password.reveal()
+    update(text, { old, next }) {
       if (text === null && mayBeBare) return { text: next.password, leftovers: [] }
+
+      /** A PIN stays a PIN. */
+      function replace(value: string): string {
+        const name = value.slice(0, value.length - withoutUserName(value, next.user).length)
+        return name + next.password.reveal()
+      }
+
       let updated = text?.reveal() ?? '{}'
       const json = parseObject(updated)
       if (json === null)
-        return { text: new Secret(updated.replace(FIRST_LINE, () => password)), leftovers: [] }
+        return { text: new Secret(updated.replace(FIRST_LINE, replace)), leftovers: [] }
 
-      for (const key of keys) updated = applyEdits(updated, modify(updated, [key], password, {}))
+      for (const key of keys)
+        updated = applyEdits(updated, modify(updated, [key], replace(String(json[key])), {}))
       const leftovers = Object.keys(json)
         .filter((key) => !keys.includes(key))
         .filter((key) => old && String(json[key]).includes(old.password.reveal()))

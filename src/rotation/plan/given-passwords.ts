@@ -49,7 +49,12 @@ export async function readLogins(
   const logins: Login[] = []
   for (const { user, source } of sources) {
     const label = `the ${which} password of ${userKey(user)}`
-    const password = await family.readPassword(source, { label, region, isNew: which === 'new' })
+    const password = await family.readPassword(source, {
+      label,
+      user,
+      region,
+      isNew: which === 'new',
+    })
     logins.push({ user, password })
   }
   return logins

@@ -13,7 +13,7 @@ import { generationWith, isKnown, wantedGeneration } from '../../state/history.j
 import type { PlanSummary, RegionSummary, StageRegion } from '../change.js'
 import { bakeTimeOf, isStopped, mustStop, unfinishedAdmins } from './intent.js'
 import { inFlightOnTaking, safeFrom } from './late-commands.js'
-import { expectedStages, type Plan, type RegionPlan } from './plan.js'
+import { expectedStages, outdatedSecrets, type Plan, type RegionPlan } from './plan.js'
 
 /** Says what a plan would do, without its passwords. */
 export async function summarizePlan(plan: Plan): Promise<PlanSummary> {
@@ -40,6 +40,7 @@ export async function summarizePlan(plan: Plan): Promise<PlanSummary> {
     ),
     bakeTimeMs: bakeTimeOf(settings, request),
     pauseBefore: request.pauseBefore ?? null,
+    restart: request.restart ?? false,
     notes: obstacle ? [] : notesOn(plan, stages.flat()),
     takesOver: [...new Set(holders)],
     obstacle,
@@ -67,7 +68,6 @@ function summarizeRegion(plan: Plan, name: RegionName): RegionSummary {
 function summarizeChange(plan: Plan, planned: RegionPlan, isFirst: boolean): StageRegion {
   const { settings } = plan.family
   const { region, clusters, expected } = planned
-  const outdated = region.secrets.filter((secret) => !secret.servesOneOf(expected))
   return {
     region: region.name,
     clusters: clusters.map(({ clusterId, targets }) => ({
@@ -76,7 +76,7 @@ function summarizeChange(plan: Plan, planned: RegionPlan, isFirst: boolean): Sta
     })),
     commands: usualCommands(plan, planned, isFirst),
     stops: !settings.ofAdmins && mustStop(planned, servedLogins(settings, region), expected),
-    publishes: outdated.map(({ secret }) => secret.name),
+    publishes: outdatedSecrets(planned).map(({ secret }) => secret.name),
   }
 }
 

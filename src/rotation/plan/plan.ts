@@ -28,6 +28,7 @@ import {
   type Survey,
   servedLogins,
 } from '../../regions/region.js'
+import type { ServedSecret } from '../../regions/served-secret.js'
 import { loginsOf } from '../../regions/slots.js'
 import { availableClusters, type RunningCluster, runningClusters } from '../../regions/targets.js'
 import { type Generation, ifRunning } from '../../state/document.js'
@@ -135,6 +136,14 @@ export function expectedStages({ family: { settings }, request, regions }: Plan)
   return stagesOf(settings, request, changed)
 }
 
+/** Returns the secrets that a plan would publish to in a Region. */
+export function outdatedSecrets({
+  region,
+  expected,
+}: Pick<RegionPlan, 'region' | 'expected'>): ServedSecret[] {
+  return region.secrets.filter((secret) => expected.length > 0 && !secret.servesOneOf(expected))
+}
+
 function forecastPasswords({ family: { settings }, request, survey }: PlanInput): Forecast {
   const { action, currentPasswords = [], newPasswords = [] } = request
   const regions = readableRegions(survey)
@@ -170,10 +179,12 @@ async function planRegion(
   // Where a failover only takes the lease, a cluster that is just starting is no obstacle.
   const findClusters = isFailover && failsOverTo === undefined ? availableClusters : runningClusters
   const clusters = findClusters(family.settings, region, sessions.client.utility, request.skip)
+  for (const secret of outdatedSecrets({ region, expected }))
+    secret.requirePublishable(family.settings, readableRegions(input.survey))
 
   const listings = allSettled(clusters.map((cluster) => inspectCluster(input, cluster, expected)))
   const callerArn = findCaller(family.aws, family.placeOf(region.name))
-  await allSettled<unknown>([listings, callerArn, requirePublishable(input, region, expected)])
+  await allSettled<unknown>([listings, callerArn])
   return {
     region,
     clusters,
@@ -243,18 +254,6 @@ async function inspectCluster(
     listings.push({ ...listing, needs, cluster, adminState })
   }
   return listings
-}
-
-async function requirePublishable(
-  { family, survey }: PlanInput,
-  region: Region,
-  expected: readonly Login[],
-): Promise<void> {
-  if (expected.length === 0) return
-  const outdated = region.secrets.filter((secret) => !secret.servesOneOf(expected))
-  await allSettled(
-    outdated.map((secret) => secret.requirePublishable(family.settings, readableRegions(survey))),
-  )
 }
 
 /** Throws an obstacle that no single Region has. It's only known once all of them were read. */

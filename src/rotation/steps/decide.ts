@@ -308,7 +308,7 @@ function goalOf(
     served: served.logins,
     servedId: servedGenerationId(context, planned, served, decided),
     before: region.state.document,
-    stops: needsDelivery || mustStop(planned, served.logins, logins),
+    stops: context.request.restart || needsDelivery || mustStop(planned, served.logins, logins),
     accepted: served.attempts
       .filter(({ works, cluster }) => works && cluster.isWhole)
       .map(({ cluster, login }) => ({ clusterId: cluster.clusterId, login })),

@@ -188,7 +188,10 @@ export class HsmWriter {
   protected async changePassword(write: Write): Promise<void> {
     let failure = await this.#setOrCreate(write)
     // A write that fails proves nothing: a logged-in application also blocks one that changes nothing.
-    if (failure && this.#isLikelyThere(write) && (await this.#verify(write, 'accepted'))) return
+    if (failure && this.#isLikelyThere(write) && (await this.#verify(write, 'accepted'))) {
+      if (isLoggedIn(failure)) this.#warnIfNotStopped(write)
+      return
+    }
     if (isLoggedIn(failure)) {
       await waitFor(this.family, {
         what: `${userKey(write.login.user)} to log out of ${formatWhere(whereOf(write.target))}`,
@@ -202,6 +205,14 @@ export class HsmWriter {
     }
     if (failure) throw writeError(this.family, write, failure)
     if (!(await this.#verify(write, 'verified'))) throw refusedError(write.target, write.login)
+  }
+
+  /** This is how a rehearsal finds a client that would block the next rotation. */
+  #warnIfNotStopped({ cluster, target, login }: Write): void {
+    const { settings, operator } = this.family
+    if (!this.goalOf(cluster).stops || !settings.hooks['before-change']) return
+    const message = `${userKey(login.user)} is still logged in on ${formatWhere(whereOf(target))} after before-change. That would block a new password.`
+    operator.report({ type: 'warning', message })
   }
 
   async #setOrCreate(write: Write): Promise<Failure | null> {

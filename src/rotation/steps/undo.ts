@@ -15,14 +15,18 @@ export function goalsOfUndo(stage: Stage): Goal[] | null {
   return goals.every((goal) => goal !== null) ? goals : null
 }
 
-function reverse({ family, history, writer, workingAtStart }: Stage, goal: Goal): Goal | null {
+function reverse(
+  { family, request, history, writer, workingAtStart }: Stage,
+  goal: Goal,
+): Goal | null {
   const { name, state } = goal.region
   const wasStopped = goal.before.changing?.stopped ?? false
   const generation = wasStopped
     ? fallbackGeneration(state.document)
     : generationById(history, state.document.serving)
-  if (!isStopped(goal) || generation === undefined || generation.id === goal.generation.id)
-    return null
+  if (!isStopped(goal) || generation === undefined) return null
+  // There is no other password to return to, but a failed rehearsal has stopped applications that worked.
+  if (generation.id === goal.generation.id && (wasStopped || !request.restart)) return null
 
   // An undo must neither replace a password that a person has set, nor start applications that never worked.
   const logins = loginsOf(family.settings, generation)

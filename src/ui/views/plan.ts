@@ -53,14 +53,15 @@ export function renderPlan(plan: PlanSummary, settings: Settings, verbose = fals
 }
 
 /** Returns the question that follows a plan. */
-export function questionOf({ action, takesOver, stages }: PlanSummary): string {
+export function questionOf({ action, takesOver, stages, restart }: PlanSummary): string {
   if (takesOver.length > 0) return "Take over, although the other run's hook may still finish?"
   if (stages.length === 0) return 'Continue?'
+  if (restart) return 'Restart the applications?'
   if (action === 'rollback') return 'Roll back?'
   return action === 'rotate' ? 'Change the password?' : 'Set the password?'
 }
 
-function headlineOf({ family, users, password, stages, obstacle }: PlanSummary): string {
+function headlineOf({ family, users, password, stages, obstacle, restart }: PlanSummary): string {
   if (obstacle !== null) return `${family} can't be changed yet`
   if (stages.length === 0) return `${family}: no HSM gets a password`
   const which =
@@ -68,6 +69,7 @@ function headlineOf({ family, users, password, stages, obstacle }: PlanSummary):
       ? PASSWORDS[password]
       : `the password of ${formatMinute(password.createdAt)}`
   const hsms = counted(stages.flat().flatMap(hsmsOf).length, 'HSM')
+  if (restart) return `${family}: restart the applications of ${formatUsers(users)} with ${which}`
   return `${family}: ${formatUsers(users)} ${users.length === 1 ? 'gets' : 'each get'} ${which} on ${hsms}`
 }
 
@@ -88,6 +90,7 @@ function rowsOfRegion(
 
 function describeApplications(change: StageRegion, plan: PlanSummary, { hooks }: Settings): string {
   const { clusters, stops, publishes } = change
+  if (plan.restart) return hooks['before-change'] ? 'stop, then restart' : 'restart'
   if (stops && isPasswordOpen(plan)) return 'stop if needed'
   if (stops && hooks['before-change']) return 'stop, then restart'
   if (stops && clusters.length > 0) return 'must be stopped'
@@ -140,6 +143,7 @@ function consequencesOf(plan: PlanSummary, settings: Settings): string[][] {
 function describeDowntime(plan: PlanSummary, hooks: Settings['hooks']): string {
   const { action, ofAdmins, pauseBefore } = plan
   if (ofAdmins) return "none for applications. Don't log in as either admin until it has ended."
+  if (plan.restart) return 'your hooks restart the applications of one stage at a time'
   const stages = stoppingStages(plan)
   const [first, second] = stages
   if (first === undefined) return "none, unless an HSM refuses the applications' password"
