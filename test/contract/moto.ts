@@ -1,4 +1,4 @@
-import { startProgram } from '../helpers/lockstep.js'
+import { startServer } from '../helpers/servers.js'
 
 /** A running `moto_server`, which is another project's imitation of AWS. */
 export interface Moto {
@@ -7,17 +7,8 @@ export interface Moto {
 }
 
 /** Starts moto on a free port. */
-export function startMoto(): Promise<Moto> {
-  const { child, ended } = startProgram('moto_server', ['-H', '127.0.0.1', '-p', '0'])
-  function stop(): Promise<unknown> {
-    child.kill('SIGKILL')
-    return ended
-  }
-  return new Promise((resolve, reject) => {
-    child.stderr.on('data', (text: string) => {
-      const endpoint = /Running on (http:\S+)/.exec(text)?.[1]
-      if (endpoint) resolve({ endpoint, stop })
-    })
-    ended.then(({ stderr }) => reject(new Error(`moto_server has ended:\n${stderr}`)), reject)
-  })
+export async function startMoto(): Promise<Moto> {
+  const args = ['-H', '127.0.0.1', '-p', '0']
+  const server = await startServer('moto_server', args, /Running on (http:\S+)/)
+  return { endpoint: server.ready[1] ?? '', stop: async () => server[Symbol.asyncDispose]() }
 }

@@ -1,9 +1,14 @@
+import { readdir, writeFile } from 'node:fs/promises'
+import { join } from 'node:path'
 import { expect, test } from '@jest/globals'
 import { testWith } from '../helpers/installed.js'
 import { startProgram } from '../helpers/lockstep.js'
 import { projectPath } from '../helpers/project.js'
-import { allows, grantsOf, readDeployFile, readTemplate } from './template.js'
+import { tempFolders } from '../helpers/temp-folder.js'
+import { blockOf } from '../recipes/page.js'
+import { allows, grantsOf, readDeployFile, readTemplate, type Statement } from './template.js'
 
+const newFolder = tempFolders()
 const { Resources, Mappings } = readTemplate('region.yaml', {
   'AWS::AccountId': '111122223333',
   OtherSecrets: 'arn:aws:secretsmanager:*:111122223333:secret:*',
@@ -22,8 +27,34 @@ testWith('promtool', "Prometheus's alerts fire as alerts.yaml says", async () =>
 
 test('the stack gives a secret no value, and keeps it when it is removed or replaced', () => {
   const [secret] = Object.values(Resources['Fn::ForEach::Secrets'][2])
-  expect(secret).toMatchObject({ DeletionPolicy: 'Retain', UpdateReplacePolicy: 'Retain' })
+  expect(secret).toMatchObject({
+    DeletionPolicy: 'RetainExceptOnCreate',
+    UpdateReplacePolicy: 'Retain',
+  })
   expect(secret).toHaveProperty('Properties', { Name: 'SecretName' })
+})
+
+test.each(['Check', 'Rotate'])('the %s policy allows KMS only through Secrets Manager', (job) => {
+  const policy: Statement[] = Resources[`${job}Policy`].Properties.PolicyDocument.Statement
+  expect(policy.filter(({ Action }) => String(Action).includes('kms:'))).toMatchObject([
+    { Condition: { StringLike: { 'kms:ViaService': 'secretsmanager.*.amazonaws.com' } } },
+  ])
+})
+
+testWith('systemd-analyze', "systemd accepts the jobs' units, and that of the recipe", async () => {
+  const recipe = join(await newFolder(), 'signer.service')
+  await writeFile(recipe, blockOf('systemd with a file', 'ini'))
+  const folder = projectPath('deploy/systemd')
+  const units = (await readdir(folder)).map((name) => join(folder, name))
+  // A misspelled key is only printed, and doesn't change the exit code.
+  const { ended } = startProgram('systemd-analyze', [
+    'verify',
+    '--man=no',
+    '--recursive-errors=no',
+    recipe,
+    ...units,
+  ])
+  expect(await ended).toEqual({ exitCode: 0, stdout: '', stderr: '' })
 })
 
 test('no two jobs start in the same minute', () => {

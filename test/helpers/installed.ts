@@ -2,9 +2,15 @@ import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from '@jest/globals'
 
-/** Declares a test that is skipped, with the reason on stderr, unless PATH has a program. */
-export function testWith(program: string, name: string, body: () => Promise<void>): void {
-  const declare = isInstalled(program, name) ? test : test.skip
+/** Declares a test that is skipped, with the reason on stderr, unless PATH has these programs. */
+export function testWith(
+  programs: string | readonly string[],
+  name: string,
+  body: () => Promise<void>,
+): void {
+  const declare = [programs].flat().every((program) => isInstalled(program, name))
+    ? test
+    : test.skip
   declare(name, body)
 }
 

@@ -1,0 +1,52 @@
+import { type ChildProcessWithoutNullStreams, spawn } from 'node:child_process'
+import { once } from 'node:events'
+import { shellWord } from '../../src/common/text.js'
+import type { RunningFleet } from '../helpers/simulator.js'
+
+/** The recipes' application in one Region: a process that logs in to the simulated HSMs, and stays logged in. */
+export class Signer {
+  /** Whether the HSMs have accepted the login of the running process. */
+  isLoggedIn = false
+  /** A broken one fails its health check although it's running. */
+  isBroken = false
+  starts = 0
+  #process: ChildProcessWithoutNullStreams | undefined
+
+  constructor(
+    private readonly fleet: RunningFleet,
+    private readonly clusterId: string,
+  ) {}
+
+  get isHealthy(): boolean {
+    return this.isLoggedIn && !this.isBroken
+  }
+
+  /** Starts a new process with `USER:PASSWORD`, and waits for the answer to its login. */
+  async restart(pin: string): Promise<void> {
+    await this.stop()
+    const program = this.fleet.env['LOCKSTEP_CLOUDHSM_CLI'] ?? ''
+    const child = spawn(program, ['interactive', '--cluster-id', this.clusterId])
+    this.#process = child
+    this.starts += 1
+    const [user = '', password = ''] = pin.split(':').map(shellWord)
+    child.stdin.write(`login --username ${user} --role crypto-user --password ${password}\n`)
+    let output = ''
+    this.isLoggedIn = await new Promise((resolve) => {
+      child.on('exit', () => resolve(false))
+      child.stdout.on('data', (text) => {
+        output += text
+        const code = /"error_code": (\d+),/.exec(output)?.[1]
+        if (code !== undefined) resolve(code === '0')
+      })
+    })
+  }
+
+  async stop(): Promise<void> {
+    const child = this.#process
+    this.#process = undefined
+    this.isLoggedIn = false
+    if (child?.exitCode !== null) return
+    child.stdin.end()
+    await once(child, 'exit')
+  }
+}
