@@ -15,7 +15,8 @@ import type { World } from '../world/world.js'
 import type { Log } from './log.js'
 
 /** A command with its flags. */
-export interface CommandLine extends Pick<ChangeRequest, 'retry' | 'takeOver' | 'pauseBefore'> {
+export interface CommandLine
+  extends Pick<ChangeRequest, 'retry' | 'takeOver' | 'pauseBefore' | 'restart'> {
   /** `job` is `rotate start --due`, and `admin` is `rotate admin`. */
   readonly command: ChangeRequest['action'] | 'check' | 'failback' | 'job' | 'admin'
   /** For a failover, the Regions among these are the lost ones. */
@@ -113,6 +114,7 @@ export function formatCommand(line: CommandLine, log: Log): string {
       ({ user, password }) => `--current-password ${user.name}=${log.nameOf(password)}`,
     ),
     pauseBefore && `--pause-before ${pauseBefore}`,
+    line.restart && '--restart',
     line.retry && '--retry',
     line.takeOver && '--take-over',
     line.adminLogin && '--admin-login',

@@ -234,6 +234,10 @@ function randomCommand(trial: Trial, onlyRegion?: string): CommandLine {
     wrongAdmin: random.chance(command === 'admin' ? 0.08 : 0.02),
     answersAfterMs: random.chance(0.15) ? random.pick(PAUSES_MS) : undefined,
     pauseBefore: isStaged && random.chance(0.1) ? random.pick(world.settings.regions) : undefined,
+    restart:
+      command === 'repair' &&
+      world.settings.hooks['after-change'] !== undefined &&
+      random.chance(0.3),
     current: isStaged && random.chance(0.15) ? [current] : [],
   }
 }
