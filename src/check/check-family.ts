@@ -50,7 +50,7 @@ export interface RegionCheck {
   readonly state: Readiness
   /**
    * Whether every target accepted a login with what the Region serves. With `keys`, an alternating
-   * user must also see a key. A cold Region has null, and a stopped one never true.
+   * user must also see a key. It's null for a cold Region, and never true for a stopped one.
    */
   readonly works: boolean | null
   /** Whether every target accepted what was tried, which may be a `--current-password` that isn't served. */

@@ -1,4 +1,5 @@
 import { Flags } from '@oclif/core'
+import { EXIT, LockstepError } from '../common/errors.js'
 import { ChangeCommand, type ChangeOutput } from '../ui/change-command.js'
 import { changeFlags, currentPasswordFlag, familyArg } from '../ui/flags.js'
 
@@ -22,10 +23,18 @@ export default class Repair extends ChangeCommand {
 
   async run(): Promise<ChangeOutput> {
     const { args, flags } = await this.parse(Repair)
-    return this.change(args.family, flags, {
+    const { restart, 'current-password': currentPasswords } = flags
+    // The usual advice names a repair or a resume, which would leave most Regions unrehearsed.
+    const again =
+      'The rehearsal hasn\'t ended. Fix the cause, and run "repair" with --restart again.'
+    const output = await this.change(args.family, flags, {
       action: 'repair',
-      currentPasswords: flags['current-password'],
-      restart: flags.restart,
+      currentPasswords,
+      restart,
+    }).catch((error) => {
+      throw restart && error instanceof LockstepError ? error.withHints(again) : error
     })
+    if (restart && process.exitCode === EXIT.paused) this.operator.note('', again)
+    return output
   }
 }

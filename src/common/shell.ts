@@ -18,10 +18,10 @@ const LAST_OUTPUT_MS = 1000
 
 /**
  * Node connects a child through sockets, which can't be opened as /dev/stdin or /dev/stdout. So bash
- * puts a real pipe in between, in each direction. The output's pipe must outlive a Ctrl-C, or an
- * application in the background would lose it.
+ * puts a real pipe in between, in each direction. The output's `cat` isn't the command's child, and it
+ * outlives a Ctrl-C, because an application in the background may still need it.
  */
-const REAL_PIPES = `exec < <(/bin/cat) > >(trap '' INT TERM; exec /bin/cat)`
+const REAL_PIPES = `exec < <(/bin/cat) > >(trap '' INT TERM; /bin/cat <&0 &)`
 const BASH = '/bin/bash'
 
 const REDIRECTIONS = { stdout: '2>/dev/null', stderr: '2>&1 >/dev/null', shown: '2>&1' }

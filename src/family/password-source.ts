@@ -116,7 +116,7 @@ export async function readPassword(source: PasswordSource, options: ReadOptions)
   const line = firstLine((await readSource(hideFromChildren(source), options)).reveal())
   const { user } = options
   const password = new Secret(user ? withoutUserName(line, user) : line)
-  // An admin's secret may have an old password with a colon, but an application's then has a PIN.
+  // A colon here means another user's PIN. Only an admin's old password may contain one.
   if (source.kind === 'secretsmanager' && user?.type === 'CU' && /^\w+:/.test(password.reveal()))
     throw unreadable(options, "the secret has another user's PIN")
   if (options.isNew) requireNewPassword(password, options.label)
@@ -204,9 +204,9 @@ async function readSecret({ value }: PasswordSource, options: ReadOptions): Prom
     throw unreadable(options, `${id} in ${region} has no key "${passwordKey}"`, hint)
   }
   const [nameKey = ''] = LOGIN_KEYS.find((keys) => keys[1] === passwordKey) ?? []
-  const name = json?.[nameKey]
+  const name = json?.[nameKey] ?? (nameKey === 'username' ? json?.['user'] : null)
   if (options.user && typeof name === 'string' && !sameName(userName(name), options.user.name))
-    throw unreadable(options, `"${nameKey}" in ${id} in ${region} names another user`)
+    throw unreadable(options, `${id} in ${region} names another user`)
   return found
 }
 

@@ -6,13 +6,15 @@ import { isTypable, LOGIN_KEYS, type Login, withoutUserName } from '../common/pa
 import { encodingsOf } from '../common/redactor.js'
 import { Secret } from '../common/secret.js'
 
-/** Keys that mean a user, such as `username`, `HSM_USER` or `cuName`. */
+/** Keys that mean a user, such as `username`, `db_user` or `cuName`. */
 const USER_KEY = /(user|login|(^|[_.-])cu)[_.-]?(name|id)?$/i
-const PIN_KEY = /(pin|password)$/i
+/** Keys that mean the HSM's user or PIN, and no other system's. */
+const OWN_KEY = /^((cloud)?hsm|crypto|cu)?[_.-]?(pin|user[_-]?(name)?|cu[_-]?name)$/i
+const PIN_KEY = /pin$|^(hsm_)?password$/i
 
 // A PIN's groups are the user, the colon and the password. Source for the URI: RFC 7512, section 2.3.
-const WHOLE_PIN = /(?<=^\s*)(\w+)(:)(.*\S)(?=\s*$)/g
-const PIN_IN_URI = /(?<=pin-value=)(\w+)(:|%3A)([^&;\s"']+)/gi
+const WHOLE_PIN = /^(\w+)(:)(.+)(?=\r?\n?$)/g
+const PIN_IN_URI = /(?<=pin-value=)(\w+)(:|%3A)([^&;<\s"']+)/gi
 
 /** How a kind of secret holds a login. */
 export interface SecretFormat {
@@ -36,6 +38,8 @@ interface LoginChange {
   readonly next: Login
 }
 
+type Replacement = LoginChange & { readonly old: Login }
+
 /**
  * Reads the login that a secret gives to applications: its username and password, or else its PIN.
  * @param label names the secret in errors, which never quote its text
@@ -49,24 +53,33 @@ export function parseSecretText(
 ): Login | null {
   const json = parseObject(text.reveal())
   if (json && Object.keys(json).length === 0) return null
-  const { pairs, pins } = findLogins(valuesOf(text.reveal()))
-  const statedName = json?.['username'] ?? json?.['HSM_USER'] ?? json?.['user']
-  const ownPins = pins.filter(({ name }) => sameName(String(statedName ?? name), name))
-  for (const { name, password } of [...pairs, ...ownPins]) {
-    const user = users.find((candidate) => sameName(candidate.name, name))
-    if (user === undefined) continue
-    const login = { user, password: new Secret(withoutUserName(password, user)) }
-    if (isTypable(login.password)) return login
-    throw new LockstepError('SECRET_UNUSABLE', `${label} has a password that no HSM could have`)
+  function userNamed(name: string): HsmUserRef | undefined {
+    return users.find((user) => sameName(user.name, name))
   }
-  const fault =
-    pairs.length + pins.length > 0 ? 'names another user' : 'has no username and password, or PIN'
-  const { name } = users[0] ?? {}
-  throw new LockstepError('SECRET_UNUSABLE', `${label} ${fault}`, {
-    hints: [
-      `lockstep understands {"username": "${name}", "password": "..."} and ${name}:PASSWORD.`,
-    ],
-  })
+
+  const values = valuesOf(text.reveal())
+  const pairs = findPairs(values)
+  const logins = [...pairs, ...findPins(values)]
+  const found = logins.find(({ name }) => userNamed(name))
+  const user = found && userNamed(found.name)
+  // Beside HSM_USER and HSM_PASSWORD, `username` may be that of a database.
+  const exempt: string[] = found && pairs.includes(found) ? LOGIN_KEYS.flat() : []
+  const own = values.filter(({ key }) => OWN_KEY.test(key) && !exempt.includes(key))
+  const stated = own.flatMap((value) =>
+    USER_KEY.test(value.key) ? value.text : findPins([value]).map(({ name }) => name),
+  )
+  if (user === undefined || found === undefined || !stated.every(userNamed)) {
+    const fault = logins.length > 0 ? 'names another user' : 'has no username and password, or PIN'
+    const name = users[0]?.name
+    throw new LockstepError('SECRET_UNUSABLE', `${label} ${fault}`, {
+      hints: [
+        `lockstep understands {"username": "${name}", "password": "..."} and ${name}:PASSWORD.`,
+      ],
+    })
+  }
+  const password = new Secret(withoutUserName(found.password, user))
+  if (isTypable(password)) return { user, password }
+  throw new LockstepError('SECRET_UNUSABLE', `${label} has a password that no HSM could have`)
 }
 
 /**
@@ -86,14 +99,16 @@ export function updateSecretText(
   }
   const values = valuesOf(text.reveal())
   const isJson = parseObject(text.reveal()) !== null
-  const oldForms = encodingsOf(old.password.reveal())
+  const change = { users, old, next }
   const edits: Edit[] = []
   const leftovers: string[] = []
   for (const value of values) {
-    const { updated, kept } = follow(value, values, { users, old, next })
+    const whole = replaceName(value, values, change) ?? replacePassword(value, values, change)
+    const { updated, rest } =
+      whole === null ? replacePins(value, change) : { updated: whole, rest: '' }
     if (updated !== value.text)
       edits.push({ ...value, content: isJson ? JSON.stringify(updated) : updated })
-    if (oldForms.some((form) => kept.includes(form))) leftovers.push(value.key)
+    if (containsPassword(rest, old.password)) leftovers.push(value.key)
   }
   return { text: new Secret(applyEdits(text.reveal(), edits)), leftovers }
 }
@@ -105,7 +120,7 @@ export function parseObject(text: string): Record<string, unknown> | null {
   return trimmed.startsWith('{') ? (parseJson(trimmed) as Record<string, unknown> | null) : null
 }
 
-/** Lists the values of a JSON object. Any other text is one value, which can only be a PIN. */
+/** Lists the values of a JSON object. Any other text counts as one value that should have a PIN. */
 function valuesOf(text: string): Value[] {
   if (parseObject(text) === null) return [{ key: 'pin', text, offset: 0, length: text.length }]
   const values: Value[] = []
@@ -118,73 +133,96 @@ function valuesOf(text: string): Value[] {
   return values
 }
 
-/** Returns the logins that a secret has as two values, and those that it has as a PIN. */
-function findLogins(values: readonly Value[]) {
-  const pairs = LOGIN_KEYS.flatMap((keys) => {
-    const [name, password] = keys.map((key) => textOf(key, values))
+function findPairs(values: readonly Value[]): { name: string; password: string }[] {
+  return LOGIN_KEYS.flatMap((keys) => {
+    const [name, password] = keys.map((key) => values.findLast((one) => one.key === key)?.text)
     return name === undefined || password === undefined ? [] : { name, password }
   })
-  const pins = values.flatMap((value) => {
-    const pattern = pinPatternOf(value) ?? (values.length === 1 ? WHOLE_PIN : null)
-    return [...(pattern ? value.text.matchAll(pattern) : [])].map(([, name = '', , found = '']) => {
-      const decoded = pattern === PIN_IN_URI ? tryOrNull(() => decodeURIComponent(found)) : null
-      return { name, password: decoded ?? found }
-    })
-  })
-  return { pairs, pins }
 }
 
-/** Returns a value's new text, and what that keeps of the old one. */
-function follow(
+function findPins(values: readonly Value[]): { name: string; password: string }[] {
+  return values.flatMap(({ key, text }) => {
+    const [, uriName, , encoded = ''] = [...text.matchAll(PIN_IN_URI)][0] ?? []
+    if (uriName)
+      return { name: uriName, password: tryOrNull(() => decodeURIComponent(encoded)) ?? encoded }
+    const [, name, , password = ''] = [...text.matchAll(WHOLE_PIN)][0] ?? []
+    return name && (PIN_KEY.test(key) || values.length === 1) ? { name, password } : []
+  })
+}
+
+/** Returns the new user's name for a value that names the old one, and otherwise null. */
+function replaceName(value: Value, values: readonly Value[], change: Replacement): string | null {
+  const { key, text } = value
+  const { old, next } = change
+  if (!USER_KEY.test(key)) return null
+  // Beside another password, as in db_user and db_password, it's another system's user of the same name.
+  const password = siblingOf(value, /password$/i, values) ?? old.password.reveal()
+  const isOld = sameName(text, old.user.name) && password === old.password.reveal()
+  return (OWN_KEY.test(key) ? isOurs(text, change) : isOld) ? nameFor(text, next) : null
+}
+
+/** Returns the new password for a value that is the user's password, and otherwise null. */
+function replacePassword(
   value: Value,
   values: readonly Value[],
-  { users, old, next }: LoginChange & { readonly old: Login },
-): { updated: string; kept: string } {
+  change: Replacement,
+): string | null {
   const { key, text } = value
-  const password = next.password.reveal()
-
-  function isOurs(name: string): boolean {
-    return users.some((user) => sameName(user.name, name))
-  }
-
-  /** A name that stays keeps the case that it has in the secret. */
-  function rename(name: string): string {
-    return sameName(name, next.user.name) ? name : next.user.name
-  }
-
-  const [nameKey] = LOGIN_KEYS.find((keys) => keys.some((one) => one === key)) ?? []
-  if (key === nameKey ? isOurs(text) : USER_KEY.test(key) && sameName(text, old.user.name))
-    return { updated: rename(text), kept: '' }
-
-  const pattern = pinPatternOf(value) ?? patternOfPin(old)
-  const kept = text.replace(pattern, (pin, name) => (isOurs(name) ? '' : pin))
-  if (kept !== text) {
-    const updated = text.replace(pattern, (pin, name, colon, found) => {
-      const mustEncode = pattern === PIN_IN_URI && found !== password
-      const written = mustEncode ? encodeURIComponent(password).replaceAll("'", '%27') : password
-      return isOurs(name) ? rename(name) + colon + written : pin
-    })
-    return { updated, kept }
-  }
-
-  // A password beside another user's name is that user's, even if it's the same one.
-  const owner = nameKey && key !== nameKey ? textOf(nameKey, values) : undefined
-  const isPassword = owner === undefined ? text === old.password.reveal() : isOurs(owner)
-  return isPassword ? { updated: password, kept: '' } : { updated: text, kept: text }
+  const owner = /password$/i.test(key) ? siblingOf(value, USER_KEY, values) : undefined
+  if (owner !== undefined && !isOurs(owner, change)) return null
+  // One of these is replaced even if another tool has changed it, unless it's written as a PIN.
+  const isPair =
+    owner !== undefined && PIN_KEY.test(key) && !isOurs(text.replace(/:.*/s, ''), change)
+  return isPair || text === change.old.password.reveal() ? change.next.password.reveal() : null
 }
 
-/** A URI or a key may say that a value has a PIN. That one follows even if another tool has outdated it. */
-function pinPatternOf({ key, text }: Value): RegExp | null {
-  if (text.includes('pin-value=')) return PIN_IN_URI
-  return PIN_KEY.test(key) ? WHOLE_PIN : null
+/** Replaces the users' PINs in a value. `rest` is the old text without them. */
+function replacePins(value: Value, change: Replacement): { updated: string; rest: string } {
+  const { old, next } = change
+  const { key, text } = value
+  const isUri = text.includes('pin-value=')
+  let pattern = new RegExp(`\\b(\\w+)(:|%3[Aa])(${patternOf(old.password)})(?!\\w)`, 'g')
+  const hasOldPin = text.search(pattern) >= 0
+  // A URI or a key may say that there is a PIN. It's then replaced even if its password isn't the old one.
+  if (isUri && !hasOldPin) pattern = PIN_IN_URI
+  if (!isUri && PIN_KEY.test(key)) pattern = WHOLE_PIN
+
+  const updated = text.replace(pattern, (pin, name, colon, found) => {
+    if (!isOurs(name, change)) return pin
+    const password = next.password.reveal()
+    const isRight = new RegExp(`^${patternOf(next.password)}$`).test(found)
+    const encoded = isUri ? encodeURIComponent(password).replaceAll("'", '%27') : password
+    return nameFor(name, next) + colon + (isRight ? found : encoded)
+  })
+  return { updated, rest: text.replace(pattern, (pin, name) => (isOurs(name, change) ? '' : pin)) }
 }
 
-/** Matches exactly this login's PIN, anywhere in a text. */
-function patternOfPin({ password }: Login): RegExp {
-  const escaped = password.reveal().replace(/[$()*+.?[\\\]^{|}]/g, '\\$&')
-  return new RegExp(`\\b(\\w+)(:)(${escaped})(?!\\w)`, 'g')
+function containsPassword(text: string, password: Secret): boolean {
+  const isEncoded = encodingsOf(password.reveal()).some((form) => text.includes(form))
+  return isEncoded || new RegExp(patternOf(password)).test(text)
 }
 
-function textOf(key: string, values: readonly Value[]): string | undefined {
-  return values.findLast((value) => value.key === key)?.text
+/** Matches a password, in which a URL may have percent-encoded any punctuation. */
+function patternOf(password: Secret): string {
+  return password.reveal().replace(/[ -/:-@[-`{-~]/g, (character) => {
+    const hex = character.charCodeAt(0).toString(16)
+    return `(?:%${hex}|%${hex.toUpperCase()}|\\x${hex})`
+  })
+}
+
+/** Finds the other half of a login, which has the same prefix: `db_user` belongs to `db_password`. */
+function siblingOf({ key }: Value, kind: RegExp, values: readonly Value[]): string | undefined {
+  function prefixOf(one: string): string {
+    return one.replace(/(password|user[_-]?(name)?)$/i, '')
+  }
+  return values.find((one) => kind.test(one.key) && prefixOf(one.key) === prefixOf(key))?.text
+}
+
+function isOurs(name: string, { users }: LoginChange): boolean {
+  return users.some((user) => sameName(user.name, name))
+}
+
+/** A name that stays keeps the case that it has in the secret. */
+function nameFor(written: string, { user }: Login): string {
+  return sameName(written, user.name) ? written : user.name
 }

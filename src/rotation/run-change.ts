@@ -28,15 +28,6 @@ export async function runChange(
   const { skip = [], reason = '' } = request
   if (reason.length > MAX_REASON_LENGTH)
     throw new LockstepError('USAGE', `--reason has more than ${MAX_REASON_LENGTH} characters`)
-  if (request.restart && family.settings.hooks['after-change'] === undefined) {
-    throw new LockstepError(
-      'USAGE',
-      `--restart needs after-change, which ${family.settings.name} lacks`,
-      {
-        hints: ['docs/applications.md has hooks for the usual kinds of application.'],
-      },
-    )
-  }
 
   const survey = surveyed ?? (await surveyRegions(family, skip))
   const client = await family.openClient(

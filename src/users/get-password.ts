@@ -6,7 +6,7 @@ import type { Login } from '../common/password.js'
 import { encodingsOf, Redactor } from '../common/redactor.js'
 import { Secret } from '../common/secret.js'
 import { runShell } from '../common/shell.js'
-import { cutShort, formatList } from '../common/text.js'
+import { cutShort, formatList, truncate } from '../common/text.js'
 import type { FamilySettings, OpenFamily } from '../family/family.js'
 import { linesOf, plainText } from '../hsm/process/output.js'
 import { requireAdmins } from '../regions/admins/admin-state.js'
@@ -116,7 +116,7 @@ function quoteErrorOutput(output: Buffer, password: Secret): string[] {
   const redactor = new Redactor()
   for (const form of encodingsOf(password.reveal())) redactor.add(form)
   const lines = linesOf(redactor.redact(plainText(output.toString())))
-  return lines.slice(-SHOWN_LINES).map((line) => `  | ${line}`)
+  return lines.slice(-SHOWN_LINES).map((line) => `  | ${truncate(line, 500)}`)
 }
 
 /** The default is what the Region's first cluster is known to have, which in a cold one is an older password. */

@@ -7,7 +7,8 @@ import { type Failover, type FailoverRequest, failOver } from '../../src/dr/fail
 import { buildRunbook } from '../../src/dr/runbook.js'
 import { renderFailover } from '../../src/ui/views/failover.js'
 import { errorOf } from '../helpers/errors.js'
-import { lockstep } from '../helpers/lockstep.js'
+import { testWith } from '../helpers/installed.js'
+import { lockstep, startProgram } from '../helpers/lockstep.js'
 import { expectScreen } from '../helpers/screens.js'
 import { simulate } from '../helpers/simulator.js'
 import { HSM_WRITES } from '../world/calls.js'
@@ -366,6 +367,26 @@ describe('dr runbook', () => {
     world.setLost(US)
     expectScreen('runbook.md', await world.run(buildRunbook))
   })
+
+  testWith(
+    'jq',
+    "the runbook's edit of a secret changes only the HSM's password and PIN",
+    async () => {
+      const [, filter = ''] =
+        /PASSWORD jq -c '(.*?)'/s.exec(await new World().run(buildRunbook)) ?? []
+      function secretWith(password: string): string {
+        const others = { username: 'postgres', password: 'other', path: '/etc/TEST-old' }
+        return JSON.stringify({
+          ...others,
+          HSM_PASSWORD: password,
+          uri: `?pin-value=app:${password}`,
+        })
+      }
+      const options = { stdin: secretWith('TEST-old'), env: { PASSWORD: 'TEST-new' } }
+      const { stdout } = await startProgram('jq', ['-c', filter], options).ended
+      expect(stdout.trim()).toBe(secretWith('TEST-new'))
+    },
+  )
 
   test("the runbook of a family with CMU has that utility's commands", async () => {
     const runbook = await new World({ utility: 'cmu' }).run(buildRunbook)

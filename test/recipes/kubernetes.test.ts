@@ -3,6 +3,8 @@
 import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
+import { text } from 'node:stream/consumers'
+import { setTimeout as sleep } from 'node:timers/promises'
 import { afterAll, expect } from '@jest/globals'
 import { parse } from 'yaml'
 import { testWith } from '../helpers/installed.js'
@@ -92,7 +94,11 @@ async function createApplication(namespace: string, role: string): Promise<void>
     subjects: [{ kind: 'User', name: 'lockstep' }],
   })
   await createSecret(namespace, OLD_PIN)
-  await api.call('POST', `/api/v1/namespaces/${namespace}/pods`, POD)
+  const pods = `/api/v1/namespaces/${namespace}/pods`
+  await api.call('POST', pods, POD)
+  // Scaling down doesn't delete a pod that was evicted.
+  await api.call('POST', pods, { ...POD, metadata: { ...POD.metadata, name: 'evicted' } })
+  await api.call('PATCH', `${pods}/evicted/status`, { status: { phase: 'Failed' } })
   await api.call('POST', `/apis/apps/v1/namespaces/${namespace}/deployments`, {
     metadata: { name: 'signer' },
     spec: { replicas: 2, selector: { matchLabels: POD.metadata.labels }, template: POD },
@@ -106,6 +112,7 @@ async function control(scene: Scene, region: Region, namespace: string) {
   const signer = scene.signers[region]
 
   async function reconcile(observedGeneration: number, replicas: number): Promise<void> {
+    if (replicas === 0 && signer.isLoggedIn) await untilWaiting()
     await signer.stop()
     await api.call('DELETE', `${pods}/signer`)
     if (replicas > 0) {
@@ -138,6 +145,12 @@ async function control(scene: Scene, region: Region, namespace: string) {
       work = work.then(() => reconcile(metadata.generation, spec.replicas))
     })
   return watch
+}
+
+/** Returns once kubectl watches a pod, so that it has one to wait for, as it would in a real cluster. */
+async function untilWaiting(): Promise<void> {
+  const watching = /^apiserver_longrunning_requests.*resource="pods",scope="resource".* [1-9]/m
+  while (!watching.test(await text(await api.open('GET', '/metrics')))) await sleep(100)
 }
 
 function createSecret(namespace: string, pin: string) {

@@ -88,7 +88,7 @@ export class Scene implements AsyncDisposable {
 
     for (const signer of signers) signer.isBroken = true
     const rehearsal = await this.#run('repair --restart --yes', 4)
-    expect(rehearsal).toContain('Paused: after-change')
+    expect(rehearsal).toMatch(/Paused: after-change.*with --restart again/s)
     expect(signers.map(({ starts }) => starts).sort()).toEqual([2, 3])
     expect(signers.map(({ isLoggedIn }) => isLoggedIn)).toEqual([true, true])
     return rotation + rehearsal
@@ -130,11 +130,9 @@ export class Scene implements AsyncDisposable {
       'export HOST=$1; shift; exec sh -c "$(echo "$*" | sed "s#/etc/signer#$HOST#")"',
     )
     await this.addProgram('sudo', 'exec "$@"')
-    await this.addProgram('systemctl', 'exec curl --fail --silent "$HOST/$1"')
+    await this.addProgram('systemctl', 'exec curl --fail --silent "https://$HOST/$1"')
     // The application has answered by the time that it has started, so there is no need to retry.
-    await this.addProgram(
-      'curl',
-      `for last; do :; done; real --fail --silent ${url}/\${last#https://}`,
-    )
+    const redirect = `for word; do shift; set -- "$@" "$(echo "$word" | sed "s#^https://#${url}/#")"; done`
+    await this.addProgram('curl', `${redirect}; real "$@" --retry 0`)
   }
 }

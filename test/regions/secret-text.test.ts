@@ -36,6 +36,16 @@ test.each([
   expect(update(text, GREEN).text).toBe(changed.replaceAll('blue', 'green'))
 })
 
+test.each([
+  'TEST&old;1',
+  'TEST%26old%3b1',
+])("a URI's PIN ends where the old password %s does", (written) => {
+  const uri = `pkcs11:?pin-value=blue:${written},cert=/etc/c.pem`
+  const text = JSON.stringify({ username: 'blue', password: 'TEST&old;1', uri })
+  expect(JSON.parse(update(text).text).uri).toBe(uri.replace(written, 'TEST-new'))
+  expect(update(text, BLUE, 'TEST&old;1').text).toBe(text)
+})
+
 test('a password in a URI is percent-encoded, and read back', () => {
   const password = "TEST&$1;%'new"
   const { text } = update('pkcs11:?pin-value=blue:TEST-old', BLUE, password)
@@ -46,9 +56,11 @@ test('a password in a URI is percent-encoded, and read back', () => {
 test.each([
   { url: '?p=TEST-old' },
   { uri: 'pkcs11:?pin-value=TEST-old' },
-  { pin: 'lightblue:TEST-old' },
+  { other: 'lightblue:TEST-old' },
   { auth: Buffer.from('blue:TEST-old').toString('base64') },
+  { url: 'https://hsm?p=TEST%2dold' },
   { HSM_USER: 'red', HSM_PASSWORD: 'TEST-old' },
+  { 'co.username': 'admin', 'co.password': 'TEST-old' },
 ])('%j keeps the old password, and is reported', (other) => {
   const { text, leftovers } = update(
     JSON.stringify({ username: 'blue', password: 'TEST-old', ...other }),
@@ -59,7 +71,13 @@ test.each([
 
 test("an alternating user's name follows under keys that mean a user, and under no others", () => {
   const names = (name: string) => ({ username: name, cuName: name, hsm: { crypto_user: name } })
-  const others = { key_label: 'blue', service: 'blue', standby_user: 'green' }
+  const others = {
+    key_label: 'blue',
+    service: 'blue',
+    standby_user: 'green',
+    db_user: 'blue',
+    db_password: 'blue:other',
+  }
   const { text } = update(
     JSON.stringify({ ...names('blue'), password: 'TEST-old', ...others }),
     GREEN,
@@ -94,6 +112,8 @@ test.each([
   ['no username', '{"password":"TEST-old"}'],
   ['another user', '{"username":"TEST-red","password":"TEST-old"}'],
   ['another user', 'red:TEST-old'],
+  ['another user', '{"cuName":"red","pin":"blue:TEST-old"}'],
+  ['another user', '{"username":"blue","password":"TEST-old","pin":"red:TEST-red"}'],
   ['another user', '{"username":"red","pin":"blue:TEST-old"}'],
   ['no HSM could have', '{"username":"blue","password":"TEST-old\\n"}'],
 ])('an unusable secret is refused with "%s", and not quoted', async (fault, text) => {

@@ -3,6 +3,7 @@ import { checkFamily } from '../../src/check/check-family.js'
 import { Secret } from '../../src/common/secret.js'
 import { parseSettings } from '../../src/family/settings-file.js'
 import { rotateAdmins } from '../../src/rotation/admins/rotate-admins.js'
+import { runChange } from '../../src/rotation/run-change.js'
 import { renderPlan } from '../../src/ui/views/plan.js'
 import { errorOf } from '../helpers/errors.js'
 import { expectScreen } from '../helpers/screens.js'
@@ -109,11 +110,14 @@ describe('repair --restart', () => {
     expect(world.calls.matching({ name: 'PutSecretValue', secret: world.secretOf() })).toEqual([])
   })
 
-  test('its plan says that applications restart', async () => {
-    const world = await rotated({ hooks: true })
-    await world.change('repair', { restart: true })
-    for (const plan of world.plans.slice(-1))
-      expectScreen('plan-restart.txt', renderPlan(plan, world.settings))
+  test('before the first rotation, it delivers the current password, and its plan says where applications stop', async () => {
+    const world = new World({ secrets: 'none', hooks: true })
+    const currentPasswords = [{ user: null, source: world.sourceOf(FIRST_PASSWORD) }]
+    await world.change('repair', { restart: true, currentPasswords })
+    expect(world.hooks).toEqual([`before-change ${ALL}`, `after-change ${ALL}`])
+    expect(world.applications.running.get(EU)?.[0]?.password.equals(FIRST_PASSWORD)).toBe(true)
+    const screens = world.plans.map((plan) => renderPlan(plan, world.settings))
+    expectScreen('plan-restart.txt', screens.join())
   })
 
   test('if before-change fails, the applications are started again, and no other Region stops', async () => {
@@ -135,6 +139,23 @@ describe('repair --restart', () => {
   test('it needs after-change', async () => {
     expect((await errorOf(new World().change('repair', { restart: true }))).code).toBe('USAGE')
   })
+})
+
+test("a hook that would have to ask for the state's passphrase stops the plan", async () => {
+  const hooks = {
+    'before-change': 'before-change',
+    'after-change': 'lockstep password get --to file:pin',
+  }
+  const world = new World({ secrets: 'none', settings: { hooks } })
+  const error = await errorOf(
+    world.run((family) => {
+      // The states stay those of the world.
+      for (const region of ALL) family.stateOf(region)
+      Object.assign(family.settings, { state: { kind: 'file', value: '/state' } })
+      return runChange(family, { action: 'rotate', confirm: world.confirm })
+    }),
+  )
+  expect([error.hints.join(), world.hooks]).toEqual([expect.stringContaining('state-key'), []])
 })
 
 function secretWith(values: object): string {

@@ -68,6 +68,7 @@ function summarizeRegion(plan: Plan, name: RegionName): RegionSummary {
 function summarizeChange(plan: Plan, planned: RegionPlan, isFirst: boolean): StageRegion {
   const { settings } = plan.family
   const { region, clusters, expected } = planned
+  const isRehearsed = Boolean(plan.request.restart && settings.hooks['before-change'])
   return {
     region: region.name,
     clusters: clusters.map(({ clusterId, targets }) => ({
@@ -75,7 +76,9 @@ function summarizeChange(plan: Plan, planned: RegionPlan, isFirst: boolean): Sta
       hsmIds: targets.flatMap((target) => whereOf(target).hsmIds),
     })),
     commands: usualCommands(plan, planned, isFirst),
-    stops: !settings.ofAdmins && mustStop(planned, servedLogins(settings, region), expected),
+    stops:
+      isRehearsed ||
+      (!settings.ofAdmins && mustStop(planned, servedLogins(settings, region), expected)),
     publishes: outdatedSecrets(planned).map(({ secret }) => secret.name),
   }
 }

@@ -8,6 +8,7 @@ import type { RegionName } from '../../common/ids.js'
 import { generatePassword, type Login } from '../../common/password.js'
 import { formatMinute } from '../../common/text.js'
 import type { FamilySettings, OpenFamily } from '../../family/family.js'
+import { asksForPassphrase } from '../../family/settings.js'
 import { requireSkippableHsms, skipFlags } from '../../family/skip.js'
 import type { Need } from '../../hsm/approvals/needs.js'
 import type { Listing } from '../../hsm/hsm-client.js'
@@ -275,6 +276,7 @@ async function requireFamilyReady(
     )
   // One admin is enough, since it creates the other.
   if (settings.ofAdmins) return
+  requireUsableHook(input)
   if (request.action === 'rollback') requireRollbackTarget(family, history)
   if (request.action === 'rotate') requireOneServedUser(input, regions)
   if (request.action === 'repair') {
@@ -286,6 +288,25 @@ async function requireFamilyReady(
   const listings = plans.flatMap((plan) => plan.listings)
   for (const user of usersInUse(settings, current)) {
     if (!hasUser(history, user)) requireListed(listings, user)
+  }
+}
+
+/** Finds what would show only once applications are stopped. */
+function requireUsableHook({ family: { settings }, request }: PlanInput): void {
+  const hook = settings.hooks['after-change']
+  if (request.restart && hook === undefined) {
+    throw new LockstepError('USAGE', `--restart needs after-change, which ${settings.name} lacks`, {
+      hints: ['docs/applications.md has hooks for the usual kinds of application.'],
+    })
+  }
+  if (hook?.includes('password get') && asksForPassphrase(settings)) {
+    throw new LockstepError(
+      'USAGE',
+      `"password get" in after-change can't ask for the state's passphrase`,
+      {
+        hints: ['In lockstep.yaml, set state-key to env:NAME, file:PATH or command:CMD.'],
+      },
+    )
   }
 }
 

@@ -25,7 +25,7 @@ function reverse(
     ? fallbackGeneration(state.document)
     : generationById(history, state.document.serving)
   if (!isStopped(goal) || generation === undefined) return null
-  // There is no other password to return to, but a failed rehearsal has stopped applications that worked.
+  // With the same password there is nothing to undo, except that a failed rehearsal must restart what it stopped.
   if (generation.id === goal.generation.id && (wasStopped || !request.restart)) return null
 
   // An undo must neither replace a password that a person has set, nor start applications that never worked.

@@ -8,12 +8,11 @@ import {
   formatMinute,
 } from '../../common/text.js'
 import type { FamilySettings } from '../../family/family.js'
-import { asksForPassphrase } from '../../family/settings.js'
 import type { PlanSummary, RegionSummary, StageRegion } from '../../rotation/change.js'
 import { paint } from '../style.js'
 import { columns } from '../table.js'
 
-type Settings = Pick<FamilySettings, 'hooks' | 'state' | 'adminState' | 'stateKey' | 'secret'>
+type Settings = Pick<FamilySettings, 'hooks' | 'state' | 'adminState'>
 
 const PASSWORDS = {
   new: 'a new password',
@@ -90,17 +89,16 @@ function rowsOfRegion(
 
 function describeApplications(change: StageRegion, plan: PlanSummary, { hooks }: Settings): string {
   const { clusters, stops, publishes } = change
-  if (plan.restart) return hooks['before-change'] ? 'stop, then restart' : 'restart'
   if (stops && isPasswordOpen(plan)) return 'stop if needed'
   if (stops && hooks['before-change']) return 'stop, then restart'
   if (stops && clusters.length > 0) return 'must be stopped'
-  if (publishes.length > 0 && hooks['after-change']) return 'restart'
+  if ((plan.restart || publishes.length > 0) && hooks['after-change']) return 'restart'
   return clusters.length > 0 ? 'keep running' : '-'
 }
 
 /** A repair reads --current-password only after its plan, so it can't tell yet which Regions have that. */
-function isPasswordOpen({ action, password }: PlanSummary): boolean {
-  return action === 'repair' && password === 'current'
+function isPasswordOpen({ action, password, restart }: PlanSummary): boolean {
+  return action === 'repair' && password === 'current' && !restart
 }
 
 function remarksOn({ region, state, obstacle }: RegionSummary, plan: PlanSummary): string[][] {
@@ -113,8 +111,7 @@ function remarksOn({ region, state, obstacle }: RegionSummary, plan: PlanSummary
   return [['Left alone', `${region} keeps its password, and its applications aren't touched`]]
 }
 
-function consequencesOf(plan: PlanSummary, settings: Settings): string[][] {
-  const { hooks, secret } = settings
+function consequencesOf(plan: PlanSummary, { hooks }: Settings): string[][] {
   const rows = [['Downtime', describeDowntime(plan, hooks)]]
   if (plan.users.length > 2) rows.unshift(['Users', plan.users.join(', ')])
   if (plan.bakeTimeMs > 0)
@@ -126,26 +123,15 @@ function consequencesOf(plan: PlanSummary, settings: Settings): string[][] {
   const publishing = plan.stages.flat().filter(({ publishes }) => publishes.length > 0)
   const secrets = [...new Set(publishing.flatMap(({ publishes }) => publishes))]
   if (secrets.length > 0) rows.push(['Publish', `${cutShort(secrets)} in ${namesOf(publishing)}`])
-  if (
-    asksForPassphrase(settings) &&
-    hooks['after-change'] &&
-    secret === undefined &&
-    !plan.ofAdmins
-  ) {
-    rows.push([
-      paint('warning', 'Note'),
-      'If after-change runs "password get", set state-key first: a hook can\'t answer a prompt.',
-    ])
-  }
   return rows
 }
 
 function describeDowntime(plan: PlanSummary, hooks: Settings['hooks']): string {
   const { action, ofAdmins, pauseBefore } = plan
   if (ofAdmins) return "none for applications. Don't log in as either admin until it has ended."
-  if (plan.restart) return 'your hooks restart the applications of one stage at a time'
   const stages = stoppingStages(plan)
   const [first, second] = stages
+  if (first === undefined && plan.restart) return 'only what after-change causes'
   if (first === undefined) return "none, unless an HSM refuses the applications' password"
   if (isPasswordOpen(plan))
     return "only where the applications or their secret don't have a working copy of that password yet"
