@@ -1,5 +1,5 @@
 import { Flags } from '@oclif/core'
-import { EXIT, LockstepError } from '../common/errors.js'
+import { EXIT, hasCode } from '../common/errors.js'
 import { ChangeCommand, type ChangeOutput } from '../ui/change-command.js'
 import { changeFlags, currentPasswordFlag, familyArg } from '../ui/flags.js'
 
@@ -24,17 +24,18 @@ export default class Repair extends ChangeCommand {
   async run(): Promise<ChangeOutput> {
     const { args, flags } = await this.parse(Repair)
     const { restart, 'current-password': currentPasswords } = flags
-    // The usual advice names a repair or a resume, which would leave most Regions unrehearsed.
-    const again =
-      'The rehearsal hasn\'t ended. Fix the cause, and run "repair" with --restart again.'
+    // The usual advice names a plain repair or a resume, which would leave most Regions unrehearsed.
     const output = await this.change(args.family, flags, {
       action: 'repair',
       currentPasswords,
       restart,
     }).catch((error) => {
-      throw restart && error instanceof LockstepError ? error.withHints(again) : error
+      throw restart && hasCode(error, 'PASSWORD_UNKNOWN', 'LOGIN_REFUSED')
+        ? error.withHints('To rehearse, add --restart to that repair.')
+        : error
     })
-    if (restart && process.exitCode === EXIT.paused) this.operator.note('', again)
+    if (restart && process.exitCode === EXIT.paused)
+      this.operator.note('', 'To rehearse every Region, run "repair" with --restart again instead.')
     return output
   }
 }

@@ -10,6 +10,7 @@ import { Secret } from '../common/secret.js'
 const USER_KEY = /(user|login|(^|[_.-])cu)[_.-]?(name|id)?$/i
 /** Keys that mean the HSM's user or PIN, and no other system's. */
 const OWN_KEY = /^((cloud)?hsm|crypto|cu)?[_.-]?(pin|user[_-]?(name)?|cu[_-]?name)$/i
+const PASSWORD_KEY = /(pass(word)?|pwd)$/i
 const PIN_KEY = /pin$|^(hsm_)?password$/i
 
 // A PIN's groups are the user, the colon and the password. Source for the URI: RFC 7512, section 2.3.
@@ -53,6 +54,7 @@ export function parseSecretText(
 ): Login | null {
   const json = parseObject(text.reveal())
   if (json && Object.keys(json).length === 0) return null
+
   function userNamed(name: string): HsmUserRef | undefined {
     return users.find((user) => sameName(user.name, name))
   }
@@ -78,8 +80,15 @@ export function parseSecretText(
     })
   }
   const password = new Secret(withoutUserName(found.password, user))
-  if (isTypable(password)) return { user, password }
-  throw new LockstepError('SECRET_UNUSABLE', `${label} has a password that no HSM could have`)
+  // One of the two may be outdated, or another system's. Only a person can tell.
+  const isAmbiguous = pairs.some(
+    (pair) => userNamed(pair.name) && !pair.password.endsWith(password.reveal()),
+  )
+  if (isTypable(password) && !isAmbiguous) return { user, password }
+  const fault = isAmbiguous
+    ? 'two different passwords of the user'
+    : 'a password that no HSM could have'
+  throw new LockstepError('SECRET_UNUSABLE', `${label} has ${fault}`)
 }
 
 /**
@@ -156,8 +165,8 @@ function replaceName(value: Value, values: readonly Value[], change: Replacement
   const { old, next } = change
   if (!USER_KEY.test(key)) return null
   // Beside another password, as in db_user and db_password, it's another system's user of the same name.
-  const password = siblingOf(value, /password$/i, values) ?? old.password.reveal()
-  const isOld = sameName(text, old.user.name) && password === old.password.reveal()
+  const password = siblingOf(value, PASSWORD_KEY, values) ?? old.password.reveal()
+  const isOld = sameName(text, old.user.name) && password.endsWith(old.password.reveal())
   return (OWN_KEY.test(key) ? isOurs(text, change) : isOld) ? nameFor(text, next) : null
 }
 
@@ -168,7 +177,7 @@ function replacePassword(
   change: Replacement,
 ): string | null {
   const { key, text } = value
-  const owner = /password$/i.test(key) ? siblingOf(value, USER_KEY, values) : undefined
+  const owner = PASSWORD_KEY.test(key) ? siblingOf(value, USER_KEY, values) : undefined
   if (owner !== undefined && !isOurs(owner, change)) return null
   // One of these is replaced even if another tool has changed it, unless it's written as a PIN.
   const isPair =
@@ -213,7 +222,7 @@ function patternOf(password: Secret): string {
 /** Finds the other half of a login, which has the same prefix: `db_user` belongs to `db_password`. */
 function siblingOf({ key }: Value, kind: RegExp, values: readonly Value[]): string | undefined {
   function prefixOf(one: string): string {
-    return one.replace(/(password|user[_-]?(name)?)$/i, '')
+    return one.replace(PASSWORD_KEY, '').replace(/user[_-]?(name)?$/i, '')
   }
   return values.find((one) => kind.test(one.key) && prefixOf(one.key) === prefixOf(key))?.text
 }

@@ -24,6 +24,7 @@ test('whole passwords and PINs follow, and the rest stays byte for byte', () => 
 test.each([
   'blue:TEST-old\n',
   'pkcs11:object=key?pin-value=blue:TEST-old&module-name=hsm',
+  '{"P11_USER":"blue","P11_PASSWORD":"blue:TEST-old","pin":"blue:TEST-old"}',
   '{"credentials":"blue:TEST-old"}',
   '{"slot":1,"CLOUDHSM_PIN":"blue:TEST-old"}',
   '{"user":"blue","hsm":{"userPin":"blue:TEST-old"}}',
@@ -76,7 +77,7 @@ test("an alternating user's name follows under keys that mean a user, and under 
     service: 'blue',
     standby_user: 'green',
     db_user: 'blue',
-    db_password: 'blue:other',
+    db_pass: 'blue:other',
   }
   const { text } = update(
     JSON.stringify({ ...names('blue'), password: 'TEST-old', ...others }),
@@ -115,6 +116,10 @@ test.each([
   ['another user', '{"cuName":"red","pin":"blue:TEST-old"}'],
   ['another user', '{"username":"blue","password":"TEST-old","pin":"red:TEST-red"}'],
   ['another user', '{"username":"red","pin":"blue:TEST-old"}'],
+  [
+    'two different',
+    '{"username":"blue","password":"TEST-db","HSM_USER":"blue","HSM_PASSWORD":"TEST-old"}',
+  ],
   ['no HSM could have', '{"username":"blue","password":"TEST-old\\n"}'],
 ])('an unusable secret is refused with "%s", and not quoted', async (fault, text) => {
   const error = await errorOf(() => update(text))
