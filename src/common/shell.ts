@@ -53,8 +53,7 @@ export interface ShellResult {
 export async function runShell(command: string, options: ShellOptions): Promise<ShellResult> {
   const { variables, cwd, input, output = 'stdout', signal } = options
   const isShown = output === 'shown'
-  // As with nohup: if lockstep leads its terminal's session, its exit sends SIGHUP to all children.
-  const [shell, ...args] = shellFor("trap '' HUP", `exec /bin/sh -c "$0" ${REDIRECTIONS[output]}`)
+  const [shell, ...args] = shellFor(REDIRECTIONS[output])
   // An application that inherited lockstep's own stderr would keep cron or tee waiting.
   const child = spawnWithoutTerminals(shell, [...args, command], ['pipe', 'pipe'], {
     env: { ...process.env, ...variables },
@@ -76,10 +75,15 @@ export async function runShell(command: string, options: ShellOptions): Promise<
   return { error, output: Buffer.concat(chunks) }
 }
 
-/** Returns the shell that starts a command. With `--norc` and `-p`, bash runs no code of the host's. */
-function shellFor(first: string, last: string): [shell: string, ...args: string[]] {
-  if (!existsSync(BASH) || !existsSync('/dev/fd')) return ['/bin/sh', '-c', `${first}; ${last}`]
-  return [BASH, '--norc', '-p', '-c', `${first}; ${REAL_PIPES}; ${last}`]
+/** Returns the shell that starts the command in its next argument. */
+function shellFor(redirection: string): [shell: string, ...args: string[]] {
+  // As with nohup: if lockstep leads its terminal's session, its exit sends SIGHUP to all children.
+  const ignoreHangup = "trap '' HUP"
+  const start = `exec /bin/sh -c "$0" ${redirection}`
+  if (!existsSync(BASH) || !existsSync('/dev/fd'))
+    return ['/bin/sh', '-c', `${ignoreHangup}; ${start}`]
+  // With `--norc` and `-p`, bash runs no code of the host's.
+  return [BASH, '--norc', '-p', '-c', `${ignoreHangup}; ${REAL_PIPES}; ${start}`]
 }
 
 async function waitForExit(child: ChildProcess): Promise<string | null> {

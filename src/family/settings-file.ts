@@ -73,8 +73,8 @@ export function hasSettingsFile(path?: string): boolean {
 export function parseSettings(text: string, path: string): SettingsFile {
   const yaml = new YamlFile(text, path)
   // A family that has a mistake counts too, since the other families' hooks still run.
-  for (const text of yaml.valuesOf('admin-password').filter((one) => PASSWORD_SOURCE.test(one)))
-    hideFromChildren(parsePasswordSource(text))
+  for (const source of yaml.valuesOf('admin-password').filter((one) => PASSWORD_SOURCE.test(one)))
+    hideFromChildren(parsePasswordSource(source))
   const outline = outlineSchema.safeParse(yaml.value, { reportInput: true, error: describeIssue })
   if (!outline.success) throw explain(outline.error.issues, [], yaml)
 

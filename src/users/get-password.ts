@@ -18,8 +18,9 @@ import { generationById } from '../state/history.js'
 /** A read of the state lags at most this far behind a write. */
 const READ_LAG_MS = 5000
 
-/** An error shows this many lines of a command's error output. */
+/** An error shows this much of a command's error output. */
 const SHOWN_LINES = 20
+const SHOWN_COLUMNS = 500
 
 /** Which password is wanted. By default it's the one that the source's Region serves. */
 export interface PasswordRequest {
@@ -116,7 +117,7 @@ function quoteErrorOutput(output: Buffer, password: Secret): string[] {
   const redactor = new Redactor()
   for (const form of encodingsOf(password.reveal())) redactor.add(form)
   const lines = linesOf(redactor.redact(plainText(output.toString())))
-  return lines.slice(-SHOWN_LINES).map((line) => `  | ${truncate(line, 500)}`)
+  return lines.slice(-SHOWN_LINES).map((line) => `  | ${truncate(line, SHOWN_COLUMNS)}`)
 }
 
 /** The default is what the Region's first cluster is known to have, which in a cold one is an older password. */
