@@ -1,5 +1,6 @@
 #!/usr/bin/env node
 import { existsSync } from 'node:fs'
+import { homedir } from 'node:os'
 
 const built = new URL('../dist/src/ui/main.js', import.meta.url)
 if (!existsSync(built)) {
@@ -7,8 +8,13 @@ if (!existsSync(built)) {
   process.exit(1)
 }
 
-// Otherwise oclif looks this up as it loads, which fails in a container whose user has no name.
+// oclif looks both up as it loads, which fails in a container whose account has no name.
 process.env.SHELL ??= '/bin/sh'
+try {
+  process.env.HOME ||= homedir()
+} catch {
+  process.env.HOME = '/nonexistent'
+}
 
 const { main } = await import(built.href)
 await main(process.argv.slice(2))

@@ -5,6 +5,7 @@ import type { Operator } from '../common/operator.js'
 import type { Place } from './aws.js'
 import { HttpHandler, REQUEST_MS } from './http-handler.js'
 import { findEndpoint, profileName, type Service } from './profiles.js'
+import { NoAnswer } from './timeout.js'
 
 /** The SDK sends a request this often, unless `AWS_MAX_ATTEMPTS` or the profile says otherwise. */
 const ATTEMPTS = 3
@@ -13,6 +14,8 @@ const ATTEMPTS = 3
 export class Connections {
   readonly #handlers = new Map<string, Promise<HttpHandler>>()
   readonly #waits = new Set<string>()
+  /** For each service and Region: that it has answered in this run, or else the timeout of its first call. */
+  readonly #endpoints = new Map<string, 'answered' | Error>()
 
   constructor(private readonly operator: Operator) {}
 
@@ -33,13 +36,33 @@ export class Connections {
     }
   }
 
-  /** Returns a client's plugin that tells the operator of a call whose first request got no answer. */
-  waitReporter<Input extends object, Output extends object>({
+  /** Returns a client's plugin that tells the operator of a wait, and doesn't wait twice for a silent Region. */
+  silenceWatcher<Input extends object, Output extends object>({
     region,
   }: Place): Pluggable<Input, Output> {
     return {
       applyToStack: (stack) =>
-        stack.add((next) => (args) => this.#reportWait(`AWS in ${region}`, next(args))),
+        stack.add(
+          (next, { clientName }) =>
+            (args) =>
+              this.#unlessSilent(`${clientName} ${region}`, () =>
+                this.#reportWait(`AWS in ${region}`, next(args)),
+              ),
+        ),
+    }
+  }
+
+  /** An endpoint that has answered once is always called again, so that a change outlasts a short outage. */
+  async #unlessSilent<T>(endpoint: string, call: () => Promise<T>): Promise<T> {
+    const known = this.#endpoints.get(endpoint)
+    if (known instanceof Error) throw known
+    try {
+      const answer = await call()
+      this.#endpoints.set(endpoint, 'answered')
+      return answer
+    } catch (error) {
+      if (error instanceof NoAnswer && !this.#endpoints.has(endpoint)) this.#endpoints.set(endpoint, error)
+      throw error
     }
   }
 

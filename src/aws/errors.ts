@@ -15,6 +15,7 @@ const UNKNOWN_KEYS =
 const NO_CONNECTION =
   /^E(CONN(REFUSED|RESET|ABORTED)|TIMEDOUT|(HOST|NET)UNREACH|AI_AGAIN|PIPE|PROTO|NOTFOUND)/
 const UNTRUSTED = /^(CERT_|DEPTH_ZERO|SELF_SIGNED|UNABLE_TO|ERR_TLS)/
+const OUT_OF_DATE = /^CERT_(HAS_EXPIRED|NOT_YET_VALID)/
 
 /** These names add nothing to the message. */
 const PLAIN_NAMES = ['Error', 'TimeoutError', 'CredentialsProviderError', 'TokenProviderError']
@@ -49,7 +50,9 @@ export function awsError(error: unknown, action: string, place: Place): Lockstep
     )
   }
   if (UNTRUSTED.test(code)) {
-    const hint = 'Set AWS_CA_BUNDLE to a PEM file with the CA of your proxy or endpoint.'
+    const hint = OUT_OF_DATE.test(code)
+      ? "Check this host's clock, and whether the certificate of your proxy or a CA in AWS_CA_BUNDLE has expired."
+      : 'Set AWS_CA_BUNDLE to a PEM file with the CA of your proxy or endpoint.'
     return failure('AWS_FAILED', "this host can't verify the TLS certificate of AWS", hint)
   }
   if (error instanceof ProxyError) {

@@ -8,7 +8,7 @@ import { resolvePath } from '../common/files.js'
 import type { Identity } from './aws.js'
 import { readProfile } from './profiles.js'
 import { openTunnel, proxyFor } from './proxy.js'
-import { timeoutError } from './timeout.js'
+import { NoAnswer } from './timeout.js'
 
 /** A request may take this long, until the end of its response. The SDK may then repeat it. */
 export const REQUEST_MS = 10_000
@@ -65,7 +65,7 @@ function limitRequest(interrupt: AbortSignal): { signal: AbortSignal; clear(): v
     if (interrupt.aborted && waitedMs >= INTERRUPTIBLE_AFTER_MS) {
       controller.abort(new LockstepError('INTERRUPTED', 'interrupted while waiting for AWS'))
     } else if (waitedMs >= REQUEST_MS) {
-      controller.abort(timeoutError(REQUEST_MS))
+      controller.abort(new NoAnswer(REQUEST_MS))
     }
   }, tickMs)
   return { signal: controller.signal, clear: () => clearInterval(timer) }

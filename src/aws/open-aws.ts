@@ -35,7 +35,7 @@ class SdkAws implements Aws {
   async cloudHsm(place: Place) {
     const { CloudHSMV2Client } = await import('@aws-sdk/client-cloudhsm-v2')
     const client = new CloudHSMV2Client(await this.#signedOptions('cloudhsm_v2', place))
-    client.middlewareStack.use((await this.#load()).connections.waitReporter(place))
+    client.middlewareStack.use((await this.#load()).connections.silenceWatcher(place))
     return client
   }
 
@@ -46,7 +46,7 @@ class SdkAws implements Aws {
     // A run makes dozens of these calls, and a new client for each would add a third to their CPU time.
     return cached(this.#secretsClients, placeKey(place), () => {
       const client = new SecretsManagerClient(options)
-      client.middlewareStack.use(connections.waitReporter(place))
+      client.middlewareStack.use(connections.silenceWatcher(place))
       return client
     })
   }

@@ -60,8 +60,8 @@ export async function openTunnel(
       if (status === 200) return socket
       socket.destroy()
       const message = `The proxy ${proxy.host} refused ${options.host} (HTTP ${status}).`
-      // Status 407 asks for the proxy's login. Any other may concern only this Region.
-      if (status === 407) throw new ProxyError(message)
+      // These two ask for the proxy's login. Any other status may concern only this Region.
+      if (status === 401 || status === 407) throw new ProxyError(message)
       throw Object.assign(new Error(message), { code: 'ECONNABORTED' })
     }
   }

@@ -69,7 +69,7 @@ export class SignIn {
         masterCredentials: await this.credentialsFor(base),
         params: { RoleArn: roleArn, RoleSessionName: 'lockstep' },
         clientConfig: await this.connections.optionsFor('sts', place),
-        clientPlugins: [this.connections.waitReporter(place)],
+        clientPlugins: [this.connections.silenceWatcher(place)],
       })()
     } catch (error) {
       throw signInError(error, place)
@@ -107,7 +107,7 @@ export class SignIn {
   async #roleAssumers(place: Place) {
     const sts = await import('@aws-sdk/client-sts')
     const options = await this.connections.optionsFor('sts', place)
-    const plugins = [this.connections.waitReporter<ServiceInputTypes, ServiceOutputTypes>(place)]
+    const plugins = [this.connections.silenceWatcher<ServiceInputTypes, ServiceOutputTypes>(place)]
     return {
       // An assumer keeps its first credentials, so each role of a chain needs a new one.
       roleAssumer: (source: Credentials, role: AssumeRoleRequest) =>

@@ -29,7 +29,7 @@ export async function checkSecrets(probe: Probe, regions: readonly Region[]): Pr
     }
     checkReplicas(probe, secret, description)
     await findings.attempt(() => secret.requireNoAwsRotation(description))
-    await findings.attempt(() => served.requireNotShared(family.settings, regions))
+    await findings.attempt(() => served.requireNotShared(family.settings.regions, regions))
     await findings.attempt(() => served.requireNoLeftovers(), 'note')
     const outside = served.describeOutsideReplicas(family.settings)
     if (outside) findings.add('note', 'NOT_CHECKED', outside)

@@ -48,19 +48,31 @@ export function findCertificateFault(
       )
     }
   }
+  for (const path of Object.values(files).filter(isOnThisHost)) {
+    const [own] = readChain(path)
+    if (own === undefined || Date.parse(own.validTo) > now) continue
+    const day = formatDay(isoTime(Date.parse(own.validTo)))
+    const message = `this host's own certificate ${path} expired on ${day}`
+    return new LockstepError('CLIENT_CONFIG_UNUSABLE', message)
+  }
   if (!isOnThisHost(caFile)) return null
-  const expiry = readExpiry(caFile)
-  if (expiry === null) return wrongCa(`${caFile} has no PEM certificate`)
   if (checkIssuer(caFile, cluster) === false) {
     return wrongCa(`${caFile} didn't issue the certificate of ${cluster?.clusterId}`)
   }
+  const expiry = readExpiry(caFile, cluster)
+  if (expiry === null) return wrongCa(`${caFile} has no PEM certificate`)
   return Date.parse(expiry) <= now ? wrongCa(`${caFile} expired on ${formatDay(expiry)}`) : null
 }
 
-/** Returns the ISO time at which a CA file's first certificate expires, or null if it has none. */
-export function readExpiry(path: string): string | null {
-  const times = readChain(path).map(({ validTo }) => Date.parse(validTo))
-  return times.length === 0 ? null : isoTime(Math.min(...times))
+/**
+ * Returns the ISO time until which a CA file is good for a cluster, or null if it has no such certificate.
+ * The file may also have the CAs of other clusters, and one that was renewed.
+ */
+export function readExpiry(path: string, cluster: Cluster | undefined): string | null {
+  const times = readChain(path)
+    .filter((ca) => cluster?.certificate === undefined || hasIssued([ca], cluster.certificate))
+    .map(({ validTo }) => Date.parse(validTo))
+  return times.length === 0 ? null : isoTime(Math.max(...times))
 }
 
 /** Tells whether a CA file issued a cluster's certificate. It's null if either can't be read. */

@@ -66,18 +66,17 @@ export async function describeClusters(
 
 /**
  * Lists a Region's backups: the account's own, and those that other accounts share with it.
- * @param limitMs gives up on the Region sooner than the SDK's retries would
+ * Only each page has a time limit, since years of daily backups fill many.
  * @throws {LockstepError} one of the `AWS_` codes, or `INTERRUPTED`
  */
-export async function describeBackups(aws: Aws, place: Place, limitMs?: number): Promise<Backup[]> {
+export async function describeBackups(aws: Aws, place: Place): Promise<Backup[]> {
   const { paginateDescribeBackups } = await import('@aws-sdk/client-cloudhsm-v2')
   try {
     const client = await aws.cloudHsm(place)
-    const abortSignal = limitMs === undefined ? undefined : timeoutSignal(limitMs)
     const backups = new Map<string, Backup>()
     for (const isShared of [false, true]) {
       const request = isShared ? { Shared: true } : {}
-      for await (const page of paginateDescribeBackups({ client }, request, { abortSignal })) {
+      for await (const page of paginateDescribeBackups({ client }, request)) {
         for (const listed of page.Backups ?? []) {
           const backup = toBackup(listed, place.region, isShared)
           if (!backups.has(backup.backupId)) backups.set(backup.backupId, backup)

@@ -184,7 +184,7 @@ async function askRegion(aws: Aws, place: Place): Promise<Answer> {
   if (clusters instanceof LockstepError) return { region, error: clusters }
   if (clusters.every(({ sourceBackupId }) => sourceBackupId === null)) return { region, clusters }
   // The clusters count even if their backups can't be listed.
-  const backups = await orError(describeBackups(aws, place, SEARCH_MS))
+  const backups = await orError(describeBackups(aws, place))
   if (backups instanceof LockstepError) return { region, clusters, error: backups }
   return { region, clusters, backups }
 }

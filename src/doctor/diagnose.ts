@@ -2,7 +2,7 @@ import type { Aws, Place } from '../aws/aws.js'
 import { defaultPlace } from '../aws/regions.js'
 import { chooseUtility, isInstalled, PORTS } from '../client-config/installation.js'
 import { activeHsms, type Cluster } from '../clusters/cluster.js'
-import { hasCode, LockstepError, orError, throwIfInterrupted } from '../common/errors.js'
+import { hasCode, LockstepError, orError, throwIfInterrupted, tryOrNull } from '../common/errors.js'
 import { groupBy } from '../common/group-by.js'
 import { formatUsers, userKey } from '../common/hsm-user.js'
 import type { RegionName } from '../common/ids.js'
@@ -18,7 +18,7 @@ import { findUnreachable } from '../hsm/reachability.js'
 import { activeTargets } from '../hsm/target.js'
 import { readUsers } from '../users/list-users.js'
 import { observeHostConfig } from './host-config.js'
-import { type Observation, observe } from './observation.js'
+import { type Observation, observe, problem, type Seen } from './observation.js'
 import { observeSecrets } from './secrets.js'
 
 /** A diagnosis is about this host, and says nothing about the family's passwords. */
@@ -46,7 +46,7 @@ export async function diagnoseFamily(family: OpenFamily): Promise<Diagnosis> {
   const alike = groupBy(all, ({ region, message }) => `${region} ${firstLine(message)}`)
   return {
     checks: [...alike.values()].map(([first]) => first),
-    next: ['No login was tried. To see whether each Region works:', family.commandLine('check')],
+    next: ["No login was tried. To see whether the passwords work in each Region:", family.commandLine('check')],
   }
 }
 
@@ -85,7 +85,7 @@ async function observeRegion(
     return { checks: [identity, ...(await observeSecrets(family, region))], clusters }
 
   const checks = [identity]
-  if (clusters.code !== identity.code) checks.push({ topic: 'route', region, ...clusters.toJSON() })
+  if (clusters.code !== identity.code) checks.push(problem('route', region, clusters))
   // After one of these errors, each secret would only repeat it.
   if (!hasCode(clusters, 'AWS_UNREACHABLE', 'AWS_SIGN_IN_FAILED', 'AWS_FAILED'))
     checks.push(...(await observeSecrets(family, region)))
@@ -96,7 +96,8 @@ async function observeClusters(
   family: OpenFamily,
   clusters: readonly Cluster[],
 ): Promise<Observation[]> {
-  const utility = chooseUtility(family.settings, clusters)
+  // If the utility doesn't fit the clusters, opening it says so, and the rest is checked for the one that does.
+  const utility = tryOrNull(() => chooseUtility(family.settings, clusters)) ?? 'cloudhsm-cli'
   const opening = family.openClient(clusters)
   const installed = await observe('utility', null, opening.then(checkUtility))
   const client = installed.code === null ? await opening : null
@@ -144,15 +145,15 @@ async function checkRoute(
   client: HsmClient | null,
   cluster: Cluster,
   listings: Listing[],
-): Promise<string> {
+): Promise<Seen> {
   const targets = activeTargets(utility, cluster)
-  if (targets.length === 0) return `${cluster.clusterId} has no active HSM to try`
+  if (targets.length === 0) return { unchecked: `${cluster.clusterId} has no active HSM to try` }
   // With one target for the whole cluster, the error has every address that fails.
   const whole = activeTargets('cloudhsm-cli', cluster)
   const unreachable = await findUnreachable(whole, PORTS[utility], [cluster])
   if (unreachable) throw unreachable
   const hsms = counted(activeHsms(cluster).length, 'HSM')
-  if (client === null) return `${cluster.clusterId}: port ${PORTS[utility]} is open on ${hsms}`
+  if (client === null) return { unchecked: `port ${PORTS[utility]} is open on ${hsms}, but the utility couldn't try it` }
   for (const target of targets)
     listings.push({ target, users: await readUsers(client, target, operator.signal) })
   return `${cluster.clusterId}: the utility reached ${hsms}`

@@ -11,7 +11,7 @@ import { errnoOf } from '../common/files.js'
 import { counted, formatDay } from '../common/text.js'
 import type { UtilityName } from '../common/utility.js'
 import type { OpenFamily } from '../family/family.js'
-import { type Observation, observe } from './observation.js'
+import { type Observation, observe, problem, type Seen } from './observation.js'
 
 /** Reads the host's client config, and checks the certificates that sessions would take from it. */
 export async function observeHostConfig(
@@ -21,7 +21,7 @@ export async function observeHostConfig(
 ): Promise<Observation[]> {
   const { settings, clock } = family
   const host = await orError(readHostConfig(utility, settings))
-  if (host instanceof LockstepError) return [{ topic: 'config', region: null, ...host.toJSON() }]
+  if (host instanceof LockstepError) return [problem('config', null, host)]
 
   const known = {
     family: settings.members.map(({ clusterId }) => clusterId),
@@ -38,8 +38,9 @@ export async function observeHostConfig(
 async function describeConfig(
   { path, entries, content }: HostConfig,
   clusters: readonly Cluster[],
-): Promise<string> {
-  if (content === null) return `there is no ${path}, so AWS's defaults apply`
+): Promise<Seen> {
+  if (content === null)
+    return { unchecked: `there is no ${path}, so lockstep uses AWS's default paths` }
   const hostnames = entries.flatMap((entry) => entry.hostnames)
   const hsms = clusters.flatMap((cluster) => cluster.hsms)
   const listed = hsms.filter((hsm) => hostnames.some((hostname) => hasAddress(hsm, hostname)))
@@ -50,12 +51,13 @@ async function checkCertificates(
   certificates: Certificates,
   cluster: Cluster,
   now: number,
-): Promise<string> {
+): Promise<Seen> {
   const fault = findCertificateFault(certificates, cluster, now)
   // A wrapper with sudo can read more than this account. Otherwise the session names the file.
-  if (fault !== null && errnoOf(fault) !== 'EACCES') throw fault
+  if (errnoOf(fault) === 'EACCES') return { unchecked: `this account ${fault?.message}` }
+  if (fault !== null) throw fault
   const { caFile } = certificates
-  const expiry = readExpiry(caFile)
-  if (expiry === null) return `${caFile} wasn't checked, since lockstep can't read it`
+  const expiry = readExpiry(caFile, cluster)
+  if (expiry === null) return { unchecked: `${caFile} isn't on this host` }
   return `${caFile} expires on ${formatDay(expiry)}`
 }

@@ -17,9 +17,14 @@ export interface Observation {
   readonly region: RegionName | null
   /** The code is null if nothing is wrong. */
   readonly code: ErrorCode | null
+  /** It's false if `doctor` had no way to look, and then nothing is known to be right either. */
+  readonly checked: boolean
   readonly message: string
   readonly hints: readonly string[]
 }
+
+/** What a look has seen, or why it couldn't see anything. */
+export type Seen = string | { readonly unchecked: string }
 
 /** These errors are faults of this host, in whichever Region they were met. */
 const HOST_FAULTS: readonly ErrorCode[] = [
@@ -32,10 +37,20 @@ const HOST_FAULTS: readonly ErrorCode[] = [
 export async function observe(
   topic: Observation['topic'],
   region: RegionName | null,
-  look: Promise<string>,
+  look: Promise<Seen>,
 ): Promise<Observation> {
   const seen = await orError(look)
-  if (!(seen instanceof LockstepError))
-    return { topic, region, code: null, message: seen, hints: [] }
-  return { topic, region: HOST_FAULTS.includes(seen.code) ? null : region, ...seen.toJSON() }
+  if (seen instanceof LockstepError) return problem(topic, region, seen)
+  const checked = typeof seen === 'string'
+  return { topic, region, code: null, checked, message: checked ? seen : seen.unchecked, hints: [] }
+}
+
+/** Turns an error into an observation. */
+export function problem(
+  topic: Observation['topic'],
+  region: RegionName | null,
+  error: LockstepError,
+): Observation {
+  const where = HOST_FAULTS.includes(error.code) ? null : region
+  return { topic, region: where, checked: true, ...error.toJSON() }
 }

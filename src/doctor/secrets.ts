@@ -6,19 +6,20 @@ import { parseSecretSource, readPassword } from '../family/password-source.js'
 import { type AdminPlace, adminPlaces } from '../family/settings.js'
 import { readValidState } from '../regions/region.js'
 import { readSecret, type ServedSecret, secretsOf } from '../regions/served-secret.js'
-import { type Observation, observe } from './observation.js'
+import { type Observation, observe, type Seen } from './observation.js'
 
 /** Reads a Region's state and secrets. The hint for a missing one is AWS's command that creates it. */
 export function observeSecrets(family: OpenFamily, region: RegionName): Promise<Observation[]> {
   return Promise.all([
     observe('state', region, checkState(family, region)),
     ...secretsOf(family, region).map((named) =>
-      observe('secret', region, readSecret(named).then(describeSecret)),
+      observe('secret', region, readSecret(named).then(checkSecret)),
     ),
     ...(family.admins ? [observe('admin', region, checkState(family.admins, region))] : []),
-    ...adminPlaces(family.settings, region)
-      .filter(({ adminPassword }) => adminPassword.kind === 'secretsmanager')
-      .map((member) => observe('admin', region, checkAdminSecret(family, member))),
+    ...adminPlaces(family.settings, region).map((place) => {
+      const isInRegion = place.adminPassword.kind === 'secretsmanager'
+      return observe('admin', isInRegion ? region : null, checkAdminPassword(family, place))
+    }),
   ])
 }
 
@@ -27,25 +28,36 @@ async function checkState(family: OpenFamily, region: RegionName): Promise<strin
   if (kind === 'file') {
     // Reading it would ask for its passphrase.
     await family.stateOf(region).requireWritable({ id: '', text: null })
-    return `${value} can be written`
+    return `this account can write the folder ${value}`
   }
   await readValidState(family, region)
   return `${value} can be read`
 }
 
-function describeSecret({ secret, login }: ServedSecret): string {
+function checkSecret(served: ServedSecret): string {
+  const { secret, login, description } = served
+  // A primary's list of replicas may be outdated, so only the replica's own Region reports it.
+  if (description.primaryRegion) served.requireNotShared([], [])
+  secret.requireNoAwsRotation(description)
   return login
     ? `${secret.name} can be read`
-    : `${secret.name} is empty until a rotation or a repair`
+    : `${secret.name} exists, and is empty until a rotation or a repair fills it`
 }
 
-async function checkAdminSecret({ aws, operator }: OpenFamily, place: AdminPlace): Promise<string> {
+async function checkAdminPassword({ aws, operator }: OpenFamily, place: AdminPlace): Promise<Seen> {
   const { admin: user, adminPassword: source } = place
+  const options = { label: "the admin's password", user, operator, aws, place }
+  if (source.kind === 'prompt' || source.kind === 'command')
+    return { unchecked: `the admin's password comes from a ${source.kind} when it's needed` }
+  if (source.kind !== 'secretsmanager') {
+    await readPassword(source, options)
+    return "the admin's password can be read"
+  }
   const { id, key, region } = parseSecretSource(source.value)
   const secret = new AwsSecret(aws, place, id)
   const isArn = region !== undefined
   if (isArn || (await secret.read()) !== null) {
-    await readPassword(source, { label: "the admin's password", user, operator, aws, place })
+    await readPassword(source, options)
     return `${id} can be read`
   }
   const exists = !((await orError(secret.describe())) instanceof LockstepError)

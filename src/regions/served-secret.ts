@@ -118,7 +118,7 @@ export class ServedSecret {
    */
   requirePublishable(settings: FamilySettings, known: readonly RegionSecrets[]): void {
     this.secret.requireNoAwsRotation(this.description)
-    this.requireNotShared(settings, known)
+    this.requireNotShared(settings.regions, known)
     this.requireNoLeftovers()
   }
 
@@ -147,7 +147,7 @@ export class ServedSecret {
    * Regions that share a secret can't change their passwords one after the other.
    * @throws {LockstepError} `SECRET_UNUSABLE` if it's a replica, or has one in a Region of the family
    */
-  requireNotShared({ regions }: FamilySettings, known: readonly RegionSecrets[]): void {
+  requireNotShared(regions: readonly RegionName[], known: readonly RegionSecrets[]): void {
     const { secret } = this
     const { primaryRegion, replicas } = this.description
     // A primary may go on listing a replica that has become a secret of its own, so that Region decides.

@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs'
 import { access, constants, mkdir, readdir, readFile, rm } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
-import { hasCode, LockstepError } from '../common/errors.js'
+import { LockstepError } from '../common/errors.js'
 import { errnoOf, fileError, syncFolder, writeFileAtomically } from '../common/files.js'
 import type { RegionName } from '../common/ids.js'
 import type { Secret } from '../common/secret.js'
@@ -53,16 +53,12 @@ export class FileBackend implements StateBackend {
     })
   }
 
-  /** Runs `work` in the Region's folder, and turns the file system's errors into `STATE_UNUSABLE`. */
+  /** Runs `work` in the Region's folder. An error of the file system is this host's, and not the Region's. */
   async #inFolder<T>(verb: string, work: (folder: string, key: FileKey) => Promise<T>): Promise<T> {
     this.#key ??= this.findKey()
     const key = await this.#key
-    const folder = join(dirname(key.path), this.region)
-    return work(folder, key).catch((cause) => {
-      const error = fileError(cause, verb, folder)
-      throw hasCode(error, 'FILE_UNUSABLE')
-        ? new LockstepError('STATE_UNUSABLE', error.message)
-        : error
+    return work(join(dirname(key.path), this.region), key).catch((cause) => {
+      throw fileError(cause, `${verb} this host's state folder`, dirname(key.path))
     })
   }
 }

@@ -1,9 +1,8 @@
 import { closeSync } from 'node:fs'
-import { homedir } from 'node:os'
 import { setImmediate } from 'node:timers/promises'
 import { isatty } from 'node:tty'
 import { Config, Errors, type Interfaces, run, settings } from '@oclif/core'
-import { EXIT, LockstepError, tryOrNull } from '../common/errors.js'
+import { EXIT, LockstepError } from '../common/errors.js'
 import { formatJson } from '../common/printable.js'
 import { exitCodeOf, renderError, reportOf, unknownCommand } from './errors.js'
 import { formatFor } from './style.js'
@@ -39,8 +38,6 @@ function reportError(error: unknown, argv: readonly string[]): void {
 }
 
 function loadConfig(): Promise<Config> {
-  // oclif needs a home folder, which a container's user may not have.
-  process.env['HOME'] ||= tryOrNull(homedir) || '/nonexistent'
   // Otherwise, with NODE_ENV=test or development, oclif looks for sources and warns.
   settings.enableAutoTranspile = false
   // With DEBUG=*, oclif's own logger prints the arguments, and a misplaced password with them.

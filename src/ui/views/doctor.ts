@@ -14,24 +14,27 @@ export function renderDiagnosis({ checks, next }: Diagnosis): string {
       : [paint('heading', place ?? 'This host'), ...own.flatMap(renderCheck)]
   })
   const problems = checks.filter(({ code }) => code !== null)
+  const gaps = checks.every(({ checked }) => checked) ? '' : " Lines with a ? weren't checked."
   if (problems.length === 0)
-    return [...lines, '', 'Found no problem on this host.', ...renderHints(next)].join('\n')
+    return [...lines, '', `Found no problem.${gaps}`, ...renderHints(next)].join('\n')
 
   const commands = new Set(problems.flatMap(({ hints }) => hints.filter(createsSecret)))
   const hints = commands.size === 0 ? [] : ['To create the missing secrets:', ...commands]
   return [
     ...lines,
     '',
-    `Found ${counted(problems.length, 'problem')}.`,
+    `Found ${counted(problems.length, 'problem')}.${gaps}`,
     ...renderHints(hints),
   ].join('\n')
 }
 
-function renderCheck({ topic, code, message, hints }: Observation): string[] {
+function renderCheck({ topic, code, checked, message, hints }: Observation): string[] {
+  const { ok, failed, unknown } = marks()
+  const mark = code === null ? ok : failed
   const [headline, ...details] = message.split('\n')
   const advice = renderHints(hints.filter((hint) => !createsSecret(hint)))
   return [
-    `  ${code === null ? marks().ok : marks().failed} ${topic.padEnd('certificate'.length)}  ${headline}`,
+    `  ${checked ? mark : unknown} ${topic.padEnd('certificate'.length)}  ${headline}`,
     ...[...details, ...advice].map((line) => `      ${line}`),
   ]
 }
