@@ -73,8 +73,8 @@ export function requireUtility({ path, content }: HostConfig, utility: UtilityNa
   if (content === null || content.utility === utility) return
   throw new LockstepError(
     'CLIENT_CONFIG_UNUSABLE',
-    `${path} is a client config of ${content.utility}, not of ${utility}`,
-    { hints: [`Name another file, or set the utility to ${content.utility}.`] },
+    `${path} is a client config for ${content.utility}, not for ${utility}`,
+    { hints: [`Use a different file, or set the utility to ${content.utility}.`] },
   )
 }
 
@@ -92,7 +92,7 @@ function parseContent(path: string, text: string): ClientConfig {
   throw new LockstepError(
     'CLIENT_CONFIG_UNUSABLE',
     `${path} isn't a valid client config\n${reason}`,
-    { hints: ['Correct the file, or name another one.'] },
+    { hints: ['Correct the file, or use a different one.'] },
   )
 }
 

@@ -114,7 +114,7 @@ function inheritanceWarnings(base: HostConfig, [member]: readonly RoutedCluster[
   const hasServers = base.entries.some(({ hostnames }) => hostnames.length > 0)
   if (!hasServers || !member || ['own', 'clone'].includes(member.entry.from)) return []
   return [
-    `${base.path} had none of these HSMs. Check their CA certificate, ${member.entry.caFile}, and their key for mutual TLS.`,
+    `${base.path} listed none of these HSMs. Check that the new config has the right CA certificate (${member.entry.caFile}) and mutual TLS key for them.`,
   ]
 }
 
@@ -123,7 +123,7 @@ function sharingWarnings(server: Server, listed: readonly Cluster[]): string[] {
   const address = hostnameOf(server)
   return othersAt(address, server.clusterId, listed).map(
     (other) =>
-      `${showCluster(other)} also has an HSM at ${address}. Check that your route leads to ${server.clusterId}.`,
+      `${showCluster(other)} also has an HSM at ${address}. Check that this host routes that address to ${server.clusterId}.`,
   )
 }
 
@@ -134,7 +134,7 @@ function cmuWarnings(document: CmuDocument, own: readonly Server[], base: HostCo
     const hsm = own.find((server) => server.serverId === serverId)
     if (hsm === undefined) {
       warnings.push(
-        `Server ${serverId} is ${hostname}, which isn't in these clusters. In global mode, CMU changes users there too.`,
+        `Server ${serverId} is ${hostname}, which isn't in these clusters. In global mode, CMU changes users on that server too.`,
       )
     }
     const was = former[serverId]?.hostname ?? hostname
@@ -155,8 +155,8 @@ function cliWarnings(
   const warnings: string[] = []
   for (const { cluster } of clusters) {
     if (!own.some(({ clusterId }) => clusterId === cluster.cluster_id)) {
-      const name = cluster.cluster_id ?? "a cluster without an ID, which --cluster-id can't choose"
-      warnings.push(`The file also lists ${name}. It wasn't checked or changed.`)
+      const name = cluster.cluster_id ?? "a cluster that has no ID, so --cluster-id can't select it"
+      warnings.push(`The file also lists ${name}. That entry wasn't checked or changed.`)
       continue
     }
     for (const { hostname } of cluster.servers.filter(({ enable }) => enable === false)) {

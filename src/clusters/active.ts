@@ -39,5 +39,5 @@ export function inactiveError({ region }: Cluster, { hsmId, state }: Hsm): Locks
  */
 export function describeSingleHsm(cluster: Cluster): string | null {
   if (activeHsms(cluster).length !== 1) return null
-  return `${showCluster(cluster)} has only one HSM\nAWS's clients log in there, but use no key by default. Add a second HSM, or set disable_key_availability_check in the applications' client config.`
+  return `${showCluster(cluster)} has only one HSM\nBy default, applications can log in to such a cluster, but can't use its keys. Add a second HSM, or set disable_key_availability_check in the applications' client config.`
 }

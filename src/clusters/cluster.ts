@@ -155,7 +155,7 @@ export function requireDistinctAddresses(clusters: readonly Cluster[]): void {
       `${names.join(' and ')} share the address ${address}`,
       {
         hints: [
-          'One host can reach only one of them. Replace one HSM, so that it gets another address.',
+          'This host can reach only one HSM at that address. Replace one of the HSMs, so that it gets another address.',
         ],
       },
     )

@@ -115,7 +115,7 @@ export async function searchProfiles(
   if (failure === undefined || discovery.searched.length > 0) return discovery
   if (failure.error.code !== 'AWS_UNREACHABLE') throw failure.error
   throw failure.error.withHints(
-    'Check that this host can reach AWS, and HTTPS_PROXY and AWS_ENDPOINT_URL.',
+    'Check that this host can reach AWS. If you set HTTPS_PROXY or AWS_ENDPOINT_URL, check those too.',
   )
 }
 
@@ -209,7 +209,7 @@ function findUnseenOrigins(
     if (!backup?.clusterId) {
       // Backups expire, which hides nothing as long as the first of the clones is listed.
       if (clusters.some(({ sourceBackupId }) => sourceBackupId === null)) return []
-      const message = `${showCluster(cluster)} was created from a backup that AWS didn't list, so its origin isn't known.`
+      const message = `${showCluster(cluster)} was created from a backup that AWS didn't list, so the cluster it was cloned from is unknown.`
       return [{ clusterId, region, originId: null, message }]
     }
     const originId = backup.clusterId

@@ -65,10 +65,10 @@ function linkByBackup(first: Cluster, second: Cluster, backups: readonly Backup[
   if (parentOfOne === other) return `${one} was created from a backup of ${other}`
   if (parentOfOther === one) return `${other} was created from a backup of ${one}`
   if (parentOfOne && parentOfOne === parentOfOther) {
-    return `several were created from backups of ${parentOfOne}`
+    return `several clusters were created from backups of ${parentOfOne}`
   }
   if (first.sourceBackupId && first.sourceBackupId === second.sourceBackupId) {
-    return `several were created from ${first.sourceBackupId}`
+    return `several clusters were created from ${first.sourceBackupId}`
   }
   return null
 }

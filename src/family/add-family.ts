@@ -79,7 +79,7 @@ function parseUser(text: string): string {
   const user = readUserRef(text)
   if (user !== null && !isReserved(user)) return userKey(user)
   throw new LockstepError('USAGE', "--user must name an HSM user that AWS doesn't manage", {
-    hints: ['Use NAME or CU:NAME, of up to 31 letters, digits and _.'],
+    hints: ['Use NAME or CU:NAME, where NAME has up to 31 letters, digits and _.'],
   })
 }
 
@@ -92,7 +92,7 @@ function formatClusters({ clusters, cold }: ChosenClusters): string[] {
     return toYaml({ cluster: showCluster(cluster), profile: cluster.profile })
   }
 
-  const lines = [commented(`source: ${entry(source)}`, 'changed first')]
+  const lines = [commented(`source: ${entry(source)}`, 'the cluster that changes first')]
   if (destinations.length > 0) lines.push(commented('destinations:', 'its clones'))
   lines.push(...destinations.map((cluster) => `  - ${entry(cluster)}`))
   if (cold.length > 0) lines.push(commented('cold:', 'clones that usually have no HSMs'))
@@ -105,13 +105,13 @@ function formatClusters({ clusters, cold }: ChosenClusters): string[] {
 function formatSettings(users: readonly string[], file: string): string[] {
   const document = parseDocument(file)
   const usual = [
-    ['admin', 'admin', 'the HSM admin who changes them'],
+    ['admin', 'admin', 'the HSM admin who changes the passwords'],
     ['admin-password', 'prompt', 'or env:NAME, file:PATH, secretsmanager:NAME'],
-    ['state', 'file:{family}.state', 'keeps the passwords; or secretsmanager:NAME'],
-    ['every', '90d', 'how old a password may get'],
+    ['state', 'file:{family}.state', 'stores the passwords; or secretsmanager:NAME'],
+    ['every', '90d', 'how often a rotation is due'],
   ] as const
   return [
-    commented(`users: ${toYaml(users)}`, 'whose passwords change'),
+    commented(`users: ${toYaml(users)}`, 'the HSM users to rotate'),
     ...usual
       .filter(([key]) => !document.hasIn(['defaults', key]))
       .map(([key, value, comment]) => commented(`${key}: ${value}`, comment)),

@@ -84,7 +84,9 @@ async function listRegion(family: OpenFamily, region: RegionName): Promise<reado
   const clusters = await orError(family.listClusters(region))
   if (!(clusters instanceof LockstepError)) return clusters
   if (clusters.code !== 'AWS_UNREACHABLE') throw clusters
-  throw clusters.withHints(`To list users or generate a config without it, add --skip ${region}.`)
+  throw clusters.withHints(
+    `To list users or generate a config without that Region, add --skip ${region}.`,
+  )
 }
 
 async function findNamed(named: NamedClusters, skip: readonly string[]): Promise<Found> {
@@ -102,7 +104,10 @@ async function findNamed(named: NamedClusters, skip: readonly string[]): Promise
   if (isExact) return { clones: found, listed: discovery.clusters }
 
   for (const failure of formatFailures(discovery.failures)) {
-    named.operator.report({ type: 'warning', message: `Clones may be missing: ${failure}` })
+    named.operator.report({
+      type: 'warning',
+      message: `The search may have missed some clones: ${failure}`,
+    })
   }
   const source = found[0] ?? requireOnlySource(discovery)
   const group = discovery.groups.find(({ clusters }) => clusters.includes(source))
@@ -128,14 +133,14 @@ function requireOnlySource({ groups, searched }: Discovery): Cluster {
       'CLUSTER_NOT_FOUND',
       `found no cluster with HSMs in ${counted(searched.length, 'Region')}`,
       {
-        hints: ['For another account, add --profile NAME.'],
+        hints: ['To search another AWS account, add --profile NAME.'],
       },
     )
   }
   if (sources.length === 1) return source
   throw new LockstepError('USAGE', `found ${sources.length} unrelated groups of clusters`, {
     hints: sources.map((cluster) => {
-      const group = cluster.nameTag ?? 'one of them'
+      const group = cluster.nameTag ?? 'one of the groups'
       return `For ${group}, add --cluster ${showCluster(cluster)}`
     }),
   })

@@ -23,7 +23,7 @@ interface Use {
 }
 
 const SHARING_RULE =
-  'Families share rotated admins only if they have the same clusters, admin, admin-password, second-admin and admin-state.'
+  'If lockstep rotates an admin, all families that use that admin must have the same clusters, admin, admin-password, second-admin and admin-state.'
 
 /** Finds the first conflict within a family, or between it and the file's other families. */
 export function findConflict(
@@ -50,7 +50,7 @@ function findContradiction(family: FamilySettings): Conflict | null {
     return { key: 'users', message: 'a user is listed twice' }
   }
   if (users.some((user) => members.some(({ admin }) => sameName(admin.name, user.name)))) {
-    return { key: 'users', message: "users can't have the admin who sets the passwords" }
+    return { key: 'users', message: "users can't include the admin who changes their passwords" }
   }
   if (alternate && (users.length !== 2 || users.some(({ type }) => type !== 'CU'))) {
     return { key: 'alternate', message: 'alternate needs exactly two crypto users' }
@@ -65,9 +65,12 @@ function findSecretMistake({ members, users, alternate, secret }: FamilySettings
   const key = 'secret'
   const names = [secret, ...members.map((member) => member.secret)].flatMap((name) => name ?? [])
   if (alternate && names.some((name) => name.includes('{user}')))
-    return { key, message: "secret can't have {user}, since alternating users share it" }
+    return {
+      key,
+      message: "secret can't contain {user}, because alternating users share one secret",
+    }
   if (!alternate && users.length > 1 && names.some((name) => !name.includes('{user}')))
-    return { key, message: 'secret needs {user}, since each user has its own' }
+    return { key, message: 'secret must contain {user}, because each user needs a separate secret' }
   for (const member of members) {
     if (names.length > 0 && member.secret === undefined)
       return { key, message: `secret is missing for ${member.clusterId}` }
@@ -81,9 +84,9 @@ function findStageMistake({ name, regions, stages = [] }: FamilySettings): Confl
   const named = stages.flat()
   const stray = named.find((region) => !regions.includes(region))
   if (stray)
-    return { key: 'stages', message: `stages has ${stray}, which isn't a Region of ${name}` }
+    return { key: 'stages', message: `stages lists ${stray}, which isn't a Region of ${name}` }
   const repeated = named.find((region, index) => named.indexOf(region) !== index)
-  return repeated ? { key: 'stages', message: `stages has ${repeated} twice` } : null
+  return repeated ? { key: 'stages', message: `stages lists ${repeated} twice` } : null
 }
 
 function findAdminContradiction(family: FamilySettings): Conflict | null {
@@ -114,7 +117,10 @@ function findCollision(family: FamilySettings, all: readonly FamilySettings[]): 
 function describeCollision(own: Use, use: Use, other: FamilySettings | null): Conflict {
   const otherKey = other ? `${use.key} of family ${other.name}` : use.key
   const rule = own.group && own.key === use.key ? `\n${SHARING_RULE}` : ''
-  return { key: own.key, message: `${own.key} and ${otherKey} can't share ${own.resource}${rule}` }
+  return {
+    key: own.key,
+    message: `${own.key} and ${otherKey} can't share ${own.resource}${rule}`,
+  }
 }
 
 function collide(a: Use, b: Use): boolean {

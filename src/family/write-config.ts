@@ -93,7 +93,7 @@ async function generate(
   const options = { utility, base, isUpdate: named !== null, listed, omitted, skip }
   const generated = await generateConfig(clusters, options)
   const warnings = [
-    ...cold.map((cluster) => `${showCluster(cluster)} has no HSMs, and isn't included.`),
+    ...cold.map((cluster) => `${showCluster(cluster)} has no HSMs, so it isn't in the config.`),
     ...clusters.flatMap((cluster) => describeSingleHsm(cluster) ?? []),
     ...skip.map((name) => `${name} is skipped, so changes made with this config may miss it.`),
     ...generated.warnings,
@@ -108,7 +108,7 @@ async function backUp(path: string): Promise<string> {
   for (let number = 2; existsSync(backup); number += 1) backup = `${path}.${number}.bak`
   await copyFile(path, backup, constants.COPYFILE_EXCL).catch((error) => {
     throw fileError(error, 'back up', path).withHints(
-      `If its folder belongs to root, use --base ${shellWord(path)} --out merged.cfg, and then:`,
+      `If only root can write to that folder, use --base ${shellWord(path)} --out merged.cfg instead. Then install the new file:`,
       `sudo cp --backup=numbered merged.cfg ${shellWord(path)}`,
     )
   })

@@ -42,7 +42,7 @@ export async function retryWhileBusy<T>(
       // A failure after a command was sent doesn't show that the command did nothing.
       if (wasBusy || !(error instanceof HsmFailure && error.kind === 'busy')) throw error
     }
-    const endWait = announceWait(wait, 'another try on the busy', pauseMs)
+    const endWait = announceWait(wait, 'a busy HSM:', pauseMs)
     await systemClock.wait(pauseMs, wait.signal)
     endWait()
     if (wait.signal.aborted) break

@@ -277,13 +277,13 @@ const FAILURES = {
   /** The utility ended or lost a connection. A new session may work. */
   disconnected: ['HSM_UNREACHABLE', 'lost the connection to'],
   /** The port accepts connections, but the utility was disconnected before its first answer. */
-  'turned-away': ['CLIENT_CONFIG_UNUSABLE', "this host's utility was turned away by"],
-  busy: ['HSM_UNREACHABLE', 'gave up on the busy'],
+  'turned-away': ['CLIENT_CONFIG_UNUSABLE', "the utility's connection was rejected by"],
+  busy: ['HSM_UNREACHABLE', 'an HSM stayed busy for too long:'],
   /** An address leads to another HSM, or the cluster has more HSMs than AWS listed. */
-  'hsms-changed': ['CLUSTER_UNUSABLE', "AWS's list doesn't match what answers for"],
-  'shared-address': ['CLUSTER_UNUSABLE', 'another cluster may answer in place of'],
+  'hsms-changed': ['CLUSTER_UNUSABLE', "connected HSMs don't match AWS's list for"],
+  'shared-address': ['CLUSTER_UNUSABLE', 'another cluster shares an IP address with'],
   /** The utility printed something unknown, or runs in limited commands mode. */
-  'not-understood': ['UTILITY_FAILED', "can't use the utility's answer for"],
+  'not-understood': ['UTILITY_FAILED', 'unexpected output from the utility for'],
   interrupted: ['INTERRUPTED', 'interrupted while working on'],
 } as const satisfies Record<string, readonly [ErrorCode, string]>
 
@@ -296,7 +296,7 @@ const HINTS: Partial<Record<HsmFailureKind, readonly string[]>> = {
     "If the cluster enforces mutual TLS, the host's client config needs a client certificate and its key.",
   ],
   'hsms-changed': ["AWS may be adding or replacing an HSM. If it isn't, check this host's routes."],
-  'not-understood': ['To record the whole dialog for a bug report, add --transcript FILE.'],
+  'not-understood': ["To record the utility's output for a bug report, add --transcript FILE."],
 }
 
 /**

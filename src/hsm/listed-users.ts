@@ -33,13 +33,15 @@ export function requireAdmin(
   if (row === undefined) {
     const names = users.filter(({ type }) => adminType(type) === 'CO').map(({ name }) => name)
     throw new LockstepError('USER_NOT_FOUND', `${where} has no admin named ${admin.name}`, {
-      hints: [`Set "admin" in lockstep.yaml, or a sync's --admin, to ${formatList(names, 'or')}.`],
+      hints: [
+        `Set "admin" in lockstep.yaml to ${formatList(names, 'or')}. With "users sync", use --admin.`,
+      ],
     })
   }
   if (isLocked(listing, admin)) {
     throw new LockstepError('ADMIN_REFUSED', `${userKey(admin)} is locked on ${where}`, {
       hints: [
-        'Another admin can unlock it: second-admin in "rotate admin", or a person with AWS\'s utility.',
+        'Another admin must unlock this admin with AWS\'s utility. If you have set second-admin, "rotate admin" can do that.',
       ],
     })
   }
@@ -69,7 +71,9 @@ export function requireRotatable({ target, users }: Listing, user: HsmUserRef): 
   }
   if (row.mfa || row.mofnPubKey) {
     throw new LockstepError('USER_NOT_ROTATABLE', `${who} has MFA or a quorum key`, {
-      hints: ["A new password would remove that registration. Change it with AWS's utility."],
+      hints: [
+        "Changing the password would remove the user's MFA or quorum key. Use AWS's utility for this user.",
+      ],
     })
   }
   const differences = row.inconsistent.filter((attribute) => !FIXED_BY_A_WRITE.includes(attribute))

@@ -30,7 +30,7 @@ export async function findUnreachable(
     whereOf({ ...first, hsms: own.map(({ hsm }) => hsm) }),
     [
       hasRoute
-        ? 'Another HSM of the cluster answers. AWS replaces an HSM that has failed.'
+        ? 'Another HSM in this cluster is reachable, so this HSM may have failed. AWS replaces failed HSMs automatically.'
         : networkHint(port, cluster?.securityGroup),
     ],
   )
@@ -38,5 +38,5 @@ export async function findUnreachable(
 
 /** Says what a host needs to reach the HSMs of a cluster. */
 function networkHint(port: number, securityGroup = "the cluster's security group"): string {
-  return `This host needs routes both ways, and a rule in ${securityGroup} for TCP ${port}. From another Region or VPC, it also needs peering or a transit gateway.`
+  return `Check the routes to and from this host, and that ${securityGroup} allows TCP ${port}. A host in another Region or VPC also needs peering or a transit gateway.`
 }

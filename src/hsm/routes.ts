@@ -81,7 +81,7 @@ function requireOwnAddresses(target: RoutedTarget, { utility, listed }: ClientOp
       whereOf(target),
       [
         'Replace one of the two HSMs, so that it gets another address.',
-        `Or, if this host's route leads to ${target.clusterId}, list the address for that cluster in the host's client config.`,
+        `Or, if this host's route leads to ${target.clusterId}, add the address to that cluster's entry in the host's client config.`,
       ],
     )
   }

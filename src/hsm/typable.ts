@@ -28,6 +28,6 @@ export function oneWord(text: string): string {
   if (WORD.test(text)) return text
   throw new LockstepError(
     'USAGE',
-    "a name for AWS's utility has other characters than letters, digits and _",
+    "a name for AWS's utility can only contain letters, digits and _",
   )
 }

@@ -43,8 +43,8 @@ export async function approveRequests(
     if (digests === null) {
       throw new LockstepError(
         'FILE_UNUSABLE',
-        `${paths.request} has another kind of token than it says`,
-        { hints: ['Tell the operator, and remove the file.'] },
+        `the token in ${paths.request} doesn't match the request`,
+        { hints: ["Don't sign it. Tell the person who runs lockstep, and delete the file."] },
       )
     }
     const { publicKey } = request
@@ -70,8 +70,8 @@ async function readRequests(folder: string, name: string) {
     if (data && Date.parse(data.expiresAt) > Date.now()) requests.push(data)
   }
   if (requests.length > 0) return requests
-  throw new LockstepError('FILE_UNUSABLE', `${folder} has no open request for ${name}`, {
-    hints: ['A request ends when it expires, or when enough others have signed.'],
+  throw new LockstepError('FILE_UNUSABLE', `${folder} has no open signing request for ${name}`, {
+    hints: ['The request may have expired, or enough other approvers have already signed.'],
   })
 }
 

@@ -127,7 +127,10 @@ export class SignatureCollector {
       signatures.push(isRaw ? output : Buffer.from(output.toString(), 'base64'))
     }
     if (areSignatures(signatures, digests, publicKey)) return signatures
-    throw new LockstepError('APPROVAL_NEEDED', "the command's output doesn't match the public-key")
+    throw new LockstepError(
+      'APPROVAL_NEEDED',
+      "the command's signature doesn't match the public-key",
+    )
   }
 
   /** A wrong answer doesn't end the wait, because it may be half copied, or not this person's. */

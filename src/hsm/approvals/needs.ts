@@ -54,8 +54,8 @@ export function quorumNeed({ target, users }: Listing, count: number, all?: Sign
   const message = `${formatWhere(whereOf(target))} needs a quorum of ${count} admins`
   throw new LockstepError('APPROVAL_NEEDED', message, {
     hints: [
-      `These have a quorum key there: ${registered.map(({ name }) => name).join(', ') || 'none'}.`,
-      `In lockstep.yaml, approvers must have ${count} of them, each with a public-key and a signer.`,
+      `Admins with a registered quorum key: ${registered.map(({ name }) => name).join(', ') || 'none'}.`,
+      `In lockstep.yaml, list at least ${count} of these admins under approvers, each with a public-key and a signer.`,
     ],
   })
 }

@@ -41,7 +41,10 @@ export async function readPublicKey({ name, publicKey }: Signer): Promise<string
   const text = publicKey.startsWith('/') ? await readText(publicKey) : publicKey
   const key = tryOrNull(() => createPublicKey(text))
   if (key?.asymmetricKeyDetails?.modulusLength === SIGNATURE_BYTES * 8) return toPem(key)
-  throw new LockstepError('FILE_UNUSABLE', `the public-key of ${name} isn't RSA-2048 in PEM`)
+  throw new LockstepError(
+    'FILE_UNUSABLE',
+    `the public-key of ${name} isn't an RSA-2048 key in PEM format`,
+  )
 }
 
 /**
@@ -59,7 +62,9 @@ export async function readPrivateKey(
     : null
   const key = tryOrNull(() => createPrivateKey({ key: text, passphrase: passphrase?.reveal() }))
   if (key === null) {
-    const fault = passphrase ? 'has another passphrase' : "isn't a private key in PEM"
+    const fault = passphrase
+      ? "can't be decrypted with that passphrase"
+      : "isn't a private key in PEM format"
     throw new LockstepError('FILE_UNUSABLE', `${path} ${fault}`)
   }
   if (toPem(createPublicKey(key)) === publicKey) return key

@@ -21,7 +21,7 @@ export function requireFixedConfig(
       `the host's client config doesn't match ${showCluster(target)}\nCloudHSM CLI rejected or ignored --config, so it only reads ${path}. ${difference}`,
       {
         hints: [
-          "Once that file has several clusters, this host's other scripts must pass --cluster-id. To update it:",
+          'If the updated file lists several clusters, your other scripts that run CloudHSM CLI must pass --cluster-id. To update the file:',
           `lockstep config generate --utility cloudhsm-cli --out ${shellWord(path)}`,
         ],
       },
@@ -34,10 +34,12 @@ function findDifference(
   { clusterId, hsms, ignored }: Target,
 ): string | null {
   const enabled = entries.find((entry) => entry.clusterId === clusterId)?.hostnames
-  if (enabled === undefined) return "That file lacks the cluster's ID."
+  if (enabled === undefined) return "That file doesn't list this cluster's ID."
   const missing = hsms.find((hsm) => !enabled.some((hostname) => hasAddress(hsm, hostname)))
-  if (missing !== undefined) return `That file lacks or disables ${missing.eniIp}.`
+  if (missing !== undefined) return `In that file, ${missing.eniIp} is missing or disabled.`
   const others = enabled.filter((hostname) => !hsms.some((hsm) => hasAddress(hsm, hostname)))
   // The addresses of ignored HSMs aren't known here, so they are only counted.
-  return others.length > ignored.length ? `That file also has ${others.join(', ')}.` : null
+  return others.length > ignored.length
+    ? `That file has extra addresses: ${others.join(', ')}.`
+    : null
 }

@@ -41,7 +41,7 @@ export class HsmCheck {
     const serials = parseHsmInfo(answer.data)
     const { hsms, ignored } = target
     if (serials.length < hsms.length) {
-      const message = `The utility is connected to ${serials.length} of its ${hsms.length} HSMs.`
+      const message = `The utility is connected to only ${serials.length} of the cluster's ${hsms.length} HSMs.`
       throw await this.dialog.diagnose('not-responding', message, [target])
     }
     // An ignored HSM, or one that is shown twice, may stand in for one that is needed.
@@ -63,7 +63,7 @@ export class HsmCheck {
     this.#requireKnown(target, serials)
     throw await this.dialog.diagnose(
       'disconnected',
-      'The utility no longer shows the HSMs that it connected to.',
+      'The utility is no longer connected to the same HSMs as when it started.',
       [target],
     )
   }
@@ -73,7 +73,7 @@ export class HsmCheck {
     if (serials.length > listed)
       throw this.dialog.failure(
         'hsms-changed',
-        `It has ${serials.length} HSMs, and AWS listed ${listed}.`,
+        `The utility sees ${serials.length} HSMs, but AWS listed ${listed}.`,
         [target],
       )
   }
@@ -101,7 +101,7 @@ const INFO = z.object({ hsms: z.array(z.object({ 'serial-number': anyText })) })
  * @throws {NotUnderstood}
  */
 export function parseHsmInfo(data: unknown): readonly string[] {
-  const { hsms } = understood(INFO, data, `"${HSM_INFO}" has an unknown form`)
+  const { hsms } = understood(INFO, data, `"${HSM_INFO}" printed an unknown format`)
   const serials = hsms.map((hsm) => hsm['serial-number']).sort()
   // Beside entries with a number, one without may stand for an HSM that didn't answer.
   const shown = serials.filter((serial) => serial !== '')

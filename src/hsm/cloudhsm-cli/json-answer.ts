@@ -30,10 +30,10 @@ export function parseAnswer(printed: string, verbatim = printed): CliAnswer {
   if (start < 0) return { kind: 'plain', text: errorLine(printed) }
   const length = documentLength(printed.slice(start))
   if (MORE.test(printed.slice(start + length)))
-    throw new NotUnderstood('more follows after the JSON of the answer')
+    throw new NotUnderstood('there is extra output after the JSON answer')
   const text = printed.slice(start, start + length)
   if (!verbatim.startsWith(text, startIn(verbatim, printed.slice(0, start))))
-    throw new NotUnderstood('the JSON of the answer has control characters')
+    throw new NotUnderstood('the JSON answer has control characters')
   const document = parseJson(text)
   if (document === null) throw new NotUnderstood("the answer isn't valid JSON")
   const answer = understood(ANSWER, document, 'the answer has no "error_code", or no "data"')
@@ -88,7 +88,7 @@ function documentLength(text: string): number {
     onArrayEnd: leave,
     onObjectProperty(key) {
       const keys = keysByLevel.at(-1)
-      if (keys?.has(key)) throw new NotUnderstood('the answer has a key twice')
+      if (keys?.has(key)) throw new NotUnderstood('the JSON answer has a duplicate key')
       keys?.add(key)
     },
   })

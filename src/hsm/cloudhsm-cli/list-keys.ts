@@ -67,7 +67,7 @@ export async function listKeys(dialog: CliDialog, target: Target): Promise<reado
     const page = understood(
       PAGE,
       await dataOf(dialog, target, command),
-      '"key list" has an unknown form',
+      '"key list" printed an unknown format',
     )
     if (last !== undefined && last['key-reference'] !== page.matched_keys[0]?.['key-reference']) {
       throw dialog.failure('busy', 'keys were created or deleted while "key list" read them')
@@ -82,7 +82,7 @@ export async function listKeys(dialog: CliDialog, target: Target): Promise<reado
     if (isConsistent && counted === page.total_key_count && !page.next_token) break
     if (!isConsistent || counted >= page.total_key_count || page.matched_keys.length < 2) {
       throw new NotUnderstood(
-        `the counts of "key list" don't agree: it showed ${counted} of ${page.total_key_count}`,
+        `the output of "key list" is inconsistent: it showed ${counted} of ${page.total_key_count} keys`,
       )
     }
   }

@@ -85,9 +85,12 @@ const EITHER: readonly HsmUserType[] = ['CO', 'CU']
  * @throws {NotUnderstood}
  */
 export function parseUserList(data: unknown): readonly HsmUser[] {
-  const users = understood(LISTING, data, '"user list" has an unknown form').users.flatMap(usersOf)
+  const users = understood(LISTING, data, '"user list" printed an unknown format').users.flatMap(
+    usersOf,
+  )
   // Every cluster has an admin.
-  if (users.length === 0) throw new NotUnderstood('"user list" shows no user in a known form')
+  if (users.length === 0)
+    throw new NotUnderstood('"user list" shows no users that lockstep can read')
   return users
 }
 

@@ -97,7 +97,7 @@ export function tooOldFor(
   if (version === null || version.localeCompare(since, 'en', { numeric: true }) >= 0) return null
   return new LockstepError(
     'UTILITY_FAILED',
-    `CloudHSM CLI is version ${version}, but "${feature}" needs ${since}`,
+    `CloudHSM CLI is version ${version}, but "${feature}" needs ${since} or newer`,
     { hints: [`Upgrade ${path} with AWS's package.`] },
   )
 }

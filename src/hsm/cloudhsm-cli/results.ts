@@ -74,7 +74,7 @@ export function replicateResult(answer: CliAnswer, user: TypedUser): Answer {
   if (differing.length === 0) return answered
   return {
     kind: 'failed',
-    text: `${user.name} was replicated, and its ${differing.join(', ')} is inconsistent there`,
+    text: `${user.name} was replicated, but differs between the destination's HSMs in: ${differing.join(', ')}`,
   }
 }
 
@@ -90,7 +90,9 @@ function writeFailure(answer: CliAnswer): Answer {
 function echoed(command: string, data: unknown, { name, role }: TypedUser): Answer {
   const echo = understood(ECHO, data, `"${command}" succeeded without naming the user`)
   if (!sameName(echo.username, name) || !sameRole(echo.role, role)) {
-    throw new NotUnderstood(`"${command}" for ${name} (${role}) answered for another user`)
+    throw new NotUnderstood(
+      `"${command}" for ${name} (${role}) reported success for a different user`,
+    )
   }
   return { kind: 'done' }
 }

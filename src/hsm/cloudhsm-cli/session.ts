@@ -168,7 +168,7 @@ export class CliSession implements UtilitySession {
           `${target.clusterId} didn't generate a quorum token`,
           {
             hints: [
-              `A token of ${other?.username ?? 'another admin'} may be in the way. Wait until it's used or has expired.`,
+              `An open quorum token of ${other?.username ?? 'another admin'} may be blocking a new one. Wait until that token is used or expires.`,
             ],
             cause: error,
           },
@@ -244,7 +244,9 @@ export class CliSession implements UtilitySession {
       const { reply, answered } = await this.dialog.send({ ...command, ends: ['command'] })
       const answer = interpret(parseAnswer(reply.text, reply.verbatim), answered)
       if (answer.kind === 'done' && answered < command.questions.length) {
-        throw new NotUnderstood('the command succeeded before it had all of its input')
+        throw new NotUnderstood(
+          'the command reported success before lockstep had answered all its prompts',
+        )
       }
       for (const target of targets) await this.check.confirm(target)
       return answer

@@ -86,7 +86,7 @@ function documentOf<T>(file: Uint8Array, form: z.ZodType<T>): T {
   return understood(
     form,
     parseJson(Buffer.from(file).toString('utf8')),
-    'the token file has an unknown form',
+    'the token file has an unknown format',
   )
 }
 

@@ -56,10 +56,10 @@ export class CmuClient implements HsmClient {
     if (this.#asksForPasswords) return
     throw new LockstepError(
       'UTILITY_FAILED',
-      "this host's CMU doesn't prompt after loginHSM -hpswd",
+      "this host's CMU doesn't ask for a password after loginHSM -hpswd",
       {
         hints: [
-          'That needs version 3.2.0 or newer. Upgrade cloudhsm_mgmt_util, or use CloudHSM CLI.',
+          'CMU must be version 3.2.0 or newer. Upgrade cloudhsm_mgmt_util, or use CloudHSM CLI.',
         ],
       },
     )

@@ -26,7 +26,7 @@ export function parseListUsers(verbatim: string, server: ServerName): HsmUser[] 
   const announced = matchLines(plainText(lines.join('\n')), COUNT).map(([, count]) => Number(count))
   if (announced.length !== 1 || announced[0] !== users.length) {
     throw new NotUnderstood(
-      `listUsers shows ${users.length} users, but didn't announce that number`,
+      `listUsers shows ${users.length} users, but its total is different or missing`,
     )
   }
   const ids = new Set(users.map(({ userId }) => userId))

@@ -39,7 +39,9 @@ export class Servers {
           'CMU runs in limited commands mode. Check owner_cert_path in its client config.',
         )
       if (missing !== undefined)
-        throw await dialog.diagnose('not-responding', "CMU couldn't connect to it.", [missing])
+        throw await dialog.diagnose('not-responding', "CMU couldn't connect to this HSM.", [
+          missing,
+        ])
     })
     for (const target of targets) await dialog.read([target], () => this.#identify(target))
   }
@@ -81,7 +83,7 @@ export class Servers {
   /** Returns the text of a reply that left the selection as it was. */
   textOf({ promptLine, text }: Reply<CmuPrompt>): string {
     if (serverOfPrompt(promptLine) !== this.#current)
-      throw new NotUnderstood('the prompt is for another server')
+      throw new NotUnderstood("CMU's prompt shows a different server than the selected one")
     return text
   }
 
@@ -113,7 +115,9 @@ export class Servers {
     )
     const users = parseListUsers(verbatim, this.nameOf(target))
     if (users !== null) return users
-    throw await this.dialog.diagnose('disconnected', 'listUsers shows nothing for it.', [target])
+    throw await this.dialog.diagnose('disconnected', 'listUsers printed nothing for this HSM.', [
+      target,
+    ])
   }
 
   /** Throws an `HsmFailure` if `text` says that an HSM is busy or was lost. */
@@ -130,10 +134,11 @@ export class Servers {
     const { serverId, label } = this.nameOf(target)
     const { hsmId, hostname, state } = parseInfoServer(await this.query(`info server ${serverId}`))
     if (hsmId !== target.id || hostname !== label) {
-      const message = `${hsmId} at ${hostname} answers in its place.`
+      const message = `CMU connected to ${hsmId} at ${hostname} instead.`
       throw this.dialog.failure('hsms-changed', message)
     }
-    if (state !== 'Connected') throw this.dialog.failure('unreachable', `CMU shows it as ${state}.`)
+    if (state !== 'Connected')
+      throw this.dialog.failure('unreachable', `CMU shows this HSM as ${state}.`)
   }
 }
 

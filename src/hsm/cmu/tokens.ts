@@ -43,7 +43,7 @@ function documentOf(file: Uint8Array): z.infer<typeof MFA> {
   return understood(
     MFA,
     parseJson(Buffer.from(file).toString('utf8')),
-    'the MFA data has an unknown form',
+    'the MFA data has an unknown format',
   )
 }
 

@@ -58,12 +58,13 @@ export function notStarted<Name extends string>(
   driver: TerminalDriver<Name>,
 ): LockstepError {
   let ending = `ended with exit code ${driver.exitCode}`
-  if (!driver.hasEnded) ending = driver.isAsking ? 'asked a question' : "didn't answer in time"
+  if (!driver.hasEnded)
+    ending = driver.isAsking ? 'stopped to ask for input' : "didn't answer in time"
   const lines = [`${basename(path)} didn't start`, `${path} ${ending}.`, ...driver.lastLines()]
   return new LockstepError('UTILITY_FAILED', lines.join('\n'), {
     hints: [
       "Check that AWS's package for this system and processor is installed.",
-      'A wrapper must ask no questions, and gets only a few variables, such as PATH and HOME.',
+      'If you use a wrapper script, it must not ask for input. It gets only a few environment variables, such as PATH and HOME.',
     ],
   })
 }

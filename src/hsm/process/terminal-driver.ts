@@ -182,7 +182,10 @@ export class TerminalDriver<Name extends string> {
     if (reply === null && this.hasEnded)
       throw new NoPrompt('ended', `The utility ended with exit code ${this.#exitCode}.`)
     if (this.isAsking)
-      throw new NoPrompt('unexpected-prompt', 'The utility asked a question before it started.')
+      throw new NoPrompt(
+        'unexpected-prompt',
+        'The utility asked for input before its first prompt.',
+      )
     if (reply === null || prompts.includes(reply.prompt)) return reply
     throw new NoPrompt(
       'unexpected-prompt',
