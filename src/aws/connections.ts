@@ -61,7 +61,8 @@ export class Connections {
       this.#endpoints.set(endpoint, 'answered')
       return answer
     } catch (error) {
-      if (error instanceof NoAnswer && !this.#endpoints.has(endpoint)) this.#endpoints.set(endpoint, error)
+      if (error instanceof NoAnswer && !this.#endpoints.has(endpoint))
+        this.#endpoints.set(endpoint, error)
       throw error
     }
   }

@@ -44,7 +44,7 @@ async function findRestorePoint(
   const where = cluster ? showCluster(cluster) : name
   if (isCold && backup === undefined) {
     findings.add('error', 'NO_BACKUP', `${where} has no backup to start from`, [
-      "AWS's restore-backup brings a deleted one back for seven days, and copy-backup-to-region brings one for a new cluster.",
+      "If the backup was deleted less than seven days ago, AWS's restore-backup brings it back. Otherwise use copy-backup-to-region, and create a new cluster from the copy.",
     ])
   }
   if (isCold && backup?.createdAt && family.clock.now() - Date.parse(backup.createdAt) > OLD_MS)

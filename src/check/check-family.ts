@@ -1,12 +1,12 @@
-import pLimit from 'p-limit'
 import { requireClones } from '../clusters/clones.js'
 import { requireDistinctAddresses, showCluster } from '../clusters/cluster.js'
 import { discoverClusters, formatFailures } from '../clusters/discover.js'
 import { allSettled } from '../common/all-settled.js'
 import { hasCode, LockstepError, orError, throwIfInterrupted } from '../common/errors.js'
 import { sameUser, userKey } from '../common/hsm-user.js'
-import { type ClusterId, isRegionName, type RegionName } from '../common/ids.js'
+import type { ClusterId, RegionName } from '../common/ids.js'
 import { cutShort, formatDay, formatList } from '../common/text.js'
+import type { Families } from '../family/families.js'
 import type { OpenFamily } from '../family/family.js'
 import { includedRegions } from '../family/skip.js'
 import { lacksUser } from '../hsm/listed-users.js'
@@ -24,7 +24,7 @@ import { checkTrials } from './trials.js'
 
 /** What `check` was asked to do. */
 export interface CheckOptions extends ProbeOptions {
-  /** Passwords to try in place of the served ones, also after a refusal or without a state. */
+  /** Passwords to try in place of the served ones. A stored one that differs from those needs `retry`. */
   readonly currentPasswords?: readonly UserPasswordSource[] | undefined
 }
 
@@ -64,8 +64,6 @@ export interface RegionCheck {
   readonly backupAt: string | null
 }
 
-const FAMILIES_AT_ONCE = 8
-
 /** A daily job gets this long to rotate a password that is due. */
 const GRACE_MS = 25 * 60 * 60 * 1000
 
@@ -74,35 +72,21 @@ const GRACE_MS = 25 * 60 * 60 * 1000
  * @throws {LockstepError} `INTERRUPTED`, `USAGE`, or the error of an only family
  */
 export async function checkFamilies(
-  names: readonly string[],
-  open: (name: string) => Promise<OpenFamily>,
-  options: CheckOptions = {},
+  families: Families,
+  options: Omit<CheckOptions, 'skip'> = {},
 ): Promise<FamilyCheck[]> {
-  const [only, ...others] = names
-  if (only !== undefined && others.length === 0)
-    return [await checkFamily(await open(only), options)]
-  if (options.currentPasswords?.length)
-    throw new LockstepError('USAGE', '--current-password is for one family, so name it')
-
-  const refusedAdmins = new Set<ClusterId>()
-  async function checkOne(name: string): Promise<FamilyCheck> {
-    const family = await open(name)
-    const skip = options.skip?.filter(
-      (word) => !isRegionName(word) || family.settings.regions.includes(word),
-    )
-    return checkFamily(family, { ...options, skip, refusedAdmins })
+  function check(family: OpenFamily, skip: readonly string[]): Promise<FamilyCheck> {
+    return checkFamily(family, { ...options, skip })
   }
 
-  // Families may share an admin, whom one failed login for each would lock.
-  const limit = pLimit(options.adminLogin ? 1 : FAMILIES_AT_ONCE)
-  return allSettled(
-    names.map(async (name) => {
-      const result = await orError(limit(checkOne, name))
-      if (!(result instanceof LockstepError)) return result
-      if (result.code === 'INTERRUPTED') throw result
-      return uncheckedFamily(name, result)
-    }),
-  )
+  if (families.names.length === 1) return [await families.only(check)]
+  if (options.currentPasswords?.length)
+    throw new LockstepError('USAGE', '--current-password is for one family, so name the family')
+  const ends = await (options.adminLogin ? families.change(check) : families.read(check))
+  return ends.map(({ family, result }) => {
+    if (hasCode(result, 'INTERRUPTED')) throw result
+    return result instanceof LockstepError ? uncheckedFamily(family, result) : result
+  })
 }
 
 /**
@@ -168,10 +152,10 @@ export async function checkFamily(
     password: status.wanted && { createdAt: status.wanted.createdAt, dueAt: status.dueAt },
     notChecked: [
       ...(settings.secret === undefined && sources.length === 0
-        ? ["your applications' copy of the password (the logins used the one in lockstep's state)"]
+        ? ["your applications' copy of the password (lockstep tried its own)"]
         : []),
-      ...(keys.length > 0 ? [] : ['keys (--keys)']),
-      ...(options.adminLogin ? [] : ["the admin's password (--admin-login)"]),
+      ...(keys.length > 0 ? [] : ['keys (add --keys)']),
+      ...(options.adminLogin ? [] : ["the admin's password (add --admin-login)"]),
     ],
     simulated: simulated === true,
   }
@@ -198,7 +182,7 @@ async function searchClones(
     findings.add(
       'error',
       'CLONE_NOT_LISTED',
-      `${showCluster(clone)} is a clone that rotations miss`,
+      `${showCluster(clone)} is a clone that lockstep.yaml doesn't list, so rotations miss it`,
       ['Add it to "destinations" or "cold" in lockstep.yaml. Then:', family.commandLine('repair')],
     )
   }
@@ -220,11 +204,8 @@ function checkAge(family: OpenFamily, { state, dueAt, regions }: Status, finding
     findings.add(
       'note',
       'PASSWORD_UNKNOWN',
-      "the state has no password yet, so a failover couldn't set one",
-      [
-        'If you want lockstep to handle failovers, store it:',
-        family.commandLine('repair', ...flags),
-      ],
+      "lockstep hasn't stored the password yet, so a failover couldn't repair a Region",
+      ['To store the password without changing it:', family.commandLine('repair', ...flags)],
     )
   if (dueAt !== null && family.clock.now() > Date.parse(dueAt) + Math.min(GRACE_MS, everyMs / 2))
     findings.add('error', 'OVERDUE', `a new password was due on ${formatDay(dueAt)}`, next)
@@ -265,7 +246,7 @@ function checkCoverage(
     findings.add(
       'note',
       'NOT_IN_REGION',
-      'the state is in a folder, so a failover needs this host or a current copy',
+      'lockstep keeps its passwords in a folder, so a failover needs this host or a current copy of that folder',
     )
 }
 

@@ -1,16 +1,20 @@
 import { showCluster } from '../clusters/cluster.js'
-import { hasCode, LockstepError, orError } from '../common/errors.js'
+import { LockstepError, orError } from '../common/errors.js'
 import { findUser, type HsmUserRef, sameUser, userKey } from '../common/hsm-user.js'
 import type { Login } from '../common/password.js'
 import { cutShort } from '../common/text.js'
+import { asksForPassphrase } from '../family/settings.js'
 import { type HsmClient, readListings } from '../hsm/hsm-client.js'
 import { listedFault, requireAdmin, requireRotatable } from '../hsm/listed-users.js'
 import { SessionPool } from '../hsm/session-pool.js'
-import { AdminGuard, requireNoAdminRefusal } from '../regions/logins/admin-guard.js'
+import { AdminGuard, describeAdminRefusal, isAdminRefused } from '../regions/logins/admin-guard.js'
+import { remember, STAND_IN } from '../regions/logins/login.js'
 import { type Attempt, type GuardedCluster, LoginGuard } from '../regions/logins/login-guard.js'
 import { choiceOfPasswordHints, loginsSetByHand, readValidState } from '../regions/region.js'
 import { emptySlots, includesLogin, oneForEachSlot } from '../regions/slots.js'
 import { type ActiveCluster, activeClusters, requireChangeable } from '../regions/targets.js'
+import type { GivenLogin } from '../rotation/plan/given-passwords.js'
+import { wasRefused } from '../state/document.js'
 import { hasLogin, wantedGeneration } from '../state/history.js'
 import type { StoredState } from '../state/stored-state.js'
 import type { Probe, ProbeOptions } from './probe.js'
@@ -20,7 +24,7 @@ interface Passwords {
   /** The state is null if no refusal could be written. Then only the `given` passwords are tried. */
   readonly state: StoredState | null
   readonly served: readonly Login[]
-  readonly given: readonly Login[]
+  readonly given: readonly GivenLogin[]
 }
 
 /** What the logins in one Region share. */
@@ -122,7 +126,7 @@ function repairHints({ family, region, skip, commandLine }: Probe): string[] {
   const [byHand] = region ? loginsSetByHand(family.settings, region, region.state.document) : []
   if (region === null || byHand === undefined)
     return [
-      'To set the current password, which also unlocks or creates the user:',
+      "To set the applications' password again, which also unlocks or creates the user:",
       commandLine('repair'),
     ]
   return [
@@ -131,12 +135,24 @@ function repairHints({ family, region, skip, commandLine }: Probe): string[] {
   ]
 }
 
-/** A password that the Region doesn't serve may be a typo, or an admin's, so the state never gets it. */
-function tryPassword(visit: Visit, cluster: GuardedCluster, login: Login): Promise<Attempt> {
+async function tryPassword(visit: Visit, cluster: GuardedCluster, login: Login): Promise<Attempt> {
   const { probe, sessions, options, given, served } = visit
-  const retry = options.retry || includesLogin(given, login)
-  const state = includesLogin(served, login) ? cluster.state : null
-  return new LoginGuard(probe.family, sessions, retry).tryPassword({ ...cluster, state }, login)
+  const isTyped = given.some((one) => one.isTyped && includesLogin([one], login))
+  const isAllowed = isTyped || options.retry === true
+  const guard = new LoginGuard(probe.family, sessions, isAllowed)
+  const { state, clusterId } = cluster
+  if (includesLogin(served, login)) return guard.tryPassword(cluster, login)
+  // A state that has no passphrase yet can't be written without asking a person to choose one.
+  if (state === null || (state.document.revision === 0 && asksForPassphrase(probe.family.settings)))
+    return guard.tryPassword({ ...cluster, state: null }, login)
+
+  // Any other password may be an admin's, so the state only learns that a stored one was refused.
+  const standIn = { user: login.user, password: STAND_IN }
+  if (!isAllowed && wasRefused(state.document, clusterId, standIn))
+    return { works: false, accepted: [], refused: [] }
+  const attempt = await guard.tryPassword({ ...cluster, state: null }, login)
+  if (attempt.works || !isAllowed) await remember(cluster, standIn, !attempt.works)
+  return attempt
 }
 
 async function listKeys(
@@ -158,32 +174,18 @@ async function checkAdmin(visit: Visit, cluster: GuardedCluster): Promise<void> 
   const listings = probe.listings.filter(({ target }) => target.clusterId === cluster.clusterId)
   for (const listing of listings)
     requireAdmin(listing, cluster.admin, quorum.change, probe.family.settings.signers)
-  if (cluster.state && options.adminLogin) return tryAdmin(visit, cluster)
-  requireNoAdminRefusal(cluster, [
-    'Correct admin-password, and try it:',
-    probe.commandLine('check', '--admin-login', '--retry'),
-  ])
-}
-
-async function tryAdmin(
-  { probe, sessions, options }: Visit,
-  cluster: GuardedCluster,
-): Promise<void> {
-  const { retry = false, refusedAdmins } = options
-  const { clusterId, targets } = cluster
-  if (refusedAdmins?.has(clusterId))
-    throw new LockstepError(
-      'ADMIN_REFUSED',
-      `${showCluster(cluster)} refused the admin of another family`,
-    )
-
-  try {
-    const session = await sessions.get('admin', targets)
-    const login = await new AdminGuard(probe.family, retry).logIn(session, cluster)
+  const { family } = probe
+  if (cluster.state && options.adminLogin) {
+    const guard = new AdminGuard(family, options.retry ?? false)
+    const login = await guard.logIn(await sessions.get('admin', cluster.targets), cluster)
     await checkRotatedAdmin(probe, cluster, login)
-  } catch (error) {
-    if (hasCode(error, 'ADMIN_REFUSED')) refusedAdmins?.add(clusterId)
-    throw error
+  } else if (isAdminRefused(cluster)) {
+    throw new LockstepError('ADMIN_REFUSED', describeAdminRefusal(cluster), {
+      hints: [
+        "After you have corrected the admin's password, try it once more:",
+        probe.commandLine('check', '--admin-login', '--retry'),
+      ],
+    })
   }
 }
 
@@ -199,7 +201,12 @@ async function checkRotatedAdmin(
   const where = showCluster(cluster)
   const next = ['To set both admins on every HSM:', family.commandLine('rotate admin')]
   if (document.changing)
-    findings.add('error', 'UNFINISHED_CHANGE', "a change of the admins hasn't ended", next)
+    findings.add(
+      'error',
+      'UNFINISHED_CHANGE',
+      "a change of the admins' passwords is unfinished",
+      next,
+    )
   else if (!sameUser(login.user, cluster.admin))
     findings.add('error', 'ADMIN_REFUSED', `only the second admin can log in on ${where}`, next)
   else if (wanted && !hasLogin(wanted, login))
@@ -215,5 +222,5 @@ function describeRefusal(
   const ids = refused.length > 0 ? refused.map(({ id }) => id) : [cluster.clusterId]
   const refusal = `${cutShort(ids)} (${cluster.region}) refused the password of ${userKey(user)}`
   if (refused.length > 0) return refusal
-  return `${refusal}\nThat was an earlier login. Failed logins lock a user, so only --retry makes another.`
+  return `${refusal}\nThat was in an earlier run. Failed logins lock a user, so lockstep tries again only if you add --retry.`
 }

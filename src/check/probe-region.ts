@@ -3,6 +3,7 @@ import type { Cluster } from '../clusters/cluster.js'
 import { LockstepError } from '../common/errors.js'
 import { userKey } from '../common/hsm-user.js'
 import type { RegionName } from '../common/ids.js'
+import { rerunHints } from '../common/operator.js'
 import type { Login } from '../common/password.js'
 import { formatMinute } from '../common/text.js'
 import type { OpenFamily } from '../family/family.js'
@@ -10,7 +11,8 @@ import { skipFlags } from '../family/skip.js'
 import { noKeysError } from '../regions/keys.js'
 import { readValidState, servedLogins } from '../regions/region.js'
 import { readSecrets } from '../regions/served-secret.js'
-import { emptySlots, includesLogin } from '../regions/slots.js'
+import { emptySlots, includesLogin, loginFor } from '../regions/slots.js'
+import type { GivenLogin } from '../rotation/plan/given-passwords.js'
 import { ifRunning } from '../state/document.js'
 import type { StoredState } from '../state/stored-state.js'
 import { promptFlag } from '../users/fixes.js'
@@ -27,7 +29,7 @@ interface ProbeRequest extends ProbeOptions {
   /** These clusters decide which utility is used. By default they are the Region's own. */
   readonly peers?: readonly Cluster[]
   /** These passwords of `--current-password` replace the served ones. */
-  readonly given?: readonly Login[]
+  readonly given?: readonly GivenLogin[]
   /** A failover can't wait for another run, so it logs in unless the Region is stopped. */
   readonly isFailover?: boolean
 }
@@ -74,10 +76,12 @@ export async function probeRegion(
 
 function reportUnfinished({ name, findings, commandLine }: Probe, isStopped: boolean): void {
   const detail = isStopped ? '\nIts applications may be stopped, or have an old password.' : ''
-  findings.add('error', 'UNFINISHED_CHANGE', `a change hasn't ended in ${name}${detail}`, [
-    'To see where it is, and how to continue:',
-    commandLine('status'),
-  ])
+  findings.add(
+    'error',
+    'UNFINISHED_CHANGE',
+    `a password change is unfinished in ${name}${detail}`,
+    ['To see how far it got, and how to continue:', commandLine('status')],
+  )
 }
 
 /** Adds a finding if another run is at work, and tells whether logins are safe nevertheless. */
@@ -89,7 +93,12 @@ function mayLogIn(
   const now = family.clock.now()
   if (request.isFailover) {
     const lease = ifRunning(state.document.lease, now)
-    if (lease) findings.add('note', 'IN_USE', `${name} is in use by ${lease.holder}`)
+    if (lease)
+      findings.add(
+        'note',
+        'IN_USE',
+        `another run is changing ${name}, or was interrupted (${lease.holder})`,
+      )
     // In a stopped Region, the served password has probably been replaced, so its login would fail.
     return !state.document.changing?.stopped
   }
@@ -106,8 +115,8 @@ async function tryPasswords(
   request: ProbeRequest,
 ): Promise<void> {
   const { family, name, findings } = probe
-  const { given = [] } = request
   const served = probe.region ? servedLogins(family.settings, probe.region) : []
+  const given = withoutOutdated(probe, served, request)
   if (probe.region) reportUnserved(probe, served, given)
   const isWritable = (await findings.attempt(() => state?.requireWritable())) !== null
   probe.accepted = await findings.attempt(async () => {
@@ -119,11 +128,42 @@ async function tryPasswords(
   if (!servesAny || given.every((login) => includesLogin(served, login)))
     probe.works = probe.accepted
   else if (served.length > 0 && probe.accepted !== false) {
-    findings.add('unknown', 'NOT_CHECKED', `${name} serves another password than you gave`, [
-      'To make yours the one that every Region has and serves:',
-      probe.commandLine('repair', '--current-password', 'prompt'),
-    ])
+    findings.add(
+      'unknown',
+      'NOT_CHECKED',
+      `the applications in ${name} get another password than you gave`,
+      [
+        'To set your password on every HSM, and give it to all applications:',
+        probe.commandLine('repair', '--current-password', 'prompt'),
+      ],
+    )
   }
+}
+
+/**
+ * Leaves out each stored password of `--current-password` that isn't the applications'. It's probably a copy
+ * from before a rotation, with which scheduled checks would lock the user.
+ */
+function withoutOutdated(
+  { name, findings, family }: Probe,
+  served: readonly Login[],
+  { given = [], retry }: ProbeRequest,
+): GivenLogin[] {
+  return given.filter((login) => {
+    const isOutdated = loginFor([login.user], served) && !includesLogin(served, login)
+    if (!isOutdated || login.isTyped || retry) return true
+    findings.add(
+      'unknown',
+      'NOT_CHECKED',
+      `--current-password isn't the password of ${userKey(login.user)} in ${name}\nIt's probably outdated, so the check used the password that lockstep has there. If applications read your copy, update it.`,
+      rerunHints(
+        family.operator,
+        'To try yours once anyway, which can cost a failed login',
+        '--retry',
+      ),
+    )
+    return false
+  })
 }
 
 /** An alternating user gets its keys by sharing, so a cluster may have the user but give it no key. */
@@ -160,9 +200,13 @@ function emptyProbe(
 /** Says why another run may change a password at any moment, or returns null. */
 function describeOtherRun({ document }: StoredState, now: number): string | null {
   const lease = ifRunning(document.lease, now)
-  if (lease) return `It's in use by ${lease.holder} until ${formatMinute(lease.until)}.`
+  if (lease)
+    return `Another run (${lease.holder}) may be changing the password until ${formatMinute(lease.until)}.`
   const inFlight = document.changing && ifRunning(document.inFlight, now)
-  return inFlight && `A late command may arrive until ${formatMinute(inFlight.until)}.`
+  return (
+    inFlight &&
+    `A command of an interrupted run may still reach the HSMs until ${formatMinute(inFlight.until)}.`
+  )
 }
 
 /** An empty secret is a fault. Without `secret`, applications may have a password that lockstep lacks. */
@@ -176,9 +220,9 @@ function reportUnserved(probe: Probe, served: readonly Login[], given: readonly 
       findings.add(
         'unknown',
         'PASSWORD_UNKNOWN',
-        `the state in ${name} has no password of ${userKey(user)} to try`,
+        `lockstep has no password of ${userKey(user)} to try in ${name}`,
         [
-          'To try the one that your applications have:',
+          'To type the password that your applications use:',
           probe.commandLine('check', promptFlag(probe.family, user)),
         ],
       )
@@ -187,7 +231,7 @@ function reportUnserved(probe: Probe, served: readonly Login[], given: readonly 
         'error',
         'SECRET_UNUSABLE',
         `the secret of ${userKey(user)} in ${name} is empty`,
-        ['To publish the current password:', probe.commandLine('repair', ...adoption)],
+        ['To put the current password into it:', probe.commandLine('repair', ...adoption)],
       )
     }
   }

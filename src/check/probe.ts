@@ -1,6 +1,6 @@
 import type { Cluster } from '../clusters/cluster.js'
 import type { HsmUserRef } from '../common/hsm-user.js'
-import type { ClusterId, RegionName } from '../common/ids.js'
+import type { RegionName } from '../common/ids.js'
 import type { UtilityName } from '../common/utility.js'
 import type { Member, OpenFamily } from '../family/family.js'
 import type { Listing, TokenKey } from '../hsm/hsm-client.js'
@@ -40,8 +40,6 @@ export interface ProbeOptions {
   /** Whether to list keys. With `if-possible`, it's no finding that CMU can't. */
   readonly keys?: boolean | 'if-possible' | undefined
   readonly adminLogin?: boolean | undefined
-  /** These clusters have refused their admin in this run. Families that share one share this set. */
-  readonly refusedAdmins?: Set<ClusterId>
 }
 
 /** What one cluster said to a password that a person gave, and that its Region doesn't serve. */

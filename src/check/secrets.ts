@@ -50,32 +50,29 @@ function checkWanted(probe: Probe, history: History): void {
     findings.add(
       'error',
       'SECRET_CHANGED',
-      `${name} serves a password that lockstep didn't set\nAnother tool, such as CloudFormation, may have overwritten the secret.`,
+      `the applications' secret in ${name} has a password that lockstep didn't set\nAnother tool, such as CloudFormation, may have overwritten the secret.`,
       byHand
         ? choiceOfPasswordHints(family, byHand.user, history, probe.skip)
-        : ["To publish lockstep's password:", probe.commandLine('repair')],
+        : ["To put lockstep's password into the secret:", probe.commandLine('repair')],
     )
     return
   }
   if (state === 'pending') {
-    findings.add(
-      'error',
-      'UNFINISHED_CHANGE',
-      `a change of the password hasn't reached ${name} yet`,
-      [
-        'To finish it, at a time when applications there may be restarted:',
-        probe.commandLine('rotate resume'),
-      ],
-    )
+    findings.add('error', 'UNFINISHED_CHANGE', `a password change hasn't reached ${name} yet`, [
+      'Finish the change when the applications there can be restarted:',
+      probe.commandLine('rotate resume'),
+    ])
     return
   }
   // A failover has only the Region's own state to repair it with.
   const knowsWanted = wantedGeneration(region.state.document)?.id === wanted.id
   if ((state === 'current' && knowsWanted) || findings.has('LOGIN_REFUSED')) return
-  findings.add('error', 'BEHIND', `${name} is behind: the current password wasn't set there`, [
-    'To set and publish it:',
-    probe.commandLine('repair'),
-  ])
+  findings.add(
+    'error',
+    'BEHIND',
+    `lockstep hasn't set and verified the latest password in ${name}`,
+    ['To set it there, and give it to the applications:', probe.commandLine('repair')],
+  )
 }
 
 /** The secret is only described, so that the check's role needn't be able to read it. */

@@ -36,7 +36,7 @@ async function suggestForTrials(
     const fix = await suggestFix(scope, { user, right, wrong })
     if (wrong.length < right.length) return fix
     return [
-      "Make sure that this isn't an old password: the fix overwrites the other one for good.",
+      "Make sure that you didn't give an old password: the command below overwrites the other HSMs' password for good.",
       ...fix,
     ]
   }

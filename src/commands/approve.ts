@@ -26,7 +26,7 @@ export default class Approve extends BaseCommand {
     if (!hasTerminal()) throw new LockstepError('USAGE', 'approve needs a terminal to ask you')
     const approver = { name: flags.as, key: flags.key, confirm: this.#confirm.bind(this) }
     const written = await approveRequests(args.folder, approver, this.operator)
-    if (written.length === 0) throw new LockstepError('INTERRUPTED', 'canceled; nothing was signed')
+    if (written.length === 0) this.cancel()
     for (const path of written) this.log(`${marks().ok} Wrote ${path}`)
   }
 

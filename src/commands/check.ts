@@ -18,6 +18,8 @@ import { type CheckReport, renderCheck } from '../ui/views/check.js'
 import { renderEmf, renderPrometheus } from '../ui/views/check-metrics.js'
 import { renderCheckPage } from '../ui/views/check-page.js'
 
+const FORMATS = ['table', 'json', 'html', 'prometheus', 'emf'] as const
+
 const EXIT_CODES = {
   ready: EXIT.done,
   'not-ready': EXIT.doneWithIssues,
@@ -27,7 +29,7 @@ const EXIT_CODES = {
 export default class Check extends BaseCommand {
   static override summary = 'Check that each Region works, and is ready for the loss of the others.'
   static override description =
-    "It logs in with the password that each Region serves. It changes no HSM, and needs no admin's password. It exits with 0 if all is ready, with 6 if not, and with 3 if it couldn't tell."
+    "It logs in with the password that each Region's applications get. It changes no HSM, and needs no admin's password. It exits with 0 if every Region is ready, with 6 if one isn't, and with 3 if it couldn't tell."
   static override examples = [
     'lockstep check',
     'lockstep check payments --keys --admin-login --out readiness.html',
@@ -43,7 +45,7 @@ export default class Check extends BaseCommand {
       summary: 'Assume this role in the account of each role-arn',
       helpValue: 'NAME',
     }),
-    format: formatFlag({ options: ['table', 'json', 'html', 'prometheus', 'emf'] }),
+    format: formatFlag({ options: FORMATS }),
     out: outFlag,
     skip: skipFlag,
     file: fileFlag,
@@ -51,19 +53,18 @@ export default class Check extends BaseCommand {
     transcript: transcriptFlag,
   }
 
+  protected override readonly formats = FORMATS
+
   async run(): Promise<CheckReport> {
     const { args, flags } = await this.parse(Check)
-    const families = await checkFamilies(
-      await this.familyNames(args.family),
-      (name) => this.openFamily(name, { roleName: flags['role-name'] }),
-      {
-        skip: flags.skip,
-        retry: flags.retry,
-        keys: flags.keys,
-        adminLogin: flags['admin-login'],
-        currentPasswords: flags['current-password'],
-      },
-    )
+    const roleName = flags['role-name']
+    const chosen = await this.openFamilies(args.family, flags.skip, () => ({ roleName }))
+    const families = await checkFamilies(chosen, {
+      retry: flags.retry,
+      keys: flags.keys,
+      adminLogin: flags['admin-login'],
+      currentPasswords: flags['current-password'],
+    })
     const report = { checkedAt: new Date().toISOString(), families }
     await this.writeReport(report, {
       table: () => renderCheck(report, flags.verbose),

@@ -1,4 +1,3 @@
-import { openAws } from '../aws/open-aws.js'
 import { EXIT } from '../common/errors.js'
 import { type Diagnosis, diagnoseFamily, diagnoseHost } from '../doctor/diagnose.js'
 import { hasSettingsFile } from '../family/settings-file.js'
@@ -19,7 +18,7 @@ export default class Doctor extends BaseCommand {
     const diagnosis =
       args.family !== undefined || hasSettingsFile(flags.file)
         ? await diagnoseFamily(await this.openFamily(args.family))
-        : await diagnoseHost(openAws(this.operator), this.operator)
+        : await diagnoseHost(this.aws, this.operator)
     this.log(renderDiagnosis(diagnosis))
     if (diagnosis.checks.some(({ code }) => code !== null)) process.exitCode = EXIT.doneWithIssues
     return diagnosis

@@ -1,5 +1,4 @@
 import { Args, Flags } from '@oclif/core'
-import { openAws } from '../aws/open-aws.js'
 import { showCluster } from '../clusters/cluster.js'
 import { addFamily } from '../family/add-family.js'
 import { BaseCommand } from '../ui/base-command.js'
@@ -9,7 +8,7 @@ import { renderAddedFamily } from '../ui/views/clusters.js'
 export default class Init extends BaseCommand {
   static override summary = 'Find a cluster and its clones, and write them to lockstep.yaml.'
   static override description =
-    'An existing file gets a further family. If you have several groups of clones, choose one with --cluster.'
+    'A cluster and its clones are a family. If lockstep.yaml exists, the new family is added to it. If you have several groups of clones, choose one with --cluster.'
   static override examples = [
     'lockstep init payments --user app_crypto',
     'lockstep init ledger --user ledger --cluster us-east-1/cluster-aaaaaaaaaaa',
@@ -36,10 +35,10 @@ export default class Init extends BaseCommand {
 
   async run() {
     const { args, flags } = await this.parse(Init)
-    const { operator } = this
+    const { aws, operator } = this
     const added = await addFamily(
       {
-        aws: openAws(operator),
+        aws,
         operator,
         refs: flags.cluster ?? [],
         profiles: flags.profile,

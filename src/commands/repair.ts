@@ -1,12 +1,13 @@
 import { Flags } from '@oclif/core'
-import { EXIT, hasCode } from '../common/errors.js'
+import { hasCode } from '../common/errors.js'
 import { ChangeCommand, type ChangeOutput } from '../ui/change-command.js'
 import { changeFlags, currentPasswordFlag, familyArg } from '../ui/flags.js'
 
 export default class Repair extends ChangeCommand {
-  static override summary = 'Set the wanted password on every cluster, and publish it.'
+  static override summary =
+    'Set the latest password on every HSM again, and give it to the applications.'
   static override description =
-    'Use it for a Region that was skipped, a cluster that was restored, or a user who is locked. With --current-password, it adopts a password that was changed by hand. With --restart, it rehearses your hooks.'
+    'Use it for a Region that was skipped, a cluster that was restored, or a user who is locked. If you have changed the password by hand, give it with --current-password. With --restart, it rehearses your hooks.'
   static override examples = [
     'lockstep repair payments',
     'lockstep repair payments --current-password prompt',
@@ -24,18 +25,12 @@ export default class Repair extends ChangeCommand {
   async run(): Promise<ChangeOutput> {
     const { args, flags } = await this.parse(Repair)
     const { restart, 'current-password': currentPasswords } = flags
-    // The usual advice names a plain repair or a resume, which would leave most Regions unrehearsed.
-    const output = await this.change(args.family, flags, {
-      action: 'repair',
-      currentPasswords,
-      restart,
-    }).catch((error) => {
-      throw restart && hasCode(error, 'PASSWORD_UNKNOWN', 'LOGIN_REFUSED')
+    const own = { action: 'repair' as const, currentPasswords, restart }
+    // The usual advice names a plain repair, which would leave most Regions unrehearsed.
+    return this.change(args.family, flags, own).catch((error) => {
+      throw restart && hasCode(error, 'PASSWORD_UNKNOWN')
         ? error.withHints('To rehearse, add --restart to that repair.')
         : error
     })
-    if (restart && process.exitCode === EXIT.paused)
-      this.operator.note('', 'To rehearse every Region, run "repair" with --restart again instead.')
-    return output
   }
 }

@@ -6,27 +6,27 @@ import { familiesArg, fileFlag, formatFlag, outFlag, skipFlag, verboseFlag } fro
 import { renderStatus } from '../ui/views/status.js'
 import { renderStatusPage } from '../ui/views/status-page.js'
 
+const FORMATS = ['table', 'json', 'html'] as const
+
 export default class ShowStatus extends BaseCommand {
   static override summary = 'Show which password each cluster last accepted, and what to do next.'
   static override description =
-    'It reads the state, needs no HSM, and changes nothing. --verbose adds the history. As HTML, it is a report for auditors.'
+    'It shows what lockstep has recorded, without logging in to an HSM. Add --verbose for the history, or --out report.html for a report that you can give an auditor.'
   static override examples = ['lockstep status', 'lockstep status payments --out report.html']
   static override args = { family: familiesArg }
   static override flags = {
-    format: formatFlag({ options: ['table', 'json', 'html'] }),
+    format: formatFlag({ options: FORMATS }),
     out: outFlag,
     skip: skipFlag,
     file: fileFlag,
     verbose: verboseFlag,
   }
 
+  protected override readonly formats = FORMATS
+
   async run(): Promise<StatusReport> {
     const { args, flags } = await this.parse(ShowStatus)
-    const report = await readStatusReport(
-      await this.familyNames(args.family),
-      (name) => this.openFamily(name),
-      { skip: flags.skip, signal: this.operator.signal },
-    )
+    const report = await readStatusReport(await this.openFamilies(args.family, flags.skip))
     const { families, errors } = report
     await this.writeReport(report, {
       table: () => families.map((status) => renderStatus(status, flags)).join('\n\n'),

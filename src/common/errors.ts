@@ -39,7 +39,7 @@ export const ERROR_CODES = {
   UNFINISHED_CHANGE: "An earlier change hasn't ended.",
   IN_USE: 'Another run is working on the family.',
   HOOK_FAILED: 'One of your shell commands failed.',
-  INTERRUPTED: 'A signal, a "no" or --pause-before stopped the command.',
+  INTERRUPTED: 'A signal or --pause-before stopped the command.',
 } as const
 
 /** Upper-case words that scripts can test, such as `CLUSTER_NOT_FOUND`. */

@@ -12,7 +12,25 @@ export interface Operator {
    * Asks for a password, a passphrase or an MFA code without showing it.
    * @throws {LockstepError} `USAGE` without a terminal, `INTERRUPTED` at Ctrl-C
    */
-  askSecret(question: string, options?: { readonly twice?: boolean }): Promise<Secret>
+  askSecret(question: string, options?: SecretQuestion): Promise<Secret>
+  /** Writes the command line of this run with a further flag, or returns null if it can't take that flag. */
+  rerun?(flag?: string): string | null
+}
+
+/** How a secret is asked for. By default it's asked for until the answer isn't empty. */
+export interface SecretQuestion {
+  readonly twice?: boolean
+  readonly mayBeEmpty?: boolean
+}
+
+/**
+ * Returns hints that end with this run's own command, or none if that can't take the flag.
+ * @param purpose begins the sentence, for example `To go on without eu-west-1`
+ */
+export function rerunHints(operator: Operator, purpose: string, flag?: string): string[] {
+  if (operator.rerun === undefined) return flag ? [`${purpose}, add ${flag}.`] : []
+  const command = operator.rerun(flag)
+  return command === null ? [] : [`${purpose}:`, command]
 }
 
 /** The steps of a change, in their order. Each stage has those after `prepare` that it needs. */
@@ -52,7 +70,8 @@ export type RunEvent =
   | ({ readonly type: 'write'; readonly command: string } & UserOnHsms)
   /** A login succeeded with the password to be set. It's `accepted` if the write had failed. */
   | ({ readonly type: 'verified' | 'accepted' } & UserOnHsms)
-  | ({ readonly type: 'refused' } & UserOnHsms)
+  /** Every login that gets an answer, also an admin's, has one of these two. */
+  | ({ readonly type: 'logged-in' | 'refused' } & UserOnHsms)
   | { readonly type: 'published'; readonly region: RegionName; readonly secret: string }
   /** `what` completes "Waiting for …", and pairs the two events. */
   | { readonly type: 'wait-started'; readonly what: string; readonly until: string }

@@ -46,7 +46,10 @@ export async function diagnoseFamily(family: OpenFamily): Promise<Diagnosis> {
   const alike = groupBy(all, ({ region, message }) => `${region} ${firstLine(message)}`)
   return {
     checks: [...alike.values()].map(([first]) => first),
-    next: ["No login was tried. To see whether the passwords work in each Region:", family.commandLine('check')],
+    next: [
+      'No login was tried. To see whether the passwords work in each Region:',
+      family.commandLine('check'),
+    ],
   }
 }
 
@@ -153,7 +156,10 @@ async function checkRoute(
   const unreachable = await findUnreachable(whole, PORTS[utility], [cluster])
   if (unreachable) throw unreachable
   const hsms = counted(activeHsms(cluster).length, 'HSM')
-  if (client === null) return { unchecked: `port ${PORTS[utility]} is open on ${hsms}, but the utility couldn't try it` }
+  if (client === null)
+    return {
+      unchecked: `port ${PORTS[utility]} is open on ${hsms}, but the utility couldn't try it`,
+    }
   for (const target of targets)
     listings.push({ target, users: await readUsers(client, target, operator.signal) })
   return `${cluster.clusterId}: the utility reached ${hsms}`

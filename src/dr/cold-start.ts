@@ -15,7 +15,7 @@ export function coldStartSteps({ place, cluster, backup }: RestorePoint): string
   const clusterId = cluster?.clusterId ?? 'CLUSTER'
   const [firstZone = 'ZONE', secondZone = firstZone] = cluster?.zones ?? []
   const steps = [
-    `If you need ${place.region}, start it. It will have the keys and users of ${createdAt ? formatMinute(createdAt) : backupId}.`,
+    `To start ${place.region}, follow these steps, and keep its applications stopped. It gets the keys and passwords of its backup from ${createdAt ? formatMinute(createdAt) : backupId}.`,
   ]
   if (place.roleArn) steps.push(`Use credentials for the account of ${place.roleArn}.`)
   if (cluster === undefined) {

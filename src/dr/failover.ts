@@ -1,55 +1,74 @@
-import { checkBackups } from '../check/backups.js'
+import { checkBackups, type RestorePoint } from '../check/backups.js'
 import { type Finding, worstFirst } from '../check/findings.js'
+import type { Probe } from '../check/probe.js'
 import { probeRegion } from '../check/probe-region.js'
 import { allSettled } from '../common/all-settled.js'
+import { cached } from '../common/cached.js'
+import { isoTime } from '../common/clock.js'
 import { LockstepError, orError, throwIfInterrupted } from '../common/errors.js'
 import type { RegionName } from '../common/ids.js'
+import type { Families, FamilyEnd } from '../family/families.js'
 import type { OpenFamily } from '../family/family.js'
 import { includedRegions, skipFlags } from '../family/skip.js'
 import type { ChangeRequest, ChangeResult } from '../rotation/change.js'
 import { runChange } from '../rotation/run-change.js'
 import { coldStartSteps } from './cold-start.js'
+import type { RecoveredRegion, Recovery } from './recovery.js'
 
 /** What `dr failover` was asked to do. `retry`, `takeOver` and `confirm` matter only for a repair. */
 export interface FailoverRequest extends Omit<ChangeRequest, 'action'> {
   /** These Regions are never called. */
   readonly lost: readonly RegionName[]
   /** Gets each Region as soon as it has been probed, and before anything is repaired. */
-  onRegion?(region: RemainingRegion): void
+  onRegion?(region: RemainingRegion, family: string): void
 }
 
 /** A Region that is neither lost nor skipped. */
-export interface RemainingRegion {
-  readonly region: RegionName
-  /** Whether every target accepted a login with what the Region serves. It's null without a verdict. */
-  readonly works: boolean | null
+export interface RemainingRegion extends RecoveredRegion {
   /** Whether a change has stopped its applications. Then no login is tried. */
   readonly stopped: boolean
-  /** How many HSMs AWS lists: 0 in a cold Region, and null if it didn't answer. */
-  readonly hsms: number | null
-  /** The worst findings come first. */
   readonly findings: readonly Finding[]
   /** Hints with AWS's commands that start a cold Region. */
   readonly start: readonly string[]
 }
 
-/** How a failover has ended. */
-export interface Failover {
-  readonly family: string
-  /** Whether all Regions with HSMs work, at least one has any, and no repair is left undone. */
-  readonly done: boolean
+/** A failover is `done` if all Regions with HSMs work, at least one has any, and no repair is left undone. */
+export interface Failover extends Recovery {
   readonly lost: readonly RegionName[]
   readonly regions: readonly RemainingRegion[]
   /** The repair's result is null if none was needed, or if `error` stopped it before it began. */
   readonly change: ChangeResult | null
-  /** Why the repair has stopped or paused. */
-  readonly error: LockstepError | null
-  /** What to do next, in the form of an error's hints. */
+  /** What a person must do before another failover, in the form of an error's hints. */
   readonly next: readonly string[]
+}
+
+/** A probe with the time at which its Region was first seen to work. */
+interface TimedProbe extends Probe {
+  readonly workedAt: string | null
 }
 
 /** A running lease is taken even in a Region that works, so that its rotation can't stop that Region later. */
 const NEEDS_REPAIR: readonly Finding['code'][] = ['IN_USE', 'LOGIN_REFUSED']
+
+/**
+ * Fails several families over. All are probed before any is repaired, so that one family's repair can't
+ * delay the news that another works.
+ * @param families must have been opened with the lost Regions among those to skip
+ */
+export async function failOverAll(
+  families: Families,
+  request: Omit<FailoverRequest, 'skip'>,
+): Promise<FamilyEnd<Failover>[]> {
+  const probes = new Map<OpenFamily, Promise<TimedProbe[]>>()
+  function probe(family: OpenFamily, skip: readonly string[]): Promise<TimedProbe[]> {
+    return cached(probes, family, () => probeRemaining(family, skip, request))
+  }
+
+  await families.read(probe)
+  return families.change(async (family, skip) =>
+    repairAndConclude(family, skip, request, await probe(family, skip)),
+  )
+}
 
 /**
  * Finds out which Regions work without the lost ones, and repairs those that are stopped or refuse
@@ -58,98 +77,130 @@ const NEEDS_REPAIR: readonly Finding['code'][] = ['IN_USE', 'LOGIN_REFUSED']
  * @throws {LockstepError} `USAGE`, or `INTERRUPTED` before a repair
  */
 export async function failOver(family: OpenFamily, request: FailoverRequest): Promise<Failover> {
-  const { lost, onRegion } = request
-  const { signal } = family.operator
-  const skip = [...lost, ...(request.skip ?? [])]
-  let regions = await allSettled(
-    includedRegions(family.settings, skip).map(async (name) => {
-      const region = await probeRemaining(family, name, skip)
-      throwIfInterrupted(signal)
-      onRegion?.(region)
-      return region
-    }),
-  )
-  if (!regions.some(needsRepair)) return conclude(family, request, regions, null)
-
-  // Trouble in a Region that needs nothing must not keep another one stopped.
-  const others = regions.filter((region) => !needsRepair(region)).map(({ region }) => region)
-  const repair = await orError(
-    runChange(family, { ...request, action: 'failover', skip: [...skip, ...others] }),
-  )
-  const isDeclined = !(repair instanceof LockstepError) && repair.outcome === 'declined'
-  if (!isDeclined && !signal.aborted) {
-    regions = await allSettled(
-      regions.map(async (before) => {
-        // A Region that was silent would cost its timeouts again.
-        if (!before.works && !needsRepair(before)) return before
-        const after = await probeRemaining(family, before.region, skip)
-        return signal.aborted ? before : after
-      }),
-    )
-  }
-  return conclude(family, request, regions, repair)
+  const skip = [...request.lost, ...(request.skip ?? [])]
+  return repairAndConclude(family, skip, request, await probeRemaining(family, skip, request))
 }
 
 async function probeRemaining(
   family: OpenFamily,
+  skip: readonly string[],
+  { onRegion }: FailoverRequest,
+): Promise<TimedProbe[]> {
+  return allSettled(
+    includedRegions(family.settings, skip).map(async (name) => {
+      const probe = await probeOne(family, name, skip)
+      throwIfInterrupted(family.operator.signal)
+      onRegion?.(summarize(probe, []), family.settings.name)
+      return probe
+    }),
+  )
+}
+
+async function repairAndConclude(
+  family: OpenFamily,
+  skip: readonly string[],
+  request: FailoverRequest,
+  probes: readonly TimedProbe[],
+): Promise<Failover> {
+  const { signal } = family.operator
+  if (!probes.some(needsRepair)) return conclude(family, skip, request, probes, null)
+
+  // Trouble in a Region that needs nothing must not keep another one stopped.
+  const others = probes.filter((probe) => !needsRepair(probe)).map(({ name }) => name)
+  const repair = await orError(
+    runChange(family, { ...request, action: 'failover', skip: [...skip, ...others] }),
+  )
+  const isDeclined = !(repair instanceof LockstepError) && repair.outcome === 'declined'
+  const latest = probes.map(async (before) => {
+    // A Region that was silent would cost its timeouts again.
+    if (isDeclined || signal.aborted || (!before.works && !needsRepair(before))) return before
+    const after = await probeOne(family, before.name, skip)
+    if (signal.aborted) return before
+    return { ...after, workedAt: after.workedAt && (before.workedAt ?? after.workedAt) }
+  })
+  return conclude(family, skip, request, await allSettled(latest), repair)
+}
+
+async function probeOne(
+  family: OpenFamily,
   name: RegionName,
   skip: readonly string[],
-): Promise<RemainingRegion> {
+): Promise<TimedProbe> {
   const listed = await orError(family.listClusters(name))
   const keys = family.settings.alternate
   const probe = await probeRegion(family, name, { listed, skip, keys, isFailover: true })
   if (probe.works && family.settings.secret === undefined) {
-    const message = "the logins used the password in lockstep's state, not your applications' copy"
+    const message =
+      "lockstep tried its own copy of the password, and can't see your applications' copy"
     probe.findings.add('note', 'NOT_CHECKED', message)
   }
-  const restorePoints = probe.hsmCount === 0 ? await checkBackups(probe) : []
+  return { ...probe, workedAt: probe.works ? isoTime(family.clock.now()) : null }
+}
+
+function summarize(probe: TimedProbe, backups: readonly RestorePoint[]): RemainingRegion {
   return {
     region: probe.name,
     works: probe.works,
-    stopped: probe.region?.state.document.changing?.stopped ?? false,
+    workedAt: probe.workedAt,
+    stopped: isStopped(probe),
     hsms: probe.hsmCount,
+    backupAt: backups[0]?.backup.createdAt ?? null,
     findings: worstFirst(probe.findings.all),
-    start: restorePoints.flatMap(coldStartSteps),
+    start: probe.hsmCount === 0 ? backups.flatMap(coldStartSteps) : [],
   }
 }
 
-function needsRepair({ stopped, findings }: RemainingRegion): boolean {
-  return stopped || findings.some(({ code }) => NEEDS_REPAIR.includes(code))
+function isStopped({ region }: Probe): boolean {
+  return region?.state.document.changing?.stopped ?? false
 }
 
-function conclude(
+function needsRepair(probe: Probe): boolean {
+  return isStopped(probe) || probe.findings.has(...NEEDS_REPAIR)
+}
+
+async function conclude(
   family: OpenFamily,
-  { lost, skip = [] }: FailoverRequest,
-  regions: readonly RemainingRegion[],
+  skip: readonly string[],
+  { lost }: FailoverRequest,
+  probes: readonly TimedProbe[],
   repair: ChangeResult | LockstepError | null,
-): Failover {
+): Promise<Failover> {
   const change = repair instanceof LockstepError ? null : repair
   const error = repair instanceof LockstepError ? repair : (repair?.error ?? null)
-  const running = regions.filter(({ hsms }) => hsms !== 0)
-  const allWork = running.length > 0 && running.every(({ works }) => works)
-  const done = allWork && error === null && !regions.some(needsRepair)
-
+  const broken = probes.filter(needsRepair)
   const next: string[] = []
-  const broken = regions.filter(needsRepair)
   if (error !== null && broken.length > 1)
     next.push('If one Region is in the way, add --skip with its name to repair the others first.')
-  if (error === null && change?.outcome === 'partial' && broken.some(({ stopped }) => stopped)) {
+  if (error === null && change?.outcome === 'partial' && broken.some(isStopped)) {
     next.push(
       "A failover can't tell which password is right for a Region that is still stopped. If you know it:",
-      family.commandLine('repair', '--current-password prompt', ...skipFlags([...lost, ...skip])),
+      family.commandLine('repair', '--current-password prompt', ...skipFlags(skip)),
     )
   }
-  if (!done || running.length < regions.length) {
-    const flags = [...lost.map((region) => `--lost ${region}`), ...skipFlags(skip)]
-    next.push(
-      'After you have started or fixed a Region, and before its applications start:',
-      family.commandLine('dr failover', ...flags),
-    )
+
+  // Listing the backups can take long, so it comes after the logins and the repair.
+  const regions = await allSettled(
+    probes.map(async (one) => summarize(one, await checkBackups(one))),
+  )
+  return {
+    family: family.settings.name,
+    outcome: outcomeOf(probes, repair),
+    error,
+    lost: lost.filter((region) => skip.includes(region)),
+    regions,
+    findings: worstFirst(regions.flatMap(({ findings }) => findings)),
+    change,
+    next,
   }
-  if (done)
-    next.push(
-      'When every Region answers again, and before applications start in a lost one:',
-      family.commandLine('dr failback'),
-    )
-  return { family: family.settings.name, done, lost, regions, change, error, next }
+}
+
+function outcomeOf(
+  probes: readonly Probe[],
+  repair: ChangeResult | LockstepError | null,
+): Failover['outcome'] {
+  if (repair instanceof LockstepError) return 'failed'
+  if (repair?.outcome === 'paused' || repair?.outcome === 'declined') return repair.outcome
+  const running = probes.filter(({ hsmCount }) => hsmCount !== 0)
+  const allWork = running.length > 0 && running.every(({ works }) => works)
+  return allWork && !probes.some(needsRepair) ? 'done' : 'partial'
 }

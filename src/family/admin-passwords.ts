@@ -1,5 +1,7 @@
 import { placeKey } from '../aws/aws.js'
 import { cached } from '../common/cached.js'
+import type { ClusterId } from '../common/ids.js'
+import type { Login } from '../common/password.js'
 import type { Secret } from '../common/secret.js'
 import { cutShort } from '../common/text.js'
 import type { Member, PasswordSource } from './family.js'
@@ -8,17 +10,28 @@ import { type AdminPassword, type ReadOptions, readPassword } from './password-s
 /** A cluster with its admin. It needn't belong to a family. */
 export type AdminCluster = Omit<Member, 'role'>
 
+/** What all families of one command share, so that it asks for a password once, and is refused once. */
+export class AdminMemory {
+  readonly reads = new Map<string, Promise<Secret>>()
+  /** The logins that each cluster has refused. Not even `--retry` allows them again. */
+  readonly refused = new Map<ClusterId, Login[]>()
+}
+
 /** Reads the admins' passwords of one run. Clusters that share an admin and a source share one read or prompt. */
 export class AdminPasswords {
-  readonly #reads = new Map<string, Promise<Secret>>()
-
   /** @param name is what a prompt calls all of the clusters together */
   constructor(
     private readonly name: string,
     private readonly clusters: readonly AdminCluster[],
     private readonly flags: readonly AdminPassword[],
     private readonly readers: Pick<ReadOptions, 'operator' | 'aws' | 'runShell'>,
+    private readonly memory = new AdminMemory(),
   ) {}
+
+  /** Tells whether a person types the password of a cluster's admin, which allows a try after a refusal. */
+  isTyped(cluster: AdminCluster): boolean {
+    return this.#sourceOf(cluster).kind === 'prompt'
+  }
 
   /** Reads the password of a cluster's admin. It throws as `readPassword` does. */
   read(cluster: AdminCluster): Promise<Secret> {
@@ -31,7 +44,8 @@ export class AdminPasswords {
       .map(({ clusterId }) => clusterId)
     const scope = sharing.length === this.clusters.length ? this.name : cutShort(sharing)
     const label = `the password of ${cluster.admin.name} (${scope})`
-    return cached(this.#reads, label, () =>
+    const key = JSON.stringify([cluster.admin.name, source, sharing])
+    return cached(this.memory.reads, key, () =>
       readPassword(source, { label, user: cluster.admin, ...this.readers, place: cluster }),
     )
   }

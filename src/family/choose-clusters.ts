@@ -9,11 +9,11 @@ import {
 } from '../clusters/discover.js'
 import { allSettled } from '../common/all-settled.js'
 import { LockstepError, orError } from '../common/errors.js'
-import { type ClusterId, isRegionName, type RegionName } from '../common/ids.js'
+import { type ClusterId, isHsmId, type RegionName } from '../common/ids.js'
 import type { Operator } from '../common/operator.js'
 import { counted } from '../common/text.js'
 import type { OpenFamily } from './family.js'
-import { includedRegions, requireSkippableHsms } from './skip.js'
+import { includedRegions, requireHsmsLeft, unknownPlace } from './skip.js'
 
 /** The flags that name clusters without lockstep.yaml, and what it takes to find them. */
 export interface NamedClusters {
@@ -55,7 +55,10 @@ export async function chooseClusters(
   const isFamily = 'settings' in from
   const { clones, listed } = isFamily ? await listFamily(from, skip) : await findNamed(from, skip)
   requireClones(clones)
-  requireSkippableHsms(clones, skip, { isComplete: !skip.some(isRegionName) })
+  const hsmIds = clones.flatMap(({ hsms }) => hsms).map(({ hsmId }) => hsmId)
+  const stray = skip.filter(isHsmId).find((hsmId) => !hsmIds.includes(hsmId))
+  if (stray) throw unknownPlace(stray, [])
+  requireHsmsLeft(clones, skip)
 
   const [source, ...others] = clones.filter((cluster) => !isEmpty(cluster))
   if (source === undefined) {

@@ -4,6 +4,7 @@ import type { Clock } from '../common/clock.js'
 import type { HsmUserRef } from '../common/hsm-user.js'
 import type { ClusterId, RegionName } from '../common/ids.js'
 import type { Operator } from '../common/operator.js'
+import type { Login } from '../common/password.js'
 import type { Secret } from '../common/secret.js'
 import type { ShellOptions, ShellResult } from '../common/shell.js'
 import type { UtilityName } from '../common/utility.js'
@@ -17,6 +18,18 @@ export interface PasswordSource {
   readonly value: string
   /** A command of lockstep.yaml runs in that file's folder. */
   readonly folder?: string | undefined
+}
+
+/** Which password is read from a source. */
+export interface WhichPassword {
+  /** The label names the password in prompts and errors, for example `the password of admin`. */
+  readonly label: string
+  /** The user whose password it must be, if the source names one. */
+  readonly user?: HsmUserRef
+  /** A new password is asked for twice, and has stricter rules. */
+  readonly isNew?: boolean
+  /** A prompt then takes an empty answer, and returns it. */
+  readonly mayBeEmpty?: boolean
 }
 
 /** A cluster that lockstep.yaml names, with the family's settings where it has none of its own. */
@@ -104,6 +117,8 @@ export interface OpenFamily {
   readonly clock: Clock
   /** The same clusters with the two admins as `users` and `admin-state` as `state`, if there is one. */
   readonly admins: OpenFamily | null
+  /** The admins' logins that each cluster has refused during this command, also for its other families. */
+  readonly refusedAdmins: Map<ClusterId, Login[]>
   /** Opens the file's other families that log in on this cluster as the same admin. */
   sharingAdmin(cluster: Pick<Member, 'clusterId' | 'admin'>): OpenFamily[]
   /** Returns the identity for a Region's state and secrets, which is that of its first cluster. */
@@ -119,17 +134,12 @@ export interface OpenFamily {
   seenClusters(): readonly Cluster[]
   /** Opens the utility that fits these clusters. A missing program is reported by the first session. */
   openClient(clusters: readonly Cluster[]): Promise<HsmClient>
-  /**
-   * Reads a password that an HSM could have. A new one is asked for twice, and has stricter rules.
-   * @param options.label names it in prompts and errors, for example `the new password of CU:app`
-   * @param options.region is where the name of a secret is looked up
-   */
-  readPassword(
-    source: PasswordSource,
-    options: Readonly<{ label: string; user: HsmUserRef; region: RegionName; isNew?: boolean }>,
-  ): Promise<Secret>
+  /** Reads a password that an HSM could have. The name of a secret is looked up in `region`. */
+  readPassword(source: PasswordSource, which: WhichPassword, region: RegionName): Promise<Secret>
   /** Reads a cluster's `admin-password`. Clusters that share a source share one read or prompt. */
   readAdminPassword(cluster: Omit<Member, 'role'>): Promise<Secret>
+  /** Tells whether a person types that password, which allows a try after a refusal. */
+  asksForAdminPassword(cluster: Omit<Member, 'role'>): boolean
   /** Tells whether `--admin-password` names this cluster, and so comes before what `admin-state` knows. */
   wasGivenAdminPassword(clusterId: ClusterId): boolean
   /**

@@ -8,7 +8,7 @@ import { describeClusters } from '../clusters/describe.js'
 import { cached } from '../common/cached.js'
 import { type Clock, systemClock } from '../common/clock.js'
 import { hasCode, LockstepError } from '../common/errors.js'
-import { type HsmUserRef, sameUser, userKey } from '../common/hsm-user.js'
+import { sameUser, userKey } from '../common/hsm-user.js'
 import type { ClusterId, RegionName } from '../common/ids.js'
 import type { Operator } from '../common/operator.js'
 import type { Secret } from '../common/secret.js'
@@ -24,7 +24,7 @@ import type { StateBackend } from '../state/backend.js'
 import { FileBackend } from '../state/file-backend.js'
 import { FileKey } from '../state/file-key.js'
 import { SecretsManagerBackend } from '../state/secrets-manager-backend.js'
-import { type AdminCluster, AdminPasswords } from './admin-passwords.js'
+import { type AdminCluster, AdminMemory, AdminPasswords } from './admin-passwords.js'
 import type {
   FamilySettings,
   HookName,
@@ -32,6 +32,7 @@ import type {
   Member,
   OpenFamily,
   PasswordSource,
+  WhichPassword,
 } from './family.js'
 import {
   type AdminPassword,
@@ -57,6 +58,8 @@ export interface OpenOptions {
   /** `--role-name` replaces the name in each `role-arn`. */
   readonly roleName?: string | undefined
   readonly transcript?: Transcript | undefined
+  /** The families of one command share this. */
+  readonly adminMemory?: AdminMemory
   readonly services?: Partial<Services> | undefined
 }
 
@@ -76,17 +79,21 @@ export function openFamily(
       hints: [`In --admin-password, name one of these: ${clusterIds.join(', ')}`],
     })
   }
-  return new Family(withRoleName(settings, options.roleName), operator, options)
+  return new Family(withRoleName(settings, options.roleName), operator, {
+    adminMemory: new AdminMemory(),
+    ...options,
+  })
 }
 
 class Family implements OpenFamily {
   readonly aws: Aws
   readonly clock: Clock
   readonly admins: OpenFamily | null
+  readonly #adminPasswords: AdminPasswords
+  readonly refusedAdmins: AdminMemory['refused']
   readonly #states = new Map<RegionName, StateBackend>()
   readonly #clients = new Map<UtilityName, Promise<HsmClient>>()
   readonly #fileKeys = new Map<string, FileKey>()
-  readonly #adminPasswords: AdminPasswords
   readonly #signatures: SignatureCollector
   /** AWS's last answers by `placeKey`, with the clusters of other families too. */
   readonly #listings = new Map<string, readonly Cluster[]>()
@@ -94,13 +101,14 @@ class Family implements OpenFamily {
   constructor(
     readonly settings: FamilySettings,
     readonly operator: Operator,
-    private readonly options: OpenOptions,
+    private readonly options: OpenOptions & { adminMemory: AdminMemory },
   ) {
     this.aws = options.services?.aws ?? openAws(operator)
     this.clock = options.services?.clock ?? systemClock
     const { name, members } = settings
-    const flags = options.adminPasswords ?? []
-    this.#adminPasswords = new AdminPasswords(name, members, flags, this.#readers)
+    const { adminPasswords: flags = [], adminMemory } = options
+    this.#adminPasswords = new AdminPasswords(name, members, flags, this.#readers, adminMemory)
+    this.refusedAdmins = adminMemory.refused
     this.#signatures = new SignatureCollector(
       settings.signers,
       this.clock,
@@ -179,19 +187,16 @@ class Family implements OpenFamily {
     return withApprovals(client, this.#signatures)
   }
 
-  readPassword(
-    source: PasswordSource,
-    options: { label: string; user: HsmUserRef; region: RegionName; isNew?: boolean },
-  ): Promise<Secret> {
-    return readPassword(source, {
-      ...options,
-      ...this.#readers,
-      place: this.placeOf(options.region),
-    })
+  readPassword(source: PasswordSource, which: WhichPassword, region: RegionName): Promise<Secret> {
+    return readPassword(source, { ...which, ...this.#readers, place: this.placeOf(region) })
   }
 
   readAdminPassword(cluster: AdminCluster): Promise<Secret> {
     return this.#adminPasswords.read(cluster)
+  }
+
+  asksForAdminPassword(cluster: AdminCluster): boolean {
+    return this.#adminPasswords.isTyped(cluster)
   }
 
   wasGivenAdminPassword(clusterId: ClusterId): boolean {
@@ -207,7 +212,12 @@ class Family implements OpenFamily {
       LOCKSTEP_GENERATION: generation,
     }
     const { error } = await this.runCommand(command, { variables, output: 'shown' })
-    if (error !== null) throw new LockstepError('HOOK_FAILED', `${name} ${error}`)
+    if (error !== null)
+      throw new LockstepError('HOOK_FAILED', `the hook ${name} ${error}`, {
+        hints: [
+          'Its own output says why. Fix that before you go on, since the hook will run again.',
+        ],
+      })
   }
 
   runCommand(command: string, options: ShellOptions): Promise<ShellResult> {
@@ -251,20 +261,20 @@ class Family implements OpenFamily {
     const path = join(state.value, subfolder, 'key.age')
     // All Regions share one prompt, but each reads its own secret, so that it needs no other.
     const sharedBy = stateKey.kind === 'secretsmanager' ? place.region : path
-    return cached(
-      this.#fileKeys,
-      sharedBy,
-      () => new FileKey(path, (isNew) => this.#readStateKey(place, isNew)),
-    )
+    const read = (isNew: boolean) => this.#readStateKey(place, isNew)
+    const askAgain = stateKey.kind === 'prompt' ? this.operator : undefined
+    return cached(this.#fileKeys, sharedBy, () => new FileKey(path, read, askAgain))
   }
 
   #readStateKey(place: Place, isNew: boolean): Promise<Secret> {
     const { name, stateKey, ofAdmins } = this.settings
     const key = ofAdmins ? 'admin-state' : 'state'
-    const label = `${isNew ? 'a new' : 'the'} passphrase for the ${key} of ${name}`
+    const label = isNew
+      ? `a new passphrase, to encrypt the ${key} of ${name}`
+      : `the passphrase for the ${key} of ${name}`
     return readSource(stateKey, { ...this.#readers, label, isNew, place }).catch((error) => {
       if (!hasCode(error, 'USAGE')) throw error
-      throw new LockstepError('USAGE', `can't ask for ${label} in a job or a hook`, {
+      throw new LockstepError('USAGE', `can't ask for the ${key}'s passphrase without a terminal`, {
         hints: ['In lockstep.yaml, set state-key to env:NAME, file:PATH or command:CMD.'],
       })
     })

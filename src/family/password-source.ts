@@ -5,7 +5,7 @@ import { AwsSecret } from '../aws/secret.js'
 import { readClusterRef } from '../clusters/cluster.js'
 import { LockstepError, parseJson, throwIfInterrupted } from '../common/errors.js'
 import { decodeText, othersMay, readText, resolvePath } from '../common/files.js'
-import { type HsmUserRef, sameName, userName } from '../common/hsm-user.js'
+import { sameName, userName } from '../common/hsm-user.js'
 import type { RegionName } from '../common/ids.js'
 import type { Operator } from '../common/operator.js'
 import {
@@ -17,7 +17,7 @@ import {
 import { Secret } from '../common/secret.js'
 import { runShell } from '../common/shell.js'
 import { firstLine, shellWord } from '../common/text.js'
-import type { PasswordSource } from './family.js'
+import type { PasswordSource, WhichPassword } from './family.js'
 
 /** The form of a source. A password itself is never a setting or a flag. */
 export const PASSWORD_SOURCE =
@@ -25,6 +25,9 @@ export const PASSWORD_SOURCE =
 
 /** The forms of a source, as errors list them. */
 export const SOURCE_FORMS = 'prompt, env:NAME, file:PATH, command:CMD or secretsmanager:NAME[#KEY]'
+
+/** The source `prompt`. */
+export const PROMPT: PasswordSource = { kind: 'prompt', value: '' }
 
 /** The variables that `hideFromChildren` has taken out of the environment. */
 const hiddenVariables = new Map<string, string>()
@@ -36,13 +39,7 @@ export interface AdminPassword {
 }
 
 /** What it takes to read from a source. */
-export interface ReadOptions {
-  /** The label names the password in prompts and errors, for example `the password of admin`. */
-  readonly label: string
-  /** The user whose password it must be, if the source names one. */
-  readonly user?: HsmUserRef
-  /** A new password is asked for twice, and has stricter rules. */
-  readonly isNew?: boolean
+export interface ReadOptions extends WhichPassword {
   readonly operator: Operator
   readonly aws: Aws
   /** The name of a secret is looked up here. An ARN has its own Region. */
@@ -114,6 +111,7 @@ export function parseSecretSource(value: string): {
  */
 export async function readPassword(source: PasswordSource, options: ReadOptions): Promise<Secret> {
   const line = firstLine((await readSource(hideFromChildren(source), options)).reveal())
+  if (line === '') return new Secret(line)
   const { user } = options
   const password = new Secret(user ? withoutUserName(line, user) : line)
   // A colon here means another user's PIN. Only an admin's old password may contain one.
@@ -127,7 +125,7 @@ export async function readPassword(source: PasswordSource, options: ReadOptions)
 /** Reads all lines of a source, of which the first isn't empty. It throws as `readPassword` does. */
 export async function readSource(source: PasswordSource, options: ReadOptions): Promise<Secret> {
   const text = (await READERS[source.kind](source, options)).replaceAll('\r\n', '\n')
-  if (firstLine(text) === '') throw unreadable(options, "it's empty")
+  if (firstLine(text) === '' && !options.mayBeEmpty) throw unreadable(options, "it's empty")
   return new Secret(text)
 }
 
@@ -140,8 +138,9 @@ const READERS = {
 }
 
 async function readPrompt(_: PasswordSource, options: ReadOptions): Promise<string> {
-  const { operator, label, isNew = false } = options
-  return (await operator.askSecret(`Enter ${label}`, { twice: isNew })).reveal()
+  const { operator, label, isNew: twice = false, mayBeEmpty = false } = options
+  const question = mayBeEmpty ? `Enter ${label}, or nothing if you don't know it` : `Enter ${label}`
+  return (await operator.askSecret(question, { twice, mayBeEmpty })).reveal()
 }
 
 function readVariable({ value: name }: PasswordSource, options: ReadOptions): string {

@@ -114,7 +114,7 @@ export const familySchema = z.strictObject({
     .array(receiver)
     .optional()
     .describe(
-      'Who is told of changes: `sns:NAME`, `sns:ARN`, `webhook:URL`, `webhook:SOURCE` or `command:CMD`.',
+      'Where to send notifications: `sns:NAME`, `sns:ARN`, `webhook:URL`, `webhook:SOURCE` or `command:CMD`.',
     ),
   'before-change': text.optional().describe('A shell command that stops applications.'),
   'after-change': text.optional().describe('A shell command that starts them again.'),

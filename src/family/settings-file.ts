@@ -146,7 +146,9 @@ function explain(
     const [similar] = nearest(key, known)
     // A password with a colon or a comma can turn into a key.
     const shown = similar || /^[a-z_-]+$/.test(key) ? ` "${key}"` : ''
-    const hint = similar ? `Did you mean ${similar}?` : `The keys here are ${known.join(', ')}.`
+    let hint = similar ? `Did you mean ${similar}?` : `The keys here are ${known.join(', ')}.`
+    if (path.length === 0 && key in familySchema.shape)
+      hint = "Indent it like your family's other keys."
     return yaml.mistakeAt([...path, key], `unknown key${shown}`, hint)
   }
   const key = path.findLast((part) => typeof part === 'string') ?? 'the file'

@@ -1,52 +1,54 @@
 import { type Cluster, showCluster } from '../clusters/cluster.js'
 import { LockstepError } from '../common/errors.js'
 import { isHsmId, looksLikePlace, type RegionName } from '../common/ids.js'
-import { formatList } from '../common/text.js'
+import { cutShort, formatList } from '../common/text.js'
 import type { FamilySettings } from './family.js'
 
 /**
  * Returns the family's Regions without those that `--skip` names.
  * @throws {LockstepError} `USAGE` if none is left, or a word is neither one of them nor an HSM's ID
  */
-export function includedRegions(
-  { name, regions }: FamilySettings,
-  skip: readonly string[],
-): RegionName[] {
+export function includedRegions(settings: FamilySettings, skip: readonly string[]): RegionName[] {
+  const { name, regions } = settings
   const stray = skip.find((word) => !isHsmId(word) && !regions.includes(word as RegionName))
-  if (stray !== undefined) {
-    const shown = looksLikePlace(stray) ? stray : 'what you want to leave out'
-    throw new LockstepError('USAGE', `${shown} isn't a Region or an HSM of ${name}`, {
-      hints: [`Its Regions are ${formatList(regions)}.`],
-    })
-  }
+  if (stray !== undefined) throw unknownPlace(stray, [settings])
   const included = regions.filter((region) => !skip.includes(region))
-  if (included.length === 0) throw new LockstepError('USAGE', `no Region of ${name} is left`)
+  if (included.length === 0)
+    throw new LockstepError('USAGE', `every Region of ${name} is lost or skipped`)
   return included
 }
 
-/**
- * Checks the HSMs that `--skip` names.
- * @param options.isComplete is false if a Region wasn't read, in which an unknown HSM may be
- * @throws {LockstepError} `USAGE` for an HSM that no cluster has, or for all HSMs of a cluster
- */
-export function requireSkippableHsms(
-  clusters: readonly Cluster[],
-  skip: readonly string[],
-  { isComplete }: { isComplete: boolean },
-): void {
-  for (const hsmId of skip.filter(isHsmId)) {
-    const cluster = clusters.find(({ hsms }) => hsms.some((hsm) => hsm.hsmId === hsmId))
-    if (cluster === undefined) {
-      if (!isComplete) continue
-      throw new LockstepError('USAGE', `can't skip ${hsmId}, which none of the clusters has`, {
+/** Returns the error for a word of `--skip` or `--lost` that none of these families has. */
+export function unknownPlace(word: string, families: readonly FamilySettings[]): LockstepError {
+  if (isHsmId(word)) {
+    return new LockstepError(
+      'USAGE',
+      `can't skip ${word}, which none of the remaining clusters has`,
+      {
         hints: ['To see the HSMs:', 'lockstep clusters list --verbose'],
-      })
-    }
-    if (cluster.hsms.every((hsm) => skip.includes(hsm.hsmId))) {
-      throw new LockstepError('USAGE', `can't skip all HSMs of ${showCluster(cluster)}`, {
-        hints: [`Use --skip ${cluster.region} instead.`],
-      })
-    }
+      },
+    )
+  }
+  const shown = looksLikePlace(word) ? word : 'what you want to leave out'
+  const names = cutShort(
+    families.map(({ name }) => name),
+    ' or ',
+    2,
+  )
+  const regions = new Set(families.flatMap((settings) => settings.regions))
+  return new LockstepError('USAGE', `${shown} isn't a Region of ${names}`, {
+    hints: [`The Regions are ${formatList([...regions])}.`],
+  })
+}
+
+/** @throws {LockstepError} `USAGE` if `--skip` names all HSMs of a cluster */
+export function requireHsmsLeft(clusters: readonly Cluster[], skip: readonly string[]): void {
+  for (const cluster of clusters) {
+    if (cluster.hsms.length === 0 || cluster.hsms.some(({ hsmId }) => !skip.includes(hsmId)))
+      continue
+    throw new LockstepError('USAGE', `can't skip all HSMs of ${showCluster(cluster)}`, {
+      hints: [`Use --skip ${cluster.region} instead.`],
+    })
   }
 }
 

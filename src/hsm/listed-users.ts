@@ -130,8 +130,6 @@ export function canSyncUser(row: HsmUser, destination: readonly HsmUser[]): bool
 
 /** Returns a hint with the listed users whose names are similar, if there are any. */
 export function similarUsers(user: HsmUserRef, users: readonly HsmUser[]): string[] {
-  // AWS's syncUser takes a user's ID, so people may type that.
-  const withId = users.find(({ userId }) => userId === Number(user.name))
-  const similar = withId ? [userKey(withId)] : nearest(userKey(user), users.map(userKey))
+  const similar = nearest(userKey(user), users.map(userKey))
   return similar.length === 0 ? [] : [`Did you mean ${formatList(similar, 'or')}?`]
 }

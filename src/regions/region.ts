@@ -1,5 +1,5 @@
 import type { Cluster } from '../clusters/cluster.js'
-import { LockstepError, orError } from '../common/errors.js'
+import { hasCode, LockstepError, orError } from '../common/errors.js'
 import type { HsmUserRef } from '../common/hsm-user.js'
 import type { RegionName } from '../common/ids.js'
 import type { Login } from '../common/password.js'
@@ -29,13 +29,16 @@ export type Survey = ReadonlyMap<RegionName, Region | LockstepError>
 
 /**
  * Reads all Regions that aren't skipped, at once.
- * @throws {LockstepError} `USAGE`, as `includedRegions` does
+ * @throws {LockstepError} `USAGE`, as `includedRegions` does, or the error of a passphrase, which all Regions share
  */
 export async function surveyRegions(family: OpenFamily, skip: readonly string[]): Promise<Survey> {
   const entries = includedRegions(family.settings, skip).map(
     async (name) => [name, await orError(readRegion(family, name))] as const,
   )
-  return new Map(await Promise.all(entries))
+  const survey = new Map(await Promise.all(entries))
+  const mistake = [...survey.values()].find((one) => hasCode(one, 'PASSWORD_UNUSABLE', 'USAGE'))
+  if (mistake && family.settings.stateKey.kind !== 'secretsmanager') throw mistake
+  return survey
 }
 
 /** Reads a Region's clusters, state and secrets. It throws the first `LockstepError` in that order. */
@@ -72,7 +75,7 @@ export function damageError(
     : ['state', 'repair']
   return new LockstepError('STATE_UNUSABLE', `the ${key} in ${region} is damaged\n${damage}`, {
     hints: [
-      'To replace it with what the other Regions know:',
+      "To rebuild it from the other Regions' states:",
       family.commandLine(command, '--take-over'),
     ],
   })
@@ -133,7 +136,7 @@ export function choiceOfPasswordHints(
   }
 
   const keep = [
-    'If you have changed it on purpose, set your password everywhere:',
+    'If you have changed the password on purpose, type it, and lockstep sets it everywhere:',
     repair(user, 'prompt'),
   ]
   const wanted = wantedGeneration(history)

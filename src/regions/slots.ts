@@ -12,7 +12,10 @@ export function slotsOf({ users, alternate }: FamilySettings): Slot[] {
 }
 
 /** Finds the first login of one of a slot's users. */
-export function loginFor(slot: Slot, logins: readonly Login[]): Login | undefined {
+export function loginFor<T extends Pick<Login, 'user'>>(
+  slot: Slot,
+  logins: readonly T[],
+): T | undefined {
   return logins.find((login) => slot.some((user) => sameUser(user, login.user)))
 }
 
@@ -22,7 +25,10 @@ export function oneForEachSlot(settings: FamilySettings, logins: readonly Login[
 }
 
 /** Returns the slots for which these logins have no password. */
-export function emptySlots(settings: FamilySettings, logins: readonly Login[]): Slot[] {
+export function emptySlots(
+  settings: FamilySettings,
+  logins: readonly Pick<Login, 'user'>[],
+): Slot[] {
   return slotsOf(settings).filter((slot) => loginFor(slot, logins) === undefined)
 }
 

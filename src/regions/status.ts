@@ -139,6 +139,11 @@ export function statusOf(family: OpenFamily, survey: Survey): Status {
   }
 }
 
+/** Returns the HSMs that AWS has added to a cluster since its password was verified. */
+export function joinedHsms({ hsms, verified }: ClusterStatus): HsmId[] {
+  return hsms.filter((hsmId) => verified !== null && !verified.hsms.includes(hsmId))
+}
+
 /** Compares one Region with the generation that this history wants. */
 export function regionStatus(family: OpenFamily, region: Region, history: History): RegionStatus {
   const { settings, clock } = family
@@ -267,24 +272,29 @@ function nextSteps(
     case 'pending': {
       const isHeld = regions.some(({ inUse }) => inUse)
       const resume = [
-        isHeld ? 'If that run has ended, continue it:' : 'To continue:',
+        isHeld ? 'If that run was killed, finish its change:' : 'To finish the change:',
         family.commandLine('rotate resume', ...skips),
       ]
       const rotation = history.decisions.at(-1)?.kind === 'rotate' && rollbackTarget(history)
       if (!rotation) return resume
       return [
         ...resume,
-        'To return to the password before the last rotation:',
+        'Or, to go back to the previous password:',
         family.commandLine('rotate rollback', ...skips),
       ]
     }
     case 'behind':
-      return ['To set the current password on every HSM:', family.commandLine('repair', ...skips)]
+      return [
+        'To set the latest password on every HSM, and give it to the applications:',
+        family.commandLine('repair', ...skips),
+      ]
     case 'empty':
       return ['To rotate for the first time:', family.commandLine('rotate start', ...skips)]
     case 'current':
-      return away.length > 0
-        ? ['To include the skipped Regions later:', family.commandLine('repair')]
+      if (away.length > 0)
+        return ['To include the skipped Regions later:', family.commandLine('repair')]
+      return regions.some(({ clusters }) => clusters.some((one) => joinedHsms(one).length > 0))
+        ? ['To set and verify the password on the new HSMs too:', family.commandLine('repair')]
         : []
     case 'unknown':
       return []

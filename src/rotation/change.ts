@@ -22,6 +22,8 @@ export interface ChangeRequest {
   readonly takeOver?: boolean | undefined
   /** Whether `confirm` asks a person, whose yes also allows taking running leases. */
   readonly asksPerson?: boolean | undefined
+  /** Whether a rotation that knows no current password asks for it, so that it can be rolled back. */
+  readonly asksForCurrent?: boolean | undefined
   readonly currentPasswords?: readonly UserPasswordSource[] | undefined
   /** A user without one gets a generated password. */
   readonly newPasswords?: readonly UserPasswordSource[] | undefined
@@ -50,6 +52,9 @@ export interface PlanSummary {
   readonly users: readonly string[]
   /** `current` is to be adopted, `served` is each Region's own, and a stored one has its date. */
   readonly password: 'new' | 'current' | 'served' | { readonly createdAt: string }
+  /** What kind of decision an unfinished change had, if this plan finishes it. */
+  readonly finishes: 'rotate' | 'rollback' | 'adopt' | null
+  readonly isFailback: boolean
   readonly regions: readonly RegionSummary[]
   /** The Regions to be changed, stage by stage. One that turns out to refuse its password moves ahead. */
   readonly stages: readonly (readonly StageRegion[])[]

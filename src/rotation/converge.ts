@@ -79,7 +79,8 @@ async function prepare(plan: Plan, given: GivenPasswords, leases: Leases): Promi
   await allSettled(regions.flatMap(({ secrets }) => secrets).map((secret) => secret.refresh()))
 
   // Deciding tries what each Region serves, so that applications that work needn't stop.
-  const guard = new LoginGuard(family, sessions, request.retry ?? false)
+  const typed = given.current.filter(({ isTyped }) => isTyped)
+  const guard = new LoginGuard(family, sessions, request.retry ?? false, typed)
   const change = await (settings.ofAdmins
     ? decideAdmins(plan, guard.admins)
     : decide({ ...plan, given, guard }))
@@ -101,7 +102,7 @@ async function carryOut(run: Run): Promise<void> {
   for (const [index, goals] of stages.entries()) {
     const regions = namesOf(goals)
     if (request.pauseBefore && regions.includes(request.pauseBefore))
-      throw new LockstepError('INTERRUPTED', `you asked to stop before ${request.pauseBefore}`)
+      throw new LockstepError('INTERRUPTED', `you asked to pause before ${request.pauseBefore}`)
     const later = stages.slice(index + 1).map(namesOf)
     family.operator.report({ type: 'stage-started', stage: index + 1, regions, later })
     const stage = beginStage(run, goals)
@@ -217,7 +218,7 @@ async function undoOrThrow(stage: Stage, failure: LockstepError): Promise<void> 
   if (error.code === 'IN_USE') throw error
   throw new LockstepError(
     code,
-    `${message}\nThe return to the old password has failed too: ${error.message}`,
+    `${message}\nlockstep tried to undo the stage, but that failed too: ${error.message}`,
     { hints: [...new Set([...hints, ...error.hints])] },
   )
 }

@@ -1,6 +1,7 @@
 import { allSettled } from '../common/all-settled.js'
 import { LockstepError, throwIfInterrupted } from '../common/errors.js'
 import { userKey } from '../common/hsm-user.js'
+import { rerunHints } from '../common/operator.js'
 import type { Secret } from '../common/secret.js'
 import type { OpenFamily } from '../family/family.js'
 import { SessionPool } from '../hsm/session-pool.js'
@@ -47,6 +48,9 @@ export async function runChange(
     const secrets = expectedStages(plan).flat().flatMap(outdatedSecrets)
     const given = readPasswords(plan)
     await allSettled<unknown>([...secrets.map((secret) => secret.requireWritable()), given])
+    // Without the current password, the other one of two alternating users changes. That is another plan.
+    if (family.settings.alternate && (await given).current.length < plan.currentSources.length)
+      return await runChange(family, { ...request, asksForCurrent: false })
     return resultOf(plan, await converge(plan, await given))
   } finally {
     await sessions.close()
@@ -56,7 +60,8 @@ export async function runChange(
 function resultOf({ family, request, survey }: Plan, ending: Ending): ChangeResult {
   const { error, issues, undone, unreleased } = ending
   // This run no longer knows the state, and it's not for its operator to resume.
-  if (error?.code === 'IN_USE') throw error.withHints(family.commandLine('status'))
+  if (error?.code === 'IN_USE')
+    throw error.withHints('To see how far it is:', family.commandLine('status'))
 
   const silent = new Map([...unreleased].filter(([, { code }]) => code === 'AWS_UNREACHABLE'))
   const status = statusOf(family, new Map([...survey, ...silent]))
@@ -66,6 +71,7 @@ function resultOf({ family, request, survey }: Plan, ending: Ending): ChangeResu
   // A failback may have left Regions pending or changing.
   const isUnfinished = status.state === 'pending' || status.state === 'changing'
   const isPartial = Boolean(request.skip?.length) || issues.length > 0 || isUnfinished
+  const rehearseAgain = rerunHints(family.operator, 'After you have fixed the cause, start again')
   const outcome = isPartial ? 'partial' : 'done'
   return {
     outcome: error ? 'paused' : outcome,
@@ -74,7 +80,8 @@ function resultOf({ family, request, survey }: Plan, ending: Ending): ChangeResu
     working: working.map(({ name }) => name),
     stopped: stopped.map(({ name }) => name),
     undone,
-    status,
+    // A resume would leave most Regions unrehearsed.
+    status: error && request.restart ? { ...status, next: rehearseAgain } : status,
   }
 }
 
@@ -98,7 +105,7 @@ async function readPasswords(plan: Plan): Promise<GivenPasswords> {
       `you gave the admin's password for ${userKey(mistaken.user)}`,
       {
         hints: [
-          'The state must not have it. If the two really share it, rotate without that flag.',
+          "lockstep doesn't store an admin's password with a user's. If the two really have the same password, rotate without giving the current one.",
         ],
       },
     )

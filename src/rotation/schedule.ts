@@ -66,7 +66,8 @@ export async function rotateIfDue(
     const due = `the next rotation is on ${formatMinute(status.dueAt)}`
     return { outcome: 'not-due', reason: due, error: null, status }
   }
-  if (attempts >= MAX_ATTEMPTS) return blocked(`${MAX_ATTEMPTS} attempts have failed`)
+  if (attempts >= MAX_ATTEMPTS)
+    return blocked(`${MAX_ATTEMPTS} scheduled attempts in a row have failed`)
 
   const action = isResuming ? 'repair' : 'rotate'
   return runChange(family, { action, attempt: attempts + 1, skip, reason, confirm }, survey)
@@ -93,16 +94,17 @@ function findBlocker(status: Status, states: readonly RegionState[]): string | n
     const isOfJob = unfinished.every(
       (state) => state.attempts > 0 && hasSameDecision(state, history),
     )
-    return isOfJob ? null : "a person's change hasn't ended"
+    return isOfJob ? null : 'a change that a person began is unfinished'
   }
   if (status.state === 'empty') {
     // Otherwise there would be no rollback, and no sign that applications will get the new password.
     const canAdopt = status.regions.some(({ serves }) => serves !== null)
-    return canAdopt ? null : 'neither the state nor a secret has the current password'
+    return canAdopt ? null : "lockstep doesn't know the current password yet"
   }
   const overwritten = status.regions.find(({ serves }) => serves === 'other')
-  if (overwritten) return `${overwritten.region} serves a password that lockstep didn't set`
+  if (overwritten)
+    return `the secret in ${overwritten.region} has a password that lockstep didn't set`
   const behind = status.regions.find(({ state }) => state === 'behind')
-  if (behind) return `${behind.region} is behind`
+  if (behind) return `${behind.region} needs a repair first`
   return status.history.at(-1)?.kind === 'rollback' ? 'the last rotation was rolled back' : null
 }

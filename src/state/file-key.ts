@@ -1,12 +1,16 @@
 import { existsSync } from 'node:fs'
 import { readFile } from 'node:fs/promises'
-import { LockstepError } from '../common/errors.js'
+import { LockstepError, orError } from '../common/errors.js'
 import { errnoOf, fileError, writeFileAtomically } from '../common/files.js'
+import type { Operator } from '../common/operator.js'
 import { Secret } from '../common/secret.js'
 import { firstLine } from '../common/text.js'
 
 /** scrypt then takes 64 MiB. The `age` program's 18 takes 256 MiB, which small containers lack. */
 const WORK_FACTOR = 16
+
+const MIN_PASSPHRASE_LENGTH = 8
+const TRIES_AT_A_PROMPT = 3
 
 /**
  * The age identity that encrypts all files of a state. It's in a file of its own, which the
@@ -15,44 +19,59 @@ const WORK_FACTOR = 16
 export class FileKey {
   #identity: Promise<Secret> | undefined
 
-  /** @param readStateKey returns a passphrase, or the text of an age identity file */
+  /**
+   * @param readStateKey returns a passphrase, or the text of an age identity file
+   * @param typist is the person who types the passphrase, and is asked again after a mistake
+   */
   constructor(
     readonly path: string,
     private readonly readStateKey: (isNew: boolean) => Promise<Secret>,
+    private readonly typist?: Operator,
   ) {}
 
   /** Encrypts a text, and creates the key's file if there is none. */
   async encrypt(text: Secret): Promise<Uint8Array> {
-    this.#identity ??= existsSync(this.path) ? this.#open() : this.#create()
+    this.#identity ??= this.#unlock(!existsSync(this.path))
     return encrypt(text, await this.#identity)
   }
 
   /** Returns the text, or null if the bytes are damaged or were made with another key. */
   async decrypt(bytes: Uint8Array): Promise<Secret | null> {
-    this.#identity ??= this.#open()
+    this.#identity ??= this.#unlock(false)
     return decrypt(bytes, await this.#identity).catch(() => null)
   }
 
-  async #open(stateKey?: Secret): Promise<Secret> {
+  async #unlock(isNew: boolean): Promise<Secret> {
+    for (let tries = 1; ; tries += 1) {
+      const stateKey = await this.readStateKey(isNew)
+      const result = await orError(isNew ? this.#create(stateKey) : this.#open(stateKey))
+      if (!(result instanceof LockstepError)) return result
+      const isMistyped = this.typist !== undefined && result.code === 'PASSWORD_UNUSABLE'
+      if (!isMistyped || tries === TRIES_AT_A_PROMPT) throw result
+      this.typist.report({ type: 'warning', message: `${result.message}. Try again.` })
+    }
+  }
+
+  async #open(stateKey: Secret): Promise<Secret> {
     const bytes = await readFile(this.path).catch((error) => {
       throw fileError(error, 'read', this.path)
     })
     // The library's messages may quote the key.
-    return decrypt(bytes, stateKey ?? (await this.readStateKey(false))).catch(() => {
-      throw new LockstepError(
-        'PASSWORD_UNUSABLE',
-        `the passphrase or key doesn't open ${this.path}`,
-        {
-          hints: ['Use the passphrase or identity that the state was created with.'],
-        },
-      )
+    return decrypt(bytes, stateKey).catch(() => {
+      const which = findIdentity(stateKey) ? 'key' : 'passphrase'
+      throw new LockstepError('PASSWORD_UNUSABLE', `that ${which} doesn't open ${this.path}`, {
+        hints: [`Use the ${which} that the state was created with. It isn't an HSM's password.`],
+      })
     })
   }
 
-  async #create(): Promise<Secret> {
+  async #create(stateKey: Secret): Promise<Secret> {
+    if (!findIdentity(stateKey) && firstLine(stateKey.reveal()).length < MIN_PASSPHRASE_LENGTH) {
+      const message = `a new passphrase needs at least ${MIN_PASSPHRASE_LENGTH} characters`
+      throw new LockstepError('PASSWORD_UNUSABLE', message)
+    }
     const { generateX25519Identity } = await import('age-encryption')
     const identity = new Secret(`${await generateX25519Identity()}\n`)
-    const stateKey = await this.readStateKey(true)
     const bytes = await encrypt(identity, stateKey).catch(() => {
       throw new LockstepError('STATE_UNUSABLE', "the state's key isn't one that lockstep can use", {
         hints: ['Use a passphrase, or an identity from age-keygen.'],

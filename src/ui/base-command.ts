@@ -1,12 +1,12 @@
 import { extname } from 'node:path'
 import { Command, type Interfaces } from '@oclif/core'
-import type { Aws } from '../aws/aws.js'
 import { openAws } from '../aws/open-aws.js'
-import { cached } from '../common/cached.js'
-import { EXIT } from '../common/errors.js'
+import { EXIT, LockstepError } from '../common/errors.js'
 import { writeFileAtomically } from '../common/files.js'
 import type { Operator } from '../common/operator.js'
 import { formatJson, printableLines } from '../common/printable.js'
+import { formatList, shellWord } from '../common/text.js'
+import { Families } from '../family/families.js'
 import type { OpenFamily } from '../family/family.js'
 import { type OpenOptions, openFamily } from '../family/open-family.js'
 import { readSettingsFile, type SettingsFile } from '../family/settings-file.js'
@@ -17,7 +17,9 @@ import { formatFor } from './style.js'
 import { TerminalOperator } from './terminal-operator.js'
 
 type Values = Record<string, unknown>
-type Format = 'table' | 'json' | 'html' | 'prometheus' | 'emf'
+
+/** A form in which a command can print its result, or write it to `--out`. */
+export type Format = 'table' | 'json' | 'html' | 'markdown' | 'prometheus' | 'emf'
 
 /** These flags take effect in every command that declares them. */
 interface SharedFlags {
@@ -30,23 +32,32 @@ interface SharedFlags {
 }
 
 const SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const
-const EXTENSIONS: Record<string, Format> = {
-  '.json': 'json',
-  '.html': 'html',
-  '.htm': 'html',
-  '.prom': 'prometheus',
+const EXTENSIONS = {
+  table: '.txt',
+  json: '.json',
+  html: '.html',
+  markdown: '.md',
+  prometheus: '.prom',
+  emf: '.emf',
 }
+
+/** A command or an oddly named variable in a password's source may be the password itself. */
+const PRIVATE_SOURCE = /(command:|env:(?![A-Z_]+\d?$)).*/s
 
 /** What every command shares. The result goes to stdout, and with `--json` it's what `run` returns. */
 export abstract class BaseCommand extends Command {
   static override enableJsonFlag = true
 
   readonly #stop = new AbortController()
-  protected readonly operator = new TerminalOperator(this.#stop.signal)
+  protected readonly operator = new TerminalOperator(this.#stop.signal, (flag) => this.rerun(flag))
+  /** All families share one sign-in, and so one MFA code and one wait for a silent Region. */
+  protected readonly aws = openAws(this.operator)
+  /** The formats that `--out` can have. Without any, the command takes a file of any name. */
+  protected readonly formats: readonly Format[] = []
+  /** After `parse`, the format that `--format` or the extension of `--out` asks for. */
+  protected format: Format | undefined
   /** The transcript exists after `parse`, if `--transcript` was given. */
   protected transcript: Transcript | undefined
-  /** Families with the same operator share one sign-in, and so one MFA code. */
-  readonly #aws = new Map<Operator, Aws>()
   #flags: SharedFlags = {}
   #settingsFile: Promise<SettingsFile> | undefined
   #eventsFile: LogFile | undefined
@@ -64,7 +75,9 @@ export abstract class BaseCommand extends Command {
     })
     this.#flags = parsed.flags as SharedFlags
     this.operator.verbose = this.#flags.verbose === true
+    this.format = this.#flags.format ?? this.#formatOfFile(this.#flags.out)
     await this.#openFiles(this.#flags)
+    this.operator.expectOutput()
     for (const signal of SIGNALS) process.on(signal, this.#onSignal)
     return parsed
   }
@@ -75,10 +88,21 @@ export abstract class BaseCommand extends Command {
     return this.#settingsFile
   }
 
-  /** Returns the families that were named, or else all. */
-  protected async familyNames(named: readonly string[] = []): Promise<readonly string[]> {
-    const { names } = await this.readSettings()
-    return named.length > 0 ? [...new Set(named)] : names
+  /** Opens the named families, or else all. Each of several gets its name on its lines of progress. */
+  protected async openFamilies(
+    named: readonly string[] = [],
+    skip: readonly string[] = [],
+    optionsOf = (_name: string): OpenOptions => ({}),
+  ): Promise<Families> {
+    const names = named.length > 0 ? [...new Set(named)] : (await this.readSettings()).names
+    return Families.open(
+      names,
+      (name, shared) => {
+        const operator = names.length > 1 ? this.operator.forFamily(name) : this.operator
+        return this.openFamily(name, { ...optionsOf(name), ...shared }, operator)
+      },
+      skip,
+    )
   }
 
   /** Opens the named family, or the only one. */
@@ -88,14 +112,24 @@ export abstract class BaseCommand extends Command {
     operator: Operator = this.operator,
   ): Promise<OpenFamily> {
     const settings = (await this.readSettings()).family(name)
-    const { transcript } = this
-    const services = { aws: cached(this.#aws, operator, () => openAws(operator)) }
-    return openFamily(settings, operator, {
-      file: this.#flags.file,
-      transcript,
-      services,
-      ...options,
-    })
+    const { transcript, aws } = this
+    const shared = { file: this.#flags.file, transcript, services: { aws } }
+    return openFamily(settings, operator, { ...shared, ...options })
+  }
+
+  /** Writes this command's line again with a further flag, or returns null if it has no such flag. */
+  protected rerun(flag?: string): string | null {
+    const name = /^--(\S+)/.exec(flag ?? '')?.[1]
+    if (name !== undefined && !(name in this.ctor.flags)) return null
+    const words = this.argv.map((word) => shellWord(word.replace(PRIVATE_SOURCE, '$1...')))
+    const line = ['lockstep', this.id?.replace(':', ' '), ...words].join(' ')
+    return flag === undefined || `${line} `.includes(` ${flag} `) ? line : `${line} ${flag}`
+  }
+
+  /** Ends a command whose question got a no. That isn't an error, but scripts must not take it for done. */
+  protected cancel(): void {
+    this.operator.note('Canceled. Nothing has changed.')
+    process.exitCode = EXIT.nothingChanged
   }
 
   /** Prints the result for people, unless stdout is for JSON. */
@@ -122,8 +156,7 @@ export abstract class BaseCommand extends Command {
     views: { table(): string } & Partial<Record<Format, () => string>>,
   ): Promise<void> {
     const { out } = this.#flags
-    const usual = this.jsonEnabled() ? 'json' : 'table'
-    const format = this.#flags.format ?? EXTENSIONS[extname(out ?? '').toLowerCase()] ?? usual
+    const format = this.format ?? (this.jsonEnabled() ? 'json' : 'table')
     const render = format === 'table' ? undefined : views[format]
     if (format === 'table' || out !== undefined) this.log(views.table())
     if (format === 'json') await this.writeDocument(formatJson(json))
@@ -148,8 +181,20 @@ export abstract class BaseCommand extends Command {
     for (const signal of SIGNALS) process.off(signal, this.#onSignal)
   }
 
+  #formatOfFile(out: string | undefined): Format | undefined {
+    if (out === undefined || this.formats.length === 0) return undefined
+    const format = this.formats.find((one) => EXTENSIONS[one] === extname(out).toLowerCase())
+    if (format !== undefined) return format
+    const extensions = formatList(
+      this.formats.map((one) => EXTENSIONS[one]),
+      'or',
+    )
+    const hints = ['To get a PDF, print the .html file from a browser.']
+    throw new LockstepError('USAGE', `the file of --out must end in ${extensions}`, { hints })
+  }
+
   async #openFiles({ events, transcript, out }: SharedFlags): Promise<void> {
-    if (out !== undefined && 'format' in this.ctor.flags) await requireOutputPath(out)
+    if (out !== undefined && this.formats.length > 0) await requireOutputPath(out)
     if (events !== undefined) {
       this.#eventsFile = await openLogFile(events, this.operator)
       this.operator.on('event', (event) => {
@@ -185,7 +230,10 @@ export abstract class BaseCommand extends Command {
     process.exitCode = hasBegun ? EXIT.paused : EXIT.nothingChanged
     this.#writeTranscript()
     if (hasBegun)
-      this.operator.note('Exited during a change. To see where it is:', '  lockstep status')
+      this.operator.note(
+        'Exited in the middle of a change. To see how far it got:',
+        '  lockstep status',
+      )
     await this.operator.endProgress()
     process.exit()
   }

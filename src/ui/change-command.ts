@@ -1,41 +1,52 @@
 import type { Interfaces } from '@oclif/core'
-import { EXIT, hasCode, LockstepError } from '../common/errors.js'
-import type { OpenFamily } from '../family/family.js'
+import { EXIT, hasCode, LockstepError, tryOrNull } from '../common/errors.js'
+import type { RegionName } from '../common/ids.js'
+import type { Families } from '../family/families.js'
+import type { FamilySettings, OpenFamily } from '../family/family.js'
+import type { AdminPassword } from '../family/password-source.js'
+import type { SettingsFile } from '../family/settings-file.js'
 import type { ChangeRequest, ChangeResult, PlanSummary } from '../rotation/change.js'
 import { runChange } from '../rotation/run-change.js'
 import { BaseCommand } from './base-command.js'
+import { exitCodeOf } from './errors.js'
 import type { changeFlags } from './flags.js'
 import { Outbox } from './outbox.js'
 import { hasTerminal } from './prompts.js'
 import { questionOf, renderPlan } from './views/plan.js'
-import {
-  failureNotice,
-  hintsOnIssues,
-  noticeOf,
-  renderPausedChange,
-  verdictOnChange,
-} from './views/results.js'
-import { renderStatus } from './views/status.js'
+import { failureNotice, noticeOf, renderChange, renderPausedChange } from './views/results.js'
 
-type ChangeFlags = Interfaces.InferredFlags<typeof changeFlags>
+/** The shared flags of a change. Only some commands have `--all` and `--lost`. */
+export interface ChangeFlags extends Interfaces.InferredFlags<typeof changeFlags> {
+  readonly all?: boolean
+  readonly lost?: readonly RegionName[]
+}
 
 /** What `--json` prints after a change, or after `--dry-run`. */
 export type ChangeOutput = ChangeResult | { readonly plan: PlanSummary }
 
 /** The exit code of each outcome that isn't thrown. */
-export const EXIT_CODES = {
+const EXIT_CODES = {
   done: EXIT.done,
   'not-due': EXIT.done,
   unscheduled: EXIT.done,
-  declined: EXIT.done,
+  declined: EXIT.nothingChanged,
   partial: EXIT.doneWithIssues,
   blocked: EXIT.doneWithIssues,
   paused: EXIT.paused,
 }
 
+const WORST_FIRST = [EXIT.paused, EXIT.usage, EXIT.nothingChanged, EXIT.doneWithIssues, EXIT.inUse]
+
+/** How one family of a command has ended. */
+interface Ending {
+  readonly outcome: keyof typeof EXIT_CODES | 'failed'
+  readonly error: LockstepError | null
+}
+
 /** A command that changes passwords: it shows the plan, asks, shows progress, and ends with the status. */
 export abstract class ChangeCommand extends BaseCommand {
-  #dryRunPlan: PlanSummary | null = null
+  /** The plans that `--dry-run` has shown. */
+  protected readonly dryRunPlans: PlanSummary[] = []
   protected readonly outbox = new Outbox(this.operator, this.id?.replace(':', ' ') ?? '')
 
   /** Carries out a whole change. `own` is what the command adds to the shared flags. */
@@ -44,57 +55,63 @@ export abstract class ChangeCommand extends BaseCommand {
     flags: ChangeFlags,
     own: Omit<ChangeRequest, 'confirm'>,
   ): Promise<ChangeOutput> {
-    const { family, request } = await this.prepareChange(name, flags)
-    const result = await runChange(family, { ...request, ...own })
-    const output = await this.finishChange(result)
-    const { secret, hooks, users, alternate } = family.settings
-    const hasEnded = result.outcome === 'done' || result.outcome === 'partial'
-    if (hasEnded && secret === undefined && hooks['after-change'] === undefined) {
-      const user = users.length > 1 && !alternate ? ['--user', users[0].name] : []
-      // Within seconds of a change, a read without the generation may still find the old password.
-      const flags = [...user, `--generation ${result.status.wanted?.id}`, '--to file:app-password']
-      const command = family.commandLine('password get', ...flags)
-      this.log(`To deliver the password to an application:\n  ${command}`)
-    }
-    return output
+    const { families, request } = await this.prepareChange(name, flags)
+    return families.only(async (family, skip) => {
+      const result = await runChange(family, { ...request, skip, ...own })
+      const output = await this.finishChange(result)
+      if (result.outcome === 'done' || result.outcome === 'partial')
+        this.#suggestDelivery(family, result)
+      return output
+    })
   }
 
-  /** Opens the family, and turns the shared flags into a request. */
+  /** Opens the named family, the only one or with `--all` all of them, and turns the shared flags into a request. */
   protected async prepareChange(
     name: string | undefined,
     flags: ChangeFlags,
-  ): Promise<{ family: OpenFamily; request: Omit<ChangeRequest, 'action'> }> {
-    const family = await this.openFamily(name, { adminPasswords: flags['admin-password'] })
-    this.outbox.open(family, flags)
+  ): Promise<{ families: Families; request: Omit<ChangeRequest, 'action' | 'skip'> }> {
+    if (flags.all && name)
+      throw new LockstepError('USAGE', "--all can't be used with a family's name")
+    const file = await this.readSettings()
+    const { skip = [], lost = [], 'admin-password': given = [] } = flags
+    const families = await this.openFamilies(
+      flags.all ? file.names : [file.family(name).name],
+      [...lost, ...skip],
+      (own) => ({ adminPasswords: flags.all ? ownAdminPasswords(file, own, given) : given }),
+    )
+    if (!flags['dry-run']) await families.read(async (family, own) => this.outbox.open(family, own))
     const request = {
-      skip: flags.skip,
       retry: flags.retry,
       takeOver: flags['take-over'],
       asksPerson: !flags.yes && hasTerminal(),
-      confirm: (plan: PlanSummary) => this.#confirm(plan, family, flags),
+      confirm: (plan: PlanSummary) => this.#confirm(plan, file.family(plan.family), flags),
     }
-    return { family, request }
+    return { families, request }
   }
 
-  /**
-   * Shows the last screen, and sets the exit code.
-   * @throws {LockstepError} `INTERRUPTED` after a "no"
-   */
+  /** Shows the last screen, and sets the exit code. */
   protected async finishChange(result: ChangeResult): Promise<ChangeOutput> {
     await this.operator.endProgress()
-    if (this.#dryRunPlan !== null) return { plan: this.#dryRunPlan }
-    const { outcome, error, status } = result
-    if (outcome === 'declined')
-      throw new LockstepError('INTERRUPTED', 'canceled; nothing has changed')
-    process.exitCode = EXIT_CODES[outcome]
+    const [plan] = this.dryRunPlans
+    if (plan !== undefined) return { plan }
+    if (result.outcome === 'declined') {
+      this.cancel()
+      return result
+    }
+    this.exitWithWorst([result])
     this.operator.note('')
-    if (error !== null) this.operator.note(renderPausedChange(result, error), '')
-    this.log(
-      renderStatus(status, { verbose: this.operator.verbose, verdict: verdictOnChange(result) }),
-    )
-    if (result.issues.length > 0) this.log(['', ...hintsOnIssues(result)].join('\n'))
+    if (result.error !== null) this.operator.note(renderPausedChange(result, result.error), '')
+    this.log(renderChange(result, this.operator.verbose))
     this.outbox.send(noticeOf(result))
     return result
+  }
+
+  /** Sets the exit code of the worst family. A plan that `--dry-run` has declined counts as done. */
+  protected exitWithWorst(endings: readonly Ending[]): void {
+    const codes = endings
+      .filter(({ outcome }) => outcome !== 'declined' || this.dryRunPlans.length === 0)
+      .map(({ outcome, error }) => (outcome === 'failed' ? exitCodeOf(error) : EXIT_CODES[outcome]))
+    process.exitCode = WORST_FIRST.find((code) => codes.includes(code)) ?? EXIT.done
   }
 
   protected override async catch(error: Error): Promise<void> {
@@ -109,16 +126,44 @@ export abstract class ChangeCommand extends BaseCommand {
     await super.finally()
   }
 
-  async #confirm(plan: PlanSummary, family: OpenFamily, flags: ChangeFlags): Promise<boolean> {
-    const screen = renderPlan(plan, family.settings, flags.verbose)
+  async #confirm(
+    plan: PlanSummary,
+    settings: FamilySettings,
+    flags: ChangeFlags,
+  ): Promise<boolean> {
+    const screen = renderPlan(plan, settings, flags.verbose)
     if (flags['dry-run']) {
-      this.#dryRunPlan = plan
-      this.log(screen)
+      this.dryRunPlans.push(plan)
+      this.log(flags.all ? `${screen}\n` : screen)
       return false
     }
     this.operator.note(screen, '')
     if (plan.obstacle !== null) return false
-    this.operator.progress.expect(plan)
+    if (!flags.all) this.operator.progress.expect(plan)
     return flags.yes || this.operator.askYesNo(questionOf(plan))
   }
+
+  /** Without a secret or a hook, a person has to give the password to the applications. */
+  #suggestDelivery(family: OpenFamily, { status }: ChangeResult): void {
+    const { secret, hooks, users, alternate } = family.settings
+    if (secret !== undefined || hooks['after-change'] !== undefined) return
+    const user = users.length > 1 && !alternate ? ['--user', users[0].name] : []
+    // Within seconds of a change, a read without the generation may still find the old password.
+    const flags = [...user, `--generation ${status.wanted?.id}`, '--to file:app-password']
+    const command = family.commandLine('password get', ...flags)
+    this.log(`\nTo write the password to a file for your applications:\n  ${command}`)
+  }
+}
+
+/** Leaves out the `--admin-password` flags for clusters of other families. One for no family's stays, and is refused. */
+function ownAdminPasswords(
+  file: SettingsFile,
+  name: string,
+  given: readonly AdminPassword[],
+): AdminPassword[] {
+  function has(family: string, { clusterId }: AdminPassword): boolean {
+    const members = tryOrNull(() => file.family(family).members) ?? []
+    return members.some((member) => member.clusterId === clusterId)
+  }
+  return given.filter((flag) => has(name, flag) || !file.names.some((other) => has(other, flag)))
 }

@@ -1,5 +1,4 @@
 import { Flags } from '@oclif/core'
-import { openAws } from '../aws/open-aws.js'
 import type { ClusterRef } from '../clusters/cluster.js'
 import { LockstepError } from '../common/errors.js'
 import type { NamedClusters } from '../family/choose-clusters.js'
@@ -12,7 +11,7 @@ import { clusterFlag, regionFlag } from './flags.js'
 /** These flags name clusters without lockstep.yaml. */
 export const clusterFlags = {
   cluster: clusterFlag({
-    summary: 'Use this cluster and its clones; if repeated, only those named',
+    summary: 'Use this cluster and its clones. Repeat it to use exactly the clusters that you name',
     multiple: true,
   }),
   profile: Flags.string({
@@ -51,8 +50,8 @@ export abstract class ClustersCommand extends BaseCommand {
       })
     }
     if (namesFamily || (hasSettingsFile() && !hasFlags)) return this.openFamily(name, options)
-    const { operator } = this
-    return { aws: openAws(operator), operator, refs: cluster ?? [], profiles: profile }
+    const { aws, operator } = this
+    return { aws, operator, refs: cluster ?? [], profiles: profile }
   }
 
   /** Opens the families of lockstep.yaml that `openClusters` hasn't, if there is such a file. */
@@ -62,7 +61,7 @@ export abstract class ClustersCommand extends BaseCommand {
   ): Promise<OpenFamily[]> {
     if (!hasSettingsFile(file)) return []
     const own = 'settings' in opened ? opened.settings.name : null
-    const names = (await this.familyNames()).filter((name) => name !== own)
+    const names = (await this.readSettings()).names.filter((name) => name !== own)
     return Promise.all(names.map((name) => this.openFamily(name)))
   }
 }

@@ -66,12 +66,10 @@ function describeMistake(error: Error, { flags = {}, args }: Command.Class): str
   }
   if (message.startsWith('Unexpected argument')) return 'too many arguments'
   if (message.startsWith('Missing')) return `missing ${Object.keys(args).join(' ').toUpperCase()}`
-  const name = /--?([\w-]+)/.exec(message)?.[1] ?? ''
-  if (message.startsWith('Nonexistent flag')) {
-    const [similar] = nearest(name, [...Object.keys(flags), 'json'])
-    return similar === undefined ? 'unknown flag' : `unknown flag; did you mean --${similar}?`
-  }
+  if (message.startsWith('Nonexistent flag'))
+    return describeUnknownFlag(message, Object.keys(flags))
   if (message.startsWith('Flag --')) return message.replace('Flag ', '')
+  const name = /--([\w-]+)/.exec(message)?.[1] ?? ''
   const flag = flags[name]
   if (message.startsWith('Expected --') && flag?.type === 'option') {
     return `--${name} takes ${formatList(flag.options ?? [], 'or')}`
@@ -84,24 +82,47 @@ function describeMistake(error: Error, { flags = {}, args }: Command.Class): str
   return needed === null ? 'a flag is missing or wrong' : `${needed[1]} needs ${needed[2]}`
 }
 
-/** Returns the error for words that name no command. oclif's plugin-not-found would repeat them. */
-export function unknownCommand([first = '', second]: string[], config: Config): LockstepError {
+/** A flag is repeated only if it's made of lower-case words, and its value never is. */
+function describeUnknownFlag(message: string, known: readonly string[]): string {
+  const typed = /: (--[a-z-]+|-\w)(?=[\s,=]|$)/.exec(message)?.[1]
+  const similar = mostSimilar(/--?([\w-]+)/.exec(message)?.[1] ?? '', [...known, 'json'])
+  const fault = typed === undefined ? 'unknown flag' : `unknown flag ${typed}`
+  return similar === undefined ? fault : `${fault}; did you mean --${similar}?`
+}
+
+/** Returns the error for words that name no command. oclif's plugin-not-found would repeat a password too. */
+export function unknownCommand([first = '', second = '']: string[], config: Config): LockstepError {
   const names = config.commandIDs.map((id) => id.replace(':', ' '))
   const inTopic = names.filter((name) => name.startsWith(`${first} `))
-  if (inTopic.length > 0 && !inTopic.includes(`${first} ${second}`)) {
+  if (inTopic.length > 0 && /^(-|$)/.test(second)) {
     return new LockstepError('USAGE', `"${first}" needs one of its commands`, {
       hints: inTopic.map((name) => `lockstep ${name} --help`),
     })
   }
-  const [similar] = [
-    ...nearest(`${first} ${second}`, names),
-    ...nearest(first, names),
-    ...names.filter((name) => name === second || name.endsWith(` ${first}`)),
-  ]
-  return new LockstepError('USAGE', 'unknown command or argument', {
+  const typed = inTopic.length > 0 ? [first, second] : [first]
+  const [similar = mostSimilar(typed.at(-1) ?? '', names)] = nearest(`${first} ${second}`, names)
+  const words = names.flatMap((name) => name.split(' '))
+  const shown = typed.every((word) => isNoPassword(word, words)) ? ` "${typed.join(' ')}"` : ''
+  return new LockstepError('USAGE', `unknown command${shown}`, {
     hints:
       similar === undefined
-        ? ['To list the commands:', 'lockstep --help']
+        ? ['To list the commands:', ['lockstep', ...typed.slice(0, -1), '--help'].join(' ')]
         : ['The nearest command is:', `lockstep ${similar} --help`],
   })
+}
+
+/** Finds a name with few wrong letters, or else one that shares a word with what was typed. */
+function mostSimilar(typed: string, names: readonly string[]): string | undefined {
+  const parts = typed.toLowerCase().split('-')
+  const sharing = names.filter((name) =>
+    name
+      .split(/[ -]/)
+      .some((word) => word.length > 2 && parts.some((part) => part.startsWith(word))),
+  )
+  return nearest(typed, names)[0] ?? sharing[0]
+}
+
+/** An HSM's password has at least seven characters. A longer word is shown only if it resembles a known one. */
+function isNoPassword(word: string, known: readonly string[]): boolean {
+  return /^[a-z-]+$/i.test(word) && (word.length < 7 || nearest(word, known).length > 0)
 }

@@ -43,13 +43,15 @@ export const yesFlag = Flags.boolean({ char: 'y', summary: "Don't ask for confir
 
 export const dryRunFlag = Flags.boolean({ summary: 'Show the plan, and change nothing' })
 
-export const retryFlag = Flags.boolean({ summary: 'Try a refused password once more' })
+export const retryFlag = Flags.boolean({
+  summary: 'Try a stored password once more, although it was refused',
+})
 
-export const outFlag = Flags.string({ summary: 'Write to this file', helpValue: 'FILE' })
+export const outFlag = Flags.string({ summary: 'Write the result to this file', helpValue: 'FILE' })
 
 /** Makes `--format`, whose `options` are the command's own. */
 export const formatFlag = Flags.custom({
-  summary: 'Use this format; by default that of the extension of --out, or table',
+  summary: 'Choose the format; by default a table, or what the extension of --out says',
 })
 
 export const reasonFlag = Flags.string({
@@ -80,7 +82,7 @@ export const regionFlag = Flags.custom<RegionName>({
 })
 
 export const pauseBeforeFlag = regionFlag({
-  summary: "Pause before this Region's stage, with no application stopped",
+  summary: 'Pause before changing this Region, while all applications run',
 })
 
 /** Makes a flag whose value is a time, in milliseconds since 1970. A day means its beginning in UTC. */
@@ -119,7 +121,8 @@ export const userPasswordFlag = Flags.custom<UserPasswordSource>({
 })
 
 export const currentPasswordFlag = userPasswordFlag({
-  summary: 'Read the password that works now from here, e.g. prompt',
+  summary:
+    "Give the user's current password: prompt, env:NAME, file:PATH, command:CMD or secretsmanager:NAME",
   multiple: true,
 })
 
@@ -138,11 +141,27 @@ export const changeFlags = {
   skip: skipFlag,
   retry: retryFlag,
   'take-over': Flags.boolean({
-    summary: 'Go on in spite of another run, an unfinished change or a damaged state',
+    summary: 'Stop another run, replace an unfinished rotation, or rebuild a damaged state',
   }),
   'admin-password': adminPasswordFlag,
-  events: Flags.string({ summary: 'Append a JSON line for each event', helpValue: 'FILE' }),
+  events: Flags.string({
+    summary: 'Append a line of JSON to this file for each step, login and write',
+    helpValue: 'FILE',
+  }),
   file: fileFlag,
   verbose: verboseFlag,
   transcript: transcriptFlag,
+}
+
+export const allFlag = Flags.boolean({ summary: 'Do this for every family of lockstep.yaml' })
+
+/** A failover and a failback have these flags. */
+export const drillFlags = {
+  ...changeFlags,
+  all: allFlag,
+  reason: Flags.string({ summary: 'Say why in the record, e.g. DR-2027-Q1', helpValue: 'TEXT' }),
+  out: Flags.string({
+    summary: 'Write a record for auditors to this .html or .json file',
+    helpValue: 'FILE',
+  }),
 }

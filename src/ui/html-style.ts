@@ -1,4 +1,4 @@
-/** The style sheet of both pages. Their security policy has its hash, and allows no other. */
+/** The style sheet of all pages. Their security policy has its hash, and allows no other. */
 export const STYLE = `
 :root {
   color-scheme: light dark;
@@ -70,6 +70,12 @@ a { color: inherit; text-underline-offset: .15em; }
 .findings pre { margin-bottom: .4rem; }
 .findings .note { margin-top: .1rem; }
 
+.glance th:has(time) { width: 9.5rem; }
+
+.runbook h2 { margin-top: 2.5rem; }
+.runbook :is(p, ul, ol, table) { margin: .7rem 0; }
+.runbook ul { padding-left: 1.5rem; list-style: disc; }
+
 @media screen and (max-width: 58rem) {
   .glance thead { display: none; }
   .glance tr { display: block; padding: .55rem 0; border-bottom: 1px solid var(--line); }
@@ -97,8 +103,8 @@ a { color: inherit; text-underline-offset: .15em; }
   h1 { font-size: 16pt; }
   section { margin-top: 1.9rem; }
   a { text-decoration: none; }
-  h2, thead { break-after: avoid; }
-  tr, li, dl div { break-inside: avoid; }
+  h2, h3, thead, p:has(+ pre) { break-after: avoid; }
+  tr, li, pre, dl div { break-inside: avoid; }
   .facts { gap: .6rem 1.6rem; }
 }
 `

@@ -1,5 +1,7 @@
 import { printable } from '../common/printable.js'
 import { sha256 } from '../common/sha256.js'
+import { formatDay } from '../common/text.js'
+import { VERSION } from '../common/version.js'
 import { isCommand } from './errors.js'
 import { STYLE } from './html-style.js'
 import type { Tone } from './style.js'
@@ -14,6 +16,29 @@ export type Content = Markup | string | number | false | readonly Content[]
 
 /** A name with its value. */
 export type Fact = readonly [string, Content]
+
+/**
+ * Renders a page for auditors, with its title, the program's version and the explanation of its terms.
+ * @param about.kind is for example `password report`, and `names` has its families
+ */
+export function renderReport(
+  { kind, names, at, simulated }: { kind: string; names: string; at: string; simulated: boolean },
+  terms: readonly Fact[],
+  content: Content,
+): string {
+  return renderPage(`${simulated ? 'SIMULATOR ' : ''}${formatDay(at)}: ${kind} of ${names}`, [
+    simulated &&
+      markup`<p class="simulator">SIMULATOR: this ran on simulated HSMs, and not on AWS.</p>`,
+    markup`<p class="over">AWS CloudHSM ${kind}, written by lockstep ${VERSION}</p>\n`,
+    content,
+    section('terms', 'How to read this page', factList(terms, 'legend')),
+  ])
+}
+
+/** Makes a page's first heading, with the sign of its verdict. */
+export function heading(tone: Tone, text: string): Markup {
+  return markup`<h1>${sign(tone)}<span>${text}</span></h1>`
+}
 
 /** Renders one file that loads nothing and runs no script. */
 export function renderPage(title: string, content: Content): string {
@@ -89,7 +114,7 @@ const SIGNS = {
 } as const
 
 /** Draws a sign for the eye. The words next to it must say the same. */
-export function sign(name: Tone | 'cold'): Markup {
+function sign(name: Tone | 'cold'): Markup {
   return markup`<svg class="sign ${name}" viewBox="0 0 32 32" aria-hidden="true">${SIGNS[name]}</svg>`
 }
 

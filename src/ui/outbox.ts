@@ -3,12 +3,6 @@ import { type Notice, notify } from '../notify/notify.js'
 import { renderHints } from './errors.js'
 import type { TerminalOperator } from './terminal-operator.js'
 
-interface RunFlags {
-  readonly 'dry-run': boolean
-  readonly skip?: readonly string[] | undefined
-  readonly lost?: readonly string[]
-}
-
 /** Sends a command's notifications in the background, also when approvers must sign. */
 export class Outbox {
   readonly #runs: { family: OpenFamily; skip: readonly string[] }[] = []
@@ -25,9 +19,9 @@ export class Outbox {
     })
   }
 
-  /** Adds a family's receivers, unless this is a dry run. */
-  open(family: OpenFamily, { 'dry-run': isDryRun, skip = [], lost = [] }: RunFlags): void {
-    if (!isDryRun) this.#runs.push({ family, skip: [...skip, ...lost] })
+  /** Adds a family's receivers. No message goes through a Region of `skip`. */
+  open(family: OpenFamily, skip: readonly string[]): void {
+    this.#runs.push({ family, skip })
   }
 
   /** Notifies for the named family, or else for each one of this run. */

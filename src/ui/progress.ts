@@ -5,19 +5,20 @@ import type { PlanSummary } from '../rotation/change.js'
 import { marks } from './style.js'
 
 const TITLES: Record<Step, string> = {
-  prepare: 'Prepare: try the passwords',
+  prepare: 'Test the passwords before any change',
   'before-change': 'Stop applications (before-change)',
   set: 'Set the password',
-  publish: 'Publish the password',
+  publish: "Put the password into the applications' secret",
   'after-change': 'Start applications (after-change)',
-  'login-again': 'Log in again',
+  'login-again': "Log in again, to see that the user isn't locked",
   bake: 'Wait for the bake time, and log in once more',
 }
 
 const RESULTS = {
   write: 'sent',
   verified: 'login succeeded',
-  accepted: 'not confirmed, but the cluster accepts the password',
+  accepted: 'the command failed, but the password already works',
+  'logged-in': 'login succeeded',
   refused: 'login refused',
 }
 
@@ -61,7 +62,8 @@ export class Progress {
    * @returns the lines that it leaves on a terminal, above the task list
    */
   apply(event: RunEvent): string[] {
-    if ('hsmIds' in event) this.#latest.set(this.#subjectOf(event), event)
+    if ('hsmIds' in event && event.type !== 'logged-in')
+      this.#latest.set(this.#subjectOf(event), event)
     switch (event.type) {
       case 'stage-started':
         this.#startStage(event)
@@ -81,7 +83,7 @@ export class Progress {
         this.#commands.set(this.#subjectOf(event), event.command)
         break
       case 'published':
-        this.#published.push(printable(`${event.region} ${event.secret}: published`))
+        this.#published.push(printable(`${event.region} ${event.secret}: secret updated`))
         break
       case 'wait-started':
         this.#waits.set(event.what, Date.parse(event.until))
@@ -110,6 +112,8 @@ export class Progress {
         return `- ${this.#published.at(-1)}`
     }
     if (!('hsmIds' in event)) return null
+    if (event.type === 'logged-in')
+      return verbose ? printable(`- ${targetOf(event)}: logged in as ${event.user}`) : null
     const isNews = this.#step !== null && event.type !== 'write'
     return isNews || verbose ? `- ${this.#describe(event)}` : null
   }
@@ -178,9 +182,9 @@ export class Progress {
 
   #details(): string[] {
     const { ok, failed, unknown } = marks()
-    const markOf = { write: unknown, verified: ok, accepted: ok, refused: failed }
+    const markOf = { write: unknown, verified: ok, accepted: ok, 'logged-in': ok, refused: failed }
     const targets = [...this.#latest.values()].map((event) => {
-      const result = event.type === 'write' ? 'password not known' : RESULTS[event.type]
+      const result = event.type === 'write' ? 'not confirmed' : RESULTS[event.type]
       return `${markOf[event.type]} ${this.#describe(event, result)}`
     })
     return [...targets, ...this.#published.toSorted().map((secret) => `${ok} ${secret}`)]
@@ -192,10 +196,13 @@ export class Progress {
     return printable(`${subject}: ${command === undefined ? result : `${command}, ${result}`}`)
   }
 
-  #subjectOf({ region, clusterId, hsmIds, user }: UserOnHsms): string {
-    const target = `${region} ${hsmIds.length === 1 ? hsmIds[0] : clusterId}`
-    return this.#namesUser ? `${target} ${user}` : target
+  #subjectOf(event: UserOnHsms): string {
+    return this.#namesUser ? `${targetOf(event)} ${event.user}` : targetOf(event)
   }
+}
+
+function targetOf({ region, clusterId, hsmIds }: UserOnHsms): string {
+  return `${region} ${hsmIds.length === 1 ? hsmIds[0] : clusterId}`
 }
 
 /** @param first is the number of the first of these stages. The last of them is the last of the run. */
@@ -207,7 +214,7 @@ function titlesOf(stages: readonly (readonly string[])[], first = 1): string[] {
 }
 
 function describeUndo(reason: string): string {
-  return printable(`Going back to the old password, because ${firstLine(reason)}`)
+  return printable(`Undoing this stage, because ${firstLine(reason)}`)
 }
 
 function describeWait(what: string, until: number): string {

@@ -1,6 +1,7 @@
 // Questions go to stderr, so that stdout stays free for the command's result.
 import { createInterface } from 'node:readline/promises'
 import { LockstepError } from '../common/errors.js'
+import type { SecretQuestion } from '../common/operator.js'
 import { printable } from '../common/printable.js'
 import { Secret } from '../common/secret.js'
 import { canRedraw } from './style.js'
@@ -21,12 +22,12 @@ export async function askYesNo(message: string, signal: AbortSignal): Promise<bo
 }
 
 /**
- * Asks without an echo, until the answer isn't empty and, with `twice`, has been repeated.
+ * Asks without an echo, until there is an answer and, with `twice`, it has been repeated.
  * @throws {LockstepError} `USAGE` without a terminal, `INTERRUPTED` at Ctrl-C
  */
 export async function askSecret(
   question: string,
-  twice: boolean,
+  { twice, mayBeEmpty }: SecretQuestion,
   signal: AbortSignal,
 ): Promise<Secret> {
   requireTerminal(
@@ -35,7 +36,7 @@ export async function askSecret(
   )
   while (true) {
     const answer = await askHidden(printable(question), signal)
-    if (answer === '') continue
+    if (answer === '' && !mayBeEmpty) continue
     if (!twice || answer === (await askHidden('Type it again:', signal))) return new Secret(answer)
     process.stderr.write("They don't match.\n")
   }

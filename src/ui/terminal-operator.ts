@@ -1,10 +1,13 @@
 import { EventEmitter, setMaxListeners } from 'node:events'
-import type { Operator, RunEvent } from '../common/operator.js'
+import type { Operator, RunEvent, SecretQuestion } from '../common/operator.js'
 import type { Secret } from '../common/secret.js'
 import { renderHints } from './errors.js'
 import { Progress } from './progress.js'
 import { askSecret, askYesNo } from './prompts.js'
-import { canRedraw, formatFor } from './style.js'
+import { canRedraw, formatFor, widthOf } from './style.js'
+
+const EMPTY_SCREEN_MS = 1500
+const WORKING = "Working... If a Region doesn't answer, this takes half a minute."
 
 /** The operator of the command line. Text, questions and the task list take turns on the screen. */
 export class TerminalOperator
@@ -16,8 +19,14 @@ export class TerminalOperator
   verbose = false
   #queue: Promise<unknown> = Promise.resolve()
   #removeList: (() => Promise<void>) | null = null
+  /** Until the first output, this is the timer of the line that says that lockstep is working. */
+  #silence: NodeJS.Timeout | undefined
+  #isWorkingShown = false
 
-  constructor(readonly signal: AbortSignal) {
+  constructor(
+    readonly signal: AbortSignal,
+    readonly rerun: (flag?: string) => string | null = () => null,
+  ) {
     super()
     // Every session and every call of AWS listens to it.
     setMaxListeners(0, signal)
@@ -25,6 +34,16 @@ export class TerminalOperator
 
   get #isLive(): boolean {
     return canRedraw(process.stderr) && !this.verbose
+  }
+
+  /** Unless something is printed soon, shows a line on the terminal, which the first output replaces. */
+  expectOutput(): void {
+    const { stderr } = process
+    if (!stderr.isTTY) return
+    this.#silence = setTimeout(() => {
+      this.#isWorkingShown = canRedraw(stderr) && widthOf(stderr) > WORKING.length
+      stderr.write(this.#isWorkingShown ? WORKING : `${WORKING}\n`)
+    }, EMPTY_SCREEN_MS)
   }
 
   report(event: RunEvent): void {
@@ -44,6 +63,7 @@ export class TerminalOperator
     const progress = new Progress()
     return {
       signal: this.signal,
+      rerun: this.rerun,
       askSecret: (question, options) => this.askSecret(question, options),
       report: (event) => {
         this.emit('event', { family, ...event })
@@ -55,8 +75,9 @@ export class TerminalOperator
     }
   }
 
-  askSecret(question: string, { twice = false } = {}): Promise<Secret> {
-    return this.#inTurn(() => askSecret(question, twice, this.signal))
+  askSecret(question: string, options: SecretQuestion = {}): Promise<Secret> {
+    this.#endSilence()
+    return this.#inTurn(() => askSecret(question, options, this.signal))
   }
 
   /** @throws {LockstepError} `USAGE` without a terminal, `INTERRUPTED` at Ctrl-C */
@@ -71,14 +92,23 @@ export class TerminalOperator
 
   /** Writes text that is already escaped. */
   write(stream: NodeJS.WriteStream, text: string): void {
+    // An event without a line only makes the task list redraw.
+    if (text !== '' || this.progress.isBusy) this.#endSilence()
     void this.#inTurn(async () => stream.write(text))
   }
 
   /** Marks a step that hasn't ended, removes the task list, and waits until all is printed. */
   async endProgress(): Promise<void> {
+    this.#endSilence()
     const unfinished = this.progress.stop()
     if (this.#isLive) this.note(...unfinished)
     await this.#queue
+  }
+
+  #endSilence(): void {
+    clearTimeout(this.#silence)
+    if (this.#isWorkingShown) process.stderr.write('\r\x1b[K')
+    this.#isWorkingShown = false
   }
 
   /** listr2 holds back other output, so its list leaves the screen until nothing else is queued. */

@@ -1,4 +1,4 @@
-import { orError } from '../common/errors.js'
+import { LockstepError, orError } from '../common/errors.js'
 import { groupBy } from '../common/group-by.js'
 import {
   adminType,
@@ -15,6 +15,9 @@ import type { OpenFamily } from '../family/family.js'
 import { skipFlags } from '../family/skip.js'
 import type { Listing } from '../hsm/hsm-client.js'
 import { canSyncUser, isLocked, lacksUser } from '../hsm/listed-users.js'
+import { historyOf, readableRegions, servedLogins, surveyRegions } from '../regions/region.js'
+import { loginsOf } from '../regions/slots.js'
+import { wantedGeneration } from '../state/history.js'
 import { adminOf, type Clones } from './clones.js'
 import { requireUnmanaged } from './sync-plan.js'
 
@@ -67,15 +70,24 @@ export async function suggestForListings(
     return [`lockstep can't change the ID of ${name}, and rotates it by name anyway.`]
   if (whereRow(listings, name, (row) => Boolean(row.loginFailureCount)).length > 0) {
     const reason = `An HSM that counts failed logins of ${name} may have another password.`
-    const commands = withPassword(scope, 'check', user, listings)
-    if (commands) return [`${reason} To find out:`, ...commands]
-    return [`${reason} A login with AWS's utility would tell.`]
+    return [reason, ...suggestLogin(scope, user, listings)]
   }
   const commands =
     scope.utility === 'cmu'
       ? 'changePswd -2fa or registerQuorumPubKey'
       : 'user change-mfa or user change-quorum'
   return [`lockstep can't change the MFA or quorum key of ${name}. Use AWS's ${commands}.`]
+}
+
+/** Returns hints on how to test a user's password on every HSM. */
+export function suggestLogin(
+  scope: Omit<FixScope, 'utility'>,
+  user: HsmUserRef,
+  listings: readonly Listing[],
+): string[] {
+  const commands = withPassword(scope, 'check', user, listings)
+  if (commands) return ['To confirm that every HSM accepts the password:', ...commands]
+  return [`To confirm that the password works, log in as ${user.name} with AWS's utility.`]
 }
 
 /**
@@ -86,6 +98,12 @@ export async function suggestFix(scope: FixScope, difference: Difference): Promi
   const { user, right, wrong } = difference
   const to = wrong.map(({ target }) => ({ target, action: 'overwrite' as const }))
   for (const family of scope.families) {
+    if (await isStandby(family, user, wrong, scope.skip)) {
+      return [
+        `${user.name} is the alternating user that applications don't have now, so a repair leaves it alone. A rotation unlocks or creates it, and switches the applications to it:`,
+        family.commandLine('rotate start', ...skipFlags(scope.skip)),
+      ]
+    }
     if (!(await orError(requireUnmanaged(family, user, right[0]?.target, to)))) continue
     const command = family.settings.ofAdmins
       ? family.commandLine('rotate admin')
@@ -109,6 +127,26 @@ export async function suggestFix(scope: FixScope, difference: Difference): Promi
   const lacking = wrong.filter(({ users }) => lacksUser(users, user))
   if (lacking.length > 0) return byHand(scope, 'create', user, lacking, reason)
   return byHand(scope, 'change-password', user, wrong, reason)
+}
+
+/** Tells whether a user on these targets is the one of a family's two that a repair wouldn't set. */
+async function isStandby(
+  family: OpenFamily,
+  user: HsmUserRef,
+  listings: readonly Listing[],
+  skip: readonly string[],
+): Promise<boolean> {
+  const { settings } = family
+  const isMember = listings.some(({ target }) =>
+    settings.members.some(({ clusterId }) => clusterId === target.clusterId),
+  )
+  if (!settings.alternate || !isMember || !settings.users.some((own) => sameUser(own, user)))
+    return false
+  const survey = await orError(surveyRegions(family, skip))
+  const regions = survey instanceof LockstepError ? [] : readableRegions(survey)
+  const wanted = loginsOf(settings, wantedGeneration(historyOf(regions)))
+  const [active] = [...wanted, ...regions.flatMap((region) => servedLogins(settings, region))]
+  return active !== undefined && !sameUser(active.user, user)
 }
 
 /** Another clone may have another password, and so may an HSM that has counted failed logins. */
@@ -153,7 +191,7 @@ function canReceive(utility: UtilityName, listing: Listing, row: HsmUser): boole
 
 /** Writes a command that asks for the user's password, or returns null if no family could run it. */
 function withPassword(
-  { family, families, skip, commandLine }: FixScope,
+  { family, families, skip, commandLine }: Omit<FixScope, 'utility'>,
   command: 'check' | 'repair',
   user: HsmUserRef,
   listings: readonly Listing[],

@@ -69,7 +69,7 @@ export async function getPassword(
   }
   const login = loginsOf(settings, generation).find(({ user }) => users.includes(user))
   if (generation && login) return { ...login, region, generation: generation.id }
-  const which = request.generation === undefined ? 'serves no password' : 'has no such password'
+  const which = request.generation === undefined ? 'has no password yet' : 'has no such password'
   throw new LockstepError(
     'PASSWORD_UNKNOWN',
     `the state in ${region} ${which} for ${formatList(users.map(userKey), 'or')}`,
@@ -197,7 +197,7 @@ async function readGeneration(
 ): Promise<Generation | undefined> {
   const state = await readValidState(family, region)
   if (id === undefined && state.document.changing) {
-    const message = `${region} is changing, so its HSMs may refuse the password that it serves.`
+    const message = `A password change is unfinished in ${region}, so its HSMs may refuse this password.`
     family.operator.report({ type: 'warning', message })
   }
   return generationById(state.document, id ?? state.document.serving)

@@ -4,16 +4,16 @@ import { type HsmUserRef, sameUser } from '../common/hsm-user.js'
 import type { RegionName } from '../common/ids.js'
 import { cutShort } from '../common/text.js'
 import { type AdminCluster, AdminPasswords } from '../family/admin-passwords.js'
-import type { OpenFamily, PasswordSource } from '../family/family.js'
-import type { AdminPassword } from '../family/password-source.js'
+import type { OpenFamily } from '../family/family.js'
+import { type AdminPassword, PROMPT } from '../family/password-source.js'
 import { asksForPassphrase } from '../family/settings.js'
 import type { HsmSession } from '../hsm/hsm-client.js'
 import type { Target } from '../hsm/target.js'
 import { readAdminPasswords, readAdminState } from '../regions/admins/admin-state.js'
 import {
   AdminGuard,
-  describeAdminRefusal,
-  requireNoAdminRefusal,
+  adminRefusedError,
+  isAdminRefused,
   sendAdminLogins,
 } from '../regions/logins/admin-guard.js'
 import { readValidState } from '../regions/region.js'
@@ -21,18 +21,12 @@ import { ifRunning } from '../state/document.js'
 import type { StoredState } from '../state/stored-state.js'
 import { adminOf, type Clones } from './clones.js'
 
-const PROMPT: PasswordSource = { kind: 'prompt', value: '' }
-const LOCK_HINT = 'A few more failed logins would lock the admin, so correct its password first.'
-const RETRY_HINT = 'To try once more, leave out --yes and answer the question.'
-
 /** Who acts in a sync, if that isn't the admin of lockstep.yaml. */
 export interface AdminOptions {
   /** The default is the family's admin, or `admin`. */
   readonly admin?: HsmUserRef | undefined
   /** Without one, the password comes from lockstep.yaml if the admin does, or else from a prompt. */
   readonly adminPasswords?: readonly AdminPassword[] | undefined
-  /** Whether `confirm` asks a person, whose yes allows one more login of an admin that was refused. */
-  readonly asksPerson?: boolean | undefined
 }
 
 /** Logs in the admins of one sync. A family's state remembers a refusal. The methods throw `LockstepError`. */
@@ -70,13 +64,10 @@ export class SyncAdmins {
     return { clusterId, region, ...identity, admin, adminPassword }
   }
 
-  /**
-   * Reads the family's states, and checks that nothing in them forbids a login on these targets.
-   * @returns a sentence for each cluster that has refused its admin
-   */
-  async checkStates(targets: readonly Target[]): Promise<string[]> {
+  /** Reads the family's states, and checks that nothing in them forbids a login on these targets. */
+  async checkStates(targets: readonly Target[]): Promise<void> {
     const { family } = this.clones
-    if (family === null) return []
+    if (family === null) return
     const { settings } = family
     for (const region of new Set(targets.map((target) => target.region))) {
       const state = await readValidState(family, region)
@@ -86,16 +77,15 @@ export class SyncAdmins {
           hints: [family.commandLine('status')],
         })
       }
-      // A mistyped password shouldn't make a person choose a passphrase, and no job could give one.
+      // A refusal shouldn't make a person choose a passphrase, and no job could give one.
       if (asksForPassphrase(settings) && state.document.revision === 0) continue
       await state.requireWritable()
       this.#states.set(region, state)
     }
-    const clusters = targets.map((target) => this.#withState(target))
-    if (!this.options.asksPerson)
-      for (const cluster of clusters) requireNoAdminRefusal(cluster, [LOCK_HINT, RETRY_HINT])
-    const refusals = new Set(clusters.flatMap((cluster) => describeAdminRefusal(cluster) ?? []))
-    return [...refusals].map((refusal) => `${refusal}. ${LOCK_HINT}`)
+    for (const cluster of targets.map((target) => this.#withState(target))) {
+      if (isAdminRefused(cluster) && !this.#passwords.isTyped(cluster))
+        throw adminRefusedError(this.clones, cluster, false)
+    }
   }
 
   /** Reads the password of a target's admin, unless it has been read already. */
@@ -108,14 +98,14 @@ export class SyncAdmins {
 
   /** Logs in on targets that `checkStates` has allowed, and stops at the first refusal. */
   async logIn(session: HsmSession, allowed: readonly Target[]): Promise<void> {
-    const hints = [LOCK_HINT, 'If only that HSM has another one, name another admin with --admin.']
     for (const targets of groupBy(allowed, ({ clusterId }) => clusterId).values()) {
       const cluster = this.#withState(targets[0])
       if (this.#withAdminState) {
         await new AdminGuard(this.#withAdminState, false).logIn(session, cluster, targets)
       } else {
         const password = await this.#passwords.read(cluster)
-        await sendAdminLogins(this.clones, session, cluster, { targets, password }, hints)
+        const isTyped = this.#passwords.isTyped(cluster)
+        await sendAdminLogins(this.clones, session, cluster, { targets, password, isTyped })
       }
     }
   }

@@ -40,7 +40,7 @@ export function findTargets(clones: Clones, name: string): Target[] {
   const hints = [`In --from and --to, name one of these: ${cutShort(targets.map(({ id }) => id))}`]
   if (client.utility !== 'cmu') hints.unshift('CloudHSM CLI replicates between whole clusters.')
   hints.push("To see each HSM's ID and address:", 'lockstep clusters list --verbose')
-  throw new LockstepError('USAGE', `can't replicate from or to ${shown}`, { hints })
+  throw new LockstepError('USAGE', `can't copy from or to ${shown}`, { hints })
 }
 
 /** A server ID is that of the host's config. lockstep never numbers the HSMs itself. */
@@ -70,21 +70,30 @@ function findServer({ host, targets }: Clones, serverId: number): Target {
  */
 export function findOrigin(
   listings: readonly Listing[],
-  user: HsmUserRef,
+  user: HsmUserRef | number,
 ): { from: Target; row: HsmUser } {
   for (const { target, users } of listings) {
-    const row = findUser(users, user)
+    const row =
+      typeof user === 'number' ? users.find(({ userId }) => userId === user) : findUser(users, user)
     if (row === undefined) continue
     if (row.inconsistent.length === 0) return { from: target, row }
     throw new LockstepError(
       'USER_NOT_ROTATABLE',
       `${userKey(row)} differs between the HSMs of ${showCluster(target)}`,
       {
-        hints: ['Replicate it from another cluster.'],
+        hints: ['Copy the user from another cluster.'],
       },
     )
   }
   const searched = cutShort(listings.map(({ target }) => target.id))
+  if (typeof user === 'number') {
+    throw new LockstepError('USER_NOT_FOUND', `found no user with the ID ${user} on ${searched}`, {
+      hints: [
+        "Only CMU shows users' IDs. To see the users and their names:",
+        'lockstep users list',
+      ],
+    })
+  }
   throw new LockstepError('USER_NOT_FOUND', `found no user ${userKey(user)} on ${searched}`, {
     hints: [
       ...similarUsers(user, listings[0]?.users ?? []),
@@ -164,7 +173,7 @@ export async function requireUnmanaged(
       `${holder} has the password of ${userKey(user)}`,
       {
         hints: [
-          'A sync could copy another one. To set and verify the right one on every HSM:',
+          'A sync could spread a different password. To set and verify the right password on every HSM:',
           family.commandLine(family.settings.ofAdmins ? 'rotate admin' : 'repair'),
         ],
       },

@@ -4,11 +4,12 @@ import { serverIdOf } from '../client-config/host-config.js'
 import { LockstepError, orError, throwIfInterrupted } from '../common/errors.js'
 import { type HsmUser, type HsmUserRef, isReserved, sameName, userKey } from '../common/hsm-user.js'
 import { describeNeeds, type Need } from '../hsm/approvals/needs.js'
-import { type HsmSession, readListings } from '../hsm/hsm-client.js'
+import { type HsmSession, type Listing, readListings } from '../hsm/hsm-client.js'
 import { lacksUser, requireAdmin } from '../hsm/listed-users.js'
 import { SessionPool } from '../hsm/session-pool.js'
 import { formatWhere, type Target, type TargetId, whereOf } from '../hsm/target.js'
 import type { Clones } from './clones.js'
+import { suggestLogin } from './fixes.js'
 import { type AdminOptions, SyncAdmins } from './sync-admins.js'
 import {
   findOrigin,
@@ -20,7 +21,8 @@ import {
 
 /** What `users sync` was asked to do. A place is a Region, a cluster, or with CMU an HSM or its server ID. */
 export interface SyncRequest extends AdminOptions {
-  readonly user: HsmUserRef
+  /** A number is the user's ID at `from`, as CMU's `syncUser` takes it. */
+  readonly user: HsmUserRef | number
   readonly from: string
   /** The destinations are by default all other targets. */
   readonly to?: readonly string[] | undefined
@@ -54,6 +56,8 @@ export interface SyncResult {
    */
   readonly sent: Record<TargetId, 'confirmed' | 'unknown'>
   readonly error: LockstepError | null
+  /** How to verify the password by a login, in the form of an error's hints. */
+  readonly next: readonly string[]
 }
 
 /**
@@ -66,13 +70,19 @@ export async function syncUser(clones: Clones, request: SyncRequest): Promise<Sy
   try {
     const { plan } = await planSync(clones, request, sessions, admins)
     await sessions.close()
-    if (!(await request.confirm(plan))) return { outcome: 'declined', plan, sent: {}, error: null }
+    if (!(await request.confirm(plan)))
+      return { outcome: 'declined', plan, sent: {}, error: null, next: [] }
     const targets = [plan.from, ...writtenTargets(plan.to)]
     for (const target of targets) await admins.readPassword(target)
 
     // The question and the prompts may have taken hours.
-    const { plan: current, session } = await planSync(clones, request, sessions, admins)
-    if (!isDeepStrictEqual([current.from, current.to], [plan.from, plan.to])) {
+    const { plan: current, session, listings } = await planSync(clones, request, sessions, admins)
+    if (
+      !isDeepStrictEqual(
+        [userKey(current.user), current.from, current.to],
+        [userKey(plan.user), plan.from, plan.to],
+      )
+    ) {
       throw new LockstepError('IN_USE', 'the users have changed since the plan', {
         hints: ['Try again.'],
       })
@@ -80,9 +90,9 @@ export async function syncUser(clones: Clones, request: SyncRequest): Promise<Sy
     await admins.logIn(session, targets)
     const sent: SyncResult['sent'] = {}
     const error = await orError(replicate(clones, session, current, sent))
-    if (!error) return { outcome: 'done', plan: current, sent, error: null }
-    if (Object.keys(sent).length === 0) throw error
-    return { outcome: 'partial', plan: current, sent, error }
+    if (error && Object.keys(sent).length === 0) throw error
+    const next = suggestLogin(clones, current.user, listings)
+    return { outcome: error ? 'partial' : 'done', plan: current, sent, error: error ?? null, next }
   } finally {
     await sessions.close()
   }
@@ -99,12 +109,10 @@ async function planSync(
   request: SyncRequest,
   sessions: SessionPool,
   admins: SyncAdmins,
-): Promise<{ plan: SyncPlan; session: HsmSession }> {
+): Promise<{ plan: SyncPlan; session: HsmSession; listings: Listing[] }> {
   const origins = findTargets(clones, request.from)
   const destinations = request.to?.flatMap((name) => findTargets(clones, name)) ?? clones.targets
   const targets = clones.targets.filter((target) => [...origins, ...destinations].includes(target))
-  const acting = targets.map((target) => admins.clusterOf(target).admin)
-  requireOrdinaryUser(request.user, acting)
 
   const session = await sessions.get('admin', targets)
   const listings = await readListings(session, targets)
@@ -112,11 +120,13 @@ async function planSync(
     listings.filter(({ target }) => origins.includes(target)),
     request.user,
   )
+  const acting = targets.map((target) => admins.clusterOf(target).admin)
+  requireOrdinaryUser(row, acting)
   const to = listings
     .filter(({ target }) => target !== from && destinations.includes(target))
     .map((listing) => planDestination(clones, listing, row))
   for (const family of clones.families) await requireUnmanaged(family, row, from, to)
-  requireWork(to, request)
+  requireWork(to, row, request)
 
   const used = [from, ...writtenTargets(to)]
   const needs: Need[] = []
@@ -132,6 +142,7 @@ async function planSync(
       ),
     )
   }
+  await admins.checkStates(used)
   const place = admins.clusterOf(from)
   const plan: SyncPlan = {
     command: clones.client.utility === 'cmu' ? 'syncUser' : 'user replicate',
@@ -144,9 +155,9 @@ async function planSync(
     clientConfig: clones.host.path,
     account: accountOf(await findCaller(clones.aws, place)),
     simulated: await clones.aws.isSimulated(place),
-    notes: [...(await admins.checkStates(used)), ...describeNeeds(needs, 1)],
+    notes: describeNeeds(needs, 1),
   }
-  return { plan, session }
+  return { plan, session, listings }
 }
 
 /** AWS doesn't say which of a destination's two quorums guards a replication. */
@@ -173,20 +184,16 @@ function requireOrdinaryUser(user: HsmUserRef, admins: readonly HsmUserRef[]): v
 }
 
 /** A cluster that has the user is passed over only if it wasn't named, and another one needs the user. */
-function requireWork(to: readonly SyncDestination[], request: SyncRequest): void {
+function requireWork(to: readonly SyncDestination[], user: HsmUser, request: SyncRequest): void {
   if (to.length === 0) throw new LockstepError('USAGE', 'there is no destination other than --from')
   const kept = to.find(({ action }) => action === 'keep')
   if (kept === undefined || (request.to === undefined && writtenTargets(to).length > 0)) return
-  throw new LockstepError(
-    'USER_NOT_ROTATABLE',
-    `${kept.target.id} already has ${userKey(request.user)}`,
-    {
-      hints: [
-        "AWS doesn't say that user replicate changes an existing user's password.",
-        'To set the password everywhere, list the user in lockstep.yaml, and rotate or repair it.',
-      ],
-    },
-  )
+  throw new LockstepError('USER_NOT_ROTATABLE', `${kept.target.id} already has ${userKey(user)}`, {
+    hints: [
+      "AWS doesn't say that user replicate changes an existing user's password.",
+      'To set the password everywhere, list the user in lockstep.yaml, and rotate or repair it.',
+    ],
+  })
 }
 
 /** Sends the plan's commands, and records in `sent` what is known of each. */

@@ -10,6 +10,7 @@ import { openAws } from '../../src/aws/open-aws.js'
 import { findEndpoint } from '../../src/aws/profiles.js'
 import { proxyFor } from '../../src/aws/proxy.js'
 import { describeClusters } from '../../src/clusters/describe.js'
+import { discoverClusters } from '../../src/clusters/discover.js'
 import { openFamily } from '../../src/family/open-family.js'
 import { parseSettings } from '../../src/family/settings-file.js'
 import { errorOf } from '../helpers/errors.js'
@@ -313,12 +314,15 @@ describe('a proxy and a CA bundle', () => {
   test.each([
     ['a call', EU],
     ['a sign-in', { ...EU, roleArn: ROLE }],
-  ])('%s blames the Region if a proxy says 503, but not if the proxy is down', async (_, place) => {
+  ])('%s blames the Region if a proxy says 503, but not if it says 401 or is down', async (_, place) => {
     nock.restore()
     using proxy = await listen(createServer())
-    proxy.server.on('connect', (_request, socket) => socket.end('HTTP/1.1 503 No\r\n\r\n'))
+    let status = 503
+    proxy.server.on('connect', (_request, socket) => socket.end(`HTTP/1.1 ${status} No\r\n\r\n`))
     process.env['HTTPS_PROXY'] = proxy.url
     expect((await errorOf(describeClusters(aws, place))).code).toBe('AWS_UNREACHABLE')
+    status = 401
+    expect((await errorOf(describeClusters(aws, place))).code).toBe('AWS_FAILED')
     proxy.server.close()
     expect((await errorOf(describeClusters(aws, place))).code).toBe('AWS_FAILED')
   })
@@ -356,6 +360,40 @@ describe('a silent Region', () => {
       { type: 'wait-started', what: 'AWS in eu-west-1' },
       { type: 'wait-ended' },
     ])
+  })
+
+  test("a Region that has never answered isn't waited for twice", async () => {
+    using call = await startCall()
+    await jest.advanceTimersByTimeAsync(10_000)
+    await call.result
+    expect((await errorOf(describeClusters(aws, EU))).code).toBe('AWS_UNREACHABLE')
+  })
+
+  test('a Region that has answered is called again after a timeout', async () => {
+    using call = await startCall()
+    call.response.end('{"Clusters": []}')
+    await call.result
+    const second = errorOf(describeClusters(aws, EU))
+    await once(call.server, 'request')
+    await jest.advanceTimersByTimeAsync(10_000)
+    await second
+    call.server.once('request', (_, response) => response.end('{"Clusters": []}'))
+    expect(await describeClusters(aws, EU)).toEqual([])
+  })
+
+  test("a search doesn't take a long list of backups for silence", async () => {
+    using call = await startCall()
+    call.response.end('{"Clusters": []}')
+    await call.result
+    let pages = 0
+    call.server.on('request', (_, response) => {
+      jest.advanceTimersByTime(3_000)
+      const Clusters = [{ ClusterId: 'cluster-aaaaaaaaaaa', SourceBackupId: 'backup-aaaaaaaaaaa' }]
+      const NextToken = ++pages > 1 && pages < 6 ? `page${pages}` : undefined
+      response.end(JSON.stringify({ Clusters, Backups: [], NextToken }))
+    })
+    expect((await discoverClusters(aws, { from: [EU], regions: [] })).failures).toEqual([])
+    expect(pages).toBe(7)
   })
 
   test('the first Ctrl-C ends the wait for AWS, without a retry', async () => {

@@ -8,7 +8,9 @@ import {
 import { isoTime } from '../../src/common/clock.js'
 import { LockstepError } from '../../src/common/errors.js'
 import { Secret } from '../../src/common/secret.js'
+import { Families } from '../../src/family/families.js'
 import type { Member, PasswordSource } from '../../src/family/family.js'
+import { PROMPT } from '../../src/family/password-source.js'
 import { renderCheck } from '../../src/ui/views/check.js'
 import { renderEmf, renderPrometheus } from '../../src/ui/views/check-metrics.js'
 import { renderCheckPage } from '../../src/ui/views/check-page.js'
@@ -112,13 +114,11 @@ describe('logins', () => {
     expect((await check(world, { currentPasswords })).state).toBe('ready')
   })
 
-  test("--current-password is tried without a state, and doesn't vouch for another served password", async () => {
+  test("a typed password is tried without a state, and doesn't vouch for another served one", async () => {
     const world = await rotated()
     world.hsms.setPassword(USER, OTHER)
     deleteSecret(world, STATE)
-    const result = await check(world, {
-      currentPasswords: [{ user: null, source: world.sourceOf(OTHER) }],
-    })
+    const result = await checkTyped(world, OTHER)
     expect(result.regions.map(({ accepted }) => accepted)).toEqual([true, true, true])
     expect(result.regions.map(({ state }) => state)).not.toContain('ready')
     expect(works(result)).toEqual([null, null, null])
@@ -126,11 +126,30 @@ describe('logins', () => {
 
   test('a mistyped --current-password is reported, and stays out of the state', async () => {
     const world = new World()
-    const result = await check(world, {
-      currentPasswords: [{ user: null, source: world.sourceOf(OTHER) }],
-    })
-    expect(summary(result)).toContain(`error LOGIN_REFUSED ${EU}`)
+    expect(summary(await checkTyped(world, OTHER))).toContain(`error LOGIN_REFUSED ${EU}`)
     expect(world.state(EU)).toBeNull()
+  })
+
+  test.each<[string, (world: World) => unknown, number]>([
+    ['a rotation has replaced', (world) => world.change('rotate', adopting(world)), 0],
+    ['was changed by hand', (world) => world.hsms.setPassword(USER, OTHER), 1],
+    [
+      'the state has too, but the HSM refuses',
+      async (world) => {
+        await world.change('repair', adopting(world))
+        world.hsms.setPassword(USER, OTHER)
+      },
+      1,
+    ],
+  ])("scheduled checks don't lock a user with a stored password that %s", async (_, outdate, cost) => {
+    const world = new World({ clusters: [SOURCE], secrets: 'none' })
+    await outdate(world)
+    for (let run = 0; run < 6; run++)
+      expect((await check(world, adopting(world))).state).not.toBe('ready')
+    expect(failedLogins(world)).toBe(cost)
+    await checkTyped(world, FIRST_PASSWORD)
+    await check(world, { ...adopting(world), retry: true })
+    expect(failedLogins(world)).toBe(cost + 2)
   })
 
   test("a Region whose admin is locked or missing works, but isn't ready", async () => {
@@ -420,11 +439,10 @@ describe('several families', () => {
   test("one family's mistake doesn't stop the check of the others", async () => {
     const world = await rotated()
     const mistake = new LockstepError('SETTINGS_INVALID', 'lockstep.yaml:9: unknown key "usres"')
-    const families = await world.run((family) =>
-      checkFamilies(['billing', 'payments'], async (name) =>
-        name === 'billing' ? Promise.reject(mistake) : family,
-      ),
-    )
+    const families = await world.run(async (family) => {
+      const open = async (name: string) => (name === 'billing' ? Promise.reject(mistake) : family)
+      return checkFamilies(await Families.open(['billing', 'payments'], open))
+    })
     expect(families.map(summary)).toEqual([['unknown', 'unknown SETTINGS_INVALID'], ['ready']])
     expectScreen(
       'check-families.txt',
@@ -435,9 +453,10 @@ describe('several families', () => {
   test('families that share a refused admin cost one failed login, even with --retry', async () => {
     const world = await rotated({ clusters: [SOURCE] })
     world.hsms.setPassword(ADMIN, OTHER)
-    await world.run((family) =>
-      checkFamilies(['a', 'b', 'c'], async () => family, { adminLogin: true, retry: true }),
-    )
+    await world.run(async (family) => {
+      const families = await Families.open(['a', 'b', 'c'], async () => family)
+      return checkFamilies(families, { adminLogin: true, retry: true })
+    })
     expect(failedLogins(world)).toBe(1)
   })
 })
@@ -497,4 +516,14 @@ function emptySecret(world: World, Name: string): void {
 function setAdminSource(world: World, adminPassword: PasswordSource): void {
   const members = world.settings.members.map((member) => ({ ...member, adminPassword }))
   world.settings = { ...world.settings, members: members as [Member, ...Member[]] }
+}
+
+function checkTyped(world: World, password: Secret): Promise<FamilyCheck> {
+  world.typed.push(password)
+  return check(world, { currentPasswords: [{ user: null, source: PROMPT }] })
+}
+
+/** Returns a `--current-password` with a stored copy of the first password. */
+function adopting(world: World): Pick<CheckOptions, 'currentPasswords'> {
+  return { currentPasswords: [{ user: null, source: world.sourceOf(FIRST_PASSWORD) }] }
 }

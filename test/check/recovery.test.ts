@@ -1,11 +1,16 @@
 import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { describe, expect, test } from '@jest/globals'
+import { isoTime } from '../../src/common/clock.js'
 import { Secret } from '../../src/common/secret.js'
+import { VERSION } from '../../src/common/version.js'
 import { failBack } from '../../src/dr/failback.js'
 import { type Failover, type FailoverRequest, failOver } from '../../src/dr/failover.js'
+import { buildRecord, type Drill, identifyCaller } from '../../src/dr/record.js'
 import { buildRunbook } from '../../src/dr/runbook.js'
-import { renderFailover } from '../../src/ui/views/failover.js'
+import { renderDrillPage } from '../../src/ui/views/drill-page.js'
+import { renderFailbacks, renderFailovers } from '../../src/ui/views/failover.js'
+import { renderRunbookPage } from '../../src/ui/views/runbook-page.js'
 import { errorOf } from '../helpers/errors.js'
 import { testWith } from '../helpers/installed.js'
 import { lockstep, startProgram } from '../helpers/lockstep.js'
@@ -30,6 +35,10 @@ import {
 import { RESPONSE_TIMEOUT_MS, rotated, World } from '../world/world.js'
 
 const OTHER = new Secret('another-password')
+const NEXT = {
+  again: `lockstep dr failover payments --lost ${US}`,
+  failback: 'lockstep dr failback payments',
+}
 const MINUTE = 60_000
 const TWO_BY_TWO = [US, EU].map((region) => ({ region, hsms: 2 }))
 const COLD: Layout = {
@@ -73,7 +82,7 @@ describe('dr failover', () => {
     await world.change(secrets === 'none' ? 'rotate' : 'repair')
     world.hsms.setPassword(ADMIN, OTHER)
     const revision = world.state(EU)?.revision
-    expect(await loseSource(world)).toMatchObject({ done: true, change: null })
+    expect(await loseSource(world)).toMatchObject({ outcome: 'done', change: null })
     expect(world.state(EU)?.revision).toBe(revision)
     expect(world.calls.matching({ secret: ADMIN_SECRET })).toEqual([])
   })
@@ -84,7 +93,7 @@ describe('dr failover', () => {
   ] as const)('after %s in one Region, a failover repairs only that one', async (harm) => {
     const world = await rotated()
     world.hsms[harm](USER, AP)
-    expect((await loseSource(world)).done).toBe(true)
+    expect((await loseSource(world)).outcome).toBe('done')
     expect(world.works(AP)).toBe(true)
     expect(world.calls.hsmWrites.filter(({ region }) => region !== AP)).toEqual([])
   })
@@ -96,7 +105,7 @@ describe('dr failover', () => {
     const world = await rotated({ utility, hooks: true })
     await killInStage(world, EU)
     const startedAt = world.time.now()
-    expect((await loseSource(world)).done).toBe(true)
+    expect((await loseSource(world)).outcome).toBe('done')
     expect(world.time.now() - startedAt).toBeLessThan(10_000)
 
     await world.time.pass(RESPONSE_TIMEOUT_MS)
@@ -110,7 +119,7 @@ describe('dr failover', () => {
     const before = world.served(EU)
     await killInStage(world, EU)
     await world.time.pass(20 * MINUTE)
-    expect((await loseSource(world)).done).toBe(true)
+    expect((await loseSource(world)).outcome).toBe('done')
     expect(before.map(({ password }) => world.hsms.accept(USER, password, EU))).toEqual([true])
     expect(world.state(EU)?.decisions.at(-1)?.kind).toBe('rotate')
   })
@@ -119,7 +128,7 @@ describe('dr failover', () => {
     const world = await rotated({ secrets: 'none', hooks: true })
     const before = world.served(EU)
     await killInStage(world, EU)
-    expect((await loseSource(world)).done).toBe(true)
+    expect((await loseSource(world)).outcome).toBe('done')
     await world.time.pass(RESPONSE_TIMEOUT_MS)
     expect(before.map(({ password }) => world.hsms.accept(USER, password, EU))).toEqual([true])
     expect(world.plans.at(-1)?.notes).toEqual([
@@ -131,7 +140,7 @@ describe('dr failover', () => {
     const world = await rotated({ hooks: true })
     world.applications.startStray(EU, world.served(EU))
     await killInStage(world, EU)
-    expect(await loseSource(world)).toMatchObject({ done: true, change: { undone: [EU] } })
+    expect(await loseSource(world)).toMatchObject({ outcome: 'done', change: { undone: [EU] } })
     expect([world.works(EU), world.applications.running.has(EU)]).toEqual([true, true])
   })
 
@@ -147,7 +156,7 @@ describe('dr failover', () => {
         onRegion: ({ works }) => reported.push(works),
       }),
     )
-    expect([failover.done, ...reported]).toEqual([true, true, true])
+    expect([failover.outcome, ...reported]).toEqual(['done', true, true])
     expect((await errorOf(rotation.result())).code).toBe('IN_USE')
     expect(world.hooks).toEqual([`before-change ${US}`, `after-change ${US}`])
   })
@@ -165,14 +174,14 @@ describe('dr failover', () => {
     await world.time.pass(MINUTE)
     rotation.kill()
     world.hooks.length = 0
-    expect((await loseSource(world)).done).toBe(true)
+    expect((await loseSource(world)).outcome).toBe('done')
     expect([...world.hooks, ...world.calls.hsmWrites]).toEqual([])
   })
 
   test("a failover sets the state's password, and not an older one that was put into the secret", async () => {
     const world = await rotated()
     world.overwriteSecret(EU, FIRST_PASSWORD)
-    expect((await loseSource(world)).done).toBe(true)
+    expect((await loseSource(world)).outcome).toBe('done')
     expect([world.works(EU), world.hsms.accept(USER, FIRST_PASSWORD, EU)]).toEqual([true, false])
   })
 
@@ -183,19 +192,19 @@ describe('dr failover', () => {
     world.hsms.shareKeys([], B)
     world.hsms.deleteUser(STANDBY, B)
     for (const _ of ['repairs', 'only logs in']) {
-      const { done, regions } = await loseSource(world)
-      expect([done, regions[0]?.works, world.works(EU)]).toEqual([false, false, true])
+      const { outcome, regions } = await loseSource(world)
+      expect([outcome, regions[0]?.works, world.works(EU)]).toEqual(['partial', false, true])
       expect(regions[0]?.findings.map(({ code }) => code)).toEqual(['KEYS_MISSING', 'ONE_HSM'])
     }
     world.hsms.shareKeys([STANDBY])
-    expect((await loseSource(world)).done).toBe(true)
+    expect((await loseSource(world)).outcome).toBe('done')
   })
 
   test("a failover doesn't bring a leaked password back to a cluster that was cold", async () => {
     const world = await rotated(COLD)
     world.overwriteSecret(EU, OTHER)
     world.hsms.add(B)
-    expect((await loseSource(world)).done).toBe(false)
+    expect((await loseSource(world)).outcome).not.toBe('done')
     expect([world.calls.hsmWrites, world.served(EU)[0]?.password.equals(OTHER)]).toEqual([[], true])
   })
 
@@ -206,7 +215,7 @@ describe('dr failover', () => {
     await world.change('rotate', {
       currentPasswords: [{ user: null, source: world.sourceOf(OTHER) }],
     })
-    expect((await loseSource(world)).done).toBe(true)
+    expect((await loseSource(world)).outcome).toBe('done')
     expect(world.hsms.accept(USER, OTHER, EU)).toBe(true)
   })
 
@@ -227,7 +236,7 @@ describe('dr failover', () => {
     world.hsms.lock(USER, EU)
     world.hsms.setPassword(ADMIN, OTHER)
     const failover = await loseSource(world)
-    expect(failover).toMatchObject({ done: false, error: { code: 'ADMIN_REFUSED' } })
+    expect(failover).toMatchObject({ outcome: 'failed', error: { code: 'ADMIN_REFUSED' } })
     expect(works(failover)).toEqual([false, true])
   })
 
@@ -241,7 +250,7 @@ describe('dr failover', () => {
       onRegion: ({ region }) => world.time.now() - start < 60_000 && early.push(region),
     })
     expect(early).toEqual([AP])
-    expect([failover.done, ...works(failover)]).toEqual([false, null, true])
+    expect([failover.outcome, ...works(failover)]).toEqual(['partial', null, true])
   })
 
   test('a failover with --skip for a dead HSM repairs and verifies the others', async () => {
@@ -249,17 +258,17 @@ describe('dr failover', () => {
     world.hsms.lock(USER, EU)
     const { hsmId } = world.hsms.add(B)
     world.hsms.setReachable(hsmId, false)
-    expect((await loseSource(world)).done).toBe(false)
-    expect((await loseSource(world, { skip: [hsmId] })).done).toBe(true)
+    expect((await loseSource(world)).outcome).not.toBe('done')
+    expect((await loseSource(world, { skip: [hsmId] })).outcome).toBe('done')
   })
 
   test("a failover doesn't replace a damaged state, even with --take-over", async () => {
     const world = await rotated()
     world.hsms.lock(USER, AP)
     world.cloud.write(EU, STATE, 'damaged')
-    const { done, regions } = await loseSource(world, { takeOver: true })
-    expect([done, regions[0]?.findings[0]?.code, world.works(AP)]).toEqual([
-      false,
+    const { outcome, regions } = await loseSource(world, { takeOver: true })
+    expect([outcome, regions[0]?.findings[0]?.code, world.works(AP)]).toEqual([
+      'partial',
       'STATE_UNUSABLE',
       true,
     ])
@@ -297,17 +306,45 @@ describe('dr failover', () => {
   test("cold Regions get AWS's commands, and a repair once one has started", async () => {
     const world = await rotated(COLD)
     const failover = await loseSource(world)
-    expect(failover.done).toBe(false)
-    expectScreen('failover-cold.txt', renderFailover(failover))
+    expect(failover.outcome).not.toBe('done')
+    expectScreen('failover-cold.txt', renderFailovers([failover], NEXT))
     world.hsms.add(B)
-    expect((await loseSource(world)).done).toBe(true)
+    expect((await loseSource(world)).outcome).toBe('done')
     expect(world.works(EU)).toBe(true)
   })
 })
 
 test("a failover's screen warns of a cluster with one HSM, and of a copy that it can't see", async () => {
   const failover = await loseSource(await rotated({ secrets: 'none' }))
-  expectScreen('failover-notes.txt', renderFailover(failover))
+  expectScreen('failover-notes.txt', renderFailovers([failover], NEXT))
+})
+
+test("a drill's screens are short, and its page has who, why, the recovery time and the backups' age", async () => {
+  const world = await rotated({ clusters: [...TWO_BY_TWO, { region: AP, hsms: 0 }] })
+  world.hsms.lock(USER, EU)
+  const startedAt = isoTime(world.time.now())
+  const failover = await loseSource(world)
+  expectScreen('failover.txt', renderFailovers([failover], NEXT))
+
+  const caller = await world.run((family) => identifyCaller(family, [US]))
+  const drill: Drill = {
+    command: 'failover',
+    reason: 'DR-2027-Q1 <b>',
+    lost: failover.lost,
+    skipped: [],
+    dryRun: false,
+    host: 'bastion',
+    startedAt,
+    endedAt: isoTime(world.time.now()),
+    steps: [{ at: startedAt, family: 'payments', text: 'Set the password' }],
+    callers: [{ family: 'payments', result: caller }],
+  }
+  const page = renderDrillPage(buildRecord(drill, [failover]))
+  expectScreen('drill.html', /<main>.*<\/main>/s.exec(page)?.[0].replace(VERSION, 'VERSION') ?? '')
+
+  world.setLost(US, false)
+  const failback = await world.run((family) => failBack(family, { confirm: world.confirm }))
+  expectScreen('failback.txt', renderFailbacks([failback]))
 })
 
 describe('dr failback', () => {
@@ -341,7 +378,8 @@ describe('dr failback', () => {
     const world = await rotated({ hooks: true })
     await world.change('rotate', { pauseBefore: EU })
     world.hsms.lock(USER, AP)
-    const { status } = await world.run((family) => failBack(family, { confirm: world.confirm }))
+    const { status } = (await world.run((family) => failBack(family, { confirm: world.confirm })))
+      .change
     expect(status.regions.map(({ state }) => state)).toEqual(['current', 'pending', 'current'])
     expect(world.works(AP)).toBe(true)
   })
@@ -365,7 +403,12 @@ describe('dr runbook', () => {
   test('the runbook restores in a Region that has only backups, and can be written in an outage', async () => {
     const world = new World(COLD)
     world.setLost(US)
-    expectScreen('runbook.md', await world.run(buildRunbook))
+    const markdown = await world.run(buildRunbook)
+    expectScreen('runbook.md', markdown)
+    expectScreen(
+      'runbook.html',
+      /<main>.*?Start a cluster from a backup<\/h2>/s.exec(renderRunbookPage(markdown))?.[0] ?? '',
+    )
   })
 
   testWith(

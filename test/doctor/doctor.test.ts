@@ -1,7 +1,9 @@
 import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { afterAll, afterEach, beforeEach, expect, test } from '@jest/globals'
+import { generate } from 'selfsigned'
 import { openAws } from '../../src/aws/open-aws.js'
+import { DEFAULT_CA_FILE, findCertificateFault } from '../../src/client-config/certificates.js'
 import { systemClock } from '../../src/common/clock.js'
 import type { Diagnosis } from '../../src/doctor/diagnose.js'
 import { diagnoseFamily, diagnoseHost } from '../../src/doctor/diagnose.js'
@@ -25,6 +27,12 @@ const PAYMENTS = {
   state: 'secretsmanager:lockstep/payments',
   secret: 'hsm/payments/{user}',
 }
+
+const { cert: EXPIRED } = await generate([{ name: 'commonName', value: 'old' }], {
+  keyType: 'ec',
+  notBeforeDate: new Date('2019-01-01'),
+  notAfterDate: new Date('2020-01-01'),
+})
 
 let fleet: RunningFleet
 beforeEach(async () => {
@@ -62,6 +70,15 @@ test("a missing utility doesn't hide a missing route", async () => {
   expect(problemsOf(await diagnose())).toEqual(['host utility', 'eu-west-1 route'])
 })
 
+test("a utility that doesn't fit the clusters hides no other problem", async () => {
+  await using newer = await simulate(fleetFixture('two-regions.yaml'))
+  Object.assign(process.env, newer.env)
+  await newer.fault('unreachable', '--region', 'eu-west-1')
+  const { checks } = await diagnose({ utility: 'cmu' })
+  expect(problemsOf({ checks, next: [] }).slice(-2)).toEqual(['host utility', 'eu-west-1 route'])
+  expect(checks.find(({ topic }) => topic === 'route')?.checked).toBe(false)
+})
+
 test("an open port doesn't pass for a route if the HSM turns the utility away", async () => {
   await fleet.fault('mtls', '--region', 'eu-west-1')
   expect(problemsOf(await diagnose())).toEqual(['host route'])
@@ -75,6 +92,7 @@ test('credentials that a Region refuses are one problem', async () => {
 test.each([
   ['expires on 2044-01-01', clusterCertificate('payments'), '2030'],
   ['expired on 2044-01-01', clusterCertificate('payments'), '2045'],
+  ['expires on 2044-01-01', `${EXPIRED}\n${clusterCertificate('payments')}`, '2030'],
   ["didn't issue the certificate", clusterCertificate('other'), '2030'],
   ['has no PEM certificate', 'text', '2030'],
 ])('doctor sees that a CA file %s', async (seen, text, year) => {
@@ -89,6 +107,13 @@ test.each([
   process.env['LOCKSTEP_CLOUDHSM_CLI_CONFIG'] = config
   const { checks } = await diagnose({}, { ...systemClock, now: () => Date.parse(year) })
   expect(checks.find(({ topic }) => topic === 'certificate')?.message).toContain(seen)
+})
+
+test("an expired certificate of this host isn't blamed on the cluster's CA", async () => {
+  const own = join(fleet.dir, 'client.crt')
+  await writeFile(own, EXPIRED)
+  const files = { caFile: DEFAULT_CA_FILE, files: { certificate: own } }
+  expect(findCertificateFault(files, undefined, Date.now())?.message).toContain(own)
 })
 
 test('without lockstep.yaml, one utility is enough', async () => {

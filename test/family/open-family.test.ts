@@ -343,11 +343,11 @@ async function open(keys: object = {}, options?: OpenOptions): Promise<OpenFamil
 
 async function read(source: string): Promise<string> {
   const family = await open()
-  const password = await family.readPassword(parsePasswordSource(source, folder), {
-    label: 'it',
-    user: LOGIN.user,
-    region: US,
-  })
+  const password = await family.readPassword(
+    parsePasswordSource(source, folder),
+    { label: 'it', user: LOGIN.user },
+    US,
+  )
   return password.reveal()
 }
 

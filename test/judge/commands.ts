@@ -83,11 +83,12 @@ export async function runCommand(
     }
     case 'failback': {
       const result = await failBack(family, request)
-      return claimsOf(result, result.check, ['skipped', 'pending', 'changing'])
+      return claimsOf(result.change, result.check, ['skipped', 'pending', 'changing'])
     }
     case 'failover': {
       const places = { lost: skip.filter(isRegionName), skip: skip.filter(isHsmId) }
-      const { done, error, regions } = await failOver(family, { ...request, ...places })
+      const { outcome, error, regions } = await failOver(family, { ...request, ...places })
+      const done = outcome === 'done'
       const working = regions.filter(({ works, hsms }) => works || (done && hsms !== 0)).map(nameOf)
       return {
         summary: done ? 'done' : 'not done',

@@ -129,7 +129,7 @@ test('only the family whose approvers must sign is notified of that', async () =
   const outbox = new Outbox(operator, 'rotate start')
   const settings = settingsWith({ notify: [`webhook:${webhook.url}/200`] })
   for (const name of ['payments', 'billing'])
-    outbox.open(openFamily({ ...settings, name }, operator), { 'dry-run': false })
+    outbox.open(openFamily({ ...settings, name }, operator), [])
   const next = ['lockstep approve requests']
   operator.emit('event', { family: 'billing', type: 'signatures-needed', message: 'Sign.', next })
   await outbox.flush()

@@ -88,7 +88,7 @@ export class Scene implements AsyncDisposable {
 
     for (const signer of signers) signer.isBroken = true
     const rehearsal = await this.#run('repair --restart --yes', 4)
-    expect(rehearsal).toMatch(/Paused: after-change.*with --restart again/s)
+    expect(rehearsal).toMatch(/Paused: the hook after-change.*lockstep repair.* --restart/s)
     expect(signers.map(({ starts }) => starts).sort()).toEqual([2, 3])
     expect(signers.map(({ isLoggedIn }) => isLoggedIn)).toEqual([true, true])
     return rotation + rehearsal

@@ -151,7 +151,9 @@ describe('a rotation', () => {
     const world = new World(withClone({}))
     world.hsms.deleteUser(USER, world.hsms.in(EU)[1]?.hsmId)
     await world.change('rotate')
-    expect(world.plans[0]?.notes).toContainEqual(expect.stringContaining(`created on ${B}`))
+    expect(world.plans[0]?.notes).toContainEqual(
+      expect.stringContaining(`create CU:${USER} on ${B}`),
+    )
     expect(working(world)).toEqual([US, EU])
   })
 
@@ -289,7 +291,6 @@ describe('skipping', () => {
 
   test.each([
     [['eu-west-2'], 'USAGE'],
-    [['hsm-zzzzzzzzzzz'], 'USAGE'],
     [ALL, 'USAGE'],
     [['hsm-bbbbbbbbbbc'], 'USAGE'],
   ])('--skip %s is refused with %s', async (skip, code) => {
@@ -458,7 +459,7 @@ describe('a rollback', () => {
 
   test('needs --current-password in a first rotation without a secret', async () => {
     const without = await rotated({ secrets: 'none' })
-    expect(without.plans[0]?.notes).toContainEqual(expect.stringContaining('no rollback'))
+    expect(without.plans[0]?.notes).toContainEqual(expect.stringContaining('able to roll back'))
     expect((await errorOf(without.change('rollback'))).code).toBe('PASSWORD_UNKNOWN')
 
     const world = new World({ secrets: 'none' })

@@ -2,8 +2,9 @@ import { describe, expect, test } from '@jest/globals'
 import { checkFamily } from '../../src/check/check-family.js'
 import { LockstepError } from '../../src/common/errors.js'
 import { Secret } from '../../src/common/secret.js'
+import { Families } from '../../src/family/families.js'
 import type { FamilySettings, Member } from '../../src/family/family.js'
-import { openFamily } from '../../src/family/open-family.js'
+import { type OpenOptions, openFamily } from '../../src/family/open-family.js'
 import { type AllRequest, rotateAll } from '../../src/rotation/rotate-all.js'
 import { type JobRequest, rotateIfDue } from '../../src/rotation/schedule.js'
 import { renderResults } from '../../src/ui/views/results.js'
@@ -121,8 +122,8 @@ describe('--due', () => {
   })
 
   test.each<[string, (world: World) => unknown]>([
-    ["a person's change", (world) => world.change('rotate', { pauseBefore: EU })],
-    ['eu-west-1 is behind', (world) => world.change('rotate', { skip: [EU] })],
+    ['a person began', (world) => world.change('rotate', { pauseBefore: EU })],
+    ['eu-west-1 needs a repair', (world) => world.change('rotate', { skip: [EU] })],
     ['rolled back', (world) => world.change('rollback')],
     ["lockstep didn't set", (world) => world.overwriteSecret(EU, new Secret('from-a-template'))],
   ])('a job is blocked, due or not, and says "%s"', async (reason, cause) => {
@@ -277,16 +278,22 @@ function manyFamilies(clustersOf: Record<string, number[]>) {
     }
   }
 
-  function run(request: Partial<AllRequest> = {}, names = all) {
-    return world.run((whole) => {
-      async function open(name: string) {
+  function run(request: Partial<AllRequest> & { skip?: string[] } = {}, names = all) {
+    return world.run(async (whole) => {
+      async function open(name: string, shared: OpenOptions) {
         const services = { aws: whole.aws, clock: whole.clock }
         const neighbors = all.filter((other) => other !== name).map(settingsOf)
-        const family = openFamily({ ...settingsOf(name), neighbors }, whole.operator, { services })
+        const family = openFamily({ ...settingsOf(name), neighbors }, whole.operator, {
+          services,
+          ...shared,
+        })
         family.openClient = (listed) => whole.openClient(listed)
         return family
       }
-      return rotateAll(names, open, { confirm: world.confirm, ...request })
+      return rotateAll(await Families.open(names, open, request.skip), {
+        confirm: world.confirm,
+        ...request,
+      })
     })
   }
   return { world, run }

@@ -10,7 +10,7 @@ const NAMES = ['p1', 'p2', 'p3', 'p4', 'p5']
 
 afterAll(runUtilitiesInProcess())
 
-test('one failover for each family costs their common admin one failed login, and one retry frees all', async () => {
+test('failovers of five families cost their common admin one failed login for each --retry, and one success frees all', async () => {
   const users = NAMES.map((name) => ({ type: 'CU', name, password: 'TEST-old-1' }))
   await using fleet = await simulate({
     version: 1,
@@ -49,9 +49,13 @@ test('one failover for each family costs their common admin one failed login, an
   }
 
   for (const name of NAMES) expect(await failOver(name, '--admin-password=env:WRONG')).toBe(3)
+  expect(await failOver('--all', '--admin-password=env:WRONG', '--retry')).toBe(3)
   const { hsms } = await fleet.state({ counters: true })
-  expect(hsms.map(({ logins }) => logins?.[`CO:${ADMIN}`]?.failed)).toEqual([0, 1])
+  expect(hsms.map(({ logins }) => logins?.[`CO:${ADMIN}`]?.failed)).toEqual([0, 2])
 
   expect(await failOver('p3', '--retry')).toBe(0)
-  expect(await failOver('p1')).toBe(0)
+  expect(await failOver('--all')).toBe(0)
+  const { hsms: after } = await fleet.state()
+  expect(after.flatMap((hsm) => hsm.users).filter(({ locked }) => locked)).toEqual([])
+  expect((await run('dr:failback --all --yes')).stdout.match(/is complete/g)).toHaveLength(5)
 })

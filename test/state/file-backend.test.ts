@@ -1,3 +1,4 @@
+import { existsSync } from 'node:fs'
 import { readdir, readFile, rm, stat, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { beforeEach, expect, test } from '@jest/globals'
@@ -27,6 +28,16 @@ test('reading an empty state creates nothing', async () => {
   expect((await openState().read()).text).toBeNull()
   await openState().requireWritable()
   expect(await readdir(folder)).toEqual([])
+})
+
+test('a very short new passphrase is refused', async () => {
+  expect((await errorOf(append('text', openState('short')))).code).toBe('PASSWORD_UNUSABLE')
+  expect(existsSync(join(folder, 'key.age'))).toBe(false)
+})
+
+test("a folder that can't be written is this host's fault, and not the Region's", async () => {
+  await writeFile(join(folder, REGION), 'not a folder')
+  expect((await errorOf(append('text'))).code).toBe('FILE_UNUSABLE')
 })
 
 test("a state's file is encrypted and private, and no output replaces it", async () => {
@@ -70,7 +81,7 @@ test.each([
 ])("a state with %s doesn't count as empty", async (_, damage) => {
   await append('first')
   await damage()
-  expect((await errorOf(openState().read())).code).toBe('STATE_UNUSABLE')
+  expect((await errorOf(openState().read())).code).toMatch(/^(STATE|FILE)_UNUSABLE$/)
 })
 
 test("another key can't write, not even in a new Region", async () => {

@@ -1,6 +1,8 @@
 import { mkdir, readFile, symlink, writeFile } from 'node:fs/promises'
+import { createServer } from 'node:http'
 import { join } from 'node:path'
 import { afterAll, afterEach, beforeAll, describe, expect, test } from '@jest/globals'
+import { listen } from '../aws/stand-ins.js'
 import { run } from '../helpers/in-process-command.js'
 import { runUtilitiesInProcess } from '../helpers/in-process-utilities.js'
 import { lockstep } from '../helpers/lockstep.js'
@@ -61,7 +63,7 @@ describe('a change', () => {
     const file = await settingsWith('after-change: test $LOCKSTEP_REGIONS = us-east-1')
     const { stderr } = await run('rotate:start payments -y --file', file)
     expect(stderr).toMatch(
-      /\n\n.*work in us-east-1.*\n.*stopped in eu-west-1.*\nPaused: after-change/,
+      /\n\n.*work in us-east-1.*\n.*in eu-west-1 may be down.*\nPaused: the hook after-change/,
     )
   })
 
@@ -69,7 +71,7 @@ describe('a change', () => {
     const { exitCode, stdout, stderr } = await run('rotate:start --skip eu-west-1 payments -y')
     expect(exitCode).toBe(6)
     expect(stderr).toMatch(/^\S+Z - us-east-1 \S+ user change-password, login succeeded$/m)
-    expect(stdout).toMatch(/^! payments is current in us-east-1/)
+    expect(stdout).toMatch(/^! payments is up to date in us-east-1/)
   })
 
   test.each(['--events', '--transcript'])('an unwritable %s file prevents it', async (flag) => {
@@ -173,6 +175,32 @@ describe('disaster recovery', () => {
     ).toBe(4)
   })
 
+  test('--out has the record also after a failure, and keeps the earlier one', async () => {
+    const out = join(fleet.dir, 'drill.json')
+    await run('repair payments -y')
+    await fleet.fault('failures', '--user=CU:app_crypto', '--count=5', '--region=eu-west-1')
+    const drill = `${failover} --reason DR-1 --out ${out}`
+    expect((await run(drill, '--admin-password', 'env:UNSET')).exitCode).toBe(3)
+    const events = join(fleet.dir, 'drill.jsonl')
+    const { stdout } = await run(drill, '--json', '--events', events)
+
+    const first = JSON.parse(await readFile(join(fleet.dir, 'drill-1.json'), 'utf8'))
+    expect(first).toMatchObject({ outcome: 'failed', error: { code: 'PASSWORD_UNUSABLE' } })
+    expect(await readFile(out, 'utf8')).toBe(stdout)
+    expect(JSON.parse(stdout)).toMatchObject({
+      outcome: 'done',
+      reason: 'DR-1',
+      accounts: ['111122223333'],
+      simulated: true,
+      steps: expect.arrayContaining([
+        expect.objectContaining({ text: expect.stringContaining('user change-password') }),
+      ]),
+      families: [{ regions: [{ works: true, secondsUntilWorking: expect.any(Number) }] }],
+    })
+    expect(await readFile(events, 'utf8')).toMatch(/"logged-in","user":"CO:admin"/)
+    expect(stdout).not.toContain('TEST-')
+  })
+
   test('a failover exits with 6 if no Region is known to work', async () => {
     const file = await settingsWith('cold: [ap-southeast-2/cluster-ccccccccccc]')
     expect((await run(`${failover},eu-west-1 --file`, file)).exitCode).toBe(6)
@@ -208,10 +236,19 @@ describe('status', () => {
   test.each([
     ['a.html', '', /^<!doctype html>/],
     ['b.json', '', /^\{/],
-    ['c.html', '--format=table', /^! payments/],
+    ['c.html', '--format=table', /^! lockstep/],
   ])('--out %s %s chooses the format', async (name, flag, start) => {
     await run(`status payments ${flag} --out`, join(fleet.dir, name))
     expect(await readFile(join(fleet.dir, name), 'utf8')).toMatch(start)
+  })
+
+  test.each([
+    'status payments --out a.pdf',
+    'status payments --out a.prom',
+    'dr:runbook payments --out a.json',
+    'dr:failback payments -y --out a.txt',
+  ])("%s is refused, since the command can't write that", async (line) => {
+    expect((await run(line)).exitCode).toBe(2)
   })
 
   test("one family's mistake doesn't hide the others", async () => {
@@ -231,12 +268,13 @@ describe('questions', () => {
     expect(await hsmsWith('TEST-old-1')).toBe(4)
   })
 
-  test('a "no" exits with 3, also on a terminal without UTF-8', async () => {
+  test('a "no" is no error but exits with 3, also on a terminal without UTF-8', async () => {
     const screen = lockstepOnScreen(['rotate', 'start', 'payments'], { env: { ...env, LANG: 'C' } })
     await screen.until(/y\/N/)
     screen.type('n\r')
     expect(await screen.ended).toBe(3)
     expect(screen.text()).toMatch(/^[\n -~]+$/)
+    expect(screen.text()).not.toContain('Error')
     expect(await hsmsWith('TEST-old-1')).toBe(4)
   })
 
@@ -254,6 +292,35 @@ describe('questions', () => {
     expect(await screen.ended).toBe(0)
     expect(screen.text()).not.toContain('TEST-')
     expect(await hsmsWith('TEST-new-1')).toBe(4)
+  })
+})
+
+describe('a typo', () => {
+  test.each([
+    'check',
+    'status',
+    'repair -y',
+    'rotate:start -y',
+    'dr:failback -y',
+    'dr:failover -y --lost us-east-1',
+  ])('in the --skip of %s is refused', async (command) => {
+    const all = command.includes(':') ? ['--all'] : []
+    for (const families of [['payments'], all]) {
+      for (const place of ['eu-west-2', 'hsm-zzzzzzzzzzz'])
+        expect((await run(`${command} --skip ${place}`, ...families)).exitCode).toBe(2)
+    }
+    expect(await hsmsWith('TEST-old-1')).toBe(4)
+  })
+
+  test('in a flag or a command is named, with the nearest one', async () => {
+    expect((await run('repair --dryrun')).stderr).toMatch(/--dryrun.*--dry-run/)
+    expect((await lockstep(['rotate', 'strat'])).stderr).toMatch(/rotate strat.*rotate start/s)
+  })
+
+  test("in the admin's stored password gets the whole command, without a source's secret", async () => {
+    const { stderr } = await run('repair payments -y --admin-password', 'command:echo hunter22')
+    expect(stderr).toMatch(/^ {2}lockstep repair payments -y .* --admin-password prompt$/m)
+    expect(stderr).not.toContain('hunter22')
   })
 })
 
@@ -293,6 +360,27 @@ describe('the process', () => {
   ])("Node's diagnostics are refused: %j", async (diagnostics) => {
     const { stderr } = await lockstep(['status'], { env: diagnostics })
     expect(stderr).toContain('could expose passwords')
+  })
+
+  test('an account without a home folder can run it', async () => {
+    const script = join(fleet.dir, 'homeless.cjs')
+    const homedir = "() => process.env.HOME ?? assert.fail('no entry in /etc/passwd')"
+    await writeFile(script, `const assert = require('assert'); require('os').homedir = ${homedir}`)
+    const { exitCode } = await lockstep(['status', 'payments'], {
+      env: { ...env, NODE_OPTIONS: `--require ${script}` },
+    })
+    expect(exitCode).toBe(0)
+  })
+
+  test("a terminal isn't left empty while AWS is silent", async () => {
+    using silent = await listen(createServer())
+    const screen = lockstepOnScreen(['status', 'payments'], {
+      env: { ...env, AWS_ENDPOINT_URL: silent.url },
+    })
+    await screen.until(/^Working/)
+    screen.type('\x03')
+    await screen.ended
+    expect(screen.text()).not.toContain('Working')
   })
 
   test("a plugin in the home folder isn't loaded", async () => {

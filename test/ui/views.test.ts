@@ -8,15 +8,15 @@ import { exitCodeOf, renderError, renderHints, reportOf } from '../../src/ui/err
 import { Progress } from '../../src/ui/progress.js'
 import { canRedraw, formatFor, paint } from '../../src/ui/style.js'
 import { renderTable } from '../../src/ui/table.js'
-import { questionOf, renderPlan } from '../../src/ui/views/plan.js'
+import { headlineOf, questionOf, renderPlan } from '../../src/ui/views/plan.js'
 import { renderPausedChange } from '../../src/ui/views/results.js'
 import { renderStatus } from '../../src/ui/views/status.js'
 import { renderStatusPage } from '../../src/ui/views/status-page.js'
 import { errorOf } from '../helpers/errors.js'
 import { projectPath } from '../helpers/project.js'
 import { expectScreen } from '../helpers/screens.js'
-import { AP, EU } from '../world/layout.js'
-import { World } from '../world/world.js'
+import { AP, B, EU } from '../world/layout.js'
+import { rotated, World } from '../world/world.js'
 
 const TERMINAL = { isTTY: true, columns: 80 }
 
@@ -44,13 +44,24 @@ describe('screens', () => {
     expectScreen('plan-obstacles.txt', renderPlan(lastPlan(world), world.settings))
   })
 
-  test("the question before a takeover says that the other run's hook may finish", async () => {
-    const world = new World()
+  test("each plan's first line names its action, and a takeover has its own question", async () => {
+    const world = new World({ hooks: true })
+    const dryRun = { confirm: async (plan: PlanSummary) => !(await world.confirm(plan)) }
+    await world.change('repair')
+    await world.change('repair', { restart: true })
     world.calls.at({ name: 'setPassword', region: EU }, 'kill-after')
     await world.startChange('rotate').stopped()
-    expect(questionOf(lastPlan(world))).not.toContain('hook')
-    await world.change('repair', { asksPerson: true })
-    expect(questionOf(lastPlan(world))).toContain('hook may still finish')
+    for (const action of ['repair', 'rollback', 'failover'] as const)
+      await world.change(action, { ...dryRun, asksPerson: true })
+    await world.change('repair', { ...dryRun, asksPerson: true, leavesPending: true })
+    const lines = world.plans.map((plan) => `${headlineOf(plan)}\n  ${questionOf(plan)}`)
+    expectScreen('plan-headlines.txt', lines.join('\n'))
+  })
+
+  test("the status doesn't count an HSM as verified that has joined since", async () => {
+    const world = await rotated()
+    world.hsms.add(B)
+    expectScreen('status-joined.txt', renderStatus(await world.run(readStatus)))
   })
 
   test('the status and the report show a Region that is behind, and the history', async () => {

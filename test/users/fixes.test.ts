@@ -1,4 +1,5 @@
 import { existsSync } from 'node:fs'
+import { appendFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { afterAll, afterEach, describe, expect, jest, test } from '@jest/globals'
 import { Secret } from '../../src/common/secret.js'
@@ -75,6 +76,17 @@ describe('users list', () => {
     expect(await wrongHsms()).toEqual([])
   })
 
+  test('its command unlocks the alternating user that applications have switched away from', async () => {
+    await start(CLI, {})
+    await lockstep(`init main --user app,batch ${CLUSTERS}`)
+    await appendFile('lockstep.yaml', '    alternate: true\n')
+    await lockstep('rotate start --current-password prompt')
+    await fleet.fault('failures', '--user=CU:app', '--count=5', `--region=${EU}`)
+    await paste(await lockstep('users list'))
+    const { hsms } = await fleet.state()
+    expect(hsms.flatMap(({ users }) => users).filter(({ locked }) => locked)).toEqual([])
+  })
+
   test.each([
     ['cmu', CMU],
     ['cloudhsm-cli', CLI],
@@ -127,12 +139,16 @@ describe('check --current-password after init', () => {
     expect(await wrongHsms()).toEqual([])
   })
 
-  test("after a wrong passphrase, check can't tell, and blames no Region", async () => {
+  test('a wrong passphrase is asked for again, and after three it is reported once', async () => {
     await start(CMU, {})
     await lockstep(`init main --user app ${CLUSTERS}`)
     await lockstep('repair --current-password prompt')
     askSecret.mockResolvedValueOnce(new Secret('TEST-mistyped'))
-    expect((await run('check')).exitCode).toBe(3)
+    expect((await run('check')).exitCode).toBe(0)
+    for (let tries = 0; tries < 3; tries++)
+      askSecret.mockResolvedValueOnce(new Secret('TEST-mistyped'))
+    const { exitCode, stdout, stderr } = await run('status')
+    expect([exitCode, stdout, stderr.match(/Error/g)?.length]).toEqual([3, '', 1])
   })
 
   test('after a typo, the last command only checks again', async () => {
@@ -143,6 +159,14 @@ describe('check --current-password after init', () => {
       'main is ready',
     )
   })
+})
+
+test("users sync takes AWS's user ID and server IDs", async () => {
+  await start(CMU, { 1: [CHANGED] })
+  await lockstep(`config generate ${CLUSTERS} --out merged.cfg`)
+  process.env['LOCKSTEP_CMU_CONFIG'] = join(fleet.dir, 'merged.cfg')
+  await lockstep(`users sync ${CLUSTERS} --user 4 --from 0 --to 1`)
+  expect(await wrongHsms()).toEqual([])
 })
 
 test('clusters list suggests no init for the clusters of lockstep.yaml', async () => {
@@ -171,7 +195,9 @@ async function answer(question: string): Promise<Secret> {
 
 /** Runs a command, and returns its screen. It throws unless the command did its work. */
 async function lockstep(line: string): Promise<string> {
-  const { exitCode, stdout, stderr } = await run(line.replace(/^(users|rotate|clusters) /, '$1:'))
+  const { exitCode, stdout, stderr } = await run(
+    line.replace(/^(users|rotate|clusters|config) /, '$1:'),
+  )
   if (exitCode !== 0 && exitCode !== 6) throw new Error(stdout + stderr)
   return stdout.trimEnd()
 }

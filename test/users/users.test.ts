@@ -1,5 +1,6 @@
 import { describe, expect, test } from '@jest/globals'
 import { Secret } from '../../src/common/secret.js'
+import { PROMPT } from '../../src/family/password-source.js'
 import { renderSyncPlan, renderSyncResult, renderUsers } from '../../src/ui/views/users.js'
 import { openClones } from '../../src/users/clones.js'
 import { listUsers } from '../../src/users/list-users.js'
@@ -8,6 +9,7 @@ import { errorOf } from '../helpers/errors.js'
 import { expectScreen } from '../helpers/screens.js'
 import {
   ADMIN,
+  ADMIN_PASSWORD,
   AP,
   B,
   EU,
@@ -97,7 +99,8 @@ describe('users sync', () => {
   })
 
   test.each<[string, Partial<SyncRequest>, string]>([
-    ["AWS KMS's user", { user: { type: 'CU', name: 'KMSuser' } }, 'USER_NOT_ROTATABLE'],
+    ["AWS's own user", { user: 2 }, 'USER_NOT_ROTATABLE'],
+    ['an ID that no user has', { user: 9 }, 'USER_NOT_FOUND'],
     ['the acting admin', { user: { type: 'CO', name: 'Admin' } }, 'USER_NOT_ROTATABLE'],
     ['a mistyped user', { user: { type: 'CU', name: 'app_bach' } }, 'USER_NOT_FOUND'],
     ['a server ID', { to: ['2'] }, 'USAGE'],
@@ -163,7 +166,7 @@ describe('users sync', () => {
     expect(await refusal(world, { confirm })).toBe('IN_USE')
   })
 
-  test("a wrong admin's password costs one failed login, until a person tries again", async () => {
+  test("a wrong admin's password costs one failed login, until a person types the password", async () => {
     const world = newWorld()
     for (const region of [US, EU, AP])
       world.cloud.send(region, 'CreateSecret', { Name: 'wrong', SecretString: BY_HAND.reveal() })
@@ -173,7 +176,8 @@ describe('users sync', () => {
     expect(await refusal(world, { adminPasswords })).toBe('ADMIN_REFUSED')
     expect(await refusal(world, { adminPasswords })).toBe('ADMIN_REFUSED')
     expect(world.calls.matching({ name: 'login' })).toHaveLength(1)
-    expect((await sync(world, { asksPerson: true })).plan.notes).toHaveLength(1)
+    world.typed.push(ADMIN_PASSWORD)
+    await sync(world, { adminPasswords: [{ clusterId: null, source: PROMPT }] })
     expect((await sync(world)).outcome).toBe('done')
   })
 

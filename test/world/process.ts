@@ -2,6 +2,7 @@ import { setMaxListeners } from 'node:events'
 import type { Clock } from '../../src/common/clock.js'
 import { LockstepError } from '../../src/common/errors.js'
 import type { Operator, RunEvent } from '../../src/common/operator.js'
+import type { Secret } from '../../src/common/secret.js'
 import type { Call, Calls, Subject } from './calls.js'
 import type { VirtualTime } from './virtual-time.js'
 
@@ -19,12 +20,16 @@ export class Process<Result = unknown> implements Clock, Operator {
   readonly signal: AbortSignal = this.#interrupt.signal
   readonly #frozen: (() => void)[] = []
 
-  /** @param skewMs how far its host's clock is ahead */
+  /**
+   * @param skewMs how far its host's clock is ahead
+   * @param typed what a person types at the next prompts
+   */
   constructor(
     readonly pid: number,
     private readonly time: VirtualTime,
     private readonly calls: Calls,
     private readonly skewMs: number,
+    private readonly typed: Secret[],
   ) {
     setMaxListeners(0, this.signal)
   }
@@ -88,7 +93,9 @@ export class Process<Result = unknown> implements Clock, Operator {
     this.onEvent(event)
   }
 
-  async askSecret(question: string): Promise<never> {
+  async askSecret(question: string): Promise<Secret> {
+    const answer = this.typed.shift()
+    if (answer !== undefined) return answer
     throw new LockstepError('USAGE', `there is no terminal to ask: ${question}`)
   }
 

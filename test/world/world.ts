@@ -63,6 +63,8 @@ export class World {
   readonly plans: PlanSummary[] = []
   /** The hooks that have run, such as `before-change us-east-1,eu-west-1`. */
   readonly hooks: string[] = []
+  /** What a person types at the next prompts. If it's empty, there is no terminal. */
+  readonly typed: Secret[] = []
   /** How long a signer takes to answer. */
   signingMs = (_name: string): number => 0
   /** What the commands of `sourceOf` print. */
@@ -85,7 +87,7 @@ export class World {
   /** Starts a command on some host. It goes on whenever time passes. */
   start<Result>(command: Command<Result>, options: RunOptions = {}): Process<Result> {
     const pid = this.processes.length + 1
-    const process = new Process<Result>(pid, this.time, this.calls, options.skewMs ?? 0)
+    const process = new Process<Result>(pid, this.time, this.calls, options.skewMs ?? 0, this.typed)
     this.processes.push(process)
     const family = openFamily(this.settings, process, {
       ...options,

@@ -1,4 +1,3 @@
-import { openAws } from '../../aws/open-aws.js'
 import { searchProfiles } from '../../clusters/discover.js'
 import { EXIT, LockstepError, orError, tryOrNull } from '../../common/errors.js'
 import { BaseCommand } from '../../ui/base-command.js'
@@ -21,7 +20,7 @@ export default class ClustersList extends BaseCommand {
 
   async run() {
     const { flags } = await this.parse(ClustersList)
-    const discovery = await searchProfiles(openAws(this.operator), {
+    const discovery = await searchProfiles(this.aws, {
       profiles: flags.profile,
       regions: flags.region,
     })

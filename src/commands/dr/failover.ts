@@ -1,14 +1,20 @@
-import { type Failover, failOver } from '../../dr/failover.js'
-import { ChangeCommand, type ChangeOutput, EXIT_CODES } from '../../ui/change-command.js'
-import { exitCodeOf } from '../../ui/errors.js'
-import { changeFlags, familyArg, regionFlag } from '../../ui/flags.js'
-import { renderFailover, renderRemainingRegion, renderVerdict } from '../../ui/views/failover.js'
+import { withSuffix } from '../../common/files.js'
+import { shellWord } from '../../common/text.js'
+import { failOverAll, type RemainingRegion } from '../../dr/failover.js'
+import type { DrillRecord } from '../../dr/record.js'
+import { DrillCommand } from '../../ui/drill-command.js'
+import { drillFlags, familyArg, regionFlag } from '../../ui/flags.js'
+import { marks } from '../../ui/style.js'
+import { renderFailovers, verdictOnRemaining } from '../../ui/views/failover.js'
 
-export default class FailOver extends ChangeCommand {
+export default class FailOver extends DrillCommand {
   static override summary = 'Find out which Regions work without a lost one, and repair the others.'
   static override description =
-    "It never calls the lost Region, and usually changes nothing. For a cold Region, it prints AWS's commands that start it. It moves no traffic."
-  static override examples = ['lockstep dr failover payments --lost us-east-1']
+    "It never calls the lost Region, and usually changes nothing. If you need a Region without HSMs, it prints AWS's commands that start it. It doesn't move your traffic."
+  static override examples = [
+    'lockstep dr failover payments --lost us-east-1',
+    'lockstep dr failover --all --lost us-east-1 --reason DR-2027-Q1 --out drill.html',
+  ]
   static override args = { family: familyArg }
   static override flags = {
     lost: regionFlag({
@@ -17,32 +23,26 @@ export default class FailOver extends ChangeCommand {
       delimiter: ',',
       required: true,
     }),
-    ...changeFlags,
+    ...drillFlags,
   }
 
-  async run(): Promise<Failover | ChangeOutput> {
+  async run(): Promise<DrillRecord> {
     const { args, flags } = await this.parse(FailOver)
-    const { family, request } = await this.prepareChange(args.family, flags)
-    const failover = await failOver(family, {
-      ...request,
-      lost: flags.lost,
-      onRegion: (region) => this.operator.note(renderRemainingRegion(region)),
+    const { lost, all, reason, out, file, verbose } = flags
+    const failback = ['lockstep dr failback', all ? '--all' : args.family]
+    if (reason) failback.push('--reason', shellWord(reason))
+    if (out) failback.push('--out', shellWord(withSuffix(out, '-failback')))
+    if (file) failback.push('--file', shellWord(file))
+    const commands = { again: this.rerun() ?? '', failback: failback.filter(Boolean).join(' ') }
+
+    const onRegion = (region: RemainingRegion, family: string) => {
+      const { tone, text } = verdictOnRemaining(region)
+      this.operator.note(`${marks()[tone]} ${all ? `${family}: ` : ''}${text}`)
+      this.recordStep(family, text)
+    }
+    return this.drill('failover', args.family, flags, {
+      run: (families, request) => failOverAll(families, { ...request, lost, onRegion }),
+      render: (failovers) => renderFailovers(failovers, commands, verbose),
     })
-    const { change, error } = failover
-    if (change?.outcome === 'declined') return this.finishChange(change)
-
-    await this.operator.endProgress()
-    this.operator.note('')
-    this.log(renderFailover(failover))
-    const outcome = outcomeOf(failover)
-    const lines = [...renderVerdict(failover), ...(error ? [error.message] : [])]
-    this.outbox.send({ outcome, code: error?.code ?? null, lines })
-    process.exitCode = outcome === 'failed' ? exitCodeOf(error) : EXIT_CODES[outcome]
-    return failover
   }
-}
-
-function outcomeOf({ done, change, error }: Failover): 'done' | 'partial' | 'failed' | 'paused' {
-  if (error === null) return done ? 'done' : 'partial'
-  return change === null ? 'failed' : 'paused'
 }

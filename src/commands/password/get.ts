@@ -12,7 +12,7 @@ import {
 export default class GetPassword extends BaseCommand {
   static override summary = "Write a user's password to a file, or to a command's stdin."
   static override description =
-    "It reads one Region's state, and never prints the password. In a hook, it delivers the password that is being set."
+    "You get the password that applications in one Region should use. It's never printed. In a hook, you get the password that is being set."
   static override examples = [
     'lockstep password get payments --to file:app-password',
     "lockstep password get payments --region eu-west-1 --to 'command:./store-password'",
@@ -30,7 +30,7 @@ export default class GetPassword extends BaseCommand {
     user: Flags.string({ summary: 'Choose this user, if there are several', helpValue: 'NAME' }),
     region: regionFlag({ summary: "Read this Region's state; by default the source's" }),
     generation: Flags.string({
-      summary: 'Deliver this password instead of the served one; status --json has the IDs',
+      summary: 'Deliver the password with this ID, which status --json shows',
       helpValue: 'ID',
     }),
     admin: Flags.boolean({ summary: "Deliver the admin's password, from admin-state" }),

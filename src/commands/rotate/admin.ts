@@ -17,7 +17,10 @@ export default class Admin extends ChangeCommand {
 
   async run(): Promise<ChangeOutput> {
     const { args, flags } = await this.parse(Admin)
-    const { family, request } = await this.prepareChange(args.family, { ...flags, skip: [] })
-    return this.finishChange(await rotateAdmins(family, { ...request, reason: flags.reason }))
+    const { families, request } = await this.prepareChange(args.family, { ...flags, skip: [] })
+    const { reason } = flags
+    return this.finishChange(
+      await families.only((family) => rotateAdmins(family, { ...request, reason })),
+    )
   }
 }

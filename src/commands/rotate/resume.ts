@@ -4,7 +4,7 @@ import { changeFlags, familyArg, pauseBeforeFlag } from '../../ui/flags.js'
 export default class Resume extends ChangeCommand {
   static override summary = 'Finish a change that has paused or was killed.'
   static override description =
-    'It sets the wanted password on every cluster again, and makes no new one.'
+    "It sets the password of that change on every cluster, and doesn't generate another one."
   static override examples = [
     'lockstep rotate resume payments',
     'lockstep rotate resume payments --pause-before ap-southeast-2',

@@ -1,10 +1,9 @@
 import { Flags, type Interfaces } from '@oclif/core'
-import { EXIT, LockstepError } from '../../common/errors.js'
+import { LockstepError } from '../../common/errors.js'
 import type { PlanSummary } from '../../rotation/change.js'
 import { type FamilyResult, rotateAll } from '../../rotation/rotate-all.js'
 import { type IdleResult, rotateIfDue } from '../../rotation/schedule.js'
-import { ChangeCommand, type ChangeOutput, EXIT_CODES } from '../../ui/change-command.js'
-import { exitCodeOf } from '../../ui/errors.js'
+import { ChangeCommand, type ChangeOutput } from '../../ui/change-command.js'
 import {
   changeFlags,
   currentPasswordFlag,
@@ -13,7 +12,7 @@ import {
   reasonFlag,
   userPasswordFlag,
 } from '../../ui/flags.js'
-import { renderPlan } from '../../ui/views/plan.js'
+import { hasTerminal } from '../../ui/prompts.js'
 import { noticeOf, renderIdle, renderResults } from '../../ui/views/results.js'
 
 type StartFlags = Interfaces.InferredFlags<typeof Start.flags>
@@ -27,12 +26,10 @@ interface AllOutput {
 /** These flags are a person's decision about one rotation, so nothing may repeat them. */
 const FOR_ONE_ROTATION = ['new-password', 'current-password', 'pause-before', 'retry', 'take-over']
 
-const WORST_FIRST = [EXIT.paused, EXIT.usage, EXIT.nothingChanged, EXIT.doneWithIssues, EXIT.inUse]
-
 export default class Start extends ChangeCommand {
   static override summary = "Change the passwords of a family's users on every HSM."
   static override description =
-    'It shows the plan and asks. Then it stores the new password, and sets, verifies and publishes it in stages. With a secret, each Region is a stage, and the others keep working meanwhile.'
+    'It shows its plan, and asks. Then it stores a new password, sets it on the HSMs, and verifies it by a login. If your applications read a secret, it changes one Region at a time, and the others keep working.'
   static override examples = [
     'lockstep rotate start payments',
     'lockstep rotate start payments --dry-run',
@@ -44,12 +41,12 @@ export default class Start extends ChangeCommand {
   static override flags = {
     ...changeFlags,
     due: Flags.boolean({
-      summary: 'Rotate only if "every" has passed, or finish what a job began',
+      summary: 'For a scheduled job: rotate only if the password is older than "every"',
       relationships: [{ type: 'none', flags: FOR_ONE_ROTATION }],
     }),
     all: Flags.boolean({
-      summary: 'Take every family; needs --yes or --dry-run',
-      relationships: [{ type: 'none', flags: [...FOR_ONE_ROTATION, 'admin-password'] }],
+      summary: 'Rotate every family; needs --yes or --dry-run',
+      relationships: [{ type: 'none', flags: FOR_ONE_ROTATION }],
     }),
     'new-password': userPasswordFlag({
       summary: 'Read the new password from here instead of generating it, e.g. prompt',
@@ -60,14 +57,16 @@ export default class Start extends ChangeCommand {
     reason: reasonFlag,
   }
 
+  #isRepeated = false
+
   async run(): Promise<ChangeOutput | IdleResult | AllOutput> {
     const { args, flags } = await this.parse(Start)
-    if (flags.all && args.family)
-      throw new LockstepError('USAGE', "--all can't be used with a family's name")
-    if (flags.all) return this.#rotateAll(flags)
+    this.#isRepeated = flags.all || flags.due
+    if (flags.all) return this.#rotateAll(args.family, flags)
     if (flags.due) return this.#rotateIfDue(args.family, flags)
     return this.change(args.family, flags, {
       action: 'rotate',
+      asksForCurrent: hasTerminal(),
       newPasswords: flags['new-password'],
       currentPasswords: flags['current-password'],
       pauseBefore: flags['pause-before'],
@@ -75,51 +74,40 @@ export default class Start extends ChangeCommand {
     })
   }
 
+  protected override rerun(flag?: string): string | null {
+    const isRefused = this.#isRepeated && FOR_ONE_ROTATION.some((name) => flag === `--${name}`)
+    return isRefused ? null : super.rerun(flag)
+  }
+
   async #rotateIfDue(
     name: string | undefined,
     flags: StartFlags,
   ): Promise<ChangeOutput | IdleResult> {
-    const { family, request } = await this.prepareChange(name, flags)
-    const result = await rotateIfDue(family, { ...request, reason: flags.reason })
+    const { families, request } = await this.prepareChange(name, flags)
+    const job = { ...request, reason: flags.reason }
+    const result = await families.only((family, skip) => rotateIfDue(family, { ...job, skip }))
     if (!('reason' in result)) return this.finishChange(result)
     this.log(renderIdle(result))
     this.outbox.send(noticeOf(result))
-    process.exitCode = EXIT_CODES[result.outcome]
+    this.exitWithWorst([result])
     return result
   }
 
-  async #rotateAll(flags: StartFlags): Promise<AllOutput> {
-    const { due, skip, reason, yes, 'dry-run': isDryRun } = flags
+  async #rotateAll(name: string | undefined, flags: StartFlags): Promise<AllOutput> {
+    const { due, reason, yes, 'dry-run': isDryRun } = flags
     if (!yes && !isDryRun) throw new LockstepError('USAGE', '--all needs --yes or --dry-run')
-    const file = await this.readSettings()
-    const plans: PlanSummary[] = []
-    const families = await rotateAll(
-      file.names,
-      async (name) => {
-        const family = await this.openFamily(name, {}, this.operator.forFamily(name))
-        this.outbox.open(family, flags)
-        return family
-      },
-      {
-        due,
-        skip,
-        reason,
-        confirm: async (plan) => {
-          const screen = `${renderPlan(plan, file.family(plan.family), flags.verbose)}\n`
-          plans.push(plan)
-          if (isDryRun) this.log(screen)
-          else this.operator.note(screen)
-          return !isDryRun
-        },
-        onEnd: (result) => this.outbox.send(noticeOf(result), result.family),
-      },
-    )
+    const { families: chosen, request } = await this.prepareChange(name, flags)
+    const families = await rotateAll(chosen, {
+      due,
+      reason,
+      asksForCurrent: hasTerminal(),
+      confirm: request.confirm,
+      onEnd: (result) => this.outbox.send(noticeOf(result), result.family),
+    })
+    await this.operator.endProgress()
     if (this.operator.progress.hasBegun) this.operator.note('')
     this.log(renderResults(families))
-    const codes = families.map(({ outcome, error }) =>
-      outcome === 'failed' ? exitCodeOf(error) : EXIT_CODES[outcome],
-    )
-    process.exitCode = WORST_FIRST.find((code) => codes.includes(code)) ?? EXIT.done
-    return isDryRun ? { families, plans } : { families }
+    this.exitWithWorst(families)
+    return isDryRun ? { families, plans: this.dryRunPlans } : { families }
   }
 }

@@ -16,36 +16,46 @@ import { renderSyncPlan, renderSyncResult } from '../../ui/views/users.js'
 import { openClones } from '../../users/clones.js'
 import { type SyncPlan, type SyncResult, syncUser } from '../../users/sync-user.js'
 
-const userFlag = Flags.custom<HsmUserRef>({
+const userFlag = Flags.custom<HsmUserRef | number>({
+  helpValue: 'NAME|ID',
+  parse: async (text) => (/^\d{1,5}$/.test(text) ? Number(text) : parseUser(text)),
+})
+
+const adminFlag = Flags.custom<HsmUserRef>({
   helpValue: 'NAME',
-  async parse(text) {
-    const user = readUserRef(text)
-    if (user !== null) return user
-    throw new LockstepError('USAGE', 'expected a user, such as app_crypto or CO:admin')
-  },
+  parse: async (text) => ({ type: 'CO', name: parseUser(text).name }),
 })
 
 export default class UsersSync extends ClustersCommand {
-  static override summary = 'Replicate one user, with whatever password it has, to other HSMs.'
+  static override summary =
+    "Copy one user, with whatever password it has, to other HSMs (AWS's syncUser)."
   static override description =
-    "It runs CMU's syncUser, which also overwrites, or CloudHSM CLI's user replicate, which creates. It needs no lockstep.yaml. A PLACE is a Region or a cluster, and with CMU also an HSM, or its server ID in this host's client config. If lockstep has the user's password, use lockstep repair."
+    "With CMU, it runs syncUser, which creates or overwrites the user. With CloudHSM CLI, it runs user replicate, which only creates it, and works on whole clusters. Server IDs are those of this host's client config. You don't need a lockstep.yaml. If lockstep has stored the user's password, use lockstep repair instead."
   static override examples = [
+    'lockstep users sync --user 6 --from 0 --to 1',
     'lockstep users sync payments --user app_batch --from us-east-1',
     'lockstep users sync --cluster cluster-aaaaaaaaaaa --user app_batch --from us-east-1 --to hsm-bbbbbbbbbbb',
   ]
   static override args = { family: familyArg }
   static override flags = {
     ...clusterFlags,
-    user: userFlag({ summary: 'Replicate this user; CO:NAME for an admin', required: true }),
-    from: Flags.string({ summary: 'Replicate it from here', helpValue: 'PLACE', required: true }),
+    user: userFlag({
+      summary: 'Copy this user: its name, CO:NAME for an admin, or with CMU its user ID',
+      required: true,
+    }),
+    from: Flags.string({
+      summary: 'Copy the user from this Region, cluster, HSM or server ID',
+      helpValue: 'PLACE',
+      required: true,
+    }),
     to: Flags.string({
-      summary: 'Replicate it to here; by default everywhere else',
+      summary: 'Copy the user to this place; by default to all others',
       helpValue: 'PLACE',
       multiple: true,
       multipleNonGreedy: true,
       delimiter: ',',
     }),
-    admin: userFlag({ summary: "Log in as this admin; by default the family's, or admin" }),
+    admin: adminFlag({ summary: "Log in as this admin; by default the family's, or admin" }),
     'admin-password': adminPasswordFlag,
     yes: yesFlag,
     'dry-run': dryRunFlag,
@@ -65,26 +75,30 @@ export default class UsersSync extends ClustersCommand {
       user: flags.user,
       from: flags.from,
       to: flags.to,
-      admin: flags.admin && { type: 'CO', name: flags.admin.name },
+      admin: flags.admin,
       adminPasswords,
-      asksPerson: !flags.yes,
       confirm: async (plan) => {
         if (flags['dry-run']) return false
         this.operator.note(renderSyncPlan(plan), '')
-        return flags.yes || this.operator.askYesNo('Replicate the user?')
+        return flags.yes || this.operator.askYesNo('Copy the user?')
       },
     })
     if (flags['dry-run']) {
       this.log(renderSyncPlan(result.plan))
       return { plan: result.plan }
     }
-    if (result.outcome === 'declined')
-      throw new LockstepError('INTERRUPTED', 'canceled; nothing has changed')
-    this.log(renderSyncResult(result))
+    if (result.outcome === 'declined') this.cancel()
+    else this.log(renderSyncResult(result))
     if (result.error !== null) {
       this.operator.note(renderError(result.error))
       process.exitCode = EXIT.doneWithIssues
     }
     return result
   }
+}
+
+function parseUser(text: string): HsmUserRef {
+  const user = readUserRef(text)
+  if (user !== null) return user
+  throw new LockstepError('USAGE', 'expected a user, such as app_crypto or CO:admin')
 }

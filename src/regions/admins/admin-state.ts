@@ -15,6 +15,11 @@ export interface ClusterWithState extends AdminCluster {
   readonly state: StoredState | null
 }
 
+/** An admin's login. If a person has typed it, it may be tried although it was refused. */
+export interface AdminLogin extends Login {
+  readonly isTyped?: boolean
+}
+
 /** @throws {LockstepError} `SETTINGS_INVALID` unless the family has `admin-state` */
 export function requireAdmins({ admins, settings }: OpenFamily): OpenFamily {
   if (admins) return admins
@@ -63,13 +68,14 @@ export async function* adminLogins(
   family: OpenFamily,
   cluster: AdminCluster,
   adminState: StoredState | null,
-): AsyncGenerator<Login> {
-  const { admin, clusterId } = cluster
+): AsyncGenerator<AdminLogin> {
+  const { admin: user, clusterId } = cluster
+  const { admins } = family
+  const isTyped = family.asksForAdminPassword(cluster)
   if (family.wasGivenAdminPassword(clusterId))
-    yield { user: admin, password: await family.readAdminPassword(cluster) }
-  if (adminState)
-    yield* knownLogins(adminState.document, clusterId, family.admins?.settings.users ?? [])
-  yield { user: admin, password: await family.readAdminPassword(cluster) }
+    yield { user, password: await family.readAdminPassword(cluster), isTyped }
+  if (adminState) yield* knownLogins(adminState.document, clusterId, admins?.settings.users ?? [])
+  yield { user, password: await family.readAdminPassword(cluster), isTyped }
 }
 
 /** Returns the passwords that a state knows these admins to have on a cluster. */

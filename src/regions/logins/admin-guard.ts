@@ -1,11 +1,10 @@
 import { showCluster } from '../../clusters/cluster.js'
 import { cached } from '../../common/cached.js'
 import { LockstepError, orError } from '../../common/errors.js'
-import { userKey } from '../../common/hsm-user.js'
-import type { ClusterId } from '../../common/ids.js'
-import type { Operator } from '../../common/operator.js'
+import { sameUser, userKey } from '../../common/hsm-user.js'
+import { type Operator, rerunHints } from '../../common/operator.js'
 import type { Login } from '../../common/password.js'
-import { Secret } from '../../common/secret.js'
+import type { Secret } from '../../common/secret.js'
 import type { OpenFamily } from '../../family/family.js'
 import { asksForPassphrase } from '../../family/settings.js'
 import { type HsmSession, readListings } from '../../hsm/hsm-client.js'
@@ -13,33 +12,46 @@ import { listedFault } from '../../hsm/listed-users.js'
 import type { Target } from '../../hsm/target.js'
 import { setRefused, wasRefused } from '../../state/document.js'
 import type { StoredState } from '../../state/stored-state.js'
-import { adminLogins, type ClusterWithState, readAdminState } from '../admins/admin-state.js'
+import {
+  type AdminLogin,
+  adminLogins,
+  type ClusterWithState,
+  readAdminState,
+} from '../admins/admin-state.js'
 import { readValidState } from '../region.js'
 import { includesLogin } from '../slots.js'
-import { logIn, refusedError, remember } from './login.js'
-
-/** The users' state must never have an admin's password, so this word stands for a refused one. */
-const STAND_IN = new Secret('other')
-
-const ADMIN_HINTS = [
-  "A few more failed logins would lock the admin, so lockstep doesn't try again by itself.",
-  'Correct admin-password, and add --retry. A change also takes --admin-password prompt.',
-]
+import { logIn, refusedError, remember, STAND_IN } from './login.js'
 
 /** What an admin's login needs to know of a cluster, which needn't belong to a family. */
 interface AdminScope extends ClusterWithState {
   readonly targets: readonly Target[]
 }
 
+/** `users sync` may run without a family. */
+interface Run {
+  readonly family: OpenFamily | null
+  readonly operator: Operator
+}
+
 /** Makes the admins' logins of one run, as `LoginGuard` makes the users'. They stay logged in. */
 export class AdminGuard {
-  /** What this run has seen refused, which even `retry` doesn't allow again. */
-  readonly #refused = new Map<ClusterId, Login[]>()
-
   constructor(
     private readonly family: OpenFamily,
     private readonly retry: boolean,
   ) {}
+
+  /**
+   * Checks that the admin's password may be tried, if there is no `admin-state`.
+   * @throws {LockstepError} `ADMIN_REFUSED`
+   */
+  requireAllowed(cluster: AdminScope): void {
+    const { family } = this
+    const isTyped = family.asksForAdminPassword(cluster)
+    const refused = family.refusedAdmins.get(cluster.clusterId) ?? []
+    const hasJustFailed = refused.some(({ user }) => sameUser(user, cluster.admin))
+    if (hasJustFailed || (isAdminRefused(cluster) && !this.retry && !isTyped))
+      throw adminRefusedError({ family, operator: family.operator }, cluster, isTyped)
+  }
 
   /**
    * Logs an admin in on these targets, and returns which. With `admin-state`, that is the first of
@@ -50,12 +62,11 @@ export class AdminGuard {
     const { family } = this
     const adminState = await readAdminState(family, cluster)
     if (adminState === null) {
-      if (!this.retry) requireNoAdminRefusal(cluster)
+      this.requireAllowed(cluster)
       const password = await family.readAdminPassword(cluster)
-      await sendAdminLogins({ family, operator: family.operator }, session, cluster, {
-        targets,
-        password,
-      })
+      const isTyped = family.asksForAdminPassword(cluster)
+      const run = { family, operator: family.operator }
+      await sendAdminLogins(run, session, cluster, { targets, password, isTyped })
       return { user: cluster.admin, password }
     }
 
@@ -86,13 +97,14 @@ export class AdminGuard {
     session: HsmSession,
     cluster: AdminScope,
     targets: readonly Target[],
-    login: Login,
+    login: AdminLogin,
     adminState: StoredState,
   ): Promise<boolean> {
     const { clusterId } = cluster
-    const refused = cached(this.#refused, clusterId, () => [])
+    const refused = cached(this.family.refusedAdmins, clusterId, () => [])
     const isRemembered = wasRefused(adminState.document, clusterId, login)
-    if (includesLogin(refused, login) || (isRemembered && !this.retry)) return false
+    if (includesLogin(refused, login) || (isRemembered && !this.retry && !login.isTyped))
+      return false
 
     const refusing = await logInEach(this.family.operator, session, targets, login)
     if (refusing) {
@@ -112,22 +124,27 @@ export class AdminGuard {
 }
 
 /**
- * Logs a cluster's admin in on these targets. The state remembers a refusal until all targets of the
- * cluster accept the admin.
- * @throws {LockstepError} `ADMIN_REFUSED`, with `hints`
+ * Logs a cluster's admin in on these targets. The state remembers that a stored password was refused,
+ * until all targets of the cluster accept the admin. A typo mustn't block other runs, so it's forgotten.
+ * @throws {LockstepError} `ADMIN_REFUSED`
  */
 export async function sendAdminLogins(
-  { family, operator }: { family: OpenFamily | null; operator: Operator },
+  run: Run,
   session: HsmSession,
   cluster: AdminScope,
-  { targets, password }: { targets: readonly Target[]; password: Secret },
-  hints = ADMIN_HINTS,
+  {
+    targets,
+    password,
+    isTyped,
+  }: { targets: readonly Target[]; password: Secret; isTyped: boolean },
 ): Promise<void> {
+  const { family, operator } = run
   const login = { user: cluster.admin, password }
   const refusing = await logInEach(operator, session, targets, login)
   if (refusing) {
-    await rememberAdmin(family, cluster, true)
-    throw new LockstepError('ADMIN_REFUSED', refusedError(refusing, login).message, { hints })
+    if (family) cached(family.refusedAdmins, cluster.clusterId, () => []).push(login)
+    if (!isTyped) await rememberAdmin(family, cluster, true)
+    throw adminRefusedError(run, cluster, isTyped, refusedError(refusing, login).message)
   }
   if (targets.length === cluster.targets.length) await rememberAdmin(family, cluster, false)
 }
@@ -146,33 +163,59 @@ async function logInEach(
   return null
 }
 
-/** @throws {LockstepError} `ADMIN_REFUSED` if the state remembers that the cluster has refused its admin */
-export function requireNoAdminRefusal(cluster: AdminScope, hints = ADMIN_HINTS): void {
-  const refusal = describeAdminRefusal(cluster)
-  if (refusal) throw new LockstepError('ADMIN_REFUSED', refusal, { hints })
+/** Tells whether the state remembers that a cluster has refused its admin's stored password. */
+export function isAdminRefused({ state, clusterId, admin }: AdminScope): boolean {
+  return (
+    state !== null && wasRefused(state.document, clusterId, { user: admin, password: STAND_IN })
+  )
 }
 
-/** Says that a cluster has refused its admin, or returns null if no state remembers that. */
-export function describeAdminRefusal(cluster: AdminScope): string | null {
-  const { state, clusterId, admin } = cluster
-  const standIn = { user: admin, password: STAND_IN }
-  if (state === null || !wasRefused(state.document, clusterId, standIn)) return null
-  return `${showCluster(cluster)} refused the last login of ${userKey(admin)}`
+/** Says that an earlier login of a cluster's admin was refused. */
+export function describeAdminRefusal(cluster: AdminScope): string {
+  return `${showCluster(cluster)} refused the last login of ${userKey(cluster.admin)}`
+}
+
+/** Returns the error for a refused admin. A person who has typed the password needs no advice on settings. */
+export function adminRefusedError(
+  { family, operator }: Run,
+  cluster: AdminScope,
+  isTyped: boolean,
+  message = describeAdminRefusal(cluster),
+): LockstepError {
+  const warning = "The admin's password is wrong, and about five failed logins lock the admin."
+  if (isTyped) {
+    const hints = [warning, ...rerunHints(operator, 'To type it again')]
+    return new LockstepError('ADMIN_REFUSED', message, { hints })
+  }
+  const scope = family?.wasGivenAdminPassword(cluster.clusterId) ? `${cluster.clusterId}=` : ''
+  const hints = [
+    `${warning} So lockstep won't try the stored password again by itself.`,
+    ...rerunHints(operator, 'To type the password instead', `--admin-password ${scope}prompt`),
+  ]
+  if (family) {
+    const retry =
+      operator.rerun?.('--retry') ?? family.commandLine('check', '--admin-login --retry')
+    hints.push('After you have corrected the stored password, try it once more:', retry)
+  }
+  return new LockstepError('ADMIN_REFUSED', message, { hints })
 }
 
 function noAdminError(family: OpenFamily, cluster: AdminScope): LockstepError {
+  const { operator } = family
+  const flag = `--admin-password ${cluster.clusterId}=`
   return new LockstepError(
     'ADMIN_REFUSED',
-    `${showCluster(cluster)} has refused lockstep's admins`,
+    `${showCluster(cluster)} has refused every admin's password that lockstep has`,
     {
       hints: [
-        "If it was started from a backup, get the admin's password of that time:",
+        "If the cluster was started from a backup, get the admin's password of that time:",
         family.commandLine(
           'password get',
           `--admin --at DATE --region ${cluster.region} --to file:old-admin`,
         ),
-        `Then add --admin-password ${cluster.clusterId}=file:old-admin, or =prompt for one that you know.`,
-        'To try the same passwords again, add --retry. A few more failed logins would lock an admin.',
+        ...rerunHints(operator, 'To use that file', `${flag}file:old-admin`),
+        ...rerunHints(operator, 'To type a password instead', `${flag}prompt`),
+        'To try the same passwords again, add --retry. About five failed logins lock an admin.',
       ],
     },
   )
@@ -187,7 +230,7 @@ async function rememberAdmin(
   cluster: AdminScope,
   isRefused: boolean,
 ): Promise<void> {
-  if (!isRefused && describeAdminRefusal(cluster) === null) return
+  if (!isRefused && !isAdminRefused(cluster)) return
   const { clusterId, region, admin } = cluster
   const standIn = { user: admin, password: STAND_IN }
   await remember(cluster, standIn, isRefused)

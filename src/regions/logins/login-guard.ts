@@ -40,11 +40,15 @@ export class LoginGuard {
   /** A cluster may have thousands of keys, so a run lists each user's only once. */
   readonly #keys = new Map<string, Promise<readonly TokenKey[]>>()
 
-  /** @param retry whether a person allows one more try of the passwords that earlier runs saw refused */
+  /**
+   * @param retry whether a person allows one more try of all passwords that earlier runs saw refused
+   * @param typed has the passwords that a person has just typed, which allows the same for these
+   */
   constructor(
     private readonly family: OpenFamily,
     private readonly sessions: SessionPool,
     private readonly retry: boolean,
+    private readonly typed: readonly Login[] = [],
   ) {
     this.admins = new AdminGuard(family, retry)
   }
@@ -57,8 +61,9 @@ export class LoginGuard {
     )
     if (earlier) return earlier.attempt
 
+    const isAllowed = this.retry || includesLogin(this.typed, login)
     const toTry = cluster.targets.filter(
-      (target) => this.retry || !state || !wasRefusedBy(state.document, whereOf(target), login),
+      (target) => isAllowed || !state || !wasRefusedBy(state.document, whereOf(target), login),
     )
     const accepted: Target[] = []
     const refused: Target[] = []

@@ -3,10 +3,14 @@ import { userKey } from '../../common/hsm-user.js'
 import type { ClusterId } from '../../common/ids.js'
 import type { Operator } from '../../common/operator.js'
 import type { Login } from '../../common/password.js'
+import { Secret } from '../../common/secret.js'
 import type { HsmSession } from '../../hsm/hsm-client.js'
 import { formatWhere, type Target, whereOf } from '../../hsm/target.js'
 import { setRefused, wasRefused } from '../../state/document.js'
 import type { StoredState } from '../../state/stored-state.js'
+
+/** The state remembers the refusal of this word in place of a password that it must not have. */
+export const STAND_IN = new Secret('other')
 
 /** Sends one login, and returns whether it was accepted. The caller must `remember` a refusal. */
 export async function logIn(
@@ -18,16 +22,16 @@ export async function logIn(
   const where = whereOf(target)
   const beforeSend = async () => throwIfInterrupted(operator.signal)
   const answer = await session.login(target, user, password, { beforeSend })
-  if (answer.kind === 'done') return true
-  if (answer.kind !== 'refused' || answer.reason === 'busy') {
+  if (answer.kind !== 'done' && (answer.kind !== 'refused' || answer.reason === 'busy')) {
     // A login that has `failed` ended before the password, although every HSM answers.
     throw new LockstepError(
       answer.kind === 'failed' ? 'UTILITY_FAILED' : 'HSM_UNREACHABLE',
       `${formatWhere(where)} neither accepted nor refused a login\n${answer.text}`,
     )
   }
-  operator.report({ type: 'refused', user: userKey(user), ...where })
-  return false
+  const isAccepted = answer.kind === 'done'
+  operator.report({ type: isAccepted ? 'logged-in' : 'refused', user: userKey(user), ...where })
+  return isAccepted
 }
 
 /** Returns the error for a password that a target should have accepted. */

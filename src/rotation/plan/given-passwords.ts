@@ -9,6 +9,13 @@ import type { UserPasswordSource } from '../change.js'
 export interface UserSource {
   readonly user: HsmUserRef
   readonly source: PasswordSource
+  /** No flag has asked for this prompt, so a person may leave it empty. */
+  readonly mayBeEmpty?: boolean
+}
+
+/** A password of a flag or a prompt. If a person has typed it, it may be tried although it was refused. */
+export interface GivenLogin extends Login {
+  readonly isTyped: boolean
 }
 
 /**
@@ -45,17 +52,13 @@ export async function readLogins(
   sources: readonly UserSource[],
   which: 'current' | 'new',
   region = family.settings.members[0].region,
-): Promise<Login[]> {
-  const logins: Login[] = []
-  for (const { user, source } of sources) {
+): Promise<GivenLogin[]> {
+  const logins: GivenLogin[] = []
+  for (const { user, source, mayBeEmpty = false } of sources) {
     const label = `the ${which} password of ${userKey(user)}`
-    const password = await family.readPassword(source, {
-      label,
-      user,
-      region,
-      isNew: which === 'new',
-    })
-    logins.push({ user, password })
+    const isNew = which === 'new'
+    const password = await family.readPassword(source, { label, user, isNew, mayBeEmpty }, region)
+    if (password.reveal() !== '') logins.push({ user, password, isTyped: source.kind === 'prompt' })
   }
   return logins
 }

@@ -108,17 +108,21 @@ export function unfinishedAdmins(
 export function requireRepairable(family: OpenFamily, current: readonly Login[]): void {
   const [user] = emptySlots(family.settings, current).flat()
   if (user === undefined) return
-  throw new LockstepError('PASSWORD_UNKNOWN', `lockstep has no password of ${userKey(user)} yet`, {
-    hints: adoptionHints(family, user),
-  })
+  throw new LockstepError(
+    'PASSWORD_UNKNOWN',
+    `lockstep doesn't know the password of ${userKey(user)} yet`,
+    {
+      hints: adoptionHints(family, user),
+    },
+  )
 }
 
 /** Names the two ways in which a person can say which password a user should have. */
 export function adoptionHints(family: OpenFamily, user: HsmUserRef): string[] {
   return [
-    'To set the current password on every HSM:',
+    'If you know the password, type it, and lockstep sets it on every HSM:',
     family.commandLine('repair', '--current-password', `${user.name}=prompt`),
-    'To set a new one:',
+    "If you don't, set a new password:",
     family.commandLine('rotate start'),
   ]
 }
@@ -133,7 +137,7 @@ export function requireRollbackTarget(family: OpenFamily, history: History): Gen
     `${settings.name} has no earlier password to roll back to`,
     {
       hints: [
-        'If you know it, set it as a new one:',
+        'If you know the earlier password, set it as the new password:',
         family.commandLine('rotate start', '--new-password', 'prompt', '--take-over'),
       ],
     },

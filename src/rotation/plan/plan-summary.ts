@@ -9,7 +9,7 @@ import { formatWhere, whereOf } from '../../hsm/target.js'
 import { historyOf, readableRegions, servedLogins } from '../../regions/region.js'
 import { emptySlots, includesLogins, loginsOf } from '../../regions/slots.js'
 import { ifRunning } from '../../state/document.js'
-import { generationWith, isKnown, wantedGeneration } from '../../state/history.js'
+import { generationWith, isKnown, isUnfinished, wantedGeneration } from '../../state/history.js'
 import type { PlanSummary, RegionSummary, StageRegion } from '../change.js'
 import { bakeTimeOf, isStopped, mustStop, unfinishedAdmins } from './intent.js'
 import { inFlightOnTaking, safeFrom } from './late-commands.js'
@@ -34,6 +34,8 @@ export async function summarizePlan(plan: Plan): Promise<PlanSummary> {
     utility: plan.sessions.client.utility,
     users: [...new Set(users.map(userKey))],
     password: describePassword(plan),
+    finishes: findFinished(plan, stages.flat()),
+    isFailback: request.leavesPending ?? false,
     regions: settings.regions.map((name) => summarizeRegion(plan, name)),
     stages: stages.map((stage) =>
       stage.map((planned) => summarizeChange(plan, planned, planned === stages[0]?.[0])),
@@ -52,6 +54,14 @@ function describePassword({ request, survey, expected }: Plan): PlanSummary['pas
   if (request.action === 'failover') return 'served'
   const generation = generationWith(historyOf(readableRegions(survey)), expected)
   return generation && expected.length > 0 ? { createdAt: generation.createdAt } : 'current'
+}
+
+function findFinished({ family }: Plan, changed: readonly RegionPlan[]): PlanSummary['finishes'] {
+  const finished = changed.find(({ region: { state }, expected }) => {
+    const wanted = loginsOf(family.settings, wantedGeneration(state.document))
+    return isUnfinished(state.document) && includesLogins(wanted, expected)
+  })
+  return finished?.region.state.document.decisions.at(-1)?.kind ?? null
 }
 
 function summarizeRegion(plan: Plan, name: RegionName): RegionSummary {
@@ -134,7 +144,13 @@ function notesOnWait({ family, request, regions, sessions }: Plan): string[] {
   return [`${note} "${resume}" would finish that run's change without waiting.`]
 }
 
-function notesOnRollback({ family: { settings }, request, survey, current }: Plan): string[] {
+function notesOnRollback({
+  family: { settings },
+  request,
+  survey,
+  current,
+  currentSources,
+}: Plan): string[] {
   const regions = readableRegions(survey)
   if (settings.ofAdmins) {
     return unfinishedAdmins(settings, regions)
@@ -144,11 +160,13 @@ function notesOnRollback({ family: { settings }, request, survey, current }: Pla
   if (request.action !== 'rotate') return []
   if (emptySlots(settings, current).length > 0)
     return [
-      "There is no rollback, because the current password isn't known. To have one, add --current-password prompt.",
+      "You won't be able to roll back, because lockstep doesn't know the current password. To give it, add --current-password.",
     ]
+  if (currentSources.some(({ mayBeEmpty }) => mayBeEmpty))
+    return ["lockstep will ask for the current password. Without it, you can't roll back."]
   const history = historyOf(regions)
   if (current.every((login) => isKnown(history, login))) return []
-  return ['If the source accepts the current password, lockstep keeps it for a rollback.']
+  return ['lockstep tests the current password, and keeps it so that you can roll back.']
 }
 
 function notesOnSigners(regions: readonly RegionPlan[]): string[] {
@@ -159,7 +177,7 @@ function notesOnSigners(regions: readonly RegionPlan[]): string[] {
 function notesOnRegion({ family }: Plan, planned: RegionPlan): string[] {
   const { region, clusters, listings, expected } = planned
   const notes: string[] = []
-  if (region.state.damage) notes.push(`The damaged state in ${region.name} is replaced.`)
+  if (region.state.damage) notes.push(`lockstep will replace its damaged state in ${region.name}.`)
   for (const secret of region.secrets) {
     const outside = secret.describeOutsideReplicas(family.settings)
     if (outside) notes.push(`${outside}.`)
@@ -169,8 +187,8 @@ function notesOnRegion({ family }: Plan, planned: RegionPlan): string[] {
   for (const { user } of expected) {
     const lacking = listings.filter(({ users }) => lacksUser(users, user))
     const where = cutShort(lacking.map(({ target }) => formatWhere(whereOf(target))))
-    const keys = user.type === 'CU' ? ' That gives it no keys.' : ''
-    if (lacking.length > 0) notes.push(`${userKey(user)} is created on ${where}.${keys}`)
+    const keys = user.type === 'CU' ? ' A new user has no keys.' : ''
+    if (lacking.length > 0) notes.push(`lockstep will create ${userKey(user)} on ${where}.${keys}`)
   }
   return notes
 }

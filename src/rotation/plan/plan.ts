@@ -5,11 +5,13 @@ import { allSettled } from '../../common/all-settled.js'
 import { hasCode, LockstepError, orError } from '../../common/errors.js'
 import { sameUser, userKey } from '../../common/hsm-user.js'
 import type { RegionName } from '../../common/ids.js'
+import { rerunHints } from '../../common/operator.js'
 import { generatePassword, type Login } from '../../common/password.js'
 import { formatMinute } from '../../common/text.js'
 import type { FamilySettings, OpenFamily } from '../../family/family.js'
+import { PROMPT } from '../../family/password-source.js'
 import { asksForPassphrase } from '../../family/settings.js'
-import { requireSkippableHsms, skipFlags } from '../../family/skip.js'
+import { requireHsmsLeft, skipFlags } from '../../family/skip.js'
 import type { Need } from '../../hsm/approvals/needs.js'
 import type { Listing } from '../../hsm/hsm-client.js'
 import {
@@ -20,7 +22,7 @@ import {
 } from '../../hsm/listed-users.js'
 import type { SessionPool } from '../../hsm/session-pool.js'
 import { readAdminState } from '../../regions/admins/admin-state.js'
-import { requireNoAdminRefusal } from '../../regions/logins/admin-guard.js'
+import { AdminGuard } from '../../regions/logins/admin-guard.js'
 import {
   damageError,
   historyOf,
@@ -30,7 +32,7 @@ import {
   servedLogins,
 } from '../../regions/region.js'
 import type { ServedSecret } from '../../regions/served-secret.js'
-import { loginsOf } from '../../regions/slots.js'
+import { emptySlots, loginsOf } from '../../regions/slots.js'
 import { availableClusters, type RunningCluster, runningClusters } from '../../regions/targets.js'
 import { type Generation, ifRunning } from '../../state/document.js'
 import { hasUser, isUnfinished, rollbackTarget, wantedGeneration } from '../../state/history.js'
@@ -104,8 +106,7 @@ interface Forecast {
 export async function planChange(input: PlanInput): Promise<Plan> {
   const readable = readableRegions(input.survey)
   const clusters = readable.flatMap((region) => region.clusters)
-  const isComplete = readable.length === input.family.settings.regions.length
-  requireSkippableHsms(clusters, input.request.skip ?? [], { isComplete })
+  requireHsmsLeft(clusters, input.request.skip ?? [])
   requireClones(clusters)
   requireDistinctAddresses(clusters)
 
@@ -150,6 +151,11 @@ function forecastPasswords({ family: { settings }, request, survey }: PlanInput)
   const regions = readableRegions(survey)
   const implied = usersInUse(settings, currentLogins(settings, 'rotate', regions, []))
   const currentSources = matchUsers('--current-password', currentPasswords, settings.users, implied)
+  if (action === 'rotate' && request.asksForCurrent && !settings.ofAdmins) {
+    const known = [...currentSources, ...currentLogins(settings, action, regions, [])]
+    for (const [user] of emptySlots(settings, known))
+      currentSources.push({ user, source: PROMPT, mayBeEmpty: true })
+  }
   const standIns = currentSources.map(({ user }) => ({ user, password: generatePassword() }))
   const current = currentLogins(settings, action, regions, standIns)
   const expected = {
@@ -219,17 +225,18 @@ function requireIdle({ family, request }: PlanInput, { state }: Region): void {
   if (lease && !request.asksPerson && request.action !== 'failover') {
     throw new LockstepError('IN_USE', `${family.settings.name} is in use by ${lease.holder}`, {
       hints: [
-        `If that run was killed, add --take-over, or wait until ${formatMinute(lease.until)}.`,
+        `Wait until that run has ended. If it was killed, it blocks others until ${formatMinute(lease.until)}.`,
+        ...rerunHints(family.operator, 'To take over from it now', '--take-over'),
       ],
     })
   }
   // Otherwise a retried command would make a second password. `rotate admin` finishes its earlier run.
   if (isUnfinished(state.document) && request.action === 'rotate' && !family.settings.ofAdmins) {
-    throw new LockstepError('UNFINISHED_CHANGE', "an earlier change hasn't ended", {
+    throw new LockstepError('UNFINISHED_CHANGE', "an earlier password change isn't finished", {
       hints: [
-        'To finish it:',
+        'To finish that change:',
         family.commandLine('rotate resume'),
-        'To replace it with yet another password, add --take-over.',
+        ...rerunHints(family.operator, 'To start over with yet another password', '--take-over'),
       ],
     })
   }
@@ -243,7 +250,7 @@ async function inspectCluster(
   if (expected.length === 0) return []
   // With `admin-state`, a refusal rules out only that password, and another may be given.
   const adminState = await readAdminState(family, cluster)
-  if (adminState === null && !request.retry) requireNoAdminRefusal(cluster)
+  if (adminState === null) new AdminGuard(family, request.retry ?? false).requireAllowed(cluster)
   const session = await sessions.get('user', cluster.targets)
   const quorum = await session.quorum(cluster.targets[0])
   const listings: Inspection[] = []
@@ -343,5 +350,7 @@ function withSkipHint(
 ): LockstepError {
   const canSkip = survey.size > 1 && !family.settings.ofAdmins
   if (!canSkip || !hasCode(error, 'AWS_UNREACHABLE', 'HSM_UNREACHABLE')) return error
-  return error.withHints(`To go on without ${region}, add --skip ${region}.`)
+  return error.withHints(
+    ...rerunHints(family.operator, `To go on without ${region}`, `--skip ${region}`),
+  )
 }

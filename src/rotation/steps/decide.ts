@@ -3,8 +3,10 @@ import { allSettled } from '../../common/all-settled.js'
 import { LockstepError } from '../../common/errors.js'
 import { userKey } from '../../common/hsm-user.js'
 import type { ClusterId, RegionName } from '../../common/ids.js'
+import { rerunHints } from '../../common/operator.js'
 import type { Login } from '../../common/password.js'
 import type { Target } from '../../hsm/target.js'
+import { remember } from '../../regions/logins/login.js'
 import type { Attempt, LoginGuard } from '../../regions/logins/login-guard.js'
 import { historyOf, type Region, servedLogins } from '../../regions/region.js'
 import { emptySlots, includesLogin, includesLogins, loginsOf } from '../../regions/slots.js'
@@ -19,6 +21,7 @@ import {
   wantedGeneration,
   withDecision,
 } from '../../state/history.js'
+import type { GivenLogin } from '../plan/given-passwords.js'
 import {
   adoptionHints,
   currentLogins,
@@ -38,7 +41,7 @@ import type { Plan, RegionPlan } from '../plan/plan.js'
 
 /** The passwords of `--current-password` and `--new-password`. */
 export interface GivenPasswords {
-  readonly current: readonly Login[]
+  readonly current: readonly GivenLogin[]
   readonly next: readonly Login[]
 }
 
@@ -177,29 +180,21 @@ function storedPrevious(
 function noRollbackError({ family }: Context): LockstepError {
   return new LockstepError(
     'PASSWORD_UNKNOWN',
-    "a job makes no first rotation that you couldn't roll back",
+    "the current password is refused, so a job's first rotation couldn't be rolled back",
     { hints: adoptionHints(family, family.settings.users[0]) },
   )
 }
 
 /** A rotation goes on without a served password that is refused, but not without one that a person gave. */
-async function sourceAccepts(
-  { family, regions, given, guard }: Context,
-  current: readonly Login[],
-): Promise<boolean> {
+async function sourceAccepts(context: Context, current: readonly Login[]): Promise<boolean> {
+  const { family, regions, given, guard } = context
   const [source] = regions.flatMap(({ clusters }) => clusters)
   if (source === undefined) return false
   for (const login of current) {
     const { accepted } = await guard.tryPassword(source, login)
     if (accepted.length > 0) continue
     const refusal = `${showCluster(source)} refused the current password of ${userKey(login.user)}`
-    if (includesLogin(given.current, login)) {
-      throw new LockstepError('LOGIN_REFUSED', refusal, {
-        hints: [
-          'Give another one, or leave out --current-password. To try the same one again, add --retry.',
-        ],
-      })
-    }
+    if (includesLogin(given.current, login)) await rejectCurrent(context, [source], login, refusal)
     family.operator.report({
       type: 'warning',
       message: `${refusal}, so you can't roll back to it.`,
@@ -217,15 +212,35 @@ async function requireAdoptable(context: Context, login: Login): Promise<void> {
   const { family, regions, given, guard } = context
   const served = regions.flatMap(({ region }) => servedLogins(family.settings, region))
   if (includesLogin(given.current, login) && includesLogin(served, login)) return
-  for (const cluster of regions.flatMap(({ clusters }) => clusters)) {
+  const all = regions.flatMap(({ clusters }) => clusters)
+  for (const cluster of all) {
     const { accepted } = await guard.tryPassword(cluster, login)
     if (accepted.length > 0) return
   }
-  throw new LockstepError(
-    'LOGIN_REFUSED',
-    `every cluster has refused the current password of ${userKey(login.user)}`,
-    { hints: ['To try the same one again, add --retry.', ...adoptionHints(family, login.user)] },
-  )
+  const refusal = `every cluster has refused the current password of ${userKey(login.user)}`
+  await rejectCurrent(context, all, login, refusal)
+}
+
+/** Ends the run at a current password that these clusters have refused. A typo leaves no trace in the state. */
+async function rejectCurrent(
+  { family, request, given }: Context,
+  clusters: readonly RunningCluster[],
+  login: Login,
+  refusal: string,
+): Promise<never> {
+  const isTyped = given.current.some((one) => one.isTyped && includesLogin([one], login))
+  if (isTyped) for (const cluster of clusters) await remember(cluster, login, false)
+  const again = isTyped
+    ? rerunHints(family.operator, 'To type the password again')
+    : rerunHints(family.operator, 'To try the same password once more', '--retry')
+  const otherWays = request.action === 'repair' && !isTyped ? adoptionHints(family, login.user) : []
+  throw new LockstepError('LOGIN_REFUSED', refusal, {
+    hints: [
+      'Nothing has changed, but about five failed logins lock a user.',
+      ...again,
+      ...otherWays,
+    ],
+  })
 }
 
 /** Finds out which passwords a Region's applications have, and whether its clusters accept them. */

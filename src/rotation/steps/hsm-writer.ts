@@ -346,6 +346,6 @@ function logoutHint({ alternate, hooks }: FamilySettings, { user }: Login): stri
   if (alternate)
     return 'Restart the applications that still have this user, so that they read the secret again.'
   return hooks['before-change']
-    ? "Find the client that before-change doesn't stop, and stop it."
-    : 'Stop every application that uses it. "before-change" in lockstep.yaml can do that.'
+    ? 'Your before-change hook has missed an application that uses this user. Find it, and stop it.'
+    : 'Stop every application that logs in as this user, or let a before-change hook do that.'
 }

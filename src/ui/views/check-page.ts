@@ -1,17 +1,16 @@
 import type { FamilyCheck } from '../../check/check-family.js'
-import { type Finding, type Readiness, readinessOf } from '../../check/findings.js'
-import { formatDay, formatMinute } from '../../common/text.js'
-import { VERSION } from '../../common/version.js'
+import { type Finding, readinessOf } from '../../check/findings.js'
+import { formatMinute } from '../../common/text.js'
 import {
   type Content,
   type Fact,
   factList,
+  heading,
   hintList,
   label,
   markup,
-  renderPage,
+  renderReport,
   section,
-  sign,
   table,
 } from '../html.js'
 import {
@@ -52,17 +51,10 @@ export function renderCheckPage({ checkedAt, families }: CheckReport): string {
   const sorted = worstLast(families).reverse()
   const simulated = families.some((family) => family.simulated)
   const names = families.map(({ family }) => family).join(', ')
-  return renderPage(
-    `${simulated ? 'SIMULATOR ' : ''}${formatDay(checkedAt)}: readiness of ${names}`,
-    [
-      simulated &&
-        markup`<p class="simulator">SIMULATOR: this check used a local endpoint instead of AWS.</p>`,
-      markup`<p class="over">AWS CloudHSM readiness check</p>`,
-      families.length > 1 && overviewArticle(sorted),
-      sorted.map((family) => familyArticle(family, checkedAt)),
-      section('terms', 'How to read this page', factList(TERMS, 'legend')),
-    ],
-  )
+  return renderReport({ kind: 'readiness check', names, at: checkedAt, simulated }, TERMS, [
+    families.length > 1 && overviewArticle(sorted),
+    sorted.map((family) => familyArticle(family, checkedAt)),
+  ])
 }
 
 function overviewArticle(families: readonly FamilyCheck[]): Content {
@@ -74,7 +66,7 @@ function overviewArticle(families: readonly FamilyCheck[]): Content {
     workingRegions(check),
     reasonOf(check),
   ])
-  return markup`<article>${heading(worst, `${ready.length} of ${families.length} families ready`)}
+  return markup`<article>${heading(READINESS[worst].tone, `${ready.length} of ${families.length} families ready`)}
 ${section('families', 'Families', table(['Family', 'State', 'Works in', 'Why'], rows))}</article>\n`
 }
 
@@ -83,8 +75,7 @@ function familyArticle(check: FamilyCheck, checkedAt: string): Content {
   const facts = factList([
     ['Checked', formatMinute(checkedAt)],
     ['Users', users.join(', ') || 'not known'],
-    ['Password', password === null ? 'age not known' : describePassword(password)],
-    ['Program', `lockstep ${VERSION}`],
+    ['Password stored', password === null ? 'not known' : describePassword(password)],
   ])
   const rows = regions.map((region) => [
     markup`<b>${region.region}</b>${region.clusters.map((id) => markup`<code>${id}</code>`)}`,
@@ -95,7 +86,7 @@ function familyArticle(check: FamilyCheck, checkedAt: string): Content {
   const working = workingRegions(check)
   const remark =
     working === '' ? 'No Region was seen to work.' : `Every login succeeded in ${working}.`
-  return markup`<article id="family-${family}"><header>${heading(state, headlineOf(check))}
+  return markup`<article id="family-${family}"><header>${heading(READINESS[state].tone, headlineOf(check))}
 <p class="remarks">${remark}</p>
 ${facts}</header>
 ${rows.length > 0 && section(`${family}-regions`, 'Regions', table(head, rows))}
@@ -104,8 +95,9 @@ ${notChecked.length > 0 && markup`<p class="note">Not checked: ${notChecked.join
 </article>\n`
 }
 
-function findingList(findings: readonly Finding[]): Content {
-  if (findings.length === 0) return markup`<p>None in what was checked.</p>`
+/** Lists findings with what to do about them. */
+export function findingList(findings: readonly Finding[]): Content {
+  if (findings.length === 0) return markup`<p>The check found nothing wrong.</p>`
   const items = groupFindings(findings).map(({ severity, code, headlines, details, next }) => {
     const paragraphs = [
       headlines.map((line) => markup`<p><b>${line}</b></p>`),
@@ -116,10 +108,6 @@ function findingList(findings: readonly Finding[]): Content {
     return markup`<li><div>${label(SEVERITIES[severity], severity)}</div>\n<div>${paragraphs}</div></li>\n`
   })
   return markup`<ul class="findings">${items}</ul>`
-}
-
-function heading(state: Readiness, text: string): Content {
-  return markup`<h1>${sign(READINESS[state].tone)}<span>${text}</span></h1>`
 }
 
 function stateLabel({ tone, text }: Verdict): Content {

@@ -64,8 +64,8 @@ export function renderFamilyCheck(check: FamilyCheck, when = '', verbose = false
     ...cellsOf(region),
   ])
   if (rows.length > 0)
-    lines.push(renderTable(['REGION', 'STATE', 'HSMS', 'LOGIN', 'KEYS', 'BACKUP'], rows))
-  if (password !== null) lines.push(`The password is ${describePassword(password)}.`)
+    lines.push(renderTable(['REGION', 'STATE', 'HSMS', 'LOGIN', 'KEYS', 'LAST BACKUP'], rows))
+  if (password !== null) lines.push(`The password was stored on ${describePassword(password)}.`)
   if (notChecked.length > 0) lines.push(`Not checked: ${notChecked.join(', ')}`)
 
   // A refused login is an outage, so notes can wait, and its fix ends the screen.
@@ -73,7 +73,7 @@ export function renderFamilyCheck(check: FamilyCheck, when = '', verbose = false
   const notes = findings.filter(({ severity }) => severity === 'note')
   const hidden = refusals.length > 0 && !verbose ? notes : []
   const others = findings.filter((finding) => ![...refusals, ...hidden].includes(finding))
-  if (hidden.length > 0) lines.push('Not shown: notes (--verbose)')
+  if (hidden.length > 0) lines.push('To also see the notes, add --verbose.')
   if (findings.length > 0) lines.push('', ...renderFindings([...others, ...refusals]))
   return lines.join('\n')
 }
@@ -127,12 +127,12 @@ export function cellsOf({ hsms, accepted, keys, backupAt }: RegionCheck): string
   ]
 }
 
-/** Completes "The password is …". */
+/** Completes "The password was stored on …". */
 export function describePassword({
   createdAt,
   dueAt,
 }: NonNullable<FamilyCheck['password']>): string {
-  return `from ${formatDay(createdAt)}${dueAt === null ? '' : `, and due on ${formatDay(dueAt)}`}`
+  return `${formatDay(createdAt)}${dueAt === null ? '' : `, and a rotation is due on ${formatDay(dueAt)}`}`
 }
 
 /** Lists the Regions that work, which is what matters in an outage. It's empty if none is known to. */

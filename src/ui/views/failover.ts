@@ -1,51 +1,116 @@
 import { formatList } from '../../common/text.js'
+import type { Failback } from '../../dr/failback.js'
 import type { Failover, RemainingRegion } from '../../dr/failover.js'
 import { renderError, renderHints } from '../errors.js'
-import { marks } from '../style.js'
-import { renderFindings, workingRegions } from './check.js'
-import { renderPause } from './status.js'
+import { marks, paint } from '../style.js'
+import { renderFamilyCheck, renderFindings, workingRegions } from './check.js'
+import { renderChange, renderPausedChange } from './results.js'
+import { renderPause, type Verdict } from './status.js'
+
+/** The commands that may follow a failover. They keep its `--all`, `--reason` and `--out`. */
+interface NextCommands {
+  readonly again: string
+  readonly failback: string
+}
 
 /** Says in one line whether applications can use a Region. */
-export function renderRemainingRegion(remaining: RemainingRegion): string {
+export function verdictOnRemaining(remaining: RemainingRegion): Verdict {
   const { region, works, stopped, hsms, findings } = remaining
-  const { ok, failed, warning, unknown } = marks()
-  if (works) return `${ok} ${region} works: a login succeeded with the password that it serves`
+  if (works)
+    return {
+      tone: 'ok',
+      text: `${region} works: a login with the applications' password succeeded`,
+    }
   if (works === false) {
     const isRefused = findings.some(({ code }) => code === 'LOGIN_REFUSED')
-    const why = isRefused ? 'it refuses the password that it serves' : 'its user sees no key'
-    return `${failed} ${region} doesn't work: ${why}`
+    const why = isRefused ? "it refuses the applications' password" : 'its user sees no key'
+    return { tone: 'failed', text: `${region} doesn't work: ${why}` }
   }
-  if (hsms === 0) return `${warning} ${region} is cold: it has no HSMs`
-  if (stopped) return `${warning} ${region} is stopped, in the middle of a change`
-  return `${unknown} can't tell whether ${region} works`
+  if (hsms === 0) return { tone: 'warning', text: `${region} is cold: it has no HSMs yet` }
+  if (stopped)
+    return {
+      tone: 'warning',
+      text: `${region} doesn't work yet: a password change is unfinished there`,
+    }
+  return { tone: 'unknown', text: `can't tell whether ${region} works` }
 }
 
-/** Renders the last screen of a failover. The verdict comes last, so that it can't scroll away. */
-export function renderFailover(failover: Failover): string {
-  const { regions, change, error, next } = failover
-  const findings = regions
-    .flatMap((region) => region.findings)
-    .filter(({ code }) => code !== error?.code)
-  const renderStop = change === null ? renderError : renderPause
-  const paragraphs = [
-    ...regions.map(({ start }) => renderHints(start)),
+/**
+ * Renders the last screen of a failover. The verdicts come last, so that they can't scroll away.
+ * @param verbose shows how to start a cold Region even if another Region works
+ */
+export function renderFailovers(
+  failovers: readonly Failover[],
+  { again, failback }: NextCommands,
+  verbose = false,
+): string {
+  const unfinished = failovers.filter(({ outcome }) => outcome !== 'done')
+  const starts = (verbose ? failovers : unfinished).flatMap(({ regions }) => regions)
+  const cold = failovers.flatMap(({ regions }) => regions).filter(({ start }) => start.length > 0)
+  const findings = failovers.flatMap(({ findings, error }) =>
+    findings.filter(({ code }) => code !== error?.code),
+  )
+
+  const next: string[] = []
+  if (unfinished.length > 0 || (verbose && cold.length > 0))
+    next.push('After you have started or fixed a Region, and before its applications start:', again)
+  else if (cold.length > 0)
+    next.push(
+      "If you need a cold Region too, get AWS's commands that start it:",
+      `${again} --verbose`,
+    )
+  if (unfinished.length === 0)
+    next.push('When the lost Region is back, and before applications start there:', failback)
+
+  return joinParagraphs([
+    ...starts.map(({ start }) => renderHints(start)),
     renderFindings(findings),
-    error === null ? [] : [renderStop(error)],
+    ...unfinished.map((failover) => renderTrouble(failover, failovers.length > 1)),
     renderHints(next),
-    renderVerdict(failover),
-  ]
-  return paragraphs
-    .filter((lines) => lines.length > 0)
-    .map((lines) => lines.join('\n'))
-    .join('\n\n')
+    failovers.flatMap(renderVerdict),
+  ])
 }
 
-/** Says whether a failover is complete, and which Regions can be used. */
-export function renderVerdict(failover: Failover): string[] {
-  const { family, done, lost, regions } = failover
-  if (done)
-    return [
-      `${marks().ok} ${family} works without ${formatList(lost)}: you can use ${workingRegions(failover)}`,
-    ]
-  return [`The failover of ${family} isn't complete:`, ...regions.map(renderRemainingRegion)]
+/** Renders the last screen of a failback. Of several families, only those that need work have their details. */
+export function renderFailbacks(failbacks: readonly Failback[]): string {
+  const { ok, warning } = marks()
+  const shown = failbacks.filter(({ outcome }) => outcome !== 'done' || failbacks.length === 1)
+  const verdicts = failbacks.map((failback) => {
+    const { family, outcome } = failback
+    const working = workingRegions(failback)
+    if (outcome === 'done')
+      return `${ok} The failback of ${family} is complete: you can use ${working}`
+    const usable = working && ` You can use ${working}.`
+    return `${warning} The failback of ${family} isn't complete until you have done the above.${usable}`
+  })
+  return joinParagraphs([...shown.map(renderFailback), verdicts])
+}
+
+function renderFailback({ change, check, error }: Failback): string[] {
+  if (error !== null) return [renderPausedChange(change, error), '', renderChange(change)]
+  return [check ? renderFamilyCheck(check) : 'The repair is done, but the check was interrupted.']
+}
+
+function renderTrouble({ family, change, error, next }: Failover, isNamed: boolean): string[] {
+  const renderStop = change === null ? renderError : renderPause
+  const lines = [...(error === null ? [] : [renderStop(error)]), ...renderHints(next)]
+  return isNamed && lines.length > 0 ? [paint('heading', family), ...lines] : lines
+}
+
+function renderVerdict(failover: Failover): string[] {
+  const { family, outcome, lost, regions } = failover
+  const without = lost.length > 0 ? ` without ${formatList(lost)}` : ''
+  if (outcome === 'done')
+    return [`${marks().ok} ${family} works${without}: you can use ${workingRegions(failover)}`]
+  const verdicts = regions.map(verdictOnRemaining)
+  return [
+    `The failover of ${family} isn't complete:`,
+    ...verdicts.map(({ tone, text }) => `${marks()[tone]} ${text}`),
+  ]
+}
+
+/** Families that share a cluster have the same paragraph, and pasting AWS's commands twice would add HSMs. */
+function joinParagraphs(paragraphs: readonly (readonly string[])[]): string {
+  const texts = paragraphs.filter((lines) => lines.length > 0).map((lines) => lines.join('\n'))
+  return [...new Set(texts)].join('\n\n')
 }

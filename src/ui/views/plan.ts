@@ -14,12 +14,6 @@ import { columns } from '../table.js'
 
 type Settings = Pick<FamilySettings, 'hooks' | 'state' | 'adminState'>
 
-const PASSWORDS = {
-  new: 'a new password',
-  current: 'the current password',
-  served: "each Region's own password",
-}
-
 /** Renders a plan on one screen. With `verbose`, it names every cluster and HSM. */
 export function renderPlan(plan: PlanSummary, settings: Settings, verbose = false): string {
   const rows = plan.stages.flatMap((stage, index) =>
@@ -35,41 +29,49 @@ export function renderPlan(plan: PlanSummary, settings: Settings, verbose = fals
   const state = (plan.ofAdmins && settings.adminState) || settings.state
   const simulator = plan.simulated ? [paint('warning', 'SIMULATOR')] : []
   return [
-    paint('heading', headlineOf(plan)),
+    paint('heading', `${plan.family}: ${headlineOf(plan)}`),
     ...(rows.length > 0 ? [...columns([head, ...rows]), ''] : []),
     ...columns([
       ...plan.regions.flatMap((region) => remarksOn(region, plan)),
       ...facts,
       ['Account', [...simulator, ...accounts].join(' ') || 'not known'],
-      ['State', `${state.kind}:${state.value}`],
+      ['Stored in', `${state.kind}:${state.value}`],
       ...plan.notes.map((note) => [paint('warning', 'Note'), note]),
       ...plan.takesOver.map((holder) => [
-        paint('warning', 'In use'),
-        `by ${holder}. If you take over, a hook of that run may still finish, and stop applications again.`,
+        paint('warning', 'Other run'),
+        `${holder}.${settings.hooks['before-change'] ? ' If its before-change hook is still running, that can stop applications again.' : ''}`,
       ]),
     ]),
   ].join('\n')
 }
 
 /** Returns the question that follows a plan. */
-export function questionOf({ action, takesOver, stages, restart }: PlanSummary): string {
-  if (takesOver.length > 0) return "Take over, although the other run's hook may still finish?"
+export function questionOf({ action, takesOver, stages, restart, finishes }: PlanSummary): string {
+  if (takesOver.length > 0)
+    return 'Another run was interrupted, or is still going. Stop it and continue here?'
   if (stages.length === 0) return 'Continue?'
   if (restart) return 'Restart the applications?'
   if (action === 'rollback') return 'Roll back?'
-  return action === 'rotate' ? 'Change the password?' : 'Set the password?'
+  if (action === 'rotate') return 'Change the password?'
+  return finishes ? 'Finish the change?' : 'Set the password?'
 }
 
-function headlineOf({ family, users, password, stages, obstacle, restart }: PlanSummary): string {
-  if (obstacle !== null) return `${family} can't be changed yet`
-  if (stages.length === 0) return `${family}: no HSM gets a password`
-  const which =
-    typeof password === 'string'
-      ? PASSWORDS[password]
-      : `the password of ${formatMinute(password.createdAt)}`
+/** Names a plan's action in one line. */
+export function headlineOf(plan: PlanSummary): string {
+  const { action, stages, finishes, restart } = plan
+  if (plan.obstacle !== null) return "Can't change anything yet"
+  if (stages.length === 0) return 'Take over from any other run, and change no password'
+  const users = formatUsers(plan.users)
   const hsms = counted(stages.flat().flatMap(hsmsOf).length, 'HSM')
-  if (restart) return `${family}: restart the applications of ${formatUsers(users)} with ${which}`
-  return `${family}: ${formatUsers(users)} ${users.length === 1 ? 'gets' : 'each get'} ${which} on ${hsms}`
+  const where = `${namesOf(stages.flat())} (${hsms})`
+  if (action === 'rotate') return `Change the password of ${users} on ${hsms}`
+  if (action === 'rollback') return `Roll ${users} back to the previous password on ${hsms}`
+  if (plan.isFailback) return `Fail back, and set the latest password of ${users} in ${where}`
+  if (finishes === 'rollback') return `Finish the interrupted rollback in ${where}`
+  if (finishes) return `Finish the interrupted password change in ${where}`
+  if (restart) return `Rehearse the hooks: restart the applications of ${users}`
+  if (action === 'failover') return `Set the applications' password again in ${where}`
+  return `Repair ${users}: set the current password on ${hsms}`
 }
 
 function rowsOfRegion(
@@ -104,8 +106,14 @@ function isPasswordOpen({ action, password, restart }: PlanSummary): boolean {
 function remarksOn({ region, state, obstacle }: RegionSummary, plan: PlanSummary): string[][] {
   if (obstacle !== null) return [[paint('failed', region), firstLine(obstacle.message)]]
   if (state === 'skipped')
-    return [['Skipped', `${region} is left alone, with its clusters and its secret`]]
-  if (state === 'cold') return [['Cold', `${region} has no HSMs. Repair it when you start it.`]]
+    return [['Skipped', `${region} isn't contacted, and keeps the password that it has`]]
+  if (state === 'cold')
+    return [
+      [
+        'Cold',
+        `${region} has no HSMs. When you start it, a repair or a failover sets its password.`,
+      ],
+    ]
   const isChanged = plan.stages.flat().some((change) => change.region === region)
   if (isChanged || plan.obstacle !== null) return []
   return [['Left alone', `${region} keeps its password, and its applications aren't touched`]]
@@ -114,6 +122,11 @@ function remarksOn({ region, state, obstacle }: RegionSummary, plan: PlanSummary
 function consequencesOf(plan: PlanSummary, { hooks }: Settings): string[][] {
   const rows = [['Downtime', describeDowntime(plan, hooks)]]
   if (plan.users.length > 2) rows.unshift(['Users', plan.users.join(', ')])
+  if (typeof plan.password === 'object')
+    rows.unshift([
+      'Password',
+      `the one that lockstep stored on ${formatMinute(plan.password.createdAt)}`,
+    ])
   if (plan.bakeTimeMs > 0)
     rows.push([
       'Bake time',
@@ -122,7 +135,8 @@ function consequencesOf(plan: PlanSummary, { hooks }: Settings): string[][] {
   if (plan.pauseBefore !== null) rows.push(['Pause', `before ${plan.pauseBefore}`])
   const publishing = plan.stages.flat().filter(({ publishes }) => publishes.length > 0)
   const secrets = [...new Set(publishing.flatMap(({ publishes }) => publishes))]
-  if (secrets.length > 0) rows.push(['Publish', `${cutShort(secrets)} in ${namesOf(publishing)}`])
+  if (secrets.length > 0)
+    rows.push(['Secret', `${cutShort(secrets)} gets the password in ${namesOf(publishing)}`])
   return rows
 }
 
@@ -131,17 +145,18 @@ function describeDowntime(plan: PlanSummary, hooks: Settings['hooks']): string {
   if (ofAdmins) return "none for applications. Don't log in as either admin until it has ended."
   const stages = stoppingStages(plan)
   const [first, second] = stages
-  if (first === undefined && plan.restart) return 'only what after-change causes'
+  if (first === undefined && plan.restart)
+    return 'only as long as your after-change hook takes to restart the applications'
   if (first === undefined) return "none, unless an HSM refuses the applications' password"
   if (isPasswordOpen(plan))
-    return "only where the applications or their secret don't have a working copy of that password yet"
+    return 'none in Regions whose applications already work with the password that you give'
   if (hooks['before-change']) {
     if (second === undefined) return `before-change stops the applications in ${namesOf(first)}`
     return 'one stage at a time. The other Regions keep working meanwhile.'
   }
-  const demand = `stop the applications in ${namesOf(stages.flat())} first`
+  const demand = `you must stop the applications in ${namesOf(stages.flat())} first`
   if (action !== 'rotate' || second === undefined || pauseBefore !== null) return demand
-  return `${demand}. To stop one stage at a time instead, add --pause-before ${second[0]?.region}, or set before-change.`
+  return `${demand}. To stop them one stage at a time, add --pause-before ${second[0]?.region}, or let a before-change hook stop them.`
 }
 
 /** Returns, for each stage before the pause, its Regions that have HSMs and whose applications must stop. */

@@ -8,7 +8,13 @@ import type { IdleResult } from '../../rotation/schedule.js'
 import { renderHints, reportOf } from '../errors.js'
 import { marks, paint, type Tone } from '../style.js'
 import { renderTable } from '../table.js'
-import { renderPause, type Verdict, verdictOn } from './status.js'
+import { renderPause, renderStatus, type Verdict, verdictOn } from './status.js'
+
+/** Renders the end of a change: the status, and what to do about users that see no keys. */
+export function renderChange(result: ChangeResult, verbose = false): string {
+  const status = renderStatus(result.status, { verbose, verdict: verdictOnChange(result) })
+  return result.issues.length === 0 ? status : [status, '', ...hintsOnIssues(result)].join('\n')
+}
 
 /** Renders the start of a pause's screen: which Regions work and which are stopped, and then the reason. */
 export function renderPausedChange(result: ChangeResult, error: LockstepError): string {
@@ -16,7 +22,8 @@ export function renderPausedChange(result: ChangeResult, error: LockstepError): 
   return [...regions, renderPause(error)].join('\n')
 }
 
-function describeRegions({ working, stopped, undone, status }: ChangeResult): Verdict[] {
+function describeRegions({ working, stopped, undone, status, error }: ChangeResult): Verdict[] {
+  const mayRun = error?.code === 'HOOK_FAILED'
   const others = status.regions
     .filter(
       ({ state, clusters }) => state === 'unknown' || clusters.some(({ hsms }) => hsms.length > 0),
@@ -28,40 +35,43 @@ function describeRegions({ working, stopped, undone, status }: ChangeResult): Ve
     if (regions.length > 0) lines.push({ tone, text: words(formatList(regions)) })
   }
   say('ok', working, (names) => `Applications can work in ${names}.`)
-  say(
-    'failed',
-    stopped,
-    (names) =>
-      `Applications are stopped in ${names}. Don't start them until the change has ended there.`,
+  say('failed', stopped, (names) =>
+    mayRun
+      ? `A hook failed, so applications in ${names} may be down, or have the wrong password.`
+      : `Applications can't work in ${names}. Keep them stopped until the change is finished there.`,
   )
   say('warning', others, (names) => `It isn't known whether applications can work in ${names}.`)
   say(
     'warning',
     undone,
     (names) =>
-      `The change has failed in ${names}, so lockstep went back to the old password there.`,
+      `The change failed in ${names}, so lockstep undid it. Applications there keep the password that they had.`,
   )
   return lines
 }
 
 /** Returns the first line of a finished change's status. A login isn't enough if a user has no keys. */
-export function verdictOnChange({ issues, status }: ChangeResult): Verdict {
-  if (issues.length === 0) return verdictOn(status)
+function verdictOnChange({ issues, status, error }: ChangeResult): Verdict {
+  if (issues.length === 0) {
+    // After an undone rehearsal, nothing is wrong with the state.
+    const verdict = verdictOn(status)
+    return error && verdict.tone === 'ok' ? { ...verdict, tone: 'warning' } : verdict
+  }
   return {
     tone: 'failed',
-    text: `${status.family} has its password, but ${formatList(issues.map(({ message }) => message))}`,
+    text: `The password of ${status.family} is set, but ${formatList(issues.map(({ message }) => message))}`,
   }
 }
 
 /** Returns what to do about a change's issues. */
-export function hintsOnIssues({ issues }: ChangeResult): string[] {
+function hintsOnIssues({ issues }: ChangeResult): string[] {
   return renderHints([...new Set(issues.flatMap(({ hints }) => hints))])
 }
 
 /** Says why a job has done nothing, and what a person can do. */
 export function renderIdle({ outcome, reason, status }: IdleResult): string {
   if (outcome === 'not-due') return `${marks().ok} ${status.family} isn't due: ${reason}`
-  const headline = `${marks().warning} ${status.family} needs a person: ${reason}`
+  const headline = `${marks().warning} ${status.family} wasn't rotated, and needs your help: ${reason}`
   return [headline, ...adviceOn(status)].join('\n')
 }
 
@@ -114,12 +124,12 @@ export function failureNotice(error: unknown): Notice {
 
 function adviceOn({ regions, next }: Status): string[] {
   const stopped = formatList(regions.filter((one) => one.stopped).map(({ region }) => region))
-  const warning = `Until the change ends, applications may be stopped or refused in ${stopped}.`
+  const warning = `Applications in ${stopped} may be down until the change is finished.`
   return renderHints(stopped ? [warning, ...next] : next)
 }
 
 function describeIdle(result: FamilyResult): string[] {
   if (result.outcome === 'not-due') return ['not due', result.reason]
-  if (result.outcome === 'unscheduled') return ['unscheduled', 'it has no "every"']
+  if (result.outcome === 'unscheduled') return ['unscheduled', 'its settings have no "every"']
   return ['planned', 'nothing has changed']
 }

@@ -1,17 +1,16 @@
-import { formatDay, formatMinute, formatSecond } from '../../common/text.js'
-import { VERSION } from '../../common/version.js'
+import { formatMinute, formatSecond } from '../../common/text.js'
 import type { RegionStatus, Status } from '../../regions/status.js'
 import type { StatusReport } from '../../regions/status-report.js'
 import {
   type Content,
   type Fact,
   factList,
+  heading,
   hintList,
   label,
   markup,
-  renderPage,
+  renderReport,
   section,
-  sign,
   table,
 } from '../html.js'
 import {
@@ -26,35 +25,34 @@ import {
 const TERMS: readonly Fact[] = [
   [
     'current',
-    "The Region's applications get the wanted password, and its running clusters accepted it.",
+    "The Region's applications get the latest password, and its running clusters accepted it.",
   ],
   [
     'behind',
-    'Its applications get another password, or a running cluster may lack the wanted one.',
+    'The Region has missed a change. Its applications or clusters may have another password.',
   ],
   ['pending', "A change hasn't reached the Region yet, or was undone there."],
   ['changing', "A change has begun in the Region, and hasn't ended."],
   [
-    'Verified',
+    'Last accepted',
     'A login with this password succeeded at that time, when the cluster had these HSMs.',
   ],
   ['not known', 'The password may have changed, and no login has succeeded since.'],
-  ['Source', "This page shows lockstep's state. To log in now, run lockstep check."],
+  [
+    'Source',
+    'This page shows what lockstep has recorded. To test the logins now, run lockstep check.',
+  ],
 ]
 
 /** Renders the auditor's report as one HTML file. */
 export function renderStatusPage({ readAt, simulated, families, errors }: StatusReport): string {
   const names = families.map(({ family }) => family).join(', ')
-  return renderPage(`${simulated ? 'SIMULATOR ' : ''}${formatDay(readAt)}: passwords of ${names}`, [
-    simulated &&
-      markup`<p class="simulator">SIMULATOR: this report used a local endpoint instead of AWS.</p>`,
-    markup`<p class="over">AWS CloudHSM password report</p>`,
+  return renderReport({ kind: 'password report', names, at: readAt, simulated }, TERMS, [
     errors.map(
       ({ message }) =>
         markup`<p>${label('failed', 'Left out:')} ${message.replaceAll('\n', ' ')}</p>`,
     ),
     families.map((status) => familyArticle(status, readAt)),
-    section('terms', 'How to read this page', factList(TERMS, 'legend')),
   ])
 }
 
@@ -66,18 +64,17 @@ function familyArticle(status: Status, readAt: string): Content {
     ['Family', family],
     ['Users', wanted?.users.join(', ') ?? 'none yet'],
     ['Read', formatMinute(readAt)],
-    ['Program', `lockstep ${VERSION}`],
   ])
   const clusters = table(
-    ['Region', 'State', 'HSMs', 'Verified', 'Login (UTC)'],
+    ['Region', 'State', 'HSMs', 'Last accepted', 'Login (UTC)'],
     regions.flatMap((region) => clusterRows(region, status)),
   )
   const decisions = table(
-    ['When', 'Password', 'By', 'Reason'],
+    ['When', 'What', 'By', 'Reason'],
     history.toReversed().map(describeDecision),
   )
   return markup`<article><header>
-<h1>${sign(tone)}<span>${text}</span></h1>
+${heading(tone, text)}
 <ul class="remarks">${remarksOn(status).map((remark) => markup`<li>${remark}</li>`)}</ul>
 ${facts}</header>
 ${section(`${family}-clusters`, 'Which password each cluster accepted', clusters)}

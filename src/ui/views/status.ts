@@ -2,12 +2,13 @@ import type { LockstepError } from '../../common/errors.js'
 import { formatUsers } from '../../common/hsm-user.js'
 import { printable } from '../../common/printable.js'
 import { counted, formatDay, formatList, formatMinute } from '../../common/text.js'
-import type {
-  ClusterStatus,
-  DecisionStatus,
-  GenerationStatus,
-  RegionStatus,
-  Status,
+import {
+  type ClusterStatus,
+  type DecisionStatus,
+  type GenerationStatus,
+  joinedHsms,
+  type RegionStatus,
+  type Status,
 } from '../../regions/status.js'
 import { renderHints } from '../errors.js'
 import { marks, paint, type Tone } from '../style.js'
@@ -30,7 +31,11 @@ export const TONES: Record<RegionStatus['state'], Tone> = {
   unknown: 'unknown',
 }
 
-const DECISIONS = { adopt: 'adopted', rotate: 'rotated', rollback: 'rolled back' }
+const DECISIONS = {
+  adopt: 'stored the existing password',
+  rotate: 'rotated',
+  rollback: 'rolled back',
+}
 
 /**
  * Renders a family's status with its next commands. With `verbose`, it has the history.
@@ -46,7 +51,7 @@ export function renderStatus(
   const next = nextSteps(status)
   return [
     `${marks()[tone]} ${text}`,
-    renderTable(['REGION', 'STATE', 'CLUSTER', 'HSMS', 'VERIFIED'], rows),
+    renderTable(['REGION', 'STATE', 'CLUSTER', 'HSMS', 'LAST ACCEPTED'], rows),
     ...remarksOn(status).map(printable),
     ...(history.length > 0 ? ['', 'History:', ...columns(history)] : []),
     ...(next.length > 0 ? ['', ...renderHints(next)] : []),
@@ -62,24 +67,31 @@ export function renderPause({ message, hints }: LockstepError): string {
 export function verdictOn({ family, state, regions, wanted }: Status): Verdict {
   const tone = TONES[state]
   const where = nameRegions(regions, (region) => region.state === state)
-  if (state === 'unknown') return { tone, text: `${family} can't be read in ${where}` }
-  if (state === 'changing') return { tone, text: `${family} has an unfinished change in ${where}` }
+  if (state === 'unknown') return { tone, text: `Can't read the status of ${family} in ${where}` }
+  if (state === 'changing')
+    return { tone, text: `A password change of ${family} is unfinished in ${where}` }
   if (state === 'pending')
-    return { tone, text: `${family} has a change that is still pending in ${where}` }
-  if (state === 'behind') return { tone, text: `${family} is behind in ${where}` }
-  if (wanted === null) return { tone, text: `${family} has no password in its state yet` }
+    return { tone, text: `A password change of ${family} hasn't reached ${where} yet` }
+  if (state === 'behind') return { tone, text: `${family} needs a repair in ${where}` }
+  if (wanted === null) return { tone, text: `lockstep hasn't stored a password for ${family} yet` }
   const skipped = nameRegions(regions, (region) => region.state === 'skipped')
   if (skipped !== '')
-    return { tone: 'warning', text: `${family} is current in ${where}; skipped: ${skipped}` }
-  const clusters = regions.flatMap((region) => region.clusters)
-  // An HSM that has joined since the last login doesn't count.
-  const hsms = clusters.flatMap(({ hsms, verified }) =>
-    hsms.filter((hsm) => verified?.hsms.includes(hsm)),
-  )
-  const [oldest] = clusters.flatMap(({ verified }) => verified?.at ?? []).sort()
-  if (oldest === undefined || hsms.length === 0) return { tone, text: `${family} is current` }
-  const verified = `${formatUsers(wanted.users)} verified on ${counted(hsms.length, 'HSM')}`
-  return { tone, text: `${family} is current: ${verified} (${formatDay(oldest)})` }
+    return {
+      tone: 'warning',
+      text: `${family} is up to date in ${where}, but you skipped ${skipped}`,
+    }
+  const running = regions.flatMap((region) => region.clusters).filter(({ hsms }) => hsms.length > 0)
+  const joined = running.flatMap(joinedHsms)
+  if (joined.length > 0)
+    return {
+      tone: 'warning',
+      text: `${family} has ${counted(joined.length, 'new HSM')} that lockstep hasn't verified`,
+    }
+  const [oldest] = running.flatMap(({ verified }) => verified?.at ?? []).sort()
+  if (oldest === undefined) return { tone: 'warning', text: `${family} has no HSMs` }
+  const hsms = counted(running.flatMap((cluster) => cluster.hsms).length, 'HSM')
+  const verified = `verified ${formatUsers(wanted.users)} on ${hsms} (${formatDay(oldest)})`
+  return { tone, text: `${family} is up to date: ${verified}` }
 }
 
 /** Says which password a login has last shown a cluster to have. */
@@ -91,9 +103,15 @@ export function verdictOnCluster(cluster: ClusterStatus, status: Status): Verdic
     const region = status.regions.find(({ clusters }) => clusters.includes(cluster))
     return {
       tone: 'unknown',
-      text: region?.state === 'pending' ? 'not changed yet' : 'password not known',
+      text: region?.state === 'pending' ? 'not changed yet' : 'not known',
     }
   }
+  const joined = joinedHsms(cluster).length
+  if (joined > 0)
+    return {
+      tone: 'warning',
+      text: `${nameOf(verified.generation, status)} on ${hsms.length - joined} of ${hsms.length} HSMs`,
+    }
   const tone = verified.generation.id === status.wanted?.id ? 'ok' : 'warning'
   return { tone, text: nameOf(verified.generation, status) }
 }
@@ -103,8 +121,8 @@ export function remarksOn(status: Status): string[] {
   const { wanted, dueAt, regions } = status
   const remarks = [...new Set(regions.flatMap(({ error }) => error?.message.split('\n') ?? []))]
   if (wanted === null) return remarks
-  const due = dueAt === null ? '' : `, and is due on ${formatDay(dueAt)}`
-  remarks.push(`The ${nameOf(wanted, status)} was stored on ${formatDay(wanted.createdAt)}${due}.`)
+  const due = dueAt === null ? '' : ` The next rotation is due on ${formatDay(dueAt)}.`
+  remarks.push(`The ${nameOf(wanted, status)} was stored on ${formatDay(wanted.createdAt)}.${due}`)
   // Regions usually share a remark, so each is said once.
   for (const remark of new Set(regions.flatMap((region) => remarksOnRegion(region, status)))) {
     const where = nameRegions(regions, (region) => remarksOnRegion(region, status).includes(remark))
@@ -139,23 +157,29 @@ function remarksOnRegion(
 ): string[] {
   const remarks: string[] = []
   if (inUse !== null)
-    remarks.push(`the state is in use by ${inUse.holder} until ${formatMinute(inUse.until)}`)
+    remarks.push(
+      `a run is still going, or was killed (${inUse.holder}). It blocks jobs until ${formatMinute(inUse.until)}`,
+    )
   else if (pausedBy !== null && pausedBy !== 'INTERRUPTED')
-    remarks.push(`the change has paused with ${pausedBy}`)
-  if (serves === 'other') remarks.push("applications get a password that the state doesn't have")
+    remarks.push(`the change paused at the error ${pausedBy}`)
+  if (serves === 'other')
+    remarks.push("the applications' secret has a password that lockstep didn't set")
   else if (serves !== null && serves.id !== status.wanted?.id) {
-    remarks.push(`applications get the ${nameOf(serves, status)}`)
+    remarks.push(`applications still get the ${nameOf(serves, status)}`)
   }
+  const joined = clusters.flatMap(joinedHsms)
+  if (joined.length > 0)
+    remarks.push(`AWS added ${formatList(joined)} after the last verified login`)
   const approvers = new Set(clusters.flatMap(({ verified }) => verified?.approvedBy ?? []))
   if (approvers.size > 0) remarks.push(`${formatList([...approvers])} approved the last change`)
-  if (stopped) remarks.push("don't start applications until the change has ended")
+  if (stopped) remarks.push('applications may not work until the change is finished')
   return remarks
 }
 
 function nameOf({ id, createdAt }: GenerationStatus, { wanted, history }: Status): string {
   if (id !== wanted?.id)
-    return wanted && createdAt <= wanted.createdAt ? 'old password' : 'other password'
-  const names = { rotate: 'new password', adopt: 'adopted password', rollback: 'restored password' }
+    return wanted && createdAt <= wanted.createdAt ? 'old password' : 'newer password'
+  const names = { rotate: 'new password', adopt: 'current password', rollback: 'previous password' }
   return names[history.at(-1)?.kind ?? 'rotate']
 }
 

@@ -41,7 +41,7 @@ export function renderUsers({ listings, differing, errors, next }: UserReport): 
     ),
     '',
     renderTable(['  USER', ...titles], rows),
-    'A listing doesn\'t show passwords. After init, "check --current-password prompt" tries one.',
+    "This list can't show whether the HSMs have the same passwords. docs/sync-user.md says how to test that.",
     '',
     ...errors.map(
       ({ message }) => `${marks().failed} Not listed: ${message.replaceAll('\n', '\n  ')}`,
@@ -65,13 +65,10 @@ export function renderSyncPlan(plan: SyncPlan): string {
   const hsms = writtenTargets(to).flatMap((target) => target.hsms)
   const overwrites = to.some(({ action }) => action === 'overwrite')
   const warnings = overwrites
-    ? ['An overwritten password is lost. There is no rollback.', ...notes]
+    ? ["The password that is overwritten is lost, and you can't roll back.", ...notes]
     : notes
   return [
-    paint(
-      'heading',
-      `${userKey(user)} will be replicated, with its password, to ${counted(hsms.length, 'HSM')}`,
-    ),
+    paint('heading', `Copy ${userKey(user)}, with its password, to ${counted(hsms.length, 'HSM')}`),
     ...columns([
       ...hsmRows(plan, from, 'source'),
       ...to.flatMap(({ target, action }) => hsmRows(plan, target, actions[action])),
@@ -91,7 +88,7 @@ export function renderSyncPlan(plan: SyncPlan): string {
 }
 
 /** Renders what a sync has seen. An existing user looks the same whether or not its password was copied. */
-export function renderSyncResult({ plan, sent, error }: SyncResult): string {
+export function renderSyncResult({ plan, sent, error, next }: SyncResult): string {
   const rows = plan.to.flatMap(({ target, action }) => {
     if (sent[target.id] === undefined) return hsmRows(plan, target, 'not sent')
     if (sent[target.id] === 'unknown')
@@ -101,9 +98,9 @@ export function renderSyncResult({ plan, sent, error }: SyncResult): string {
   return [
     error === null
       ? `${marks().ok} ${plan.command} reported success for ${userKey(plan.user)}`
-      : `${marks().failed} The replication of ${userKey(plan.user)} is incomplete`,
+      : `${marks().failed} ${userKey(plan.user)} wasn't copied to every HSM`,
     ...columns(rows),
-    'No login has verified the password. After init, "check --current-password prompt" does.',
+    ...renderHints(next),
   ].join('\n')
 }
 

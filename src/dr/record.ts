@@ -1,0 +1,102 @@
+import { accountOf, findCaller } from '../aws/caller.js'
+import { LockstepError } from '../common/errors.js'
+import type { RegionName } from '../common/ids.js'
+import type { FamilyEnd } from '../family/families.js'
+import type { OpenFamily } from '../family/family.js'
+import { includedRegions } from '../family/skip.js'
+import type { RecoveredRegion, Recovery } from './recovery.js'
+
+/** What an auditor gets of one failover or failback. It has no password. Times are UTC, ISO 8601. */
+export interface DrillRecord extends Omit<Drill, 'callers'>, Pick<Recovery, 'outcome' | 'error'> {
+  /** The ARNs with which the command signed in, and their accounts. They're empty if STS didn't answer. */
+  readonly by: readonly string[]
+  readonly accounts: readonly string[]
+  readonly simulated: boolean
+  readonly families: readonly FamilyRecord[]
+}
+
+/** One family of a record. */
+export interface FamilyRecord extends Recovery {
+  readonly regions: readonly MeasuredRegion[]
+}
+
+/** A Region with its part of the RTO and the RPO. */
+export interface MeasuredRegion extends RecoveredRegion {
+  /** From the start of the command until `workedAt`. */
+  readonly secondsUntilWorking: number | null
+  /** From `backupAt` until the start of the command. */
+  readonly backupAgeSeconds: number | null
+}
+
+/** What the command knows of its own run. */
+export interface Drill {
+  readonly command: 'failover' | 'failback'
+  readonly reason: string | null
+  readonly lost: readonly RegionName[]
+  readonly skipped: readonly string[]
+  readonly dryRun: boolean
+  readonly host: string
+  readonly startedAt: string
+  readonly endedAt: string
+  /** What happened, in its order. A step that concerns all families has none. */
+  readonly steps: readonly { at: string; family: string | null; text: string }[]
+  readonly callers: readonly FamilyEnd<Caller>[]
+}
+
+/** Who acts for a family. */
+interface Caller {
+  readonly arns: readonly string[]
+  readonly simulated: boolean
+}
+
+const WORST_FIRST = ['paused', 'failed', 'declined', 'partial', 'done'] as const
+
+/** Asks AWS who is signed in, in each Region that isn't lost or skipped. */
+export async function identifyCaller(family: OpenFamily, skip: readonly string[]): Promise<Caller> {
+  const places = includedRegions(family.settings, skip).map((region) => family.placeOf(region))
+  const arns = await Promise.all(places.map((place) => findCaller(family.aws, place)))
+  return { arns, simulated: await family.aws.isSimulated(family.settings.members[0]) }
+}
+
+/** Makes the record of a run. Its `outcome` and `error` are those of the worst family. */
+export function buildRecord(
+  { callers, ...drill }: Drill,
+  recoveries: readonly Recovery[],
+): DrillRecord {
+  const known = callers.flatMap(({ result }) => (result instanceof LockstepError ? [] : result))
+  const by = [...new Set(known.flatMap(({ arns }) => arns))].filter(accountOf)
+  const [worst] = WORST_FIRST.flatMap((bad) => recoveries.filter(({ outcome }) => outcome === bad))
+  return {
+    outcome: worst?.outcome ?? 'failed',
+    error: worst?.error ?? null,
+    by,
+    accounts: [...new Set(by.flatMap((arn) => accountOf(arn) ?? []))],
+    simulated: known.some(({ simulated }) => simulated),
+    ...drill,
+    families: recoveries.map(({ family, outcome, error, regions, findings }) => ({
+      family,
+      outcome,
+      error,
+      regions: regions.map((region) => measure(region, drill.startedAt)),
+      findings,
+    })),
+  }
+}
+
+function measure(recovered: RecoveredRegion, startedAt: string): MeasuredRegion {
+  const { region, works, hsms, workedAt, backupAt } = recovered
+  return {
+    region,
+    works,
+    hsms,
+    workedAt,
+    secondsUntilWorking: workedAt === null ? null : secondsBetween(startedAt, workedAt),
+    backupAt,
+    backupAgeSeconds: backupAt === null ? null : secondsBetween(backupAt, startedAt),
+  }
+}
+
+/** A backup may be made during the run. */
+function secondsBetween(earlier: string, later: string): number {
+  return Math.max(0, Date.parse(later) - Date.parse(earlier)) / 1000
+}

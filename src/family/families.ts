@@ -1,0 +1,134 @@
+import pLimit from 'p-limit'
+import { allSettled } from '../common/all-settled.js'
+import { LockstepError, orError, throwIfInterrupted } from '../common/errors.js'
+import { isHsmId } from '../common/ids.js'
+import { AdminMemory } from './admin-passwords.js'
+import type { OpenFamily } from './family.js'
+import { shareCluster } from './settings.js'
+import { unknownPlace } from './skip.js'
+
+/** What a command does for one family. `skip` has only that family's Regions and HSMs. */
+type Work<Result> = (family: OpenFamily, skip: readonly string[]) => Promise<Result>
+
+/** What the work for one family has returned, or the error that it has thrown. */
+export interface FamilyEnd<Result> {
+  readonly family: string
+  readonly result: Result | LockstepError
+}
+
+/** A family with its part of `--skip`. */
+interface Chosen {
+  readonly family: OpenFamily
+  readonly skip: readonly string[]
+}
+
+const READS_AT_ONCE = 8
+const CHANGES_AT_ONCE = 4
+
+/** The families of one command. One family's error never stops the others, and after a signal none begins. */
+export class Families {
+  /**
+   * Opens families by name, and divides `--skip` among them.
+   * @param open must pass `shared` on to `openFamily`
+   * @throws {LockstepError} `USAGE` if no family has a Region or HSM of `skip`, or the first error if no family opens
+   */
+  static async open(
+    names: readonly string[],
+    open: (name: string, shared: { adminMemory: AdminMemory }) => Promise<OpenFamily>,
+    skip: readonly string[] = [],
+  ): Promise<Families> {
+    const shared = { adminMemory: new AdminMemory() }
+    const results = await Promise.all(
+      names.map(async (family) => ({ family, result: await orError(open(family, shared)) })),
+    )
+    const opened = results.flatMap(({ result }) => (result instanceof LockstepError ? [] : result))
+    const invalid = results.filter(
+      (end): end is FamilyEnd<never> => end.result instanceof LockstepError,
+    )
+    if (opened.length === 0) throw invalid[0]?.result
+
+    const chosen = await allSettled(opened.map((family) => ownPartOf(skip, family)))
+    const stray = skip.find((word) => !chosen.some((one) => one.skip.includes(word)))
+    if (stray !== undefined)
+      throw unknownPlace(
+        stray,
+        opened.map(({ settings }) => settings),
+      )
+    return new Families(names, chosen, invalid)
+  }
+
+  private constructor(
+    readonly names: readonly string[],
+    private readonly chosen: readonly Chosen[],
+    /** The families whose settings have a mistake. */
+    private readonly invalid: readonly FamilyEnd<never>[],
+  ) {}
+
+  /** Does work that needs no admin, for several families at once. The results have the order of `names`. */
+  read<Result>(work: Work<Result>): Promise<FamilyEnd<Result>[]> {
+    return this.#run(
+      this.chosen.map((one) => [one]),
+      READS_AT_ONCE,
+      work,
+    )
+  }
+
+  /** Like `read`, but families that share a cluster take turns, because they usually share its admin. */
+  change<Result>(work: Work<Result>): Promise<FamilyEnd<Result>[]> {
+    return this.#run(groupByClusters(this.chosen), CHANGES_AT_ONCE, work)
+  }
+
+  /** Does the work for a command that has only one family, and throws its error. */
+  only<Result>(work: Work<Result>): Promise<Result> {
+    return start(this.chosen[0] as Chosen, work)
+  }
+
+  /** Works on some groups at once, and on the families of each group in turn. */
+  async #run<Result>(
+    groups: readonly Chosen[][],
+    atOnce: number,
+    work: Work<Result>,
+  ): Promise<FamilyEnd<Result>[]> {
+    const ends: FamilyEnd<Result>[] = [...this.invalid]
+    async function runGroup(group: readonly Chosen[]): Promise<void> {
+      for (const one of group) {
+        const result = await orError(start(one, work))
+        ends.push({ family: one.family.settings.name, result })
+      }
+    }
+    const limit = pLimit(atOnce)
+    await allSettled(groups.map((group) => limit(runGroup, group)))
+    return ends.sort((a, b) => this.names.indexOf(a.family) - this.names.indexOf(b.family))
+  }
+}
+
+async function start<Result>({ family, skip }: Chosen, work: Work<Result>): Promise<Result> {
+  throwIfInterrupted(family.operator.signal)
+  return work(family, skip)
+}
+
+/** Puts families that share a cluster, also through a third one, into one group. */
+function groupByClusters(all: readonly Chosen[]): Chosen[][] {
+  let groups: Chosen[][] = []
+  for (const one of all) {
+    const joined = groups.filter((group) =>
+      group.some((other) => shareCluster(one.family.settings, other.family.settings)),
+    )
+    groups = [...groups.filter((group) => !joined.includes(group)), [...joined.flat(), one]]
+  }
+  return groups
+}
+
+/** Finds the Regions and HSMs of `skip` that are a family's. If a Region doesn't answer, any HSM may be there. */
+async function ownPartOf(skip: readonly string[], family: OpenFamily): Promise<Chosen> {
+  const { regions } = family.settings
+  const own: string[] = [...regions]
+  if (skip.some(isHsmId)) {
+    const asked = regions.filter((region) => !skip.includes(region))
+    for (const listed of await Promise.all(asked.map((one) => orError(family.listClusters(one))))) {
+      if (listed instanceof LockstepError) own.push(...skip.filter(isHsmId))
+      else own.push(...listed.flatMap(({ hsms }) => hsms).map(({ hsmId }) => hsmId))
+    }
+  }
+  return { family, skip: skip.filter((word) => own.includes(word)) }
+}

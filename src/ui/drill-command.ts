@@ -1,0 +1,132 @@
+import { existsSync } from 'node:fs'
+import { hostname } from 'node:os'
+import { stripVTControlCharacters } from 'node:util'
+import { cached } from '../common/cached.js'
+import { isoTime } from '../common/clock.js'
+import { EXIT, LockstepError } from '../common/errors.js'
+import { backUp, withSuffix } from '../common/files.js'
+import { formatJson } from '../common/printable.js'
+import { buildRecord, type Drill, type DrillRecord, identifyCaller } from '../dr/record.js'
+import type { Recovery } from '../dr/recovery.js'
+import type { Families, FamilyEnd } from '../family/families.js'
+import type { ChangeRequest, PlanSummary } from '../rotation/change.js'
+import { ChangeCommand, type ChangeFlags } from './change-command.js'
+import { renderError } from './errors.js'
+import { Progress } from './progress.js'
+import { renderDrillPage } from './views/drill-page.js'
+import { headlineOf } from './views/plan.js'
+import { failureNotice } from './views/results.js'
+
+interface DrillFlags extends ChangeFlags {
+  readonly reason: string | undefined
+  readonly out: string | undefined
+}
+
+/** What differs between a failover and a failback. */
+interface Procedure<Result extends Recovery> {
+  run(families: Families, request: Omit<ChangeRequest, 'action'>): Promise<FamilyEnd<Result>[]>
+  /** Renders the last screen for some families, or for one family's notification. */
+  render(results: readonly Result[]): string
+}
+
+/** A failover or a failback. It keeps a record of itself, for `--out` and `--json`. */
+export abstract class DrillCommand extends ChangeCommand {
+  protected override readonly formats = ['html', 'json'] as const
+  readonly #steps: Drill['steps'][number][] = []
+
+  /** Carries out the procedure, shows its result, and writes the record whatever that is. */
+  protected async drill<Result extends Recovery>(
+    command: Drill['command'],
+    name: string | undefined,
+    flags: DrillFlags,
+    { run, render }: Procedure<Result>,
+  ): Promise<DrillRecord> {
+    const { families, request } = await this.prepareChange(name, flags)
+    this.#recordEvents(flags.all ? null : families.names.join())
+    // A private network may have no route to STS, so only a run whose record is wanted waits for it.
+    const callers = flags.out || this.jsonEnabled() ? families.read(identifyCaller) : []
+    const confirm = async (plan: PlanSummary) => {
+      const isConfirmed = await request.confirm(plan)
+      this.recordStep(
+        plan.family,
+        `Plan ${isConfirmed ? 'confirmed' : 'shown'}: ${headlineOf(plan)}`,
+      )
+      return isConfirmed
+    }
+    const ends = await run(families, { ...request, confirm })
+    const endedAt = isoTime(Date.now())
+    const recoveries = await this.#showEnds(ends, render)
+
+    const { reason = null, lost = [], skip: skipped = [], 'dry-run': dryRun } = flags
+    const startedAt = isoTime(performance.timeOrigin)
+    const facts = { command, reason, lost, skipped, dryRun, host: hostname(), startedAt, endedAt }
+    const record = buildRecord({ ...facts, steps: this.#steps, callers: await callers }, recoveries)
+    if (flags.out !== undefined) await this.#writeRecord(record, flags.out)
+    return record
+  }
+
+  /** Adds a line to the record's steps. */
+  protected recordStep(family: string | null, text: string): void {
+    this.#steps.push({ at: isoTime(Date.now()), family, text: stripVTControlCharacters(text) })
+  }
+
+  /** The steps have the words of `--verbose`. */
+  #recordEvents(onlyFamily: string | null): void {
+    const progresses = new Map<string | null, Progress>()
+    this.operator.on('event', (event) => {
+      const family = event.family ?? onlyFamily
+      const progress = cached(progresses, family, () => new Progress())
+      progress.apply(event)
+      const line = progress.logLine(event, true) ?? ('message' in event ? event.message : null)
+      if (line !== null) this.recordStep(family, line.replace(/^- /, ''))
+    })
+  }
+
+  async #showEnds<Result extends Recovery>(
+    ends: readonly FamilyEnd<Result>[],
+    render: Procedure<Result>['render'],
+  ): Promise<Recovery[]> {
+    await this.operator.endProgress()
+    const results = ends.flatMap(({ result }) => (result instanceof LockstepError ? [] : result))
+    const shown = results.filter(({ outcome }) => outcome !== 'declined')
+    if (shown.length > 0) {
+      this.operator.note('')
+      this.log(render(shown))
+    }
+    for (const result of shown) {
+      const { family, outcome, error } = result
+      if (outcome !== 'declined')
+        this.outbox.send({ outcome, code: error?.code ?? null, lines: [render([result])] }, family)
+    }
+    const recoveries = ends.map(({ family, result }): Recovery => {
+      if (!(result instanceof LockstepError)) return result
+      const prefix = ends.length > 1 ? `${family}: ` : ''
+      this.operator.note(renderError({ ...result.toJSON(), message: prefix + result.message }))
+      this.outbox.send(failureNotice(result), family)
+      return { family, outcome: 'failed', error: result, regions: [], findings: [] }
+    })
+    for (const { family } of results.filter((result) => !shown.includes(result)))
+      if (this.dryRunPlans.length === 0)
+        this.operator.note(`Canceled. Nothing has changed for ${family}.`)
+    this.exitWithWorst(recoveries)
+    return recoveries
+  }
+
+  /** The work is done by now, so a file that can't be written must not pass for "nothing has changed". */
+  async #writeRecord(record: DrillRecord, out: string): Promise<void> {
+    try {
+      // A cold Region takes two failovers, and the auditor needs both records.
+      if (existsSync(out))
+        this.operator.note(
+          `Kept the earlier ${out} as ${await backUp(out, (number) => withSuffix(out, `-${number}`))}`,
+        )
+      await this.writeDocument(
+        this.format === 'html' ? renderDrillPage(record) : formatJson(record),
+      )
+    } catch (error) {
+      if (!(error instanceof LockstepError)) throw error
+      this.operator.note(renderError(error))
+      process.exitCode ||= EXIT.doneWithIssues
+    }
+  }
+}
