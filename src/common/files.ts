@@ -1,6 +1,6 @@
 import { randomUUID } from 'node:crypto'
-import { constants, existsSync, type Stats } from 'node:fs'
-import { copyFile, link, lstat, open, readFile, rename, stat, unlink } from 'node:fs/promises'
+import type { Stats } from 'node:fs'
+import { link, lstat, open, readFile, rename, stat, unlink } from 'node:fs/promises'
 import { homedir } from 'node:os'
 import { dirname, join, resolve } from 'node:path'
 import { getSystemErrorMap } from 'node:util'
@@ -79,26 +79,6 @@ export async function writeFileAtomically(
   } finally {
     await unlink(draft).catch(() => undefined)
   }
-}
-
-/**
- * Copies a file to the first name that is free, so that no backup replaces an earlier one.
- * @param nameOf returns the name with a number, counted from 1
- * @throws {LockstepError} `FILE_UNUSABLE`
- */
-export async function backUp(path: string, nameOf: (number: number) => string): Promise<string> {
-  await requireReplaceable(path)
-  let number = 1
-  while (existsSync(nameOf(number))) number += 1
-  await copyFile(path, nameOf(number), constants.COPYFILE_EXCL).catch((error) => {
-    throw fileError(error, 'back up', path)
-  })
-  return nameOf(number)
-}
-
-/** Puts a text before a path's extension. */
-export function withSuffix(path: string, suffix: string): string {
-  return path.replace(/\.\w+$/, (extension) => suffix + extension)
 }
 
 /** Flushes a folder if its file system can, so that a new name in it survives a power failure. */

@@ -1,13 +1,25 @@
 import { accountOf, findCaller } from '../aws/caller.js'
 import { LockstepError } from '../common/errors.js'
+import { groupBy } from '../common/group-by.js'
 import type { RegionName } from '../common/ids.js'
 import type { FamilyEnd } from '../family/families.js'
 import type { OpenFamily } from '../family/family.js'
 import { includedRegions } from '../family/skip.js'
 import type { RecoveredRegion, Recovery } from './recovery.js'
 
-/** What an auditor gets of one failover or failback. It has no password. Times are UTC, ISO 8601. */
-export interface DrillRecord extends Omit<Drill, 'callers'>, Pick<Recovery, 'outcome' | 'error'> {
+/**
+ * What an auditor gets: the last run, and those that its file had before. A drill takes several runs,
+ * since a cold Region needs a second failover. It has no password. Times are UTC, ISO 8601.
+ */
+export interface DrillRecord extends RunRecord {
+  /** The oldest comes first. */
+  readonly earlier: readonly RunRecord[]
+  /** Each Region over all runs with the last one's reason, measured from the start of the first of them. */
+  readonly overall: readonly (MeasuredRegion & { readonly family: string })[]
+}
+
+/** One failover or failback. */
+export interface RunRecord extends Omit<RunFacts, 'callers'>, Pick<Recovery, 'outcome' | 'error'> {
   /** The ARNs with which the command signed in, and their accounts. They're empty if STS didn't answer. */
   readonly by: readonly string[]
   readonly accounts: readonly string[]
@@ -29,7 +41,7 @@ export interface MeasuredRegion extends RecoveredRegion {
 }
 
 /** What the command knows of its own run. */
-export interface Drill {
+export interface RunFacts {
   readonly command: 'failover' | 'failback'
   readonly reason: string | null
   readonly lost: readonly RegionName[]
@@ -58,11 +70,11 @@ export async function identifyCaller(family: OpenFamily, skip: readonly string[]
   return { arns, simulated: await family.aws.isSimulated(family.settings.members[0]) }
 }
 
-/** Makes the record of a run. Its `outcome` and `error` are those of the worst family. */
-export function buildRecord(
-  { callers, ...drill }: Drill,
+/** Makes the record of one run. Its `outcome` and `error` are those of the worst family. */
+export function recordRun(
+  { callers, ...facts }: RunFacts,
   recoveries: readonly Recovery[],
-): DrillRecord {
+): RunRecord {
   const known = callers.flatMap(({ result }) => (result instanceof LockstepError ? [] : result))
   const by = [...new Set(known.flatMap(({ arns }) => arns))].filter(accountOf)
   const [worst] = WORST_FIRST.flatMap((bad) => recoveries.filter(({ outcome }) => outcome === bad))
@@ -72,15 +84,38 @@ export function buildRecord(
     by,
     accounts: [...new Set(by.flatMap((arn) => accountOf(arn) ?? []))],
     simulated: known.some(({ simulated }) => simulated),
-    ...drill,
+    ...facts,
     families: recoveries.map(({ family, outcome, error, regions, findings }) => ({
       family,
       outcome,
       error,
-      regions: regions.map((region) => measure(region, drill.startedAt)),
+      regions: regions.map((region) => measure(region, facts.startedAt)),
       findings,
     })),
   }
+}
+
+/** Adds a run to a drill's record, or begins a record with it. */
+export function addRun(record: DrillRecord | null, run: RunRecord): DrillRecord {
+  const earlier = record === null ? [] : [...record.earlier, withoutHistory(record)]
+  const runs = [...earlier, run].filter(({ reason }) => reason === run.reason)
+  const sightings = runs
+    .flatMap(({ families }) => families)
+    .flatMap(({ family, regions }) => regions.map((region) => ({ family, ...region })))
+  const byRegion = groupBy(sightings, ({ family, region }) => `${family} ${region}`)
+  const overall = [...byRegion.values()].map((seen) => {
+    const last = seen.at(-1) ?? seen[0]
+    const workingSince = seen[seen.findLastIndex(({ works }) => !works) + 1]
+    // AWS makes a new backup as a cold cluster starts, so only an earlier run has seen the one that counts.
+    const { backupAt } = seen.findLast(({ hsms }) => hsms === 0) ?? seen[0]
+    const region = { ...last, workedAt: workingSince?.workedAt ?? null, backupAt }
+    return { family: last.family, ...measure(region, (runs[0] ?? run).startedAt) }
+  })
+  return { ...run, overall, earlier }
+}
+
+function withoutHistory({ earlier: _, overall: __, ...run }: DrillRecord): RunRecord {
+  return run
 }
 
 function measure(recovered: RecoveredRegion, startedAt: string): MeasuredRegion {

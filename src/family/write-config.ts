@@ -1,4 +1,5 @@
-import { existsSync } from 'node:fs'
+import { constants, existsSync } from 'node:fs'
+import { copyFile } from 'node:fs/promises'
 import { isDeepStrictEqual } from 'node:util'
 import { createPatch, FILE_HEADERS_ONLY } from 'diff'
 import {
@@ -11,8 +12,8 @@ import { chooseUtility, type Installation } from '../client-config/installation.
 import { type GeneratedConfig, generateConfig } from '../client-config/merged-config.js'
 import { describeSingleHsm } from '../clusters/active.js'
 import { showCluster } from '../clusters/cluster.js'
-import { type LockstepError, throwIfInterrupted } from '../common/errors.js'
-import { backUp, readText, writeFileAtomically } from '../common/files.js'
+import { throwIfInterrupted } from '../common/errors.js'
+import { fileError, readText, requireReplaceable, writeFileAtomically } from '../common/files.js'
 import { shellWord } from '../common/text.js'
 import type { UtilityName } from '../common/utility.js'
 import { chooseClusters, type NamedClusters } from './choose-clusters.js'
@@ -68,7 +69,7 @@ export async function writeConfig(
   if (check) return { ...result, diff }
 
   throwIfInterrupted(from.operator.signal)
-  const backup = existing && (await backUpConfig(out))
+  const backup = existing && (await backUp(out))
   await writeFileAtomically(out, newText)
   return { ...result, diff, changed: true, backup }
 }
@@ -100,13 +101,16 @@ async function generate(
   return { ...generated, warnings, base: base.content && base.path }
 }
 
-function backUpConfig(path: string): Promise<string> {
-  return backUp(path, (number) => (number === 1 ? `${path}.bak` : `${path}.${number}.bak`)).catch(
-    (error: LockstepError) => {
-      throw error.withHints(
-        `If only root can write to that folder, use --base ${shellWord(path)} --out merged.cfg instead. Then install the new file:`,
-        `sudo cp --backup=numbered merged.cfg ${shellWord(path)}`,
-      )
-    },
-  )
+/** Copies a file to a name that is free, so that no update replaces the backup of the original. */
+async function backUp(path: string): Promise<string> {
+  await requireReplaceable(path)
+  let backup = `${path}.bak`
+  for (let number = 2; existsSync(backup); number += 1) backup = `${path}.${number}.bak`
+  await copyFile(path, backup, constants.COPYFILE_EXCL).catch((error) => {
+    throw fileError(error, 'back up', path).withHints(
+      `If only root can write to that folder, use --base ${shellWord(path)} --out merged.cfg instead. Then install the new file:`,
+      `sudo cp --backup=numbered merged.cfg ${shellWord(path)}`,
+    )
+  })
+  return backup
 }

@@ -1,19 +1,25 @@
-import { existsSync } from 'node:fs'
 import { hostname } from 'node:os'
 import { stripVTControlCharacters } from 'node:util'
 import { cached } from '../common/cached.js'
 import { isoTime } from '../common/clock.js'
-import { EXIT, LockstepError } from '../common/errors.js'
-import { backUp, withSuffix } from '../common/files.js'
+import { EXIT, LockstepError, orError, parseJson, tryOrNull } from '../common/errors.js'
+import { readText } from '../common/files.js'
 import { formatJson } from '../common/printable.js'
-import { buildRecord, type Drill, type DrillRecord, identifyCaller } from '../dr/record.js'
+import {
+  addRun,
+  type DrillRecord,
+  identifyCaller,
+  type RunFacts,
+  type RunRecord,
+  recordRun,
+} from '../dr/record.js'
 import type { Recovery } from '../dr/recovery.js'
 import type { Families, FamilyEnd } from '../family/families.js'
 import type { ChangeRequest, PlanSummary } from '../rotation/change.js'
 import { ChangeCommand, type ChangeFlags } from './change-command.js'
 import { renderError } from './errors.js'
 import { Progress } from './progress.js'
-import { renderDrillPage } from './views/drill-page.js'
+import { recordIn, renderDrillPage } from './views/drill-page.js'
 import { headlineOf } from './views/plan.js'
 import { failureNotice } from './views/results.js'
 
@@ -32,11 +38,11 @@ interface Procedure<Result extends Recovery> {
 /** A failover or a failback. It keeps a record of itself, for `--out` and `--json`. */
 export abstract class DrillCommand extends ChangeCommand {
   protected override readonly formats = ['html', 'json'] as const
-  readonly #steps: Drill['steps'][number][] = []
+  readonly #steps: RunFacts['steps'][number][] = []
 
   /** Carries out the procedure, shows its result, and writes the record whatever that is. */
   protected async drill<Result extends Recovery>(
-    command: Drill['command'],
+    command: RunFacts['command'],
     name: string | undefined,
     flags: DrillFlags,
     { run, render }: Procedure<Result>,
@@ -60,9 +66,8 @@ export abstract class DrillCommand extends ChangeCommand {
     const { reason = null, lost = [], skip: skipped = [], 'dry-run': dryRun } = flags
     const startedAt = isoTime(performance.timeOrigin)
     const facts = { command, reason, lost, skipped, dryRun, host: hostname(), startedAt, endedAt }
-    const record = buildRecord({ ...facts, steps: this.#steps, callers: await callers }, recoveries)
-    if (flags.out !== undefined) await this.#writeRecord(record, flags.out)
-    return record
+    const record = recordRun({ ...facts, steps: this.#steps, callers: await callers }, recoveries)
+    return flags.out === undefined ? addRun(null, record) : this.#addToFile(record, flags.out)
   }
 
   /** Adds a line to the record's steps. */
@@ -77,6 +82,8 @@ export abstract class DrillCommand extends ChangeCommand {
       const family = event.family ?? onlyFamily
       const progress = cached(progresses, family, () => new Progress())
       progress.apply(event)
+      // The next step shows that one has ended, and each verification has its login.
+      if (event.type === 'step-ended' || event.type === 'verified') return
       const line = progress.logLine(event, true) ?? ('message' in event ? event.message : null)
       if (line !== null) this.recordStep(family, line.replace(/^- /, ''))
     })
@@ -112,21 +119,22 @@ export abstract class DrillCommand extends ChangeCommand {
     return recoveries
   }
 
-  /** The work is done by now, so a file that can't be written must not pass for "nothing has changed". */
-  async #writeRecord(record: DrillRecord, out: string): Promise<void> {
-    try {
-      // A cold Region takes two failovers, and the auditor needs both records.
-      if (existsSync(out))
-        this.operator.note(
-          `Kept the earlier ${out} as ${await backUp(out, (number) => withSuffix(out, `-${number}`))}`,
-        )
-      await this.writeDocument(
-        this.format === 'html' ? renderDrillPage(record) : formatJson(record),
-      )
-    } catch (error) {
-      if (!(error instanceof LockstepError)) throw error
+  async #addToFile(run: RunRecord, out: string): Promise<DrillRecord> {
+    const write = this.format === 'html' ? renderDrillPage : formatJson
+    const text = await readText(out).catch(() => '')
+    // Anybody may have edited the file. If it has no record that can be continued, it's replaced.
+    const continued = tryOrNull(() => {
+      const record = addRun(parseJson(recordIn(text) ?? text) as DrillRecord | null, run)
+      renderDrillPage(record)
+      return record
+    })
+    const record = continued ?? addRun(null, run)
+    const error = await orError(this.writeDocument(write(record)))
+    if (error) {
+      // The work is done by now, so this must not pass for "nothing has changed".
       this.operator.note(renderError(error))
       process.exitCode ||= EXIT.doneWithIssues
     }
+    return record
   }
 }

@@ -161,7 +161,7 @@ export const drillFlags = {
   all: allFlag,
   reason: Flags.string({ summary: 'Say why in the record, e.g. DR-2027-Q1', helpValue: 'TEXT' }),
   out: Flags.string({
-    summary: 'Write a record for auditors to this .html or .json file',
+    summary: 'Add this run to a record for auditors, in a .html or .json file',
     helpValue: 'FILE',
   }),
 }

@@ -33,6 +33,7 @@ h1 .sign { width: 2.15rem; height: 2.15rem; margin: .02rem 0 0; }
 .unknown { color: var(--unknown); }
 .remarks { margin: .5rem 0 1.5rem 3.15rem; font-size: 1.07rem; }
 .facts { display: flex; flex-wrap: wrap; gap: .9rem 2.25rem; }
+h1 + .facts { margin-top: 1.5rem; }
 header .facts { padding: .8rem 0; border-top: 1px solid var(--line); }
 dt { color: var(--soft); font-size: .8rem; }
 
@@ -70,7 +71,9 @@ a { color: inherit; text-underline-offset: .15em; }
 .findings pre { margin-bottom: .4rem; }
 .findings .note { margin-top: .1rem; }
 
-.glance th:has(time) { width: 9.5rem; }
+.glance tr:has(th time) > * { padding-block: .15rem; }
+.glance th:has(time) { width: 11rem; }
+.run + .run { break-before: auto; }
 
 .runbook h2 { margin-top: 2.5rem; }
 .runbook :is(p, ul, ol, table) { margin: .7rem 0; }
@@ -103,8 +106,8 @@ a { color: inherit; text-underline-offset: .15em; }
   h1 { font-size: 16pt; }
   section { margin-top: 1.9rem; }
   a { text-decoration: none; }
-  h2, h3, thead, p:has(+ pre) { break-after: avoid; }
-  tr, li, pre, dl div { break-inside: avoid; }
+  header, h2, h3, thead, p:has(+ pre) { break-after: avoid; }
+  header, tr, li, pre, dl div, .runbook table { break-inside: avoid; }
   .facts { gap: .6rem 1.6rem; }
 }
 `

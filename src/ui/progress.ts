@@ -105,7 +105,7 @@ export class Progress {
         // Most repairs and failovers have nothing to publish.
         return event.step === 'publish' ? null : TITLES[event.step]
       case 'step-ended':
-        return verbose ? `${TITLES[event.step]}: done` : null
+        return verbose && event.step !== 'publish' ? `${TITLES[event.step]}: done` : null
       case 'wait-started':
         return describeWait(event.what, Date.parse(event.until))
       case 'published':

@@ -6,9 +6,10 @@ import { Secret } from '../../src/common/secret.js'
 import { VERSION } from '../../src/common/version.js'
 import { failBack } from '../../src/dr/failback.js'
 import { type Failover, type FailoverRequest, failOver } from '../../src/dr/failover.js'
-import { buildRecord, type Drill, identifyCaller } from '../../src/dr/record.js'
+import { addRun, identifyCaller, type RunFacts, recordRun } from '../../src/dr/record.js'
+import type { Recovery } from '../../src/dr/recovery.js'
 import { buildRunbook } from '../../src/dr/runbook.js'
-import { renderDrillPage } from '../../src/ui/views/drill-page.js'
+import { recordIn, renderDrillPage } from '../../src/ui/views/drill-page.js'
 import { renderFailbacks, renderFailovers } from '../../src/ui/views/failover.js'
 import { renderRunbookPage } from '../../src/ui/views/runbook-page.js'
 import { errorOf } from '../helpers/errors.js'
@@ -319,32 +320,42 @@ test("a failover's screen warns of a cluster with one HSM, and of a copy that it
   expectScreen('failover-notes.txt', renderFailovers([failover], NEXT))
 })
 
-test("a drill's screens are short, and its page has who, why, the recovery time and the backups' age", async () => {
+test("a drill's record has the time until a cold Region worked, and the backup that it started from", async () => {
   const world = await rotated({ clusters: [...TWO_BY_TWO, { region: AP, hsms: 0 }] })
-  world.hsms.lock(USER, EU)
-  const startedAt = isoTime(world.time.now())
-  const failover = await loseSource(world)
-  expectScreen('failover.txt', renderFailovers([failover], NEXT))
-
   const caller = await world.run((family) => identifyCaller(family, [US]))
-  const drill: Drill = {
-    command: 'failover',
-    reason: 'DR-2027-Q1 <b>',
-    lost: failover.lost,
-    skipped: [],
-    dryRun: false,
-    host: 'bastion',
-    startedAt,
-    endedAt: isoTime(world.time.now()),
-    steps: [{ at: startedAt, family: 'payments', text: 'Set the password' }],
-    callers: [{ family: 'payments', result: caller }],
+  async function record<T extends Recovery>(command: RunFacts['command'], work: () => Promise<T>) {
+    const startedAt = isoTime(world.time.now())
+    const result = await work()
+    const facts = { command, reason: 'DR-1 </script>', skipped: [], dryRun: false, host: 'bastion' }
+    const steps = [{ at: startedAt, family: 'payments', text: 'Set the password' }]
+    const callers = [{ family: 'payments', result: caller }]
+    const times = { startedAt, endedAt: isoTime(world.time.now()) }
+    const lost = command === 'failover' ? [US] : []
+    return { result, run: recordRun({ ...facts, ...times, lost, steps, callers }, [result]) }
   }
-  const page = renderDrillPage(buildRecord(drill, [failover]))
-  expectScreen('drill.html', /<main>.*<\/main>/s.exec(page)?.[0].replace(VERSION, 'VERSION') ?? '')
 
+  const first = await record('failover', () => loseSource(world))
+  expectScreen('failover.txt', renderFailovers([first.result], NEXT))
+  await world.time.pass(10 * MINUTE)
+  world.hsms.add(C)
+  const second = await record('failover', () => loseSource(world))
   world.setLost(US, false)
-  const failback = await world.run((family) => failBack(family, { confirm: world.confirm }))
-  expectScreen('failback.txt', renderFailbacks([failback]))
+  const back = await record('failback', () =>
+    world.run((family) => failBack(family, { confirm: world.confirm })),
+  )
+  expectScreen('failback.txt', renderFailbacks([back.result]))
+
+  const drill = addRun(addRun(addRun(null, first.run), second.run), back.run)
+  const [warm, cold] = drill.overall
+  expect(warm?.secondsUntilWorking).toBeLessThan(10)
+  expect(cold?.secondsUntilWorking).toBeGreaterThan(600)
+  expect(cold?.backupAt).toBe(first.result.regions[1]?.backupAt)
+  const page = renderDrillPage(drill)
+  expect(JSON.parse(recordIn(page) ?? '')).toEqual(JSON.parse(JSON.stringify(drill)))
+  expectScreen(
+    'drill.html',
+    /<main>.*(?=<script)/s.exec(page)?.[0].replace(VERSION, 'VERSION') ?? '',
+  )
 })
 
 describe('dr failback', () => {

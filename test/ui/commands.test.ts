@@ -175,8 +175,9 @@ describe('disaster recovery', () => {
     ).toBe(4)
   })
 
-  test('--out has the record also after a failure, and keeps the earlier one', async () => {
+  test('--out has the record also after a failure, and adds the next run to it', async () => {
     const out = join(fleet.dir, 'drill.json')
+    await writeFile(out, '{"earlier": [{"families": 7}]}')
     await run('repair payments -y')
     await fleet.fault('failures', '--user=CU:app_crypto', '--count=5', '--region=eu-west-1')
     const drill = `${failover} --reason DR-1 --out ${out}`
@@ -184,12 +185,11 @@ describe('disaster recovery', () => {
     const events = join(fleet.dir, 'drill.jsonl')
     const { stdout } = await run(drill, '--json', '--events', events)
 
-    const first = JSON.parse(await readFile(join(fleet.dir, 'drill-1.json'), 'utf8'))
-    expect(first).toMatchObject({ outcome: 'failed', error: { code: 'PASSWORD_UNUSABLE' } })
     expect(await readFile(out, 'utf8')).toBe(stdout)
     expect(JSON.parse(stdout)).toMatchObject({
       outcome: 'done',
       reason: 'DR-1',
+      earlier: [{ outcome: 'failed', error: { code: 'PASSWORD_UNUSABLE' } }],
       accounts: ['111122223333'],
       simulated: true,
       steps: expect.arrayContaining([

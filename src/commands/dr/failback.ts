@@ -10,7 +10,7 @@ export default class FailBack extends DrillCommand {
     "Run it before applications start in the returning Region. If a rotation hasn't reached a working Region yet, that Region is left alone. With CloudHSM CLI, the check names the keys that the returning Region lacks."
   static override examples = [
     'lockstep dr failback payments',
-    'lockstep dr failback --all --reason DR-2027-Q1 --out failback.html',
+    'lockstep dr failback --all --reason DR-2027-Q1 --out drill.html',
   ]
   static override args = { family: familyArg }
   static override flags = drillFlags

@@ -1,4 +1,3 @@
-import { withSuffix } from '../../common/files.js'
 import { shellWord } from '../../common/text.js'
 import { failOverAll, type RemainingRegion } from '../../dr/failover.js'
 import type { DrillRecord } from '../../dr/record.js'
@@ -29,10 +28,10 @@ export default class FailOver extends DrillCommand {
   async run(): Promise<DrillRecord> {
     const { args, flags } = await this.parse(FailOver)
     const { lost, all, reason, out, file, verbose } = flags
-    const failback = ['lockstep dr failback', all ? '--all' : args.family]
-    if (reason) failback.push('--reason', shellWord(reason))
-    if (out) failback.push('--out', shellWord(withSuffix(out, '-failback')))
-    if (file) failback.push('--file', shellWord(file))
+    const kept = Object.entries({ reason, out, file }).map(
+      ([name, value]) => value && `--${name} ${shellWord(value)}`,
+    )
+    const failback = ['lockstep dr failback', all ? '--all' : args.family, ...kept]
     const commands = { again: this.rerun() ?? '', failback: failback.filter(Boolean).join(' ') }
 
     const onRegion = (region: RemainingRegion, family: string) => {

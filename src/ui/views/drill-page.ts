@@ -1,3 +1,4 @@
+import { formatJson } from '../../common/printable.js'
 import {
   firstLine,
   formatDuration,
@@ -5,25 +6,25 @@ import {
   formatMinute,
   formatSecond,
 } from '../../common/text.js'
-import type { DrillRecord, FamilyRecord, MeasuredRegion } from '../../dr/record.js'
+import type { DrillRecord, FamilyRecord, MeasuredRegion, RunRecord } from '../../dr/record.js'
 import {
   type Content,
   type Fact,
   factList,
   heading,
   label,
+  Markup,
   markup,
   renderReport,
   section,
   table,
 } from '../html.js'
-import { workingRegions } from './check.js'
 import { findingList } from './check-page.js'
 import type { Verdict } from './status.js'
 
-const OUTCOMES: Record<DrillRecord['outcome'], Verdict> = {
+const OUTCOMES: Record<RunRecord['outcome'], Verdict> = {
   done: { tone: 'ok', text: 'succeeded' },
-  partial: { tone: 'warning', text: "isn't complete" },
+  partial: { tone: 'warning', text: 'left work to do' },
   declined: { tone: 'warning', text: 'was only planned' },
   paused: { tone: 'failed', text: 'paused at an error' },
   failed: { tone: 'failed', text: 'failed' },
@@ -33,76 +34,120 @@ const TERMS: readonly Fact[] = [
   ['Works', "A login with the applications' password succeeded on each of the Region's clusters."],
   [
     'Recovery time',
-    "From the start of this command until it saw the Region work. That is the HSMs' part of the RTO. It leaves out noticing the outage, starting a cold Region's HSMs, and moving traffic.",
+    "From the start of the command, or in a summary from the start of the first command, until lockstep saw the Region work. This is the HSMs' part of the RTO. It leaves out noticing the outage, and moving traffic.",
   ],
   [
-    'Newest backup',
-    "A cold Region starts from this backup, and lacks all keys that are newer. So its age is that Region's RPO. A running Region keeps the keys that it has.",
+    'Backup',
+    "The Region's newest backup. A cold Region starts from it, and lacks all newer keys, so its age is that Region's RPO. A summary shows the backup that a cold Region had before it was started. A running Region keeps the keys that it has.",
   ],
 ]
 
-/** Renders the record of a failover or a failback as one HTML file. */
+const COLUMNS = ['Region', 'Result', 'HSMs', 'Recovery time', 'Backup']
+
+/** Renders the record of a drill as one HTML file. The page also has the record as JSON, for the next run. */
 export function renderDrillPage(record: DrillRecord): string {
-  const { command, reason, lost, skipped, startedAt, endedAt, families, steps } = record
-  const { tone, text } = OUTCOMES[record.outcome]
-  const names = formatList(families.map(({ family }) => family))
-  const facts = factList([
-    ['Reason', reason ?? 'none given'],
-    ...(lost.length > 0 ? [['Lost', formatList(lost)] as const] : []),
-    ...(skipped.length > 0 ? [['Skipped', formatList(skipped)] as const] : []),
-    ['Started', `${formatSecond(startedAt)} UTC`],
-    ['Ended', `${formatSecond(endedAt)} UTC`],
-    ['Run by', record.by.join(', ') || "not known: AWS didn't answer"],
-    ['Account', record.accounts.join(', ') || 'not known'],
-    ['Host', record.host],
+  const runs = [...record.earlier, record]
+  const json = new Markup(formatJson(record).replaceAll('<', '\\u003c'))
+  const simulated = runs.some((run) => run.simulated)
+  const about = {
+    kind: 'disaster recovery record',
+    names: namesOf(record),
+    at: record.startedAt,
+    simulated,
+  }
+  return renderReport(about, TERMS, [
+    runs.length > 1 && summaryArticle(record, runs),
+    runs.map(runArticle),
+    markup`<script type="application/json">${json}</script>\n`,
   ])
+}
+
+/** Returns the JSON of a page that `renderDrillPage` has made. */
+export function recordIn(page: string): string | undefined {
+  return /<script type="application\/json">(.*?)<\/script>/s.exec(page)?.[1]
+}
+
+function summaryArticle(record: DrillRecord, runs: readonly RunRecord[]): Content {
+  const hasSeveral = new Set(record.overall.map(({ family }) => family)).size > 1
+  const regions = record.overall.map((one) => regionRow(one, hasSeveral && one.family))
+  const commands = runs.map((run) => [
+    markup`<time>${formatSecond(run.startedAt)}</time>`,
+    label(OUTCOMES[run.outcome].tone, headlineOf(run)),
+    run.reason ?? '',
+  ])
+  const own = runs.filter(({ reason }) => reason === record.reason)
+  return markup`<article><header>${heading(OUTCOMES[record.outcome].tone, `Summary of ${record.reason ?? 'this recovery'}`)}
+${factsOf(own)}</header>
+${section('overall', 'Regions', table(COLUMNS, regions))}
+${section('commands', 'Commands, whose details follow', table(['Started (UTC)', 'Result', 'Reason'], commands))}</article>\n`
+}
+
+function runArticle(run: RunRecord, index: number): Content {
+  const { families, steps } = run
   const timeline = steps.map(({ at, family, text }) => [
     markup`<time>${at.slice(11, 21)}</time>`,
     families.length > 1 && family ? `${family}: ${text}` : text,
   ])
-  const kind = record.dryRun ? `dry run of the ${command}` : command
-  return renderReport(
-    { kind: `${command} record`, names, at: startedAt, simulated: record.simulated },
-    TERMS,
-    [
-      markup`<header>${heading(tone, `The ${kind} of ${names} ${text}`)}
-<p class="remarks">${summaryOf(families)}</p>\n${facts}</header>`,
-      families.map(familySection),
-      section('steps', 'Steps', table(['Time (UTC)', 'What happened'], timeline)),
-    ],
-  )
+  return markup`<article class="run"><header>${heading(OUTCOMES[run.outcome].tone, headlineOf(run))}
+${factsOf([run])}</header>
+${families.map((family) => familySection(family, index))}
+${section(`steps-${index}`, 'Steps', table(['Time (UTC)', 'What happened'], timeline))}</article>\n`
 }
 
-function summaryOf(families: readonly FamilyRecord[]): string {
-  const regions = families.flatMap((family) => family.regions).filter(({ works }) => works)
-  if (regions.length === 0) return 'No Region was seen to work.'
-  const slowest = Math.max(...regions.map(({ secondsUntilWorking }) => secondsUntilWorking ?? 0))
-  if (families.length > 1) return `The longest recovery time was ${formatSeconds(slowest)}.`
-  return `Logins succeeded in ${workingRegions({ regions })} within ${formatSeconds(slowest)}.`
+/** Says who ran some commands, when and why. */
+function factsOf(runs: readonly RunRecord[]): Content {
+  function all(key: 'reason' | 'lost' | 'skipped' | 'by' | 'accounts' | 'host'): string {
+    return [...new Set(runs.flatMap((run) => run[key] ?? []))].join(', ')
+  }
+  const facts: Fact[] = [
+    ['Reason', all('reason') || 'none given'],
+    ['Lost', all('lost')],
+    ['Skipped', all('skipped')],
+    ['Started (UTC)', formatSecond(runs[0]?.startedAt ?? '')],
+    ['Ended (UTC)', formatSecond(runs.at(-1)?.endedAt ?? '')],
+    ['Run by', all('by') || "not known, since AWS didn't answer"],
+    ['Account', all('accounts')],
+    ['Host', all('host')],
+  ]
+  return factList(facts.filter(([, value]) => value !== ''))
 }
 
-function familySection({ family, outcome, error, regions, findings }: FamilyRecord): Content {
-  const head = ['Region', 'Result', 'HSMs', 'Recovery time', 'Newest backup']
-  return section(`family-${family}`, `${family}: ${OUTCOMES[outcome].text}`, [
+function headlineOf(run: RunRecord): string {
+  const kind = run.dryRun ? `dry run of the ${run.command}` : run.command
+  return `The ${kind} of ${namesOf(run)} ${OUTCOMES[run.outcome].text}`
+}
+
+function namesOf({ families }: RunRecord): string {
+  return families.length > 3
+    ? `${families.length} families`
+    : formatList(families.map(({ family }) => family))
+}
+
+function familySection({ family, error, regions, findings }: FamilyRecord, run: number): Content {
+  return section(`family-${family}-${run}`, `Family ${family}`, [
     error !== null &&
       markup`<p>${label('failed', `${error.code}:`)} ${firstLine(error.message)}</p>`,
-    regions.length > 0 && table(head, regions.map(regionRow)),
+    regions.length > 0 &&
+      table(
+        COLUMNS,
+        regions.map((region) => regionRow(region, false)),
+      ),
     findings.length > 0 && findingList(findings),
   ])
 }
 
-function regionRow(measured: MeasuredRegion): Content[] {
+function regionRow(measured: MeasuredRegion, family: string | false): Content[] {
   const { region, hsms, workedAt, secondsUntilWorking, backupAt, backupAgeSeconds } = measured
   return [
-    markup`<b>${region}</b>`,
+    markup`<b>${region}</b><code>${family}</code>`,
     resultOf(measured),
     hsms ?? '-',
     workedAt === null
       ? '-'
-      : `${formatSeconds(secondsUntilWorking ?? 0)}, at ${workedAt.slice(11, 19)} UTC`,
+      : `${formatSeconds(secondsUntilWorking)}, at ${workedAt.slice(11, 19)} UTC`,
     backupAt === null
       ? '-'
-      : `${formatDuration((backupAgeSeconds ?? 0) * 1000)} old, from ${formatMinute(backupAt)}`,
+      : `${formatSeconds(backupAgeSeconds)} old, from ${formatMinute(backupAt)}`,
   ]
 }
 
@@ -111,6 +156,7 @@ function resultOf({ works, hsms }: MeasuredRegion): Content {
   return hsms === 0 ? label('cold', 'cold') : label('unknown', 'not known')
 }
 
-function formatSeconds(seconds: number): string {
-  return `${seconds.toFixed(1)} seconds`
+function formatSeconds(seconds: number | null): string {
+  const exact = seconds ?? 0
+  return exact < 60 ? `${exact.toFixed(1)} seconds` : formatDuration(exact * 1000)
 }

@@ -80,8 +80,8 @@ export function renderFailbacks(failbacks: readonly Failback[]): string {
     const working = workingRegions(failback)
     if (outcome === 'done')
       return `${ok} The failback of ${family} is complete: you can use ${working}`
-    const usable = working && ` You can use ${working}.`
-    return `${warning} The failback of ${family} isn't complete until you have done the above.${usable}`
+    const usable = working && `You can use ${working}. `
+    return `${warning} ${usable}To complete the failback of ${family}, do the above, and fail back again.`
   })
   return joinParagraphs([...shown.map(renderFailback), verdicts])
 }

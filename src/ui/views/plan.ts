@@ -105,6 +105,8 @@ function isPasswordOpen({ action, password, restart }: PlanSummary): boolean {
 
 function remarksOn({ region, state, obstacle }: RegionSummary, plan: PlanSummary): string[][] {
   if (obstacle !== null) return [[paint('failed', region), firstLine(obstacle.message)]]
+  // A failover skips the lost Regions, and those that work.
+  if (state === 'skipped' && plan.action === 'failover') return []
   if (state === 'skipped')
     return [['Skipped', `${region} isn't contacted, and keeps the password that it has`]]
   if (state === 'cold')
